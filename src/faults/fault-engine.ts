@@ -73,11 +73,13 @@ export class FaultEngine {
     return this.#named;
   }
 
-  /** Puts every fault that has a time into the queue; a named frame is watched for from the start. */
-  schedule(): void {
-    for (const fault of this.#faults.values()) {
-      if (faultKindOf(fault.effect).fromStart === true) this.begin(fault.id);
-      else if (fault.trigger.kind === 'time') this.#world.schedule(fault.trigger.atUs, fault.id, 'faultBegin');
+  /** Puts every fault that has a time within a span into the queue; a named frame is watched for from time 0. */
+  schedule(fromUs: Micros = 0, beforeUs: Micros = Infinity): void {
+    const isWithin = (at: Micros): boolean => at >= fromUs && at < beforeUs;
+    for (const { id, effect, trigger } of this.#faults.values()) {
+      if (faultKindOf(effect).fromStart === true) {
+        if (isWithin(0)) this.begin(id);
+      } else if (trigger.kind === 'time' && isWithin(trigger.atUs)) this.#world.schedule(trigger.atUs, id, 'faultBegin');
     }
   }
 

@@ -14,7 +14,7 @@ import { fromHex, toHex } from '../kernel/bytes.ts';
 import { encode } from '../kernel/codec.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { ComputeCommand, Input, InputEvent, Message, SendCommand, Stamp } from '../kernel/contract.ts';
-import type { DrawKey } from '../kernel/draws.ts';
+import type { DrawKey, DrawsVersion } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
 import { bytesToSign, isSignatureText } from '../protocols/signed-frames.ts';
@@ -40,6 +40,8 @@ export interface NodeSpecification {
   readonly config: ValueMap;
   /** Makes an adversary of the node. */
   readonly wrapping?: Wrapping;
+  /** How the draws about its frames follow from their identities; 1 where it is left out. */
+  readonly draws?: DrawsVersion | undefined;
 }
 
 export class HostedNode {

@@ -157,7 +157,14 @@ export function persistSnapshot(role: RoleDefinition, snapshot: Snapshot): Value
   return plain;
 }
 
+/** Many worlds may begin with one saved value, and snapshots never change. */
+const revived = new WeakMap<object, Snapshot>();
+
 /** The snapshot of a persisted value; its next steps are those of the original. */
-export function reviveSnapshot(role: RoleDefinition, persisted: Value): Snapshot {
-  return role.machine.restoreSnapshot(persisted as never, scopeOf(output) as never) as Snapshot;
+export function reviveSnapshot({ machine }: RoleDefinition, persisted: Value): Snapshot {
+  const known = revived.get(persisted as object);
+  if (known?.machine === machine) return known;
+  const snapshot = machine.restoreSnapshot(persisted as never, scopeOf(output) as never) as Snapshot;
+  revived.set(persisted as object, snapshot);
+  return snapshot;
 }

@@ -5,6 +5,7 @@
  * that memory stays constant. The report omits ancestors that have left the ring.
  */
 import { assertInteger, InvariantViolation } from '../kernel/assert.ts';
+import type { Value } from '../kernel/codec.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import type { Micros } from '../kernel/time.ts';
 
@@ -22,25 +23,26 @@ const defaultCapacity = 65_536;
 /** Marks an event that no step caused: an initial start, a fault. */
 const noCause = -1;
 
+type SavedRing = [noted: number, latest: number, sequences: number[], times: Micros[], causes: number[], nodes: NodeId[], events: string[]];
+
 export class CauseRing {
   readonly #capacity: number;
-  readonly #sequences: Float64Array;
-  readonly #times: Float64Array;
-  readonly #causes: Float64Array;
+  // The lists grow up to the capacity, since most runs of a hunt fill a small part of it.
+  #sequences: number[] = [];
+  #times: Micros[] = [];
+  #causes: number[] = [];
   /**
    * Runs have few ids and types, and most inputs share them: storing the strings themselves saves a look-up
    * for each.
    */
-  readonly #nodes: NodeId[] = [];
-  readonly #events: string[] = [];
+  #nodes: NodeId[] = [];
+  #events: string[] = [];
   #noted = 0;
+  #latest = -1;
 
   /** `capacity` is the number of inputs that are remembered; each costs 40 bytes. */
   constructor(capacity = defaultCapacity) {
     this.#capacity = assertInteger(capacity, 'capacity', 1, 1 << 24);
-    this.#sequences = new Float64Array(capacity);
-    this.#times = new Float64Array(capacity);
-    this.#causes = new Float64Array(capacity);
   }
 
   /**
@@ -48,8 +50,7 @@ export class CauseRing {
    * sent the message, armed the timer or asked for the result; null when no step did.
    */
   note(sequence: number, at: Micros, node: NodeId, event: string, cause: number | null): void {
-    const previous = this.#noted === 0 ? -1 : this.#sequences[(this.#noted - 1) % this.#capacity]!;
-    if (sequence <= previous) throw new InvariantViolation(`input ${sequence} was noted after input ${previous}`);
+    if (sequence <= this.#latest) throw new InvariantViolation(`input ${sequence} was noted after input ${this.#latest}`);
     if (cause !== null && cause >= sequence) throw new InvariantViolation(`input ${sequence} cannot be caused by the later step ${cause}`);
     const place = this.#noted % this.#capacity;
     this.#sequences[place] = sequence;
@@ -58,6 +59,20 @@ export class CauseRing {
     this.#nodes[place] = node;
     this.#events[place] = event;
     this.#noted += 1;
+    this.#latest = sequence;
+  }
+
+  save(): Value {
+    const lists = [this.#sequences, this.#times, this.#causes, this.#nodes, this.#events];
+    return [this.#noted, this.#latest, ...lists.map((list) => list.slice())];
+  }
+
+  /** Goes on from what a ring of the same capacity saved. */
+  load(saved: Value): void {
+    const [noted, latest, sequences, times, causes, nodes, events] = saved as SavedRing;
+    [this.#noted, this.#latest] = [noted, latest];
+    [this.#sequences, this.#times, this.#causes] = [sequences.slice(), times.slice(), causes.slice()];
+    [this.#nodes, this.#events] = [nodes.slice(), events.slice()];
   }
 
   /** The event itself and then its ancestors, at most `count` in all, nearest first. */

@@ -4,13 +4,14 @@
  * Two hash chains are kept: the trace (inputs, commands, frame fates, fault hits), whose last hash names the
  * run, and the observations, so that what nodes `record` does not change that hash. h(0) = SHA-256(header),
  * h(i+1) = SHA-256(h(i) ‖ SHA-256(segment i)). The writer holds one unfinished segment of each chain and
- * nothing else; finished ones go to `onSegment`. It writes no file.
+ * the hashes of the others; finished ones go to `onSegment`. It writes no file.
  */
 import { assert } from '../kernel/assert.ts';
 import type { Sha256 } from '../kernel/blobs.ts';
-import { concatBytes, equalBytes, toHex } from '../kernel/bytes.ts';
+import { concatBytes, toHex } from '../kernel/bytes.ts';
 import { CanonicalWriter } from '../kernel/canonical-writer.ts';
 import type { Value } from '../kernel/codec.ts';
+import { murmur128 } from '../kernel/murmur.ts';
 import type { Micros } from '../kernel/time.ts';
 import { encodeHeader, fileHead, recordKinds, recordOffsets, recordsPerSegment } from './trace-format.ts';
 import type { ChainName, RecordKind, TraceHeader } from './trace-format.ts';
@@ -31,6 +32,8 @@ export interface TraceSegment {
 export interface TraceWriterOptions {
   readonly header: TraceHeader;
   readonly sha256: Sha256;
+  /** With `fingerprint` the same chains are made with a hash of 128 bits that is not cryptographic. Such a trace is never stored. */
+  readonly digest?: 'sha256' | 'fingerprint' | undefined;
   readonly onSegment?: (segment: TraceSegment) => void;
 }
 
@@ -48,7 +51,7 @@ const twoTo32 = 0x1_0000_0000;
 /** One hash chain with its unfinished segment. */
 class SegmentChain {
   readonly name: ChainName;
-  readonly #sha256: Sha256;
+  readonly #digest: Sha256;
   readonly #onSegment: ((segment: TraceSegment) => void) | undefined;
   /** The unfinished segment. */
   readonly #records = new CanonicalWriter();
@@ -61,13 +64,17 @@ class SegmentChain {
   #hash: Uint8Array;
   /** The same chain with a fixed start value instead of the header's hash. */
   #bareHash: Uint8Array;
+  readonly #headerHash: Uint8Array;
+  /** Hashes of the finished segments, from which the chain follows under any header. */
+  #segments: Uint8Array[] = [];
 
   constructor(name: ChainName, options: TraceWriterOptions) {
     this.name = name;
-    this.#sha256 = options.sha256;
+    this.#digest = options.digest === 'fingerprint' ? murmur128 : options.sha256;
     this.#onSegment = options.onSegment;
-    this.#hash = options.sha256(encodeHeader(options.header, name));
-    this.#bareHash = options.sha256(noBytes);
+    this.#headerHash = this.#digest(encodeHeader(options.header, name));
+    this.#hash = this.#headerHash;
+    this.#bareHash = this.#digest(noBytes);
   }
 
   get count(): number {
@@ -102,16 +109,17 @@ class SegmentChain {
   unfinished(): TraceSegment | undefined {
     if (this.#end === 0) return undefined;
     const bytes = this.#records.cutTo(this.#end).view();
-    const hash = this.#sha256(bytes);
+    const hash = this.#digest(bytes);
     const records = ((this.#count - 1) % recordsPerSegment) + 1;
     const index = Math.floor((this.#count - 1) / recordsPerSegment);
-    return { chain: this.name, index, records, bytes, hash, chainHash: this.#sha256(concatBytes(this.#hash, hash)) };
+    return { chain: this.name, index, records, bytes, hash, chainHash: this.#digest(concatBytes(this.#hash, hash)) };
   }
 
   #closeSegment(): void {
     const segment = this.unfinished()!;
     this.#hash = segment.chainHash;
-    this.#bareHash = this.#sha256(concatBytes(this.#bareHash, segment.hash));
+    this.#segments.push(new Uint8Array(segment.hash));
+    this.#bareHash = this.#digest(concatBytes(this.#bareHash, segment.hash));
     this.#records.begin();
     this.#end = 0;
     this.#onSegment?.(segment);
@@ -122,21 +130,22 @@ class SegmentChain {
   }
 
   save(): Value {
-    return { count: this.#count, hash: this.#hash, bareHash: this.#bareHash, unfinished: this.#records.cutTo(this.#end).view().slice() };
+    return { count: this.#count, segments: [...this.#segments], unfinished: this.#records.cutTo(this.#end).view().slice() };
   }
 
   load(saved: Value): void {
-    const { count, unfinished, ...hashes } = saved as { count: number; hash: Uint8Array; bareHash: Uint8Array; unfinished: Uint8Array };
+    const { count, segments, unfinished } = saved as { count: number; segments: Uint8Array[]; unfinished: Uint8Array };
+    const chainFrom = (first: Uint8Array): Uint8Array => segments.reduce((chain, hash) => this.#digest(concatBytes(chain, hash)), first);
     this.#count = count;
-    this.#hash = new Uint8Array(hashes.hash);
-    this.#bareHash = new Uint8Array(hashes.bareHash);
+    this.#segments = [...segments];
+    this.#hash = chainFrom(this.#headerHash);
+    this.#bareHash = chainFrom(this.#digest(noBytes));
     this.#end = this.#records.begin().written(unfinished).length;
   }
 }
 
 /** Takes a run's records in order and hashes them. */
 export class TraceWriter {
-  readonly #headerHash: Uint8Array;
   readonly #header: TraceHeader;
   readonly #trace: SegmentChain;
   readonly #observations: SegmentChain;
@@ -149,7 +158,6 @@ export class TraceWriter {
     this.#trace = new SegmentChain('trace', options);
     this.#observations = new SegmentChain('observations', options);
     this.#opened = this.#trace;
-    this.#headerHash = this.#trace.hash;
   }
 
   /** The sequence number that the next record of the trace gets; the first one is 0. */
@@ -218,13 +226,12 @@ export class TraceWriter {
   save(): Value {
     assert(!this.#finished, 'a finished trace has nothing to continue');
     const [trace, observations] = [this.#trace.save(), this.#observations.save()];
-    return { header: this.#headerHash, trace, observations };
+    return { trace, observations };
   }
 
-  /** Continues where `save` was called, under the same header. It does not repeat earlier segments. */
+  /** Continues where `save` was called, under this writer's header and with the same digest. It does not repeat earlier segments. */
   load(saved: Value): void {
-    const { header, trace, observations } = saved as { header: Uint8Array; trace: Value; observations: Value };
-    assert(equalBytes(header, this.#headerHash), 'a checkpoint continues only under the header that it was taken under');
+    const { trace, observations } = saved as { trace: Value; observations: Value };
     this.#trace.load(trace);
     this.#observations.load(observations);
     this.#finished = false;

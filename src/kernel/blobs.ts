@@ -155,10 +155,15 @@ export class BlobStore {
     return names.map((name) => this.#blobs.get(name)!);
   }
 
-  /** Puts the blobs of a checkpoint back. */
+  /** Puts the blobs of a checkpoint back. Stores that load one saved value share its bytes, which are hashed once. */
   load(saved: Value): void {
+    const list = saved as readonly Uint8Array[];
+    let named = loadedBlobs.get(list);
+    if (named === undefined) loadedBlobs.set(list, (named = list.map((bytes) => [toHex(this.#sha256(bytes)), new Uint8Array(bytes)])));
     this.#blobs.clear();
     this.#residentBytes = 0;
-    for (const bytes of saved as readonly Uint8Array[]) this.put(new Uint8Array(bytes));
+    for (const [name, bytes] of named) this.#keep(name, bytes);
   }
 }
+
+const loadedBlobs = new WeakMap<object, readonly (readonly [name: string, bytes: Uint8Array])[]>();

@@ -23,6 +23,12 @@ export interface DrawKey {
   readonly high: number;
 }
 
+/**
+ * How the key of a frame follows from its identity: version 1 hashes the identity as one text, version 2 mixes it from numbers
+ * (host/destinations). A version never changes, so that a seed that has found a bug goes on finding it.
+ */
+export type DrawsVersion = 1 | 2;
+
 /** Opaque chance of one input: 53 bits that only the functions below and kernel/buggify may read. */
 export type Dice = number & { readonly dice?: never };
 

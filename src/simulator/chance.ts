@@ -11,13 +11,13 @@ import type { NodeId } from '../kernel/ids.ts';
 import type { Value } from '../kernel/codec.ts';
 
 export class Chance {
-  readonly #seed: number;
+  #seed: number;
   #salt: number;
   #root: DrawKey;
   /** Keys of timers by node and timer: asked for again at every arming. */
   readonly #timers = new Map<NodeId, Map<string, DrawKey>>();
   readonly #standingRoot: DrawKey;
-  readonly #buggify: BuggifyRun | undefined;
+  #buggify: BuggifyRun | undefined;
 
   /** `buggify` is the share of buggify points that are enabled; none when it is left out. */
   constructor(seed: number, salt: number, buggify?: number) {
@@ -55,6 +55,13 @@ export class Chance {
     this.#timers.clear();
   }
 
+  /** Goes on with another seed, which also says which buggify points are enabled. What stands for the whole run stays. */
+  branch(seed: number): void {
+    this.#seed = seed;
+    this.reseed(this.#salt);
+    this.#buggify &&= buggifyRunFrom(this.#root, this.#buggify.share);
+  }
+
   /** The key of a name. */
   named(name: string): DrawKey {
     return childKey(this.#root, name);
@@ -75,10 +82,13 @@ export class Chance {
   }
 
   save(): Value {
-    return this.#salt;
+    return { seed: this.#seed, salt: this.#salt, buggify: this.#buggify === undefined ? null : { ...this.#buggify } };
   }
 
   load(saved: Value): void {
-    this.reseed(saved as number);
+    const { seed, salt, buggify } = saved as unknown as { seed: number; salt: number; buggify: BuggifyRun | null };
+    this.#seed = seed;
+    this.#buggify = buggify ?? undefined;
+    this.reseed(salt);
   }
 }

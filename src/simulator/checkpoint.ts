@@ -1,5 +1,5 @@
 /**
- * The whole world as canonical bytes, and back.
+ * The whole world as a plain value, and back.
  *
  * Every part turns itself into a plain value; this file only says which parts there are and in
  * which order they come back. Chance comes before the nodes, whose frames draw from it, and blobs
@@ -7,13 +7,12 @@
  */
 import { assert } from '../kernel/assert.ts';
 import type { BlobStore } from '../kernel/blobs.ts';
-import { decode, encode } from '../kernel/codec.ts';
-import type { Value } from '../kernel/codec.ts';
+import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import type { Chance } from './chance.ts';
 import type { SimNode } from './sim-node.ts';
 
-/** Something that is a plain value at any moment between two events. */
+/** Something that is a plain value at any moment between two events. Neither the part that saved it nor one that loads it changes it. */
 interface Saved {
   save(): Value;
   load(saved: Value): void;
@@ -27,20 +26,17 @@ export interface WorldParts {
   readonly rest: Readonly<Record<string, Saved>>;
 }
 
-/** Canonical bytes of everything. */
-export function checkpointOf({ blobs, chance, nodes, rest }: WorldParts): Uint8Array {
-  return encode({
+export function checkpointOf({ blobs, chance, nodes, rest }: WorldParts): ValueMap {
+  return {
     blobs: blobs.save(),
     chance: chance.save(),
     nodes: [...nodes.values()].map((node) => ({ id: node.id, state: node.save() })),
     rest: Object.fromEntries(Object.entries(rest).map(([name, part]) => [name, part.save()])),
-  });
+  };
 }
 
 /** Puts a checkpoint into a world that was built with the same options. */
-export function restoreCheckpoint({ blobs, chance, nodes, rest }: WorldParts, bytes: Uint8Array): void {
-  const value = decode(bytes);
-  assert(value !== undefined, 'a checkpoint is not canonical');
+export function restoreCheckpoint({ blobs, chance, nodes, rest }: WorldParts, value: Value): void {
   const state = value as unknown as { blobs: Value; chance: Value; nodes: { id: NodeId; state: Value }[]; rest: Record<string, Value> };
   blobs.load(state.blobs);
   chance.load(state.chance);

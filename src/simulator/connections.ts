@@ -168,10 +168,13 @@ export class ConnectionTable {
   save(): Value {
     const plainDirection = (direction: Direction): unknown => ({
       ...direction,
-      channels: [...direction.channels].map(([protocol, channel]) => ({ protocol, ...channel })),
+      stalled: [...direction.stalled],
+      carried: [...direction.carried],
+      channels: [...direction.channels].map(([protocol, channel]) => ({ protocol, ...channel, held: [...channel.held] })),
     });
     const plain = this.all().map((connection) => ({
       ...connection,
+      pending: [...connection.pending],
       forth: plainDirection(connection.forth),
       back: plainDirection(connection.back),
     }));

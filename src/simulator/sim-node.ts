@@ -223,7 +223,7 @@ export class SimNode {
       slowedBy: [...this.slowedBy].map(([fault, factor]) => ({ fault, factor })),
       computeFaults: [...this.computeFaults].map(([fault, compute]) => ({ fault, compute })) as unknown as Value,
       diskFaults: [...this.diskFaults].map(([fault, disk]) => ({ fault, disk })) as unknown as Value,
-      stalledSaves: this.stalledSaves as unknown as Value,
+      stalledSaves: [...this.stalledSaves] as unknown as Value,
       busyUntil: this.busyUntil,
       wakePending: this.wakePending,
       mailbox: this.#mailbox.slice(this.#mailboxStart) as unknown as Value,

@@ -14,8 +14,19 @@ import type { Watcher } from './recorder.ts';
 /** What a frame brings to its receiver. No run shows which it was. */
 export type WireForm = 'objects' | 'bytes';
 
+/**
+ * Where a run leaves a start that it shares with others. From `atUs` on new draws come from this seed, faults are scheduled, and
+ * observations trigger faults. Only faults that are timed earlier or name a frame belong to the start; worlds that agree in
+ * those may load what another one saved before `atUs`.
+ */
+export interface Branch {
+  readonly atUs: Micros;
+  readonly seed: number;
+}
+
 export interface SimWorldOptions {
   readonly seed: number;
+  readonly branch?: Branch | undefined;
   readonly salt: number;
   /** The share of buggify points that are enabled (see kernel/buggify); none when it is left out. */
   readonly buggify?: number | undefined;

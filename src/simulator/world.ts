@@ -15,7 +15,9 @@ import type { Job } from '../host/task-runner.ts';
 import { installTripwires } from '../host/tripwires.ts';
 import { InvariantViolation, assert } from '../kernel/assert.ts';
 import type { BlobStore } from '../kernel/blobs.ts';
+import { decode, encode } from '../kernel/codec.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
+import { seedKey } from '../kernel/draws.ts';
 import type { DrawKey } from '../kernel/draws.ts';
 import { compareNodeIds } from '../kernel/ids.ts';
 import type { NodeId } from '../kernel/ids.ts';
@@ -65,10 +67,13 @@ export class SimWorld {
   readonly #standstill: Standstill | undefined;
   /** Whether the nodes whose end ends the run were over, at the lifecycle's count of changes. */
   #conclusion = { changes: -1, reached: false };
+  /** When the run leaves its shared start; undefined where it has left it, or has none. */
+  #branchAt: Micros | undefined;
 
   constructor(options: SimWorldOptions) {
     installTripwires();
     this.#options = options;
+    this.#branchAt = options.branch?.atUs;
     this.#playback = options.recording === undefined ? undefined : new Playback(options.recording);
     const specifications = [...options.nodes].sort((a, b) => compareNodeIds(a.id, b.id));
     assert(specifications.length <= limits.nodesMax, `more than ${limits.nodesMax} nodes`);
@@ -85,7 +90,7 @@ export class SimWorld {
     this.#told = playback === undefined ? undefined : new ToldEvents({ ...shared, ...ownParts, playback });
     this.#timers = new SimTimers({ ...shared, ...ownParts });
     this.#lifecycle = new Lifecycle({ ...shared, ...ownParts, timers: this.#timers, told: this.#told });
-    this.#faults = new FaultEngine(this.#faultWorld(), options.faults, this.#chance.standingRoot);
+    this.#faults = new FaultEngine(this.#faultWorld(), options.faults, seedKey((options.branch ?? options).seed, options.salt));
     this.#standstill = this.#makeStandstill(specifications);
     this.#addNodes(specifications);
     this.#concluding = [...this.#nodes.values()].filter((node) => node.hosted.role.concludes === true);
@@ -113,8 +118,8 @@ export class SimWorld {
     const { blobs, signer } = this.#options;
     const ports = simulatedPorts({
       blobs, signer, nodes: this.#nodes, network: this.#network, timers: this.#timers, lifecycle: this.#lifecycle, intake: this.#intake,
-      faults: this.#faults, recorder: this.#recorder, taps: new Taps(specifications, this.#timeline),
-      standstill: this.#standstill,
+      recorder: this.#recorder, taps: new Taps(specifications, this.#timeline), standstill: this.#standstill,
+      faults: { recorded: (kind, data) => (this.#branchAt === undefined ? this.#faults.recorded(kind, data) : undefined) },
     });
     for (const specification of specifications) this.#nodes.set(specification.id, this.#makeNode(specification, ports));
     assert(this.#nodes.size === specifications.length, 'two nodes have the same id');
@@ -138,7 +143,19 @@ export class SimWorld {
     for (const { atUs, salt } of this.#options.reseed) {
       this.#timeline.push(atUs, this.#chance.named(`reseed ${salt}`), { kind: 'reseed', salt });
     }
-    this.#faults.schedule();
+    this.#faults.schedule(0, this.#branchAt);
+  }
+
+  #branch(): void {
+    const { atUs, seed } = this.#options.branch!;
+    this.#branchAt = undefined;
+    this.#chance.branch(seed);
+    this.#reseedNodes();
+    this.#faults.schedule(atUs);
+  }
+
+  #reseedNodes(): void {
+    for (const node of this.#nodes.values()) node.hosted.reseed(this.#chance.root);
   }
 
   // What the parts of the world ask of each other.
@@ -185,10 +202,12 @@ export class SimWorld {
 
   // The loop.
 
-  /** Handles events until `limit` of them are done, nothing is left, or a result must be awaited. */
-  advance(limit: number): Progress {
+  /** Handles events until `limit` of them are done, nothing is left before `beforeUs`, or a result must be awaited. */
+  advance(limit: number, beforeUs?: Micros): Progress {
     const { virtualTimeMaxUs, eventsMax, blobs } = this.#options;
     for (let count = 0; count < limit; count += 1) {
+      if (beforeUs !== undefined && (this.nextAt ?? Infinity) >= beforeUs) break;
+      if (this.#branchAt !== undefined && (this.nextAt ?? Infinity) >= this.#branchAt) this.#branch();
       const at = this.#timeline.nextAt;
       // Live nodes may have been given something after the end that the run had awaited.
       if (this.#concluded() && (at ?? Infinity) > (this.#playback?.lastInputAt ?? -1)) return { kind: 'done', why: 'concluded' };
@@ -260,12 +279,17 @@ export class SimWorld {
         return this.#faults.end(event.fault);
       case 'reseed':
         this.#chance.reseed(event.salt);
-        for (const node of this.#nodes.values()) node.hosted.reseed(this.#chance.root);
+        this.#reseedNodes();
     }
   }
 
   get now(): Micros {
     return this.#timeline.now;
+  }
+
+  /** When the next event is due; undefined where none is left. */
+  get nextAt(): Micros | undefined {
+    return this.#timeline.nextAt;
   }
 
   get counters(): Counters {
@@ -327,12 +351,24 @@ export class SimWorld {
 
   /** Canonical bytes of everything; a world built with the same options and restored goes on alike. */
   checkpoint(): Uint8Array {
-    this.#options.blobs.collect(this.#roots());
-    return checkpointOf(this.#parts());
+    return encode(this.save());
   }
 
   restore(bytes: Uint8Array): void {
-    restoreCheckpoint(this.#parts(), bytes);
+    const saved = decode(bytes);
+    assert(saved !== undefined, 'a checkpoint is not canonical');
+    this.load(saved);
+  }
+
+  /** Everything as a plain value, which any number of worlds may load and none changes. */
+  save(): Value {
+    this.#options.blobs.collect(this.#roots());
+    return { ...checkpointOf(this.#parts()), branchAt: this.#branchAt ?? null };
+  }
+
+  load(saved: Value): void {
+    restoreCheckpoint(this.#parts(), saved);
+    this.#branchAt = (saved as { branchAt: Micros | null }).branchAt ?? undefined;
     this.#timers.find();
     this.#conclusion = { changes: -1, reached: false };
   }
@@ -352,7 +388,7 @@ export interface HostedParts {
   readonly timers: SimTimers;
   readonly lifecycle: Lifecycle;
   readonly intake: Intake;
-  readonly faults: FaultEngine;
+  readonly faults: Pick<FaultEngine, 'recorded'>;
   readonly recorder: Recorder;
   readonly blobs: BlobStore;
   readonly signer: SignerPort;

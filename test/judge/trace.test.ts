@@ -170,8 +170,14 @@ describe('a checkpoint of the writer', () => {
     expect(second.finish()).toEqual(first.finish());
   });
 
-  it('is refused under another header', () => {
-    const other = new TraceWriter({ header: { ...smallHeader, seed: 8 }, sha256: sha256Node });
-    expect(() => other.load(newWriter().save())).toThrow('only under the header');
+  it('goes on under another header as if it had begun under that one', () => {
+    const under = (seed: number) => new TraceWriter({ header: { ...smallHeader, seed }, sha256: sha256Node });
+    const [first, whole, loaded] = [under(7), under(8), under(8)];
+    for (const { kind, at, node, value } of manyInputs(recordsPerSegment + 3)) {
+      for (const writer of [first, whole]) writer.append(kind, at, node, encode(value));
+    }
+    loaded.load(first.save());
+    expect(loaded.finish()).toEqual(whole.finish());
+    expect(loaded.hashWithoutHeader).toBe(whole.hashWithoutHeader);
   });
 });

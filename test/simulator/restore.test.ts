@@ -87,6 +87,38 @@ describe('a busy world', () => {
     fc.assert(endsTheSame, { numRuns: 15 });
   });
 
+  test('saved as a value at any moment is changed by none of the worlds that go on from it', () => {
+    fc.assert(fc.property(fc.integer({ min: 1, max: whole.events - 1 }), (cutAt) => {
+      const first = new SimulatedRun(everything);
+      first.world.begin();
+      first.world.advance(cutAt);
+      const [shared, asBytes] = [first.world.save(), first.save()];
+      first.finish();
+      for (const _ of upTo(2)) {
+        const next = new SimulatedRun(everything).resume(asBytes);
+        next.world.load(shared);
+        next.finish();
+        expect(next.hashes()).toEqual(whole.hashes);
+      }
+    }), { numRuns: 8 });
+  });
+
+  test('branches from the start of another world as from its own, with its own seed and faults', () => {
+    const atUs = 90_000;
+    const start = new SimulatedRun({ ...everything, faults: [], branch: { atUs, seed: 5 } });
+    start.world.begin();
+    start.world.advance(Infinity, atUs);
+    const [six, seven] = [6, 7].map((seed) => {
+      const setting = { ...everything, branch: { atUs, seed } };
+      const branch = new SimulatedRun(setting).resume(start.save());
+      branch.finish();
+      expect(branch.hits('kill')).toBe(1);
+      expect(branch.hashes()).toEqual(simulated(setting).hashes());
+      return branch.hashes().trace;
+    });
+    expect(six).not.toBe(seven);
+  });
+
   test('restored over and over ends the same', () => {
     let run = new SimulatedRun(everything);
     run.world.begin();

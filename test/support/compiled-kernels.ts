@@ -17,6 +17,7 @@ export interface AssemblyModule {
 export const assemblyModules: readonly AssemblyModule[] = [
   { source: 'dense-network.ts', file: pathOf('src/ml/training/dense-kernels.ts'), constant: 'denseKernels' },
   { source: 'philox.ts', file: pathOf('src/kernel/philox-code.ts'), constant: 'philoxCode' },
+  { source: 'murmur.ts', file: pathOf('src/kernel/murmur-code.ts'), constant: 'murmurCode' },
 ];
 
 const flags = ['--optimizeLevel', '3', '--noAssert', '--runtime', 'stub', '--enable', 'simd', '--importMemory'];

@@ -45,6 +45,7 @@ export interface Setting {
   readonly parts?: Readonly<Record<NodeId, Part>>;
   /** Nodes of other roles. */
   readonly others?: readonly NodeSpecification[];
+  readonly branch?: { atUs: number; seed: number };
   readonly seed?: number;
   readonly network?: Partial<NetworkEnvironment>;
   readonly device?: Partial<DeviceEnvironment>;
@@ -131,6 +132,7 @@ export class SimulatedRun {
       runner: setting.runnerFor?.(this.blobs) ?? new InlineRunner(this.blobs),
       watcher: this.#watcher(),
       recording: setting.recording,
+      branch: setting.branch,
       stalledAfterUs: setting.stalledAfterUs,
       ownRoles: setting.ownRoles,
     });

@@ -1,0 +1,8 @@
+/** WebAssembly of assembly/murmur.ts in base64, written by `npm run assembly`. */
+export const murmurCode = [
+  'AGFzbQEAAAABCgJgAn9/AGABfwACDwEDZW52Bm1lbW9yeQIAAAMDAgABBxwDBmFic29yYgABBmZpbmlzaAAABm1lbW9yeQIACvQCAtEBAQJ+QQAgAa0iAkEIKQMAIAAp',
+  'AxhC/6aWurKo6/rMAH5CIYlC1aeJipHy3uGHf36FhSIDIAMgAkEAKQMAIAApAxBC1aeJipHy3uGHf35CH4lC/6aWurKo6/rMAH6FhXwiAnwiAyADQiGIhULNmdbq/vrr',
+  'qH9+IgMgA0IhiIVC09iX1OG/rudEfiIDIANCIYiFIgMgAiACQiGIhULNmdbq/vrrqH9+IgIgAkIhiIVC09iX1OG/rudEfiICIAJCIYiFfCICNwMAQQggAiADfDcDAAue',
+  'AQICfgF/QQApAwAhAkEIKQMAIQEDQCAAIANLBEAgAiADKQMQQtWniYqR8t7hh39+Qh+JQv+mlrqyqOv6zAB+hUIbiSABfEIFfkKpzvOWBXwiAiABIAMpAxhC/6aWurKo',
+  '6/rMAH5CIYlC1aeJipHy3uGHf36FQh+JfEIFfkK1taXCA3whASADQRBqIQMMAQsLQQAgAjcDAEEIIAE3AwAL',
+].join('');
