@@ -1,6 +1,7 @@
 # yaml-language-server: $schema=../../scenario.schema.json
 name: soak
 about: Ten nodes train a surrogate until their client is killed, which ends the run. Meanwhile their memory can be watched.
+draws: 1
 nodes: { bootstrap: 1, aggregator: 3, worker: 5, client: 1 }
 training: { model: bowl, dimensions: 2000, rounds: 100000, roundTimeout: 4s }
 faults:

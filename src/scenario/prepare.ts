@@ -84,33 +84,34 @@ export function specificationsOf(
   supplies: Pick<Supplies, 'publicKeyOf' | 'honestRole'>,
 ): NodeSpecification[] {
   const { counts, ids } = membersOf(scenario);
+  const draws: 1 | 2 = scenario.draws ?? 1;
   return Object.entries(ids).flatMap(([name, nodes]) => {
     const role = present(registry.roles.get(name), `the role "${name}"`);
     const config = configurationOf(role, sections, counts, ids);
     if (role.knowsKeysOf !== undefined) config['publicKeys'] = keysOf(role.knowsKeysOf, ids, supplies.publicKeyOf);
     const honest = supplies.honestRole?.(role) ?? role;
+    const wrappings = wrappingsOf(name, scenario, nodes, registry);
     return nodes.map((id) => {
-      const wrapped = wrappingOf(id, name, scenario, nodes, registry);
-      return { id, role: wrapped.wrapping === undefined ? honest : role, config, ...wrapped };
+      const wrapping = wrappings.get(id);
+      return wrapping === undefined ? { id, role: honest, config, draws } : { id, role, config, draws, wrapping };
     });
   });
 }
 
-/** What makes an adversary of a node, if anything does. */
-function wrappingOf(
-  node: NodeId,
+/** The nodes of a role that are adversaries, each with its wrapping. */
+function wrappingsOf(
   role: string,
   { wrap }: ResolvedScenario,
   nodes: readonly NodeId[],
   { adversaries }: Pick<Registry, 'adversaries'>,
-): Pick<NodeSpecification, 'wrapping'> {
+): ReadonlyMap<NodeId, NodeSpecification['wrapping']> {
   const ofRole = wrap.filter((one) => one.role === role);
-  const own = ofRole.find((one) => one.nodes.includes(node));
-  if (own === undefined) return {};
-  const { id, as, options, nodes: liars } = own;
-  const honest = nodes.filter((other) => !ofRole.some((one) => one.nodes.includes(other)));
-  const definition = present(adversaries.get(as), `the adversary "${as}"`);
-  return { wrapping: { id, definition, options, liars, honest } };
+  const wrapped = new Set(ofRole.flatMap((one) => one.nodes));
+  const honest = nodes.filter((node) => !wrapped.has(node));
+  return new Map(ofRole.flatMap(({ id, as, options, nodes: liars }) => {
+    const wrapping = { id, definition: present(adversaries.get(as), `the adversary "${as}"`), options, liars, honest };
+    return liars.map((node) => [node, wrapping] as const);
+  }));
 }
 
 /** A section names its own keys; in the scenario they stand under the section's. */

@@ -83,17 +83,24 @@ export const houseKeys: ReadonlySet<string> = new Set([
   'limits',
 ]);
 
-/**
- * The key under which a scenario names the folder of its data. It is younger than the others, so a section of that name, which
- * users' roles may have, goes before it.
- */
-export const dataFolderKey = ({ sections }: Pick<Registry, 'sections'>): string =>
-  sections.has('dataFolder') ? builtInName('dataFolder') : 'dataFolder';
+/** Keys of every scenario that are younger than `houseKeys`, so that users' roles may have sections of these names. */
+export type YoungerKey = 'dataFolder' | 'draws';
 
-/** What a scenario file says but for the paths in it, which differ between machines. */
+/** How a scenario writes a younger key: a section of that name goes first, and the key is then `built-in-NAME`. */
+export const youngerKey = (name: YoungerKey, { sections }: Pick<Registry, 'sections'>): string =>
+  sections.has(name) ? builtInName(name) : name;
+
+/** The key under which a scenario names the folder of its data. */
+export const dataFolderKey = (registry: Pick<Registry, 'sections'>): string => youngerKey('dataFolder', registry);
+
+/**
+ * What a scenario file says but for the paths in it, which differ between machines. `draws: 1` is left out too: a file
+ * means the same without it, and a live network keeps its id when the line is added.
+ */
 export function wordsWithoutPaths(words: ValueMap, registry: Pick<Registry, 'sections'>): ValueMap {
   const { roles: _, [dataFolderKey(registry)]: __, ...others } = words;
-  return others;
+  const { [youngerKey('draws', registry)]: draws, ...unversioned } = others;
+  return draws === 1 ? unversioned : others;
 }
 
 /** A map that refuses a second thing under a name that is taken. */

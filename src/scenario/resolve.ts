@@ -11,7 +11,7 @@ import { makeNodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
 import type { Micros } from '../kernel/time.ts';
 import { dimensions, writeQuantity } from '../kernel/units.ts';
-import { dataFolderKey, vocabularyOf } from './registry.ts';
+import { dataFolderKey, vocabularyOf, youngerKey } from './registry.ts';
 import type { Registry } from './registry.ts';
 import type { ResolvedScenario } from './resolved.ts';
 import { checkTogether } from './bounds.ts';
@@ -121,6 +121,7 @@ class Resolver {
       about: words.about ?? '',
       seed,
       salt,
+      ...(words[youngerKey('draws', this.#registry)] === 2 ? { draws: 2 } : {}),
       world: this.#options.world ?? words.world ?? 'sim',
       nodes,
       roles: words.roles ?? {},

@@ -43,6 +43,8 @@ export interface ResolvedScenario {
   readonly about: string;
   readonly seed: number;
   readonly salt: number;
+  /** The version of random draws. Left out for version 1, so that its trace headers and ids are those of runs that named none. */
+  readonly draws?: 2;
   readonly world: 'sim' | 'memory' | 'tcp';
   /** Indices of the nodes of each role, in order; shrinking leaves gaps. */
   readonly nodes: Readonly<Record<string, readonly number[]>>;

@@ -9,7 +9,7 @@ import * as Schema from 'effect/Schema';
 import { assert } from '../kernel/assert.ts';
 import { limits } from '../kernel/limits.ts';
 import { DurationUs, DurationUsOrOff, Share } from '../protocols/quantities.ts';
-import { dataFolderKey } from './registry.ts';
+import { dataFolderKey, youngerKey } from './registry.ts';
 import type { Registry } from './registry.ts';
 import { chaosWords } from './chaos/words.ts';
 import type { ChaosWords } from './chaos/words.ts';
@@ -93,6 +93,10 @@ const dataFolderWord = optional(
   Schema.String.annotate({ description: 'Where data files of your own are looked for first: a path from the folder of this file.' }),
 );
 
+const drawsWord = optional(Schema.Literals([1, 2]).annotate({
+  description: 'The version of random draws; 1 when left out. Version 2 is faster, and makes another run of the same seed.',
+}));
+
 /** A schema without its types, for keys that only a registry knows. */
 export type LooseSchema = Schema.Codec<unknown, unknown>;
 
@@ -114,5 +118,9 @@ function makeSchema(registry: Registry): LooseSchema {
       return [key, optional(schema.annotate({ description: about }))];
     }),
   );
-  return Schema.Struct({ ...house, ...sections, [dataFolderKey(registry)]: dataFolderWord }) as unknown as LooseSchema;
+  const younger = {
+    [dataFolderKey(registry)]: dataFolderWord,
+    [youngerKey('draws', registry)]: drawsWord,
+  };
+  return Schema.Struct({ ...house, ...sections, ...younger }) as unknown as LooseSchema;
 }

@@ -11,12 +11,13 @@ import type { BasicEffect } from '../faults/define.ts';
 import type { Fault } from '../faults/faults.ts';
 import { faultKindOf } from '../faults/registry.ts';
 import { assert } from '../kernel/assert.ts';
-import { dataFolderKey } from './registry.ts';
+import { dataFolderKey, youngerKey } from './registry.ts';
 import type { Registry } from './registry.ts';
 import type { ResolvedScenario } from './resolved.ts';
 import { yamlText } from './yaml-text.ts';
 import { resolvedFormat, resolvedMark } from './resolved-mark.ts';
 import { expectationWordsOf } from './expectations.ts';
+import { nodeAt, parseSource } from './source.ts';
 import { triggerWordsOf } from './triggers.ts';
 import { environmentWordsOf } from './environment.ts';
 import { scenarioSchema } from './words.ts';
@@ -27,6 +28,17 @@ const heading = `${resolvedMark(resolvedFormat)}\n# Every value of one run: \`or
 /** The text of a resolved scenario. The registry is the one that it was resolved with. */
 export function toYaml(scenario: ResolvedScenario, registry: Registry): string {
   return heading + yamlText(scenarioWordsOf(scenario, registry));
+}
+
+/** A user's scenario text for a copy that Orrery writes: with `draws: 1` where it names no version, and otherwise unchanged. */
+export function withDrawsNamed(text: string, registry: Registry): string {
+  const key = youngerKey('draws', registry);
+  const asBlock = `${text}${text.endsWith('\n') ? '' : '\n'}${key}: 1\n`;
+  const asFlow = text.replace(/^\{/mu, `{ "${key}": 1,`);
+  return [text, asBlock, asFlow].find((candidate) => {
+    const parsed = parseSource(candidate, '');
+    return parsed.kind === 'parsed' && nodeAt(parsed.root, [key]) !== undefined;
+  }) ?? text;
 }
 
 /** What a file says, as plain values. */
@@ -40,6 +52,7 @@ export function scenarioWordsOf(scenario: ResolvedScenario, registry: Registry):
     about: scenario.about,
     seed: scenario.seed,
     salt: scenario.salt,
+    [youngerKey('draws', registry)]: scenario.draws ?? 1,
     world: scenario.world,
     nodes: Object.fromEntries(Object.entries(scenario.nodes).map(([role, indices]) => [role, nodeWordsOf(indices)])),
     roles: scenario.roles,

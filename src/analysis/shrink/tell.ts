@@ -10,6 +10,7 @@ import { Document, isMap, isSeq } from 'yaml';
 import { printable } from '../../kernel/plain-words.ts';
 import { present } from '../../kernel/assert.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
+import { youngerKey } from '../../scenario/registry.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { yamlText } from '../../scenario/yaml-text.ts';
@@ -65,8 +66,9 @@ export function withoutDefaults(scenario: ResolvedScenario, registry: Registry):
   const nodes = nodesOf(scenario);
   const { name, about, seed, salt, world, nodes: counts, roles, ...others } = words;
   const sections = Object.fromEntries(Object.keys(scenario.sections).map((key) => [key, words[key]!]));
+  const draws = youngerKey('draws', registry);
   // What is told first comes first, and the sections before the environment and the faults.
-  const inOrder = { name, about, seed, salt, world, roles, nodes: counts, ...sections, ...others } as PlainWords;
+  const inOrder = { name, about, seed, salt, [draws]: words[draws], world, roles, nodes: counts, ...sections, ...others } as PlainWords;
   return Object.fromEntries(
     Object.entries(inOrder).flatMap(([key, value]): [string, PlainValue][] => {
       const short = key === 'network' ? shorterNetwork(value, standard[key]!, local[key]!)

@@ -14,6 +14,7 @@ const heading = '# Everything that decided one study, written by Orrery beside i
 
 /** The text of study.resolved.yaml. */
 export function resolvedStudyText(plan: StudyPlan): string {
+  const versions = [...new Set(plan.runs.map(({ scenario }) => scenario.draws ?? 1))];
   const words = {
     name: plan.name,
     about: plan.about,
@@ -27,6 +28,7 @@ export function resolvedStudyText(plan: StudyPlan): string {
       ]),
     ),
     seeds: seedsText(plan.seeds),
+    draws: versions.length === 1 ? versions[0] : versions,
     alsoSeeded: plan.alsoSeeded,
     measures: plan.measures.map(({ column, measure, parameters }) => ({ measure, as: column, with: parameters })),
     charts: plan.charts,

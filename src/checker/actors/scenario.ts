@@ -75,6 +75,7 @@ function textOfScenario(system: ActorSystem, path: SystemPath, property: string,
     name: `${frame.name}-counterexample`,
     about: `The shortest path on which "${property}" does not hold, found by orrery check.`,
     seed: 1,
+    [drawsKeyOf(system)]: 1,
     roles: rolesOf(system, frame, modelImport),
     nodes: countsOf(system),
     ...frame.sections,
@@ -167,6 +168,12 @@ function faultsOfCrashes(system: ActorSystem, steps: readonly PathStep[], times:
 function rolesOf({ system }: ActorSystem, { builtIn = [] }: ScenarioFrame, modelImport: string): ValueMap {
   const names = new Set(system.nodes.map(({ role }) => role.name));
   return Object.fromEntries([...names].filter((name) => !builtIn.includes(name)).map((name) => [name, modelImport]));
+}
+
+/** A section named `draws` goes before the scenario's key of that name (see `youngerKey` of scenario/registry). */
+function drawsKeyOf({ system }: ActorSystem): string {
+  const isTaken = system.nodes.some(({ role }) => [role, ...role.protocols].some(({ section }) => section?.key === 'draws'));
+  return isTaken ? 'built-in-draws' : 'draws';
 }
 
 function countsOf({ system }: ActorSystem): ValueMap {

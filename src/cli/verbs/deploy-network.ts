@@ -16,6 +16,7 @@ import { nodeIdsOf } from '../../service/roster.ts';
 import { readText } from '../../scenario/load.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { problemText } from '../../scenario/problems.ts';
+import { withDrawsNamed } from '../../scenario/write.ts';
 import { CommandRefused } from '../command-refused.ts';
 import type { DeployFlags, Surroundings } from '../surroundings.ts';
 import { imageOf, isOwnRepository, loadForDeployment, pathInImage, refuseForeignFolder, writeDeployment } from './deployment-folder.ts';
@@ -35,7 +36,7 @@ export async function deployNetwork(scenarios: readonly string[], flags: DeployF
     memoryMib: mebibytesOf(flags.memory ?? '1Gi'),
     nodes: scenario.nodes,
     duties: registry.systems.flatMap(({ duties }) => duties ?? []),
-    scenarioText: await textOf(file!),
+    scenarioText: withDrawsNamed(await textOf(file!), registry),
     overrides: [...flags.set, ...rolesIn(projectFolder, scenario, file!)],
     folder: flags.out,
     isCheckout: isOwnRepository(),
