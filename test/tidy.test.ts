@@ -76,7 +76,9 @@ test('every file of src is reached from the command line, and every file of the 
   const formerPlaces = [...sources.keys()].filter((path) => path.startsWith('src/worlds/') || path.endsWith('/former-names.ts'));
   const models = ['src/checker/linearizable-property.ts', 'src/checker/model-file.ts', ...formerPlaces];
   // What roles of others import, and lists of what ships.
-  const roles = ['src/actors/raft/replica.ts', 'src/actors/registry.ts', 'src/actors/adversaries/registry.ts'];
+  const roles = [
+    'src/actors/raft/replica.ts', 'src/actors/registry.ts', 'src/actors/adversaries/registry.ts', 'src/kernel/well-formed.ts',
+  ];
   // What pages of others import, likewise.
   const pages = ['src/browser/simulator.ts', 'src/browser/worker.ts'];
   expectNone(findDeadFiles(sources, ['src/cli/main.ts', 'page/main.tsx', ...testing, ...models, ...roles, ...pages], 'src/'));

@@ -1,7 +1,7 @@
 import { fc } from '@fast-check/vitest';
 import { describe, expect, it } from 'vitest';
 import { concatBytes, equalBytes, fromHex, toHex } from '../../src/kernel/bytes.ts';
-import { decode, encode } from '../../src/kernel/codec.ts';
+import { decode, decodeToShow, encode } from '../../src/kernel/codec.ts';
 import type { Value, ValueMap } from '../../src/kernel/codec.ts';
 import { compareKeys } from '../../src/kernel/key-orders.ts';
 import { limits } from '../../src/kernel/limits.ts';
@@ -98,6 +98,23 @@ describe('a value', () => {
       expect(isWellFormed(bytes)).toBe(true);
       expect(decode(bytes)).toEqual(withoutMinusZero(value));
     }));
+  });
+
+  it('is read from a range of bytes, and from no byte beyond it', () => {
+    fc.assert(fc.property(anyValue, fc.uint8Array(), (value, around) => {
+      const bytes = concatBytes(around, encode(value), around);
+      const [start, end] = [around.length, bytes.length - around.length];
+      for (const read of [decode, decodeToShow]) {
+        expect(read(bytes, start, end)).toEqual(withoutMinusZero(value));
+        expect([read(bytes, start, end - 1), read(bytes, start, end + 1)]).toEqual([undefined, undefined]);
+      }
+    }));
+  });
+
+  it('keeps its texts, however many similar ones were read before', () => {
+    const changed = (length: number): string[] => Array.from({ length }, (_, place) => `${'a'.repeat(place)}\0`.padEnd(length, 'a'));
+    const texts = ['\uFEFFa', ...Array.from({ length: 120 }, (_, length) => changed(length)).flat(), ''];
+    expect([...texts, ...texts].map(encode).map(decode)).toEqual([...texts, ...texts]);
   });
 
   it('may nest to the limit and no deeper', () => {
