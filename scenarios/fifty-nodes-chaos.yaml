@@ -17,6 +17,8 @@ committee: { heartbeatEvery: 2s, electionTimeout: 6s, checkpointEvery: 2 }
 network: { profile: wan, loss: 0.5% }
 device: { speed: 35000 FLOP/s }
 disk: { save: 60ms }
+# The nodes have joined and elected a leader by then; the first round opens soon after.
+warm: { until: 11s, starts: 8, cold: 10% }
 chaos:
   until: 45s
   strikes: 6..24

@@ -27,6 +27,9 @@ export interface RoleSeen {
 /** By role; roles that no honest node of the run had are left out. */
 export type IntentSeen = Readonly<Record<string, RoleSeen>>;
 
+/** Copies of the marks of a run that is not over. */
+export type SavedMarks = ReadonlyMap<ChartMarks, Pick<ChartMarks, 'taken' | 'answers' | 'starts' | 'points' | 'saves'>>;
+
 /** Watches the roles of runs that are made one after another. */
 export class IntentWatch {
   readonly #watched = new Map<RoleDefinition, WatchedRole>();
@@ -37,6 +40,25 @@ export class IntentWatch {
     if (watched === undefined) this.#watched.set(role, (watched = watchedRole(role)));
     return watched;
   };
+
+  save(): SavedMarks {
+    return new Map(Array.from(this.#watched.values(), ({ watch }) => {
+      const { taken, answers, starts, points, saves } = watch;
+      return [watch, { taken: taken.slice(), answers: answers.slice(), starts, points: new Map(points), saves: new Set(saves) }];
+    }));
+  }
+
+  /** Begins a run with the marks that this watch saved in another. */
+  load(saved: SavedMarks): void {
+    for (const { watch } of this.#watched.values()) watch.clear();
+    for (const [watch, { taken, answers, starts, points, saves }] of saved) {
+      watch.taken.set(taken);
+      watch.answers.set(answers);
+      watch.starts = starts;
+      for (const [point, fired] of points) watch.points.set(point, fired);
+      for (const kind of saves) watch.saves.add(kind);
+    }
+  }
 
   /** What was seen since this was asked last. */
   take(): IntentSeen {

@@ -9,6 +9,7 @@ import { sha256Pure } from '../crypto/digest.ts';
 import { ed25519Pure } from '../crypto/ed25519.ts';
 import type { SignatureScheme } from '../crypto/identity.ts';
 import { SimulatedIdentities } from '../crypto/simulated-identities.ts';
+import type { IntentWatch } from '../host/intent.ts';
 import type { SignerPort } from '../host/ports.ts';
 import type { TaskRunner } from '../host/task-runner.ts';
 import { placeOfThrown, wordsOfThrown } from '../host/thrown-words.ts';
@@ -19,15 +20,18 @@ import type { Sha256 } from '../kernel/blobs.ts';
 import { compareNodeIds, parseNodeId } from '../kernel/ids.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { printable } from '../kernel/plain-words.ts';
+import type { Observation } from '../kernel/properties.ts';
 import { microsPerSecond } from '../kernel/time.ts';
 import { dimensions, writeQuantity } from '../kernel/units.ts';
 import { JudgedRun } from './judged-run.ts';
-import type { FinishedRun } from './judged-run.ts';
+import type { FinishedRun, JudgedRunPorts } from './judged-run.ts';
 import type { RunRecorder, RunWatch } from './recorder.ts';
 import type { RunProgress } from './result.ts';
+import type { StartSlot } from './warm-starts.ts';
 import { prepare } from '../scenario/prepare.ts';
 import type { Prepared, Supplies } from '../scenario/prepare.ts';
 import type { Registry } from '../scenario/registry.ts';
+import { startSeedOf } from '../scenario/resolved.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import type { Witness } from '../simulator/recorder.ts';
 import { decodeRecording, recordingName } from '../simulator/recording.ts';
@@ -63,13 +67,18 @@ export interface ExecutePorts extends Omit<Supplies, 'sha256' | 'publicKeyOf'> {
   /** Steps each input twice and compares, which finds state outside of snapshots. */
   readonly pure: boolean;
   readonly wire?: WireForm | undefined;
+  readonly digest?: JudgedRunPorts['digest'];
+  /** Where the start of a warm run is loaded from, or saved. Not with a recorder, watch or witness, which would miss its events. */
+  readonly start?: StartSlot | undefined;
+  /** The watch behind `honestRole`, whose marks are part of a start. */
+  readonly coverage?: Pick<IntentWatch, 'save' | 'load'>;
 }
 
 /** What a simulated run came to, with figures that only a simulator has. */
 export interface Execution extends FinishedRun {
   readonly bytesByKind: Readonly<Record<string, number>>;
   readonly blobBytesPeak: number;
-  /** Most events that waited in the queue at the end of a slice. */
+  /** Most events that waited in the queue at the end of a batch of events. */
   readonly pendingPeak: number;
 }
 
@@ -89,7 +98,12 @@ const endWords: Readonly<Record<EndReason, string>> = {
   events: 'it had used up its events',
 };
 
-const firstSliceEvents = 500;
+/** Events between two looks at the clock. */
+const batchEvents = 100;
+
+/** A slice also ends by its events, on any clock: the first of 20 ms after 500, and each further one 500 later. */
+const sliceEventsPerSecond = 25_000;
+const sliceEventsMax = 50_000;
 
 class RunningScenario {
   readonly #scenario: ResolvedScenario;
@@ -100,31 +114,43 @@ class RunningScenario {
   readonly #world: SimWorld;
   readonly #began: number;
   readonly #findings: Finding[] = [];
+  readonly #signer: SignerPort;
   #pendingPeak = 0;
+  #sliceEvents = 0;
+  /** While the run is in a start that it will save. */
+  #saving: { readonly slot: StartSlot; readonly untilUs: number; readonly observations: Observation[] } | undefined;
 
   constructor(scenario: ResolvedScenario, registry: Registry, ports: ExecutePorts) {
     this.#scenario = scenario;
     this.#ports = ports;
     this.#began = ports.wallSeconds();
     const { recorder, sha256 = sha256Pure, signatures: scheme = ed25519Pure } = ports;
-    const identities = new SimulatedIdentities({ seed: scenario.seed, sha256, scheme });
+    const identities = new SimulatedIdentities({ seed: startSeedOf(scenario), sha256, scheme });
     const publicKeyOf = (node: NodeId): Uint8Array => identities.publicKeyOf(node);
     this.#blobs = new BlobStore(sha256);
-    this.#prepared = prepare(scenario, registry, { ...ports, sha256, publicKeyOf }, this.#blobs);
-    const { watch, witness } = ports;
+    const saved = ports.start?.saved;
+    this.#prepared = saved?.prepared ?? prepare(scenario, registry, { ...ports, sha256, publicKeyOf }, this.#blobs);
+    const { watch, witness, digest } = ports;
     this.#judged = new JudgedRun(scenario, registry, this.#prepared, {
       sha256,
+      digest,
       ...(recorder === undefined ? {} : { recorder }),
       ...(witness === undefined ? {} : { witness }),
-      ...(watch === undefined ? {} : { onObservation: (one) => watch.observe(one, this.#world.counters) }),
+      onObservation: (one) => {
+        this.#saving?.observations.push(one);
+        watch?.observe(one, this.#world.counters);
+      },
     });
-    this.#world = this.#makeWorld(registry, new RememberingSigner(identities, sha256));
+    this.#signer = saved?.signer ?? new RememberingSigner(identities, sha256);
+    this.#world = this.#makeWorld(registry, this.#signer);
   }
 
   #makeWorld(registry: Registry, signer: SignerPort): SimWorld {
-    const { seed, salt, weather: environment, faults, reseed, buggify, virtualTimeMaxUs, eventsMax, stalledAfterUs } = this.#scenario;
+    const { seed, warm, salt, weather: environment, faults, reseed, buggify, virtualTimeMaxUs, eventsMax, stalledAfterUs } = this.#scenario;
     return new SimWorld({
-      seed, salt, environment, faults, reseed, buggify, virtualTimeMaxUs, eventsMax, stalledAfterUs,
+      seed: startSeedOf(this.#scenario),
+      branch: warm === undefined ? undefined : { atUs: warm.untilUs, seed },
+      salt, environment, faults, reseed, buggify, virtualTimeMaxUs, eventsMax, stalledAfterUs,
       ownRoles: new Set(Object.keys(this.#scenario.roles)),
       nodes: this.#prepared.specifications,
       tasks: registry.tasks,
@@ -169,31 +195,66 @@ class RunningScenario {
 
   /** Advances until the world is done; every way to end early becomes a finding. */
   async #loop(): Promise<{ complete: boolean; because: string }> {
-    const { signal, wallSeconds, yieldTurn, watched = (slice) => slice(), sliceSecondsMax = 0.02 } = this.#ports;
-    let sliceEvents = firstSliceEvents;
+    const { signal, yieldTurn, watched = (slice) => slice() } = this.#ports;
     try {
-      this.#world.begin();
+      this.#begin();
     } catch (error) {
       return this.#crashed(error);
     }
     for (;;) {
       if (signal.aborted) return this.#interrupted();
-      const from = wallSeconds();
       let progress: Progress;
       try {
-        progress = watched(() => this.#world.advance(sliceEvents));
+        progress = watched(() => this.#slice());
         if (progress.kind === 'waiting') await orAborted(progress.job.ready(), signal);
       } catch (error) {
         return this.#crashed(error);
       }
-      this.#pendingPeak = Math.max(this.#pendingPeak, this.#world.pending);
       this.#progress();
       if (progress.kind === 'done') return this.#done(progress.why);
       if (progress.kind === 'waiting') continue;
-      const seconds = wallSeconds() - from;
-      sliceEvents = seconds > sliceSecondsMax ? Math.max(50, Math.floor(sliceEvents / 2)) : Math.min(50_000, sliceEvents + 500);
       await yieldTurn();
     }
+  }
+
+  #begin(): void {
+    const [{ start: slot, coverage }, { warm }] = [this.#ports, this.#scenario];
+    const saved = slot?.saved;
+    if (saved === undefined) {
+      if (slot !== undefined && warm !== undefined) this.#saving = { slot, untilUs: warm.untilUs, observations: [] };
+      return this.#world.begin();
+    }
+    this.#world.load(saved.world);
+    this.#judged.load(saved.judged);
+    if (saved.coverage !== undefined) coverage?.load(saved.coverage);
+  }
+
+  /** Advances for the time of a slice. Each slice costs the watchdog a thread, so a short run should be a single one. */
+  #slice(): Progress {
+    const { wallSeconds, sliceSecondsMax = 0.02 } = this.#ports;
+    const end = wallSeconds() + sliceSecondsMax;
+    this.#sliceEvents = Math.min(sliceEventsMax, this.#sliceEvents + sliceSecondsMax * sliceEventsPerSecond);
+    for (let events = batchEvents; ; events += batchEvents) {
+      const progress = this.#advance(batchEvents);
+      this.#pendingPeak = Math.max(this.#pendingPeak, this.#world.pending);
+      if (progress.kind !== 'budget' || events >= this.#sliceEvents || wallSeconds() >= end) return progress;
+    }
+  }
+
+  /** Handles some events, and saves the start when the run has come to its end. */
+  #advance(events: number): Progress {
+    const world = this.#world;
+    if (this.#saving === undefined) return world.advance(events);
+    const { slot, untilUs, observations } = this.#saving;
+    const progress = world.advance(events, untilUs);
+    const size = { inputs: world.counters.inputs, blobBytes: this.#blobs.residentBytesPeak };
+    if (!slot.fits(size)) this.#saving = undefined;
+    else if (progress.kind === 'budget' && (world.nextAt ?? Infinity) >= untilUs) {
+      const [judged, coverage] = [this.#judged.save(observations), this.#ports.coverage?.save()];
+      slot.keep({ prepared: this.#prepared, signer: this.#signer, world: world.save(), judged, coverage }, size);
+      this.#saving = undefined;
+    }
+    return progress;
   }
 
   #finding(verdict: Finding['class'], message: string, node: string): void {
@@ -265,7 +326,8 @@ const groupsMax = 12;
 /** A line for each group of nodes of a role that are in the same states, `unfinished` nodes first. */
 export function waitingWords(waits: readonly WaitingNode[], unfinished: readonly NodeId[]): readonly string[] {
   const groups = new Map<string, { readonly states: string; readonly nodes: NodeId[] }>();
-  const rank = ({ node }: WaitingNode): number => (unfinished.includes(node) ? 0 : 1);
+  const awaited = new Set(unfinished);
+  const rank = ({ node }: WaitingNode): number => (awaited.has(node) ? 0 : 1);
   for (const wait of [...waits].sort((a, b) => rank(a) - rank(b) || compareNodeIds(a.node, b.node))) {
     const states = printable(wait.states.join(', '));
     const key = `${parseNodeId(wait.node)?.role ?? wait.node} ${states}`;

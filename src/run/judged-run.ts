@@ -11,7 +11,7 @@ import type { EvaluationSummary } from '../judge/evaluate.ts';
 import { recordKinds } from '../judge/trace-format.ts';
 import type { RecordKind, TraceHeader } from '../judge/trace-format.ts';
 import { TraceWriter } from '../judge/trace.ts';
-import type { TraceHashes } from '../judge/trace.ts';
+import type { TraceHashes, TraceWriterOptions } from '../judge/trace.ts';
 import type { Finding } from '../judge/verdict.ts';
 import type { BlobStore, Sha256 } from '../kernel/blobs.ts';
 import type { Value } from '../kernel/codec.ts';
@@ -34,10 +34,18 @@ import type { RunProgress } from './result.ts';
 
 export interface JudgedRunPorts {
   readonly sha256: Sha256;
+  readonly digest?: TraceWriterOptions['digest'];
   /** Keeps what is judged, as a folder. */
   readonly recorder?: RunRecorder;
   readonly witness?: Witness;
   readonly onObservation?: (observation: Observation) => void;
+}
+
+/** What was judged of the start of a run. Properties may keep any state, so they are given its observations again. */
+export interface JudgedStart {
+  readonly trace: Value;
+  readonly causes: Value;
+  readonly observations: readonly Observation[];
 }
 
 /** How a run ended, for promises that were not kept in time. */
@@ -91,6 +99,7 @@ export class JudgedRun {
     this.#writer = new TraceWriter({
       header: headerOf(scenario, prepared),
       sha256,
+      digest: ports.digest,
       ...(recorder === undefined ? {} : { onSegment: (segment) => recorder.appendSegment(segment) }),
     });
     recorder?.openTrace(this.#writer);
@@ -138,6 +147,18 @@ export class JudgedRun {
     this.#outcome.observe(observation);
     this.#ports.recorder?.observe(observation);
     this.#ports.onObservation?.(observation);
+  }
+
+  /** `observations` are all that the run has made. */
+  save(observations: readonly Observation[]): JudgedStart {
+    return { trace: this.#writer.save(), causes: this.#causes.save(), observations };
+  }
+
+  /** Takes the start of another run for that of this one, which has not begun. */
+  load({ trace, causes, observations }: JudgedStart): void {
+    this.#writer.load(trace);
+    this.#causes.load(causes);
+    for (const observation of observations) this.#observe(observation);
   }
 
   /** The latest model by its SHA-256; null where there is none yet. */

@@ -31,6 +31,8 @@ export class OutcomeWatch {
   readonly #latest: Record<string, number> = {};
   readonly #roundsMax: number | null;
   readonly #progress: ProgressDefinition | undefined;
+  /** The kinds that are read here; most observations are of others. */
+  readonly #kinds: ReadonlySet<string | undefined>;
   #opened: number | null = null;
   #finished: number | null = null;
   #model: string | null = null;
@@ -48,11 +50,13 @@ export class OutcomeWatch {
     this.#progress = vocabulary.progress;
     this.#quality = registry.systems.find(({ progress }) => progress?.quality !== undefined)?.progress?.quality ?? '';
     if (this.#protocol !== undefined) this.#finished = 0;
+    const outcome = this.#protocol?.outcome;
+    this.#kinds = new Set([...this.#measures.keys(), this.#progress?.opened, outcome?.kind, outcome?.stopped?.kind]);
   }
 
   observe(observation: Observation): void {
     const { kind, data, honest } = observation;
-    if (!honest) return;
+    if (!honest || !this.#kinds.has(kind)) return;
     for (const { name, field } of this.#measures.get(kind) ?? []) {
       const value = data[field];
       if (typeof value === 'number') this.#latest[name] = value;

@@ -7,6 +7,7 @@ import type { NodeId } from '../kernel/ids.ts';
 import { prepare } from '../scenario/prepare.ts';
 import type { Supplies } from '../scenario/prepare.ts';
 import type { Registry } from '../scenario/registry.ts';
+import { startSeedOf } from '../scenario/resolved.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 
 export interface CastSupplies extends Pick<Supplies, 'files' | 'gunzip' | 'sha256'> {
@@ -15,7 +16,7 @@ export interface CastSupplies extends Pick<Supplies, 'files' | 'gunzip' | 'sha25
 
 export function simulatedCast(scenario: ResolvedScenario, registry: Registry, supplies: CastSupplies): readonly NodeSpecification[] {
   const { sha256, signatures: scheme } = supplies;
-  const identities = new SimulatedIdentities({ seed: scenario.seed, sha256, scheme });
+  const identities = new SimulatedIdentities({ seed: startSeedOf(scenario), sha256, scheme });
   const publicKeyOf = (node: NodeId): Uint8Array => identities.publicKeyOf(node);
   return prepare(scenario, registry, { ...supplies, publicKeyOf }, new BlobStore(sha256)).specifications;
 }

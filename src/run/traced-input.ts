@@ -21,8 +21,10 @@ import { bytesToSign } from '../protocols/signed-frames.ts';
 export class TracedInputs {
   readonly #identities: SimulatedIdentities;
 
-  /** `seed` is that of the trace's header. */
-  constructor({ seed }: { readonly seed: number }) {
+  /** Takes the trace's header. The keys of a warm run follow from the seed of its start. */
+  constructor(header: { readonly seed: number; readonly scenario?: Value }) {
+    const ofStart = (header.scenario as { readonly warm?: { readonly seed?: unknown } } | undefined)?.warm?.seed;
+    const seed = typeof ofStart === 'number' ? ofStart : header.seed;
     this.#identities = new SimulatedIdentities({ seed, sha256: sha256Pure, scheme: ed25519Pure });
   }
 

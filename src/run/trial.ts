@@ -26,6 +26,7 @@ import type { ResolvedScenario } from '../scenario/resolved.ts';
 import type { RunProgress } from './result.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import { watched } from '../platform/watchdog.ts';
+import { WarmStarts } from './warm-starts.ts';
 
 /**
  * A trial's progress is not shown, and each slice costs a thread for its watchdog, which waits for a processor
@@ -47,15 +48,20 @@ export interface TrialOptions {
   readonly onProgress?: (progress: RunProgress) => void;
   /** Sees what the run takes of its roles' charts. */
   readonly intent?: IntentWatch;
+  /** As in a hunt: the hashes are fingerprints, and a warm start is restored where this runner has simulated it before. */
+  readonly quick?: boolean;
 }
 
 /** Executes scenarios with one memory of task results. The learning backend must have been started. */
 export class TrialRunner {
   readonly #cache = new TaskCache({ sha256: sha256Node, numerics, bytesMax: cacheBytesMax });
+  /** By registry, of which each scenario of a hunt and each mutant has its own. */
+  readonly #starts = new WeakMap<Registry, WarmStarts>();
 
   /** Executes a scenario. Throws `SectionRefused`, and any error of Orrery's own outside of the run itself. */
   execute(scenario: ResolvedScenario, options: TrialOptions): Promise<Execution> {
-    const { registry, files, watch, witness, recorder, signal, intent, onProgress = () => {} } = options;
+    const { registry, files, watch, witness, recorder, signal, intent, quick = false, onProgress = () => {} } = options;
+    const restores = quick && (watch ?? witness ?? recorder) === undefined;
     return execute(scenario, registry, {
       files,
       gunzip: gunzipData,
@@ -70,10 +76,18 @@ export class TrialRunner {
       ...(watch === undefined ? {} : { watch }),
       ...(witness === undefined ? {} : { witness }),
       ...(recorder === undefined ? {} : { recorder }),
-      ...(intent === undefined ? {} : { honestRole: intent.honestRole }),
+      ...(intent === undefined ? {} : { honestRole: intent.honestRole, coverage: intent }),
+      digest: quick ? 'fingerprint' : 'sha256',
+      start: restores ? this.#startsOf(registry).slotOf(scenario, [files, intent]) : undefined,
       watched,
       pure: false,
     });
+  }
+
+  #startsOf(registry: Registry): WarmStarts {
+    let starts = this.#starts.get(registry);
+    if (starts === undefined) this.#starts.set(registry, (starts = new WarmStarts()));
+    return starts;
   }
 
   #runner(blobs: BlobStore): TaskRunner {

@@ -44,8 +44,18 @@ export function prepare(scenario: ResolvedScenario, registry: Registry, supplies
   const sections = prepareSections(scenario, registry, supplies, blobs);
   const specifications = specificationsOf(scenario, registry, sections, supplies);
   const data: Record<string, string> = {};
-  for (const [name, bytes] of supplies.files) data[name] = toHex(supplies.sha256(bytes));
+  for (const [name, bytes] of supplies.files) data[name] = digestOfFile(bytes, supplies.sha256);
   return { specifications, sections, data, pinned: Object.values(sections) };
+}
+
+/** Every run of a hunt or study is given the same bytes, which may be hundreds of megabytes. */
+const fileDigests = new WeakMap<Uint8Array, string>();
+
+/** The SHA-256 of a data file in hexadecimal. Its bytes must not change afterwards. */
+export function digestOfFile(bytes: Uint8Array, sha256: Sha256): string {
+  let digest = fileDigests.get(bytes);
+  if (digest === undefined) fileDigests.set(bytes, (digest = toHex(sha256(bytes))));
+  return digest;
 }
 
 /** How many nodes each role has, and their ids. */
@@ -66,7 +76,7 @@ export function prepareSections(
   { files, gunzip }: Pick<Supplies, 'files' | 'gunzip'>,
   blobs: Pick<BlobStore, 'put'>,
 ): Record<string, ValueMap> {
-  const { counts } = membersOf(scenario);
+  const counts = Object.fromEntries(Object.entries(scenario.nodes).map(([role, { length }]) => [role, length]));
   const sections: Record<string, ValueMap> = {};
   for (const [key, section] of Object.entries(scenario.sections)) {
     const definition = present(registry.sections.get(key), `the section "${key}"`);

@@ -84,7 +84,7 @@ export const houseKeys: ReadonlySet<string> = new Set([
 ]);
 
 /** Keys of every scenario that are younger than `houseKeys`, so that users' roles may have sections of these names. */
-export type YoungerKey = 'dataFolder' | 'draws';
+export type YoungerKey = 'dataFolder' | 'draws' | 'warm';
 
 /** How a scenario writes a younger key: a section of that name goes first, and the key is then `built-in-NAME`. */
 export const youngerKey = (name: YoungerKey, { sections }: Pick<Registry, 'sections'>): string =>

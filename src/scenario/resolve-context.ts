@@ -15,6 +15,8 @@ export interface ResolveContext {
   readonly sections: Readonly<Record<string, ValueMap>>;
   /** Seed and salt of the run. */
   readonly key: DrawKey;
+  /** The same with the seed that the run begins with, which is another one for a warm run. */
+  readonly startKey: DrawKey;
   /** Decides who lives in which region. */
   readonly latency: Latency;
   readonly report: ReportProblem;

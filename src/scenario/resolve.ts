@@ -13,20 +13,22 @@ import type { Micros } from '../kernel/time.ts';
 import { dimensions, writeQuantity } from '../kernel/units.ts';
 import { dataFolderKey, vocabularyOf, youngerKey } from './registry.ts';
 import type { Registry } from './registry.ts';
-import type { ResolvedScenario } from './resolved.ts';
+import type { ResolvedScenario, WarmStart } from './resolved.ts';
 import { checkTogether } from './bounds.ts';
 import { drawChaos } from './chaos/draw.ts';
 import { readChaos } from './chaos/read.ts';
 import { decodeSource } from './decode-source.ts';
 import { resolveExpectations } from './expectations.ts';
 import { resolveFaults } from './faults.ts';
-import { withOverride } from './overrides.ts';
+import { withOverride, withSeed } from './overrides.ts';
 import { inOrderOfPlace } from './problems.ts';
 import type { KeyPath, Problem } from './problems.ts';
 import type { ResolveContext } from './resolve-context.ts';
 import { decodeStrictly } from './schema-problems.ts';
 import { nodeAt, parseSource, placeOf } from './source.ts';
 import type { SourceNode } from './source.ts';
+import { checkWarm, warmStartOf } from './warm.ts';
+import type { WarmWords } from './warm.ts';
 import { resolveWrap } from './wrap.ts';
 import { resolveEnvironment } from './environment.ts';
 import { scenarioSchema } from './words.ts';
@@ -82,6 +84,13 @@ export function resolveScenario(root: SourceNode, registry: Registry, options: R
   return new Resolver(decoded.root, registry, options).resolve(decoded.value as ScenarioWords & Record<string, unknown>);
 }
 
+/** Decodes an opened file once, and resolves it for any seed in the place of its own, as a hunt does. */
+export function resolverOfSeeds(root: SourceNode, registry: Registry): (seed: number) => Resolution {
+  const decoded = decodeSource(scenarioSchema(registry), withSeed(root, 1));
+  if (decoded.kind === 'refused') return () => decoded;
+  return (seed) => new Resolver(decoded.root, registry, {}).resolve({ ...(decoded.value as ScenarioWords), seed });
+}
+
 class Resolver {
   readonly #root: SourceNode;
   readonly #registry: Registry;
@@ -107,11 +116,13 @@ class Resolver {
     const sections = this.#sections(words, vocabulary);
     const virtualTimeMaxUs = this.#virtualTime(words);
     const environment = resolveEnvironment(words, this.#report);
+    const warm = this.#warm(words, seed, virtualTimeMaxUs);
     const context: ResolveContext = {
       nodes: new Map(present.map((role) => [role, nodes[role]!.map((index) => makeNodeId(role, index))])),
       vocabulary,
       sections,
       key: seedKey(seed, salt),
+      startKey: seedKey(warm?.seed ?? seed, salt),
       latency: environment.network.latency,
       report: this.#report,
     };
@@ -122,13 +133,14 @@ class Resolver {
       seed,
       salt,
       ...(words[youngerKey('draws', this.#registry)] === 2 ? { draws: 2 } : {}),
+      ...(warm === undefined ? {} : { warm }),
       world: this.#options.world ?? words.world ?? 'sim',
       nodes,
       roles: words.roles ?? {},
       sections,
       weather: environment,
-      wrap: resolveWrap(words.wrap ?? {}, expect, context),
-      faults: this.#faults(words, virtualTimeMaxUs, context),
+      wrap: resolveWrap(words.wrap ?? {}, expect, { ...context, key: context.startKey }),
+      faults: this.#faults(words, warm?.untilUs ?? 0, virtualTimeMaxUs, context),
       reseed: resolveReseed(words.reseed),
       ...this.#buggify(words),
       ...this.#recording(words),
@@ -147,14 +159,27 @@ class Resolver {
     return { kind: 'resolved', scenario, root: this.#root };
   }
 
-  /** The faults of the file, and after them those that chaos draws. */
-  #faults(words: ScenarioWords, virtualTimeMaxUs: number, context: ResolveContext): ResolvedScenario['faults'] {
+  /** The start that this seed shares with others. Live runs, and those that re-create one, are cold. */
+  #warm(words: ScenarioWords & Record<string, unknown>, seed: number, virtualTimeMaxUs: Micros): WarmStart | undefined {
+    const key = youngerKey('warm', this.#registry);
+    const warm = words[key] as WarmWords | undefined;
+    if (warm === undefined) return undefined;
+    checkWarm(warm, virtualTimeMaxUs, (path, message) => this.#report([key, ...path], message));
+    const { chaos, recording, world } = words;
+    // Chaos that ends within the start asks for faults there, which only cold runs have.
+    if (chaos !== undefined && warm.until + chaos.lasting.min > chaos.until) return undefined;
+    const isSimulated = (this.#options.world ?? world ?? 'sim') === 'sim' && recording === undefined;
+    return isSimulated ? warmStartOf(warm, seed) : undefined;
+  }
+
+  /** The faults of the file, and after them those that chaos draws from `fromUs` on. */
+  #faults(words: ScenarioWords, fromUs: Micros, virtualTimeMaxUs: number, context: ResolveContext): ResolvedScenario['faults'] {
     const written = resolveFaults(words.faults ?? [], virtualTimeMaxUs, context);
     if (words.chaos === undefined) return written;
     const plan = readChaos(words.chaos, virtualTimeMaxUs, context);
     // Mistakes in the file would only be reported again, for faults that the file does not contain.
     if (this.#problems.length > 0) return written;
-    const drawn = drawChaos(plan, context);
+    const drawn = drawChaos(plan, context, fromUs);
     const taken = new Set(drawn.map(({ id }) => id));
     for (const [index, { id }] of written.entries()) {
       if (taken.has(id)) this.#report(['faults', index, 'id'], `the id "${id}" is that of a fault which chaos draws`);

@@ -38,6 +38,15 @@ export interface Wrap {
   readonly options: OptionValues;
 }
 
+/** The start that a run shares with other seeds: until `untilUs` it draws from this seed. */
+export interface WarmStart {
+  readonly untilUs: Micros;
+  readonly seed: number;
+}
+
+/** The seed that a run begins with. It decides what stays for the whole run: keys, clocks, devices, regions, adversaries. */
+export const startSeedOf = ({ seed, warm }: Pick<ResolvedScenario, 'seed' | 'warm'>): number => warm?.seed ?? seed;
+
 export interface ResolvedScenario {
   readonly name: string;
   readonly about: string;
@@ -45,6 +54,8 @@ export interface ResolvedScenario {
   readonly salt: number;
   /** The version of random draws. Left out for version 1, so that its trace headers and ids are those of runs that named none. */
   readonly draws?: 2;
+  /** Left out for a cold run. */
+  readonly warm?: WarmStart;
   readonly world: 'sim' | 'memory' | 'tcp';
   /** Indices of the nodes of each role, in order; shrinking leaves gaps. */
   readonly nodes: Readonly<Record<string, readonly number[]>>;

@@ -56,7 +56,7 @@ function selectedBy(key: string, value: unknown, place: SelectorPlace, context: 
 
 /** All nodes in a region of the latency table: a zone that fails as a whole. */
 function inRegion(region: string, path: KeyPath, context: ResolveContext): readonly NodeId[] {
-  const { latency, key } = context;
+  const { latency, startKey } = context;
   if (latency.kind !== 'regions') {
     context.report(path, 'selects by region, and the network has none: network.latency.regions names them');
     return [];
@@ -65,7 +65,7 @@ function inRegion(region: string, path: KeyPath, context: ResolveContext): reado
     reportUnknown(context, path, 'region', region, latency.regions);
     return [];
   }
-  const nodes = allNodes(context).filter((node) => latency.regions[regionOf(latency, regionKey(key, node))] === region);
+  const nodes = allNodes(context).filter((node) => latency.regions[regionOf(latency, regionKey(startKey, node))] === region);
   if (nodes.length === 0) context.report(path, `matches nothing: no node lives in ${region} with this seed`);
   return nodes;
 }

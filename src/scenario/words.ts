@@ -18,6 +18,7 @@ import type { ExpectationWords } from './expectations.ts';
 import { faultWords, reseedWords } from './fault-words.ts';
 import type { FaultWords } from './fault-words.ts';
 import { environmentWords } from './environment.ts';
+import { warmWords } from './warm.ts';
 import { wrapWords } from './wrap.ts';
 import type { WrapWords } from './wrap.ts';
 
@@ -121,6 +122,7 @@ function makeSchema(registry: Registry): LooseSchema {
   const younger = {
     [dataFolderKey(registry)]: dataFolderWord,
     [youngerKey('draws', registry)]: drawsWord,
+    [youngerKey('warm', registry)]: optional(warmWords),
   };
   return Schema.Struct({ ...house, ...sections, ...younger }) as unknown as LooseSchema;
 }

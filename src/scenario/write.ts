@@ -47,12 +47,14 @@ export type PlainValue = null | boolean | number | string | readonly PlainValue[
 
 /** The words of a resolved scenario, every default among them. */
 export function scenarioWordsOf(scenario: ResolvedScenario, registry: Registry): PlainWords {
+  const { warm } = scenario;
   const words = {
     name: scenario.name,
     about: scenario.about,
     seed: scenario.seed,
     salt: scenario.salt,
     [youngerKey('draws', registry)]: scenario.draws ?? 1,
+    ...(warm === undefined ? {} : { [youngerKey('warm', registry)]: { until: warm.untilUs, seed: warm.seed } }),
     world: scenario.world,
     nodes: Object.fromEntries(Object.entries(scenario.nodes).map(([role, indices]) => [role, nodeWordsOf(indices)])),
     roles: scenario.roles,

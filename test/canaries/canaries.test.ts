@@ -4,10 +4,11 @@
  */
 import { globSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { describe, expect, test } from 'vitest';
+import { assert, describe, expect, test } from 'vitest';
 import { systems } from '../../src/actors/systems.ts';
 import { loadScenario } from '../../src/scenario/load.ts';
 import { TrialRunner, trialEnd } from '../../src/run/trial.ts';
+import { resolverOfSeeds } from '../../src/scenario/resolve.ts';
 import { canaries, canaryPath } from '../support/canaries.ts';
 import { seedsFrom } from '../support/shipped-scenarios.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
@@ -40,6 +41,22 @@ describe.each(canaries)('$name', (canary) => {
       return;
     }
     expect.unreachable(`${canary.name} was not found by ${budget} seeds`);
+  });
+
+  test('is found within as many seeds by a warm hunt', async () => {
+    const loaded = await loadScenario({ file: canaryPath(canary), overrides: ['warm={ until: 500ms, starts: 2, cold: 0% }'], systems });
+    assert(loaded.kind === 'loaded');
+    const [resolve, files] = [resolverOfSeeds(loaded.root, loaded.registry), new Map<string, Uint8Array>()];
+    for (const seed of seedsFrom(1, budget)) {
+      const run = resolve(seed);
+      assert(run.kind === 'resolved' && run.scenario.warm !== undefined);
+      const { verdict, findings } = trialEnd(await runner.execute(run.scenario, { registry: loaded.registry, files, quick: true }));
+      // The first two seeds simulate the starts; only runs that restore one count.
+      if (verdict === 'pass' || seed <= 2) continue;
+      expect([verdict, findings[0]!.property]).toEqual([canary.verdict, canary.property]);
+      return;
+    }
+    expect.unreachable(`${canary.name} was not found by ${budget} warm seeds`);
   });
 
   test('fails in the same way in the small scenario that was made of it and kept, and is mended there, too', async () => {

@@ -3,12 +3,15 @@
  *
  * The planner, a local hunt or a worker of a queue, gives work by a source and takes entries by a
  * sink. A process calls neither of them twice at a time, but a sink is called for several
- * processes.
+ * processes. A run gives a fingerprint; one that fails is made again in full before the sink learns of it.
  */
+import { isDeepStrictEqual } from 'node:util';
 import { lostFigures } from '../processes/lost.ts';
 import { makeRuns } from '../processes/worker-pool.ts';
 import type { LostRun, MadeRun, OrderedRun } from '../processes/worker-pool.ts';
+import { asNondeterministic, endWordsOf } from '../results/entry.ts';
 import type { LedgerEntry } from '../results/entry.ts';
+import { isFailedRun } from './tally.ts';
 import { huntKey } from './work.ts';
 import type { HuntPlan, HuntWork, RunSink, WorkSource } from './work.ts';
 
@@ -58,12 +61,32 @@ export async function makeWork(
     attempts: 1,
     ...('lost' in outcome ? { id: noId, ...lostFigures(outcome) } : { id: outcome.id ?? noId, ...outcome.figures }),
   });
+  // Orders of their own, so that each has the whole time of a run.
+  const inFull: OrderedRun[] = [];
   const take = oneByOne(source, ({ scenario, seed }): OrderedRun => ({
     order: { kind: 'seed', source: scenario, seed },
-    ended: (outcome) => sink.ended(entryOf(scenario, seed, outcome)),
+    ended: async (outcome) => {
+      const entry = entryOf(scenario, seed, outcome);
+      if (entry.trace === null || !isFailedRun(entry)) return sink.ended(entry);
+      inFull.push({
+        order: { kind: 'seed', source: scenario, seed, inFull: true },
+        ended: (again) => sink.ended(confirmed(entry, entryOf(scenario, seed, again))),
+      });
+    },
   }));
   const setup = { kind: 'setup', scenarios, dataFolder: dataFolder ?? null, measures: [], watchIntent: true } as const;
-  await makeRuns(take, { jobs, setup, timeMsMax, memoryMebibytes, signal });
+  await makeRuns(() => inFull.shift() ?? take(), { jobs, setup, timeMsMax, memoryMebibytes, signal });
+}
+
+/** What two runs of one seed agree in, whichever digests they have. */
+const repeatedFields = ['verdict', 'events', 'virtualUs', 'shape', 'faultHits', 'sometimes'] as const;
+
+/** The entry of a failed run that was made again in full: that of the second run, or an alarm where it went otherwise. */
+function confirmed(first: LedgerEntry, full: LedgerEntry): LedgerEntry {
+  const differing = repeatedFields.filter((field) => !isDeepStrictEqual(first[field], full[field]));
+  if (full.verdict === 'lost' || differing.length === 0) return full;
+  return asNondeterministic(full, `the run ended as ${endWordsOf(first)}, and made again in full as ${endWordsOf(full)} `
+    + `(they differ in ${differing.join(', ')}): look for state that a role or property keeps between runs, with orrery run --twice`);
 }
 
 type OneSeed = { readonly scenario: number; readonly seed: number };

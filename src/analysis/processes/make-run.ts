@@ -26,6 +26,8 @@ export interface MakeRunOptions {
   readonly measures: readonly ChosenMeasure[];
   /** Whether coverage of the charts is watched. */
   readonly watchIntent?: boolean;
+  /** See `TrialOptions.quick`. */
+  readonly quick?: boolean;
 }
 
 /** Makes runs one after another, with one memory of task results. */
@@ -34,12 +36,15 @@ export class RunMaker {
   readonly #intent = new IntentWatch();
 
   /** Makes a run. Throws only for bugs of Orrery outside of the run itself. */
-  async make(scenario: ResolvedScenario, { registry, files, measures, watchIntent = false }: MakeRunOptions): Promise<RunFigures> {
+  async make(scenario: ResolvedScenario, options: MakeRunOptions): Promise<RunFigures> {
+    const { registry, files, measures, watchIntent = false, quick = false } = options;
     const watches = measures.map((chosen) => startWatch(chosen, registry));
     const from = performance.now();
     try {
       const execution = await this.#trials.execute(scenario, {
-        registry, files, watch: togetherOf(watches), ...(watchIntent ? { intent: this.#intent } : {}),
+        registry, files, quick,
+        ...(watches.length === 0 ? {} : { watch: togetherOf(watches) }),
+        ...(watchIntent ? { intent: this.#intent } : {}),
       });
       return { ...figuresOf(scenario, execution, measures, watches), intent: watchIntent ? this.#intent.take() : {} };
     } catch (error) {

@@ -6,7 +6,6 @@
  */
 import { systems } from '../../actors/systems.ts';
 import { assert } from '../../kernel/assert.ts';
-import { toHex } from '../../kernel/bytes.ts';
 import { dataFileNames, readDataFiles } from '../../scenario/data/data-files.ts';
 import { runIdOf } from '../../scenario/identity.ts';
 import { withMutant } from '../mutation/mutants.ts';
@@ -15,9 +14,10 @@ import { createRegistry, withRoles } from '../../scenario/registry.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { importKnownRole, roleFileDigest } from '../../scenario/role-files.ts';
+import { digestOfFile } from '../../scenario/prepare.ts';
 import { problemText } from '../../scenario/problems.ts';
-import { openScenario, resolveScenario } from '../../scenario/resolve.ts';
-import { withSeed } from '../../scenario/overrides.ts';
+import { openScenario, resolverOfSeeds } from '../../scenario/resolve.ts';
+import type { Resolution } from '../../scenario/resolve.ts';
 import { nodeAt, plainValue } from '../../scenario/source.ts';
 import type { SourceNode } from '../../scenario/source.ts';
 import { sha256Node } from '../../platform/sha256.ts';
@@ -30,12 +30,12 @@ export type ResolvedRun =
 
 export class PreparedSource {
   readonly registry: Registry;
-  #root: SourceNode | null;
+  readonly #root: SourceNode | null;
   readonly #dataFolder: string | undefined;
   readonly #file: string;
   readonly #roleDigests: readonly Uint8Array[];
   readonly #filesRead = new Map<string, ReadonlyMap<string, Uint8Array>>();
-  readonly #digests = new Map<Uint8Array, string>();
+  #resolver: ((seed: number) => Resolution) | undefined;
   #mutated: { readonly key: string; readonly registry: Registry } | undefined;
 
   private constructor(
@@ -69,12 +69,9 @@ export class PreparedSource {
   /** The scenario with a seed in the place of its own. What only some seeds make wrong is an end of the run. */
   resolve(seed: number): ResolvedRun {
     assert(this.#root !== null, 'runs of this source come resolved');
-    const resolution = resolveScenario(withSeed(this.#root, seed), this.registry);
-    if (resolution.kind === 'resolved') {
-      // What was typed otherwise than the schema wants it is found out once.
-      this.#root = resolution.root;
-      return resolution;
-    }
+    this.#resolver ??= resolverOfSeeds(this.#root, this.registry);
+    const resolution = this.#resolver(seed);
+    if (resolution.kind === 'resolved') return resolution;
     return { kind: 'refused', figures: refusedFigures(resolution.problems.map(problemText).join('; '), 0) };
   }
 
@@ -92,14 +89,8 @@ export class PreparedSource {
 
   /** The run's id, the same that `orrery run` gives it. */
   idOf(scenario: ResolvedScenario, files: ReadonlyMap<string, Uint8Array>): string {
-    const data = Object.fromEntries([...files].map(([name, bytes]) => [name, this.#digestOf(bytes)]));
+    const data = Object.fromEntries([...files].map(([name, bytes]) => [name, digestOfFile(bytes, sha256Node)]));
     return runIdOf(scenario, this.#roleDigests, data);
-  }
-
-  #digestOf(bytes: Uint8Array): string {
-    const known = this.#digests.get(bytes) ?? toHex(sha256Node(bytes));
-    this.#digests.set(bytes, known);
-    return known;
   }
 }
 

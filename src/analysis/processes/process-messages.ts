@@ -30,7 +30,8 @@ export interface ProcessSetup {
 /** One run to be made: of a scenario that is resolved already, or of a source and a seed. */
 export type RunOrder =
   | { readonly kind: 'resolved'; readonly scenario: ResolvedScenario }
-  | { readonly kind: 'seed'; readonly source: number; readonly seed: number; readonly mutant?: MutantChange };
+  /** It gives a fingerprint, unless it is made `inFull`: from its first event, and with the SHA-256 of its trace. */
+  | { readonly kind: 'seed'; readonly source: number; readonly seed: number; readonly mutant?: MutantChange; readonly inFull?: true };
 
 export type ToProcess = ProcessSetup | { readonly kind: 'run'; readonly order: RunOrder };
 

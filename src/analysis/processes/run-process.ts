@@ -44,7 +44,7 @@ async function makeRun(order: RunOrder): Promise<FromProcess> {
   const id = source.idOf(resolved.scenario, files);
   const registry = order.mutant === undefined ? source.registry : source.mutated(order.mutant);
   // A mutant's chart is another one; what it takes says nothing about the role.
-  const options = { registry, files, measures, watchIntent: watchIntent && order.mutant === undefined };
+  const options = { registry, files, measures, watchIntent: watchIntent && order.mutant === undefined, quick: order.inFull !== true };
   const figures = await maker.make(resolved.scenario, options);
   return { kind: 'ended', id, figures };
 }

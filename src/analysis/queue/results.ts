@@ -95,7 +95,8 @@ export class ResultTable {
 
 /**
  * The row that stands after the statement is what `standing` returns, with its lock held, so that two
- * workers who write one key at one time cannot miss each other.
+ * workers who write one key at one time cannot miss each other. A fingerprint is compared with
+ * fingerprints only; beside a SHA-256 the verdicts decide, as in the ledger.
  */
 const writeStatement = `
   WITH standing AS (
@@ -106,13 +107,13 @@ const writeStatement = `
       trace = CASE WHEN r.verdict = 'lost' THEN excluded.trace ELSE r.trace END,
       entry = CASE WHEN r.verdict = 'lost' THEN excluded.entry ELSE r.entry END,
       worker = CASE WHEN r.verdict = 'lost' THEN excluded.worker ELSE r.worker END
-    RETURNING trace
+    RETURNING trace <> $5::text AND (length(trace) = length($5::text) OR verdict <> $4::text) AS differs
   ), alarm AS (
     INSERT INTO ${resultsSchema}.alarms (code, scenario, seed, trace, entry, worker)
-    SELECT $1::text, $2::text, $3::bigint, $5::text, $6::text, $7::text FROM standing WHERE standing.trace <> $5::text
+    SELECT $1::text, $2::text, $3::bigint, $5::text, $6::text, $7::text FROM standing WHERE differs
     ON CONFLICT DO NOTHING
   )
-  SELECT coalesce(trace <> $5::text, false) AS differs FROM standing
+  SELECT coalesce(differs, false) AS differs FROM standing
 `;
 
 /**

@@ -10,6 +10,8 @@ import { exitCodes } from '../../judge/verdict.ts';
 import type { VerdictClass } from '../../judge/verdict.ts';
 
 const Digest = Schema.String.check(Schema.isPattern(/^[0-9a-f]{64}$/u));
+/** A SHA-256, or the fingerprint of 128 bits that a hunt keeps of a run that did not fail. */
+const TraceDigest = Schema.String.check(Schema.isPattern(/^(?:[0-9a-f]{32}){1,2}$/u));
 const Count = Schema.Int.check(Schema.isGreaterThanOrEqualTo(0));
 const Classes = Object.keys(exitCodes) as VerdictClass[];
 
@@ -57,9 +59,9 @@ export const LedgerEntry = Schema.Struct({
   /** `lost`: the process that made the run died, hung or ran out of memory; it may be tried again. */
   verdict: Schema.Literals([...Classes, 'lost']),
   /** Null where the run came to no trace. */
-  trace: Schema.NullOr(Digest),
+  trace: Schema.NullOr(TraceDigest),
   /** The hash of the trace without its header (see judge/trace). */
-  traceWithoutHeader: Schema.NullOr(Digest),
+  traceWithoutHeader: Schema.NullOr(TraceDigest),
   /** The run's id, twelve hexadecimal digits. */
   id: Schema.String.check(Schema.isPattern(/^[0-9a-f]{12}$/u)),
   events: Count,
@@ -82,6 +84,15 @@ export const LedgerEntry = Schema.Struct({
   measures: Figures,
 });
 export type LedgerEntry = typeof LedgerEntry.Type;
+
+/** `fail after 120 events`. */
+export const endWordsOf = ({ verdict, events }: LedgerEntry): string => `${verdict} after ${events} events`;
+
+/** The entry of a run that did not repeat. */
+export function asNondeterministic(entry: LedgerEntry, message: string): LedgerEntry {
+  const findings = [{ class: 'nondeterministic', property: '', message }] as const;
+  return { ...entry, verdict: 'nondeterministic', findings, shape: 'nondeterministic' };
+}
 
 /** Fields that stand as JSON in a row. */
 export const jsonFields = ['findings', 'faultHits', 'sometimes', 'unexercised', 'faultKinds', 'intent', 'measures'] as const;

@@ -6,7 +6,7 @@
  * processes may use one ledger. It runs nothing itself and holds no folder of any run.
  */
 import type { DatabaseSync, StatementSync } from 'node:sqlite';
-import { entryOfRow, rowOfEntry } from './entry.ts';
+import { asNondeterministic, endWordsOf, entryOfRow, rowOfEntry } from './entry.ts';
 import type { LedgerEntry, RunKey } from './entry.ts';
 import { LedgerRefused, openDatabase } from './sqlite.ts';
 
@@ -88,10 +88,14 @@ export class Ledger {
 function mergedWith(earlier: LedgerEntry, entry: LedgerEntry): LedgerEntry {
   const attempts = earlier.attempts + entry.attempts;
   if (earlier.verdict === 'nondeterministic' || (entry.verdict === 'lost' && earlier.verdict !== 'lost')) return { ...earlier, attempts };
-  if (earlier.trace !== null && entry.trace !== null && earlier.trace !== entry.trace) {
-    const message = `the run has had the traces ${earlier.trace} and ${entry.trace}`;
-    const findings = [{ class: 'nondeterministic', property: '', message }] as const;
-    return { ...earlier, verdict: 'nondeterministic', attempts, findings, shape: 'nondeterministic' };
-  }
+  const difference = differenceOf(earlier, entry);
+  if (difference !== undefined) return asNondeterministic({ ...earlier, attempts }, difference);
   return { ...entry, attempts, measures: { ...earlier.measures, ...entry.measures } };
+}
+
+/** How two runs of one key differ, if they do. A fingerprint is compared with fingerprints only; beside a SHA-256 the verdicts decide. */
+function differenceOf(a: LedgerEntry, b: LedgerEntry): string | undefined {
+  if (a.trace === null || b.trace === null || a.trace === b.trace) return undefined;
+  if (a.trace.length === b.trace.length) return `the run has had the traces ${a.trace} and ${b.trace}`;
+  return a.verdict === b.verdict ? undefined : `the run has ended as ${endWordsOf(a)} and as ${endWordsOf(b)}`;
 }

@@ -128,10 +128,12 @@ async function somethingThatHappens({ scenario, registry, trials }: Smallest): P
   return present(asking.expect[Math.max(place, 0)], 'a "sometimes" of a scenario, which states at least one');
 }
 
-/** No unlikely paths of roles, and no new salt on the way, where the failure needs none. */
+/** No unlikely paths of roles, no warm start, and no new salt on the way, where the failure needs none. */
 async function lessChance(smallest: Smallest): Promise<void> {
   const { buggify, ...plain } = smallest.scenario;
   if (buggify !== undefined) await smallest.offer(plain);
+  const { warm, ...cold } = smallest.scenario;
+  if (warm !== undefined) await smallest.offer(cold);
   const whole = smallest.scenario;
   await smallestFailingPart(whole.reseed, (reseed) => smallest.offer({ ...whole, reseed }));
 }

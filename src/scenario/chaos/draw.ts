@@ -43,21 +43,24 @@ const awaitingChance = { anybody: 0.25, 'the same': 0.5 } as const;
 /** How often a crash that may be a death is one. */
 const deathChance = 0.15;
 
-/** The faults of the seed whose key the context holds, in the order of their numbers. */
-export function drawChaos(plan: ChaosPlan, context: ResolveContext): Fault[] {
-  return new Drawing(plan, context).faults();
+/** The faults of the seed whose key the context holds, in the order of their numbers. None is timed before `fromUs`. */
+export function drawChaos(plan: ChaosPlan, context: ResolveContext, fromUs: Micros = 0): Fault[] {
+  return new Drawing(plan, context, fromUs).faults();
 }
 
 class Drawing {
   readonly #plan: ChaosPlan;
+  readonly #fromUs: Micros;
   readonly #draws: ChaosDraws;
   readonly #field: ChaosField;
   readonly #kinds: readonly ChaosKind[];
   readonly #occupied: ReadonlyMap<string, Occupancy>;
   readonly #dead = new Map<string, number>();
+  readonly #sameNodes = new Map<string, readonly NodeId[]>();
   readonly #awaited = new Set<string>();
 
-  constructor(plan: ChaosPlan, context: ResolveContext) {
+  constructor(plan: ChaosPlan, context: ResolveContext, fromUs: Micros) {
+    this.#fromUs = fromUs;
     this.#plan = plan;
     this.#draws = new ChaosDraws(context.key);
     this.#kinds = this.#swarm();
@@ -91,14 +94,16 @@ class Drawing {
   #standing(kind: ChaosKind): Fault {
     const nodes = inIdOrder(this.#plan.roles.flatMap((role) => (kind.sameNodes === true ? this.#same(role) : role.nodes)));
     const who: Selection = { kind: 'nodes', nodes };
-    const trigger: Trigger = { kind: 'time', atUs: 0 };
-    const effect = this.#effect(kind.name, kind, who, { trigger, forUs: this.#plan.untilUs, dies: false })!;
+    const trigger: Trigger = { kind: 'time', atUs: this.#fromUs };
+    const effect = this.#effect(kind.name, kind, who, { trigger, forUs: this.#plan.untilUs - this.#fromUs, dies: false })!;
     return { id: `chaos-${kind.name}`, drawn: true, trigger, effect };
   }
 
   /** The nodes of a role that this seed strikes over and over: as many as may be struck at one time. */
   #same({ role, nodes, atOnceMax }: StruckRole): readonly NodeId[] {
-    return rankedByHash(nodes, childKey(this.#draws.key, `the same ${role}`)).slice(0, Math.min(atOnceMax, nodes.length));
+    const same = this.#sameNodes.get(role) ?? rankedByHash(nodes, childKey(this.#draws.key, `the same ${role}`)).slice(0, atOnceMax);
+    this.#sameNodes.set(role, same);
+    return same;
   }
 
   #mannerOf({ role, atOnceMax, aim }: StruckRole): Manner {
@@ -158,7 +163,7 @@ class Drawing {
   /** A strike by time, unless too many are struck then. */
   #atTime(name: string, role: StruckRole, kind: ChaosKind, who: Selection): Begun | undefined {
     const { untilUs, lastingUs, recoveryUs } = this.#plan;
-    const atUs = this.#draws.between(`${name} at`, chaosFromUs, untilUs - lastingUs.min);
+    const atUs = this.#draws.between(`${name} at`, Math.max(chaosFromUs, this.#fromUs), untilUs - lastingUs.min);
     const forUs = this.#lasting(name, untilUs - atUs);
     const trigger: Trigger = { kind: 'time', atUs };
     if (kind.strikesLinks === true) return { trigger, forUs, dies: false };

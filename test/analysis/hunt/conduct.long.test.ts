@@ -45,7 +45,7 @@ describe('a hunt in processes', () => {
     const [one, ...others] = (await huntIn(folder, plan)).entries;
     const other = temporaryFolder();
     const ledger = await Ledger.open(join(other, 'ledger.sqlite'));
-    for (const entry of [{ ...one!, trace: 'f'.repeat(64) }, ...others]) ledger.record(entry);
+    for (const entry of [{ ...one!, trace: 'f'.repeat(32) }, ...others]) ledger.record(entry);
     ledger.close();
     const { entries, tally } = await huntIn(other, plan, { again: true });
     expect(entries.map(({ verdict }) => verdict)).toEqual(['nondeterministic', 'pass', 'pass']);

@@ -33,9 +33,19 @@ describe('a hunt in processes', () => {
     expect(rest).toMatchObject({ interrupted: false, known: first.made, made: 6 - first.made, repeated: 1 });
     expect(rest.entries.map(({ seed, verdict }) => [seed, verdict])).toEqual([1, 2, 3, 4, 5, 6].map((seed) => [seed, 'pass']));
     expect(rest.entries.map(({ attempts }) => attempts).sort()).toEqual([1, 1, 1, 1, 1, 2]);
-    const { trace, id, faultHits } = await runOf(file, 4);
-    expect(rest.entries[3]).toMatchObject({ trace, id, faultHits });
+    const { events, id, faultHits } = await runOf(file, 4);
+    expect(rest.entries[3]).toMatchObject({ events, id, faultHits, trace: expect.stringMatching(/^[0-9a-f]{32}$/u) });
     expect((await huntIn(folder, plan)).made).toBe(0);
+  });
+
+  it('makes a warm seed that fails again in full, which gives the trace of `orrery run`, or an alarm', async () => {
+    const folder = temporaryFolder();
+    const file = writeScenario(folder, { ...mischief, mischief: { deed: 'throw' }, warm: { until: '1ms', starts: 1, cold: '0%' } });
+    const once = writeScenario(folder, { ...mischief, mischief: { deed: 'throw-once' } }, 'once.yaml');
+    const { entries } = await huntIn(folder, await planOf([file, once], '1..2'));
+    const { trace, id } = await runOf(file, 2);
+    expect(entries.slice(0, 3)).toMatchObject([{ verdict: 'crash' }, { verdict: 'crash', trace, id }, { verdict: 'nondeterministic' }]);
+    expect(entries[2]!.findings[0]!.message).toMatch(/^the run ended as crash .* made again in full as pass /u);
   });
 });
 

@@ -30,6 +30,15 @@ describe.skipIf(postgresMissing !== undefined)('a result', () => {
     expect(await results.alarms({ code, scenario }, [1, 2])).toEqual([entryOf(scenario, 1, 'b')]);
   });
 
+  it('with a fingerprint is compared with fingerprints only, and beside a SHA-256 by its verdict', async () => {
+    const { results } = server.link;
+    const full = entryOf(digestOf('e'), 1);
+    await results.write({ ...full, trace: 'e'.repeat(32) }, 'one');
+    expect(await results.write(full, 'two')).toEqual({ differs: false });
+    expect(await results.write({ ...full, verdict: 'fail' }, 'two')).toEqual({ differs: true });
+    expect(await results.write({ ...full, trace: 'f'.repeat(32) }, 'two')).toEqual({ differs: true });
+  });
+
   it('of a lost run gives way to one that was made, and to nothing else', async () => {
     const { results } = server.link;
     const scenario = digestOf('2');

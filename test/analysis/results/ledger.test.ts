@@ -63,6 +63,15 @@ describe('a ledger', () => {
     });
   });
 
+  it('compares a fingerprint with fingerprints only, and beside a SHA-256 the verdicts', async () => {
+    await withLedger(join(temporaryFolder(), 'ledger.sqlite'), (ledger) => {
+      const verdicts = (seed: number, ...changes: Partial<LedgerEntry>[]) =>
+        changes.map((change) => ledger.record({ ...entry, seed, ...change }).verdict);
+      expect(verdicts(1, {}, { trace: 'e'.repeat(32) }, { trace: 'f'.repeat(32) })).toEqual(['pass', 'pass', 'nondeterministic']);
+      expect(verdicts(2, { verdict: 'fail' }, { trace: 'e'.repeat(32) })).toEqual(['fail', 'nondeterministic']);
+    });
+  });
+
   it('is used by two at one time', async () => {
     const path = join(temporaryFolder(), 'ledger.sqlite');
     await withLedger(path, async (first) => withLedger(path, (second) => {

@@ -6,7 +6,7 @@ import type { Property } from '../../../src/kernel/properties.ts';
 import { defineProtocol } from '../../../src/protocols/define.ts';
 import { withDefault } from '../../../src/protocols/quantities.ts';
 
-const deeds = ['none', 'throw', 'die', 'hang', 'memory'] as const;
+const deeds = ['none', 'throw', 'die', 'hang', 'memory', 'throw-once'] as const;
 type Deed = (typeof deeds)[number];
 
 const ticked: Property<null> = {
@@ -31,7 +31,13 @@ const mischiefProtocol = defineProtocol({
   measures: [{ name: 'last-tick', about: 'The number of the last tick.', unit: 'ticks', kind: 'tick', field: 'number' }],
 });
 
+let hasThrown = false;
+
 function doDeed(deed: Deed): void {
+  if (deed === 'throw-once' && !hasThrown) {
+    hasThrown = true;
+    throw new Error('mischief was asked for, once a process');
+  }
   if (deed === 'throw') throw new Error('mischief was asked for');
   if (deed === 'die') process.kill(process.pid, 'SIGKILL');
   // Waits for what nobody will ever say, without taking the processor from other tests.

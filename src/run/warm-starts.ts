@@ -1,0 +1,77 @@
+/**
+ * The starts of warm runs (scenario/warm), kept as plain values that later runs load in place of simulating them.
+ *
+ * It is a cache: a run is the same with and without it. A start is kept under everything that decides it, which is the
+ * scenario without its seed and its faults.
+ */
+import { faultKindOf } from '../faults/registry.ts';
+import type { SavedMarks } from '../host/intent.ts';
+import type { SignerPort } from '../host/ports.ts';
+import { toHex } from '../kernel/bytes.ts';
+import { encode } from '../kernel/codec.ts';
+import type { Value } from '../kernel/codec.ts';
+import { murmur128 } from '../kernel/murmur.ts';
+import type { Prepared } from '../scenario/prepare.ts';
+import type { ResolvedScenario } from '../scenario/resolved.ts';
+import type { JudgedStart } from './judged-run.ts';
+
+/** A run at the end of its start. */
+export interface SavedStart {
+  readonly prepared: Prepared;
+  readonly signer: SignerPort;
+  readonly world: Value;
+  readonly judged: JudgedStart;
+  readonly coverage: SavedMarks | undefined;
+}
+
+/** The place of one start in the cache. */
+export interface StartSlot {
+  readonly saved: SavedStart | undefined;
+  /** Whether the cache has room for a start with so many inputs and bytes of blobs. */
+  readonly fits: (size: StartSize) => boolean;
+  readonly keep: (start: SavedStart, size: StartSize) => void;
+}
+
+export interface StartSize {
+  readonly inputs: number;
+  readonly blobBytes: number;
+}
+
+/** Of all starts together. Starts come in turn, so a full cache keeps what it has: evicting would make every run a miss. */
+const sizeMax: StartSize = { inputs: 100_000, blobBytes: 256 * 1024 * 1024 };
+
+export class WarmStarts {
+  readonly #starts = new Map<string, SavedStart>();
+  #supplies: readonly unknown[] = [];
+  #size: StartSize = { inputs: 0, blobBytes: 0 };
+
+  /**
+   * The slot of a scenario's start; undefined where it shares none. `supplies` are the objects that decide a run besides its
+   * scenario, such as its data files. Other ones empty the cache.
+   */
+  slotOf(scenario: ResolvedScenario, supplies: readonly unknown[]): StartSlot | undefined {
+    if (!sharesStart(scenario)) return undefined;
+    if (supplies.some((one, place) => one !== this.#supplies[place])) {
+      this.#starts.clear();
+      this.#supplies = supplies;
+      this.#size = { inputs: 0, blobBytes: 0 };
+    }
+    const { seed: _, faults: __, ...shared } = scenario;
+    const key = toHex(murmur128(encode(shared as unknown as Value)));
+    return {
+      saved: this.#starts.get(key),
+      fits: ({ inputs, blobBytes }) =>
+        this.#size.inputs + inputs <= sizeMax.inputs && this.#size.blobBytes + blobBytes <= sizeMax.blobBytes,
+      keep: (start, { inputs, blobBytes }) => {
+        this.#starts.set(key, start);
+        this.#size = { inputs: this.#size.inputs + inputs, blobBytes: this.#size.blobBytes + blobBytes };
+      },
+    };
+  }
+}
+
+/** A fault within the start makes it the run's own. */
+function sharesStart({ warm, faults }: ResolvedScenario): boolean {
+  return warm !== undefined && !faults.some(({ trigger, effect }) =>
+    faultKindOf(effect).fromStart === true || (trigger.kind === 'time' && trigger.atUs < warm.untilUs));
+}
