@@ -98,11 +98,11 @@ async function processOf(overrides: readonly string[]): Promise<(seed: number) =
   installNodeTripwires();
   await startBackendOnNode();
   const source = await PreparedSource.load({ roleFiles: [], text: readFileSync(file, 'utf8'), file, overrides }, undefined);
-  const maker = new RunMaker();
+  const [maker, files] = [new RunMaker(), new Map<string, Uint8Array>()];
   return async (seed) => {
     const resolved = source.resolve(seed);
     if (resolved.kind === 'refused') throw new Error(`seed ${seed} is refused`);
-    await maker.make(resolved.scenario, { registry: source.registry, files: new Map(), measures: [], watchIntent: true });
+    await maker.make(resolved.scenario, { registry: source.registry, files, measures: [], watchIntent: true, quick: true });
   };
 }
 
@@ -150,7 +150,7 @@ const memoryEvery = 500;
 const mebibyte = 1_048_576;
 
 /** Fewer nodes and rounds make a run short, so that many fit: what a run leaves behind does not depend on its length. */
-const shortRun = ['training.rounds=1', 'nodes.client=1', 'nodes.worker=6', 'chaos.until=3s'];
+const shortRun = ['training.rounds=1', 'nodes.client=1', 'nodes.worker=6', 'chaos.until=3s', 'warm.until=1s'];
 
 /** Makes runs as a process of a hunt does, and says how its memory went. Done once, however many repetitions are asked for. */
 export async function huntMemory(): Promise<readonly Figure[]> {

@@ -15,6 +15,7 @@ import { compareWithKept, describeComparison, keptFigures, measureInTurns, withR
 import type { Comparison } from './comparison.ts';
 import { figures } from './figures.ts';
 import type { Figure } from './figure.ts';
+import { huntRunName, measureHuntRun } from './hunt-run.ts';
 import { describeWorkload, measure } from './measure.ts';
 import type { WorkloadFigures } from './measure.ts';
 import { spreadText } from './spread.ts';
@@ -48,7 +49,7 @@ const root = fileURLToPath(new URL('..', import.meta.url));
 /** Where profiles go; git leaves it alone. */
 const profiles = 'profiles';
 
-const names = [...new Set([...[...workloads, ...figures].map(({ name }) => name), committeeName])];
+const names = [...new Set([...[...workloads, ...figures].map(({ name }) => name), committeeName, huntRunName])];
 
 /** What stands in the JSON as `machine`. */
 const machine = {
@@ -133,6 +134,11 @@ async function main(): Promise<void> {
       print(describeFigure(figure));
       taken.push(figure);
     }
+  }
+  if (flags.only.includes(huntRunName)) {
+    const ofHunt = await measureHuntRun(root, repeat, flags.compare);
+    print(ofHunt.map(describeFigure).join('\n'));
+    taken.push(...ofHunt);
   }
   const committee = others && isWanted({ name: committeeName }) ? await measureCommittee() : undefined;
   if (committee !== undefined) print(describeCommittee(committee));

@@ -1,5 +1,5 @@
 /** Warm starts: which run a seed has, and that restoring its start changes nothing in it. */
-import fc from 'fast-check';
+import { fc } from '@fast-check/vitest';
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { systems } from '../../src/actors/systems.ts';
 import { IntentWatch } from '../../src/host/intent.ts';
