@@ -5,8 +5,8 @@
  * src/kernel/murmur-code.ts.
  */
 
-const c1: u64 = 0x87c37b91114253d5;
-const c2: u64 = 0x4cf5ad432745937f;
+const c1: u64 = ((<u64>0x87c37b91 << 32) | 0x114253d5);
+const c2: u64 = ((<u64>0x4cf5ad43 << 32) | 0x2745937f);
 
 function firstWordAt(at: u32): u64 {
   return rotl<u64>(load<u64>(at, 16) * c1, 31) * c2;
@@ -17,8 +17,8 @@ function secondWordAt(at: u32): u64 {
 }
 
 function avalanche(word: u64): u64 {
-  word = (word ^ (word >> 33)) * 0xff51afd7ed558ccd;
-  word = (word ^ (word >> 33)) * 0xc4ceb9fe1a85ec53;
+  word = (word ^ (word >> 33)) * ((<u64>0xff51afd7 << 32) | 0xed558ccd);
+  word = (word ^ (word >> 33)) * ((<u64>0xc4ceb9fe << 32) | 0x1a85ec53);
   return word ^ (word >> 33);
 }
 

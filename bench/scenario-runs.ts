@@ -3,8 +3,7 @@
  *
  * Everything that costs time in a run is on: statecharts, schemas, faults, properties, house
  * invariants, causes and both hash chains. Files are not written, because a disk says nothing about
- * a loop; tasks run on the loop's own thread, as small ones do anyhow. Models that need the learning
- * backend need `startBackend` of src/ml/backend.ts before.
+ * a loop; tasks run on the loop's own thread, as small ones do anyhow.
  */
 import { systems } from '../src/actors/systems.ts';
 import type { Observation } from '../src/kernel/properties.ts';

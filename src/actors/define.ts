@@ -153,7 +153,14 @@ const noCommands: readonly IssuedCommand[] = [];
 
 /** The context that an action leaves behind; undefined where it did not touch it. */
 export function contextAfter<Context extends object>(before: Context, { context, wholeContext }: Effects<Context>): Context | undefined {
-  return wholeContext ?? (context === undefined ? undefined : { ...before, ...context });
+  if (wholeContext !== undefined || context === undefined) return wholeContext;
+  // A second spread would define each field anew, where this only stores into it.
+  const after = { ...before };
+  for (const key in context) {
+    if (key === '__proto__') return { ...before, ...context };
+    after[key] = context[key]!;
+  }
+  return after;
 }
 
 /** Emits the commands where a chart runs in xstate's own interpreter, such as its inspector. */

@@ -12,5 +12,5 @@ export function alter(frame: Frame): Frame {
   const bytes = new Uint8Array(frame.bytes);
   const bit = Math.floor(drawUniform(frame.drawKey, purposes.corrupt, 1) * bytes.length * 8);
   bytes[bit >> 3]! ^= 1 << (bit & 7);
-  return { ...frame, bytes, message: decodeMessage(bytes) ?? garbage };
+  return { ...frame, bytes, message: decodeMessage(bytes) ?? garbage, isChecked: false };
 }

@@ -85,7 +85,7 @@ export class FaultEngine {
 
   /** Looks at an honest node's record. Effects without an offset strike before this returns. */
   recorded(kind: string, data: ValueMap): void {
-    const waiting = this.#awaited.get(kind);
+    const waiting = this.#awaited.size === 0 ? undefined : this.#awaited.get(kind);
     if (waiting === undefined) return;
     for (const fault of waiting) {
       const { trigger } = fault;
@@ -181,6 +181,10 @@ export class FaultEngine {
 
   /** Which partition separates two nodes; empty when none does. */
   cutBy(a: NodeId, b: NodeId): string {
+    return this.#partitions.size === 0 ? '' : this.#partitionBetween(a, b);
+  }
+
+  #partitionBetween(a: NodeId, b: NodeId): string {
     for (const [id, sideOf] of this.#partitions) {
       const left = sideOf.get(a);
       const right = sideOf.get(b);

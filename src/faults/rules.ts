@@ -100,7 +100,8 @@ function judgementOfRules(rules: readonly FrameRule[], frame: Frame): Judgement 
   let fault = '';
   let delayUs = 0;
   const delayedBy: string[] = [];
-  for (const rule of rules) {
+  for (let index = 0; index < rules.length; index += 1) {
+    const rule = rules[index]!;
     const one = verdictOf(rule, frame);
     if (precedence.indexOf(one.kind) < precedence.indexOf(verdict.kind)) {
       verdict = one;
@@ -118,7 +119,8 @@ function judgementOfRules(rules: readonly FrameRule[], frame: Frame): Judgement 
 export function lossOf(rules: readonly FrameRule[], frame: Frame, base: number): { loss: number; fault: string } {
   let loss = base;
   let fault = '';
-  for (const rule of rules) {
+  for (let index = 0; index < rules.length; index += 1) {
+    const rule = rules[index]!;
     if (rule.link.loss !== undefined && rule.link.loss > loss && concerns(rule, frame)) {
       loss = rule.link.loss;
       fault = rule.fault;
@@ -131,7 +133,8 @@ export function lossOf(rules: readonly FrameRule[], frame: Frame, base: number):
 export function bandwidthOf(rules: readonly FrameRule[], frame: Frame, base: number): { bitsPerSecond: number; fault: string } {
   let bitsPerSecond = base;
   let fault = '';
-  for (const rule of rules) {
+  for (let index = 0; index < rules.length; index += 1) {
+    const rule = rules[index]!;
     const narrow = rule.link.bandwidthBitsPerSecond;
     if (narrow !== undefined && narrow < bitsPerSecond && concerns(rule, frame)) {
       bitsPerSecond = narrow;
@@ -145,7 +148,8 @@ export function bandwidthOf(rules: readonly FrameRule[], frame: Frame, base: num
 export function reorderOf(rules: readonly FrameRule[], frame: Frame, base: number): { reorder: number; fault: string } {
   let reorder = base;
   let fault = '';
-  for (const rule of rules) {
+  for (let index = 0; index < rules.length; index += 1) {
+    const rule = rules[index]!;
     if (rule.link.reorder !== undefined && rule.link.reorder > reorder && concerns(rule, frame)) {
       reorder = rule.link.reorder;
       fault = rule.fault;

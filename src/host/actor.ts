@@ -11,7 +11,7 @@ import type { Input, StartInput } from '../kernel/contract.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { AdversaryActor } from './adversary.ts';
 import type { AdversaryState } from './adversary.ts';
-import { persistSnapshot, prepareMachine, reviveSnapshot, startStep, step } from './step.ts';
+import { persistSnapshot, prepareMachine, reviveSnapshot, RoleSteps, stampedEvent } from './step.ts';
 import type { Snapshot, StepCommand } from './stepper/stepper.ts';
 
 /** What an actor is between two inputs. */
@@ -39,19 +39,21 @@ export function actorOf(role: RoleDefinition, wrapping: Wrapping | undefined): A
 
 class ChartActor implements Actor {
   readonly #role: RoleDefinition;
+  readonly #steps: RoleSteps;
 
   constructor(role: RoleDefinition) {
     this.#role = role;
+    this.#steps = RoleSteps.of(role);
     prepareMachine(role.machine);
   }
 
   start(input: StartInput): ActorStep {
-    const { snapshot, commands } = startStep(this.#role, input);
+    const { snapshot, commands } = this.#steps.start(input);
     return { state: snapshot, commands };
   }
 
   step(node: NodeId, state: ActorState, input: Input): ActorStep {
-    const { snapshot, commands } = step(this.#role, node, state as Snapshot, input);
+    const { snapshot, commands } = this.#steps.step(node, state as Snapshot, stampedEvent(input));
     return { state: snapshot, commands };
   }
 

@@ -6,18 +6,16 @@
  * the draws of every other frame that both runs have.
  */
 import type { RoleDefinition } from '../actors/define.ts';
-import { OccurrenceCounter } from './occurrences.ts';
-import type { KeyCounts } from './occurrences.ts';
 import { InvariantViolation, assert } from '../kernel/assert.ts';
 import { namesBlobs } from '../kernel/blobs.ts';
 import { decode } from '../kernel/codec.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { InputEvent, Message } from '../kernel/contract.ts';
-import { childKey, numberedKey } from '../kernel/draws.ts';
 import type { DrawKey } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { addLate, makerOf } from '../kernel/late-fields.ts';
 import { limits } from '../kernel/limits.ts';
+import { ShortHash } from '../kernel/short-hash.ts';
 import { declaredKey } from '../protocols/define.ts';
 import type { MessageDefinition, ProtocolDefinition } from '../protocols/define.ts';
 import type { FrameStatement, SignedFrame } from '../protocols/signed-frames.ts';
@@ -46,6 +44,13 @@ export interface Frame {
   readonly urgent: boolean;
   /** Sequence number of the input whose step sent it, for causes. */
   readonly cause: number;
+  /** In a simulator: the indexes of `from` and `to`, by which nodes, wires and connections are found; −1 for no node. */
+  readonly sender?: number;
+  readonly receiver?: number;
+  /** In a simulator: the sequence number of the record that sent it. */
+  number?: number;
+  /** In a simulator: whether it has passed its receiver's checks when it was sent. A copy with another message says false. */
+  readonly isChecked?: boolean;
 }
 
 /** Identity and length of a frame on the wire, rounded. */
@@ -67,50 +72,69 @@ export function readFrameIdentity(identity: string): { from: NodeId; to: NodeId;
   return match === null ? undefined : { from: match[1]!, to: match[2]!, kind: match[3]!, keys: match[4]! };
 }
 
-/**
- * Derives the keys of one sender's frames. It remembers nothing: a caller that needs a prefix
- * repeatedly keeps it (`Destinations`, for one incarnation), so names do not accumulate over
- * many incarnations.
- */
-export class FrameKeys {
-  #root: DrawKey;
-
-  constructor(root: DrawKey) {
-    this.#root = root;
-  }
-
-  /** Another salt: what is created from now on draws anew. */
-  reseed(root: DrawKey): void {
-    this.#root = root;
-  }
-
-  /** Where the keys of a group begin. `group` names sender, incarnation, receiver and kind. */
-  prefix(group: string): DrawKey {
-    return childKey(this.#root, group);
-  }
-
-  /** The key of an identity. */
-  keyOf(group: string, key: string, occurrence: number): DrawKey {
-    return frameKeyUnder(this.prefix(group), key, occurrence);
-  }
-}
-
-/** The key of one occurrence of a declared key, under the prefix of its group. */
-export function frameKeyUnder(prefix: DrawKey, key: string, occurrence: number): DrawKey {
-  return numberedKey(key === '' ? prefix : childKey(prefix, key), occurrence);
-}
-
 // The messages that a role may send and receive, by kind, and the check of what arrives.
 
-export interface Word {
+/** The key that a message declares. */
+export interface DeclaredKey {
+  /** `round=5`; empty where its kind declares none. */
+  readonly text: string;
+  /** The value of its only field where that is a count, or else a hash of all its fields, below 0. */
+  readonly number: number;
+}
+
+const noKey: DeclaredKey = { text: '', number: 0 };
+const keyHash = new ShortHash();
+/** Counts of up to 15 digits stand for themselves. */
+const countMax = 999_999_999_999_999;
+const recentKeys = 256;
+
+/** A key field as it counts: `5` and `'5'` make the same identity, which scenarios write as text. */
+function keyField(value: Value | undefined): Value | undefined {
+  const mayBeNumber = typeof value === 'string' && value !== '' && value.charCodeAt(0) <= 0x39;
+  return mayBeNumber && String(Number(value)) === value ? Number(value) : value;
+}
+
+/** One kind of message in a role's vocabulary. */
+export class Word {
   readonly definition: MessageDefinition;
   readonly protocol: ProtocolDefinition;
+  /** By the lowest bits of their numbers: many nodes send the same round, whose text is put together once. */
+  readonly #recent: DeclaredKey[] = Array.from({ length: recentKeys }, () => noKey);
+
+  constructor(definition: MessageDefinition, protocol: ProtocolDefinition) {
+    this.definition = definition;
+    this.protocol = protocol;
+  }
+
+  keyOf(message: Message): DeclaredKey {
+    const fields = this.definition.key;
+    if (fields.length === 0) return noKey;
+    const only = fields.length === 1 ? keyField(message[fields[0]!]) : undefined;
+    const isCount = typeof only === 'number' && Number.isInteger(only) && only >= 0 && only <= countMax;
+    const number = isCount ? only : this.#hashOf(message);
+    const recent = this.#recent[number & (recentKeys - 1)]!;
+    if (recent !== noKey && recent.number === number) return recent;
+    return (this.#recent[number & (recentKeys - 1)] = { text: declaredKey(this.definition, message), number });
+  }
+
+  #hashOf(message: Message): number {
+    keyHash.begin();
+    for (const field of this.definition.key) {
+      const value = keyField(message[field]);
+      if (typeof value === 'number') keyHash.number(value);
+      else if (typeof value === 'string') keyHash.text(value);
+      else throw new InvariantViolation(`key field "${field}" is text or a number`);
+    }
+    return -1 - keyHash.end();
+  }
 }
 
 export interface BlobBounds {
   readonly blobsMax: number;
   readonly bytesMax: number;
 }
+
+const vocabularies = new WeakMap<RoleDefinition, Vocabulary>();
 
 export class Vocabulary {
   readonly #role: string;
@@ -119,8 +143,20 @@ export class Vocabulary {
   constructor(role: RoleDefinition) {
     this.#role = role.name;
     for (const protocol of role.protocols) {
-      for (const definition of protocol.messages) this.#words.set(definition.kind, { definition, protocol });
+      for (const definition of protocol.messages) this.#words.set(definition.kind, new Word(definition, protocol));
     }
+  }
+
+  /** The vocabulary that all nodes of a role share, in all runs. */
+  static of(role: RoleDefinition): Vocabulary {
+    let vocabulary = vocabularies.get(role);
+    if (vocabulary === undefined) vocabularies.set(role, (vocabulary = new Vocabulary(role)));
+    return vocabulary;
+  }
+
+  /** Whether it checks a kind by this very definition. */
+  has(definition: MessageDefinition): boolean {
+    return this.#words.get(definition.kind)?.definition === definition;
   }
 
   /** The definition of a message that this role sends; a role that sends an undeclared kind is a bug. */
@@ -131,7 +167,7 @@ export class Vocabulary {
   }
 
   keyOf(word: Word, message: Message): string {
-    return declaredKey(word.definition, message as ValueMap);
+    return word.keyOf(message).text;
   }
 
   /** Whether frames of a kind carry a signature; false for a kind that is unknown here. */
@@ -159,76 +195,6 @@ export class Vocabulary {
   }
 }
 
-// To whom one life of a sender has sent what: per (receiver, kind) the occurrences of each declared
-// key, and where the draws of its frames begin.
-//
-// Both are found by receiver and kind as they stand, so that no name is put together for a frame.
-
-interface Destination {
-  readonly counts: KeyCounts;
-  readonly prefix: DrawKey;
-}
-
-/** What tells a frame apart from all others of its sender, receiver and kind, and its draws. */
-export interface FrameUse {
-  readonly occurrence: number;
-  readonly drawKey: DrawKey;
-}
-
-export class Destinations {
-  readonly #sender: NodeId;
-  readonly #occurrences = new OccurrenceCounter();
-  readonly #keys: FrameKeys;
-  /** By kind and receiver: a node has few kinds, and may have many receivers of each. */
-  readonly #known = new Map<string, Map<NodeId, Destination>>();
-  #incarnation = -1;
-
-  constructor(sender: NodeId, root: DrawKey) {
-    this.#sender = sender;
-    this.#keys = new FrameKeys(root);
-  }
-
-  /** A new life has sent nothing yet. */
-  begin(incarnation: number): void {
-    this.load(incarnation, []);
-  }
-
-  /** Another salt: what is sent from now on draws anew; occurrences go on. */
-  reseed(root: DrawKey): void {
-    this.#keys.reseed(root);
-    this.#known.clear();
-  }
-
-  /** Counts one more frame of a declared key, and says where its draws begin. */
-  use(to: NodeId, kind: string, key: string): FrameUse {
-    const { counts, prefix } = this.#of(to, kind);
-    const occurrence = counts.next(key);
-    return { occurrence, drawKey: frameKeyUnder(prefix, key, occurrence) };
-  }
-
-  #of(to: NodeId, kind: string): Destination {
-    let receivers = this.#known.get(kind);
-    if (receivers === undefined) this.#known.set(kind, (receivers = new Map()));
-    let destination = receivers.get(to);
-    if (destination === undefined) {
-      const group = `${this.#sender}#${this.#incarnation}>${to} ${kind}`;
-      destination = { counts: this.#occurrences.group(group), prefix: this.#keys.prefix(group) };
-      receivers.set(to, destination);
-    }
-    return destination;
-  }
-
-  save(): Value {
-    return this.#occurrences.save();
-  }
-
-  load(incarnation: number, saved: Value): void {
-    this.#incarnation = incarnation;
-    this.#occurrences.load(saved);
-    this.#known.clear();
-  }
-}
-
 // A frame at its receiver: what its bytes say, and the event that the actor is given for it.
 //
 // Between the two stands `HostedNode.refusalOf`. Until that has accepted the frame, everything here is untrusted input.
@@ -245,13 +211,12 @@ export function decodeMessage(bytes: Uint8Array): Message | undefined {
 
 /** The frame as it comes out of its bytes; one whose bytes hold no message was altered, and stays what it is. */
 export function readAgain(frame: Frame): Frame {
-  return { ...frame, message: decodeMessage(frame.bytes) ?? frame.message };
+  return { ...frame, message: decodeMessage(frame.bytes) ?? frame.message, isChecked: false };
 }
 
 /** What the actor sees of a frame; with a signature it can show the frame to others. */
-export function messageEvent(frame: Omit<ReceivedFrame, 'bytes'>): InputEvent {
+export function messageEvent(frame: Omit<ReceivedFrame, 'bytes'>, type = frame.message.kind): InputEvent {
   const { from, message } = frame;
-  const { kind: type } = message;
   return 'signature' in frame ? { type, from, message, signed: proofOf(frame) } : { type, from, message };
 }
 
@@ -269,7 +234,7 @@ export function assertInline(value: Value, what: () => string): void {
   if (typeof value === 'string') assertBytes(textBytesAtMost(value), what);
   else if (value instanceof Uint8Array) assertBytes(value.length, what);
   else if (Array.isArray(value)) for (const item of value) assertInline(item, what);
-  else if (typeof value === 'object' && value !== null) for (const item of Object.values(value)) assertInline(item as Value, what);
+  else if (typeof value === 'object' && value !== null) for (const key in value) assertInline((value as ValueMap)[key]!, what);
 }
 
 const utf8 = new TextEncoder();
@@ -305,18 +270,9 @@ export function signedLate<Statement extends FrameStatement>(statement: Statemen
   return addLate(statement, late, sign);
 }
 
-/** Frames that hosts of this process have signed. They are known as objects: a changed frame is another object. */
-const signedHere = new WeakSet<object>();
-
-/** A frame as its sender's host signs it. */
-export function signedByHost(frame: Frame, sign: SignStatement): Frame {
-  signedHere.add(frame);
-  return signedLate(frame, sign);
-}
-
 /** Whether a frame is the very object that its sender's host has signed, so that its signature can only be right. */
 export function isAsSigned(frame: ReceivedFrame): boolean {
-  return signedHere.has(frame);
+  return makerOf(frame) !== undefined;
 }
 
 /** What proves a signed frame to others, without anything else that the frame came with: actors keep it for long. */

@@ -9,9 +9,9 @@ import type { Wrapping } from '../actors/adversaries/define.ts';
 import type { RoleDefinition } from '../actors/define.ts';
 import { assert, InvariantViolation, present } from '../kernel/assert.ts';
 import { signatureBytes } from '../crypto/identity.ts';
-import { blobBytesIn, forEachBlobRef, namesBlobs } from '../kernel/blobs.ts';
+import { forEachBlobRef, namesBlobs } from '../kernel/blobs.ts';
 import { fromHex, toHex } from '../kernel/bytes.ts';
-import { encode } from '../kernel/codec.ts';
+import { CanonicalWriter } from '../kernel/canonical-writer.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { ComputeCommand, Input, InputEvent, Message, SendCommand, Stamp } from '../kernel/contract.ts';
 import type { DrawKey, DrawsVersion } from '../kernel/draws.ts';
@@ -20,19 +20,14 @@ import { limits } from '../kernel/limits.ts';
 import { bytesToSign, isSignatureText } from '../protocols/signed-frames.ts';
 import { actorOf, chartsOf, isFinished, valuesOf } from './actor.ts';
 import type { Actor, ActorState, ActorStep } from './actor.ts';
-import { Destinations } from './frames.ts';
-import { envelopeBytes } from './frames.ts';
-import type { Frame } from './frames.ts';
-import { assertInline } from './frames.ts';
-import { isAsSigned, signedByHost } from './frames.ts';
-import type { SignStatement } from './frames.ts';
+import { Destinations } from './destinations.ts';
+import type { Destination } from './destinations.ts';
+import { assertInline, envelopeBytes, isAsSigned, signedLate, Vocabulary } from './frames.ts';
+import type { BlobBounds, DeclaredKey, Frame, ReceivedFrame, SignStatement, Word } from './frames.ts';
 import type { HostPorts } from './ports.ts';
 import { stepTwice } from './purity.ts';
-import type { ReceivedFrame } from './frames.ts';
 import type { Snapshot, StepCommand } from './stepper/stepper.ts';
 import { TimerTable } from './timers.ts';
-import { Vocabulary } from './frames.ts';
-import type { BlobBounds } from './frames.ts';
 
 export interface NodeSpecification {
   readonly id: NodeId;
@@ -44,6 +39,21 @@ export interface NodeSpecification {
   readonly draws?: DrawsVersion | undefined;
 }
 
+/** What all frames of one message have in common. A step that sends it to many receivers works this out once. */
+interface Content {
+  readonly message: Message;
+  readonly word: Word;
+  readonly key: DeclaredKey;
+  readonly bytes: Uint8Array;
+  readonly blobBytes: number;
+  readonly urgent: boolean;
+  /** Whether its schema accepts it and its blobs are there; false where receivers are not of this process, and check it themselves. */
+  readonly isSound: boolean;
+}
+
+const noBlobs = { blobBytes: 0, areThere: true };
+const messageWriter = new CanonicalWriter();
+
 export class HostedNode {
   readonly id: NodeId;
   readonly role: RoleDefinition;
@@ -52,9 +62,11 @@ export class HostedNode {
   readonly timers = new TimerTable();
   readonly #actor: Actor;
   readonly #ports: HostPorts;
-  readonly #vocabulary: Vocabulary;
+  readonly vocabulary: Vocabulary;
   readonly #destinations: Destinations;
   readonly #pure: boolean;
+  /** Its index in its world, as of a `Destination`. */
+  #index: number | undefined;
   #incarnation = -1;
   #state: ActorState | undefined;
 
@@ -66,8 +78,8 @@ export class HostedNode {
     this.wrapping = specification.wrapping;
     this.#actor = actorOf(this.role, this.wrapping);
     this.#ports = ports;
-    this.#vocabulary = new Vocabulary(specification.role);
-    this.#destinations = new Destinations(specification.id, root);
+    this.vocabulary = Vocabulary.of(specification.role);
+    this.#destinations = new Destinations(specification.id, root, specification.draws);
     this.#pure = pure;
   }
 
@@ -120,9 +132,9 @@ export class HostedNode {
     this.#incarnation += 1;
     this.timers.clear();
     this.#destinations.begin(this.#incarnation);
-    const event: InputEvent = { type: 'start', incarnation: this.#incarnation };
-    const sequence = this.#ports.observer.input(this.id, { ...stamp, event }, undefined);
     const { at, mono, dice } = stamp;
+    const event: InputEvent = { type: 'start', incarnation: this.#incarnation };
+    const sequence = this.#ports.observer.input(this.id, { at, mono, dice, event }, undefined);
     const input = { self: this.id, incarnation: this.#incarnation, config: this.config, at, mono, dice };
     const result = this.#pure ? this.#takeTwice(event.type, undefined, () => this.#actor.start(input)) : this.#actor.start(input);
     this.#state = result.state;
@@ -159,28 +171,29 @@ export class HostedNode {
     const hasSignature = 'signature' in frame;
     // A signature comes first: what was changed on its way may look like anything, and is only this.
     if (hasSignature && !isAsSigned(frame) && !this.#isSigned(frame, frame.signature!)) return 'badSignature';
-    const refusal = this.#vocabulary.refusalOf(message.kind, message);
+    const refusal = this.vocabulary.refusalOf(message.kind, message);
     if (refusal !== undefined) return refusal;
-    if (this.#vocabulary.isSigned(message.kind) !== hasSignature) return 'badSignature';
-    return namesBlobs(message) && this.#lacksBlobOf(message) ? 'missingBlob' : undefined;
+    if (this.vocabulary.isSigned(message.kind) !== hasSignature) return 'badSignature';
+    return namesBlobs(message) && !this.#blobsIn(message).areThere ? 'missingBlob' : undefined;
   }
 
   /** Whether a message from outside passes those that wait for their blobs. */
   isUrgent(message: Message): boolean {
-    return this.#vocabulary.isUrgent(message);
+    return this.vocabulary.isUrgent(message);
   }
 
   /** What a message of a kind may name to it. Links of simulated nodes charge what is named, and carry it. */
   blobsOf(kind: string): BlobBounds {
-    return this.#vocabulary.blobsOf(kind, this.config);
+    return this.vocabulary.blobsOf(kind, this.config);
   }
 
-  #lacksBlobOf(message: Message): boolean {
-    let missing = false;
+  #blobsIn(message: Message): typeof noBlobs {
+    const found = { blobBytes: 0, areThere: true };
     forEachBlobRef(message, (ref) => {
-      missing ||= !this.#ports.blobs.has(ref);
+      found.blobBytes += ref.bytes;
+      found.areThere &&= this.#ports.blobs.has(ref);
     });
-    return missing;
+    return found;
   }
 
   /** Whether a frame is signed, byte for byte as it came, by whom it says it is from. */
@@ -190,18 +203,20 @@ export class HostedNode {
   }
 
   #carry(commands: readonly StepCommand[], stamp: Stamp, sequence: number): void {
-    for (const command of commands) {
-      if (!this.#carryOne(command, stamp, sequence)) return;
+    let content: Content | undefined;
+    for (let index = 0; index < commands.length; index += 1) {
+      const command = commands[index]!;
+      if (command.type === 'send') {
+        if (content === undefined || content.message !== command.message) content = this.#contentOf(command.message);
+        this.#send(command, content, sequence);
+      } else if (!this.#carryOne(command, stamp)) return;
     }
   }
 
   /** Carries one command out; false when the node was stopped by a fault that it triggered. */
-  #carryOne(command: StepCommand, stamp: Stamp, sequence: number): boolean {
+  #carryOne(command: Exclude<StepCommand, SendCommand>, stamp: Stamp): boolean {
     const { observer, store, compute, timers } = this.#ports;
     switch (command.type) {
-      case 'send':
-        this.#send(command, sequence);
-        return true;
       case 'arm': {
         const timer = this.timers.arm(command.id, stamp.mono + command.delayUs, command.event);
         observer.command(this.id, command, timer.generation, undefined);
@@ -236,38 +251,55 @@ export class HostedNode {
     }
   }
 
-  #send(command: SendCommand, sequence: number): void {
-    const frame = this.#frameOf(command, sequence);
-    this.#ports.observer.command(this.id, command, 0, frame);
-    if (frame.bytes.length > limits.frameBytesMax) this.#ports.transport.refuse(frame, 'tooLarge');
-    else this.#ports.transport.send(frame);
+  #contentOf(message: Message): Content {
+    const word = this.vocabulary.spoken(message);
+    const key = word.keyOf(message);
+    const bytes = messageWriter.begin().value(message).take();
+    if (bytes.length > limits.inlineValueBytesMax) this.#checkMessage(message);
+    const { blobBytes, areThere } = messageWriter.mayNameBlobs ? this.#blobsIn(message) : noBlobs;
+    const isSound = areThere && this.#ports.transport.peerOf !== undefined && word.definition.accepts(message);
+    return { message, word, key, bytes, blobBytes, urgent: blobBytes === 0 && word.definition.isUrgent(message), isSound };
   }
 
-  #frameOf({ to, message }: SendCommand, sequence: number): Frame {
-    const word = this.#vocabulary.spoken(message);
-    const key = this.#vocabulary.keyOf(word, message);
-    const { occurrence, drawKey } = this.#destinations.use(to, message.kind, key);
-    const bytes = encode(message);
-    if (bytes.length > limits.inlineValueBytesMax) this.#checkMessage(message);
-    const blobBytes = blobBytesIn(message);
+  #send(command: SendCommand, { message, word, key, bytes, blobBytes, urgent, isSound }: Content, cause: number): void {
+    const { observer, transport } = this.#ports;
+    const { kind, signed } = word.definition;
+    const destination = this.#destinations.of(command.to, kind);
+    if (destination.receiver === undefined) this.#findReceiver(destination, word);
+    const occurrence = key.text === '' ? destination.counts.next('') : destination.counts.nextOfNumber(key.number);
     const frame: Frame = {
       from: this.id,
       incarnation: this.#incarnation,
-      to,
-      kind: message.kind,
-      key,
+      to: destination.to,
+      kind,
+      key: key.text,
       occurrence,
-      drawKey,
+      drawKey: this.#destinations.drawKeyOf(destination, key, occurrence),
       protocol: word.protocol.name,
       transport: word.protocol.transport,
       message,
       bytes,
-      sizeBytes: bytes.length + blobBytes + envelopeBytes,
+      sizeBytes: bytes.length + blobBytes + envelopeBytes + (signed ? signatureBytes : 0),
       blobBytes,
-      urgent: blobBytes === 0 && word.definition.isUrgent(message),
-      cause: sequence,
+      urgent,
+      cause,
+      sender: this.#index!,
+      receiver: destination.receiver!,
+      number: 0,
+      isChecked: isSound && destination.checksAlike,
     };
-    return word.definition.signed ? this.#signed(frame) : frame;
+    if (signed) signedLate(frame, this.#sign);
+    observer.command(this.id, command, 0, frame);
+    if (bytes.length > limits.frameBytesMax) transport.refuse(frame, 'tooLarge');
+    else transport.send(frame);
+  }
+
+  #findReceiver(destination: Destination, { definition }: Word): void {
+    const { transport } = this.#ports;
+    const peer = transport.peerOf?.(destination.to);
+    this.#index ??= transport.peerOf?.(this.id)?.index ?? -1;
+    destination.receiver = peer?.index ?? -1;
+    destination.checksAlike = peer?.vocabulary.has(definition) === true;
   }
 
   #checkInput({ input, task }: ComputeCommand): void {
@@ -276,10 +308,6 @@ export class HostedNode {
 
   #checkMessage(message: Message): void {
     assertInline(message, () => `the ${message.kind} that ${this.id} sent`);
-  }
-
-  #signed(frame: Frame): Frame {
-    return signedByHost({ ...frame, sizeBytes: frame.sizeBytes + signatureBytes }, this.#sign);
   }
 
   readonly #sign: SignStatement = (statement) => toHex(this.#ports.signer.sign(this.id, bytesToSign(statement)));

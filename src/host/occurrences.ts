@@ -10,14 +10,20 @@ import { limits } from '../kernel/limits.ts';
 /** Names in one generation; two of them are remembered. */
 const generationKeysMax = limits.occurrenceKeysMax / 2;
 
-type SavedTable = readonly { readonly key: string; readonly count: number }[];
-type SavedCounts = {
+/** A key as text, or as the number that stands for it (host/frames). */
+type Key = string | number;
+
+type SavedTable = readonly { readonly key: Key; readonly count: number }[];
+export type SavedCounts = {
   readonly withoutKey: number;
   readonly young: SavedTable;
   readonly old: SavedTable;
   readonly field: string;
   readonly stretches: readonly number[];
+  readonly hashes: readonly number[];
 };
+
+const listedUsesMax = 40;
 
 /** Digits of a number that is counted in stretches; a longer number is a name like any other. */
 const digitsMax = 15;
@@ -32,12 +38,14 @@ const [zero, nine] = [0x30, 0x39]; // "0" and "9" in ASCII
  */
 export class KeyCounts {
   #withoutKey = 0;
-  #young: Map<string, number> | undefined;
-  #old: Map<string, number> | undefined;
+  #young: Map<Key, number> | undefined;
+  #old: Map<Key, number> | undefined;
   /** What stands before the numbers that are kept in stretches: `round=`. */
   #field = '';
   /** Begin and end of each stretch of numbers, growing; ends are not in them. */
-  #stretches: number[] = [];
+  #stretches: number[] | undefined;
+  /** The first uses of hashed keys, which take less room and time in a list; they move to `young` when it is full. */
+  #hashes: number[] | undefined;
 
   /** How often `key` was used before; this use is counted. */
   next(key: string): number {
@@ -46,15 +54,41 @@ export class KeyCounts {
       return this.#withoutKey - 1;
     }
     const number = this.#numberIn(key);
-    if (number < 0) return this.#nextOf(key);
+    return number < 0 ? this.#nextOf(key) : this.nextOfNumber(number);
+  }
+
+  /** The same of a key as a number: from 0 on it is the key's own, below 0 its hash. */
+  nextOfNumber(number: number): number {
+    if (number < 0) return this.#nextOfHash(number);
     const stretches = this.#stretches;
-    const end = stretches.length === 0 ? 0 : stretches[stretches.length - 1]!;
-    if (number >= end) {
-      if (number === end && end > 0) stretches[stretches.length - 1] = end + 1;
-      else this.#begin(number);
+    if (stretches === undefined) {
+      this.#stretches = [number, number + 1];
       return 0;
     }
-    return this.#nextOf(key) + (this.#isWithin(number) ? 1 : 0);
+    const end = stretches[stretches.length - 1]!;
+    if (number < end) return this.#nextOf(number) + (isWithin(stretches, number) ? 1 : 0);
+    if (number === end) {
+      stretches[stretches.length - 1] = end + 1;
+    } else {
+      // Two numbers a stretch: half of them are forgotten when there are as many as two generations of keys.
+      if (stretches.length === 4 * generationKeysMax) stretches.splice(0, 2 * generationKeysMax);
+      stretches.push(number, number + 1);
+    }
+    return 0;
+  }
+
+  #nextOfHash(hash: number): number {
+    if (this.#young !== undefined || this.#old !== undefined) return this.#nextOf(hash);
+    const hashes = this.#hashes;
+    if (hashes === undefined) {
+      this.#hashes = [hash];
+      return 0;
+    }
+    if (hashes.length === listedUsesMax) return this.#nextOf(hash);
+    let occurrence = 0;
+    for (let index = 0; index < hashes.length; index += 1) if (hashes[index] === hash) occurrence += 1;
+    hashes.push(hash);
+    return occurrence;
   }
 
   /** The number that a key consists of behind the name of its field; −1 where it is anything else. */
@@ -73,7 +107,10 @@ export class KeyCounts {
     return number;
   }
 
-  #nextOf(key: string): number {
+  #nextOf(key: Key): number {
+    const hashes = this.#hashes;
+    this.#hashes = undefined;
+    if (hashes !== undefined) for (const hash of hashes) this.#nextOf(hash);
     const young = (this.#young ??= new Map());
     const occurrence = young.get(key) ?? this.#old?.get(key) ?? 0;
     young.set(key, occurrence + 1);
@@ -84,34 +121,28 @@ export class KeyCounts {
     return occurrence;
   }
 
-  #begin(number: number): void {
-    // Two numbers a stretch: half of them are forgotten when there are as many as two generations of keys.
-    if (this.#stretches.length === 4 * generationKeysMax) this.#stretches = this.#stretches.slice(2 * generationKeysMax);
-    this.#stretches.push(number, number + 1);
-  }
-
-  /** Mostly the number is a late one, so the last stretch is looked at first. */
-  #isWithin(number: number): boolean {
-    for (let index = this.#stretches.length - 2; index >= 0; index -= 2) {
-      if (number >= this.#stretches[index]!) return number < this.#stretches[index + 1]!;
-    }
-    return false;
-  }
-
   save(): SavedCounts {
-    const table = (counts: ReadonlyMap<string, number> | undefined) => [...(counts ?? [])].map(([key, count]) => ({ key, count }));
+    const table = (counts: ReadonlyMap<Key, number> | undefined) => [...(counts ?? [])].map(([key, count]) => ({ key, count }));
     const [young, old] = [table(this.#young), table(this.#old)];
-    return { withoutKey: this.#withoutKey, young, old, field: this.#field, stretches: [...this.#stretches] };
+    const [stretches, hashes] = [this.#stretches?.slice() ?? [], this.#hashes?.slice() ?? []];
+    return { withoutKey: this.#withoutKey, young, old, field: this.#field, stretches, hashes };
   }
 
-  load({ withoutKey, young, old, field, stretches }: SavedCounts): void {
+  load({ withoutKey, young, old, field, stretches, hashes }: SavedCounts): void {
     const map = (table: SavedTable) => (table.length === 0 ? undefined : new Map(table.map(({ key, count }) => [key, count])));
     this.#withoutKey = withoutKey;
     this.#young = map(young);
     this.#old = map(old);
     this.#field = field;
-    this.#stretches = [...stretches];
+    this.#stretches = stretches.length === 0 ? undefined : stretches.slice();
+    this.#hashes = hashes.length === 0 ? undefined : hashes.slice();
   }
+}
+
+/** Mostly the number is a late one, so the last stretch is looked at first. */
+function isWithin(stretches: readonly number[], number: number): boolean {
+  for (let index = stretches.length - 2; index >= 0; index -= 2) if (number >= stretches[index]!) return number < stretches[index + 1]!;
+  return false;
 }
 
 /** Counts how often a (peer, kind, key) was used by one incarnation. */
@@ -136,6 +167,6 @@ export class OccurrenceCounter {
 
   load(saved: Value): void {
     this.#groups.clear();
-    for (const { group, ...counts } of saved as unknown as (SavedCounts & { group: string })[]) this.group(group).load(counts);
+    for (const counts of saved as unknown as (SavedCounts & { group: string })[]) this.group(counts.group).load(counts);
   }
 }

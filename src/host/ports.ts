@@ -6,12 +6,21 @@ import type { ComputeCommand, Input, RejectCommand, RecordCommand, SaveCommand }
 import type { BlobRef } from '../kernel/blobs.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import type { Micros } from '../kernel/time.ts';
-import type { Frame } from './frames.ts';
+import type { Frame, Vocabulary } from './frames.ts';
 import type { StepCommand } from './stepper/stepper.ts';
 import type { Timer } from './timers.ts';
 
+/** A node of a world that has all its nodes in one process. */
+export interface Peer {
+  /** Its place among the nodes, in id order. */
+  readonly index: number;
+  readonly vocabulary: Vocabulary;
+}
+
 /** Carries frames. A frame that the transport will not take comes back as `sendRefused`. */
 export interface TransportPort {
+  /** Asked once for each receiver and kind; undefined where there is no such node. */
+  peerOf?(node: NodeId): Peer | undefined;
   send(frame: Frame): void;
   /** Tells the sending actor, as an input of its own, why its frame was not taken. */
   refuse(frame: Frame, reason: string): void;

@@ -8,14 +8,14 @@
 import type { AnyStateMachine } from 'xstate';
 import { InvariantViolation } from '../kernel/assert.ts';
 import type { Value } from '../kernel/codec.ts';
-import type { Input, InputEvent, StartInput } from '../kernel/contract.ts';
+import type { Input, StartInput } from '../kernel/contract.ts';
 import { limits } from '../kernel/limits.ts';
 import { listenToBuggify } from '../kernel/buggify.ts';
-import type { WatchedRole } from '../actors/chart/watched.ts';
+import type { ChartMarks, WatchedRole } from '../actors/chart/watched.ts';
 import type { ChartAgreement, ChartStates, RoleDefinition } from '../actors/define.ts';
 import { StepOutput } from './stepper/output.ts';
 import { scopeOf } from './stepper/reference.ts';
-import type { Snapshot, StampedEvent, StepCommand, StepperName } from './stepper/stepper.ts';
+import type { Snapshot, StampedEvent, StepCommand, Stepper, StepperName } from './stepper/stepper.ts';
 import { Steppers } from './stepper/steppers.ts';
 import { placeOfThrown, wordsOfThrown } from './thrown-words.ts';
 import type { FrameChoice } from './thrown-words.ts';
@@ -76,21 +76,6 @@ function named(error: unknown): unknown {
   return new InvariantViolation(`${words} (node ${node}, role ${role}, event ${event})${place}`, context, { cause: error });
 }
 
-function takeGuarded(run: () => Snapshot): Snapshot {
-  try {
-    return guarded(subject, run);
-  } catch (error) {
-    throw named(error);
-  }
-}
-
-function take(role: RoleDefinition, run: () => Snapshot): StepResult {
-  output.begin((role as Partial<WatchedRole>).watch);
-  const snapshot = takeGuarded(run);
-  if (role.agreements !== undefined) checkAgreements(role.agreements, snapshot);
-  return { snapshot, commands: output.take() };
-}
-
 function checkAgreements(agreements: readonly ChartAgreement[], snapshot: Snapshot): void {
   for (const { name, holds } of agreements) {
     if (!holds(snapshot.value as ChartStates, snapshot.context as never)) {
@@ -106,18 +91,71 @@ export function stopAtNextStep(): void {
   stopping = true;
 }
 
+const takeFirst = (stepper: Stepper, _: undefined, input: StartInput): Snapshot => stepper.start(input);
+const takeNext = (stepper: Stepper, snapshot: Snapshot, event: StampedEvent): Snapshot => stepper.step(snapshot, event);
+
+/** The steps of one role, with what each of them needs of its definition. All nodes of the role share it. */
+export class RoleSteps {
+  static readonly #made = new WeakMap<RoleDefinition, RoleSteps>();
+  readonly #name: string;
+  readonly #machine: AnyStateMachine;
+  readonly #watch: ChartMarks | undefined;
+  readonly #agreements: readonly ChartAgreement[] | undefined;
+  #stepper: { readonly name: StepperName; readonly stepper: Stepper } | undefined;
+
+  private constructor(role: RoleDefinition) {
+    this.#name = role.name;
+    this.#machine = role.machine;
+    this.#watch = (role as Partial<WatchedRole>).watch;
+    this.#agreements = role.agreements;
+  }
+
+  static of(role: RoleDefinition): RoleSteps {
+    let steps = RoleSteps.#made.get(role);
+    if (steps === undefined) RoleSteps.#made.set(role, (steps = new RoleSteps(role)));
+    return steps;
+  }
+
+  start(input: StartInput): StepResult {
+    this.#begin(input.self, 'start');
+    this.#watch?.started();
+    return this.#take(takeFirst, undefined, input);
+  }
+
+  step(node: string, snapshot: Snapshot, event: StampedEvent): StepResult {
+    this.#begin(node, event.type);
+    return snapshot.status === 'active' ? this.#take(takeNext, snapshot, event) : { snapshot, commands: [] };
+  }
+
+  #begin(node: string, event: string): void {
+    subject.node = node;
+    subject.role = this.#name;
+    subject.event = event;
+    if (stopping) {
+      stopping = false;
+      debugger; // `replay --break-at` stops here: step into the role's chart.
+    }
+  }
+
+  #take<Before, Given>(take: (stepper: Stepper, before: Before, given: Given) => Snapshot, before: Before, given: Given): StepResult {
+    if (this.#stepper === undefined || this.#stepper.name !== chosen) {
+      this.#stepper = { name: chosen, stepper: steppers.of(this.#machine, chosen).stepper };
+    }
+    output.begin(this.#watch);
+    let snapshot: Snapshot;
+    try {
+      snapshot = guarded(subject, take, this.#stepper.stepper, before, given);
+    } catch (error) {
+      throw named(error);
+    }
+    if (this.#agreements !== undefined) checkAgreements(this.#agreements, snapshot);
+    return { snapshot, commands: output.take() };
+  }
+}
+
 /** The first step of an incarnation: enters the initial states. */
 export function startStep(role: RoleDefinition, input: StartInput): StepResult {
-  subject.node = input.self;
-  subject.role = role.name;
-  subject.event = 'start';
-  if (stopping) {
-    stopping = false;
-    debugger; // `replay --break-at` stops here: step into the role's chart.
-  }
-  const { stepper } = steppers.of(role.machine, chosen);
-  (role as Partial<WatchedRole>).watch?.started();
-  return take(role, () => stepper.start(input));
+  return RoleSteps.of(role).start(input);
 }
 
 /** Folds one input. An event that the chart does not await gives the same snapshot and no command. */
@@ -126,25 +164,22 @@ export function step(role: RoleDefinition, node: string, snapshot: Snapshot, inp
 }
 
 /** An input as one object, as charts see it. Most are messages, which need no copy of unknown fields. */
-function stampedEvent({ event, at, mono, dice }: Input): StampedEvent {
-  const { type, from, message, signed } = event as InputEvent & Readonly<Partial<Record<'from' | 'message' | 'signed', Value>>>;
-  if (message === undefined) return { ...event, at, mono, dice };
+export function stampedEvent({ event, at, mono, dice }: Input): StampedEvent {
+  const { type, message } = event;
+  if (message === undefined) {
+    // To add fields behind a spread takes the engine's slow way.
+    const stamped: Record<string, Value> = { type, at, mono, dice };
+    for (const key in event) if (key !== 'type' && key !== 'at' && key !== 'mono' && key !== 'dice') stamped[key] = event[key]!;
+    return stamped as StampedEvent;
+  }
+  const { from, signed } = event;
   const stamped = signed === undefined ? { type, from, message, at, mono, dice } : { type, from, message, signed, at, mono, dice };
   return stamped as StampedEvent;
 }
 
 /** Folds one event under its stamp; that of a checker has clocks that throw when they are read. */
 export function stepStamped(role: RoleDefinition, node: string, snapshot: Snapshot, event: StampedEvent): StepResult {
-  subject.node = node;
-  subject.role = role.name;
-  subject.event = event.type;
-  if (stopping) {
-    stopping = false;
-    debugger; // `replay --break-at` stops here: step into the role's chart.
-  }
-  if (snapshot.status !== 'active') return { snapshot, commands: [] };
-  const { stepper } = steppers.of(role.machine, chosen);
-  return take(role, () => stepper.step(snapshot, event));
+  return RoleSteps.of(role).step(node, snapshot, event);
 }
 
 /** A snapshot as a plain value, without fields that are undefined. */

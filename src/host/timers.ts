@@ -7,6 +7,7 @@
 import { assert } from '../kernel/assert.ts';
 import type { Value } from '../kernel/codec.ts';
 import { limits } from '../kernel/limits.ts';
+import { NameTable } from '../kernel/name-table.ts';
 import type { Micros } from '../kernel/time.ts';
 
 export interface Timer {
@@ -29,13 +30,12 @@ interface Entry {
 const tooMany = `more than ${limits.timersPerNodeMax} timers are armed`;
 
 export class TimerTable {
-  readonly #entries = new Map<string, Entry>();
+  #entries = new NameTable<Entry>();
   #armings = 0;
   #armedCount = 0;
 
   arm(id: string, dueMono: Micros, event: string): Timer {
-    let entry = this.#entries.get(id);
-    if (entry === undefined) this.#entries.set(id, (entry = { generation: 0, timer: undefined, place: 0 }));
+    const entry = this.#entries.get(id) ?? this.#entries.add(id, { generation: 0, timer: undefined, place: 0 });
     const generation = entry.generation + 1;
     const timer = { id, generation, dueMono, event };
     entry.generation = generation;
@@ -76,7 +76,7 @@ export class TimerTable {
 
   /** Armed timers in order of arming. */
   armed(): Timer[] {
-    const entries = [...this.#entries.values()].filter(({ timer }) => timer !== undefined);
+    const entries = this.#entries.values().filter(({ timer }) => timer !== undefined);
     return entries.sort((a, b) => a.place - b.place).map(({ timer }) => timer!);
   }
 
@@ -87,15 +87,15 @@ export class TimerTable {
   save(): Value {
     return {
       armed: this.armed().map(({ id, generation, dueMono, event }) => ({ id, generation, dueMono, event })),
-      generations: [...this.#entries].map(([id, { generation }]) => ({ id, generation })),
+      generations: this.#entries.entries().map(([id, { generation }]) => ({ id, generation })),
     };
   }
 
   load(saved: Value): void {
     const { armed, generations } = saved as unknown as { armed: Timer[]; generations: { id: string; generation: number }[] };
-    this.#entries.clear();
+    this.#entries = new NameTable();
     this.#armedCount = 0;
-    for (const { id, generation } of generations) this.#entries.set(id, { generation, timer: undefined, place: 0 });
+    for (const { id, generation } of generations) this.#entries.add(id, { generation, timer: undefined, place: 0 });
     for (const timer of armed) this.#set(this.#entries.get(timer.id)!, timer);
   }
 }

@@ -130,11 +130,14 @@ export function takeSubject(): StepSubject | undefined {
 }
 
 /** Runs `step` with the tripwires armed for `who`. A trip is thrown even if the actor caught it. */
-export function guarded<T>(who: StepSubject, step: () => T): T {
+export function guarded<T>(who: StepSubject, step: () => T): T;
+/** The same with what the step is given, so that no closure is made for each event. */
+export function guarded<T, A, B, C>(who: StepSubject, step: (a: A, b: B, c: C) => T, a: A, b: B, c: C): T;
+export function guarded<T>(who: StepSubject, step: (...given: unknown[]) => T, a?: unknown, b?: unknown, c?: unknown): T {
   subject = who;
   tripped = undefined;
   try {
-    const result = step();
+    const result = step(a, b, c);
     if (tripped !== undefined) throw tripped;
     return result;
   } catch (error) {

@@ -7,11 +7,14 @@
  */
 import { toHex } from '../kernel/bytes.ts';
 import type { TraceSegment } from './trace.ts';
-import { TraceOfOtherFormat, TraceRefused, traceFormat } from './trace-format.ts';
+import { TraceOfOtherFormat, TraceRefused } from './trace-format.ts';
 import type { SegmentEntry, TraceIndex } from './trace-reader.ts';
 
+/** Traces of formats 2 and 3 have the same table. */
+const tableFormat = 2;
+
 /** The first line of every table. */
-export const segmentTableHead = `orrery-trace-segments ${traceFormat}\n`;
+export const segmentTableHead = `orrery-trace-segments ${tableFormat}\n`;
 
 /** The line of a segment that was just finished. */
 export function segmentLine(segment: TraceSegment): string {
@@ -38,7 +41,7 @@ const endPattern = /^end (\d{1,15}) ([0-9a-f]{64})$/u;
 export function parseSegmentTable(text: string): SegmentTable {
   const lines = text.split('\n');
   const format = /^orrery-trace-segments (\d{1,9})$/u.exec(lines[0]!)?.[1];
-  if (format !== undefined && Number(format) !== traceFormat) throw new TraceOfOtherFormat(format);
+  if (format !== undefined && Number(format) !== tableFormat) throw new TraceOfOtherFormat(format);
   if (`${lines[0]}\n` !== segmentTableHead) {
     throw new TraceRefused(`the segment table does not begin with "${segmentTableHead.trimEnd()}"`);
   }

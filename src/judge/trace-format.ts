@@ -7,14 +7,17 @@
  * compares them.
  *
  * A record: u32 length of what follows | u8 kind | u64 at (µs) | u64 sequence | u32 node | value.
+ *
+ * Format 3 differs from format 2 in naming things by number. The arrival and the fate of a frame have, in the place of their own
+ * sequence number, that of the record that sent the frame; and some values are shorter (`expanded`).
  */
 import { equalBytes } from '../kernel/bytes.ts';
 import { decode, encode } from '../kernel/codec.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { NodeId } from '../kernel/ids.ts';
 
-/** The number of the format described above. */
-export const traceFormat = 2;
+/** A run with draws of version 1 is written in format 2, so that it keeps its hash; any other in format 3. */
+export type TraceFormat = 2 | 3;
 
 /** Records that are hashed together; the last segment of a trace may be shorter. */
 export const recordsPerSegment = 4_096;
@@ -31,6 +34,10 @@ export const recordKinds = Object.freeze({
   faultHit: 4,
   /** An observation that a node made by `record`; it goes to the chain of observations. */
   observation: 5,
+  /** Reserved in format 3: what a node asked of its vault, by handles and public values. Readers pass over it. */
+  vaultAct: 6,
+  /** Reserved in format 3: the session under which a frame was sealed. Readers pass over it. */
+  sealedMessage: 7,
 } as const);
 
 export type RecordKindName = keyof typeof recordKinds;
@@ -79,8 +86,24 @@ const kindNames = new Map<number, RecordKindName>(
 );
 
 /** The name of a record kind; undefined when this format has no such number. */
-export function recordKindName(kind: number): RecordKindName | undefined {
-  return kindNames.get(kind);
+export function recordKindName(kind: number, format: TraceFormat): RecordKindName | undefined {
+  return format === 2 && kind > recordKinds.observation ? undefined : kindNames.get(kind);
+}
+
+/**
+ * A value of format 3 as format 2 has it, which is the form that readers are given; undefined where it names no node of the header.
+ * Format 3 has a peer by its index, `['cancel', id]`, and no event in an `arm` whose id is that event. The value is changed in place.
+ */
+export function expanded(kind: RecordKindName, value: Value, nodes: readonly NodeId[]): Value | undefined {
+  if (!Array.isArray(value)) return value;
+  const parts = value as (Value | undefined)[];
+  const command = kind === 'commands' ? parts[0] : undefined;
+  if (command === 'cancel') return parts.length === 2 ? { id: parts[1]!, type: command } : undefined;
+  if (command === 'arm' && parts.length === 4) parts.push(parts[1]);
+  if (command !== 'send' && kind !== 'input') return value;
+  const place = kind === 'input' ? 3 : 1;
+  const peer = parts[place];
+  return typeof peer === 'number' && (parts[place] = nodes[peer]) === undefined ? undefined : value;
 }
 
 const magic = Uint8Array.of(0x6f, 0x72, 0x72, 0x74, 0x72, 0x61, 0x63, 0x65); // "orrtrace" in ASCII
@@ -89,9 +112,9 @@ const magic = Uint8Array.of(0x6f, 0x72, 0x72, 0x74, 0x72, 0x61, 0x63, 0x65); // 
 export const preambleBytes = magic.length + 4;
 
 /** Canonical bytes of a header; the hash chain begins with their SHA-256. */
-export function encodeHeader(header: TraceHeader, chain: ChainName): Uint8Array {
+export function encodeHeader(header: TraceHeader, chain: ChainName, format: TraceFormat = 2): Uint8Array {
   const { scenario, seed, nodes, data } = header;
-  return encode({ format: traceFormat, chain, scenario, seed, nodes, data });
+  return encode({ format, chain, scenario, seed, nodes, data });
 }
 
 /** The bytes of a trace file before its first record. */
@@ -106,7 +129,7 @@ export function fileHead(headerBytes: Uint8Array): Uint8Array {
 /** A run whose files have another format than this code reads. The caller can tell the user how to open it. */
 export class TraceOfOtherFormat extends TraceRefused {
   constructor(format: string) {
-    super(`the trace has format ${format}; this version reads format ${traceFormat}`);
+    super(`the trace has format ${format}; this version reads formats 2 and 3`);
   }
 }
 
@@ -122,13 +145,13 @@ export function headerLength(preamble: Uint8Array): number {
 }
 
 /** The header of a trace and the chain that it opens. Throws `TraceRefused`. */
-export function decodeHeader(bytes: Uint8Array): { header: TraceHeader; chain: ChainName } {
+export function decodeHeader(bytes: Uint8Array): { header: TraceHeader; chain: ChainName; format: TraceFormat } {
   const value = decode(bytes);
   if (typeof value !== 'object' || value === null || Array.isArray(value) || value instanceof Uint8Array) {
     throw new TraceRefused('the header of the trace is damaged');
   }
   const { format, chain, scenario, seed, nodes, data } = value as ValueMap;
-  if (format !== traceFormat) {
+  if (format !== 2 && format !== 3) {
     throw new TraceOfOtherFormat(String(format));
   }
   const complete =
@@ -140,5 +163,5 @@ export function decodeHeader(bytes: Uint8Array): { header: TraceHeader; chain: C
     typeof data === 'object' &&
     data !== null;
   if (!complete) throw new TraceRefused('the header of the trace lacks a chain, scenario, seed, nodes or data');
-  return { header: { scenario, seed, nodes: nodes as NodeId[], data: data as ValueMap }, chain };
+  return { header: { scenario, seed, nodes: nodes as NodeId[], data: data as ValueMap }, chain, format };
 }

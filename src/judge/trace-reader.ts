@@ -11,10 +11,11 @@ import { decode, decodeToShow } from '../kernel/codec.ts';
 import type { Value } from '../kernel/codec.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import type { Micros } from '../kernel/time.ts';
-import type { ChainName, RecordKindName, TraceHeader } from './trace-format.ts';
+import type { ChainName, RecordKindName, TraceFormat, TraceHeader } from './trace-format.ts';
 import {
   TraceRefused,
   decodeHeader,
+  expanded,
   headerLength,
   preambleBytes,
   recordBytesMax,
@@ -46,6 +47,8 @@ export interface TraceRecord {
   readonly node: NodeId;
   readonly kind: RecordKindName;
   readonly value: Value;
+  /** Of an arrival or a fate in a simulated run of format 3: the sequence number of the record that sent the frame. */
+  readonly frame?: number;
 }
 
 /** A segment as the file has it. Bytes that do not form whole records are dropped, and the damage is reported. */
@@ -85,6 +88,7 @@ const windowBytes = 1_048_576;
 export class TraceReader {
   readonly header: TraceHeader;
   readonly chain: ChainName;
+  readonly format: TraceFormat;
   /** Offset of the first record in the file, in bytes. */
   readonly recordsAt: number;
   readonly #source: ByteSource;
@@ -99,7 +103,7 @@ export class TraceReader {
     const length = headerLength(source.read(0, preambleBytes));
     const headerBytes = source.read(preambleBytes, length);
     if (headerBytes.length < length) throw new TraceRefused('the trace ends in the middle of its header');
-    ({ header: this.header, chain: this.chain } = decodeHeader(headerBytes));
+    ({ header: this.header, chain: this.chain, format: this.format } = decodeHeader(headerBytes));
     this.#source = source;
     this.#sha256 = sha256;
     this.#headerHash = sha256(headerBytes);
@@ -178,21 +182,25 @@ export class TraceReader {
     const [start, end] = [segment.bounds[index]!, segment.bounds[index + 1]];
     const view = this.#viewOf(segment.bytes);
     const position = segment.firstPosition + index;
-    const kind = recordKindName(view.getUint8(start + recordOffsets.kind));
+    const kind = recordKindName(view.getUint8(start + recordOffsets.kind), this.format);
     if (kind === undefined || (kind === 'observation') !== (this.chain === 'observations')) {
       throw this.#refusal(position, 'has a kind that does not belong there');
     }
     const at = readInteger(view, start + recordOffsets.at);
     const sequence = readInteger(view, start + recordOffsets.sequence);
     if (at === undefined) throw this.#refusal(position, 'has an impossible time');
-    if (sequence === undefined || (this.chain === 'trace' && sequence !== position)) {
+    const namesFrame = this.format === 3 && kind !== 'observation' && sequence !== undefined && sequence < position;
+    if (sequence === undefined || (this.chain === 'trace' && sequence !== position && !namesFrame)) {
       throw this.#refusal(position, 'has a sequence number out of order');
     }
     const nodeIndex = view.getUint32(start + recordOffsets.node, true);
     const node = nodeIndex === worldNodeIndex ? '' : this.header.nodes[nodeIndex];
     if (node === undefined) throw this.#refusal(position, 'names a node that the header does not list');
-    const value = (toShow ? decodeToShow : decode)(segment.bytes.subarray(start + recordOffsets.value, end));
-    if (value === undefined) throw this.#refusal(position, 'holds a value that is not canonical');
+    const written = (toShow ? decodeToShow : decode)(segment.bytes.subarray(start + recordOffsets.value, end));
+    if (written === undefined) throw this.#refusal(position, 'holds a value that is not canonical');
+    const value = this.format === 2 ? written : expanded(kind, written, this.header.nodes);
+    if (value === undefined) throw this.#refusal(position, 'names a peer or a timer that there is not');
+    if (namesFrame) return { position, sequence: position, at, node, kind, value, frame: sequence };
     return { position, sequence, at, node, kind, value };
   }
 

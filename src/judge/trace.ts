@@ -14,7 +14,7 @@ import type { Value } from '../kernel/codec.ts';
 import { murmur128 } from '../kernel/murmur.ts';
 import type { Micros } from '../kernel/time.ts';
 import { encodeHeader, fileHead, recordKinds, recordOffsets, recordsPerSegment } from './trace-format.ts';
-import type { ChainName, RecordKind, TraceHeader } from './trace-format.ts';
+import type { ChainName, RecordKind, TraceFormat, TraceHeader } from './trace-format.ts';
 
 /** A finished segment. `bytes` is a view of the writer's buffer and valid during the call only. */
 export interface TraceSegment {
@@ -31,6 +31,8 @@ export interface TraceSegment {
 
 export interface TraceWriterOptions {
   readonly header: TraceHeader;
+  /** 2 where it is left out. */
+  readonly format?: TraceFormat | undefined;
   readonly sha256: Sha256;
   /** With `fingerprint` the same chains are made with a hash of 128 bits that is not cryptographic. Such a trace is never stored. */
   readonly digest?: 'sha256' | 'fingerprint' | undefined;
@@ -72,7 +74,7 @@ class SegmentChain {
     this.name = name;
     this.#digest = options.digest === 'fingerprint' ? murmur128 : options.sha256;
     this.#onSegment = options.onSegment;
-    this.#headerHash = this.#digest(encodeHeader(options.header, name));
+    this.#headerHash = this.#digest(encodeHeader(options.header, name, options.format));
     this.#hash = this.#headerHash;
     this.#bareHash = this.#digest(noBytes);
   }
@@ -92,8 +94,15 @@ class SegmentChain {
   /** Begins a record; the caller writes its value into the returned writer. */
   open(kind: RecordKind, at: Micros, sequence: number, node: number): CanonicalWriter {
     const records = this.#records.cutTo(this.#end);
-    records.uint32(0).byte(kind).uint32(at % twoTo32).uint32(at / twoTo32);
-    return records.uint32(sequence % twoTo32).uint32(sequence / twoTo32).uint32(node);
+    const start = records.room(recordOffsets.value);
+    const { numbers } = records;
+    numbers.setUint8(start + recordOffsets.kind, kind);
+    numbers.setUint32(start + recordOffsets.at, at, true);
+    numbers.setUint32(start + recordOffsets.at + 4, at < twoTo32 ? 0 : at / twoTo32, true);
+    numbers.setUint32(start + recordOffsets.sequence, sequence, true);
+    numbers.setUint32(start + recordOffsets.sequence + 4, sequence < twoTo32 ? 0 : sequence / twoTo32, true);
+    numbers.setUint32(start + recordOffsets.node, node, true);
+    return records;
   }
 
   /** Ends the record. */
@@ -146,6 +155,8 @@ class SegmentChain {
 
 /** Takes a run's records in order and hashes them. */
 export class TraceWriter {
+  readonly format: TraceFormat;
+  readonly kinds = recordKinds;
   readonly #header: TraceHeader;
   readonly #trace: SegmentChain;
   readonly #observations: SegmentChain;
@@ -154,6 +165,7 @@ export class TraceWriter {
   #finished = false;
 
   constructor(options: TraceWriterOptions) {
+    this.format = options.format ?? 2;
     this.#header = options.header;
     this.#trace = new SegmentChain('trace', options);
     this.#observations = new SegmentChain('observations', options);
@@ -167,7 +179,7 @@ export class TraceWriter {
 
   /** The first bytes of a chain's file, before its segments. */
   fileHead(chain: ChainName): Uint8Array {
-    return fileHead(encodeHeader(this.#header, chain));
+    return fileHead(encodeHeader(this.#header, chain, this.format));
   }
 
   /** The records of a chain that are in no finished segment yet, as one segment; undefined where there are none. */
@@ -179,10 +191,11 @@ export class TraceWriter {
    * Begins a record; the caller writes its canonical value into the returned writer and then calls `close`.
    * `at` is true time in whole µs, `node` an index of the header's node list (or `worldNodeIndex`). An
    * observation gets the sequence number of the trace's last record, which is the step that made it.
+   * `frame` is the sequence number of the record that sent the frame which this record is about.
    */
-  open(kind: RecordKind, at: Micros, node: number): CanonicalWriter {
+  open(kind: RecordKind, at: Micros, node: number, frame?: number): CanonicalWriter {
     assert(!this.#finished, 'a finished trace takes no more records');
-    const sequence = this.#trace.count;
+    const sequence = frame !== undefined && this.format === 3 ? frame : this.#trace.count;
     const isObservation = kind === recordKinds.observation;
     this.#opened = isObservation ? this.#observations : this.#trace;
     return this.#opened.open(kind, at, isObservation ? Math.max(sequence - 1, 0) : sequence, node);

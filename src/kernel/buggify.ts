@@ -42,7 +42,7 @@ export function buggify(dice: Dice, point: string, chance = firingChance): boole
 
 /** Whether a run enables a point at all. */
 export function isEnabled({ run, share }: BuggifyRun, point: string): boolean {
-  return drawUniform(childKey({ low: run, high: 0x62756767 }, point), purposes.selection) < share;
+  return drawUniform(childKey({ low: run | 0, high: 0x62756767 }, point), purposes.selection) < share;
 }
 
 /** The number of a run, from the key of its seed and salt. */

@@ -12,6 +12,7 @@ import { assert, InvariantViolation } from './assert.ts';
 import type { Value, ValueMap } from './codec.ts';
 import { KeyOrders } from './key-orders.ts';
 import { limits } from './limits.ts';
+import type { ShortHash } from './short-hash.ts';
 
 /** Major types in the upper three bits of a head (RFC 8949 §3.1). */
 const major = { unsigned: 0x00, negative: 0x20, bytes: 0x40, text: 0x60, array: 0x80, map: 0xa0 } as const;
@@ -19,13 +20,13 @@ const major = { unsigned: 0x00, negative: 0x20, bytes: 0x40, text: 0x60, array: 
 const simple = { false: 0xf4, true: 0xf5, null: 0xf6, binary64: 0xfb } as const;
 
 /** A chunk holds many small values; what is larger gets a chunk of its own. */
-const chunkBytes = 8_192;
+const chunkBytes = 32_768;
 
 /** Longer texts are left to the platform's own encoder, which has a price for each call. */
 const loopedTextMax = 160;
 
 /** Longer bytes are copied by the platform, which has a price for each call as well. */
-const loopedCopyMax = 24;
+const loopedCopyMax = 12;
 
 const headBytesMax = 5;
 
@@ -33,16 +34,41 @@ const tooDeep = `a value nests deeper than ${limits.valueDepthMax} levels`;
 
 const utf8 = new TextEncoder();
 
+/** Canonical bytes of a text as words of 32 bits, which are copied several times as fast as its letters are read. */
+export interface EncodedText {
+  readonly text: string;
+  readonly bytes: number;
+  readonly words: readonly number[];
+}
+
+/** A key of one kind of map, with the text that stood under it last: kinds, names and digests mostly come again. */
+interface Field {
+  readonly key: EncodedText;
+  readonly isBlob: boolean;
+  last: EncodedText;
+}
+
 export class CanonicalWriter {
-  #bytes = new Uint8Array(chunkBytes);
-  #numbers = new DataView(this.#bytes.buffer);
+  #buffer = new ArrayBuffer(chunkBytes);
+  #bytes = new Uint8Array(this.#buffer);
+  #numbers = new DataView(this.#buffer);
+  #capacity = chunkBytes;
   #start = 0;
   #length = 0;
+  #mayNameBlobs = false;
+  /** For each depth the values of the map that is being written. */
+  readonly #values: Value[][] = [];
 
   /** Begins anew where the last value that was taken ends. */
   begin(): this {
     this.#length = this.#start;
+    this.#mayNameBlobs = false;
     return this;
+  }
+
+  /** False where no value since `begin` names a blob, so that none has to be searched. */
+  get mayNameBlobs(): boolean {
+    return this.#mayNameBlobs;
   }
 
   /** What was written since `begin`, for good. */
@@ -54,7 +80,7 @@ export class CanonicalWriter {
 
   /** What was written since `begin`; valid until the next `begin`. */
   view(): Uint8Array {
-    return new Uint8Array(this.#bytes.buffer, this.#start, this.#length - this.#start);
+    return new Uint8Array(this.#buffer, this.#start, this.#length - this.#start);
   }
 
   /** Bytes written since `begin`. */
@@ -76,7 +102,28 @@ export class CanonicalWriter {
     return this;
   }
 
-  /** The same in the place of four bytes that were written before, the first of them at `position` since `begin`. */
+  /** Adds room that the caller fills through `numbers`, and returns where it begins there. */
+  room(bytes: number): number {
+    this.#reserve(bytes);
+    this.#length += bytes;
+    return this.#length - bytes;
+  }
+
+  /** The chunk that is being written; valid until more is added. */
+  get numbers(): DataView {
+    return this.#numbers;
+  }
+
+  /** Gives a hash what was written behind the first `position` bytes since `begin`. */
+  feed(hash: ShortHash, position: number): ShortHash {
+    const end = this.#length;
+    let at = this.#start + position;
+    for (; at + 4 <= end; at += 4) hash.word(this.#numbers.getInt32(at, true));
+    for (; at < end; at += 1) hash.word(this.#bytes[at]!);
+    return hash;
+  }
+
+  /** A number of 32 bits in the place of four bytes that were written before, the first of them at `position` since `begin`. */
   uint32At(position: number, value: number): void {
     this.#numbers.setUint32(this.#start + position, value, true);
   }
@@ -124,9 +171,25 @@ export class CanonicalWriter {
     return this;
   }
 
+  /** A text that was encoded before. */
+  encoded({ bytes, words }: EncodedText): this {
+    this.#reserve(bytes + 3);
+    const numbers = this.#numbers;
+    const at = this.#length;
+    for (let index = 0; index < words.length; index += 1) numbers.setInt32(at + 4 * index, words[index]!, true);
+    this.#length = at + bytes;
+    return this;
+  }
+
   text(text: string): this {
+    const known = knownText(text);
+    return known === undefined ? this.spelledOut(text) : this.encoded(known);
+  }
+
+  /** A text, letter by letter. */
+  spelledOut(text: string): this {
     const { length } = text;
-    if (length > loopedTextMax) return this.#encodedText(text);
+    if (length > loopedTextMax) return this.#anyText(text);
     this.#reserve(headBytesMax + length);
     const before = this.#length;
     this.#head(major.text, length);
@@ -136,7 +199,7 @@ export class CanonicalWriter {
       const code = text.charCodeAt(index);
       if (code > 127) {
         this.#length = before;
-        return this.#encodedText(text);
+        return this.#anyText(text);
       }
       bytes[at + index] = code;
     }
@@ -144,7 +207,7 @@ export class CanonicalWriter {
     return this;
   }
 
-  #encodedText(text: string): this {
+  #anyText(text: string): this {
     // Half a surrogate pair has no UTF-8 form, so encoders would each write something else.
     assert(text.isWellFormed(), 'text with half a surrogate pair has no canonical encoding');
     return this.#string(major.text, utf8.encode(text));
@@ -161,17 +224,39 @@ export class CanonicalWriter {
     return this;
   }
 
-  #map(value: ValueMap, depth: number): this {
-    const prototype: unknown = Object.getPrototypeOf(value);
-    assert(prototype === Object.prototype || prototype === null, 'only plain objects have a canonical encoding');
-    const { keys, encoded } = keyOrders.of(value);
+  #map(map: ValueMap, depth: number): this {
+    while (this.#values.length <= depth) this.#values.push([null]);
+    const values = this.#values[depth]!;
+    const { keys, encoded: fields, places } = keyOrders.of(map, values);
+    // To ask for the prototype is a call into the engine.
+    if (fields === undefined || map.constructor !== Object) assertPlain(map);
     this.#reserve(headBytesMax);
     this.#head(major.map, keys.length);
-    for (let index = 0; index < keys.length; index += 1) {
-      if (encoded === undefined) this.text(keys[index]!);
-      else this.written(encoded[index]!);
-      this.value(value[keys[index]!]!, depth + 1);
+    if (fields === undefined) return this.#table(map, keys, depth);
+    for (let index = 0; index < fields.length; index += 1) {
+      const field = fields[index]!;
+      const value = values[places![index]!]!;
+      this.encoded(field.key);
+      if (typeof value === 'number') this.number(value);
+      else if (typeof value === 'string') this.#textOf(field, value);
+      else this.value(value, depth + 1);
     }
+    return this;
+  }
+
+  #textOf(field: Field, text: string): this {
+    if (field.isBlob) this.#mayNameBlobs = true;
+    if (field.last.text !== text) {
+      const known = knownText(text);
+      if (known === undefined) return this.spelledOut(text);
+      field.last = known;
+    }
+    return this.encoded(field.last);
+  }
+
+  #table(map: ValueMap, keys: readonly string[], depth: number): this {
+    if ('blob' in map) this.#mayNameBlobs = true;
+    for (const key of keys) this.text(key).value(map[key]!, depth + 1);
     return this;
   }
 
@@ -214,17 +299,53 @@ export class CanonicalWriter {
     }
   }
 
-  /** Makes room; what was begun moves to a new chunk where the old one is full. */
   #reserve(more: number): void {
-    if (this.#length + more <= this.#bytes.length) return;
+    if (this.#length + more > this.#capacity) this.#move(more);
+  }
+
+  /** What was begun moves to a new chunk. */
+  #move(more: number): void {
     const begun = this.#bytes.subarray(this.#start, this.#length);
-    this.#bytes = new Uint8Array(Math.max(chunkBytes, (begun.length + more) * 2));
+    this.#capacity = Math.max(chunkBytes, (begun.length + more) * 2);
+    this.#buffer = new ArrayBuffer(this.#capacity);
+    this.#bytes = new Uint8Array(this.#buffer);
     this.#bytes.set(begun);
-    this.#numbers = new DataView(this.#bytes.buffer);
+    this.#numbers = new DataView(this.#buffer);
     this.#start = 0;
     this.#length = begun.length;
   }
 }
 
-const keyWriter = new CanonicalWriter();
-const keyOrders = new KeyOrders((key) => keyWriter.begin().text(key).take());
+function assertPlain(map: object): void {
+  const prototype: unknown = Object.getPrototypeOf(map);
+  assert(prototype === Object.prototype || prototype === null, 'only plain objects have a canonical encoding');
+}
+
+const textWriter = new CanonicalWriter();
+
+/** Encodes a text that will be written often. */
+export function encodedText(text: string): EncodedText {
+  const { length: bytes } = textWriter.begin().spelledOut(text);
+  const { numbers } = textWriter.uint32(0);
+  const words: number[] = [];
+  for (let at = 0; at < bytes; at += 4) words.push(numbers.getInt32(at, true));
+  return { text, bytes, words };
+}
+
+/** Texts whose bytes are remembered, and their lengths. Shorter ones are spelled out as fast as they are found. */
+const knownTexts = new Map<string, EncodedText>();
+const knownTextsMax = 2_048;
+const [knownLengthMin, knownLengthMax] = [5, 96];
+
+function knownText(text: string): EncodedText | undefined {
+  if (text.length < knownLengthMin || text.length > knownLengthMax) return undefined;
+  let known = knownTexts.get(text);
+  if (known === undefined) {
+    if (knownTexts.size === knownTextsMax) knownTexts.clear();
+    knownTexts.set(text, (known = encodedText(text)));
+  }
+  return known;
+}
+
+const noText = encodedText('');
+const keyOrders = new KeyOrders<Field>((key) => ({ key: encodedText(key), isBlob: key === 'blob', last: noText }));

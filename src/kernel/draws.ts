@@ -129,19 +129,19 @@ export function childKey(parent: DrawKey, name: string): DrawKey {
   let low = parent.low;
   let high = parent.high;
   for (let index = 0; index < name.length; index += 6) {
-    mix(
-      name.charCodeAt(index) | (name.charCodeAt(index + 1) << 16),
-      name.charCodeAt(index + 2) | (name.charCodeAt(index + 3) << 16),
-      name.charCodeAt(index + 4) | (name.charCodeAt(index + 5) << 16),
-      0x6e616d65, // marks a name, so that no number can stand for one
-      low,
-      high,
-    );
+    // The fourth word marks a name, so that no number can stand for one.
+    mix(twoUnits(name, index), twoUnits(name, index + 2), twoUnits(name, index + 4), 0x6e616d65, low, high);
     low = mixedWithSign[0]!;
     high = mixedWithSign[1]!;
   }
   mix(name.length, 0, 0, 0x656e6421, low, high);
   return mixedKey();
+}
+
+/** Two code units as one word, with zeros behind the end: to read there would take the engine's slow way. */
+function twoUnits(name: string, index: number): number {
+  if (index + 1 < name.length) return name.charCodeAt(index) | (name.charCodeAt(index + 1) << 16);
+  return index < name.length ? name.charCodeAt(index) : 0;
 }
 
 /** The key of a numbered part of `parent`; numbers are integers of at most 53 bits. */
@@ -200,7 +200,7 @@ export function drawDice(key: DrawKey): Dice {
 function diceKey(dice: Dice, purpose: string): DrawKey {
   const roll = typeof dice === 'number' ? dice : (dice as unknown as readonly [number])[0];
   const high = Math.floor(roll / 0x1_0000_0000);
-  return childKey({ low: (roll % 0x1_0000_0000) >>> 0, high }, purpose);
+  return childKey({ low: roll | 0, high: high | 0 }, purpose);
 }
 
 function mixDice(key: DrawKey, index: number): void {

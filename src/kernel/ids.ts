@@ -6,6 +6,7 @@
  * locale.
  */
 import { assert } from './assert.ts';
+import { interned } from './name-table.ts';
 
 export type NodeId = string;
 
@@ -13,8 +14,8 @@ const pattern = /^([a-z][a-z0-9]*(?:-[a-z][a-z0-9]*)*)-(\d{2,6})$/u;
 
 export function makeNodeId(role: string, index: number): NodeId {
   const id = `${role}-${String(index).padStart(2, '0')}`;
-  assert(pattern.test(id), `"${id}" is not a node id: role-NN expected`);
-  return id;
+  assert(pattern.test(id), () => `"${id}" is not a node id: role-NN expected`);
+  return interned(id);
 }
 
 export interface NodeIdParts {
@@ -28,6 +29,13 @@ export function parseNodeId(id: string): NodeIdParts | undefined {
   return match === null ? undefined : { role: match[1]!, index: Number(match[2]) };
 }
 
+/** Whether the order of two texts of different lengths could be that of numbers: they agree up to the last dash of one. */
+function mayShareRole(a: string, b: string): boolean {
+  const dash = a.lastIndexOf('-');
+  for (let index = 0; index <= dash; index += 1) if (index >= b.length || a.charCodeAt(index) !== b.charCodeAt(index)) return false;
+  return true;
+}
+
 /** Compares strings by UTF-16 code unit: the same everywhere. */
 export function compareText(a: string, b: string): number {
   return a < b ? -1 : a > b ? 1 : 0;
@@ -37,11 +45,10 @@ export function compareText(a: string, b: string): number {
 export function compareNodeIds(a: NodeId, b: NodeId): number {
   // Of ids of one length the order of the text is that of role and number: `-` comes before digits,
   // and digits before the letters with which each part of a role begins.
-  if (a.length === b.length) return compareText(a, b);
-  const left = parseNodeId(a);
-  const right = parseNodeId(b);
-  if (left === undefined || right === undefined) return compareText(a, b);
-  return compareText(left.role, right.role) || left.index - right.index || compareText(a, b);
+  // For the same reason it is that of ids of different roles.
+  if (a.length === b.length || !mayShareRole(a, b) || !pattern.test(a) || !pattern.test(b)) return compareText(a, b);
+  const from = a.lastIndexOf('-') + 1;
+  return Number(a.slice(from)) - Number(b.slice(from)) || compareText(a, b);
 }
 
 /** A sorted copy in id order. */

@@ -8,10 +8,12 @@ import { assert } from './assert.ts';
 import { compareBytes } from './bytes.ts';
 
 /** The keys of a map as they are to be written. */
-export interface OrderedKeys {
+export interface OrderedKeys<Encoded = Uint8Array> {
   readonly keys: readonly string[];
   /** Each key as CBOR text; left out where the row is not remembered. */
-  readonly encoded?: readonly Uint8Array[];
+  readonly encoded?: readonly Encoded[];
+  /** Where each key stands among those of the map as it was written down; left out with `encoded`. */
+  readonly places?: readonly number[];
 }
 
 /** Maps with more keys are mostly tables, whose keys seldom come again. */
@@ -23,65 +25,89 @@ const keyLengthMax = 64;
 /** Steps that are remembered in all; past it the memory starts anew. */
 const stepsMax = 16_384;
 
-class Step {
-  readonly #next = new Map<string, Step>();
-  /** The key that was asked for last, and what it leads to: mostly it is asked for again. */
-  #lastKey: string | undefined;
-  #last: Step | undefined;
-  /** The order of the keys that end here, once it was asked for. */
-  order: OrderedKeys | undefined;
+/** Steps behind one step that are searched in a list; keys are the engine's own objects, which it compares at once. */
+const listedMax = 12;
 
-  after(key: string): Step | undefined {
-    if (key === this.#lastKey) return this.#last;
-    const next = this.#next.get(key);
-    if (next !== undefined) {
-      this.#lastKey = key;
-      this.#last = next;
-    }
-    return next;
+class Step<Encoded> {
+  readonly #key: string;
+  /** The head of the list; once there is a Map, the step that was asked for last. */
+  #first: Step<Encoded> | undefined;
+  #sibling: Step<Encoded> | undefined;
+  #listed = 0;
+  #byKey: Map<string, Step<Encoded>> | undefined;
+  /** The order of the keys that end here, once it was asked for. */
+  order: OrderedKeys<Encoded> | undefined;
+
+  constructor(key: string) {
+    this.#key = key;
   }
 
-  add(key: string, step: Step): void {
-    this.#next.set(key, step);
+  after(key: string): Step<Encoded> | undefined {
+    if (this.#byKey !== undefined && this.#first!.#key !== key) {
+      const found = this.#byKey.get(key);
+      if (found !== undefined) this.#first = found;
+      return found;
+    }
+    let step = this.#first;
+    while (step !== undefined && step.#key !== key) step = step.#sibling;
+    return step;
+  }
+
+  add(key: string): Step<Encoded> {
+    const added = new Step<Encoded>(key);
+    added.#sibling = this.#first;
+    this.#first = added;
+    this.#byKey?.set(key, added);
+    this.#listed += 1;
+    if (this.#listed === listedMax) {
+      this.#byKey = new Map();
+      for (let step: Step<Encoded> | undefined = added; step !== undefined; step = step.#sibling) this.#byKey.set(step.#key, step);
+    }
+    return added;
   }
 }
 
-export class KeyOrders {
-  readonly #encode: (key: string) => Uint8Array;
-  #first = new Step();
+export class KeyOrders<Encoded = Uint8Array> {
+  readonly #encode: (key: string) => Encoded;
+  #first = new Step<Encoded>('');
   #steps = 0;
 
-  constructor(encode: (key: string) => Uint8Array) {
+  constructor(encode: (key: string) => Encoded) {
     this.#encode = encode;
   }
 
-  /** The keys of a plain object in order. Throws `InvariantViolation` where one of them has no canonical encoding. */
-  of(value: object): OrderedKeys {
+  /**
+   * The keys of a plain object in order. Throws `InvariantViolation` where one of them has no canonical encoding.
+   * The values of a remembered row are left in `values`, for `places` to find: the engine reads them fastest within this loop.
+   */
+  of(value: object, values: unknown[] = []): OrderedKeys<Encoded> {
     let step = this.#first;
     let count = 0;
     // Unlike Object.keys, this makes no list.
     for (const key in value) {
-      if (count === keysMax || key.length > keyLengthMax) return { keys: inOrder(Object.keys(value)) };
+      if (count === keysMax || key.length > keyLengthMax || !Object.prototype.hasOwnProperty.call(value, key)) {
+        return { keys: inOrder(Object.keys(value)) };
+      }
+      values[count] = (value as Record<string, unknown>)[key];
       count += 1;
       step = step.after(key) ?? this.#add(step, key);
     }
     return (step.order ??= this.#ordered(value));
   }
 
-  #ordered(value: object): OrderedKeys {
-    const keys = inOrder(Object.keys(value));
-    return { keys, encoded: keys.map(this.#encode) };
+  #ordered(value: object): OrderedKeys<Encoded> {
+    const written = Object.keys(value);
+    const keys = inOrder(written);
+    return { keys, encoded: keys.map(this.#encode), places: keys.map((key) => written.indexOf(key)) };
   }
 
-  #add(before: Step, key: string): Step {
+  #add(before: Step<Encoded>, key: string): Step<Encoded> {
     if (this.#steps === stepsMax) {
-      this.#first = new Step();
+      this.#first = new Step('');
       this.#steps = 0;
     }
     this.#steps += 1;
-    const step = new Step();
-    before.add(key, step);
-    return step;
+    return before.add(key);
   }
 }
 

@@ -10,8 +10,24 @@ import { present } from './assert.ts';
 /** Gives the value of a field from its object and its name, the same whenever it is asked. */
 type Make<Given> = (given: Given, name: string) => unknown;
 
-/** The function that computes the late fields of an object. */
-const makers = new WeakMap<object, Make<never>>();
+/** A constructor that returns an object makes that object the `this` of its subclass. */
+const Adopting = function adopt(given: object): object {
+  return given;
+} as unknown as new (given: object) => object;
+
+/** Keeps the function that computes late fields in a private field of their object: no copy has it, and a WeakMap is slower. */
+class Makers extends Adopting {
+  readonly #make: Make<never>;
+
+  constructor(given: object, make: Make<never>) {
+    super(given);
+    this.#make = make;
+  }
+
+  static of(given: object): Make<never> | undefined {
+    return #make in given ? given.#make : undefined;
+  }
+}
 
 /** One function a name: objects that differ in their functions would differ in shape, and every look-up of a field would be slow. */
 const getters = new Map<string, () => unknown>();
@@ -20,7 +36,7 @@ function getterOf(name: string): () => unknown {
   let getter = getters.get(name);
   if (getter === undefined) {
     getter = function read(this: object): unknown {
-      const value = present(makers.get(this), `the function that computes the field ${name}`)(this as never, name);
+      const value = present(Makers.of(this), `the function that computes the field ${name}`)(this as never, name);
       Reflect.defineProperty(this, name, { value, enumerable: true }); // From now on it is a field like all others.
       return value;
     };
@@ -33,12 +49,12 @@ function getterOf(name: string): () => unknown {
 export function addLate<Given extends object, Name extends string, Made>(
   given: Given, names: readonly Name[], make: (given: Given, name: Name) => Made,
 ): Given & { readonly [Field in Name]: Made } {
-  makers.set(given, make as unknown as Make<never>);
-  for (const name of names) Object.defineProperty(given, name, { enumerable: true, configurable: true, get: getterOf(name) });
+  const adopted: object = new Makers(given, make as unknown as Make<never>);
+  for (const name of names) Object.defineProperty(adopted, name, { enumerable: true, configurable: true, get: getterOf(name) });
   return given as Given & { readonly [Field in Name]: Made };
 }
 
 /** The function that computes the late fields of an object, to reuse it for another one; undefined where it has none. */
 export function makerOf<Given extends object>(given: Given): Make<Given> | undefined {
-  return makers.get(given) as Make<Given> | undefined;
+  return Makers.of(given) as Make<Given> | undefined;
 }

@@ -31,9 +31,9 @@ export class EventQueue<T> {
   #sequence = 0;
   // By place in the heap. Behind the heap's own slots stand those that are free.
   #times = new Float64Array(firstCapacity);
-  #slots = new Uint32Array(firstCapacity);
+  #slots = new Int32Array(firstCapacity);
   // By slot.
-  #places = new Uint32Array(firstCapacity);
+  #places = new Int32Array(firstCapacity);
   #ties = new Float64Array(firstCapacity);
   #sequences = new Float64Array(firstCapacity);
   #keys: (DrawKey | undefined)[] = [];
@@ -91,8 +91,8 @@ export class EventQueue<T> {
   #grow(): void {
     const from = this.#times.length;
     this.#times = longer(this.#times, new Float64Array(from * 2));
-    this.#slots = longer(this.#slots, new Uint32Array(from * 2));
-    this.#places = longer(this.#places, new Uint32Array(from * 2));
+    this.#slots = longer(this.#slots, new Int32Array(from * 2));
+    this.#places = longer(this.#places, new Int32Array(from * 2));
     this.#ties = longer(this.#ties, new Float64Array(from * 2));
     this.#sequences = longer(this.#sequences, new Float64Array(from * 2));
     this.#numberSlots(from);
@@ -132,9 +132,11 @@ export class EventQueue<T> {
   }
 
   #winsTie(slot: number, otherSlot: number): boolean {
-    const [tie, otherTie] = [this.#tieOf(slot), this.#tieOf(otherSlot)];
+    const tie = this.#tieOf(slot);
+    const otherTie = this.#tieOf(otherSlot);
     if (tie !== otherTie) return tie < otherTie;
-    const [key, otherKey] = [this.#keys[slot]!, this.#keys[otherSlot]!];
+    const key = this.#keys[slot]!;
+    const otherKey = this.#keys[otherSlot]!;
     // As words without a sign, since the order of equal draws is part of every trace.
     if (key.high !== otherKey.high) return key.high >>> 0 < otherKey.high >>> 0;
     if (key.low !== otherKey.low) return key.low >>> 0 < otherKey.low >>> 0;
@@ -153,11 +155,14 @@ export class EventQueue<T> {
   }
 
   #rise(from: number, at: Micros, slot: number): void {
+    const times = this.#times;
+    const slots = this.#slots;
     let place = from;
     while (place > 0) {
       const parent = (place - 1) >> 2;
-      if (!this.#comesBefore(at, slot, parent)) break;
-      this.#put(place, this.#times[parent]!, this.#slots[parent]!);
+      const above = times[parent]!;
+      if (at > above || (at === above && !this.#winsTie(slot, slots[parent]!))) break;
+      this.#put(place, above, slots[parent]!);
       place = parent;
     }
     this.#put(place, at, slot);
@@ -165,28 +170,23 @@ export class EventQueue<T> {
 
   #sink(from: number, at: Micros, slot: number): void {
     const size = this.#size;
+    const times = this.#times;
+    const slots = this.#slots;
     let place = from;
     for (let first = place * 4 + 1; first < size; first = place * 4 + 1) {
-      const least = this.#leastFrom(first, Math.min(first + 4, size));
-      if (this.#comesBefore(at, slot, least)) break;
-      this.#put(place, this.#times[least]!, this.#slots[least]!);
+      let least = first;
+      let earliest = times[first]!;
+      for (let child = Math.min(first + 4, size) - 1; child > first; child -= 1) {
+        const other = times[child]!;
+        if (other > earliest || (other === earliest && !this.#winsTie(slots[child]!, slots[least]!))) continue;
+        least = child;
+        earliest = other;
+      }
+      if (at < earliest || (at === earliest && this.#winsTie(slot, slots[least]!))) break;
+      this.#put(place, earliest, slots[least]!);
       place = least;
     }
     this.#put(place, at, slot);
-  }
-
-  /** The place of the earliest event among some that stand side by side. */
-  #leastFrom(first: number, end: number): number {
-    const times = this.#times;
-    let least = first;
-    let earliest = times[first]!;
-    for (let place = first + 1; place < end; place += 1) {
-      const at = times[place]!;
-      if (at > earliest || (at === earliest && !this.#comesBefore(at, this.#slots[place]!, least))) continue;
-      least = place;
-      earliest = at;
-    }
-    return least;
   }
 
   /** Everything that waits, in order, without taking it out. */
@@ -218,7 +218,7 @@ export class EventQueue<T> {
   }
 }
 
-function longer<Numbers extends Float64Array | Uint32Array>(from: Numbers, into: Numbers): Numbers {
+function longer<Numbers extends Float64Array | Int32Array>(from: Numbers, into: Numbers): Numbers {
   into.set(from);
   return into;
 }

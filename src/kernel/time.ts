@@ -30,7 +30,7 @@ export function toSecondsText(us: Micros): string {
  * million: a drifting clock of +100 ppm gains 100 µs each second.
  */
 export function scaleByPpm(elapsed: Micros, ratePpm: number): Micros {
-  return elapsed + Math.floor((elapsed * ratePpm) / 1_000_000);
+  return ratePpm === 0 ? elapsed : elapsed + Math.floor((elapsed * ratePpm) / 1_000_000);
 }
 
 /** How much true time must pass until a clock of `ratePpm` has counted `span`, at least 0. */

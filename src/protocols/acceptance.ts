@@ -47,7 +47,7 @@ function covered(ast: SchemaAST.AST): Accepts | undefined {
     case 'Number':
       return wholeNumberAcceptance(ast) ?? checked((value) => typeof value === 'number', ast);
     case 'String':
-      return checked((value) => typeof value === 'string', ast);
+      return textAcceptance(ast);
     case 'Literal':
       return checked((value) => value === ast.literal, ast);
     case 'Declaration':
@@ -82,6 +82,27 @@ function wholeNumberAcceptance(ast: SchemaAST.Number): Accepts | undefined {
     high = Math.min(high, maximum);
   }
   return isWhole ? (value) => Number.isSafeInteger(value) && (value as number) >= low && (value as number) <= high : undefined;
+}
+
+/** Texts that are remembered to match a pattern, and their length. */
+const [matchingMax, matchingLengthMax] = [1_024, 256];
+const matchingByChecks = new WeakMap<object, Set<string>>();
+
+/** Ids and digests come again and again, and are found faster than they are matched. */
+function textAcceptance(ast: SchemaAST.String): Accepts {
+  const accepts = checked((value) => typeof value === 'string', ast);
+  const { checks } = ast;
+  if (checks === undefined || filtersOf(checks).some((filter) => representationOf(filter).id !== 'effect/schema/isPattern')) return accepts;
+  const matching = matchingByChecks.get(checks) ?? new Set<string>();
+  matchingByChecks.set(checks, matching);
+  return (value) => {
+    if (typeof value !== 'string' || value.length > matchingLengthMax) return accepts(value);
+    if (matching.has(value)) return true;
+    if (!accepts(value)) return false;
+    if (matching.size === matchingMax) matching.clear();
+    matching.add(value);
+    return true;
+  };
 }
 
 function unionAcceptance({ types, options, checks }: SchemaAST.Union): Accepts | undefined {
@@ -128,13 +149,22 @@ function fieldsAcceptance(signatures: readonly SchemaAST.PropertySignature[], ot
     const isThere = name === '__proto__' ? Object.hasOwn(map, name) : name in map;
     return isThere ? fields.get(name)!(map[name]) : SchemaAST.isOptional(type);
   };
+  // The fields in the order of the map before, which the next one mostly has as well.
+  const names = [...fields.keys()];
+  const parts = [...fields.values()];
+  const { size } = fields;
   return (value) => {
     if (typeof value !== 'object' || value === null || Array.isArray(value)) return false;
     const map = value as Readonly<Record<PropertyKey, unknown>>;
     let right = 0;
     // One pass over what is there takes 0.7 of the time of one over its names and another over the schema.
     for (const name in map) {
-      const accepts = fields.get(name);
+      const isAsBefore = right < size && names[right] === name;
+      const accepts = isAsBefore ? parts[right] : fields.get(name);
+      if (!isAsBefore && accepts !== undefined) {
+        names[right] = name;
+        parts[right] = accepts;
+      }
       if (accepts === undefined) {
         if (others === 'refused' && Object.hasOwn(map, name)) return false;
       } else if (accepts(map[name])) {
@@ -143,6 +173,6 @@ function fieldsAcceptance(signatures: readonly SchemaAST.PropertySignature[], ot
         return false;
       }
     }
-    return right === fields.size || signatures.every((signature) => isRight(signature, map));
+    return right === size || signatures.every((signature) => isRight(signature, map));
   };
 }

@@ -154,6 +154,8 @@ export interface ProtocolDefinition {
   readonly name: string;
   readonly about: string;
   readonly version: number;
+  /** The version that a network of this configuration speaks, where some need a later one than `version`. */
+  readonly versionFor?: (config: ValueMap) => number;
   /** Ordered and reliable up to a break, or best effort within an MTU. */
   readonly transport: 'stream' | 'datagram';
   /** Which failures it survives, in words; a scenario with worse ones must expect a broken property. */

@@ -8,8 +8,7 @@ import { CauseRing } from '../judge/causes.ts';
 import type { Cause } from '../judge/causes.ts';
 import { Evaluation } from '../judge/evaluate.ts';
 import type { EvaluationSummary } from '../judge/evaluate.ts';
-import { recordKinds } from '../judge/trace-format.ts';
-import type { RecordKind, TraceHeader } from '../judge/trace-format.ts';
+import type { TraceHeader } from '../judge/trace-format.ts';
 import { TraceWriter } from '../judge/trace.ts';
 import type { TraceHashes, TraceWriterOptions } from '../judge/trace.ts';
 import type { Finding } from '../judge/verdict.ts';
@@ -98,6 +97,7 @@ export class JudgedRun {
     this.#ports = ports;
     this.#writer = new TraceWriter({
       header: headerOf(scenario, prepared),
+      format: scenario.draws === 2 ? 3 : 2,
       sha256,
       digest: ports.digest,
       ...(recorder === undefined ? {} : { onSegment: (segment) => recorder.appendSegment(segment) }),
@@ -118,19 +118,15 @@ export class JudgedRun {
     const [writer, { recorder }] = [this.#writer, this.#ports];
     const witness = this.#witness();
     const watcher: Watcher = {
-      kinds: recordKinds,
-      get sequence() { return writer.sequence; },
-      open: (kind, at, node) => writer.open(kind as RecordKind, at, node),
-      close: () => writer.close(),
+      trace: writer,
       observe: (observation) => this.#observe(observation),
       watches: (kind) => this.#evaluation.watches(kind),
-      cause: (sequence, at, node, event, cause) => this.#causes.note(sequence, at, node, event, cause),
+      causes: this.#causes,
       ...(witness === undefined ? {} : { witness }),
     };
     if (recorder === undefined) return watcher;
     return {
       ...watcher,
-      get sequence() { return writer.sequence; },
       journal: (sequence, node, { at, mono, dice, event }) => recorder.appendInput({ sequence, at, mono, node, dice, event }),
     };
   }

@@ -84,7 +84,7 @@ export class Breaks {
     if (connection.number !== event.connection || !viewOf(connection, node)) return;
     if (event.remote && connection.cutSince >= 0) return;
     const admission = lastAdmission(directionOf(connection, peerOf(connection, node)));
-    const ingressWait = Math.max(links.ingressWait(node, world.now), admission - world.now);
+    const ingressWait = Math.max(links.ingressWait(world.node(node).index, world.now), admission - world.now);
     const wait = reason === 'closed' && !event.admitted ? ingressWait : 0;
     if (wait > 0) return world.push(world.now + wait + 1, key, { ...event, admitted: true });
     this.#lower(connection, node, reason);

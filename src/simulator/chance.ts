@@ -1,8 +1,5 @@
 /**
  * The keys from which the simulator's draws begin, and the salt that a reseed changes.
- *
- * Keys are pure functions of names, so remembering them here only saves time and changes no result.
- * Only timers are: their names are those of nodes and charts, and do not grow with a run.
  */
 import { buggifyRunFrom } from '../kernel/buggify.ts';
 import { childKey, drawDice, numberedKey, seedKey, withBuggify } from '../kernel/draws.ts';
@@ -14,8 +11,6 @@ export class Chance {
   #seed: number;
   #salt: number;
   #root: DrawKey;
-  /** Keys of timers by node and timer: asked for again at every arming. */
-  readonly #timers = new Map<NodeId, Map<string, DrawKey>>();
   readonly #standingRoot: DrawKey;
   #buggify: BuggifyRun | undefined;
 
@@ -52,7 +47,6 @@ export class Chance {
   reseed(salt: number): void {
     this.#salt = salt;
     this.#root = seedKey(this.#seed, salt);
-    this.#timers.clear();
   }
 
   /** Goes on with another seed, which also says which buggify points are enabled. What stands for the whole run stays. */
@@ -67,16 +61,7 @@ export class Chance {
     return childKey(this.#root, name);
   }
 
-  /** The key of one arming of a node's timer. */
-  ofTimer(node: NodeId, incarnation: number, timer: string, generation: number): DrawKey {
-    let timers = this.#timers.get(node);
-    if (timers === undefined) this.#timers.set(node, (timers = new Map()));
-    let key = timers.get(timer);
-    if (key === undefined) timers.set(timer, (key = this.named(`${node} timer ${timer}`)));
-    return numberedKey(key, incarnation, generation);
-  }
-
-  /** The key of one occurrence of something else that a node does: its save, its task, its link. */
+  /** The key of one occurrence of something that a node does: its save, its task, its link. */
   ofNode(node: NodeId, incarnation: number, what: string, occurrence: number): DrawKey {
     return numberedKey(this.named(`${node} ${what}`), incarnation, occurrence);
   }

@@ -43,9 +43,9 @@ export function restoreCheckpoint({ blobs, chance, nodes, rest }: WorldParts, va
   assert(state.nodes.length === nodes.size, 'a checkpoint has other nodes than the world');
   for (const { id, state: saved } of state.nodes) {
     const node = nodes.get(id);
-    assert(node !== undefined, `a checkpoint names ${id}, which this world does not have`);
+    assert(node !== undefined, () => `a checkpoint names ${id}, which this world does not have`);
+    node.reseed(chance.root);
     node.load(saved);
-    node.hosted.reseed(chance.root);
   }
   for (const [name, part] of Object.entries(rest)) part.load(state.rest[name]!);
 }

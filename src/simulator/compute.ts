@@ -9,6 +9,7 @@ import type { ComputeCommand } from '../kernel/contract.ts';
 import { assert } from '../kernel/assert.ts';
 import type { Value } from '../kernel/codec.ts';
 import { drawUniform, logNormal, purposes } from '../kernel/draws.ts';
+import { inIdOrder } from '../kernel/ids.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
 import { microsPerSecond } from '../kernel/time.ts';
@@ -20,6 +21,7 @@ import type { DeviceEnvironment } from '../faults/environment.ts';
 import type { Chance } from './chance.ts';
 
 interface UnderWay {
+  readonly incarnation: number;
   readonly command: ComputeCommand;
   readonly job: Job;
 }
@@ -29,8 +31,8 @@ export class SimCompute {
   readonly #chance: Chance;
   readonly #tasks: ReadonlyMap<string, TaskDefinition>;
   readonly #runner: TaskRunner;
-  readonly #underWay = new Map<string, UnderWay>();
-  readonly #perNode = new Map<NodeId, number>();
+  /** By node; a node has few at a time. */
+  readonly #underWay = new Map<NodeId, UnderWay[]>();
   readonly #speeds = new Map<NodeId, number>();
 
   constructor(environment: DeviceEnvironment, chance: Chance, tasks: ReadonlyMap<string, TaskDefinition>, runner: TaskRunner) {
@@ -55,61 +57,61 @@ export class SimCompute {
   begin(node: NodeId, incarnation: number, command: ComputeCommand, slowFactor: number): Micros {
     const task = taskAskedFor(this.#tasks, node, command.task);
     assert(task !== undefined, () => `${node} asked for the task "${command.task}", which is not defined`);
-    const id = jobId(node, incarnation, command.task, command.key);
-    assert(!this.#underWay.has(id), () => `${node} asked for ${command.task} "${command.key}" while it was under way`);
-    const count = (this.#perNode.get(node) ?? 0) + 1;
-    assert(count <= limits.tasksPerNodeMax, () => `${node} has more than ${limits.tasksPerNodeMax} tasks under way`);
-    this.#perNode.set(node, count);
-    this.#underWay.set(id, { command, job: this.#runner.begin(task, command.input) });
+    const tasks = this.#tasksOf(node);
+    const isNew = placeOf(tasks, incarnation, command.task, command.key) < 0;
+    assert(isNew, () => `${node} asked for ${command.task} "${command.key}" while it was under way`);
+    assert(tasks.length < limits.tasksPerNodeMax, () => `${node} has more than ${limits.tasksPerNodeMax} tasks under way`);
+    tasks.push({ incarnation, command, job: this.#runner.begin(task, command.input) });
     const seconds = (task.work(command.input) / this.#flopsPerSecond(node)) * slowFactor;
     return Math.max(1, Math.ceil(seconds * microsPerSecond));
   }
 
   /** The job that is due, which may not be ready yet; undefined when its node has died since. */
   due(node: NodeId, incarnation: number, task: string, key: string): Job | undefined {
-    return this.#underWay.get(jobId(node, incarnation, task, key))?.job;
+    const tasks = this.#tasksOf(node);
+    const place = placeOf(tasks, incarnation, task, key);
+    return place < 0 ? undefined : tasks[place]!.job;
   }
 
   /** Takes the job that is due out; undefined when its node has died since. */
   finish(node: NodeId, incarnation: number, task: string, key: string): Job | undefined {
-    const id = jobId(node, incarnation, task, key);
-    const job = this.#underWay.get(id)?.job;
-    if (job === undefined) return undefined;
-    this.#underWay.delete(id);
-    this.#perNode.set(node, this.#perNode.get(node)! - 1);
-    return job;
+    const tasks = this.#tasksOf(node);
+    const place = placeOf(tasks, incarnation, task, key);
+    return place < 0 ? undefined : tasks.splice(place, 1)[0]!.job;
+  }
+
+  #tasksOf(node: NodeId): UnderWay[] {
+    let tasks = this.#underWay.get(node);
+    if (tasks === undefined) this.#underWay.set(node, (tasks = []));
+    return tasks;
   }
 
   /** Forgets what a dead incarnation had asked for. */
   abandon(node: NodeId): void {
-    for (const id of this.#underWay.keys()) {
-      if (id.startsWith(`${node}#`)) this.#underWay.delete(id);
-    }
-    this.#perNode.delete(node);
+    this.#underWay.delete(node);
   }
 
   *values(): Generator<Value> {
-    for (const { command } of this.#underWay.values()) yield command.input;
+    for (const tasks of this.#underWay.values()) for (const { command } of tasks) yield command.input;
   }
 
-  /** Pending tasks by key; a restored world computes them again. */
+  /** Pending tasks; a restored world computes them again. */
   save(): Value {
-    return [...this.#underWay].map(([id, { command }]) => ({ id, task: command.task, key: command.key, input: command.input }));
+    return inIdOrder(this.#underWay.keys()).flatMap((node) =>
+      this.#tasksOf(node).map(({ incarnation, command: { task, key, input } }) => ({ node, incarnation, task, key, input })));
   }
 
   load(saved: Value): void {
+    type SavedTask = { node: NodeId; incarnation: number; task: string; key: string; input: Value };
     this.#underWay.clear();
-    this.#perNode.clear();
-    for (const { id, task, key, input } of saved as unknown as { id: string; task: string; key: string; input: Value }[]) {
-      const node = id.slice(0, id.indexOf('#'));
+    for (const { node, incarnation, task, key, input } of saved as SavedTask[]) {
       const definition = taskAskedFor(this.#tasks, node, task);
-      assert(definition !== undefined, `a checkpoint names the task "${task}", which is not defined`);
-      this.#underWay.set(id, { command: { type: 'compute', task, key, input }, job: this.#runner.begin(definition, input) });
-      this.#perNode.set(node, (this.#perNode.get(node) ?? 0) + 1);
+      assert(definition !== undefined, () => `a checkpoint names the task "${task}", which is not defined`);
+      this.#tasksOf(node).push({ incarnation, command: { type: 'compute', task, key, input }, job: this.#runner.begin(definition, input) });
     }
   }
 }
 
-function jobId(node: NodeId, incarnation: number, task: string, key: string): string {
-  return `${node}#${incarnation}/${task}/${key}`;
+function placeOf(tasks: readonly UnderWay[], incarnation: number, task: string, key: string): number {
+  return tasks.findIndex((one) => one.command.task === task && one.command.key === key && one.incarnation === incarnation);
 }

@@ -9,7 +9,7 @@ import { assert } from '../kernel/assert.ts';
 import type { Value } from '../kernel/codec.ts';
 import type { Frame } from '../host/frames.ts';
 import type { NodeId } from '../kernel/ids.ts';
-import { compareNodeIds } from '../kernel/ids.ts';
+import { NameTable } from '../kernel/name-table.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { FrameEvent } from './timeline.ts';
 
@@ -48,7 +48,7 @@ export interface Direction {
   stalled: FrameEvent[];
   /** The newest blobs that it carried, the last one last: a live node asks for none that it has, or that is on its way. */
   carried: CarriedBlob[];
-  channels: Map<string, Channel>;
+  channels: NameTable<Channel>;
 }
 
 export interface Connection {
@@ -75,7 +75,7 @@ export interface Connection {
 
 function freshDirection(): Direction {
   const never = Number.MAX_SAFE_INTEGER;
-  return { sent: 0, delivered: 0, cut: never, lossUntil: 0, severedAt: never, stalled: [], carried: [], channels: new Map() };
+  return { sent: 0, delivered: 0, cut: never, lossUntil: 0, severedAt: never, stalled: [], carried: [], channels: new NameTable() };
 }
 
 export function directionOf(connection: Connection, from: NodeId): Direction {
@@ -109,24 +109,33 @@ export function renew(connection: Connection): void {
 }
 
 /** The channel of a protocol in one direction. */
-export function channelOf(direction: Direction, protocol: string): Channel {
-  let channel = direction.channels.get(protocol);
-  if (channel === undefined) direction.channels.set(protocol, (channel = { lastWords: 0, lastArrival: 0, lastAdmission: 0, held: [] }));
-  return channel;
+export function channelOf({ channels }: Direction, protocol: string): Channel {
+  return channels.get(protocol) ?? channels.add(protocol, { lastWords: 0, lastArrival: 0, lastAdmission: 0, held: [] });
 }
 
 /** Every pair that ever talked, found by either end. */
 export class ConnectionTable {
-  /** Each connection stands under both of its ends, so that a frame's pair is found without a name for it. */
-  readonly #byEnds = new Map<NodeId, Map<NodeId, Connection>>();
+  readonly #indexOf: (node: NodeId) => number;
+  /** Each connection stands under the indexes of both of its ends. */
+  readonly #byEnds: (Map<number, Connection> | undefined)[];
   readonly #all: Connection[] = [];
+
+  constructor(nodes: number, indexOf: (node: NodeId) => number) {
+    this.#indexOf = indexOf;
+    this.#byEnds = Array.from({ length: nodes }, () => undefined);
+  }
+
+  /** The connection that carries a frame. */
+  under({ from, to, sender, receiver }: Frame): Connection {
+    return this.#byEnds[sender!]?.get(receiver!) ?? this.between(from, to);
+  }
 
   /** The connection of a pair, made on first use. */
   between(left: NodeId, right: NodeId): Connection {
-    const known = this.#byEnds.get(left)?.get(right);
+    const known = this.#byEnds[this.#indexOf(left)]?.get(this.#indexOf(right));
     if (known !== undefined) return known;
-    assert(left !== right, `${left} needs no connection to itself`);
-    const [a, b] = compareNodeIds(left, right) < 0 ? [left, right] : [right, left];
+    assert(left !== right, () => `${left} needs no connection to itself`);
+    const [a, b] = this.#indexOf(left) < this.#indexOf(right) ? [left, right] : [right, left];
     const connection: Connection = {
       a, b, number: 0, alive: false, viewA: false, viewB: false, dialing: false, dialStartedAt: 0, attempt: 0, cutSince: -1,
       pending: [], closedBy: '', forth: freshDirection(), back: freshDirection(),
@@ -137,22 +146,25 @@ export class ConnectionTable {
 
   #add(connection: Connection): void {
     this.#all.push(connection);
-    for (const node of [connection.a, connection.b]) {
-      let peers = this.#byEnds.get(node);
-      if (peers === undefined) this.#byEnds.set(node, (peers = new Map()));
-      peers.set(peerOf(connection, node), connection);
-    }
+    const a = this.#indexOf(connection.a);
+    const b = this.#indexOf(connection.b);
+    (this.#byEnds[a] ??= new Map()).set(b, connection);
+    (this.#byEnds[b] ??= new Map()).set(a, connection);
   }
 
   /** Connections of a node, by the id of the other end. */
   of(node: NodeId): Connection[] {
-    const connections = [...(this.#byEnds.get(node)?.values() ?? [])];
-    return connections.sort((left, right) => compareNodeIds(peerOf(left, node), peerOf(right, node)));
+    return this.#inOrder([...(this.#byEnds[this.#indexOf(node)]?.values() ?? [])]);
   }
 
-  /** All connections in id order. */
-  all(): Connection[] {
-    return [...this.#all].sort((left, right) => compareNodeIds(left.a, right.a) || compareNodeIds(left.b, right.b));
+  /** The connections for which something holds, in id order. */
+  where(holds: (connection: Connection) => boolean): Connection[] {
+    return this.#inOrder(this.#all.filter(holds));
+  }
+
+  #inOrder(connections: Connection[]): Connection[] {
+    const indexOf = this.#indexOf;
+    return connections.sort((one, other) => (one.a === other.a ? indexOf(one.b) - indexOf(other.b) : indexOf(one.a) - indexOf(other.a)));
   }
 
   *values(): Generator<Value> {
@@ -170,9 +182,9 @@ export class ConnectionTable {
       ...direction,
       stalled: [...direction.stalled],
       carried: [...direction.carried],
-      channels: [...direction.channels].map(([protocol, channel]) => ({ protocol, ...channel, held: [...channel.held] })),
+      channels: direction.channels.entries().map(([protocol, channel]) => ({ protocol, ...channel, held: [...channel.held] })),
     });
-    const plain = this.all().map((connection) => ({
+    const plain = this.where(() => true).map((connection) => ({
       ...connection,
       pending: [...connection.pending],
       forth: plainDirection(connection.forth),
@@ -183,16 +195,24 @@ export class ConnectionTable {
 
   load(saved: Value): void {
     this.#all.length = 0;
-    this.#byEnds.clear();
-    type Plain = Omit<Direction, 'channels'> & { channels: (Channel & { protocol: string })[] };
-    const revive = (plain: Plain): Direction => ({
-      ...plain,
-      stalled: [...plain.stalled],
-      carried: [...plain.carried],
-      channels: new Map(plain.channels.map(({ protocol, held, ...times }) => [protocol, { ...times, held: [...held] }])),
-    });
-    for (const plain of saved as unknown as (Omit<Connection, 'forth' | 'back'> & { forth: Plain; back: Plain })[]) {
-      this.#add({ ...plain, pending: [...plain.pending], forth: revive(plain.forth), back: revive(plain.back) });
+    this.#byEnds.fill(undefined);
+    // Fields are written out, so that a loaded connection has the shape of a new one, which the engine's compiled code expects.
+    for (const plain of saved as unknown as (Omit<Connection, 'forth' | 'back'> & Record<'forth' | 'back', SavedDirection>)[]) {
+      const { a, b, number, alive, viewA, viewB, dialing, dialStartedAt, attempt, cutSince, pending, closedBy, forth, back } = plain;
+      this.#add({
+        a, b, number, alive, viewA, viewB, dialing, dialStartedAt, attempt, cutSince,
+        pending: pending.slice(), closedBy, forth: loadedDirection(forth), back: loadedDirection(back),
+      });
     }
   }
+}
+
+type SavedDirection = Omit<Direction, 'channels'> & { channels: (Channel & { protocol: string })[] };
+
+function loadedDirection({ sent, delivered, cut, lossUntil, severedAt, stalled, carried, channels: saved }: SavedDirection): Direction {
+  const channels = new NameTable<Channel>();
+  for (const { protocol, lastWords, lastArrival, lastAdmission, held } of saved) {
+    channels.add(protocol, { lastWords, lastArrival, lastAdmission, held: held.slice() });
+  }
+  return { sent, delivered, cut, lossUntil, severedAt, stalled: stalled.slice(), carried: carried.slice(), channels };
 }

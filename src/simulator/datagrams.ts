@@ -61,7 +61,7 @@ export class Datagrams {
 
   #travel(frame: Frame, { verdict, fault, delayUs, delayedBy, named }: Judgement): void {
     const { world, environment } = this.#parts;
-    for (const delaying of delayedBy) world.hit(delaying, frame, 'delay');
+    if (delayedBy.length > 0) for (const delaying of delayedBy) world.hit(delaying, frame, 'delay');
     const byRule = verdict.kind === 'tamper' || verdict.kind === 'corrupt';
     const altered = byRule || (!named && happens(frame, purposes.corrupt, environment.corrupt));
     if (altered) {

@@ -76,7 +76,7 @@ export class Dialing {
       world.hit(cut, connection.pending[0]!, 'dial');
       return 'unreachable';
     }
-    const ends: (Reachability | undefined)[] = [];
+    const ends: Reachability[] = [];
     for (const node of [connection.a, connection.b]) if (!this.#isLeaving(connection, node)) ends.push(world.reachable(node));
     if (ends.includes('dark')) return 'unreachable';
     if (ends.includes('closed')) return 'refused';

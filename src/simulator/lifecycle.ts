@@ -21,6 +21,7 @@ import type { Network } from './network.ts';
 import type { Playback } from './playback.ts';
 import type { Recorder } from './recorder.ts';
 import { sourceOfSave, sourceOfTask } from './recording.ts';
+import { withFault } from './sim-node.ts';
 import type { SimNode } from './sim-node.ts';
 import type { Timeline } from './timeline.ts';
 import type { SimTimers } from './timers.ts';
@@ -30,7 +31,7 @@ export interface LifecycleParts {
   readonly timeline: Timeline;
   readonly chance: Chance;
   readonly nodes: ReadonlyMap<NodeId, SimNode>;
-  readonly network: Network;
+  readonly network: Pick<Network, 'nodeStopped'>;
   readonly compute: SimCompute;
   readonly recorder: Recorder;
   readonly intake: Intake;
@@ -39,7 +40,7 @@ export interface LifecycleParts {
   readonly serviceUs: Micros;
   /** Where the run of live nodes is re-created. */
   readonly playback: Playback | undefined;
-  readonly told: ToldEvents | undefined;
+  readonly told: Pick<ToldEvents, 'inform'> | undefined;
 }
 
 export class Lifecycle {
@@ -105,13 +106,6 @@ export class Lifecycle {
     }
     for (const fault of lies) recorder.hit(fault, 'lostSync', node.id);
     network.nodeStopped(node.id, how);
-  }
-
-  reachable(id: NodeId): 'up' | 'paused' | 'closed' | 'dark' | undefined {
-    const node = this.#parts.nodes.get(id);
-    if (node === undefined) return undefined;
-    if (node.status === 'up') return node.paused ? 'paused' : 'up';
-    return node.status === 'dark' ? 'dark' : 'closed';
   }
 
   // Saves and tasks.
@@ -220,22 +214,22 @@ export class Lifecycle {
       },
       pauseNode: (id, fault) => {
         const node = get(id);
-        if (node.up) node.pausedBy.add(fault);
+        if (node.up) node.pausedBy = withFault(node.pausedBy, fault, true);
         return node.up;
       },
       resumeNode: (id, fault) => {
         const node = get(id);
-        if (node.pausedBy.delete(fault) && node.mailboxSize > 0) this.#parts.intake.scheduleWake(node);
+        if (!node.pausedBy.has(fault)) return;
+        node.pausedBy = withFault(node.pausedBy, fault, null);
+        if (node.mailboxSize > 0) this.#parts.intake.scheduleWake(node);
       },
       slowNode: (id, fault, factor) => {
         const node = get(id);
-        if (factor === 1) node.slowedBy.delete(fault);
-        else node.slowedBy.set(fault, factor);
+        node.slowedBy = withFault(node.slowedBy, fault, factor === 1 ? null : factor);
         return this.isExpected(node); // a node that starts later starts slow
       },
       faultCompute: (id, fault, compute) => {
-        if (compute === null) get(id).computeFaults.delete(fault);
-        else get(id).computeFaults.set(fault, compute);
+        get(id).computeFaults = withFault(get(id).computeFaults, fault, compute);
       },
       turnClock: (id, jumpUs, driftPpm) => {
         const node = get(id);
@@ -260,8 +254,7 @@ export class Lifecycle {
   }
 
   #faultDisk(node: SimNode, fault: string, disk: DiskFault | null): void {
-    if (disk === null) node.diskFaults.delete(fault);
-    else node.diskFaults.set(fault, disk);
+    node.diskFaults = withFault(node.diskFaults, fault, disk);
     if (node.diskFault.stall === true) return;
     // All at once, before any save behind them can be answered.
     for (const { event, drawKey } of node.stalledSaves.splice(0)) this.saved(event, drawKey);

@@ -22,12 +22,12 @@ export function wireTime(sizeBytes: number, bitsPerSecond: number): Micros {
   return Math.ceil((sizeBytes * 8_000_000) / bitsPerSecond);
 }
 
-interface Wire {
+type Wire = {
   /** From when on it has no words to carry. */
   words: Micros;
   /** From when on it has nothing to carry. */
   free: Micros;
-}
+};
 
 /** The two parts of a frame, as what becomes of each on a wire: when its last bit is over, or how long that takes. */
 export interface Carriage {
@@ -54,22 +54,28 @@ function carry(wire: Wire, { wordBytes, blobBytes }: Load, bitsPerSecond: number
   return { words: wire.words, whole: Math.max(wire.words, wire.free) };
 }
 
+const idleWire = (): Wire => ({ words: 0, free: 0 });
+const copyOf = ({ words, free }: Wire): Wire => ({ words, free });
+
 function wireOf(wires: Map<string, Wire>, name: string): Wire {
   let wire = wires.get(name);
-  if (wire === undefined) wires.set(name, (wire = { words: 0, free: 0 }));
+  if (wire === undefined) wires.set(name, (wire = idleWire()));
   return wire;
 }
 
 export class Links {
   readonly #environment: NetworkEnvironment;
   readonly #chance: Chance;
-  readonly #egress = new Map<NodeId, Wire>();
+  /** By the index of their node. */
+  #egress: Wire[];
+  #ingress: Wire[];
   /** Pairs whose bandwidth a fault has narrowed, by `from>to`. */
   readonly #pairs = new Map<string, Wire>();
-  readonly #ingress = new Map<NodeId, Wire>();
   readonly #regions = new Map<NodeId, number>();
 
-  constructor(environment: NetworkEnvironment, chance: Chance) {
+  constructor(environment: NetworkEnvironment, chance: Chance, nodes: number) {
+    this.#egress = Array.from({ length: nodes }, idleWire);
+    this.#ingress = Array.from({ length: nodes }, idleWire);
     this.#environment = environment;
     this.#chance = chance;
   }
@@ -91,9 +97,9 @@ export class Links {
    * Queues a frame at its sender's egress, and at its pair where that is narrower; returns when its
    * last bits have left.
    */
-  leave({ from, to }: Frame, load: Load, now: Micros, pairBitsPerSecond: number): Carriage {
+  leave({ from, to, sender }: Frame, load: Load, now: Micros, pairBitsPerSecond: number): Carriage {
     const { bandwidthBitsPerSecond } = this.#environment;
-    const left = carry(wireOf(this.#egress, from), load, bandwidthBitsPerSecond, now, now);
+    const left = carry(this.#egress[sender!]!, load, bandwidthBitsPerSecond, now, now);
     // A pair with the bandwidth of the egress never makes a frame wait longer than the egress did.
     if (pairBitsPerSecond >= bandwidthBitsPerSecond) return left;
     const crossed = carry(wireOf(this.#pairs, `${from}>${to}`), load, pairBitsPerSecond, now, now);
@@ -101,33 +107,32 @@ export class Links {
   }
 
   /** How long a frame that arrives at a node now waits for those that its ingress is still receiving. */
-  ingressWait(node: NodeId, now: Micros): Micros {
-    const { words, free } = wireOf(this.#ingress, node);
+  ingressWait(node: number, now: Micros): Micros {
+    const { words, free } = this.#ingress[node]!;
     return Math.max(0, words - now, free - now);
   }
 
   /** A process died: what stood in its send queue is gone, and no longer keeps the wire busy. */
-  clearEgress(node: NodeId): void {
-    this.#egress.delete(node);
+  clearEgress(node: number): void {
+    this.#egress[node] = idleWire();
   }
 
   /** How much longer than its travel a frame must wait for the receiver's ingress. */
-  enter({ to }: Frame, load: Load, now: Micros): Micros {
-    return carry(wireOf(this.#ingress, to), load, this.#environment.bandwidthBitsPerSecond, now, 0).whole - now;
+  enter({ receiver }: Frame, load: Load, now: Micros): Micros {
+    return carry(this.#ingress[receiver!]!, load, this.#environment.bandwidthBitsPerSecond, now, 0).whole - now;
   }
 
   save(): Value {
-    const table = (map: ReadonlyMap<string, Wire>): Value => [...map].map(([name, wire]) => ({ name, ...wire }));
-    return { egress: table(this.#egress), ingress: table(this.#ingress), pairs: table(this.#pairs) };
+    const pairs = [...this.#pairs].map(([name, wire]) => [name, copyOf(wire)]);
+    return { egress: this.#egress.map(copyOf), ingress: this.#ingress.map(copyOf), pairs };
   }
 
   load(saved: Value): void {
-    type Table = ({ name: string } & Wire)[];
-    const { egress, ingress, pairs } = saved as unknown as { egress: Table; ingress: Table; pairs: Table };
-    for (const [map, list] of [[this.#egress, egress], [this.#ingress, ingress], [this.#pairs, pairs]] as const) {
-      map.clear();
-      for (const { name, words, free } of list) map.set(name, { words, free });
-    }
+    const { egress, ingress, pairs } = saved as { egress: Wire[]; ingress: Wire[]; pairs: [string, Wire][] };
+    this.#egress = egress.map(copyOf);
+    this.#ingress = ingress.map(copyOf);
+    this.#pairs.clear();
+    for (const [name, wire] of pairs) this.#pairs.set(name, copyOf(wire));
   }
 }
 

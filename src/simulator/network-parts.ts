@@ -1,9 +1,11 @@
 /** What the parts of the simulated network share: the loop, the environment, chance, and the pairs. */
 import { bandwidthOf } from '../faults/rules.ts';
+import type { FaultEngine } from '../faults/fault-engine.ts';
 import type { Strike } from '../faults/faults.ts';
 import type { FrameRule, NamedFrames } from '../faults/rules.ts';
 import type { Frame } from '../host/frames.ts';
 import type { NetworkEnvironment } from '../faults/environment.ts';
+import { InvariantViolation } from '../kernel/assert.ts';
 import type { InputEvent } from '../kernel/contract.ts';
 import { numberedKey } from '../kernel/draws.ts';
 import type { DrawKey } from '../kernel/draws.ts';
@@ -12,38 +14,108 @@ import type { Micros } from '../kernel/time.ts';
 import type { Chance } from './chance.ts';
 import { peerOf } from './connections.ts';
 import type { Connection, ConnectionTable } from './connections.ts';
-import type { SimEvent } from './timeline.ts';
+import type { SimEvent, Timeline } from './timeline.ts';
 import type { Carriage, Links, Load } from './links.ts';
-import type { Arrival } from './playback.ts';
+import type { Arrival, Playback } from './playback.ts';
+import type { Recorder } from './recorder.ts';
+import type { Intake, SimNode } from './sim-node.ts';
 
 /** How a node looks to a handshake: `closed` refuses, `paused` keeps silent, `dark` is not there. */
 export type Reachability = 'up' | 'paused' | 'closed' | 'dark';
 
-/** What the network asks of the loop. */
-export interface NetworkWorld {
-  readonly now: Micros;
-  push(at: Micros, key: DrawKey, event: SimEvent): void;
+/** The other parts of the world, as the network needs them. */
+export interface AroundNetwork {
+  readonly timeline: Timeline;
+  readonly nodes: ReadonlyMap<NodeId, SimNode>;
+  readonly recorder: Recorder;
+  readonly intake: Intake;
+  readonly faults: FaultEngine;
+  readonly playback: Playback | undefined;
+}
+
+/** What the network asks of the loop. A class, so that the code which the engine compiled for one run serves the next. */
+export class NetworkWorld {
+  readonly #parts: AroundNetwork;
+
+  constructor(parts: AroundNetwork) {
+    this.#parts = parts;
+  }
+
+  get now(): Micros {
+    return this.#parts.timeline.now;
+  }
+
+  get rules(): readonly FrameRule[] {
+    return this.#parts.faults.rules;
+  }
+
+  get named(): NamedFrames {
+    return this.#parts.faults.named;
+  }
+
+  push(at: Micros, key: DrawKey, event: SimEvent): void {
+    this.#parts.timeline.push(at, key, event);
+  }
+
   /** Undefined for a node that does not exist. */
-  reachable(node: NodeId): Reachability | undefined;
-  incarnationOf(node: NodeId): number;
+  find(id: NodeId): SimNode | undefined {
+    return this.#parts.nodes.get(id);
+  }
+
+  node(id: NodeId): SimNode {
+    const node = this.find(id);
+    if (node === undefined) throw new InvariantViolation(`there is no node ${id}`);
+    return node;
+  }
+
+  reachable(id: NodeId): Reachability {
+    const { status, paused } = this.node(id);
+    if (status === 'up') return paused ? 'paused' : 'up';
+    return status === 'dark' ? 'dark' : 'closed';
+  }
+
   /** An input that the host of `node` makes itself. */
-  inform(node: NodeId, event: InputEvent, key: DrawKey): void;
-  deliver(frame: Frame): void;
+  inform(node: NodeId, event: InputEvent, key: DrawKey): void {
+    this.#parts.intake.inform(this.node(node), event, key);
+  }
+
+  deliver(frame: Frame): void {
+    this.#parts.intake.deliver(frame);
+  }
+
   /** What became of a frame that did not simply arrive. */
-  fate(frame: Frame, fate: string): void;
-  hit(fault: string, frame: Frame, what: string): void;
+  fate(frame: Frame, fate: string): void {
+    this.#parts.recorder.fate(frame, fate);
+  }
+
+  hit(fault: string, frame: Frame, what: string): void {
+    this.#parts.recorder.hit(fault, what, frame.from, frame);
+  }
+
   /** So many bytes of what a frame names were carried before, and are not sent again. */
-  spared(frame: Frame, bytes: number): void;
+  spared(frame: Frame, bytes: number): void {
+    this.#parts.recorder.spared(frame, bytes);
+  }
+
   /** Chance struck a frame; nothing in the world depends on who hears of it. */
-  struck(frame: Frame, strike: Strike): void;
-  readonly rules: readonly FrameRule[];
-  readonly named: NamedFrames;
+  struck(frame: Frame, strike: Strike): void {
+    this.#parts.recorder.struck(frame, strike);
+  }
+
   /** The partition that separates two nodes; empty when none does. */
-  cutBy(a: NodeId, b: NodeId): string;
+  cutBy(a: NodeId, b: NodeId): string {
+    return this.#parts.faults.cutBy(a, b);
+  }
+
   /** When the recording of a live run brings a frame that is sent now; undefined where the network has to say. */
-  recordedArrival(frame: Frame): Arrival | undefined;
+  recordedArrival(frame: Frame): Arrival | undefined {
+    return this.#parts.playback?.arrivalOf(frame, this.find(frame.to), this.now);
+  }
+
   /** Whether a peer learns from the recording that a node has ended now. */
-  isToldOfEnd(peer: NodeId, ended: NodeId): boolean;
+  isToldOfEnd(peer: NodeId, ended: NodeId): boolean {
+    return this.#parts.playback?.isToldOfEnd(this.node(peer), this.node(ended), this.now) === true;
+  }
 }
 
 export interface NetworkParts {
@@ -66,7 +138,7 @@ export const frameBranches = { copy: 1, noticeToSender: 2, noticeToReceiver: 3, 
 export function informLink(parts: NetworkParts, connection: Connection, node: NodeId, event: InputEvent, number: number): void {
   const { world, chance } = parts;
   const what = `link ${peerOf(connection, node)} ${event.type}`;
-  world.inform(node, event, chance.ofNode(node, world.incarnationOf(node), what, number));
+  world.inform(node, event, chance.ofNode(node, world.node(node).hosted.incarnation, what, number));
 }
 
 /** Queues a frame at its sender, with so many bytes of blobs; returns when its last bits have left. */

@@ -9,6 +9,7 @@ import { concerns } from '../faults/rules.ts';
 import type { NetworkEnvironment } from '../faults/environment.ts';
 import { frameIdentityText } from '../host/frames.ts';
 import type { Frame } from '../host/frames.ts';
+import type { Peer, TransportPort } from '../host/ports.ts';
 import { encode } from '../kernel/codec.ts';
 import type { Value } from '../kernel/codec.ts';
 import type { DrawKey } from '../kernel/draws.ts';
@@ -17,13 +18,14 @@ import type { Micros } from '../kernel/time.ts';
 import { Breaks } from './breaks.ts';
 import type { Chance } from './chance.ts';
 import { ConnectionTable, channelOf, directionOf, renew, setView, viewOf } from './connections.ts';
-import type { Connection } from './connections.ts';
+import type { Connection, Direction } from './connections.ts';
 import { Datagrams, withoutConnection } from './datagrams.ts';
 import { Dialing } from './dialing.ts';
 import { Links } from './links.ts';
 import { loadOf, refuse } from './network-parts.ts';
 import type { NetworkParts, NetworkWorld } from './network-parts.ts';
 import { Streams } from './streams.ts';
+import type { Taps } from './taps.ts';
 import type { FrameEvent, SimEvent, ViewDownEvent } from './timeline.ts';
 
 /** When a frame is through the ingress, behind those before it on its channel; their blobs may have taken longer than its words. */
@@ -34,32 +36,43 @@ function inTurn(connection: Connection, { from, protocol, urgent }: Frame, admis
   return channel.lastAdmission;
 }
 
-export class Network {
+const admitted = ({ kind, frame, connection, order, blobBytes, left }: FrameEvent): FrameEvent =>
+  ({ kind, frame, connection, order, blobBytes, left, admitted: true });
+
+const holdsFrames = ({ channels }: Direction): boolean => channels.values().some(({ held }) => held.length > 0);
+
+export class Network implements TransportPort {
   readonly #parts: NetworkParts;
   readonly #datagrams: Datagrams;
   readonly #breaks: Breaks;
   readonly #streams: Streams;
   readonly #dialing: Dialing;
+  readonly #taps: Taps;
 
-  constructor(world: NetworkWorld, environment: NetworkEnvironment, chance: Chance) {
-    this.#parts = { world, environment, chance, connections: new ConnectionTable(), links: new Links(environment, chance) };
+  constructor(world: NetworkWorld, environment: NetworkEnvironment, chance: Chance, nodes: number, taps: Taps) {
+    const connections = new ConnectionTable(nodes, (id) => world.node(id).index);
+    this.#parts = { world, environment, chance, connections, links: new Links(environment, chance, nodes) };
+    this.#taps = taps;
     this.#datagrams = new Datagrams(this.#parts);
     this.#breaks = new Breaks(this.#parts);
     this.#streams = new Streams(this.#parts, this.#breaks);
     this.#dialing = new Dialing(this.#parts, this.#breaks, (frame) => this.#sendStream(frame));
   }
 
+  peerOf(node: NodeId): Peer | undefined {
+    return this.#parts.world.find(node);
+  }
+
   /** Takes a frame from a sender's port. */
   send(frame: Frame): void {
-    const { world } = this.#parts;
-    if (world.reachable(frame.to) === undefined) {
-      this.refuse(frame, 'unknownPeer');
-    } else if (!takeRecorded(this.#parts, frame)) this.#carry(frame);
+    if (frame.receiver! < 0) this.refuse(frame, 'unknownPeer');
+    else if (!takeRecorded(this.#parts, frame)) this.#carry(frame);
+    this.#taps.overhear(frame);
   }
 
   #carry(frame: Frame): void {
     const { world } = this.#parts;
-    if (frame.to === frame.from) {
+    if (frame.receiver === frame.sender) {
       world.push(world.now + 1, frame.drawKey, {
         kind: 'frame', frame, connection: withoutConnection, order: 0, blobBytes: 0, left: world.now, admitted: true,
       });
@@ -77,7 +90,7 @@ export class Network {
   }
 
   #sendStream(frame: Frame): void {
-    const connection = this.#parts.connections.between(frame.from, frame.to);
+    const connection = this.#parts.connections.under(frame);
     if (viewOf(connection, frame.from)) this.#streams.send(connection, frame);
     else this.#dialing.await(connection, frame);
   }
@@ -91,11 +104,11 @@ export class Network {
       return world.cutBy(frame.from, frame.to) === '' ? world.deliver(frame) : this.#carry(frame);
     }
     const direct = event.connection === withoutConnection;
-    const connection = direct ? undefined : connections.between(frame.from, frame.to);
+    const connection = direct ? undefined : connections.under(frame);
     if (connection === undefined ? !event.admitted && this.#datagrams.isCut(frame) : !this.#streams.passes(connection, event)) return;
     const wait = event.admitted ? 0 : links.enter(frame, loadOf(frame, event.blobBytes), world.now);
     const at = event.admitted || connection === undefined ? world.now + wait : inTurn(connection, frame, world.now + wait);
-    if (at > world.now) return world.push(at, frame.drawKey, { ...event, admitted: true });
+    if (at > world.now) return world.push(at, frame.drawKey, admitted(event));
     if (connection !== undefined) {
       const direction = directionOf(connection, frame.from);
       direction.delivered = Math.max(direction.delivered, event.order); // Channels overtake each other.
@@ -127,9 +140,8 @@ export class Network {
   /** Looks again at every pair, after a partition began or ended. */
   cutsChanged(): void {
     const { world, connections } = this.#parts;
-    for (const connection of connections.all()) {
-      const cut = world.cutBy(connection.a, connection.b) !== '';
-      if (cut === connection.cutSince >= 0) continue;
+    for (const connection of connections.where(({ a, b, cutSince }) => (world.cutBy(a, b) !== '') !== cutSince >= 0)) {
+      const cut = connection.cutSince < 0;
       connection.cutSince = cut ? world.now : -1;
       if (!cut) {
         this.#breaks.announceClose(connection);
@@ -140,12 +152,13 @@ export class Network {
 
   /** A fault that held frames is over. */
   release(fault: string): void {
-    for (const connection of this.#parts.connections.all()) this.#streams.release(connection, fault);
+    const holding = this.#parts.connections.where(({ forth, back }) => holdsFrames(forth) || holdsFrames(back));
+    for (const connection of holding) this.#streams.release(connection, fault);
   }
 
   nodeStopped(node: NodeId, how: 'kill' | 'powerOff' | 'leave'): void {
     for (const connection of this.#parts.connections.of(node)) this.#breaks.nodeStopped(connection, node, how);
-    if (how !== 'leave') this.#parts.links.clearEgress(node);
+    if (how !== 'leave') this.#parts.links.clearEgress(this.#parts.world.node(node).index);
   }
 
   /** A recording says that a link stands or is gone: what it does not bring itself travels over that. */
@@ -188,7 +201,7 @@ export function takeRecorded(parts: NetworkParts, frame: Frame): boolean {
   if (arrival === 'lost') return true;
   const { at, isHeard, altered } = arrival;
   if (isHeard && !keepsOrder(parts, frame, at)) return false;
-  const brought = altered === undefined ? frame : { ...frame, message: altered, bytes: encode(altered) };
+  const brought = altered === undefined ? frame : { ...frame, message: altered, bytes: encode(altered), isChecked: false };
   world.push(at, frame.drawKey, {
     kind: 'frame', frame: brought, connection: byRecording, order: 0, blobBytes: 0, left: world.now, admitted: true,
   });

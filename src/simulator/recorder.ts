@@ -9,11 +9,14 @@ import type { Strike } from '../faults/faults.ts';
 import type { Frame } from '../host/frames.ts';
 import { frameIdentityText } from '../host/frames.ts';
 import type { StepCommand } from '../host/stepper/stepper.ts';
-import type { CanonicalWriter } from '../kernel/canonical-writer.ts';
+import { encodedText } from '../kernel/canonical-writer.ts';
+import type { CanonicalWriter, EncodedText } from '../kernel/canonical-writer.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { Input } from '../kernel/contract.ts';
 import type { NodeId } from '../kernel/ids.ts';
+import { NameTable } from '../kernel/name-table.ts';
 import type { Observation } from '../kernel/properties.ts';
+import type { ShortHash } from '../kernel/short-hash.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { SignedFrame } from '../protocols/signed-frames.ts';
 
@@ -26,20 +29,27 @@ export interface TraceKinds {
   readonly observation: number;
 }
 
-/** Watches a world: a judge, a writer of run folders, a test. A watcher never affects the world. */
-export interface Watcher {
+/** Takes the records of a trace: the judge's TraceWriter. */
+export interface TraceSink {
   readonly kinds: TraceKinds;
+  /** Format 3 names peers by their indexes, and timers once (judge/trace-format). */
+  readonly format: 2 | 3;
   /** The number that the next trace record gets. */
   readonly sequence: number;
-  /** Begins a record, whose canonical value is written into what is returned until `close`. */
-  open(kind: number, at: Micros, node: number): CanonicalWriter;
+  /** Begins a record, whose canonical value is written into what is returned until `close`. `frame` is the number of its frame. */
+  open(kind: number, at: Micros, node: number, frame?: number): CanonicalWriter;
   close(): void;
+}
+
+/** Watches a world: a judge, a writer of run folders, a test. A watcher never affects the world. */
+export interface Watcher {
+  readonly trace: TraceSink;
   observe(observation: Observation): void;
   /** Whether the watcher reads observations of this kind. */
   watches(kind: string): boolean;
   journal?(sequence: number, node: NodeId, input: Input): void;
   /** Notes which step caused an input, for failure reports; null when none did. */
-  cause?(sequence: number, at: Micros, node: NodeId, event: string, cause: number | null): void;
+  readonly causes?: { note(sequence: number, at: Micros, node: NodeId, event: string, cause: number | null): void };
   /** Is told of everything in the world's own terms, where the trace holds bytes. */
   readonly witness?: Witness;
 }
@@ -65,7 +75,7 @@ export interface Counters {
   /** Messages among them. */
   messages: number;
   /** Bytes that links were charged, by message kind. */
-  readonly bytesByKind: Map<string, number>;
+  readonly bytesByKind: ReadonlyMap<string, number>;
   readonly rejected: Map<string, number>;
   readonly faultHits: Map<string, number>;
 }
@@ -73,29 +83,59 @@ export interface Counters {
 /** What becomes of signatures in records: those of simulated nodes follow from the seed (crypto/simulated-identities). */
 export type SignaturesInTrace = 'kept' | 'follow from the seed';
 
-/** Stands in the place of a node where a record belongs to none. */
-const worldIndex = 0xffff_ffff;
+/** A node as records name it. */
+export interface RecordedNode {
+  readonly id: NodeId;
+  readonly index: number;
+  readonly role: string;
+}
+
+/** Stands in the place of a node where a record belongs to none: all 32 bits are set. */
+const worldIndex = -1;
+
+const [sendWord, armWord, cancelWord] = [encodedText('send'), encodedText('arm'), encodedText('cancel')];
+
+class RunningCounters implements Counters {
+  inputs = 0;
+  messages = 0;
+  charged = new NameTable<{ bytes: number }>();
+  readonly rejected = new Map<string, number>();
+  readonly faultHits = new Map<string, number>();
+
+  get bytesByKind(): ReadonlyMap<string, number> {
+    return new Map(this.charged.entries().map(([kind, { bytes }]) => [kind, bytes]));
+  }
+
+  charge(kind: string, bytes: number): void {
+    (this.charged.get(kind) ?? this.charged.add(kind, { bytes: 0 })).bytes += bytes;
+  }
+}
 
 export class Recorder {
   readonly #watcher: Watcher;
-  readonly #indexOf: ReadonlyMap<NodeId, number>;
-  /** By place among the nodes. */
-  readonly #roles: readonly string[];
+  readonly #trace: TraceSink;
+  readonly #witness: Witness | undefined;
+  readonly #nodes = new Map<NodeId, RecordedNode>();
+  /** Ids by index, where the format names peers by them. */
+  readonly #ids: readonly EncodedText[] | undefined;
   readonly #keepsSignatures: boolean;
-  readonly #now: () => Micros;
-  readonly counters: Counters = { inputs: 0, messages: 0, bytesByKind: new Map(), rejected: new Map(), faultHits: new Map() };
+  readonly #clock: { readonly now: Micros };
+  readonly counters = new RunningCounters();
   /** The trace number of the latest input: what its step does is caused by it. */
   #lastInput = 0;
-  /** Whose record was written last, since those of one step follow each other, and its place among the nodes. */
-  #lastNode: NodeId = '';
-  #lastIndex = worldIndex;
 
-  constructor(watcher: Watcher, nodes: readonly { id: NodeId; role: string }[], signatures: SignaturesInTrace, now: () => Micros) {
+  constructor(watcher: Watcher, nodes: readonly { id: NodeId; role: string }[], signatures: SignaturesInTrace, clock: { now: Micros }) {
     this.#watcher = watcher;
+    this.#trace = watcher.trace;
+    this.#witness = watcher.witness;
     this.#keepsSignatures = signatures === 'kept';
-    this.#indexOf = new Map(nodes.map(({ id }, index) => [id, index]));
-    this.#roles = nodes.map(({ role }) => role);
-    this.#now = now;
+    for (const { id, role } of nodes) this.#nodes.set(id, { id, index: this.#nodes.size, role });
+    this.#ids = watcher.trace.format === 2 ? nodes.map(({ id }) => encodedText(id)) : undefined;
+    this.#clock = clock;
+  }
+
+  nodeOf(id: NodeId): RecordedNode {
+    return this.#nodes.get(id) ?? { id, index: worldIndex, role: '' };
   }
 
   get lastInput(): number {
@@ -112,77 +152,89 @@ export class Recorder {
     return this.#watcher.watches(kind);
   }
 
-  #open(kind: number, node: NodeId): CanonicalWriter {
-    if (node !== this.#lastNode) {
-      this.#lastNode = node;
-      this.#lastIndex = this.#indexOf.get(node) ?? worldIndex;
-    }
-    return this.#watcher.open(kind, this.#now(), this.#lastIndex);
-  }
-
-  /** An input as it is given to its actor. Returns its number. */
-  input(node: NodeId, input: Input, bytes: Uint8Array | undefined, cause: number | null): number {
-    const sequence = this.#watcher.sequence;
+  /** An input as it is given to its actor, with the bytes of a message and its frame where that is known. Returns its number. */
+  input({ id, index }: RecordedNode, input: Input, cause: number | null, bytes?: Uint8Array, frame?: Frame): number {
+    const trace = this.#trace;
+    const { sequence } = trace;
+    const { now } = this.#clock;
     const { event } = input;
     this.counters.inputs += 1;
-    const record = this.#open(this.#watcher.kinds.input, node);
+    const record = trace.open(trace.kinds.input, now, index, frame?.number);
     if (bytes === undefined) {
       stamped(record, 4, input).value(event);
     } else {
       this.counters.messages += 1;
-      this.#messageHead(record, input).written(bytes);
+      this.#messageHead(record, input, frame?.sender).written(bytes);
     }
-    this.#watcher.close();
+    trace.close();
     this.#lastInput = sequence;
-    this.#watcher.journal?.(sequence, node, input);
-    this.#watcher.cause?.(sequence, this.#now(), node, event.type, cause);
-    this.#watcher.witness?.input(sequence, this.#now(), node, input, cause);
+    this.#watcher.journal?.(sequence, id, input);
+    this.#watcher.causes?.note(sequence, now, id, event.type, cause);
+    this.#witness?.input(sequence, now, id, input, cause);
     return sequence;
   }
 
   /** What stands before a message in the record of its arrival; run/traced-input reads it. */
-  #messageHead(record: CanonicalWriter, input: Input): CanonicalWriter {
-    const from = input.event['from'] as NodeId;
+  #messageHead(record: CanonicalWriter, input: Input, sender: number | undefined): CanonicalWriter {
     const signed = input.event['signed'] as SignedFrame | undefined;
-    if (signed === undefined) return stamped(record, 5, input).text(from);
-    if (!this.#keepsSignatures) return stamped(record, 6, input).text(from).number(signed.incarnation);
-    return stamped(record, 7, input).text(from).number(signed.incarnation).text(signed.signature);
+    this.#peer(stamped(record, signed === undefined ? 5 : this.#keepsSignatures ? 7 : 6, input), input.event['from'] as NodeId, sender);
+    if (signed === undefined) return record;
+    record.number(signed.incarnation);
+    return this.#keepsSignatures ? record.text(signed.signature) : record;
   }
 
-  /** A command as it leaves; `record` has a chain of its own. */
-  command(node: NodeId, command: StepCommand, generation: number, frame: Frame | undefined): void {
-    const { commands } = this.#watcher.kinds;
-    this.#watcher.witness?.command(this.#lastInput, node, command, frame);
+  #peer(record: CanonicalWriter, id: NodeId, index = this.nodeOf(id).index): CanonicalWriter {
+    if (index < 0) return record.text(id);
+    return this.#ids === undefined ? record.number(index) : record.encoded(this.#ids[index]!);
+  }
+
+  /** A command as it leaves; `record` has a chain of its own. A frame gets its number here. */
+  command({ id, index }: RecordedNode, command: StepCommand, generation: number, frame: Frame | undefined): void {
+    const trace = this.#trace;
+    this.#witness?.command(this.#lastInput, id, command, frame);
+    const record = trace.open(trace.kinds.commands, this.#clock.now, index);
     if (frame !== undefined) {
-      const { bytesByKind } = this.counters;
-      bytesByKind.set(frame.kind, (bytesByKind.get(frame.kind) ?? 0) + frame.sizeBytes);
-      this.#open(commands, node).array(3).text('send').text(frame.to).written(frame.bytes);
-    } else if (command.type === 'arm') {
-      const { id, delayUs, event } = command;
-      this.#open(commands, node).array(5).text('arm').text(id).number(generation).number(delayUs).text(event);
+      frame.number = trace.sequence;
+      this.counters.charge(frame.kind, frame.sizeBytes);
+      this.#peer(record.array(3).encoded(sendWord), frame.to, frame.receiver).written(frame.bytes);
     } else {
-      this.#open(commands, node).value(command as unknown as Value);
+      this.#otherCommand(record, command, generation);
     }
-    this.#watcher.close();
+    trace.close();
+  }
+
+  #otherCommand(record: CanonicalWriter, command: StepCommand, generation: number): void {
+    const isShort = this.#trace.format === 3;
+    if (command.type === 'arm') {
+      const { id, delayUs, event } = command;
+      const hasEvent = !isShort || event !== id;
+      record.array(hasEvent ? 5 : 4).encoded(armWord).text(id).number(generation).number(delayUs);
+      if (hasEvent) record.text(event);
+    } else if (command.type === 'cancel' && isShort) {
+      record.array(2).encoded(cancelWord).text(command.id);
+    } else {
+      record.value(command as unknown as Value);
+    }
   }
 
   /** Takes back bytes that a frame was counted with, and that no link had to carry. */
   spared({ kind }: Frame, bytes: number): void {
-    const { bytesByKind } = this.counters;
-    bytesByKind.set(kind, (bytesByKind.get(kind) ?? 0) - bytes);
+    this.counters.charge(kind, -bytes);
   }
 
   /** What became of a frame that did not simply arrive. */
   fate(frame: Frame, fate: string): void {
-    this.#open(this.#watcher.kinds.frameFate, frame.to).value([fate, frameIdentityText(frame)]);
-    this.#watcher.close();
-    this.#watcher.witness?.fate(this.#now(), frame, fate);
-    this.#observeIfWatched(frame.from, 'world-frame-fate', { fate, frame: frameIdentityText(frame) });
+    const trace = this.#trace;
+    const identity = frameIdentityText(frame);
+    trace.open(trace.kinds.frameFate, this.#clock.now, this.nodeOf(frame.to).index, frame.number).array(2).text(fate).spelledOut(identity);
+    trace.close();
+    this.#witness?.fate(this.#clock.now, frame, fate);
+    this.#observeIfWatched(frame.from, 'world-frame-fate', { fate, frame: identity });
   }
 
   /** Chance struck a frame: what came of it stands in the trace already, as its fate or by when it arrives. */
   struck(frame: Frame, strike: Strike): void {
-    this.#watcher.witness?.struck?.(this.#now(), frame, strike);
+    this.#witness?.struck?.(this.#clock.now, frame, strike);
   }
 
   reject(node: NodeId, reason: string): void {
@@ -194,9 +246,9 @@ export class Recorder {
   hit(fault: string, what: string, node: NodeId, frame?: Frame): void {
     const { faultHits } = this.counters;
     faultHits.set(fault, (faultHits.get(fault) ?? 0) + 1);
-    this.#open(this.#watcher.kinds.faultHit, node).value([fault, what]);
-    this.#watcher.close();
-    this.#watcher.witness?.hit(this.#now(), node, fault, what, frame);
+    this.#trace.open(this.#trace.kinds.faultHit, this.#clock.now, this.nodeOf(node).index).array(2).text(fault).text(what);
+    this.#trace.close();
+    this.#witness?.hit(this.#clock.now, node, fault, what, frame);
     this.#observeIfWatched(node, 'world-fault-hit', { fault, what });
   }
 
@@ -206,12 +258,19 @@ export class Recorder {
 
   /** An observation by a node or, for kinds that begin with `world-`, by the world about a node. */
   observe(node: NodeId, kind: string, data: ValueMap, honest: boolean): void {
-    this.#open(this.#watcher.kinds.observation, node).array(2).text(kind).value(data);
-    this.#watcher.close();
-    const sequence = this.#lastInput;
-    const role = this.#roles[this.#lastIndex] ?? '';
-    const observation = { sequence, at: this.#now(), node, role, honest, kind, data };
-    this.#watcher.witness?.observed(observation);
+    this.observeBy(this.nodeOf(node), kind, data, honest, undefined);
+  }
+
+  /** The same; `hash` is given the canonical bytes of kind and data. */
+  observeBy({ id, index, role }: RecordedNode, kind: string, data: ValueMap, honest: boolean, hash: ShortHash | undefined): void {
+    const at = this.#clock.now;
+    const record = this.#trace.open(this.#trace.kinds.observation, at, index);
+    const { length: before } = record;
+    record.array(2).text(kind).value(data);
+    if (hash !== undefined) record.feed(hash, before);
+    this.#trace.close();
+    const observation = { sequence: this.#lastInput, at, node: id, role, honest, kind, data };
+    this.#witness?.observed(observation);
     this.#watcher.observe(observation);
   }
 
@@ -229,7 +288,9 @@ export class Recorder {
       Record<'bytesByKind' | 'rejected' | 'faultHits', Table>;
     this.counters.inputs = state.inputs;
     this.counters.messages = state.messages;
-    for (const table of ['bytesByKind', 'rejected', 'faultHits'] as const) {
+    this.counters.charged = new NameTable();
+    for (const { name, count } of state.bytesByKind) this.counters.charge(name, count);
+    for (const table of ['rejected', 'faultHits'] as const) {
       this.counters[table].clear();
       for (const { name, count } of state[table]) this.counters[table].set(name, count);
     }

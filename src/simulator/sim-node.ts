@@ -3,25 +3,35 @@
  *
  * Every input takes service time, so a busy or paused node has a mailbox, which is bounded. A timer
  * whose generation has passed is dropped when its turn comes, not before.
+ *
+ * A node is its own host's port for timers and records, so that no event looks a node up by its id.
  */
 import type { NodeClock } from '../faults/clocks.ts';
 import type { ComputeFault, DiskFault } from '../faults/faults.ts';
 import { messageEvent, readAgain } from '../host/frames.ts';
-import type { Frame } from '../host/frames.ts';
-import type { HostedNode } from '../host/node.ts';
+import type { Frame, Vocabulary } from '../host/frames.ts';
+import { HostedNode } from '../host/node.ts';
+import type { NodeSpecification } from '../host/node.ts';
 import { OccurrenceCounter } from '../host/occurrences.ts';
-import type { Value } from '../kernel/codec.ts';
-import type { InputEvent, Stamp } from '../kernel/contract.ts';
+import type { HostPorts, ObserverPort, TimerPort } from '../host/ports.ts';
+import type { StepCommand } from '../host/stepper/stepper.ts';
+import type { Timer } from '../host/timers.ts';
+import type { Value, ValueMap } from '../kernel/codec.ts';
+import type { Input, InputEvent, RecordCommand, RejectCommand, Stamp } from '../kernel/contract.ts';
 import type { DrawKey } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
+import { NameTable } from '../kernel/name-table.ts';
+import { ShortHash } from '../kernel/short-hash.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { Chance } from './chance.ts';
 import type { Pending, SavedEvent } from './timeline.ts';
 import type { Playback } from './playback.ts';
-import type { Recorder } from './recorder.ts';
+import type { RecordedNode, Recorder } from './recorder.ts';
+import type { Standstill } from './standstill.ts';
 import type { Disk } from './storage.ts';
 import type { Timeline } from './timeline.ts';
+import type { SimTimers, TimerSlot } from './timers.ts';
 import type { WireForm } from './world-options.ts';
 
 /** `waiting` has not started yet, `dark` lost its power, `closed` lost its process, `left` went in order. */
@@ -33,45 +43,92 @@ export interface StalledSave {
   readonly drawKey: DrawKey;
 }
 
-export class SimNode {
+/** What all nodes of a world share. */
+export interface NodeSurroundings {
+  readonly ports: Omit<HostPorts, 'timers' | 'observer'>;
+  readonly pure: boolean;
+  readonly chance: Chance;
+  readonly recorder: Recorder;
+  readonly timers: SimTimers;
+  readonly standstill: Standstill | undefined;
+  /** Is told what honest nodes observe, which may trigger faults. */
+  readonly triggers: { recorded(kind: string, data: ValueMap): void };
+}
+
+/** Faults in force by their ids. Such a table is never changed, so that all nodes without a fault share one. */
+export type InForce<Effect> = ReadonlyMap<string, Effect>;
+
+const noFaults: InForce<never> = new Map<string, never>();
+const soundDisk = { tornWrites: false, bitRot: 0, full: false, lyingSync: false, reorder: false, slowFactor: 1, stall: false };
+
+const inForce = <Effect>(entries: readonly (readonly [string, Effect])[]): InForce<Effect> =>
+  entries.length === 0 ? noFaults : new Map(entries);
+
+/** The table with one fault more, or without it where its effect is null. */
+export function withFault<Effect>(faults: InForce<Effect>, id: string, effect: Effect | null): InForce<Effect> {
+  return inForce(effect === null ? [...faults].filter(([other]) => other !== id) : [...faults, [id, effect]]);
+}
+
+const observationHash = new ShortHash();
+
+export class SimNode implements ObserverPort, TimerPort, RecordedNode {
+  readonly id: NodeId;
+  /** Its place among the nodes, in id order. */
+  readonly index: number;
+  readonly role: string;
   readonly hosted: HostedNode;
   readonly clock: NodeClock;
   readonly disk: Disk;
   status: NodeStatus = 'waiting';
-  /** Faults that pause it; a paused process keeps its memory and handles nothing. */
-  readonly pausedBy = new Set<string>();
-  /** Factors of the slow faults in force, by fault. */
-  readonly slowedBy = new Map<string, number>();
-  /** Faults of its computation in force, by fault. */
-  readonly computeFaults = new Map<string, ComputeFault>();
-  /** Disk faults in force, by fault. */
-  readonly diskFaults = new Map<string, DiskFault>();
+  /** A paused process keeps its memory and handles nothing. */
+  pausedBy: InForce<true> = noFaults;
+  /** Factors by which it is slower. */
+  slowedBy: InForce<number> = noFaults;
+  computeFaults: InForce<ComputeFault> = noFaults;
+  diskFaults: InForce<DiskFault> = noFaults;
   /** Answers that a stalling disk keeps back. */
   stalledSaves: StalledSave[] = [];
   busyUntil: Micros = 0;
   wakePending = false;
   /** Where its timers stand in the queue, by id (timers.ts). */
-  readonly timerSlots = new Map<string, { slot: number }>();
+  readonly timerSlots = new NameTable<TimerSlot>();
   /** Counts the uses of each save and task by this incarnation, which tell their draws apart. */
   readonly uses = new OccurrenceCounter();
   /** Whether a step is under way, whose commands come before everything that they bring about. */
   stepping = false;
-  /** Breaks ties between the wakes of different nodes; a wake is no input and draws nothing else. */
-  readonly wakeKey: DrawKey;
-  readonly #chance: Pick<Chance, 'dice'>;
+  readonly #world: NodeSurroundings;
+  #wakeKey: DrawKey | undefined;
   #mailbox: Pending[] = [];
-  #mailboxStart = 0;
+  #mailboxSize = 0;
+  /** Of the input that is being handed to the host: its frame, and the step that caused it. */
+  #frame: Frame | undefined;
+  #cause: number | null = null;
 
-  constructor(hosted: HostedNode, clock: NodeClock, disk: Disk, wakeKey: DrawKey, chance: Pick<Chance, 'dice'>) {
-    this.hosted = hosted;
+  constructor(specification: NodeSpecification, index: number, clock: NodeClock, disk: Disk, world: NodeSurroundings) {
+    const { transport, store, compute, blobs, signer } = world.ports;
+    const ports = { transport, store, compute, blobs, signer, timers: this, observer: this };
+    this.id = specification.id;
+    this.index = index;
+    this.role = specification.role.name;
+    this.hosted = new HostedNode(specification, ports, world.chance.root, world.pure);
     this.clock = clock;
     this.disk = disk;
-    this.wakeKey = wakeKey;
-    this.#chance = chance;
+    this.#world = world;
   }
 
-  get id(): NodeId {
-    return this.hosted.id;
+  get vocabulary(): Vocabulary {
+    return this.hosted.vocabulary;
+  }
+
+  /** Breaks ties between the wakes of different nodes; a wake is no input and draws nothing else. */
+  get wakeKey(): DrawKey {
+    return (this.#wakeKey ??= this.#world.chance.standing(`${this.id} wake`));
+  }
+
+  /** Frames and timers draw from another root from now on. */
+  reseed(root: DrawKey): void {
+    this.hosted.reseed(root);
+    for (const slot of this.timerSlots.values()) slot.key = undefined;
   }
 
   get up(): boolean {
@@ -84,14 +141,11 @@ export class SimNode {
   }
 
   get paused(): boolean {
-    return this.pausedBy.size > 0;
+    return this.pausedBy !== noFaults;
   }
 
   get slowFactor(): number {
-    if (this.slowedBy.size === 0) return 1;
-    let factor = 1;
-    for (const one of this.slowedBy.values()) factor *= one;
-    return factor;
+    return this.slowedBy === noFaults ? 1 : [...this.slowedBy.values()].reduce((factor, one) => factor * one);
   }
 
   /** The strongest fault of its computation, with the chance that a task fails; undefined where none is in force. */
@@ -105,7 +159,8 @@ export class SimNode {
 
   /** The disk faults in force, taken together: what any of them does is done. */
   get diskFault(): DiskFault {
-    const whole = { tornWrites: false, bitRot: 0, full: false, lyingSync: false, reorder: false, slowFactor: 1, stall: false };
+    if (this.diskFaults === noFaults) return soundDisk;
+    const whole = { ...soundDisk };
     for (const fault of this.diskFaults.values()) {
       whole.tornWrites ||= fault.tornWrites === true;
       whole.bitRot = Math.max(whole.bitRot, fault.bitRot ?? 0);
@@ -120,13 +175,11 @@ export class SimNode {
 
   /** Ids of the disk faults in force for which something holds. */
   diskFaultsThat(holds: (fault: DiskFault) => boolean): string[] {
-    const found: string[] = [];
-    for (const [id, fault] of this.diskFaults) if (holds(fault)) found.push(id);
-    return found;
+    return this.diskFaults === noFaults ? [] : [...this.diskFaults].filter(([, fault]) => holds(fault)).map(([id]) => id);
   }
 
   get mailboxSize(): number {
-    return this.#mailbox.length - this.#mailboxStart;
+    return this.#mailboxSize;
   }
 
   /** Whether an input that arrives now can be handled at once. */
@@ -141,16 +194,16 @@ export class SimNode {
   /** Keeps an input for later. */
   enqueue(pending: Pending): void {
     this.#mailbox.push(pending);
+    this.#mailboxSize += 1;
   }
 
   dequeue(): Pending | undefined {
     if (this.mailboxSize === 0) return undefined;
-    const pending = this.#mailbox[this.#mailboxStart]!;
-    this.#mailboxStart += 1;
-    if (this.#mailboxStart >= 1_024 || this.mailboxSize === 0) {
-      this.#mailbox = this.#mailbox.slice(this.#mailboxStart); // keeps taking from the front cheap
-      this.#mailboxStart = 0;
-    }
+    const taken = this.#mailbox.length - this.#mailboxSize;
+    const pending = this.#mailbox[taken]!;
+    this.#mailboxSize -= 1;
+    if (this.#mailboxSize === 0) this.#mailbox = [];
+    else if (taken >= 1_024) this.#mailbox = this.#mailbox.slice(taken + 1); // keeps taking from the front cheap
     return pending;
   }
 
@@ -159,8 +212,9 @@ export class SimNode {
     this.status = 'up';
     this.clock.restart(now);
     if (recorded !== undefined) this.clock.set(now, recorded);
-    const dice = recorded?.dice ?? this.#chance.dice(lifeKey);
+    const dice = recorded?.dice ?? this.#world.chance.dice(lifeKey);
     this.#beginStep(now, serviceUs);
+    this.#cause = null;
     this.hosted.start({ at: this.clock.wall(now), mono: 0, dice });
     this.stepping = false;
   }
@@ -169,13 +223,53 @@ export class SimNode {
   handle(pending: Pending, now: Micros, serviceUs: Micros, recorded?: Stamp): void {
     const event = this.#eventOf(pending);
     if (event === undefined) return;
-    const isMessage = pending.kind === 'message';
+    const frame = pending.kind === 'message' ? pending.frame : undefined;
     if (recorded !== undefined) this.clock.set(now, recorded);
-    const dice = recorded?.dice ?? this.#chance.dice(isMessage ? pending.frame.drawKey : pending.drawKey);
+    const dice = recorded?.dice ?? this.#world.chance.dice(pending.kind === 'message' ? pending.frame.drawKey : pending.drawKey);
+    this.#frame = frame;
+    this.#cause = pending.kind === 'timer' ? pending.cause : (frame?.cause ?? null);
     this.#beginStep(now, serviceUs);
-    const input = { at: this.clock.wall(now), mono: this.clock.mono(now), dice, event };
-    this.hosted.handle(input, isMessage ? pending.frame.bytes : undefined);
+    this.hosted.handle({ at: this.clock.wall(now), mono: this.clock.mono(now), dice, event }, frame?.bytes);
     this.stepping = false;
+  }
+
+  // The ports of its host.
+
+  input(_: NodeId, input: Input, bytes: Uint8Array | undefined): number {
+    const frame = this.#frame;
+    this.#frame = undefined;
+    this.#world.standstill?.input(this.index, input.event);
+    return this.#world.recorder.input(this, input, this.#cause, bytes, frame);
+  }
+
+  command(_: NodeId, command: StepCommand, generation: number, frame: Frame | undefined): void {
+    this.#world.recorder.command(this, command, generation, frame);
+  }
+
+  record(_: NodeId, { kind, data }: RecordCommand): boolean {
+    const { recorder, standstill, triggers } = this.#world;
+    const { honest } = this.hosted;
+    recorder.observeBy(this, kind, data, honest, standstill && observationHash.begin().word(this.index));
+    standstill?.observed(observationHash.end());
+    // A fault that waits for this record strikes here, before the step's next command leaves.
+    if (honest) triggers.recorded(kind, data);
+    return this.up;
+  }
+
+  reject(id: NodeId, { reason }: RejectCommand): void {
+    this.#world.recorder.reject(id, reason);
+  }
+
+  acted(id: NodeId, wrapping: string, what: string): void {
+    this.#world.recorder.hit(wrapping, what, id);
+  }
+
+  arm(_: NodeId, timer: Timer, delayUs: Micros): void {
+    this.#world.timers.arm(this, timer, delayUs);
+  }
+
+  cancel(_: NodeId, timer: string): void {
+    this.#world.timers.cancel(this, timer);
   }
 
   #beginStep(now: Micros, serviceUs: Micros): void {
@@ -184,7 +278,7 @@ export class SimNode {
   }
 
   #eventOf(pending: Pending): InputEvent | undefined {
-    if (pending.kind === 'message') return messageEvent(pending.frame);
+    if (pending.kind === 'message') return messageEvent(pending.frame, pending.frame.isChecked === true ? pending.frame.kind : undefined);
     if (pending.kind === 'host') return pending.event;
     const timer = this.hosted.timers.fire(pending.id, pending.generation);
     return timer === undefined ? undefined : { type: timer.event };
@@ -194,8 +288,8 @@ export class SimNode {
   stop(status: 'dark' | 'closed' | 'left'): void {
     this.status = status;
     this.#mailbox = [];
-    this.#mailboxStart = 0;
-    this.pausedBy.clear();
+    this.#mailboxSize = 0;
+    this.pausedBy = noFaults;
     this.wakePending = false;
     this.uses.load([]);
     this.busyUntil = 0;
@@ -220,41 +314,36 @@ export class SimNode {
       status: this.status,
       pausedBy: [...this.pausedBy],
       uses: this.uses.save(),
-      slowedBy: [...this.slowedBy].map(([fault, factor]) => ({ fault, factor })),
-      computeFaults: [...this.computeFaults].map(([fault, compute]) => ({ fault, compute })) as unknown as Value,
-      diskFaults: [...this.diskFaults].map(([fault, disk]) => ({ fault, disk })) as unknown as Value,
+      slowedBy: [...this.slowedBy],
+      computeFaults: [...this.computeFaults] as unknown as Value,
+      diskFaults: [...this.diskFaults] as unknown as Value,
       stalledSaves: [...this.stalledSaves] as unknown as Value,
       busyUntil: this.busyUntil,
       wakePending: this.wakePending,
-      mailbox: this.#mailbox.slice(this.#mailboxStart) as unknown as Value,
+      mailbox: this.#mailbox.slice(this.#mailbox.length - this.#mailboxSize) as unknown as Value,
     };
   }
 
   load(saved: Value): void {
     const state = saved as unknown as {
-      hosted: Value; clock: Value; disk: Value; uses: Value; status: NodeStatus; pausedBy: string[];
-      slowedBy: { fault: string; factor: number }[]; diskFaults: { fault: string; disk: DiskFault }[];
-      computeFaults: { fault: string; compute: ComputeFault }[]; stalledSaves: StalledSave[]; busyUntil: Micros; wakePending: boolean;
-      mailbox: Pending[];
+      hosted: Value; clock: Value; disk: Value; uses: Value; status: NodeStatus; pausedBy: [string, true][];
+      slowedBy: [string, number][]; diskFaults: [string, DiskFault][]; computeFaults: [string, ComputeFault][];
+      stalledSaves: StalledSave[]; busyUntil: Micros; wakePending: boolean; mailbox: Pending[];
     };
     this.hosted.load(state.hosted);
     this.clock.load(state.clock);
     this.disk.load(state.disk);
     this.status = state.status;
-    this.pausedBy.clear();
-    for (const fault of state.pausedBy) this.pausedBy.add(fault);
     this.uses.load(state.uses);
-    this.slowedBy.clear();
-    for (const { fault, factor } of state.slowedBy) this.slowedBy.set(fault, factor);
-    this.computeFaults.clear();
-    for (const { fault, compute } of state.computeFaults) this.computeFaults.set(fault, compute);
-    this.diskFaults.clear();
-    for (const { fault, disk } of state.diskFaults) this.diskFaults.set(fault, disk);
+    this.pausedBy = inForce(state.pausedBy);
+    this.slowedBy = inForce(state.slowedBy);
+    this.computeFaults = inForce(state.computeFaults);
+    this.diskFaults = inForce(state.diskFaults);
     this.stalledSaves = [...state.stalledSaves];
     this.busyUntil = state.busyUntil;
     this.wakePending = state.wakePending;
     this.#mailbox = [...state.mailbox];
-    this.#mailboxStart = 0;
+    this.#mailboxSize = state.mailbox.length;
   }
 }
 
@@ -266,7 +355,7 @@ export class SimNode {
 
 export interface IntakeParts {
   readonly timeline: Timeline;
-  readonly nodes: ReadonlyMap<NodeId, SimNode>;
+  readonly byIndex: readonly SimNode[];
   readonly recorder: Recorder;
   /** Time that a node needs for one input. */
   readonly serviceUs: Micros;
@@ -280,24 +369,18 @@ export interface IntakeParts {
 
 export class Intake {
   readonly #parts: IntakeParts;
-  #cause: number | null = null;
 
   constructor(parts: IntakeParts) {
     this.#parts = parts;
   }
 
-  /** The step that caused the input that is being handled; null when none did. */
-  get cause(): number | null {
-    return this.#cause;
-  }
-
   /** A frame has arrived at its receiver. */
   deliver(sent: Frame): void {
-    const { nodes, recorder, wire } = this.#parts;
+    const { byIndex, recorder, wire } = this.#parts;
     const frame = wire === 'bytes' ? readAgain(sent) : sent;
-    const node = nodes.get(frame.to)!;
+    const node = byIndex[frame.receiver!]!;
     if (!node.up) return recorder.fate(frame, 'lost');
-    const refusal = node.hosted.refusalOf(frame);
+    const refusal = frame.isChecked === true ? undefined : node.hosted.refusalOf(frame);
     if (refusal === undefined) this.hand(node, { kind: 'message', frame });
     else this.#refuse(frame, refusal);
   }
@@ -327,9 +410,7 @@ export class Intake {
 
   #handle(node: SimNode, pending: Pending, recorded?: Stamp): void {
     const { timeline, serviceUs } = this.#parts;
-    this.#cause = pending.kind === 'message' ? pending.frame.cause : pending.kind === 'timer' ? pending.cause : null;
     node.handle(pending, timeline.now, serviceUs, recorded);
-    this.#cause = null;
     this.leaveIfFinished(node);
   }
 
@@ -343,7 +424,7 @@ export class Intake {
     const { timeline } = this.#parts;
     node.wakePending = true;
     const { incarnation } = node.hosted;
-    timeline.push(Math.max(timeline.now, node.busyUntil), node.wakeKey, { kind: 'wake', node: node.id, incarnation });
+    timeline.push(Math.max(timeline.now, node.busyUntil), node.wakeKey, { kind: 'wake', node: node.index, incarnation });
   }
 
   /** A node is free again: it takes inputs from its mailbox until one keeps it busy. */

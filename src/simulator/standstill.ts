@@ -15,8 +15,8 @@
  */
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { InputEvent } from '../kernel/contract.ts';
-import { childKey, seedKey } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
+import { hashOfText, ShortHash } from '../kernel/short-hash.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { SimEvent } from './timeline.ts';
 import type { Timeline } from './timeline.ts';
@@ -30,12 +30,55 @@ const kindsPerNodeMax = 1_024;
 /** All that these bring about is news, however soon they come. */
 const changesOfTheWorld: ReadonlySet<SimEvent['kind']> = new Set(['faultBegin', 'faultEnd', 'start', 'reseed'] as const);
 
-const rootKey = seedKey(0, 0);
+/** Hashes of observations in a table with open addressing, at most half full; a Set would keep each as an object. */
+class SeenHashes {
+  /** Each hash plus 1, so that 0 is a free slot. */
+  readonly #slots = new Float64Array(2 * observationsMax);
+  #size = 0;
 
-/** What an observation is told from others by: 53 bits. */
-function numberOf(text: string): number {
-  const { high, low } = childKey(rootKey, text);
-  return (high >>> 0) * 0x20_0000 + (low >>> 11);
+  /** False where it was there before. */
+  add(hash: number): boolean {
+    const slots = this.#slots;
+    const mask = 2 * observationsMax - 1;
+    let slot = hash & mask;
+    for (; slots[slot] !== 0; slot = (slot + 1) & mask) if (slots[slot] === hash + 1) return false;
+    if (this.#size === observationsMax) {
+      this.load([hash]);
+    } else {
+      slots[slot] = hash + 1;
+      this.#size += 1;
+    }
+    return true;
+  }
+
+  save(): number[] {
+    return Array.from(this.#slots.filter((slot) => slot !== 0).sort(), (slot) => slot - 1);
+  }
+
+  load(hashes: readonly number[]): void {
+    this.#slots.fill(0);
+    this.#size = 0;
+    for (const hash of hashes) this.add(hash);
+  }
+}
+
+/** The kinds of inputs that a node has had, and the last two of them, which mostly come again. */
+interface SeenKinds {
+  readonly all: Set<string | number>;
+  last: string;
+  beforeLast: string;
+}
+
+const kindHash = new ShortHash();
+
+/** The name of a save or task often counts tries, as the payload of a heartbeat does, so its digits are left out. */
+function kindOfAnswer(type: string, key: string): number {
+  kindHash.begin().text(type);
+  for (let index = 0; index < key.length; index += 1) {
+    const code = key.charCodeAt(index);
+    if (code < 0x30 || code > 0x39) kindHash.word(code);
+  }
+  return kindHash.end();
 }
 
 export type OwnStates = () => Iterable<readonly [node: NodeId, state: ValueMap]>;
@@ -45,9 +88,9 @@ export class Standstill {
   readonly #timeline: Timeline;
   readonly #limitUs: Micros;
   readonly #endUs: Micros;
-  readonly #observations = new Set<number>();
-  /** Kinds of inputs, by node. */
-  readonly #inputs = new Map<NodeId, Set<string>>();
+  readonly #observations = new SeenHashes();
+  /** Kinds of inputs, by the index of their node. */
+  #inputs: SeenKinds[] = [];
   /** The last news; later than now where something is awaited that comes then. */
   #newsAt: Micros = 0;
   #lookAt: Micros = 0;
@@ -68,25 +111,27 @@ export class Standstill {
   }
 
   /** A node is given an input. */
-  input(node: NodeId, event: InputEvent): void {
-    let kinds = this.#inputs.get(node);
-    if (kinds === undefined) this.#inputs.set(node, (kinds = new Set()));
-    const { type, key } = event;
-    // The name of a save or task often counts tries, as the payload of a heartbeat does.
-    const kind = typeof key === 'string' && !('from' in event) ? `${type} ${key.replaceAll(/\d+/gu, '')}` : type;
-    if (kinds.has(kind)) return;
-    if (kinds.size >= kindsPerNodeMax) kinds.clear();
-    kinds.add(kind);
+  input(node: number, event: InputEvent): void {
+    while (this.#inputs.length <= node) this.#inputs.push({ all: new Set(), last: '', beforeLast: '' });
+    const seen = this.#inputs[node]!;
+    const { type } = event;
+    if (type === seen.last || type === seen.beforeLast) return;
+    const { key } = event;
+    const kind = typeof key === 'string' && !('from' in event) ? kindOfAnswer(type, key) : type;
+    if (seen.all.has(kind)) {
+      if (typeof kind === 'number') return;
+      seen.beforeLast = seen.last;
+      seen.last = type;
+      return;
+    }
+    if (seen.all.size >= kindsPerNodeMax) this.#inputs[node] = { all: new Set([kind]), last: '', beforeLast: '' };
+    else seen.all.add(kind);
     this.#hasNews();
   }
 
-  /** A node has observed something. */
-  observed(node: NodeId, kind: string, data: ValueMap): void {
-    const number = numberOf(`${node} ${kind} ${JSON.stringify(data)}`);
-    if (this.#observations.has(number)) return;
-    if (this.#observations.size >= observationsMax) this.#observations.clear();
-    this.#observations.add(number);
-    this.#hasNews();
+  /** A node has observed something; `hash` is that of node, kind and data. */
+  observed(hash: number): void {
+    if (this.#observations.add(hash)) this.#hasNews();
   }
 
   #hasNews(): void {
@@ -95,8 +140,11 @@ export class Standstill {
 
   /** Whether the run stands still when its next event is due, at `at`. */
   isReached(at: Micros): boolean {
-    if (at < this.#lookAt) return false;
-    for (const [node, state] of this.#ownStates()) this.observed(node, '', state);
+    return at >= this.#lookAt && this.#look(at);
+  }
+
+  #look(at: Micros): boolean {
+    for (const [node, state] of this.#ownStates()) this.observed(hashOfText(`${node} ${JSON.stringify(state)}`));
     const { now, sequence } = this.#timeline;
     this.#marks = [...this.#marks.filter((mark) => now - mark.at <= this.#limitUs), { at: now, sequence }];
     if (at - this.#newsAt >= this.#limitUs) {
@@ -125,19 +173,17 @@ export class Standstill {
   }
 
   save(): Value {
-    const inputs = [...this.#inputs].map(([node, kinds]) => ({ node, kinds: [...kinds] }));
-    return { inputs, observations: [...this.#observations], newsAt: this.#newsAt, lookAt: this.#lookAt, marks: this.#marks };
+    const inputs = this.#inputs.map(({ all }) => [...all]);
+    return { inputs, observations: this.#observations.save(), newsAt: this.#newsAt, lookAt: this.#lookAt, marks: this.#marks };
   }
 
   load(saved: Value): void {
     const { inputs, observations, newsAt, lookAt, marks } = saved as unknown as {
-      inputs: { node: NodeId; kinds: string[] }[]; observations: number[];
+      inputs: (string | number)[][]; observations: number[];
       newsAt: Micros; lookAt: Micros; marks: { at: Micros; sequence: number }[];
     };
-    this.#inputs.clear();
-    for (const { node, kinds } of inputs) this.#inputs.set(node, new Set(kinds));
-    this.#observations.clear();
-    for (const number of observations) this.#observations.add(number);
+    this.#inputs = inputs.map((kinds) => ({ all: new Set(kinds), last: '', beforeLast: '' }));
+    this.#observations.load(observations);
     this.#newsAt = newsAt;
     this.#lookAt = lookAt;
     this.#marks = marks;

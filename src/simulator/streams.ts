@@ -38,9 +38,10 @@ function blobsToCarry({ carried }: Direction, { message, blobBytes: named }: Fra
   if (named === 0) return noBlobs;
   const fresh: string[] = [];
   let blobBytes = 0;
-  let [left, arrival] = [0, 0];
+  let left = 0;
+  let arrival = 0;
   forEachBlobRef(message, ({ blob, bytes }) => {
-    const known = carried.find(({ name }) => name === blob);
+    const known = carried.findLast(({ name }) => name === blob);
     if (known !== undefined) {
       left = Math.max(left, known.left);
       arrival = Math.max(arrival, known.arrival);
@@ -97,7 +98,7 @@ export class Streams {
       if (!judgement.named) world.struck(frame, { fault, verdict: 'break', delayUs: 0 });
       return this.#breaks.break(connection, frame.from, 'broken', frame.drawKey);
     }
-    for (const delaying of judgement.delayedBy) world.hit(delaying, frame, 'delay');
+    if (judgement.delayedBy.length > 0) for (const delaying of judgement.delayedBy) world.hit(delaying, frame, 'delay');
     if (verdict.kind === 'tamper') {
       world.fate(frame, 'altered');
       if (!judgement.named) world.struck(frame, { fault, verdict: 'tamper', delayUs: judgement.delayUs });

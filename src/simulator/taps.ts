@@ -29,6 +29,10 @@ export class Taps {
 
   /** Tells every adversary whose tap covers this frame. */
   overhear(frame: Frame): void {
+    if (this.#listeners.length > 0) this.#tell(frame);
+  }
+
+  #tell(frame: Frame): void {
     for (const { node, kinds, senders } of this.#listeners) {
       if (!kinds.has(frame.kind) || frame.from === node || senders?.has(frame.from) === false) continue;
       const { from, to, message } = frame;

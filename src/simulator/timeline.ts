@@ -10,9 +10,11 @@ import { EventQueue } from '../kernel/queue.ts';
 import type { Queued } from '../kernel/queue.ts';
 import type { Micros } from '../kernel/time.ts';
 
+const drawTie = (key: DrawKey): number => drawWord(key, purposes.tie);
+
 export class Timeline {
   #now: Micros = 0;
-  readonly #queue = new EventQueue<SimEvent>((key) => drawWord(key, purposes.tie));
+  readonly #queue = new EventQueue<SimEvent>(drawTie);
 
   get now(): Micros {
     return this.#now;
@@ -112,7 +114,8 @@ export interface FrameEvent {
 
 export interface TimerEvent {
   readonly kind: 'timer';
-  readonly node: NodeId;
+  /** By its index. */
+  readonly node: number;
   readonly id: string;
   readonly generation: number;
   readonly cause: number;
@@ -159,7 +162,7 @@ export type SimEvent =
   | { readonly kind: 'faultBegin'; readonly fault: string }
   | { readonly kind: 'faultEnd'; readonly fault: string }
   | { readonly kind: 'reseed'; readonly salt: number }
-  | { readonly kind: 'wake'; readonly node: NodeId; readonly incarnation: number }
+  | { readonly kind: 'wake'; readonly node: number; readonly incarnation: number }
   /** What the node's own host told it in the recording of a live run. */
   | { readonly kind: 'told'; readonly node: NodeId; readonly incarnation: number; readonly event: InputEvent }
   /** An adversary's tap has heard a frame. */

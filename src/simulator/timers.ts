@@ -6,8 +6,8 @@
  * that never fall due.
  */
 import type { Timer } from '../host/timers.ts';
+import { numberedKey } from '../kernel/draws.ts';
 import type { DrawKey } from '../kernel/draws.ts';
-import type { NodeId } from '../kernel/ids.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { Chance } from './chance.ts';
 import type { TimerEvent } from './timeline.ts';
@@ -21,7 +21,7 @@ import type { Timeline } from './timeline.ts';
 export interface SimTimersParts {
   readonly timeline: Timeline;
   readonly chance: Chance;
-  readonly nodes: ReadonlyMap<NodeId, SimNode>;
+  readonly byIndex: readonly SimNode[];
   readonly recorder: Recorder;
   readonly intake: Intake;
   readonly playback: Playback | undefined;
@@ -29,6 +29,16 @@ export interface SimTimersParts {
 
 /** Stands in the place of a slot while no timer of an id is queued. Ids stay known, because they come again and again. */
 const none = -1;
+
+/** One timer id of a node. */
+export interface TimerSlot {
+  /** Where it stands in the queue. */
+  slot: number;
+  /** Where the draws of its armings begin; made when it is first needed under a root. */
+  key: DrawKey | undefined;
+}
+
+const slotOf = ({ timerSlots }: SimNode, id: string): TimerSlot => timerSlots.get(id) ?? timerSlots.add(id, { slot: none, key: undefined });
 
 export class SimTimers {
   readonly #parts: SimTimersParts;
@@ -39,19 +49,13 @@ export class SimTimers {
 
   arm(node: SimNode, { id, generation }: Timer, delayUs: Micros): void {
     const { timeline, chance, recorder } = this.#parts;
-    const playback = node.clock.isTurned ? undefined : this.#parts.playback;
+    const playback = this.#parts.playback === undefined || node.clock.isTurned ? undefined : this.#parts.playback;
     const due = timeline.now + node.clock.untilCounted(delayUs);
     const at = playback?.momentOf(node, sourceOfTimer(id, generation), 0, timeline.now, due) ?? due;
-    const key = chance.ofTimer(node.id, node.hosted.incarnation, id, generation);
-    this.cancel(node, id);
-    const slot = timeline.push(at, key, { kind: 'timer', node: node.id, id, generation, cause: recorder.lastInput });
-    this.#note(node, id, slot);
-  }
-
-  #note(node: SimNode, id: string, slot: number): void {
-    const entry = node.timerSlots.get(id);
-    if (entry === undefined) node.timerSlots.set(id, { slot });
-    else entry.slot = slot;
+    const entry = slotOf(node, id);
+    const key = numberedKey((entry.key ??= chance.named(`${node.id} timer ${id}`)), node.hosted.incarnation, generation);
+    if (entry.slot !== none) timeline.take(entry.slot);
+    entry.slot = timeline.push(at, key, { kind: 'timer', node: node.index, id, generation, cause: recorder.lastInput });
   }
 
   cancel(node: SimNode, id: string): void {
@@ -63,14 +67,13 @@ export class SimTimers {
 
   /** A life is over, and its timers with it. */
   clear(node: SimNode): void {
-    for (const id of node.timerSlots.keys()) this.cancel(node, id);
-    node.timerSlots.clear();
+    for (const [id] of node.timerSlots.entries()) this.cancel(node, id);
   }
 
   /** The time of a timer has come. */
-  due({ node: nodeId, id, generation, cause }: TimerEvent, drawKey: DrawKey): void {
-    const node = this.#parts.nodes.get(nodeId)!;
-    this.#note(node, id, none);
+  due({ node: index, id, generation, cause }: TimerEvent, drawKey: DrawKey): void {
+    const node = this.#parts.byIndex[index]!;
+    slotOf(node, id).slot = none;
     this.#parts.intake.hand(node, { kind: 'timer', id, generation, drawKey, cause });
   }
 
@@ -86,9 +89,9 @@ export class SimTimers {
 
   /** Finds the timers of a restored world in its timeline. */
   find(): void {
-    for (const node of this.#parts.nodes.values()) node.timerSlots.clear();
+    for (const node of this.#parts.byIndex) for (const entry of node.timerSlots.values()) entry.slot = none;
     for (const [slot, event] of this.#parts.timeline.waiting()) {
-      if (event.kind === 'timer') this.#note(this.#parts.nodes.get(event.node)!, event.id, slot);
+      if (event.kind === 'timer') slotOf(this.#parts.byIndex[event.node]!, event.id).slot = slot;
     }
   }
 }

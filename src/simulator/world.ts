@@ -7,14 +7,11 @@
  */
 import { drawnClock } from '../faults/clocks.ts';
 import { FaultEngine } from '../faults/fault-engine.ts';
-import { HostedNode } from '../host/node.ts';
 import type { NodeSpecification } from '../host/node.ts';
-import type { HostPorts, SignerPort } from '../host/ports.ts';
 import type { Snapshot } from '../host/stepper/stepper.ts';
 import type { Job } from '../host/task-runner.ts';
 import { installTripwires } from '../host/tripwires.ts';
-import { InvariantViolation, assert } from '../kernel/assert.ts';
-import type { BlobStore } from '../kernel/blobs.ts';
+import { assert } from '../kernel/assert.ts';
 import { decode, encode } from '../kernel/codec.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import { seedKey } from '../kernel/draws.ts';
@@ -30,11 +27,13 @@ import { SimCompute } from './compute.ts';
 import type { SimEvent } from './timeline.ts';
 import { Lifecycle } from './lifecycle.ts';
 import { Network } from './network.ts';
+import { NetworkWorld } from './network-parts.ts';
 import { Playback } from './playback.ts';
 import type { Recreation } from './playback.ts';
 import { Recorder } from './recorder.ts';
 import type { Counters } from './recorder.ts';
 import { Intake, SimNode } from './sim-node.ts';
+import type { NodeSurroundings } from './sim-node.ts';
 import { Standstill } from './standstill.ts';
 import { Disk } from './storage.ts';
 import { Taps } from './taps.ts';
@@ -54,6 +53,7 @@ export class SimWorld {
   readonly #timeline = new Timeline();
   readonly #chance: Chance;
   readonly #nodes = new Map<NodeId, SimNode>();
+  readonly #byIndex: SimNode[] = [];
   readonly #concluding: readonly SimNode[];
   readonly #recorder: Recorder;
   readonly #network: Network;
@@ -79,18 +79,24 @@ export class SimWorld {
     assert(specifications.length <= limits.nodesMax, `more than ${limits.nodesMax} nodes`);
     this.#chance = new Chance(options.seed, options.salt, options.buggify);
     const index = specifications.map(({ id, role }) => ({ id, role: role.name }));
-    this.#recorder = new Recorder(options.watcher, index, 'follow from the seed', () => this.#timeline.now);
+    this.#recorder = new Recorder(options.watcher, index, 'follow from the seed', this.#timeline);
     this.#compute = new SimCompute(options.environment.device, this.#chance, options.tasks, options.runner);
-    this.#network = new Network(this.#networkWorld(), options.environment.network, this.#chance);
-    const playback = this.#playback;
-    const seen = { timeline: this.#timeline, nodes: this.#nodes, recorder: this.#recorder, playback };
-    const shared = { ...seen, serviceUs: options.environment.device.serviceUs };
-    this.#intake = new Intake({ ...shared, wire: options.wire, onFinished: (node) => this.#lifecycle.leave(node) });
-    const ownParts = { chance: this.#chance, network: this.#network, compute: this.#compute, intake: this.#intake };
-    this.#told = playback === undefined ? undefined : new ToldEvents({ ...shared, ...ownParts, playback });
-    this.#timers = new SimTimers({ ...shared, ...ownParts });
-    this.#lifecycle = new Lifecycle({ ...shared, ...ownParts, timers: this.#timers, told: this.#told });
+    const [timeline, nodes, byIndex, recorder] = [this.#timeline, this.#nodes, this.#byIndex, this.#recorder];
+    const [playback, chance, compute] = [this.#playback, this.#chance, this.#compute];
+    const { serviceUs } = options.environment.device;
+    const onFinished = (node: SimNode): void => this.#lifecycle.leave(node);
+    const intake = (this.#intake = new Intake({ timeline, byIndex, recorder, serviceUs, wire: options.wire, onFinished, playback }));
+    const timers = (this.#timers = new SimTimers({ timeline, chance, byIndex, recorder, intake, playback }));
+    // Faults end lives, lives end connections, and the network asks faults: the two parts that are made last are found late.
+    this.#lifecycle = new Lifecycle({
+      timeline, chance, nodes, compute, recorder, intake, timers, serviceUs, playback,
+      network: { nodeStopped: (node, how) => this.#network.nodeStopped(node, how) },
+      told: playback && { inform: (node, restored, key) => this.#told!.inform(node, restored, key) },
+    });
     this.#faults = new FaultEngine(this.#faultWorld(), options.faults, seedKey((options.branch ?? options).seed, options.salt));
+    const around = new NetworkWorld({ timeline, nodes, recorder, intake, faults: this.#faults, playback });
+    this.#network = new Network(around, options.environment.network, chance, specifications.length, new Taps(specifications, timeline));
+    this.#told = playback && new ToldEvents({ playback, timeline, chance, nodes, network: this.#network, intake });
     this.#standstill = this.#makeStandstill(specifications);
     this.#addNodes(specifications);
     this.#concluding = [...this.#nodes.values()].filter((node) => node.hosted.role.concludes === true);
@@ -115,21 +121,24 @@ export class SimWorld {
   }
 
   #addNodes(specifications: readonly NodeSpecification[]): void {
-    const { blobs, signer } = this.#options;
-    const ports = simulatedPorts({
-      blobs, signer, nodes: this.#nodes, network: this.#network, timers: this.#timers, lifecycle: this.#lifecycle, intake: this.#intake,
-      recorder: this.#recorder, taps: new Taps(specifications, this.#timeline), standstill: this.#standstill,
-      faults: { recorded: (kind, data) => (this.#branchAt === undefined ? this.#faults.recorded(kind, data) : undefined) },
-    });
-    for (const specification of specifications) this.#nodes.set(specification.id, this.#makeNode(specification, ports));
+    const { blobs, signer, pure, environment } = this.#options;
+    const surroundings: NodeSurroundings = {
+      ports: {
+        blobs,
+        signer,
+        transport: this.#network,
+        store: { save: (id, command) => this.#lifecycle.store(this.#node(id), command) },
+        compute: { compute: (id, command) => this.#lifecycle.compute(this.#node(id), command) },
+      },
+      pure, chance: this.#chance, recorder: this.#recorder, timers: this.#timers, standstill: this.#standstill, triggers: this,
+    };
+    for (const specification of specifications) {
+      const clock = drawnClock(this.#chance.standing(`${specification.id} clock`), environment.clock);
+      const node = new SimNode(specification, this.#byIndex.length, clock, new Disk(environment.disk), surroundings);
+      this.#nodes.set(node.id, node);
+      this.#byIndex.push(node);
+    }
     assert(this.#nodes.size === specifications.length, 'two nodes have the same id');
-  }
-
-  #makeNode(specification: NodeSpecification, ports: HostPorts): SimNode {
-    const { clock, disk } = this.#options.environment;
-    const nodeClock = drawnClock(this.#chance.standing(`${specification.id} clock`), clock);
-    const hosted = new HostedNode(specification, ports, this.#chance.root, this.#options.pure);
-    return new SimNode(hosted, nodeClock, new Disk(disk), this.#chance.standing(`${specification.id} wake`), this.#chance);
   }
 
   /** Queues what is known from the start. Called once, and not on a restored world. */
@@ -155,31 +164,14 @@ export class SimWorld {
   }
 
   #reseedNodes(): void {
-    for (const node of this.#nodes.values()) node.hosted.reseed(this.#chance.root);
+    for (const node of this.#nodes.values()) node.reseed(this.#chance.root);
   }
 
   // What the parts of the world ask of each other.
 
-  #networkWorld(): ConstructorParameters<typeof Network>[0] {
-    const timeline = this.#timeline;
-    const faults = () => this.#faults; // made after the network
-    return {
-      get now() { return timeline.now; },
-      get rules() { return faults().rules; },
-      get named() { return faults().named; },
-      push: (at, key, event) => this.#timeline.push(at, key, event),
-      reachable: (id) => this.#lifecycle.reachable(id),
-      incarnationOf: (id) => this.#node(id).hosted.incarnation,
-      inform: (id, event, key) => this.#intake.inform(this.#node(id), event, key),
-      deliver: (frame) => this.#intake.deliver(frame),
-      fate: (frame, fate) => this.#recorder.fate(frame, fate),
-      spared: (frame, bytes) => this.#recorder.spared(frame, bytes),
-      hit: (fault, frame, what) => this.#recorder.hit(fault, what, frame.from, frame),
-      struck: (frame, strike) => this.#recorder.struck(frame, strike),
-      cutBy: (a, b) => this.#faults.cutBy(a, b),
-      recordedArrival: (frame) => this.#playback?.arrivalOf(frame, this.#nodes.get(frame.to), timeline.now),
-      isToldOfEnd: (peer, ended) => this.#playback?.isToldOfEnd(this.#node(peer), this.#node(ended), timeline.now) === true,
-    };
+  /** An honest node has observed something. Within a shared start that triggers no fault. */
+  recorded(kind: string, data: ValueMap): void {
+    if (this.#branchAt === undefined) this.#faults.recorded(kind, data);
   }
 
   #faultWorld(): ConstructorParameters<typeof FaultEngine>[0] {
@@ -252,7 +244,7 @@ export class SimWorld {
       case 'timer':
         return this.#timers.due(event, key);
       case 'wake':
-        return this.#intake.wake(this.#node(event.node), event.incarnation);
+        return this.#intake.wake(this.#byIndex[event.node]!, event.incarnation);
       case 'computed':
         return this.#lifecycle.computed(event, key);
       case 'saved':
@@ -378,64 +370,4 @@ export class SimWorld {
 function innermostStates({ _nodes: active }: Snapshot): string[] {
   const innermost = active.filter(({ type }) => type === 'atomic' || type === 'final');
   return innermost.sort((a, b) => a.order - b.order).map(({ path }) => path.join('.'));
-}
-
-// The ports that the simulator gives to every host: where an actor's commands go.
-
-export interface HostedParts {
-  readonly nodes: ReadonlyMap<NodeId, SimNode>;
-  readonly network: Network;
-  readonly timers: SimTimers;
-  readonly lifecycle: Lifecycle;
-  readonly intake: Intake;
-  readonly faults: Pick<FaultEngine, 'recorded'>;
-  readonly recorder: Recorder;
-  readonly blobs: BlobStore;
-  readonly signer: SignerPort;
-  readonly taps: Taps;
-  readonly standstill: Standstill | undefined;
-}
-
-export function simulatedPorts(parts: HostedParts): HostPorts {
-  const { nodes, network, timers, lifecycle, intake, faults, recorder, blobs, signer, taps, standstill } = parts;
-  const nodeOf = (id: NodeId): SimNode => {
-    const node = nodes.get(id);
-    if (node === undefined) throw new InvariantViolation(`there is no node ${id}`);
-    return node;
-  };
-  return {
-    transport: {
-      send: (frame) => {
-        network.send(frame);
-        taps.overhear(frame);
-      },
-      refuse: (frame, reason) => network.refuse(frame, reason),
-    },
-    timers: {
-      arm: (id, timer, delayUs) => timers.arm(nodeOf(id), timer, delayUs),
-      cancel: (id, timer) => timers.cancel(nodeOf(id), timer),
-    },
-    store: { save: (id, command) => lifecycle.store(nodeOf(id), command) },
-    compute: { compute: (id, command) => lifecycle.compute(nodeOf(id), command) },
-    blobs: { has: (ref) => blobs.has(ref) },
-    signer,
-    observer: {
-      input: (id, input, bytes) => {
-        standstill?.input(id, input.event);
-        return recorder.input(id, input, bytes, intake.cause);
-      },
-      command: (id, command, generation, frame) => recorder.command(id, command, generation, frame),
-      reject: (id, command) => recorder.reject(id, command.reason),
-      acted: (id, wrapping, what) => recorder.hit(wrapping, what, id),
-      record: (id, command) => {
-        const node = nodeOf(id);
-        const { honest } = node.hosted;
-        standstill?.observed(id, command.kind, command.data);
-        recorder.observe(id, command.kind, command.data, honest);
-        // A fault that waits for this record strikes here, before the step's next command leaves.
-        if (honest) faults.recorded(command.kind, command.data);
-        return node.up;
-      },
-    },
-  };
 }

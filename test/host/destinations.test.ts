@@ -1,46 +1,76 @@
-import { expect, it } from 'vitest';
-import { Destinations } from '../../src/host/frames.ts';
-import { FrameKeys } from '../../src/host/frames.ts';
-import { seedKey } from '../../src/kernel/draws.ts';
+import { fc } from '@fast-check/vitest';
+import * as Schema from 'effect/Schema';
+import { describe, expect, it } from 'vitest';
+import { Destinations } from '../../src/host/destinations.ts';
+import { Word } from '../../src/host/frames.ts';
+import { KeyCounts } from '../../src/host/occurrences.ts';
+import { childKey, drawUniform, numberedKey, purposes, seedKey } from '../../src/kernel/draws.ts';
+import { declaredKey, defineMessage } from '../../src/protocols/define.ts';
 
-const begun = (incarnation: number): Destinations => {
-  const destinations = new Destinations('worker-00', seedKey(1, 0));
+const wordOf = (...key: string[]) => new Word(defineMessage('Hello', { round: Schema.Unknown, by: Schema.Unknown }, key), null as never);
+const [byRound, byBoth] = [wordOf('round'), wordOf('round', 'by')];
+const identity = { seed: 1, from: 'worker-00', incarnation: 2, to: 'worker-01', kind: 'Hello', round: 1, by: 'a', occurrence: 0 };
+
+function drawKeyOf(version: 1 | 2, changes: Partial<typeof identity> = {}, word = byBoth) {
+  const { seed, from, incarnation, to, kind, round, by, occurrence } = { ...identity, ...changes };
+  const destinations = new Destinations(from, seedKey(seed, 0), version);
   destinations.begin(incarnation);
-  return destinations;
-};
-const keys = new FrameKeys(seedKey(1, 0));
+  return destinations.drawKeyOf(destinations.of(to, kind), word.keyOf({ kind, round, by }), occurrence);
+}
 
-it('counts each receiver, kind and key apart, and draws from the whole identity', () => {
-  const destinations = begun(2);
-  const uses = [
-    ['worker-01', 'Hello', 'round=1'],
-    ['worker-01', 'Hello', 'round=1'],
-    ['worker-01', 'Bye', 'round=1'],
-    ['worker-02', 'Hello', ''],
-  ] as const;
-  const occurrences = [0, 1, 0, 0];
-  for (const [index, [to, kind, key]] of uses.entries()) {
-    const occurrence = occurrences[index]!;
-    const drawKey = keys.keyOf(`worker-00#2>${to} ${kind}`, key, occurrence);
-    expect(destinations.use(to, kind, key)).toEqual({ occurrence, drawKey });
-  }
+it('version 1 draws from the identity as a text', () => {
+  const prefix = childKey(seedKey(1, 0), 'worker-00#2>worker-01 Hello');
+  expect(drawKeyOf(1, { occurrence: 3 })).toEqual(numberedKey(childKey(prefix, 'round=1 by=a'), 3));
+  expect(drawKeyOf(1, { occurrence: 3 }, wordOf())).toEqual(numberedKey(prefix, 3));
 });
 
-it('begins anew with each life, and goes on from a save', () => {
-  const destinations = begun(0);
-  destinations.use('worker-01', 'Hello', '');
-  const restored = new Destinations('worker-00', seedKey(1, 0));
-  restored.load(0, destinations.save());
-  expect(restored.use('worker-01', 'Hello', '')).toEqual(destinations.use('worker-01', 'Hello', ''));
-  destinations.begin(1);
-  const drawKey = keys.keyOf('worker-00#1>worker-01 Hello', '', 0);
-  expect(destinations.use('worker-01', 'Hello', '')).toEqual({ occurrence: 0, drawKey });
+it('version 2 never changes', () => {
+  expect([wordOf(), byRound, byBoth].map((word) => Object.values(drawKeyOf(2, {}, word))).join(' ')).toMatchInlineSnapshot(`"-813145973,1913458015 -1019821212,-1041544296 -512237476,1535391"`);
 });
 
-it('draws from another root after a reseed, and keeps its counts', () => {
-  const destinations = begun(0);
-  destinations.use('worker-01', 'Hello', '');
-  destinations.reseed(seedKey(1, 1));
-  const drawKey = new FrameKeys(seedKey(1, 1)).keyOf('worker-00#0>worker-01 Hello', '', 1);
-  expect(destinations.use('worker-01', 'Hello', '')).toEqual({ occurrence: 1, drawKey });
+describe.each([1, 2] as const)('draws of version %i', (version) => {
+  it('differ in every part of an identity', () => {
+    const changes = [
+      {}, { seed: 2 }, { from: 'worker-02' }, { incarnation: 3 }, { to: 'worker-02' }, { kind: 'Bye' }, { round: 2 }, { by: 'b' },
+      { occurrence: 1 }, { from: 'worker-01', to: 'worker-00' }, { round: 0, occurrence: 1 },
+    ];
+    expect(new Set(changes.map((change) => JSON.stringify(drawKeyOf(version, change)))).size).toBe(changes.length);
+  });
+
+  it('are uniform over neighbouring identities', () => {
+    const drawn = Array.from({ length: 10_000 }, (_, index) =>
+      drawUniform(drawKeyOf(version, { round: index % 100, to: `worker-${Math.floor(index / 100)}` }), purposes.loss));
+    expect(new Set(drawn).size).toBe(drawn.length);
+    const tenths = Object.values(Object.groupBy(drawn, (u) => Math.floor(u * 10)));
+    for (const tenth of tenths) expect(Math.abs(tenth!.length - 1_000)).toBeLessThan(120);
+  });
+
+  it('come from another root after a reseed; counts go on, also from a save, and end with a life', () => {
+    const [first, second] = [1, 2].map(() => new Destinations('worker-00', seedKey(1, 0), version)) as [Destinations, Destinations];
+    const use = (destinations: Destinations) => {
+      const [destination, key] = [destinations.of('worker-01', 'Hello'), byBoth.keyOf(identity)];
+      return destinations.drawKeyOf(destination, key, destination.counts.nextOfNumber(key.number));
+    };
+    first.begin(2);
+    expect(use(first)).toEqual(drawKeyOf(version));
+    first.reseed(seedKey(5, 0));
+    expect(use(first)).toEqual(drawKeyOf(version, { seed: 5, occurrence: 1 }));
+    second.load(2, first.save());
+    expect(use(second)).toEqual(drawKeyOf(version, { occurrence: 2 }));
+    second.begin(3);
+    expect(use(second)).toEqual(drawKeyOf(version, { incarnation: 3 }));
+  });
+});
+
+it('counts keys by their numbers as by their texts', () => {
+  const field = fc.oneof(fc.nat(6), fc.constantFrom('1', '01', '-1', -1, -0, 0.5, '0.5', 256, 1e15, '', 'a', 'b'));
+  const uses = fc.array(fc.record({ kind: fc.constant('Hello'), round: field, by: field }), { maxLength: 200, size: 'max' });
+  fc.assert(fc.property(fc.constantFrom(byRound, byBoth), uses, (word, messages) => {
+    const counts = new KeyCounts();
+    const texts = messages.map((message) => declaredKey(word.definition, message));
+    const keys = messages.map((message) => word.keyOf(message));
+    expect(keys.map(({ text }) => text)).toEqual(texts);
+    const before = texts.map((text, index) => texts.slice(0, index).filter((other) => other === text).length);
+    expect(keys.map(({ number }) => counts.nextOfNumber(number))).toEqual(before);
+  }));
 });

@@ -78,7 +78,7 @@ describe('a hostile trace', () => {
     ['an enormous header', withByte(trace, 11, 0xff), 'announces a header of'],
     ['a damaged header', withByte(trace, 12, 0xff), 'header of the trace is damaged'],
     ['a header that is a list', fileHead(encode([1])), 'header of the trace is damaged'],
-    ['another format', fileHead(encode({ format: 1, chain: 'trace' })), 'has format 1; this version reads format 2'],
+    ['another format', fileHead(encode({ format: 1, chain: 'trace' })), 'has format 1; this version reads formats 2 and 3'],
     ['a header without nodes', fileHead(encode({ format: 2, chain: 'trace', scenario: 1, seed: 1, data: {} })), 'lacks a chain'],
   ])('is refused in words: %s', (_what, bytes, words) => {
     expect(() => readerOf(bytes)).toThrow(TraceRefused);

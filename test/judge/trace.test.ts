@@ -41,7 +41,7 @@ const goldenObservations = [
 ];
 
 describe('the format, frozen', () => {
-  // These bytes are format 2. Whoever has to change them must raise `traceFormat`.
+  // These bytes are format 2. Other bytes need a new format number.
   it('gives the golden bytes and hashes', () => {
     const { files, hashes } = writeTrace(tiny);
     expect(toHex(files.trace)).toBe(goldenTrace.join(''));

@@ -6,8 +6,7 @@
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { describe, expect, test } from 'vitest';
-import { Destinations } from '../../src/host/frames.ts';
-import { FrameKeys } from '../../src/host/frames.ts';
+import { Destinations } from '../../src/host/destinations.ts';
 import { seedKey } from '../../src/kernel/draws.ts';
 import { Chance } from '../../src/simulator/chance.ts';
 import { speech, upTo } from '../support/puppet.ts';
@@ -39,17 +38,16 @@ function growth(use: (number: number) => void): number {
 describe('many names leave nothing on the heap', () => {
   const root = seedKey(1, 0);
   const chance = new Chance(1, 0);
-  const keys = new FrameKeys(root);
   const destinations = new Destinations('worker-00', root);
   const kept = new Map<string, object>();
 
   test.each<[string, (number: number) => void]>([
-    ['of frames', (number) => keys.keyOf(`worker-00#${number}>worker-01 Hello`, 'round=1', 0)],
+    ['of hashed keys', (number) => void destinations.of('worker-01', 'Bye').counts.nextOfNumber(-1 - number)],
     ['of a node that starts again and again', (number) => {
       destinations.begin(number);
-      destinations.use('worker-01', 'Hello', 'round=1');
+      destinations.drawKeyOf(destinations.of('worker-01', 'Hello'), { text: 'round=1', number: 1 }, 0);
     }],
-    ['of declared keys', (number) => void destinations.use('worker-01', 'Hello', `round=${number}`)],
+    ['of declared keys', (number) => void destinations.of('worker-01', 'Hello').counts.nextOfNumber(number)],
     ['of what stands', (number) => chance.standing(`worker-${number} device`)],
     ['of saves, tasks and links', (number) => chance.ofNode('worker-00', number, `save model-${number}`, 0)],
   ])('%s', (_, use) => {

@@ -142,7 +142,8 @@ export class SimulatedRun {
     const writer = this.#writer;
     const value = new CanonicalWriter();
     let opened = { kind: 0, at: 0, node: 0 };
-    return {
+    const trace: Watcher['trace'] = {
+      format: 2,
       kinds: recordKinds,
       get sequence() { return writer.sequence; },
       open: (kind, at, node) => {
@@ -156,12 +157,15 @@ export class SimulatedRun {
         if (kind === recordKinds.commands) this.#noteCommand(at, this.#ids[node]!, value.view());
         writer.append(kind as 1, at, node, value.view());
       },
+    };
+    return {
+      trace,
       observe: (observation) => this.observations.push(observation),
       watches: () => true,
       journal: (sequence, node, input) => {
         this.given.push({ sequence, node, input, type: input.event.type, atUs: this.#times.get(sequence)! });
       },
-      cause: (sequence, _at, _node, _event, cause) => this.causes.set(sequence, cause),
+      causes: { note: (sequence, _at, _node, _event, cause) => this.causes.set(sequence, cause) },
     };
   }
 

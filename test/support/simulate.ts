@@ -16,7 +16,6 @@ import { Evaluation } from '../../src/judge/evaluate.ts';
 import type { EvaluationSummary } from '../../src/judge/evaluate.ts';
 import { acknowledgedRecordsComeBack, deadNodesAcknowledgeNothing } from '../../src/judge/house.ts';
 import { TraceWriter } from '../../src/judge/trace.ts';
-import { recordKinds } from '../../src/judge/trace-format.ts';
 import { BlobStore } from '../../src/kernel/blobs.ts';
 import type { Value, ValueMap } from '../../src/kernel/codec.ts';
 import { makeNodeId } from '../../src/kernel/ids.ts';
@@ -154,12 +153,7 @@ export function simulate(simulation: Simulation): Simulated {
   const evaluation = evaluationOf(simulation);
   const observations: Observation[] = [];
   const watcher: Watcher = {
-    kinds: recordKinds,
-    get sequence() {
-      return trace.sequence;
-    },
-    open: (kind, at, node) => trace.open(kind as never, at, node),
-    close: () => trace.close(),
+    trace,
     observe: (observation) => {
       observations.push(observation);
       evaluation.observe(observation);

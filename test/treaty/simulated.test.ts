@@ -5,7 +5,6 @@
 import { describe, expect, it } from 'vitest';
 import { Fold } from '../../src/host/fold.ts';
 import { TraceWriter } from '../../src/judge/trace.ts';
-import { recordKinds } from '../../src/judge/trace-format.ts';
 import { BlobStore } from '../../src/kernel/blobs.ts';
 import { concatBytes, toHex } from '../../src/kernel/bytes.ts';
 import { decode, encode } from '../../src/kernel/codec.ts';
@@ -52,12 +51,7 @@ function simulateRing(): FinishedRing {
     seed: 3, salt: 0, nodes, environment, faults: [], reseed: [], tasks: new Map(), runner: new InlineRunner(blobs), blobs, pinned: [],
     virtualTimeMaxUs: 600_000_000, eventsMax: 100_000, pure: true, signer: signerOf(3),
     watcher: {
-      kinds: recordKinds,
-      get sequence() {
-        return writer.sequence;
-      },
-      open: (kind, at, node) => writer.open(kind as never, at, node),
-      close: () => writer.close(),
+      trace: writer,
       observe: () => {},
       watches: () => false,
       journal: (_, node, input) => journal.push({ node, input }),

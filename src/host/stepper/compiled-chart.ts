@@ -6,7 +6,7 @@
 import { StateMachine } from 'xstate';
 import type { AnyStateMachine, AnyStateNode, AnyTransitionDefinition } from 'xstate';
 import { limits } from '../../kernel/limits.ts';
-import { Configuration, isInnermost } from './configuration.ts';
+import { Configuration, isInnermost, madeBy } from './configuration.ts';
 import type { Candidate, ChartTables, Microstep } from './configuration.ts';
 import { compileGuard } from './guards.ts';
 import { NotCompiled } from './not-compiled.ts';
@@ -22,7 +22,7 @@ export class CompiledChart implements ChartTables {
   readonly #operations = new Map<unknown, Operation>();
   readonly #candidates = new Map<AnyTransitionDefinition, Candidate>();
   #configurations = new Map<string, Configuration>();
-  /** Snapshots of one configuration share the list of its states, by which it is found again. */
+  /** Configurations of snapshots that xstate made, by the list of their states. */
   #byNodes = new WeakMap<object, Configuration>();
   #first: Microstep | undefined;
 
@@ -40,6 +40,11 @@ export class CompiledChart implements ChartTables {
   }
 
   configurationOf(snapshot: Snapshot): Configuration {
+    const maker = madeBy(snapshot);
+    return maker?.tables === this ? maker : this.#configurationOfForeign(snapshot);
+  }
+
+  #configurationOfForeign(snapshot: Snapshot): Configuration {
     const known = this.#byNodes.get(snapshot._nodes);
     if (known !== undefined) return known;
     const configuration = this.#found(snapshot);

@@ -8,12 +8,10 @@
 import type { AnyTransitionDefinition } from 'xstate';
 import type { StartInput } from '../../kernel/contract.ts';
 import { CompiledChart } from './compiled-chart.ts';
-import type { Candidate, Microstep, Respondents } from './configuration.ts';
+import type { Candidate, Choice, Microstep, Respondents } from './configuration.ts';
 import type { Surroundings } from './operations.ts';
 import { Progress } from './progress.ts';
 import type { Snapshot, StampedEvent, Stepper } from './stepper.ts';
-
-const noTransitions: readonly AnyTransitionDefinition[] = [];
 
 export class CompiledStepper implements Stepper {
   readonly #chart: CompiledChart;
@@ -37,7 +35,8 @@ export class CompiledStepper implements Stepper {
   step(snapshot: Snapshot, event: StampedEvent): Snapshot {
     const progress = new Progress(this.#chart.configurationOf(snapshot), snapshot.context as object, event);
     const changed = this.#answer(progress);
-    return this.#settle(progress) || changed ? progress.snapshot() : snapshot;
+    const mayGoOn = progress.raised.length > 0 || progress.configuration.eventless.length > 0;
+    return (mayGoOn && this.#settle(progress)) || changed ? progress.snapshot() : snapshot;
   }
 
   #firstContext(input: StartInput): object {
@@ -55,18 +54,17 @@ export class CompiledStepper implements Stepper {
     let mayGoOn = true;
     for (let count = 1; progress.configuration.states.status === 'active'; count += 1) {
       if (count > maxIterations) throw endless(maxIterations);
-      const eventless = mayGoOn ? eventlessOf(progress) : noTransitions;
+      const eventless = mayGoOn ? eventlessOf(progress) : progress.configuration.nothing;
       let changed: boolean;
-      if (eventless.length > 0) {
+      if (eventless !== progress.configuration.nothing) {
         const microstep = progress.configuration.microstep(eventless);
         changed = this.#take(microstep, progress);
         this.#surroundings.output.took(microstep.taken);
         // What changes nothing would be taken for ever.
         mayGoOn = changed;
       } else {
-        const raised = progress.raised.shift();
-        if (raised === undefined) break;
-        progress.event = raised;
+        if (progress.raised.length === 0) break;
+        progress.event = progress.raised.shift()!;
         changed = this.#answer(progress);
         mayGoOn = true;
       }
@@ -77,31 +75,30 @@ export class CompiledStepper implements Stepper {
 
   /** Takes the transitions that the event at hand enables; true when they changed anything. */
   #answer(progress: Progress): boolean {
-    const transitions: AnyTransitionDefinition[] = [];
-    choose(progress.configuration.respondentsTo(progress.event.type), progress, transitions);
-    const changed = transitions.length > 0 && this.#take(progress.configuration.microstep(transitions), progress);
-    this.#surroundings.output.took(transitions);
+    const { configuration } = progress;
+    const choice = choose(configuration.respondentsTo(progress.event.type), progress, configuration.nothing);
+    const changed = choice !== configuration.nothing && this.#take(configuration.microstep(choice), progress);
+    this.#surroundings.output.took(choice.transitions);
     return changed;
   }
 
   #take({ operations, next }: Microstep, progress: Progress): boolean {
     progress.changed = next !== undefined;
-    for (const operation of operations) operation(progress);
+    for (let index = 0; index < operations.length; index += 1) operations[index]!(progress);
     if (next !== undefined) progress.configuration = next;
     return progress.changed;
   }
 }
 
 /** Adds the transitions that answer the event. */
-function choose({ inside, candidates }: Respondents, progress: Progress, chosen: AnyTransitionDefinition[]): void {
-  const before = chosen.length;
-  for (const respondents of inside) choose(respondents, progress, chosen);
-  if (chosen.length > before) return;
-  for (const candidate of candidates) {
-    if (!agrees(candidate, progress)) continue;
-    chosen.push(candidate.transition);
-    return;
+function choose({ inside, candidates }: Respondents, progress: Progress, before: Choice): Choice {
+  let choice = before;
+  for (let index = 0; index < inside.length; index += 1) choice = choose(inside[index]!, progress, choice);
+  if (choice !== before) return choice;
+  for (let index = 0; index < candidates.length; index += 1) {
+    if (agrees(candidates[index]!, progress)) return choice.and(candidates[index]!.transition);
   }
+  return choice;
 }
 
 function agrees({ guard, transition }: Candidate, progress: Progress): boolean {
@@ -113,15 +110,19 @@ function agrees({ guard, transition }: Candidate, progress: Progress): boolean {
   }
 }
 
-function eventlessOf(progress: Progress): readonly AnyTransitionDefinition[] {
-  const { eventless } = progress.configuration;
-  if (eventless.length === 0) return noTransitions;
-  const chosen: AnyTransitionDefinition[] = [];
-  for (const candidates of eventless) {
-    const found = candidates.find(({ guard }) => guard === undefined || Boolean(guard(progress)));
-    if (found !== undefined && !chosen.includes(found.transition)) chosen.push(found.transition);
+function eventlessOf(progress: Progress): Choice {
+  const { eventless, nothing } = progress.configuration;
+  let choice = nothing;
+  for (let state = 0; state < eventless.length; state += 1) {
+    const candidates = eventless[state]!;
+    for (let index = 0; index < candidates.length; index += 1) {
+      const { guard, transition } = candidates[index]!;
+      if (guard !== undefined && !guard(progress)) continue;
+      if (choice === nothing || !choice.transitions.includes(transition)) choice = choice.and(transition);
+      break;
+    }
   }
-  return chosen;
+  return choice;
 }
 
 /** In the words of xstate 5.33.3, so that a crash reads the same under both steppers. */

@@ -4,6 +4,7 @@
  * All of this is worked out when it is first asked for, and kept.
  */
 import type { AnyStateNode, AnyTransitionDefinition, StateValue } from 'xstate';
+import { NameTable } from '../../kernel/name-table.ts';
 import type { Guard } from './guards.ts';
 import type { Operation } from './operations.ts';
 import type { Snapshot } from './stepper.ts';
@@ -37,32 +38,49 @@ export interface ChartTables {
   microstepOf(states: Snapshot, transitions: readonly AnyTransitionDefinition[]): Microstep;
 }
 
-/** Microsteps by the transitions that they take, one after another. */
-class MicrostepTable {
+/** The transitions that were chosen so far in a configuration. Each such list is made once, and keeps its microstep. */
+export class Choice {
+  readonly transitions: readonly AnyTransitionDefinition[];
   microstep: Microstep | undefined;
-  readonly #further = new Map<AnyTransitionDefinition, MicrostepTable>();
+  /** The choices with one more transition, and that transition of each. */
+  readonly #longer: Choice[] = [];
+  readonly #added: AnyTransitionDefinition[] = [];
 
-  after(transition: AnyTransitionDefinition): MicrostepTable {
-    let further = this.#further.get(transition);
-    if (further === undefined) this.#further.set(transition, (further = new MicrostepTable()));
-    return further;
+  constructor(transitions: readonly AnyTransitionDefinition[]) {
+    this.transitions = transitions;
+  }
+
+  and(transition: AnyTransitionDefinition): Choice {
+    const added = this.#added;
+    for (let index = 0; index < added.length; index += 1) if (added[index] === transition) return this.#longer[index]!;
+    const longer = new Choice([...this.transitions, transition]);
+    added.push(transition);
+    this.#longer.push(longer);
+    return longer;
   }
 }
 
 export const isInnermost = ({ type }: AnyStateNode): boolean => type === 'atomic' || type === 'final';
+
+const backLink = Symbol('configuration');
+
+/** The configuration that made a snapshot; undefined for one that xstate made. */
+export const madeBy = ({ _nodes }: Snapshot): Configuration | undefined => (_nodes as { [backLink]?: Configuration })[backLink];
 
 export class Configuration {
   /** The active states as a snapshot, whose context means nothing. */
   readonly states: Snapshot;
   /** For each innermost state the transitions without an event, from the inside out; states that have none are left out. */
   readonly eventless: readonly (readonly Candidate[])[];
-  readonly #tables: ChartTables;
-  readonly #respondents = new Map<string, Respondents>();
-  readonly #microsteps = new MicrostepTable();
+  readonly tables: ChartTables;
+  readonly #respondents = new NameTable<Respondents>();
+  /** Where each choice of transitions begins. */
+  readonly nothing = new Choice([]);
 
   constructor(states: Snapshot, tables: ChartTables) {
-    this.states = states;
-    this.#tables = tables;
+    // A list of its own, which all its snapshots share and which leads back here; no copy or comparison sees the link.
+    this.states = { ...states, _nodes: Object.defineProperty([...states._nodes], backLink, { value: this }) } as Snapshot;
+    this.tables = tables;
     const always = (node: AnyStateNode | undefined): readonly Candidate[] =>
       node === undefined ? [] : [...tables.alwaysOf(node), ...always(node.parent)];
     this.eventless = states._nodes.filter(isInnermost).map(always).filter(({ length }) => length > 0);
@@ -70,18 +88,21 @@ export class Configuration {
 
   /** Who answers an event of this type. */
   respondentsTo(type: string): Respondents {
-    let respondents = this.#respondents.get(type);
-    if (respondents === undefined) {
-      respondents = this.#respondentsIn(this.states.machine.root, this.states.value, type);
-      this.#respondents.set(type, respondents);
-    }
-    return respondents;
+    const known = this.#respondents.get(type);
+    return known ?? this.#respondents.add(type, this.#respondentsIn(this.states.machine.root, this.states.value, type));
   }
 
-  microstep(transitions: readonly AnyTransitionDefinition[]): Microstep {
-    let table = this.#microsteps;
-    for (const transition of transitions) table = table.after(transition);
-    return (table.microstep ??= this.#tables.microstepOf(this.states, transitions));
+  microstep(choice: Choice): Microstep {
+    return (choice.microstep ??= this.tables.microstepOf(this.states, choice.transitions));
+  }
+
+  /** A snapshot as xstate 5.33.3 makes it. Its fields are written out, because a spread is a call into the engine. */
+  snapshotWith(context: object): Snapshot {
+    const { status, output, error, machine, _nodes, value, tags, children, historyValue } = this.states;
+    const { matches, hasTag, can, getMeta, toJSON } = this.states;
+    return {
+      status, output, error, machine, context, _nodes, value, tags, children, historyValue, matches, hasTag, can, getMeta, toJSON,
+    } as Snapshot;
   }
 
   #respondentsIn(node: AnyStateNode, value: StateValue, type: string): Respondents {
@@ -89,7 +110,7 @@ export class Configuration {
     const inside = active
       .map(([key, within]) => this.#respondentsIn(node.states[key] as AnyStateNode, within, type))
       .filter((one) => one.inside.length > 0 || one.candidates.length > 0);
-    const candidates = this.#tables.candidatesOn(node, type);
+    const candidates = this.tables.candidatesOn(node, type);
     // One state inside that holds no regions of its own is asked first, which is the same as one longer list.
     const [only] = inside;
     if (inside.length !== 1 || only!.inside.length > 0) return { inside, candidates };

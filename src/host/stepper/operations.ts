@@ -8,6 +8,7 @@
 import type { AnyStateMachine } from 'xstate';
 import { actType, contextAfter } from '../../actors/define.ts';
 import type { ActFunction } from '../../actors/define.ts';
+import { interned } from '../../kernel/name-table.ts';
 import { fromMs } from '../../kernel/time.ts';
 import { NotCompiled } from './not-compiled.ts';
 import type { ResolvedAction, StepOutput } from './output.ts';
@@ -86,18 +87,18 @@ type Delay = number | ((given: { context: object; event: object }, parameters: u
 /** Those that a chart's `after` brings with it, without a resolution at each step; undefined for all other actions. */
 function timerAction({ type, sendId, id, event, delay }: TimerAction, machine: AnyStateMachine, output: StepOutput): Operation | undefined {
   if (type === 'xstate.cancel' && typeof sendId === 'string') {
-    const command = { type: 'cancel', id: sendId } as const;
+    const command = { type: 'cancel', id: interned(sendId) } as const;
     return () => output.give(command);
   }
   if (type !== 'xstate.raise' || typeof id !== 'string' || typeof event !== 'object' || delay === undefined) return undefined;
   const named = typeof delay === 'string' ? (machine.implementations.delays as Readonly<Record<string, Delay>>)[delay] : (delay as Delay);
   if (typeof named !== 'number' && typeof named !== 'function') return undefined;
-  const { type: eventType } = event as RaisedEvent;
+  const [timer, eventType] = [interned(id), interned((event as RaisedEvent).type)];
   return ({ context, event: given, raised }) => {
     const delayMs = typeof named === 'number' ? named : named({ context, event: given }, undefined);
     // What is no time is none: the event comes at once, as under xstate.
     if (typeof delayMs !== 'number') return void raised.push(event as RaisedEvent);
-    output.give({ type: 'arm', id, delayUs: fromMs(delayMs), event: eventType });
+    output.give({ type: 'arm', id: timer, delayUs: fromMs(delayMs), event: eventType });
   };
 }
 

@@ -27,21 +27,26 @@ export interface ResolvedAction {
 
 const tooMany = `one step issued more than ${limits.commandsPerStepMax} commands`;
 
+const noCommands: readonly StepCommand[] = [];
+
 export class StepOutput {
-  #commands: StepCommand[] = [];
+  /** Most steps have one action, whose list is taken as it is; it is copied when more is added. */
+  #commands = noCommands;
+  #own: StepCommand[] | undefined;
   /** The listener for the step that is under way; undefined unless its role is watched. */
   #watch: ChartWatch | undefined;
 
   /** Opens a step. */
   begin(watch: ChartWatch | undefined): void {
-    this.#commands = [];
+    this.#commands = noCommands;
+    this.#own = undefined;
     this.#watch = watch;
   }
 
   /** The commands of the step. */
   take(): readonly StepCommand[] {
     const commands = this.#commands;
-    this.#commands = [];
+    this.begin(this.#watch);
     return commands;
   }
 
@@ -57,14 +62,20 @@ export class StepOutput {
 
   /** Takes what an `act` asks for. */
   issue(commands: readonly IssuedCommand[]): void {
-    for (const command of commands) this.#commands.push(command);
+    if (this.#commands === noCommands && Array.isArray(commands)) this.#commands = commands;
+    else for (const command of commands) this.give(command);
     if (this.#watch !== undefined) for (const command of commands) if (command.type === 'save') this.#watch.saved(command.key);
     this.#checkCount();
   }
 
-  /** Takes one command that is no save. */
+  /** Takes one command; a watch hears of saves from `issue`. */
   give(command: StepCommand): void {
-    this.#commands.push(command);
+    if (this.#own === undefined) {
+      this.#own = [];
+      for (const before of this.#commands) this.#own.push(before);
+      this.#commands = this.#own;
+    }
+    this.#own.push(command);
     this.#checkCount();
   }
 

@@ -21,6 +21,6 @@ export class Progress {
 
   /** The snapshot as it would be if the step ended here. */
   snapshot(): Snapshot {
-    return { ...this.configuration.states, context: this.context } as Snapshot;
+    return this.configuration.snapshotWith(this.context);
   }
 }

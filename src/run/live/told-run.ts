@@ -37,7 +37,7 @@ export class ToldRun {
   constructor(watcher: Watcher, cast: ReadonlyMap<NodeId, NodeSpecification>) {
     this.#cast = cast;
     const nodes = [...cast.values()].map(({ id, role }) => ({ id, role: role.name }));
-    this.#recorder = new Recorder(watcher, nodes, 'kept', () => this.#now);
+    this.#recorder = new Recorder(watcher, nodes, 'kept', this);
   }
 
   get now(): Micros {
@@ -86,7 +86,8 @@ export class ToldRun {
 
   #tellInput(node: NodeId, { input, cause, frame }: InputTaken): number {
     const message = frame === undefined ? undefined : (input.event['message'] as Message);
-    return this.#recorder.input(node, input, message === undefined ? undefined : encode(message), this.#numberOf(cause));
+    const bytes = message === undefined ? undefined : encode(message);
+    return this.#recorder.input(this.#recorder.nodeOf(node), input, this.#numberOf(cause), bytes);
   }
 
   #numberOf(cause: StepName | null): number | null {
@@ -95,13 +96,14 @@ export class ToldRun {
 
   #tellRest(node: NodeId, incarnation: number, entry: Exclude<JournalEntry, { entry: 'input' }>): void {
     const recorder = this.#recorder;
+    const named = recorder.nodeOf(node);
     switch (entry.entry) {
       case 'life':
         return this.#tellLiar(node);
       case 'command':
-        return recorder.command(node, entry.command as unknown as StepCommand, entry.generation, undefined);
+        return recorder.command(named, entry.command as unknown as StepCommand, entry.generation, undefined);
       case 'sent':
-        return recorder.command(node, { type: 'send', to: entry.to, message: entry.message }, 0, sentFrame(node, incarnation, entry));
+        return recorder.command(named, { type: 'send', to: entry.to, message: entry.message }, 0, sentFrame(node, incarnation, entry));
       case 'observed':
         return recorder.observe(node, entry.kind, entry.data, entry.kind.startsWith('world-') || this.#isHonest(node));
       case 'fate':
