@@ -3,11 +3,11 @@ import { membershipProtocol } from '../../protocols/membership/protocol.ts';
 import { roundCommitProtocol } from '../../protocols/round-commit/protocol.ts';
 import { trainingProtocol } from '../../protocols/training/protocol.ts';
 import { workSharingProtocol } from '../../protocols/work-sharing/protocol.ts';
-import { learningTasks } from '../../ml/tasks/tasks.ts';
 import { aggregatorAgreements, aggregatorChart } from './aggregator/chart.ts';
 import { defineRole } from '../define.ts';
 import { seatPoints } from '../raft/seat.ts';
 import { presencePoints } from './presence.ts';
+import { roleTasks } from './tasks.ts';
 
 export const aggregator = defineRole({
   name: 'aggregator',
@@ -17,7 +17,7 @@ export const aggregator = defineRole({
   protocols: [membershipProtocol, trainingProtocol, workSharingProtocol, roundCommitProtocol],
   knows: ['bootstrap', 'aggregator'],
   knowsKeysOf: ['worker'],
-  tasks: learningTasks,
+  tasks: roleTasks,
   agreements: aggregatorAgreements,
   buggifyPoints: {
     ...seatPoints,

@@ -18,11 +18,13 @@ import { membershipProtocol } from '../../protocols/membership/protocol.ts';
 import { exchangeParts, isNewer, isOverdue, isPresent, peersOfRole } from '../../protocols/membership/rules.ts';
 import type { KnownPeer } from '../../protocols/membership/rules.ts';
 import { viewDigest } from '../../protocols/membership/view-digest.ts';
+import { rememberedByText } from '../../protocols/remembered.ts';
 import { act, defineRole, record, reject, roleSetup, send } from '../define.ts';
 import type { Effects, IssuedCommand, RoleEvent } from '../define.ts';
 import { perhapsSooner, periodMs } from '../delays.ts';
-import { mapRows, rosterOf, rowOf, withRow } from './roster.ts';
-import type { Roster } from './roster.ts';
+import { findRow, putRow, rowsIn, sizeOf, treeFilter } from './roster-tree.ts';
+import type { RosterTree } from './roster-tree.ts';
+import { rosterOf } from './roster.ts';
 
 /** `struckOff` keeps an expired peer from being told of twice. */
 type Peer = KnownPeer & { readonly struckOff: boolean };
@@ -31,7 +33,7 @@ interface BootstrapContext {
   readonly self: NodeId;
   readonly others: readonly NodeId[];
   readonly options: MembershipOptions;
-  readonly peers: Roster<Peer>;
+  readonly peers: RosterTree<Peer>;
   /** Exchanges begun. */
   readonly round: number;
 }
@@ -86,10 +88,13 @@ const hear = act<BootstrapContext, BootstrapEvent>(({ context, event }) => {
   return { context: { peers: learned.peers }, commands };
 });
 
+const rolesRememberedMax = 16;
+const withRole = rememberedByText(rolesRememberedMax, (role) => treeFilter<Peer>((peer) => peer.role === role));
+
 const answer = act<BootstrapContext, BootstrapEvent>(({ context, event }) => {
   if (event.type !== 'PeersRequested') return {};
   const { role, attempt } = event.message;
-  const peers = peersOfRole(context.peers.rows, role, attempt, event.mono, context.options);
+  const peers = peersOfRole(withRole(role)(context.peers), role, attempt, event.mono, context.options);
   return { commands: [send(event.from, { kind: 'PeersFound', role, attempt, peers })] };
 });
 
@@ -98,9 +103,8 @@ const exchange = act<BootstrapContext, BootstrapEvent>(({ context, event }) => {
   const { options, others } = context;
   const round = context.round + 1;
   const isSilent = (peer: Peer) => !peer.struckOff && !peer.departed && !isPresent(peer, event.mono, options.presenceTimeout);
-  const silent = context.peers.rows.filter(isSilent);
-  const strikeOff = (peer: Peer) => (isSilent(peer) ? { ...peer, struckOff: true } : peer);
-  const peers = silent.length === 0 ? context.peers : mapRows(context.peers, strikeOff);
+  const silent = rowsIn(context.peers).filter(isSilent);
+  const peers = silent.reduce((tree, peer) => putRow(tree, { ...peer, struckOff: true }), context.peers);
   const present = presentPeers(context, event.mono);
   const digest = viewDigest(present);
   const refresh = present.some((peer) => isOverdue(peer, event.mono, options));
@@ -116,13 +120,13 @@ const passOn = act<BootstrapContext, BootstrapEvent>(({ context, event }) => {
   const { from, message: { round, digest, refresh } } = event;
   if (!context.others.includes(from)) return { commands: [reject('foreignExchange', { from })] };
   if (!refresh && digest === viewDigest(presentPeers(context, event.mono))) return {};
-  const parts = exchangeParts(context.peers.rows, event.mono, context.options.presenceTimeout);
+  const parts = exchangeParts(rowsIn(context.peers), event.mono, context.options.presenceTimeout);
   return { commands: parts.map((entries, part) => send(from, { kind: 'PeersExchanged', round, part, entries })) };
 });
 
 /** Whom it counts as present, in id order. */
 function presentPeers({ peers, options }: BootstrapContext, nowUs: Micros): readonly Peer[] {
-  return peers.rows.filter((peer) => isPresent(peer, nowUs, options.presenceTimeout));
+  return rowsIn(peers).filter((peer) => isPresent(peer, nowUs, options.presenceTimeout));
 }
 
 /** Another bootstrap told what it knows. */
@@ -131,8 +135,8 @@ const learn = act<BootstrapContext, BootstrapEvent>(({ context, event }): Effect
   if (!context.others.includes(event.from)) return { commands: [reject('foreignExchange', { from: event.from })] };
   let { peers } = context;
   const commands: IssuedCommand[] = [];
-  for (const { silentUs, ...entry } of event.message.entries) {
-    const learned = take(peers, entry, 'exchange', event.mono - silentUs);
+  for (const entry of event.message.entries) {
+    const learned = take(peers, entry, 'exchange', event.mono - entry.silentUs);
     peers = learned.peers;
     commands.push(...learned.commands);
   }
@@ -141,20 +145,20 @@ const learn = act<BootstrapContext, BootstrapEvent>(({ context, event }): Effect
 
 /** Joins one entry, said at `heardUs`, into what is known; only what is news to a person is recorded. */
 function take(
-  peers: Roster<Peer>,
+  peers: RosterTree<Peer>,
   said: PeerEntry,
   from: 'itself' | 'exchange',
   heardUs: Micros,
-): { peers: Roster<Peer>; commands: readonly IssuedCommand[] } {
-  const known = rowOf(peers, said.node);
+): { peers: RosterTree<Peer>; commands: readonly IssuedCommand[] } {
+  const known = findRow(peers, said.node);
   if (!isNewer(said, known)) return { peers, commands: [] };
-  if (known === undefined && peers.rows.length >= limits.nodesMax) {
+  if (known === undefined && sizeOf(peers) >= limits.nodesMax) {
     return { peers, commands: [reject('tooManyPeers', { from: said.node })] };
   }
   const { node, role, life, announcement, departed } = said;
   const isNews = known === undefined || known.struckOff || known.life !== life || known.departed !== departed;
   const commands = isNews ? [record('peer-known', { peer: node, role, life, announcement, departed, from })] : [];
-  return { peers: withRow(peers, { ...said, heardUs, struckOff: false }), commands };
+  return { peers: putRow(peers, { node, role, life, announcement, departed, heardUs, struckOff: false }), commands };
 }
 
 export const bootstrap = defineRole({

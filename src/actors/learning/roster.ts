@@ -3,7 +3,7 @@
  *
  * Decisions walk the rows; `place` is only looked up, never walked, because the key order of an
  * object does not survive a checkpoint. Replacing a row costs one copy of an array, which is why
- * heartbeats of many nodes stay cheap.
+ * heartbeats of many nodes stay cheap. For thousands of rows there is roster-tree.ts.
  */
 import { compareNodeIds } from '../../kernel/ids.ts';
 import type { NodeId } from '../../kernel/ids.ts';
@@ -27,21 +27,22 @@ function ofOrdered<R extends Row>(rows: readonly R[]): Roster<R> {
 }
 
 export function rowOf<R extends Row>(roster: Roster<R>, node: NodeId): R | undefined {
-  const index = Object.hasOwn(roster.place, node) ? roster.place[node] : undefined;
-  return index === undefined ? undefined : roster.rows[index];
+  const index = roster.place[node];
+  return typeof index === 'number' ? roster.rows[index] : undefined; // Nothing that an object inherits is a number.
 }
 
 /** The roster with this row in the place of its node's, or added. */
 export function withRow<R extends Row>(roster: Roster<R>, row: R): Roster<R> {
   const rows = roster.rows.slice();
-  if (!Object.hasOwn(roster.place, row.node)) {
+  const known = roster.place[row.node];
+  if (typeof known !== 'number') {
     // Nodes mostly come in the order of their ids, so the place is looked for from the end.
     let index = rows.length;
     while (index > 0 && compareNodeIds(rows[index - 1]!.node, row.node) > 0) index -= 1;
     rows.splice(index, 0, row);
     return ofOrdered(rows);
   }
-  rows[roster.place[row.node]!] = row;
+  rows[known] = row;
   return { rows, place: roster.place };
 }
 

@@ -8,14 +8,16 @@ import { membershipProtocol } from '../../protocols/membership/protocol.ts';
 import { trainingProtocol } from '../../protocols/training/protocol.ts';
 import { redirectsAtOnceMax } from '../../protocols/training/rules.ts';
 import { isUnderWay, patienceUs } from '../../protocols/training/transfers.ts';
-import { learningTasks } from '../../ml/tasks/tasks.ts';
 import { parseNodeId } from '../../kernel/ids.ts';
 import { buggify } from '../../kernel/buggify.ts';
 import type { NodeId } from '../../kernel/ids.ts';
+import { limits } from '../../kernel/limits.ts';
 import { deviceFailed } from '../../kernel/tasks.ts';
+import { rememberedByText } from '../../protocols/remembered.ts';
 import { defineRole, raise, roleSetup } from '../define.ts';
 import { perhapsLater, perhapsSooner, periodMs, retryDelayMs } from '../delays.ts';
 import { presenceDelays, presencePoints, presenceRegion } from './presence.ts';
+import { roleTasks } from './tasks.ts';
 import {
   askAnother, askToJoin, askWhoServes, avoidAggregator, beat, chooseAggregator, confirm, confirmAgain, giveUpRound, noteLostUpdate,
   noteReceipt, recordFailure, refuseStale, sayGoodbye, saveShard, seek, submit, takeRecords, takeRound, takeServer, takeShare, takeUpdate,
@@ -158,7 +160,7 @@ const working = {
 /** Heartbeats to an aggregator that says nothing, before the worker asks around who serves it. */
 const heartbeatsUnheardMax = 5;
 
-const isAggregator = (node: NodeId): boolean => parseNodeId(node)?.role === 'aggregator';
+const isAggregator = rememberedByText(limits.nodesMax, (node: NodeId): boolean => parseNodeId(node)?.role === 'aggregator');
 
 type Step = { readonly context: WorkerContext; readonly event: WorkerEvent };
 
@@ -266,7 +268,7 @@ export const worker = defineRole({
   protocols: [membershipProtocol, trainingProtocol],
   knows: ['bootstrap'],
   ticks: true,
-  tasks: learningTasks,
+  tasks: roleTasks,
   section: workerSection,
   buggifyPoints: {
     'share dropped': 'a restarted worker takes no notice of the share on its disk',

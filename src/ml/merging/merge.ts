@@ -146,7 +146,9 @@ export function isReachable({ sums, samples }: PartialSum): boolean {
 export function addSums(a: PartialSum, b: PartialSum): PartialSum {
   assert(a.sums.length === b.sums.length, `sums of ${a.sums.length} and ${b.sums.length} coordinates do not add`);
   const samples = addedSamples(a.samples, b.samples);
-  return { sums: a.sums.map((sum, index) => exactSum(sum, b.sums[index]!)), samples };
+  const sums = new Float64Array(a.sums.length);
+  for (let index = 0; index < sums.length; index += 1) sums[index] = exactSum(a.sums[index]!, b.sums[index]!);
+  return { sums, samples };
 }
 
 /** weights + sum / (2^30 · samples): the mean update, applied. The sum must hold at least one update. */

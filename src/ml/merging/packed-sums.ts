@@ -8,7 +8,7 @@
  * packing: D. Lemire, L. Boytsov, "Decoding billions of integers per second through vectorization",
  * 2015.) A sum has one spelling, and no other is accepted.
  */
-import { assert, assertInteger } from '../../kernel/assert.ts';
+import { assertInteger, InvariantViolation } from '../../kernel/assert.ts';
 import { BitReader, BitWriter, bytesOfWords, wordsOfBytes } from './bit-words.ts';
 import { mergedSamplesMax } from './merge.ts';
 import type { PartialSum } from './merge.ts';
@@ -36,10 +36,12 @@ function requireThat(condition: boolean, words: () => string): void {
 export function packSum({ sums, samples }: PartialSum): Uint8Array {
   assertInteger(samples, 'samples', 1, mergedSamplesMax - 1);
   const divisor = commonDivisor(sums, samples);
-  const quotients = sums.map((sum) => {
-    assert(Number.isSafeInteger(sum), () => `a sum of updates is an integer below 2^53, got ${sum}`);
-    return sum / divisor;
-  });
+  const quotients = new Float64Array(sums.length);
+  for (let index = 0; index < sums.length; index += 1) {
+    const sum = sums[index]!;
+    if (!Number.isSafeInteger(sum)) throw new InvariantViolation(`a sum of updates is an integer below 2^53, got ${sum}`);
+    quotients[index] = sum / divisor;
+  }
   const widths = widthsOf(quotients);
   const bodyStart = bodyStartOf(sums.length);
   const words = new Uint32Array(bodyStart + wordsOfBits(bitsOf(widths, sums.length)));
@@ -64,7 +66,7 @@ export function unpackSum(bytes: Uint8Array, dimensions: number): PartialSum {
   requireThat(greatest, () => 'the divisor of a packed sum is not the greatest');
   for (let index = 0; index < dimensions; index += 1) {
     const sum = quotients[index]! * divisor;
-    requireThat(Number.isSafeInteger(sum), () => `coordinate ${index} of a packed sum is not below 2^53`);
+    if (!Number.isSafeInteger(sum)) throw new PackedSumRefused(`coordinate ${index} of a packed sum is not below 2^53`);
     quotients[index] = sum;
   }
   return { sums: quotients, samples };

@@ -30,7 +30,10 @@ function curvatureOf(index: number): number {
 
 /** Vectors that a run asks for again and again, drawn once; what is remembered is a pure function of its name. */
 const drawn = new Map<string, Float32Array>();
-const drawnMax = 4_096;
+/** 64 MiB of them at most; a vector counts for its coordinates and for what it costs to keep it. */
+const drawnWordsMax = 16 * 1_024 * 1_024;
+const wordsPerVector = 64;
+let drawnWords = 0;
 
 function drawnVector(dimensions: number, seed: number, name: string, reach: number): Float32Array {
   const key = `${dimensions} ${seed} ${name}`;
@@ -39,7 +42,11 @@ function drawnVector(dimensions: number, seed: number, name: string, reach: numb
   const stream = bowlStream(seed, name);
   const vector = new Float32Array(dimensions);
   for (let index = 0; index < dimensions; index += 1) vector[index] = between(stream, -reach, reach);
-  if (drawn.size >= drawnMax) drawn.clear();
+  if (drawnWords >= drawnWordsMax) {
+    drawn.clear();
+    drawnWords = 0;
+  }
+  drawnWords += dimensions + wordsPerVector;
   drawn.set(key, vector);
   return vector;
 }

@@ -12,8 +12,8 @@ import { TaskRefused } from '../../kernel/tasks.ts';
 import type { TaskContext } from '../../kernel/tasks.ts';
 import { fingerprintOf } from '../merging/fingerprint.ts';
 import { bytesOfFloats } from '../floats.ts';
-import { addSums, applySum, faultOfDelta, requireMergeable, sumUpdates } from '../merging/merge.ts';
-import type { DeltaFault, WeightedUpdate } from '../merging/merge.ts';
+import { addSums, applySum, faultOfDelta, requireMergeable, sumUpdates, UpdateRefused } from '../merging/merge.ts';
+import type { DeltaFault, PartialSum, WeightedUpdate } from '../merging/merge.ts';
 import { parameterCount } from '../models/models.ts';
 import type { Model } from '../models/models.ts';
 import { aggregateUpdates, aggregationWork, refusalOf } from '../rules/aggregation-rule.ts';
@@ -65,6 +65,17 @@ function inspectUpdates(updates: readonly WeightedUpdate[]): { fit: WeightedUpda
   return { fit, refused };
 }
 
+/** The sum of the updates that may be merged. Adding finds an unfit one by itself, so they are inspected only then. */
+function sumOfFit(updates: WeightedUpdate[], dimensions: number): ReturnType<typeof inspectUpdates> & { sum: PartialSum } {
+  try {
+    return { fit: updates, refused: [], sum: sumUpdates(updates, dimensions) };
+  } catch (error) {
+    if (!(error instanceof UpdateRefused)) throw error;
+    const { fit, refused } = inspectUpdates(updates);
+    return { fit, refused, sum: sumUpdates(fit, dimensions) };
+  }
+}
+
 /** weights + aggregate of the updates, in float32. Throws `UpdateRefused` for an unfit one. */
 function applyRule(
   rule: RobustRule, weights: Float32Array, updates: readonly WeightedUpdate[], before: Float32Array | undefined,
@@ -103,10 +114,9 @@ export const sumUpdatesTask = defineLearningTask({
     return parameterCount(model) * (eachUpdate * updates.length + operations.pack + operations.fingerprint);
   },
   run({ model, seed, round, updates }, context) {
-    const { fit, refused } = inspectUpdates(readUpdates(model, updates, context));
+    const { fit, refused, sum } = sumOfFit(readUpdates(model, updates, context), parameterCount(model));
     const counted = fit.map(({ worker }) => worker);
     if (fit.length === 0) return { sum: null, samples: 0, fingerprint: 0, counted, refused };
-    const sum = sumUpdates(fit, parameterCount(model));
     const fingerprint = fingerprintOf(sum.sums, seed, round);
     return { sum: writeSum(sum, context), samples: sum.samples, fingerprint, counted, refused };
   },

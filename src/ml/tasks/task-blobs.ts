@@ -50,7 +50,17 @@ export function readSum(model: Model, ref: BlobRef, samples: number, what: strin
   return sum;
 }
 
+/**
+ * Small sums that this thread packed lately, by their bytes. In a simulation other members read the very same bytes a moment
+ * later, and unpacking them was 1.5 % of a run with the quadratic model.
+ */
+const packedHere = new Map<Uint8Array, PartialSum>();
+const packedHereMax = 32;
+const smallSumMax = 16_384;
+
 function unpacked(bytes: Uint8Array, dimensions: number, what: string): PartialSum {
+  const known = packedHere.get(bytes);
+  if (known?.sums.length === dimensions) return known;
   try {
     return unpackSum(bytes, dimensions);
   } catch (error) {
@@ -65,5 +75,7 @@ export function writeSum(sum: PartialSum, context: TaskContext): BlobRef {
   if (bytes.length > limits.blobBytesMax) {
     throw new TaskRefused(`a sum of ${bytes.length} bytes is larger than a blob of ${limits.blobBytesMax} bytes`);
   }
+  if (packedHere.size >= packedHereMax) packedHere.delete(packedHere.keys().next().value!);
+  if (sum.sums.length <= smallSumMax) packedHere.set(bytes, sum);
   return context.write(bytes);
 }

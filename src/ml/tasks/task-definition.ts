@@ -13,12 +13,22 @@ import { DatasetRefused } from '../data/dataset.ts';
 import { UpdateRefused } from '../merging/merge.ts';
 import type { Model } from '../models/models.ts';
 
+type InputSchema = Schema.Struct<Schema.Struct.Fields>;
+
+export interface LearningTaskDefinition extends TaskDefinition {
+  /**
+   * The same task with a faster check of its schema. An input that passes is taken as it is; effect decodes the others,
+   * for their defaults or for the words of a refusal. Decoding all took 4.4 % of a run with the quadratic model.
+   */
+  checkedBy(acceptanceOf: (schema: InputSchema) => (value: unknown) => boolean): TaskDefinition;
+}
+
 interface LearningTask<Input extends { readonly model: Model }> {
   /** The name under `learning/`. */
   readonly name: string;
   /** Raised when the same input would give another result. */
   readonly version: number;
-  readonly input: Schema.Codec<Input, unknown>;
+  readonly input: Schema.Codec<Input, unknown> & InputSchema;
   /** Floating-point operations. */
   work(input: Input): number;
   run(input: Input, context: TaskContext): Value;
@@ -30,8 +40,21 @@ function wordsOf(error: Schema.SchemaError): string {
 }
 
 /** Ties a task to its schema, and turns refusals of src/ml into `TaskRefused`. */
-export function defineLearningTask<Input extends { readonly model: Model }>(task: LearningTask<Input>): TaskDefinition {
-  const decode = decodedOnce(Schema.decodeUnknownResult(task.input));
+export function defineLearningTask<Input extends { readonly model: Model }>(task: LearningTask<Input>): LearningTaskDefinition {
+  const decode = decodedOnce(Schema.decodeUnknownResult<Schema.Codec<Input, unknown>>(task.input));
+  return {
+    ...definitionOf(task, decode),
+    checkedBy(acceptanceOf) {
+      const accepts = acceptanceOf(task.input);
+      return definitionOf(task, decodedOnce((value) => (accepts(value) ? Result.succeed(value as Input) : decode(value))));
+    },
+  };
+}
+
+function definitionOf<Input extends { readonly model: Model }>(
+  task: LearningTask<Input>,
+  decode: (value: unknown) => Result.Result<Input, Schema.SchemaError>,
+): TaskDefinition {
   return {
     name: `learning/${task.name}`,
     version: task.version,

@@ -59,7 +59,7 @@ export const TrainInput = Schema.Struct({
   rate: number(0, 1_000),
   momentum: number(0, 1),
   /** Flipped labels are an attack: see attacks/flipped-labels.ts. */
-  labels: Schema.Literals(['given', 'flipped']).pipe(Schema.withDecodingDefaultKey(Exit.succeed('given' as const))),
+  labels: Schema.optionalKey(Schema.Literals(['given', 'flipped'])),
 });
 
 /** `learning/forge`: gives `{ update }`. What an attack needs stands in attacks/attack.ts; the rest it does not look at. */

@@ -3,13 +3,13 @@
  *
  * This is the list only. Every error in an input or a blob becomes `TaskRefused`, in words.
  */
-import type { TaskDefinition } from '../../kernel/tasks.ts';
 import { forgeTask } from './forging-tasks.ts';
 import { applySumTask, inspectUpdatesTask, mergeSumsTask, mergeTask, sumUpdatesTask } from './merging-tasks.ts';
+import type { LearningTaskDefinition } from './task-definition.ts';
 import { cutShardTask, evaluateTask, firstWeightsTask, trainTask } from './training-tasks.ts';
 
 /** All learning tasks. */
-export const learningTasks: readonly TaskDefinition[] = [
+export const learningTasks: readonly LearningTaskDefinition[] = [
   firstWeightsTask,
   cutShardTask,
   trainTask,

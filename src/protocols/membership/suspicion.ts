@@ -81,6 +81,8 @@ export function phiOf(pulse: Pulse, nowUs: Micros, { deviationMinUs }: Pick<Susp
 
 /** Whether the node has been silent for longer than its own pace explains. */
 export function isSuspect(pulse: Pulse, nowUs: Micros, options: SuspicionOptions): boolean {
+  // Until the mean interval has passed, φ is at most log10(2), and most nodes that are asked about are in time.
+  if (options.suspectAt >= 1 && nowUs - pulse.heardUs <= pulse.meanUs) return false;
   return phiOf(pulse, nowUs, options) >= options.suspectAt;
 }
 

@@ -7,6 +7,7 @@
 import { sha256Pure } from '../../crypto/digest.ts';
 import { toHex } from '../../kernel/bytes.ts';
 import type { NodeId } from '../../kernel/ids.ts';
+import { rememberedByText } from '../remembered.ts';
 
 /** Eight bytes of a digest: a pair of different views shares them with a chance of 2^-64. */
 const digestBytes = 8;
@@ -15,8 +16,11 @@ export const viewDigestPattern = /^[0-9a-f]{16}$/u;
 
 const utf8 = new TextEncoder();
 
+/** Views seldom change, and all bootstraps hash theirs at every exchange: that was 1.4 % of a run of fifty nodes. */
+const viewsRememberedMax = 16;
+const digestOfLines = rememberedByText(viewsRememberedMax, (lines) => toHex(sha256Pure(utf8.encode(lines)).subarray(0, digestBytes)));
+
 /** The digest of some peers that stand in id order: the first eight bytes of SHA-256 over their ids, one a line. */
 export function viewDigest(peers: readonly { readonly node: NodeId }[]): string {
-  const lines = peers.map(({ node }) => node).join('\n');
-  return toHex(sha256Pure(utf8.encode(lines)).subarray(0, digestBytes));
+  return digestOfLines(peers.map(({ node }) => node).join('\n'));
 }

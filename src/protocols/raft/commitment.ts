@@ -55,6 +55,7 @@ export function noteReached(turn: Turn): void {
 /** Moves the commit index on where it can be, and records what is decided by it. */
 export function advanceCommit(turn: Turn): void {
   const { commitIndex } = turn.state;
+  if (commitIndex >= heldIndex(turn.state)) return;
   const next = Math.max(told(turn.state), counted(turn.state));
   if (next <= commitIndex) return;
   change(turn, { commitIndex: next });

@@ -30,7 +30,7 @@ export function hearEntries(turn: Turn, from: NodeId, message: EntriesAppended, 
   // Receiver 3: if an existing entry conflicts with a new one, delete it and all that follow it.
   if (conflict !== undefined) truncateFrom(turn, conflict.index);
   // Receiver 4: append any new entries not already in the log.
-  takeEntries(turn, message);
+  if (entries.length > 0) takeEntries(turn, message);
   learnOfLeader(turn, from, previousIndex + entries.length, commitIndex);
   acceptPlain(turn);
   advanceCommit(turn);
@@ -66,7 +66,7 @@ function follow(turn: Turn, from: NodeId, frame: EntriesAppended | CheckpointSen
   }
   // Rules for Servers, Candidates 3: on AppendEntries from a new leader, convert to follower.
   const heard = turn.contents.heard(state, from, frame);
-  change(turn, { ...heard, standing: 'follower', leader: from, heardLeaderUs: nowUs, grantedBy: [], sequence });
+  change(turn, { standing: 'follower', leader: from, heardLeaderUs: nowUs, grantedBy: [], sequence, ...heard });
   turn.heard = true;
   return true;
 }
@@ -111,7 +111,7 @@ function takeEntries(turn: Turn, frame: EntriesAppended): void {
     const place = index - first - 1;
     const held = log[place];
     const fields = turn.contents.received(entry, frame, held);
-    log[place] = held === undefined ? { ...fields, index, term, verified: false, stored: false } : { ...held, ...fields };
+    log[place] = held === undefined ? { index, term, verified: false, stored: false, ...fields } : { ...held, ...fields };
   }
   change(turn, { log });
 }

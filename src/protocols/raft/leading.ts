@@ -15,7 +15,7 @@ import { storeEntry } from './disk-records.ts';
 import type { Follower, HeldEntry, RaftOptions, RaftState } from './member.ts';
 import { entriesPerFrameMax } from './messages.ts';
 import type { EntriesAnswered } from './messages.ts';
-import { heldIndex, storedIndex, termAt, withFollower } from './rules.ts';
+import { entriesAfter, heldIndex, storedIndex, termAt, withFollower } from './rules.ts';
 import { resign, watchDisk } from './terms.ts';
 import { change, say } from './turn.ts';
 import type { Turn } from './turn.ts';
@@ -94,7 +94,7 @@ export function sendStored(turn: Turn): void {
 }
 
 function followerOf({ followers }: RaftState, node: NodeId): Follower {
-  return present(followers.find((one) => one.node === node), `${node} among the members`);
+  return present(followers.find((one) => one.node === node), 'a follower among the members');
 }
 
 /** Sends entries from the follower's nextIndex on, or the checkpoint if they are gone (§7). */
@@ -113,24 +113,24 @@ function sendFrame(turn: Turn, node: NodeId): void {
 
 function sendEntries(turn: Turn, node: NodeId, sequence: number): void {
   const { state, contents } = turn;
-  const { term, log, commitIndex, crashVector } = state;
+  const { term, commitIndex, crashVector } = state;
   const { nextIndex } = followerOf(state, node);
   const last = Math.min(storedIndex(state), nextIndex - 1 + entriesPerFrameMax);
-  const sent = log.filter(({ index }) => index >= nextIndex && index <= last);
+  const sent = entriesAfter(state, nextIndex - 1, last);
   const previousIndex = nextIndex - 1;
   say(turn, node, {
     kind: 'EntriesAppended',
     term,
     sequence,
     previousIndex,
-    previousTerm: present(termAt(state, previousIndex), `the term of entry ${previousIndex}`),
+    previousTerm: present(termAt(state, previousIndex), 'the term of the entry before those that are sent'),
     entries: sent.map((entry) => ({ index: entry.index, term: entry.term, ...contents.sent(entry) })),
     commitIndex,
     crashVector,
     ...contents.announced(state),
     ...contents.sentWith(sent, commitIndex),
   });
-  advance(turn, node, nextIndex + sent.length);
+  if (sent.length > 0) advance(turn, node, nextIndex + sent.length);
 }
 
 function advance(turn: Turn, node: NodeId, nextIndex: number): void {
@@ -152,7 +152,9 @@ export function hearAnswer(turn: Turn, from: NodeId, { term, sequence, accepted,
 function takeAcknowledgement(turn: Turn, { node, nextIndex, matchIndex }: Follower, index: number): void {
   const match = Math.max(matchIndex, index);
   const next = Math.max(nextIndex, match + 1);
-  change(turn, { followers: withFollower(turn.state.followers, node, { matchIndex: match, nextIndex: next }) });
+  if (match > matchIndex || next > nextIndex) {
+    change(turn, { followers: withFollower(turn.state.followers, node, { matchIndex: match, nextIndex: next }) });
+  }
   advanceCommit(turn);
   if (next <= storedIndex(turn.state)) sendFrame(turn, node);
 }

@@ -3,6 +3,7 @@
  *
  * Pure functions that only read a member's state.
  */
+import { rememberedByIdentity } from '../remembered.ts';
 import type { Follower, HeldEntry, LogPosition, RaftState } from './member.ts';
 
 /** More than half of `count` members. */
@@ -35,10 +36,29 @@ export function heldIndex({ log, checkpoint }: RaftState): number {
   return checkpoint.index + log.length;
 }
 
+/** Every step asks how far a log is verified and stored. One that is longer than this is walked once, and not each time. */
+const shortLogMax = 32;
+
+function walkedOnceIfLong(walk: (log: readonly HeldEntry[]) => number): (log: readonly HeldEntry[]) => number {
+  const remembered = rememberedByIdentity(walk);
+  return (log) => (log.length > shortLogMax ? remembered(log) : walk(log));
+}
+
+const verifiedEntries = walkedOnceIfLong((log) => {
+  let count = 0;
+  while (count < log.length && log[count]!.verified) count += 1;
+  return count;
+});
+
+const storedEntries = walkedOnceIfLong((log) => {
+  let count = 0;
+  while (count < log.length && log[count]!.stored) count += 1;
+  return count;
+});
+
 /** The last index up to which every entry is verified. */
-export function verifiedIndex(state: RaftState): number {
-  const first = state.log.findIndex(({ verified }) => !verified);
-  return first < 0 ? heldIndex(state) : state.checkpoint.index + first;
+export function verifiedIndex({ checkpoint, log }: RaftState): number {
+  return checkpoint.index + verifiedEntries(log);
 }
 
 /** Whether the checkpoint that the log begins after is on disk. */
@@ -48,9 +68,7 @@ export function checkpointIsStored({ checkpoint, savingCheckpoint }: RaftState):
 
 /** The last index up to which everything is verified and on disk; 0 while the log's beginning is not. */
 export function storedIndex(state: RaftState): number {
-  if (!checkpointIsStored(state)) return 0;
-  const first = state.log.findIndex(({ stored }) => !stored);
-  return first < 0 ? heldIndex(state) : state.checkpoint.index + first;
+  return checkpointIsStored(state) ? state.checkpoint.index + storedEntries(state.log) : 0;
 }
 
 /**
@@ -78,7 +96,10 @@ export function voteIsStored({ voteStored, voteSequence }: RaftState): boolean {
  * the checkpoint that its log begins with. Checkpoints of its own and removals only make room.
  */
 export function awaitsDisk(state: RaftState): boolean {
-  return !voteIsStored(state) || !checkpointIsStored(state) || state.log.some(({ verified, stored }) => verified && !stored);
+  if (!voteIsStored(state) || !checkpointIsStored(state)) return true;
+  const { log } = state;
+  for (let place = storedEntries(log); place < log.length; place += 1) if (log[place]!.verified && !log[place]!.stored) return true;
+  return false;
 }
 
 /**
@@ -102,10 +123,21 @@ export function withFollower(
   node: string,
   fields: Partial<Omit<Follower, 'node'>>,
 ): readonly Follower[] {
-  return followers.map((follower) => (follower.node === node ? { ...follower, ...fields } : follower));
+  return followers.map((follower): Follower => (follower.node !== node ? follower : {
+    node,
+    nextIndex: fields.nextIndex ?? follower.nextIndex,
+    matchIndex: fields.matchIndex ?? follower.matchIndex,
+    answeredUs: fields.answeredUs ?? follower.answeredUs,
+    repairSequence: fields.repairSequence ?? follower.repairSequence,
+  }));
 }
 
 /** Decided entries after `index` that this member can apply, in order. */
-export function committedAfter<Held extends HeldEntry>({ log, commitIndex }: RaftState<Held>, index: number): readonly Held[] {
-  return log.filter((entry) => entry.index > index && entry.index <= commitIndex);
+export function committedAfter<Held extends HeldEntry>(state: RaftState<Held>, index: number): readonly Held[] {
+  return entriesAfter(state, index, state.commitIndex);
+}
+
+/** The entries of the log after `index`, up to `last`. */
+export function entriesAfter<Held extends HeldEntry>({ log, checkpoint }: RaftState<Held>, index: number, last: number): readonly Held[] {
+  return last <= index ? [] : log.slice(Math.max(0, index - checkpoint.index), Math.max(0, last - checkpoint.index));
 }

@@ -24,9 +24,9 @@ export function applyEntry(ledger: CheckpointState, { index, term, decree, model
     case 'trainingBegun':
       return ledger.model === null ? { ...next, model } : next;
     case 'workersAdmitted':
-      return { ...next, workers: decree.workers.reduce((rows, worker) => admit(rows, worker, decree.among), ledger.workers) };
+      return { ...next, workers: admit(ledger.workers, decree.workers, decree.among) };
     case 'workerRemoved':
-      return { ...next, workers: ledger.workers.map((row) => (takes(row, decree.worker) ? { ...row, removed: decree.reason } : row)) };
+      return { ...next, workers: remove(ledger.workers, decree.worker, decree.reason) };
     case 'roundClosed':
       if (ledger.model === null || decree.round !== ledger.round + 1) return next;
       return { ...next, round: decree.round, model, modelBefore: ledger.model };
@@ -35,15 +35,77 @@ export function applyEntry(ledger: CheckpointState, { index, term, decree, model
   }
 }
 
-/** Admits a worker that is new, or that left; it keeps its place in the order of admission. */
-function admit(rows: readonly AdmittedWorker[], worker: NodeId, among: number): readonly AdmittedWorker[] {
-  const known = rows.find((row) => row.worker === worker);
-  if (known === undefined) return rows.length < workersPerCheckpointMax ? [...rows, { worker, among, removed: '' }] : rows;
-  if (known.removed !== 'left') return rows;
-  return rows.map((row) => (row.worker === worker ? { ...row, among, removed: '' } : row));
+type Workers = readonly AdmittedWorker[];
+
+/**
+ * What follows from a list of workers, kept beside it so that no step has to walk the list. Workers keep their places, so
+ * a list shares `places` with the longer ones that were made from it: a place beyond its end is not its own.
+ */
+interface WorkerIndex {
+  readonly places: Map<NodeId, number>;
+  readonly takingPart: number;
 }
 
-const takes = (row: AdmittedWorker, worker: NodeId): boolean => row.worker === worker && row.removed === '';
+const indexes = new WeakMap<Workers, WorkerIndex>();
+
+const placesOf = (rows: Workers): Map<NodeId, number> => new Map(rows.map(({ worker }, place) => [worker, place]));
+
+function indexOf(rows: Workers): WorkerIndex {
+  let index = indexes.get(rows);
+  if (index === undefined) {
+    index = { places: placesOf(rows), takingPart: rows.filter(({ removed }) => removed === '').length };
+    indexes.set(rows, index);
+  }
+  return index;
+}
+
+/** Admits workers that are new, or that left; these keep their places in the order of admission. */
+function admit(before: Workers, workers: readonly NodeId[], among: number): Workers {
+  const index = indexOf(before);
+  // Another list may have been made from this one already, as under a checker.
+  const places = index.places.size === before.length ? index.places : placesOf(before);
+  const rows = before.slice();
+  let admitted = 0;
+  for (const worker of workers) {
+    const place = places.get(worker) ?? rows.length;
+    if (place < rows.length ? rows[place]!.removed !== 'left' : place >= workersPerCheckpointMax) continue;
+    rows[place] = { worker, among, removed: '' };
+    places.set(worker, place);
+    admitted += 1;
+  }
+  if (admitted === 0) return before;
+  indexes.set(rows, { places, takingPart: index.takingPart + admitted });
+  return rows;
+}
+
+function remove(before: Workers, worker: NodeId, reason: string): Workers {
+  const index = indexOf(before);
+  const place = index.places.get(worker) ?? before.length;
+  const row = before[place];
+  if (row?.removed !== '') return before;
+  const rows = before.with(place, { ...row, removed: reason });
+  indexes.set(rows, { places: index.places, takingPart: index.takingPart - 1 });
+  return rows;
+}
+
+/** What is decided about a worker; undefined when it was never admitted. */
+export function admissionOf({ workers }: CheckpointState, worker: NodeId): AdmittedWorker | undefined {
+  const place = indexOf(workers).places.get(worker);
+  return place === undefined ? undefined : workers[place];
+}
+
+export const takesPart = (ledger: CheckpointState, worker: NodeId): boolean => admissionOf(ledger, worker)?.removed === '';
+export const countTakingPart = ({ workers }: CheckpointState): number => indexOf(workers).takingPart;
+
+/** The workers that take part in one of two ledgers only, as the later one has them, in the order of admission. */
+export function changedWorkers({ workers: earlier }: CheckpointState, { workers: later }: CheckpointState): Workers {
+  const changed: AdmittedWorker[] = [];
+  for (let place = 0; place < later.length; place += 1) {
+    const row = later[place]!;
+    if (row !== earlier[place] && (row.removed === '') !== (earlier[place]?.removed === '')) changed.push(row);
+  }
+  return changed;
+}
 
 /** The workers that take part, in the order of admission. */
 export function takingPart({ workers }: CheckpointState): readonly NodeId[] {

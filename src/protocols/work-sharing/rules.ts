@@ -6,10 +6,11 @@
  */
 import type { BlobRef } from '../../kernel/blobs.ts';
 import { childKey, drawWord, purposes, seedKey } from '../../kernel/draws.ts';
-import type { DrawKey } from '../../kernel/draws.ts';
 import { compareNodeIds, inIdOrder } from '../../kernel/ids.ts';
 import type { NodeId } from '../../kernel/ids.ts';
+import { limits } from '../../kernel/limits.ts';
 import type { Pulse } from '../membership/suspicion.ts';
+import { rememberedByIdentity, rememberedByText } from '../remembered.ts';
 import type { SignedFrame } from '../signed-frames.ts';
 import { trainingMessages, wordsOf } from '../training/messages.ts';
 import type { UpdateClaimed, UpdateSubmitted } from '../training/messages.ts';
@@ -66,32 +67,31 @@ export type ServedWorker = {
  * out moves its own workers only. The first serves, the second is the witness.
  */
 export function membersFor(worker: NodeId, serving: readonly NodeId[]): readonly NodeId[] {
-  const key = servingKey(worker);
-  const ranks = new Map(serving.map((member) => [member, rankOf(member, key)]));
-  return [...serving].sort((a, b) => ranks.get(b)! - ranks.get(a)! || compareNodeIds(a, b));
+  return orderAmong(serving)(worker);
 }
 
 const root = seedKey(0, 0);
-const servingKey = (worker: NodeId): DrawKey => childKey(root, `serve ${worker}`);
-const rankOf = (member: NodeId, key: DrawKey): number => drawWord(childKey(key, member), purposes.rank);
 
-/** The first of `membersFor`, without an order of the others: every worker is asked about when a round opens. */
-function firstFor(worker: NodeId, serving: readonly NodeId[]): NodeId | undefined {
-  const key = servingKey(worker);
-  let first: NodeId | undefined;
-  let highest = -1;
-  for (const member of serving) {
-    const rank = rankOf(member, key);
-    if (rank < highest || (rank === highest && compareNodeIds(first!, member) < 0)) continue;
-    first = member;
-    highest = rank;
-  }
-  return first;
+function ranked(worker: NodeId, serving: readonly NodeId[]): readonly NodeId[] {
+  const key = childKey(root, `serve ${worker}`);
+  return serving
+    .map((member) => ({ member, rank: drawWord(childKey(key, member), purposes.rank) }))
+    .sort((a, b) => b.rank - a.rank || compareNodeIds(a.member, b.member))
+    .map(({ member }) => member);
 }
+
+/** Every member asks about every worker, and about its own in each round: each order is drawn once for a list of members. */
+const listsRememberedMax = 32;
+const orderAmongNamed = rememberedByText(listsRememberedMax, (names) => {
+  const serving = JSON.parse(names) as readonly NodeId[];
+  return rememberedByText(limits.nodesMax, (worker) => ranked(worker, serving));
+});
+const orderAmong = rememberedByIdentity((serving: readonly NodeId[]) => orderAmongNamed(JSON.stringify(serving)));
 
 /** The workers, of those that take part, which `member` serves. */
 export function workersOf(member: NodeId, workers: readonly NodeId[], serving: readonly NodeId[]): readonly NodeId[] {
-  return inIdOrder(workers).filter((worker) => firstFor(worker, serving) === member);
+  const orderOf = orderAmong(serving);
+  return inIdOrder(workers.filter((worker) => orderOf(worker)[0] === member));
 }
 
 /** Whether the open round waits for this worker. */
@@ -164,6 +164,7 @@ export function statementOf({ from, message }: SignedFrame): UpdateStatement | u
  * that a restarted worker sends the same statement again. Signatures are checked apart (signed-frames.ts).
  */
 export function areEquivocal(first: SignedFrame, second: SignedFrame): boolean {
+  if (first.message['round'] !== second.message['round']) return false; // Nearly always so, and it spares two checks of a schema.
   const [a, b] = [statementOf(first), statementOf(second)];
   if (a === undefined || b === undefined || a.worker !== b.worker || a.round !== b.round) return false;
   return a.digest !== b.digest || a.samples !== b.samples;
@@ -185,7 +186,7 @@ const kindOfFailure = (reason: string): string => reason.split(':', 1)[0]!;
 
 /** Those of a member's workers that cannot deliver, with the words of one of them that stands for most; undefined for none. */
 export function failedAmong(workers: readonly Pick<ServedWorker, 'failure'>[]): FailedWorkers | undefined {
-  const reasons = workers.flatMap(({ failure }) => (failure === null ? [] : [failure]));
+  const reasons = workers.map(({ failure }) => failure).filter((failure) => failure !== null);
   if (reasons.length === 0) return undefined;
   return { workers: reasons.length, reason: mostCommon(reasons.map((reason) => ({ workers: 1, reason }))) };
 }

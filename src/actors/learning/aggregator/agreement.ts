@@ -10,8 +10,8 @@ import {
   askStandings, electionTimedOut, giveUpLead, heartbeatDue, isRoundCommitKind, offerEvidence, propose, receive, restoreMember, saveAgain,
   saveCheckpoint, takeSaved, takeSaveFailed,
 } from '../../../protocols/round-commit/committee.ts';
-import { committedAfter } from '../../../protocols/raft/rules.ts';
-import { applyEntry, takingPart } from '../../../protocols/round-commit/ledger.ts';
+import { committedAfter, entriesAfter, heldIndex } from '../../../protocols/raft/rules.ts';
+import { applyEntry, changedWorkers } from '../../../protocols/round-commit/ledger.ts';
 import type { HeldEntry, Outcome } from '../../../protocols/round-commit/committee.ts';
 import type { CheckpointState, Decree, Evidence, RoundCommitMessage } from '../../../protocols/round-commit/messages.ts';
 import type { BlobRef } from '../../../kernel/blobs.ts';
@@ -35,7 +35,7 @@ export function settle(draft: Draft, outcome: Outcome): void {
 
 function followLeadership(draft: Draft, before: AggregatorContext): void {
   const { leader, self } = draft.context.agreement;
-  if (leader !== null && leader !== self) patch(draft, { ledBy: leader });
+  if (leader !== null && leader !== self && leader !== before.ledBy) patch(draft, { ledBy: leader });
   const led = leads(before);
   const now = leads(draft.context);
   const sameTerm = before.agreement.term === draft.context.agreement.term;
@@ -76,11 +76,8 @@ function recordDecided({ commands }: Draft, { decree }: HeldEntry, before: Check
 function recordWorkers({ commands, context }: Draft, before: CheckpointState): void {
   const { ledger } = context;
   if (ledger.workers === before.workers) return;
-  const earlier = new Set(takingPart(before));
-  const present = new Set(takingPart(ledger));
-  for (const { worker, removed } of ledger.workers) {
-    if (present.has(worker) && !earlier.has(worker)) commands.push(record('worker-admitted', { worker }));
-    if (earlier.has(worker) && !present.has(worker)) commands.push(record('worker-removed', { worker, reason: removed }));
+  for (const { worker, removed } of changedWorkers(before, ledger)) {
+    commands.push(removed === '' ? record('worker-admitted', { worker }) : record('worker-removed', { worker, reason: removed }));
   }
 }
 
@@ -102,7 +99,7 @@ export function proposeDecree(draft: Draft, decree: Decree, evidence: Evidence |
 
 /** Whether a decree that matches is in the log and not applied yet. */
 export function isProposed({ agreement, ledger }: AggregatorContext, matches: (decree: Decree) => boolean): boolean {
-  return agreement.log.some(({ index, decree }) => index > ledger.index && matches(decree));
+  return entriesAfter(agreement, ledger.index, heldIndex(agreement)).some(({ decree }) => matches(decree));
 }
 
 // Actions of the chart.

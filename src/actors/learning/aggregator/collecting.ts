@@ -11,13 +11,14 @@ import { assert, present } from '../../../kernel/assert.ts';
 import { deviceFailed } from '../../../kernel/tasks.ts';
 import { weightOf } from '../../../protocols/training/rules.ts';
 import type { PartOffered } from '../../../protocols/work-sharing/messages.ts';
-import { failedAmong, faultOfUpdate, isAcknowledged, isAwaited, isTaken } from '../../../protocols/work-sharing/rules.ts';
+import { failedAmong, faultOfUpdate, isAcknowledged, isTaken } from '../../../protocols/work-sharing/rules.ts';
 import type { ServedWorker } from '../../../protocols/work-sharing/rules.ts';
 import type { SignedFrame } from '../../../protocols/signed-frames.ts';
 import { compute, record, reject, send } from '../../define.ts';
 import { rowOf, withRow } from '../roster.ts';
+import { awaitsAny, countsAllTaken, hasUpdate } from './attendance.ts';
 import { isOver, leads, patch, step } from './context.ts';
-import type { AggregatorContext, Draft, OfferedPart, Step } from './context.ts';
+import type { AggregatorContext, Draft, Step } from './context.ts';
 import { knowing } from './dividing.ts';
 import { hold } from './exchanging.ts';
 import { redirect, update } from './joining.ts';
@@ -66,18 +67,12 @@ function isCurrent(context: AggregatorContext): boolean {
   if (offered === null || offered.term !== agreement.term || offered.version !== agreement.bulletin.version) return false;
   if (offered.round !== openRound) return false;
   const isAsked = requested.term === agreement.term && requested.round === openRound && requested.attempt > offered.attempt;
-  return !isAsked && ((offered.complete && countsAllTaken(context, offered)) || !isComplete(context));
-}
-
-/** Whether a part holds every update that is in: one of a worker that was admitted or came back since is not in it. */
-function countsAllTaken({ workers }: AggregatorContext, { counted }: OfferedPart): boolean {
-  const held = new Set(counted.map(({ worker }) => worker));
-  return workers.rows.every(({ node, update: taken }) => taken === null || taken === 'refused' || held.has(node));
+  return !isAsked && ((offered.complete && countsAllTaken(context.workers, offered.counted)) || !isComplete(context));
 }
 
 /** Whether none of the workers that this member serves is awaited. */
 export function isComplete({ workers }: AggregatorContext): boolean {
-  return !workers.rows.some(isAwaited);
+  return !awaitsAny(workers);
 }
 
 function isRequested({ requested, agreement, openRound }: AggregatorContext): boolean {
@@ -93,9 +88,6 @@ export const partIsDue = ({ context }: Step): boolean => {
   return (isComplete(context) || isRequested(context)) && !isCurrent(context);
 };
 
-const takenRows = ({ workers }: AggregatorContext) =>
-  workers.rows.flatMap(({ node, update: taken }) => (taken === null || taken === 'refused' ? [] : [{ node, ...taken }]));
-
 /** Begins to make a part of what is there; without any update there is nothing to compute. */
 export const makePart = step((draft) => {
   const { context } = draft;
@@ -105,7 +97,9 @@ export const makePart = step((draft) => {
   const attempt = requested.term === term && requested.round === round ? requested.attempt : 0;
   const making = { key: `part-${round}-${attempts}`, term, version: bulletin.version, round, attempt };
   patch(draft, { attempts, making });
-  const updates = takenRows(context).map(({ node, update: sent, samples }) => ({ worker: node, update: sent, samples }));
+  const updates = context.workers.rows
+    .filter(hasUpdate)
+    .map(({ node, update: taken }) => ({ worker: node, update: taken.update, samples: taken.samples }));
   if (updates.length === 0) return offer(draft, { sum: null, samples: 0, fingerprint: 0, counted: [], refused: [] });
   const task = options.aggregate.name === 'mean' ? sumTask : inspectTask;
   draft.commands.push(compute(task, making.key, { model: options.model, seed: options.seed, round, updates }));
@@ -151,27 +145,27 @@ function offer(draft: Draft, { sum = null, samples = 0, fingerprint = 0, counted
   if (making.term !== term || making.version !== bulletin.version || making.round !== openRound) return;
   for (const { worker, reason } of refused) refuse(draft, worker, reason);
   // The sum still contains the update of a worker that was refused meanwhile, so another sum is made without it.
-  const standing = new Set(takenRows(draft.context).map(({ node }) => node));
-  if (counted.some((worker) => !standing.has(worker))) return;
-  const taken = takenRows(draft.context).filter(({ node }) => counted.includes(node));
-  const complete = isComplete(draft.context) && takenRows(draft.context).length === taken.length;
+  const standing = draft.context.workers.rows.filter(hasUpdate);
+  const inSum = new Set(counted);
+  const taken = standing.filter(({ node }) => inSum.has(node));
+  if (taken.length < inSum.size) return;
+  const complete = isComplete(draft.context) && standing.length === taken.length;
   const part: PartOffered = {
     kind: 'PartOffered', term, version: making.version, round: making.round, attempt: making.attempt, life: agreement.life,
     complete, samples, sum, fingerprint,
-    counted: taken.map((row) => ({ worker: row.node, digest: row.update.blob, samples: row.samples })),
+    counted: taken.map((row) => ({ worker: row.node, digest: row.update.update.blob, samples: row.update.samples })),
   };
-  const offered = { ...part, node: agreement.self };
+  const offered = { node: agreement.self, ...part };
   const offers = draft.context.offers.filter(({ round }) => round === making.round);
   patch(draft, { offered, offers: [...offers, { round: making.round, samples, fingerprint }] });
   const failed = failedAmong(draft.context.workers.rows);
-  const told = failed === undefined ? {} : { failed };
   if (leads(draft.context)) {
-    patch(draft, { parts: withRow(draft.context.parts, { ...offered, ...told }) });
+    patch(draft, { parts: withRow(draft.context.parts, failed === undefined ? offered : { ...offered, failed }) });
     noteFailedWorkers(draft);
   } else if (agreement.leader !== null) {
     draft.commands.push(send(agreement.leader, part));
     // A leader of an earlier version refuses this one, and has the other.
-    if (failed !== undefined) draft.commands.push(send(agreement.leader, { ...part, ...told }));
+    if (failed !== undefined) draft.commands.push(send(agreement.leader, { ...part, failed }));
   }
 }
 

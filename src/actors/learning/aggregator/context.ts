@@ -30,6 +30,7 @@ import { act, stampOf } from '../../define.ts';
 import { seatGuards } from '../../raft/seat.ts';
 import { firstPresence } from '../presence.ts';
 import type { Leaving, WithPresence } from '../presence.ts';
+import type { RosterTree } from '../roster-tree.ts';
 import { rosterOf } from '../roster.ts';
 import type { Roster } from '../roster.ts';
 
@@ -91,13 +92,13 @@ export interface AggregatorContext extends WithPresence {
   readonly fetches: Roster<Fetch>;
   /** Who could not give which update. */
   readonly lacking: readonly { readonly node: NodeId; readonly digest: string }[];
-  readonly claims: Roster<Claim>;
+  readonly claims: RosterTree<Claim>;
   readonly proofs: Roster<Proof>;
   /** The entry that is being recomputed; null while none is. */
   readonly verifying: { readonly index: number; readonly term: number; readonly key: string } | null;
 
   // As the leader.
-  readonly applicants: Roster<Applicant>;
+  readonly applicants: RosterTree<Applicant>;
   readonly watched: Roster<WatchedMember>;
   readonly parts: Roster<OfferedPart>;
   /** Counts requests for parts in one round. */
@@ -206,6 +207,6 @@ export function patch(draft: Draft, fields: Partial<AggregatorContext>): void {
 
 /** Takes the next state of the committee's protocol, and what it wants done. */
 export function adopt(draft: Draft, outcome: Outcome): void {
-  patch(draft, { agreement: outcome.state });
-  draft.commands.push(...outcome.commands);
+  draft.context = { ...draft.context, agreement: outcome.state };
+  for (const command of outcome.commands) draft.commands.push(command);
 }

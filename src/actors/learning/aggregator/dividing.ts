@@ -9,13 +9,15 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import { present } from '../../../kernel/assert.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { firstPulse } from '../../../protocols/membership/suspicion.ts';
-import { takingPart } from '../../../protocols/round-commit/ledger.ts';
+import { admissionOf, changedWorkers, countTakingPart, takesPart, takingPart } from '../../../protocols/round-commit/ledger.ts';
 import type { CheckpointState } from '../../../protocols/round-commit/messages.ts';
+import { workersPerFrameMax } from '../../../protocols/round-commit/messages.ts';
 import { isUnderWay, lostWithLink, paceAfter, sentNow } from '../../../protocols/training/transfers.ts';
 import { membersFor, workersOf } from '../../../protocols/work-sharing/rules.ts';
 import type { ServedWorker } from '../../../protocols/work-sharing/rules.ts';
 import { compute, record, send } from '../../define.ts';
-import { mapRows, rosterOf, rowOf, withRow } from '../roster.ts';
+import { mapRows, rosterOf, rowOf } from '../roster.ts';
+import { awaitsAny, withWorker } from './attendance.ts';
 import { isOver, leads, patch, step } from './context.ts';
 import type { AggregatorContext, Draft } from './context.ts';
 
@@ -40,18 +42,25 @@ export function redivide(draft: Draft, before: AggregatorContext): void {
   const given = leader === null ? dividedBy : { term: agreement.term, version: bulletin.version };
   const sameList = dividedBy.term === given.term && dividedBy.version === given.version;
   if (bulletin.serving.length === 0 || (sameList && ledger.workers === before.ledger.workers)) return;
-  const known = new Set(takingPart(before.ledger));
-  const served = workersOf(agreement.self, takingPart(ledger), bulletin.serving);
-  const rows = served.map((worker) => rowOf(draft.context.workers, worker) ?? newlyServed(draft, worker, !known.has(worker)));
-  const taken = rows.filter(({ node }) => rowOf(draft.context.workers, node) === undefined && known.has(node));
+  // Thousands of workers are admitted by hundreds of entries, of which each concerns a few.
+  const candidates = sameList && ledger.workers.length > workersPerFrameMax ? servedOrNew(draft.context, before) : takingPart(ledger);
+  const served = workersOf(agreement.self, candidates, bulletin.serving);
+  const rows = served.map((node) => rowOf(draft.context.workers, node) ?? newlyServed(draft, node, !takesPart(before.ledger, node)));
+  const taken = rows.filter(({ node }) => rowOf(draft.context.workers, node) === undefined && takesPart(before.ledger, node));
   patch(draft, { workers: rosterOf(rows), dividedBy: given });
   if (taken.length > 0) draft.commands.push(record('workers-taken-over', { workers: taken.map(({ node }) => node) }));
   cutShares(draft);
 }
 
+/** The workers that take part, and that this member served before or that were admitted since. */
+function servedOrNew({ workers, ledger }: AggregatorContext, before: AggregatorContext): readonly NodeId[] {
+  const changed = changedWorkers(before.ledger, ledger).map(({ worker }) => worker);
+  return [...workers.rows.map(({ node }) => node), ...changed].filter((node) => takesPart(ledger, node));
+}
+
 /** `fresh`: it has just been admitted, so that it has yet to be told of its share. */
 function newlyServed({ context, nowUs }: Draft, node: NodeId, fresh: boolean): ServedWorker {
-  const among = present(context.ledger.workers.find(({ worker }) => worker === node), 'the admission of a worker').among;
+  const among = present(admissionOf(context.ledger, node), 'the admission of a worker').among;
   return {
     node, among, cut: 'wanted', shard: null, samples: 0, asked: fresh ? { attempt: 0, holding: null } : null, holds: !fresh,
     pulse: firstPulse(nowUs, context.options.heartbeatEvery ?? 1), suspected: false,
@@ -61,14 +70,15 @@ function newlyServed({ context, nowUs }: Draft, node: NodeId, fresh: boolean): S
 
 /** Begins to cut the shares that are wanted, as many as may be under way. */
 export function cutShares(draft: Draft): void {
-  const { ledger, options } = draft.context;
+  const { ledger, options, workers } = draft.context;
+  if (!workers.rows.some(({ cut }) => cut === 'wanted')) return;
   const { model, train, seed, partition } = options;
   let underWay = draft.context.workers.rows.filter(({ cut }) => cut === 'underWay').length;
   for (const row of draft.context.workers.rows) {
     if (row.cut !== 'wanted' || underWay >= cutsMax || ledger.workers.length < row.among) continue;
     underWay += 1;
     const attempts = draft.context.attempts + 1;
-    patch(draft, { attempts, workers: withRow(draft.context.workers, { ...row, cut: 'underWay' }) });
+    patch(draft, { attempts, workers: withWorker(draft.context.workers, { ...row, cut: 'underWay' }) });
     const input = { model, train, seed, partition, workers: divisionOf(ledger, row.among), worker: row.node };
     draft.commands.push(compute(cutTask, cutKey(row.node, attempts), input));
   }
@@ -92,15 +102,20 @@ export function openNextRound(draft: Draft): void {
     if (openRound !== 0) patch(draft, { openRound: 0, offered: null });
     return;
   }
-  if (ledger.model === null || takingPart(ledger).length === 0) return;
+  if (ledger.model === null || countTakingPart(ledger) === 0) return;
   if (openRound !== round) {
     const opened = mapRows(workers, (row) => ({ ...row, previous: frameOf(row), update: null, failure: null }));
     patch(draft, { openRound: round, workers: opened, offered: null });
     if (opened.rows.length > 0 || leads(context)) draft.commands.push(record('round-opened', { round }));
   }
+  if (!awaitsAny(draft.context.workers)) return;
   const { rows, place } = draft.context.workers;
-  const told = rows.map((row) => opening(draft, row, false) ?? row);
-  if (told.some((row, index) => row !== rows[index])) patch(draft, { workers: { rows: told, place } });
+  let told: ServedWorker[] | undefined;
+  for (let index = 0; index < rows.length; index += 1) {
+    const row = opening(draft, rows[index]!, false);
+    if (row !== undefined) (told ??= rows.slice())[index] = row;
+  }
+  if (told !== undefined) patch(draft, { workers: { rows: told, place } });
 }
 
 const frameOf = ({ update }: ServedWorker) => (update === null || update === 'refused' ? null : update.frame);
@@ -110,7 +125,7 @@ export function openFor(draft: Draft, worker: NodeId, isForgotten = false): void
   const { workers } = draft.context;
   const row = rowOf(workers, worker);
   const told = row === undefined ? undefined : opening(draft, row, isForgotten);
-  if (told !== undefined) patch(draft, { workers: withRow(workers, told) });
+  if (told !== undefined) patch(draft, { workers: withWorker(workers, told) });
 }
 
 /**
@@ -130,7 +145,7 @@ function opening(draft: Draft, row: ServedWorker, isForgotten: boolean): ServedW
   const witness = serverOf(draft.context, row.node)?.witness ?? null;
   draft.commands.push(send(row.node, { kind: 'RoundOpened', round: openRound, weights: ledger.model, witness }));
   const transfer = sentNow(isSame ? opened : null, ledger.model.bytes, draft.nowUs);
-  return { ...row, opened: { ...transfer, round: openRound } };
+  return { ...row, opened: { round: openRound, ...transfer } };
 }
 
 /** The row of a worker that says which round it was told of last. */
@@ -146,5 +161,5 @@ export const noteLostLink = step((draft, event) => {
   const node = event.type === 'linkDown' ? event.peer : event.type === 'sendRefused' ? event.to : undefined;
   const row = node === undefined ? undefined : rowOf(draft.context.workers, node);
   if (row === undefined) return;
-  patch(draft, { workers: withRow(draft.context.workers, { ...row, given: null, opened: lostWithLink(row.opened) }) });
+  patch(draft, { workers: withWorker(draft.context.workers, { ...row, given: null, opened: lostWithLink(row.opened) }) });
 });

@@ -9,6 +9,7 @@
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import { buggify } from '../../../kernel/buggify.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
+import { rememberedByIdentity } from '../../../protocols/remembered.ts';
 import { toVerify } from '../../../protocols/round-commit/committee.ts';
 import type { CountedUpdate, WeightedUpdate } from '../../../protocols/round-commit/messages.ts';
 import { updatesPerAnswerMax } from '../../../protocols/work-sharing/messages.ts';
@@ -23,6 +24,8 @@ import { serverOf } from './dividing.ts';
 const bytesPerAnswerMax = 786_432;
 /** Decided rounds whose updates are still given to others. */
 const decidedRoundsKept = 1;
+
+const byDigest = rememberedByIdentity((held: AggregatorContext['held']) => new Map(held.map(({ update }) => [update.blob, update])));
 
 /** Keeps an update of a round, for this member and for others that ask for it. */
 export function hold(draft: Draft, round: number, update: BlobRef): void {
@@ -41,9 +44,9 @@ export function letGoOfUpdates(draft: Draft): void {
 export function heldUpdates({ held }: AggregatorContext, counted: readonly CountedUpdate[]): readonly WeightedUpdate[] | undefined {
   const updates: WeightedUpdate[] = [];
   for (const { worker, digest, samples } of counted) {
-    const found = held.find(({ update }) => update.blob === digest);
+    const found = byDigest(held).get(digest);
     if (found === undefined) return undefined;
-    updates.push({ worker, update: found.update, samples });
+    updates.push({ worker, update: found, samples });
   }
   return updates;
 }
@@ -53,7 +56,7 @@ type Wanted = { readonly round: number; readonly digest: string; readonly peers:
 /** What this member needs and lacks, with whom it may ask, in the order in which it does. */
 function wantedUpdates(context: AggregatorContext): readonly Wanted[] {
   const { held, agreement, parts } = context;
-  const isLacking = ({ digest }: CountedUpdate): boolean => !held.some(({ update }) => update.blob === digest);
+  const isLacking = ({ digest }: CountedUpdate): boolean => !byDigest(held).has(digest);
   const { term, bulletin } = agreement;
   const now = { term, version: bulletin.version, round: context.ledger.round + 1, serving: bulletin.serving };
   const offered = leads(context) && context.options.aggregate.name !== 'mean' ? partsNow(parts.rows, now) : [];
@@ -78,6 +81,7 @@ function updatesPerRequest({ context: { ledger }, dice }: Draft): number {
 
 /** Asks for what is lacking, wherever no request is under way. */
 export function fetchUpdates(draft: Draft): void {
+  if (draft.context.options.aggregate.name === 'mean' && toVerify(draft.context.agreement)?.evidence?.kind !== 'updates') return;
   for (const { round, digest, peers } of wantedUpdates(draft.context)) {
     const { fetches, lacking } = draft.context;
     if (fetches.rows.some(({ digests }) => digests.includes(digest))) continue;
@@ -127,7 +131,7 @@ export const takeUpdates = step((draft, event) => {
 
 /** A member that did not send an update is not asked for it again soon. */
 function noteLacking(draft: Draft, { node, digests }: Fetch): void {
-  const missing = digests.filter((digest) => !draft.context.held.some(({ update }) => update.blob === digest));
+  const missing = digests.filter((digest) => !byDigest(draft.context.held).has(digest));
   if (missing.length > 0) patch(draft, { lacking: [...draft.context.lacking, ...missing.map((digest) => ({ node, digest }))] });
 }
 

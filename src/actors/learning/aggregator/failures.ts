@@ -4,11 +4,12 @@
  */
 import type { NodeId } from '../../../kernel/ids.ts';
 import { refusalOf } from '../../../ml/rules/aggregation-rule.ts';
-import { takingPart } from '../../../protocols/round-commit/ledger.ts';
+import { countTakingPart } from '../../../protocols/round-commit/ledger.ts';
 import { whyNoQuorum } from '../../../protocols/work-sharing/rules.ts';
 import type { ServedWorker } from '../../../protocols/work-sharing/rules.ts';
 import { record, reject } from '../../define.ts';
-import { rowOf, withRow } from '../roster.ts';
+import { rowOf } from '../roster.ts';
+import { withWorker } from './attendance.ts';
 import { patch } from './context.ts';
 import type { Draft } from './context.ts';
 import { offeredParts } from './leadership.ts';
@@ -22,7 +23,7 @@ const wordsOfFaults: Readonly<Record<string, string>> = {
 
 export function refuse(draft: Draft, worker: NodeId, reason: string, failure = wordsOfFaults[reason] ?? reason): void {
   const row = rowOf(draft.context.workers, worker);
-  if (row !== undefined) patch(draft, { workers: withRow(draft.context.workers, { ...row, update: 'refused', failure }) });
+  if (row !== undefined) patch(draft, { workers: withWorker(draft.context.workers, { ...row, update: 'refused', failure }) });
   const round = draft.context.openRound;
   draft.commands.push(reject(reason, { from: worker, round }), record('update-refused', { round, worker, reason }));
 }
@@ -36,10 +37,10 @@ export function takeFailure(draft: Draft, row: ServedWorker, round: number, fail
 /** Stops the training where so many workers cannot deliver that no round closes any more. */
 export function noteFailedWorkers(draft: Draft): void {
   const { ledger, options, stopReason } = draft.context;
-  const failed = offeredParts(draft.context).flatMap((part) => (part.failed === undefined ? [] : [part.failed]));
+  const failed = offeredParts(draft.context).map((part) => part.failed).filter((workers) => workers !== undefined);
   if (failed.length === 0 || stopReason !== null) return;
   const reason = whyNoQuorum(failed, {
-    admitted: takingPart(ledger).length, share: options.quorum, byzantine: options.byzantine,
+    admitted: countTakingPart(ledger), share: options.quorum, byzantine: options.byzantine,
     canServe: (updates) => refusalOf(options.aggregate, updates) === undefined,
   });
   if (reason !== undefined) patch(draft, { stopReason: reason });

@@ -10,7 +10,7 @@ import { parseNodeId } from '../../../kernel/ids.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/tasks.ts';
 import { refusalOf } from '../../../ml/rules/aggregation-rule.ts';
-import { takingPart } from '../../../protocols/round-commit/ledger.ts';
+import { admissionOf, countTakingPart, takesPart } from '../../../protocols/round-commit/ledger.ts';
 import { workersPerDecreeMax } from '../../../protocols/round-commit/messages.ts';
 import type { JoinRequested } from '../../../protocols/training/messages.ts';
 import { quorumOf } from '../../../protocols/training/rules.ts';
@@ -18,8 +18,10 @@ import { isUnderWay, paceAfter, sentNow } from '../../../protocols/training/tran
 import type { ServedWorker } from '../../../protocols/work-sharing/rules.ts';
 import { beat, firstPulse } from '../../../protocols/membership/suspicion.ts';
 import { record, reject, send } from '../../define.ts';
-import { rosterOf, rowOf, withRow } from '../roster.ts';
-import { isProposed, proposeDecree } from './agreement.ts';
+import { putRow, rowsIn, sizeOf } from '../roster-tree.ts';
+import { rosterOf, rowOf } from '../roster.ts';
+import { proposeDecree } from './agreement.ts';
+import { withWorker } from './attendance.ts';
 import { leads, patch, step } from './context.ts';
 import type { AggregatorContext, Applicant, Draft, Step } from './context.ts';
 import { cutShares, cutTask, knowing, openFor, serverOf, workerOfCut } from './dividing.ts';
@@ -28,7 +30,7 @@ import { askForRemoval } from './removing.ts';
 
 /** Replaces what is known of a served worker. */
 export function update(draft: Draft, row: ServedWorker): void {
-  patch(draft, { workers: withRow(draft.context.workers, row) });
+  draft.context = { ...draft.context, workers: withWorker(draft.context.workers, row) };
 }
 
 // Requests.
@@ -40,7 +42,7 @@ export const takeApplicant = step((draft, event) => {
   if (parseNodeId(from)?.role !== 'worker') return void draft.commands.push(reject('foreignApplicant', { from }));
   const row = rowOf(draft.context.workers, from);
   if (row !== undefined) return answerApplicant(draft, row, message);
-  const admitted = draft.context.ledger.workers.find(({ worker }) => worker === from);
+  const admitted = admissionOf(draft.context.ledger, from);
   if (admitted === undefined || admitted.removed === 'left') return apply(draft, from, message);
   if (admitted.removed === 'emptyShare') return refuseShare(draft, from, message.attempt);
   if (admitted.removed !== '') draft.commands.push(reject('foreignApplicant', { from }));
@@ -73,15 +75,14 @@ function refuseShare(draft: Draft, worker: NodeId, attempt: number): void {
 /** A worker that no member serves yet: the leader notes it, the others say which member leads. */
 function apply(draft: Draft, from: NodeId, { attempt }: JoinRequested): void {
   if (!leads(draft.context)) return redirect(draft, from);
-  patch(draft, { applicants: withRow(draft.context.applicants, { node: from, attempt }) });
-  if (takingPart(draft.context.ledger).length > 0) admit(draft);
+  patch(draft, { applicants: putRow(draft.context.applicants, { node: from, attempt }) });
+  if (countTakingPart(draft.context.ledger) > 0) admit(draft);
 }
 
 /** Says who serves a worker, or who leads; nothing while neither is known. */
 export function redirect(draft: Draft, from: NodeId): void {
   const { ledger, agreement } = draft.context;
-  const takesPart = ledger.workers.some(({ worker, removed }) => worker === from && removed === '');
-  const to = takesPart ? serverOf(draft.context, from)?.server : agreement.leader;
+  const to = takesPart(ledger, from) ? serverOf(draft.context, from)?.server : agreement.leader;
   if (to === undefined || to === null || to === agreement.self) return;
   draft.commands.push(send(from, { kind: 'Redirected', to }));
 }
@@ -93,14 +94,12 @@ export const admitApplicants = step((draft) => admit(draft));
 
 function admit(draft: Draft): void {
   const { applicants, ledger } = draft.context;
-  const waiting = applicants.rows
-    .map(({ node }) => node)
-    .filter((node) => !isProposed(draft.context, (decree) => decree.kind === 'workersAdmitted' && decree.workers.includes(node)));
+  const proposed = new Set(proposedWorkers(draft.context));
+  const fresh = rowsIn(applicants).map(({ node }) => node).filter((node) => !proposed.has(node) && !takesPart(ledger, node));
   patch(draft, { applicants: rosterOf<Applicant>([]) });
-  const fresh = waiting.filter((node) => !takingPart(ledger).includes(node));
-  const known = new Set([...ledger.workers.map(({ worker }) => worker), ...proposedWorkers(draft.context), ...fresh]);
+  const among = ledger.workers.length + [...proposed, ...fresh].filter((node) => admissionOf(ledger, node) === undefined).length;
   for (let first = 0; first < fresh.length; first += workersPerDecreeMax) {
-    proposeDecree(draft, { kind: 'workersAdmitted', workers: fresh.slice(first, first + workersPerDecreeMax), among: known.size });
+    proposeDecree(draft, { kind: 'workersAdmitted', workers: fresh.slice(first, first + workersPerDecreeMax), among });
   }
 }
 
@@ -113,9 +112,9 @@ function proposedWorkers({ agreement, ledger }: AggregatorContext): readonly Nod
 const enough = (count: number, { options, declaredWorkers }: AggregatorContext): boolean =>
   count >= quorumOf(options.quorum, declaredWorkers) && refusalOf(options.aggregate, count) === undefined;
 
-export const everybodyApplied = ({ context }: Step): boolean => context.applicants.rows.length >= context.declaredWorkers;
-export const enoughApplied = ({ context }: Pick<Step, 'context'>): boolean => enough(context.applicants.rows.length, context);
-export const somebodyTakesPart = ({ context }: Step): boolean => takingPart(context.ledger).length > 0;
+export const everybodyApplied = ({ context }: Step): boolean => sizeOf(context.applicants) >= context.declaredWorkers;
+export const enoughApplied = ({ context }: Pick<Step, 'context'>): boolean => enough(sizeOf(context.applicants), context);
+export const somebodyTakesPart = ({ context }: Step): boolean => countTakingPart(context.ledger) > 0;
 
 // Shares.
 
@@ -202,7 +201,7 @@ export const hearHeartbeat = step((draft, event) => {
 
 /** A heartbeat of a worker that another member serves, or that takes no part. */
 function answerStranger(draft: Draft, from: NodeId): void {
-  const admitted = draft.context.ledger.workers.find(({ worker }) => worker === from);
+  const admitted = admissionOf(draft.context.ledger, from);
   if (admitted !== undefined && admitted.removed === '') return redirect(draft, from);
   if (!leads(draft.context)) return redirect(draft, from);
   draft.commands.push(reject('foreignHeartbeat', { from }));

@@ -9,7 +9,7 @@ import { present } from '../../../kernel/assert.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { combineFingerprints } from '../../../ml/merging/fingerprint.ts';
 import { refusalOf } from '../../../ml/rules/aggregation-rule.ts';
-import { takingPart } from '../../../protocols/round-commit/ledger.ts';
+import { countTakingPart } from '../../../protocols/round-commit/ledger.ts';
 import type { Evidence, WeightedUpdate } from '../../../protocols/round-commit/messages.ts';
 import { hasQuorum, partsNow } from '../../../protocols/work-sharing/rules.ts';
 import { compute, record, reject, send } from '../../define.ts';
@@ -70,7 +70,7 @@ export const takeOffer = step((draft, event) => {
   const { from, message } = event;
   if (!draft.context.agreement.members.includes(from)) return void draft.commands.push(reject('foreignMember', { from }));
   if (!leads(draft.context)) return;
-  const part: OfferedPart = { ...message, node: from };
+  const part: OfferedPart = { node: from, ...message };
   const now = timeOf(draft.context);
   const isOfNext = partsNow([part], { ...now, round: now.round + 1 }).length > 0;
   if (!isOfNext && partsNow([part], now).length === 0) draft.commands.push(reject('latePart', { from, round: message.round }));
@@ -83,12 +83,12 @@ export const takeOffer = step((draft, event) => {
 const updatesIn = ({ counted }: OfferedPart): readonly { readonly worker: NodeId; readonly update: string }[] =>
   counted.map(({ worker, digest }) => ({ worker, update: digest }));
 
-const countedIn = (parts: readonly OfferedPart[]): number => parts.reduce((sum, part) => sum + updatesIn(part).length, 0);
+const countedIn = (parts: readonly OfferedPart[]): number => parts.reduce((sum, part) => sum + part.counted.length, 0);
 
 /** Whether the parts that are in close the round among those who take part, and the rule can serve so few. */
 function makeQuorum({ ledger, options }: AggregatorContext, parts: readonly OfferedPart[]): boolean {
   const counted = countedIn(parts);
-  return hasQuorum(counted, takingPart(ledger).length, options.quorum) && refusalOf(options.aggregate, counted) === undefined;
+  return hasQuorum(counted, countTakingPart(ledger), options.quorum) && refusalOf(options.aggregate, counted) === undefined;
 }
 
 /** The updates of parts, for a rule that is no sum; undefined while one is on its way. */
@@ -104,8 +104,9 @@ function canMerge(context: AggregatorContext, parts: readonly OfferedPart[]): bo
 /** Whether every serving member has offered a complete part, and together they are enough. */
 export const roundIsComplete = ({ context }: Step): boolean => {
   if (context.ledger.stopReason !== null || context.stopReason !== null) return false;
-  const parts = offeredParts(context);
   const { serving } = context.agreement.bulletin;
+  if (context.parts.rows.length < serving.length) return false;
+  const parts = offeredParts(context);
   return parts.length === serving.length && parts.every(({ complete }) => complete) && canMerge(context, parts);
 };
 
@@ -125,7 +126,7 @@ const noData = 'no worker was given data to learn from';
 /** Why those who take part are too few for any round; undefined while they are not. */
 function tooFewLeft({ ledger, options }: AggregatorContext): string | undefined {
   const hadNoData = ledger.workers.length > 0 && ledger.workers.every(({ removed }) => removed === 'emptyShare');
-  return hadNoData ? noData : refusalOf(options.aggregate, takingPart(ledger).length);
+  return hadNoData ? noData : refusalOf(options.aggregate, countTakingPart(ledger));
 }
 
 /** The round's time is over: asks for what there is. */
@@ -138,7 +139,7 @@ export const requestParts = step((draft) => {
   const refusal = tooFewLeft(draft.context);
   patch(draft, { requests: attempt, overdue: true, ...(refusal === undefined ? {} : { stopReason: refusal }) });
   const attendance = countedIn(offeredParts(draft.context));
-  if (!overdue) draft.commands.push(record('round-overdue', { round, attendance, admitted: takingPart(ledger).length }));
+  if (!overdue) draft.commands.push(record('round-overdue', { round, attendance, admitted: countTakingPart(ledger) }));
   for (const member of bulletin.serving) {
     if (member === self) patch(draft, { requested: { term, round: openRound, attempt } });
     else draft.commands.push(send(member, { kind: 'PartRequested', term, version: bulletin.version, round, attempt }));
@@ -183,7 +184,7 @@ export const proposeRound = step((draft, event) => {
   const updates = parts.flatMap(updatesIn);
   draft.commands.push(record('round-proposed', { round, complete: !draft.context.overdue, updates }));
   const model = { digest: weights.blob, bytes: weights.bytes };
-  const admitted = takingPart(draft.context.ledger).length;
+  const admitted = countTakingPart(draft.context.ledger);
   patch(draft, { merging: null });
   compareClaims(draft, round, evidence);
   proposeDecree(draft, { kind: 'roundClosed', round, model, attendance: updates.length, admitted }, evidence, weights);
@@ -218,7 +219,7 @@ export const nothingIsProposed = ({ context }: Step): boolean =>
 function isAbandoned(context: AggregatorContext): boolean {
   const { ledger, options, openRound } = context;
   if (options.roundTimeout !== null || openRound !== ledger.round + 1 || ledger.workers.length === 0) return false;
-  return takingPart(ledger).length === 0 && !isProposed(context, ({ kind }) => kind === 'workersAdmitted');
+  return countTakingPart(ledger) === 0 && !isProposed(context, ({ kind }) => kind === 'workersAdmitted');
 }
 
 /** Whether the training is to end before its last round: a client asked, nothing can go on, or no worker is left. */
@@ -236,7 +237,7 @@ export const proposeStop = step((draft) => {
 /** Too few workers have come in time. At the beginning it waits for more; where all have left, the training is over. */
 export const noteAbandoned = step((draft) => {
   const { ledger } = draft.context;
-  const everybodyLeft = ledger.workers.length > 0 && takingPart(ledger).length === 0;
+  const everybodyLeft = ledger.workers.length > 0 && countTakingPart(ledger) === 0;
   if (!everybodyLeft || enoughApplied({ context: draft.context })) return;
   const reason = 'everybody who took part has left, and too few have come since';
   patch(draft, { stopReason: tooFewLeft(draft.context) === noData ? noData : reason });

@@ -11,14 +11,17 @@
 import { ed25519Pure } from '../../../crypto/ed25519.ts';
 import { present } from '../../../kernel/assert.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
+import { takesPart } from '../../../protocols/round-commit/ledger.ts';
 import type { CountedUpdate, Evidence } from '../../../protocols/round-commit/messages.ts';
 import { isSignedBy } from '../../../protocols/signed-frames.ts';
 import type { SignedFrame } from '../../../protocols/signed-frames.ts';
 import type { RemovalRequested } from '../../../protocols/work-sharing/messages.ts';
 import { areEquivocal, statementOf } from '../../../protocols/work-sharing/rules.ts';
 import { record, reject, send } from '../../define.ts';
+import { findRow, putRow } from '../roster-tree.ts';
 import { rowOf, withRow } from '../roster.ts';
 import { isProposed, proposeDecree } from './agreement.ts';
+import { withWorker } from './attendance.ts';
 import { leads, patch, step } from './context.ts';
 import type { AggregatorContext, Draft } from './context.ts';
 import { serverOf } from './dividing.ts';
@@ -28,7 +31,7 @@ type Reason = RemovalRequested['reason'];
 /** Asks the committee to remove a worker; repeated by `askAgainForRemovals` until it has. */
 export function askForRemoval(draft: Draft, worker: NodeId, reason: Reason, proof: readonly SignedFrame[]): void {
   const row = rowOf(draft.context.workers, worker);
-  if (row !== undefined) patch(draft, { workers: withRow(draft.context.workers, { ...row, leaving: reason }) });
+  if (row !== undefined) patch(draft, { workers: withWorker(draft.context.workers, { ...row, leaving: reason }) });
   const { leader, self } = draft.context.agreement;
   if (leads(draft.context)) proposeRemoval(draft, worker, reason);
   else if (leader !== null && leader !== self) draft.commands.push(send(leader, { kind: 'RemovalRequested', worker, reason, proof }));
@@ -36,7 +39,7 @@ export function askForRemoval(draft: Draft, worker: NodeId, reason: Reason, proo
 
 function proposeRemoval(draft: Draft, worker: NodeId, reason: Reason): void {
   const { ledger } = draft.context;
-  if (!ledger.workers.some((one) => one.worker === worker && one.removed === '')) return;
+  if (!takesPart(ledger, worker)) return;
   if (isProposed(draft.context, (decree) => decree.kind === 'workerRemoved' && decree.worker === worker)) return;
   proposeDecree(draft, { kind: 'workerRemoved', worker, reason });
 }
@@ -48,8 +51,7 @@ export function askAgainForRemovals(draft: Draft): void {
   }
   const { ledger, proofs } = draft.context;
   for (const { node, frames } of proofs.rows) {
-    const takesPart = ledger.workers.some(({ worker, removed }) => worker === node && removed === '');
-    if (takesPart) askForRemoval(draft, node, 'equivocation', frames);
+    if (takesPart(ledger, node)) askForRemoval(draft, node, 'equivocation', frames);
   }
 }
 
@@ -74,7 +76,7 @@ export function accuse(draft: Draft, worker: NodeId, frames: readonly SignedFram
   draft.commands.push(record('equivocation-proved', data));
   patch(draft, { proofs: withRow(draft.context.proofs, { node: worker, frames }) });
   const row = rowOf(draft.context.workers, worker);
-  if (row !== undefined) patch(draft, { workers: withRow(draft.context.workers, { ...row, update: 'refused' }) });
+  if (row !== undefined) patch(draft, { workers: withWorker(draft.context.workers, { ...row, update: 'refused' }) });
   askForRemoval(draft, worker, 'equivocation', frames);
 }
 
@@ -91,31 +93,28 @@ export const takeRemoval = step((draft, event) => {
 
 // As a witness, and as the server of a worker that has one.
 
-const takesPart = ({ ledger }: AggregatorContext, node: NodeId): boolean =>
-  ledger.workers.some(({ worker, removed }) => worker === node && removed === '');
-
 /** What a worker says to its witness about the update that it sent to another aggregator. */
 export const takeClaim = step((draft, event) => {
   if (event.type !== 'UpdateClaimed') return;
   const { from, message } = event;
-  if (!takesPart(draft.context, from)) return void draft.commands.push(reject('foreignClaim', { from }));
+  if (!takesPart(draft.context.ledger, from)) return void draft.commands.push(reject('foreignClaim', { from }));
   // Another member may be one round ahead of this one, but no more.
   const newest = draft.context.ledger.round + 2;
   if (message.round > newest) return void draft.commands.push(reject('futureClaim', { from, round: message.round }));
   const frame = present(event.signed, 'the signed frame of a claim');
   compareStatements(draft, from, frame);
-  const known = rowOf(draft.context.claims, from);
+  const known = findRow(draft.context.claims, from);
   if (known !== undefined && known.round > message.round) return;
-  patch(draft, { claims: withRow(draft.context.claims, { node: from, round: message.round, frame }) });
+  patch(draft, { claims: putRow(draft.context.claims, { node: from, round: message.round, frame }) });
   compareLateClaim(draft, from, message.round);
 });
 
 /** Holds a statement of a worker against all that it signed to this aggregator of this round and the last. */
 export function compareStatements(draft: Draft, worker: NodeId, frame: SignedFrame): void {
-  if (!takesPart(draft.context, worker)) return;
+  if (!takesPart(draft.context.ledger, worker)) return;
   const row = rowOf(draft.context.workers, worker);
   const taken = row === undefined || row.update === null || row.update === 'refused' ? undefined : row.update.frame;
-  const earlier = [taken, row?.previous ?? undefined, rowOf(draft.context.claims, worker)?.frame];
+  const earlier = [taken, row?.previous ?? undefined, findRow(draft.context.claims, worker)?.frame];
   const other = earlier.find((one) => one !== undefined && areEquivocal(one, frame));
   if (other !== undefined) accuse(draft, worker, [other, frame]);
 }
@@ -142,8 +141,8 @@ export function compareClaims(draft: Draft, round: number, evidence: Evidence): 
 }
 
 function compareClaim(draft: Draft, round: number, { worker, digest }: Counted): void {
-  const claim = rowOf(draft.context.claims, worker);
-  if (claim === undefined || claim.round !== round || statementOf(claim.frame)?.digest === digest) return;
+  const claim = findRow(draft.context.claims, worker);
+  if (claim === undefined || claim.round !== round || claim.frame.message['digest'] === digest) return;
   const server = serverOf(draft.context, worker)?.server;
   if (server === draft.context.agreement.self) compareStatements(draft, worker, claim.frame);
   else if (server !== undefined) draft.commands.push(send(server, { kind: 'ClaimReported', worker, round, claim: claim.frame }));

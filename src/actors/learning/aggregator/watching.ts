@@ -53,7 +53,7 @@ export const lookAround = step((draft) => {
   const { workers } = draft.context;
   const silent = workers.rows.filter((row) => isSilent(draft.context, row, draft.nowUs)).map(({ node }) => node);
   if (silent.length > 0) {
-    const suspect = (row: ServedWorker): ServedWorker => (silent.includes(row.node) ? { ...row, suspected: true } : row);
+    const suspect = (row: ServedWorker): ServedWorker => (isSilent(draft.context, row, draft.nowUs) ? { ...row, suspected: true } : row);
     patch(draft, { workers: mapRows(workers, suspect) });
     for (const worker of silent) draft.commands.push(record('worker-suspected', { worker }));
   }

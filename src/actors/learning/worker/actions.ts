@@ -13,7 +13,7 @@ import type { StoredShard, WorkerContext, WorkerEvent } from './context.ts';
 
 export const trainTask = 'learning/train';
 
-/** What an answer of an aggregator makes of earlier silence. */
+/** What an answer of an aggregator makes of earlier silence. It is spread last: V8 is slow to add fields to a copy. */
 const afterAnAnswer = { unheard: 0, wondering: false, avoided: [], redirects: 0 } as const;
 
 const toAggregator = ({ aggregator }: WorkerContext) => present(aggregator, 'the aggregator of a worker');
@@ -55,7 +55,7 @@ export const takeShare = act<WorkerContext, WorkerEvent>(({ context, event }) =>
   if (event.type !== 'JoinAccepted') return {};
   const { shard, samples, kept } = event.message;
   const held: StoredShard = { aggregator: event.from, shard: kept ? (context.held?.shard ?? null) : shard, samples };
-  return { context: { ...afterAnAnswer, held, aggregator: event.from } };
+  return { context: { held, aggregator: event.from, ...afterAnAnswer } };
 });
 
 export const saveShard = act<WorkerContext, WorkerEvent>(({ context }) => ({
@@ -67,7 +67,7 @@ export const confirm = act<WorkerContext, WorkerEvent>(({ context }) => {
   const { held, attempt } = context;
   const samples = present(held, 'the shard that was saved').samples;
   return {
-    context: { ...afterAnAnswer, attempt: 0 },
+    context: { attempt: 0, ...afterAnAnswer },
     commands: [record('shard-stored', { samples }), send(toAggregator(context), { kind: 'JoinConfirmed', attempt })],
   };
 });
@@ -90,7 +90,7 @@ export const tryAnew = act<WorkerContext, WorkerEvent>(() => ({ context: { redir
 export const confirmAgain = act<WorkerContext, WorkerEvent>(({ event }) => {
   if (event.type !== 'JoinAccepted') return {};
   return {
-    context: { ...afterAnAnswer, aggregator: event.from },
+    context: { aggregator: event.from, ...afterAnAnswer },
     commands: [send(event.from, { kind: 'JoinConfirmed', attempt: event.message.attempt })],
   };
 });
@@ -118,13 +118,13 @@ function tellFailure(context: WorkerContext): { context: WorkerContext; commands
 export const takeRound = act<WorkerContext, WorkerEvent>(({ event }) => {
   if (event.type !== 'RoundOpened') return {};
   const { round, weights, witness } = event.message;
-  const nothingYet = { update: null, failure: null, submitted: null, attempt: 0 };
-  return { context: { ...afterAnAnswer, aggregator: event.from, witness, round, weights, ...nothingYet } };
+  const aggregator = event.from;
+  return { context: { aggregator, witness, round, weights, update: null, failure: null, submitted: null, attempt: 0, ...afterAnAnswer } };
 });
 
 /** The round is known; another aggregator may serve this worker by now. */
 export const takeServer = act<WorkerContext, WorkerEvent>(({ event }) =>
-  event.type === 'RoundOpened' ? { context: { ...afterAnAnswer, aggregator: event.from, witness: event.message.witness } } : {});
+  event.type === 'RoundOpened' ? { context: { aggregator: event.from, witness: event.message.witness, ...afterAnAnswer } } : {});
 
 export const train = act<WorkerContext, WorkerEvent>(({ context }) => {
   const { options, weights, round, held, presence } = context;
@@ -161,7 +161,7 @@ export const submit = act<WorkerContext, WorkerEvent>(({ context, event }) => {
   const commands: IssuedCommand[] = [send(to, message)];
   if (witness !== null) commands.push(send(witness, { kind: 'UpdateClaimed', round, digest: update.blob, samples }));
   const transfer = sentNow(submitted?.to === to ? submitted : null, update.bytes, stampOf(event).mono);
-  return { context: { attempt: context.attempt + 1, submitted: { ...transfer, to } }, commands };
+  return { context: { attempt: context.attempt + 1, submitted: { to, ...transfer } }, commands };
 });
 
 /** The link that carried the update is gone, or has not taken it. */
@@ -172,7 +172,7 @@ export const noteReceipt = act<WorkerContext, WorkerEvent>(({ context, event }) 
   const { submitted, pace, round } = context;
   const isMeasured = submitted !== null && submitted.bytes > 0;
   const next = isMeasured ? paceAfter(pace, submitted, stampOf(event).mono) : pace;
-  return { context: { ...afterAnAnswer, answered: round, submitted: null, pace: next } };
+  return { context: { answered: round, submitted: null, pace: next, ...afterAnAnswer } };
 });
 
 /** Its aggregator has been silent for so long that another one may serve this worker. */

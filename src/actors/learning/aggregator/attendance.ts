@@ -1,0 +1,57 @@
+/**
+ * How far the workers of one aggregator are in the open round.
+ *
+ * The chart asks after every input. So that a heartbeat does not walk all workers, the answers are kept beside the newest
+ * roster and carried over when one row changes. They follow from the roster alone: any other roster is counted anew.
+ */
+import type { CountedUpdate } from '../../../protocols/round-commit/messages.ts';
+import { isAwaited } from '../../../protocols/work-sharing/rules.ts';
+import type { ServedWorker, TakenUpdate } from '../../../protocols/work-sharing/rules.ts';
+import { rowOf, withRow } from '../roster.ts';
+import type { Roster } from '../roster.ts';
+
+type Workers = Roster<ServedWorker>;
+
+interface Tally {
+  /** The rows that were counted. */
+  rows: readonly ServedWorker[];
+  awaited: number;
+  /** A list that is known to hold every update of the rows. */
+  allIn: readonly CountedUpdate[] | undefined;
+}
+
+/** By `place`, which rosters of the same workers share. */
+const tallies = new WeakMap<Workers['place'], Tally>();
+
+function tallyOf({ rows, place }: Workers): Tally {
+  let tally = tallies.get(place);
+  if (tally?.rows !== rows) tallies.set(place, (tally = { rows, awaited: rows.filter(isAwaited).length, allIn: undefined }));
+  return tally;
+}
+
+/** `withRow`, with the tally carried over. */
+export function withWorker(workers: Workers, row: ServedWorker): Workers {
+  const next = withRow(workers, row);
+  const tally = tallies.get(next.place);
+  if (tally?.rows !== workers.rows) return next;
+  const before = rowOf(workers, row.node)!;
+  tally.rows = next.rows;
+  tally.awaited += Number(isAwaited(row)) - Number(isAwaited(before));
+  if (row.update !== before.update) tally.allIn = undefined;
+  return next;
+}
+
+export const awaitsAny = (workers: Workers): boolean => tallyOf(workers).awaited > 0;
+
+export const hasUpdate = (row: ServedWorker): row is ServedWorker & { readonly update: TakenUpdate } =>
+  row.update !== null && row.update !== 'refused';
+
+/** Whether a part holds every update that is in: one of a worker that was admitted or came back since is not in it. */
+export function countsAllTaken(workers: Workers, counted: readonly CountedUpdate[]): boolean {
+  const tally = tallyOf(workers);
+  if (tally.allIn === counted) return true;
+  const held = new Set(counted.map(({ worker }) => worker));
+  if (workers.rows.some((row) => hasUpdate(row) && !held.has(row.node))) return false;
+  tally.allIn = counted;
+  return true;
+}

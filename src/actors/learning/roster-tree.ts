@@ -1,0 +1,83 @@
+/**
+ * A table that may hold all nodes of a network: a persistent B-tree whose leaves are rosters.
+ *
+ * Adding or replacing a row copies one path, where a roster copies all rows. A small tree is a roster.
+ */
+import { compareNodeIds } from '../../kernel/ids.ts';
+import type { NodeId } from '../../kernel/ids.ts';
+import { rememberedByIdentity } from '../../protocols/remembered.ts';
+import { rosterOf, rowOf, withRow } from './roster.ts';
+import type { Roster, Row } from './roster.ts';
+
+export type RosterTree<R extends Row> = Roster<R> | Branch<R>;
+
+interface Branch<R extends Row> {
+  readonly children: readonly RosterTree<R>[];
+  /** The first node of each child but the first. */
+  readonly borders: readonly NodeId[];
+  /** Rows of all children together. */
+  readonly size: number;
+}
+
+/** Rows of a leaf, and children of a branch. */
+const widthMax = 64;
+
+export const sizeOf = (tree: RosterTree<Row>): number => ('rows' in tree ? tree.rows.length : tree.size);
+
+/** All rows, in id order. */
+export function rowsIn<R extends Row>(tree: RosterTree<R>): readonly R[] {
+  return 'rows' in tree ? tree.rows : joined(tree.children.map(rowsIn));
+}
+
+const joined = <R>(lists: readonly (readonly R[])[]): readonly R[] => ([] as R[]).concat(...lists);
+
+/** A filter of rows that looks only at the leaves that have changed since it last saw a tree. */
+export function treeFilter<R extends Row>(isWanted: (row: R) => boolean): (tree: RosterTree<R>) => readonly R[] {
+  const filter = rememberedByIdentity((tree: RosterTree<R>): readonly R[] =>
+    'rows' in tree ? tree.rows.filter(isWanted) : joined(tree.children.map(filter)));
+  return filter;
+}
+
+export function findRow<R extends Row>(tree: RosterTree<R>, node: NodeId): R | undefined {
+  return 'rows' in tree ? rowOf(tree, node) : findRow(tree.children[childFor(tree, node)]!, node);
+}
+
+function childFor({ borders }: Branch<Row>, node: NodeId): number {
+  let low = 0;
+  let high = borders.length;
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if (compareNodeIds(borders[middle]!, node) <= 0) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
+/** The tree with this row in the place of its node's, or added. */
+export function putRow<R extends Row>(tree: RosterTree<R>, row: R): RosterTree<R> {
+  const next = putBelow(tree, row);
+  return isTooWide(next) ? branchOf(halvesOf(next)) : next;
+}
+
+/** The same, but the root may be one too wide. */
+function putBelow<R extends Row>(tree: RosterTree<R>, row: R): RosterTree<R> {
+  if ('rows' in tree) return withRow(tree, row);
+  const { children, borders, size } = tree;
+  const place = childFor(tree, row.node);
+  const child = putBelow(children[place]!, row);
+  if (isTooWide(child)) return branchOf(children.toSpliced(place, 1, ...halvesOf(child)));
+  return { children: children.with(place, child), borders, size: size + sizeOf(child) - sizeOf(children[place]!) };
+}
+
+const isTooWide = (tree: RosterTree<Row>): boolean => ('rows' in tree ? tree.rows : tree.children).length > widthMax;
+const firstNodeOf = (tree: RosterTree<Row>): NodeId => ('rows' in tree ? tree.rows[0]!.node : firstNodeOf(tree.children[0]!));
+
+function halvesOf<R extends Row>(tree: RosterTree<R>): readonly RosterTree<R>[] {
+  const half = widthMax / 2;
+  if ('rows' in tree) return [rosterOf(tree.rows.slice(0, half)), rosterOf(tree.rows.slice(half))];
+  return [branchOf(tree.children.slice(0, half)), branchOf(tree.children.slice(half))];
+}
+
+function branchOf<R extends Row>(children: readonly RosterTree<R>[]): Branch<R> {
+  return { children, borders: children.slice(1).map(firstNodeOf), size: children.reduce((sum, child) => sum + sizeOf(child), 0) };
+}

@@ -1,0 +1,6 @@
+/** The tasks of learning as roles offer them: their inputs are checked by closures, as messages are. */
+import type { TaskDefinition } from '../../kernel/tasks.ts';
+import { learningTasks } from '../../ml/tasks/tasks.ts';
+import { acceptanceOf } from '../../protocols/acceptance.ts';
+
+export const roleTasks: readonly TaskDefinition[] = learningTasks.map((task) => task.checkedBy(acceptanceOf));
