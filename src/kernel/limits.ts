@@ -31,8 +31,8 @@ export const limits = {
   microstepsPerStepMax: 1_000,
   /** Combinations of active states that are remembered of one compiled chart before it begins anew. */
   chartConfigurationsMax: 4_096,
-  /** Commands that one step may issue. */
-  commandsPerStepMax: 10_000,
+  /** Commands that one step may issue. An aggregator that catches up observes each worker's admission and removal in one. */
+  commandsPerStepMax: 65_536,
   /** Keyed records in one node's store. */
   recordsPerNodeMax: 4_096,
   /** Tasks that one node may have under way. */

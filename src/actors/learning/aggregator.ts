@@ -7,7 +7,7 @@ import { aggregatorAgreements, aggregatorChart } from './aggregator/chart.ts';
 import { defineRole } from '../define.ts';
 import { seatPoints } from '../raft/seat.ts';
 import { presencePoints } from './presence.ts';
-import { roleTasks } from './tasks.ts';
+import { aggregatorTasks } from './tasks.ts';
 
 export const aggregator = defineRole({
   name: 'aggregator',
@@ -17,7 +17,7 @@ export const aggregator = defineRole({
   protocols: [membershipProtocol, trainingProtocol, workSharingProtocol, roundCommitProtocol],
   knows: ['bootstrap', 'aggregator'],
   knowsKeysOf: ['worker'],
-  tasks: roleTasks,
+  tasks: aggregatorTasks,
   agreements: aggregatorAgreements,
   buggifyPoints: {
     ...seatPoints,

@@ -13,12 +13,14 @@
  * move for all when the number of workers changes; that is in the nature of `sorted` and `similarity`.
  */
 import * as Schema from 'effect/Schema';
+import { assert } from '../../kernel/assert.ts';
 import { childKey, drawWord, purposes, seedKey } from '../../kernel/draws.ts';
 import type { DrawKey } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
+import { inIdOrder } from '../../kernel/ids.ts';
 import type { Labels } from './dataset.ts';
 import { ownersByDirichlet } from './dirichlet-partition.ts';
-import { ownersByHash, placeAmong, rankWords, samplesOwned } from './sharding.ts';
+import { ownersByHash, rankWords } from './sharding.ts';
 import { permutation, streamOf } from '../streams.ts';
 
 /** The least and the largest concentration of `dirichlet`: below, one worker has all of a class; above, shares are equal. */
@@ -48,14 +50,27 @@ export interface Division {
 }
 
 /** The division that was asked for last: its shares are cut one after another. What it holds is a pure function of its name. */
-let latest: { readonly name: string; readonly owners: Uint32Array } | undefined;
+let latest: { readonly name: string; readonly shares: Shares } | undefined;
 
-/** Indices of the samples that `worker` holds, ascending; it must be one of the division's workers. */
+/** Indices of the samples that each worker holds, ascending. */
+type Shares = ReadonlyMap<NodeId, readonly number[]>;
+
+export function samplesOfShares(division: Division, data: Labels): Shares {
+  const workers = inIdOrder(division.workers);
+  const name = JSON.stringify([division.partition, division.seed, division.data, workers]);
+  if (latest?.name === name) return latest.shares;
+  const held = workers.map((): number[] => []);
+  const shares = new Map(workers.map((worker, place) => [worker, held[place]!]));
+  assert(shares.size === workers.length, 'each worker is named once');
+  ownersOf({ ...division, workers }, data).forEach((owner, sample) => held[owner]!.push(sample));
+  latest = { name, shares };
+  return shares;
+}
+
+/** The share of one of the division's workers. */
 export function samplesOfShare(division: Division, data: Labels, worker: NodeId): readonly number[] {
-  const { ordered, own } = placeAmong(division.workers, worker);
-  const name = JSON.stringify([division.partition, division.seed, division.data, ordered]);
-  if (latest?.name !== name) latest = { name, owners: ownersOf({ ...division, workers: ordered }, data) };
-  return samplesOwned(latest.owners, own);
+  assert(division.workers.includes(worker), `worker ${worker} is not among those that share the data`);
+  return samplesOfShares(division, data).get(worker)!;
 }
 
 /** The owner of each sample, as an index into the workers, which stand in id order. */

@@ -45,6 +45,11 @@ export const CutShardInput = Schema.Struct({
   worker: Schema.String,
 });
 
+const { worker: oneWorker, ...division } = CutShardInput.fields;
+
+/** `learning/cut-shards`: the same for several owners, so that a long list of workers is named once. Gives `{ shares }`. */
+export const CutShardsInput = Schema.Struct({ ...division, owners: Schema.Array(oneWorker).check(Schema.isMaxLength(limits.nodesMax)) });
+
 /** `learning/train`: gives `{ update, samples, loss }`. */
 export const TrainInput = Schema.Struct({
   model: Model,

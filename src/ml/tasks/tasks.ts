@@ -6,12 +6,13 @@
 import { forgeTask } from './forging-tasks.ts';
 import { applySumTask, inspectUpdatesTask, mergeSumsTask, mergeTask, sumUpdatesTask } from './merging-tasks.ts';
 import type { LearningTaskDefinition } from './task-definition.ts';
-import { cutShardTask, evaluateTask, firstWeightsTask, trainTask } from './training-tasks.ts';
+import { cutShardsTask, cutShardTask, evaluateTask, firstWeightsTask, trainTask } from './training-tasks.ts';
 
 /** All learning tasks. */
 export const learningTasks: readonly LearningTaskDefinition[] = [
   firstWeightsTask,
   cutShardTask,
+  cutShardsTask,
   trainTask,
   mergeTask,
   sumUpdatesTask,

@@ -7,6 +7,7 @@
 import type { BlobRef } from '../../kernel/blobs.ts';
 import { limits } from '../../kernel/limits.ts';
 import { TaskRefused } from '../../kernel/tasks.ts';
+import type { TaskContext } from '../../kernel/tasks.ts';
 import { flipLabels } from '../attacks/flipped-labels.ts';
 import { quadraticSamplesPerWorker, evaluateQuadratic, trainQuadratic } from '../models/quadratic.ts';
 import { encodeDataset, samplesInBytes, selectSamples } from '../data/dataset.ts';
@@ -17,10 +18,10 @@ import { isMergeable } from '../merging/merge.ts';
 import { forwardOperations, inputsOf, parameterCount } from '../models/models.ts';
 import type { Model } from '../models/models.ts';
 import { networkOf } from '../models/network.ts';
-import { samplesOfShare } from '../data/partitions.ts';
+import { samplesOfShares } from '../data/partitions.ts';
 import { readDataset, readVector } from './task-blobs.ts';
 import { defineLearningTask } from './task-definition.ts';
-import { CutShardInput, EvaluateInput, FirstWeightsInput, TrainInput } from './task-inputs.ts';
+import { CutShardInput, CutShardsInput, EvaluateInput, FirstWeightsInput, TrainInput } from './task-inputs.ts';
 import { trainNetwork } from '../training/training.ts';
 
 /** Samples of an encoded dataset by its length; the quadratic model counts as its usual number. */
@@ -60,17 +61,32 @@ export const cutShardTask = defineLearningTask({
   version: 2,
   input: CutShardInput,
   work: ({ train }) => train?.bytes ?? 1, // It copies bytes; one a floating-point operation is near enough.
-  run({ model, train, seed, partition, workers, worker }, context) {
-    if (!workers.includes(worker) || new Set(workers).size !== workers.length) {
-      throw new TaskRefused(`workers: each is named once, and ${worker} is among them`);
-    }
-    if (model.name === 'bowl') return { shard: null, samples: quadraticSamplesPerWorker };
-    const dataset = readDataset(model, train, 'training set', context);
-    const indices = samplesOfShare({ partition, seed, workers, data: train?.blob ?? '' }, dataset, worker);
-    if (indices.length === 0) return { shard: null, samples: 0 };
-    return { shard: context.write(encodeDataset(selectSamples(dataset, indices))), samples: indices.length };
-  },
+  run: (input, context) => sharesOf(input, [input.worker], context)[0]!,
 });
+
+export const cutShardsTask = defineLearningTask({
+  name: 'cut-shards',
+  version: 1,
+  input: CutShardsInput,
+  work: ({ train, owners }) => (train?.bytes ?? 0) + owners.length,
+  run: (input, context) =>
+    ({ shares: sharesOf(input, input.owners, context).map((share, place) => ({ worker: input.owners[place]!, ...share })) }),
+});
+
+function sharesOf(
+  { model, train, seed, partition, workers }: Omit<typeof CutShardInput.Type, 'worker'>, owners: readonly string[], context: TaskContext,
+): readonly { shard: BlobRef | null; samples: number }[] {
+  const named = new Set(workers);
+  const unfit = owners.find((owner) => !named.has(owner) || named.size !== workers.length);
+  if (unfit !== undefined) throw new TaskRefused(`workers: each is named once, and ${unfit} is among them`);
+  if (model.name === 'bowl') return owners.map(() => ({ shard: null, samples: quadraticSamplesPerWorker }));
+  const dataset = readDataset(model, train, 'training set', context);
+  const shares = samplesOfShares({ partition, seed, workers, data: train?.blob ?? '' }, dataset);
+  return owners.map((owner) => {
+    const indices = shares.get(owner)!;
+    return { shard: indices.length === 0 ? null : context.write(encodeDataset(selectSamples(dataset, indices))), samples: indices.length };
+  });
+}
 
 export const trainTask = defineLearningTask({
   name: 'train',

@@ -8,7 +8,7 @@ import type { Checkpoint, CrashVector, Entry } from './member.ts';
 /** Entries of one frame. */
 export const entriesPerFrameMax = 16;
 /** Members that replicate one log. */
-export const membersMax = 15;
+export const membersMax = 31;
 
 /** Would you vote for me in `term`? Asked without changing anything (dissertation §9.6). */
 export type PreVoteRequested = { kind: 'PreVoteRequested'; term: number; attempt: number; lastIndex: number; lastTerm: number };

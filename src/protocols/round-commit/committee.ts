@@ -39,9 +39,20 @@ const fieldsOf = (decree: Decree, evidence: Evidence | null, model: BlobRef | nu
  * frames that stay small.
  */
 function evidenceOf({ index, decree, evidence, model }: HeldEntry, commitIndex: number): EntriesAppended['evidence'] {
-  if (evidence !== null && (index > commitIndex || model === null)) return [{ index, evidence }];
+  if (evidence !== null && (index > commitIndex || model === null)) return [{ index, evidence: asSent(evidence) }];
   return namesModel(decree) && model !== null ? [{ index, evidence: { kind: 'model', model } }] : [];
 }
+
+/** Evidence without the rows that its lists hold. */
+function asSent(evidence: Evidence): Evidence {
+  if (evidence.kind === 'model' || evidence.lists === undefined) return evidence;
+  const { lists } = evidence;
+  if (evidence.kind === 'updates') return { kind: 'updates', updates: [], lists };
+  const { total, samples, parts } = evidence;
+  return { kind: 'sums', total, samples, parts, counted: [], lists };
+}
+
+const naming = (list: BlobRef | undefined): Pick<CheckpointState, 'list'> => (list === undefined ? {} : { list });
 
 export const committeeLog: LogContents<RoundCommitState> = {
   beside: { bulletin: { version: 0, serving: [] } },
@@ -76,12 +87,12 @@ export const committeeLog: LogContents<RoundCommitState> = {
   }),
   describeCheckpoint: ({ round }) => ({ round }),
 
-  split({ round, model, modelBefore, stopReason, workers }) {
-    return { header: { round, model, modelBefore, stopReason }, rows: rowsOf(workers) };
+  split({ round, model, modelBefore, stopReason, workers, list }) {
+    return { header: { round, model, modelBefore, stopReason, ...naming(list) }, rows: rowsOf(workers) };
   },
   joined(place, { header, rows }) {
-    const { round, model, modelBefore, stopReason } = header as unknown as CheckpointState;
-    return { ...place, round, model, modelBefore, workers: workersIn(rows), stopReason };
+    const { round, model, modelBefore, stopReason, list } = header as unknown as CheckpointState;
+    return { ...place, round, model, modelBefore, workers: workersIn(rows), stopReason, ...naming(list) };
   },
 };
 

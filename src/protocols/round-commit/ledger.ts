@@ -7,8 +7,8 @@
 import type { Value } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { HeldEntry } from './committee.ts';
-import { workersPerCheckpointMax } from './messages.ts';
 import type { AdmittedWorker, CheckpointState } from './messages.ts';
+import { workersMax } from './sizes.ts';
 
 export function firstLedger(): CheckpointState {
   return { index: 0, term: 0, round: 0, model: null, modelBefore: null, workers: [], stopReason: null };
@@ -68,7 +68,7 @@ function admit(before: Workers, workers: readonly NodeId[], among: number): Work
   let admitted = 0;
   for (const worker of workers) {
     const place = places.get(worker) ?? rows.length;
-    if (place < rows.length ? rows[place]!.removed !== 'left' : place >= workersPerCheckpointMax) continue;
+    if (place < rows.length ? rows[place]!.removed !== 'left' : place >= workersMax) continue;
     rows[place] = { worker, among, removed: '' };
     places.set(worker, place);
     admitted += 1;

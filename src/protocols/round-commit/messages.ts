@@ -13,6 +13,9 @@ import type { Checkpoint, Entry as RaftEntry } from '../raft/member.ts';
 import { entriesPerFrameMax, membersMax, raftMessages } from '../raft/messages.ts';
 import type { CheckpointSent as RaftCheckpointSent, EntriesAppended as RaftEntriesAppended, RaftMessage } from '../raft/messages.ts';
 import { largestModel, largestSum } from '../training/blob-sizes.ts';
+import { orList, workersPerCheckpointMax, workersPerFrameMax } from './sizes.ts';
+
+export { workersPerCheckpointMax, workersPerFrameMax };
 
 /** Workers that one decree admits: with their ids the record of an entry stays below 1 KiB. */
 export const workersPerDecreeMax = 32;
@@ -70,15 +73,22 @@ export type WeightedUpdate = { readonly worker: NodeId; readonly update: BlobRef
  * - `model`: the model itself, for a member that comes late: others have recomputed it.
  */
 export type Evidence =
-  | {
+  | Listed & {
       readonly kind: 'sums';
       readonly total: BlobRef;
       readonly samples: number;
       readonly parts: readonly CollectedPart[];
       readonly counted: readonly CountedUpdate[];
     }
-  | { readonly kind: 'updates'; readonly updates: readonly CountedUpdate[] }
+  | Listed & { readonly kind: 'updates'; readonly updates: readonly CountedUpdate[] }
   | { readonly kind: 'model'; readonly model: BlobRef };
+
+/** Where lists are blobs (sizes.ts), evidence travels with no rows and names the list of each part. */
+type Listed = {
+  readonly lists?: readonly BlobRef[];
+  /** Set by a member that has filled in the rows that it needs; never sent. */
+  readonly isRead?: true;
+};
 
 /** What a leader tells with every frame beside the log: who serves workers, in which version of that list. */
 export type Bulletin = { readonly version: number; readonly serving: readonly NodeId[] };
@@ -91,6 +101,8 @@ export type CheckpointState = Checkpoint & {
   readonly modelBefore: BlobRef | null;
   /** Every worker ever admitted, in the order of admission. */
   readonly workers: readonly AdmittedWorker[];
+  /** Where lists are blobs, Raft's checkpoint has no rows and names this list. A ledger always has its rows. */
+  readonly list?: BlobRef;
   readonly stopReason: string | null;
 };
 /** `among`: see workersAdmitted; `removed` is empty while the worker takes part. */
@@ -134,10 +146,12 @@ export const DecreeSchema = Schema.Union([
   Schema.Struct({ kind: Schema.Literal('trainingStopped'), reason: Schema.String.check(Schema.isMaxLength(512)) }),
 ]);
 
-/** Workers whose ids and digests fit into one frame of 64 KiB. */
-export const workersPerFrameMax = 400;
-/** Workers ever admitted: a checkpoint with so many rows fits into one frame, too. */
-export const workersPerCheckpointMax = 2 * workersPerFrameMax;
+export const CountedUpdateSchema = Schema.Struct({ worker: NodeIdSchema, digest: DigestSchema, samples: CountSchema });
+export const AdmittedWorkerSchema = Schema.Struct({
+  worker: NodeIdSchema, among: CountSchema, removed: Schema.String.check(Schema.isMaxLength(32)),
+});
+
+const lists = Schema.optionalKey(listOf(BlobRefSchema, membersMax));
 
 export const EvidenceSchema = Schema.Union([
   Schema.Struct({
@@ -148,11 +162,13 @@ export const EvidenceSchema = Schema.Union([
       Schema.Struct({ member: NodeIdSchema, life: CountSchema, samples: CountSchema, fingerprint: CountSchema }),
       membersMax,
     ),
-    counted: listOf(Schema.Struct({ worker: NodeIdSchema, digest: DigestSchema, samples: CountSchema }), workersPerFrameMax),
+    counted: listOf(CountedUpdateSchema, workersPerFrameMax),
+    lists,
   }),
   Schema.Struct({
     kind: Schema.Literal('updates'),
-    updates: listOf(Schema.Struct({ worker: NodeIdSchema, digest: DigestSchema, samples: CountSchema }), workersPerFrameMax),
+    updates: listOf(CountedUpdateSchema, workersPerFrameMax),
+    lists,
   }),
   Schema.Struct({ kind: Schema.Literal('model'), model: BlobRefSchema }),
 ]);
@@ -163,13 +179,11 @@ export const roundCommitMessages = raftMessages({
     round: CountSchema,
     model: Schema.NullOr(BlobRefSchema),
     modelBefore: Schema.NullOr(BlobRefSchema),
-    workers: listOf(
-      Schema.Struct({ worker: NodeIdSchema, among: CountSchema, removed: Schema.String.check(Schema.isMaxLength(32)) }),
-      workersPerCheckpointMax,
-    ),
+    workers: listOf(AdmittedWorkerSchema, workersPerCheckpointMax),
+    list: Schema.optionalKey(BlobRefSchema),
     stopReason: Schema.NullOr(Schema.String.check(Schema.isMaxLength(512))),
   },
   announced: { bulletin: Schema.Struct({ version: CountSchema, serving: listOf(NodeIdSchema, membersMax) }) },
   sentWith: { evidence: listOf(Schema.Struct({ index: CountSchema, evidence: EvidenceSchema }), entriesPerFrameMax) },
-  largestBlob: { ofEntries: largestSum, ofCheckpoint: largestModel },
+  largestBlob: { ofEntries: orList(largestSum), ofCheckpoint: orList(largestModel) },
 });

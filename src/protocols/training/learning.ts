@@ -18,6 +18,7 @@ import type { Model, NetworkModel } from '../../ml/models/models.ts';
 import { alphaBounds } from '../../ml/data/partitions.ts';
 import type { Partition } from '../../ml/data/partitions.ts';
 import type { TableOptions } from '../../ml/data/table/reading.ts';
+import { quadraticSamplesPerWorker } from '../../ml/models/quadratic.ts';
 import { SafetensorsRefused } from '../../ml/models/safetensors-reader.ts';
 import { SectionRefused } from '../define.ts';
 import type { PrepareInput } from '../define.ts';
@@ -86,6 +87,8 @@ export interface LearningOptions {
   /** Both parts of the dataset; null for the quadratic model. */
   readonly train: BlobRef | null;
   readonly test: BlobRef | null;
+  /** What a worker of the quadratic model weighs, where that is less than usual. */
+  readonly samplesEach?: number;
 }
 
 /** Names of the files that a section asks for. */
@@ -141,12 +144,18 @@ export function prepareLearning(words: LearningWords, input: PrepareInput): Lear
   const [partition, rate] = [partitionOf(words), rateOf(words)];
   if (words.model === 'bowl') {
     const model: Model = { name: 'bowl', dimensions: words.dimensions };
-    return { model, partition, rate, start: startOf(words, model, input), train: null, test: null };
+    return { model, partition, rate, start: startOf(words, model, input), train: null, test: null, ...quadraticWeight(input) };
   }
   const { train, test } = loadParts(words, input);
   const model = modelFor(words, train);
   const start = startOf(words, model, input);
   return { model, partition, rate, start, train: input.write(encodeDataset(train)), test: input.write(encodeDataset(test)) };
+}
+
+/** Many workers of the quadratic model claim fewer samples each, so that a round can weigh them all. */
+function quadraticWeight({ counts }: PrepareInput): Pick<LearningOptions, 'samplesEach'> {
+  const samplesEach = Math.floor((mergedSamplesMax - 1) / (counts['worker'] ?? 1));
+  return samplesEach < quadraticSamplesPerWorker ? { samplesEach } : {};
 }
 
 function loadParts(words: LearningWords, { files, gunzip }: PrepareInput): DatasetSplit {

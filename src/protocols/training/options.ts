@@ -11,7 +11,7 @@ import type { AggregationRule } from '../../ml/rules/aggregation-rule.ts';
 import { SectionRefused } from '../define.ts';
 import type { PrepareInput, SectionDefinition } from '../define.ts';
 import { DurationUs, DurationUsOrOff, Off, Share, withDefault } from '../quantities.ts';
-import { workersPerFrameMax } from '../round-commit/messages.ts';
+import { workersMax } from '../round-commit/sizes.ts';
 import { aggregationAdvice, aggregationWords, refuseUnservable, ruleOf } from './aggregation.ts';
 import { learningAdvice, learningFiles, learningWords, notesOnData, prepareLearning, tableAdvice } from './learning.ts';
 import type { LearningOptions } from './learning.ts';
@@ -70,8 +70,8 @@ function refuseWhatCannotWork(words: Words, counts: PrepareInput['counts']): voi
     const needed = quorumOf(words.quorum, workers);
     throw new SectionRefused(`a quorum of ${needed} of ${workers} workers can never be met`, ['quorum']);
   }
-  if (workers > workersPerFrameMax) {
-    throw new SectionRefused(`a committee serves at most ${workersPerFrameMax} workers, and the scenario has ${workers}`, []);
+  if (workers > workersMax) {
+    throw new SectionRefused(`a committee serves at most ${workersMax} workers, and the scenario has ${workers}`, []);
   }
   refuseUnservable(words, workers);
   if (words.heartbeatEvery === null && words.suspectAt !== null) {

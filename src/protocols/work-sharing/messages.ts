@@ -9,8 +9,9 @@ import * as Schema from 'effect/Schema';
 import type { BlobRef } from '../../kernel/blobs.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { BlobRefSchema, CountSchema, defineMessage, DigestSchema, NodeIdSchema } from '../define.ts';
-import { workersPerFrameMax } from '../round-commit/messages.ts';
+import { CountedUpdateSchema, workersPerFrameMax } from '../round-commit/messages.ts';
 import type { CountedUpdate } from '../round-commit/messages.ts';
+import { orList } from '../round-commit/sizes.ts';
 import { SignedFrameSchema } from '../signed-frames.ts';
 import type { SignedFrame } from '../signed-frames.ts';
 import { largestModel, largestSum } from '../training/blob-sizes.ts';
@@ -35,6 +36,8 @@ export type PartOffered = {
   fingerprint: number;
   /** Which updates are in it. */
   counted: readonly CountedUpdate[];
+  /** The same as a blob, where lists are blobs (round-commit/sizes.ts): `counted` then travels empty. */
+  list?: BlobRef;
   /** How many of its workers have said that they cannot deliver, and why most of them; in a frame of its own, as theirs. */
   failed?: FailedWorkers;
 };
@@ -75,11 +78,12 @@ export const workSharingMessages = [
       samples: CountSchema,
       sum: Schema.NullOr(BlobRefSchema),
       fingerprint: CountSchema,
-      counted: listOf(Schema.Struct({ worker: NodeIdSchema, digest: DigestSchema, samples: CountSchema }), workersPerFrameMax),
+      counted: listOf(CountedUpdateSchema, workersPerFrameMax),
+      list: Schema.optionalKey(BlobRefSchema),
       failed: Schema.optionalKey(Schema.Struct({ workers: CountSchema, reason: WordsSchema })),
     },
     ['term', 'version', 'round', 'attempt'],
-    { largestBlob: largestSum },
+    { largestBlob: orList(largestSum) },
   ),
   defineMessage(
     'PartRequested',

@@ -15,18 +15,25 @@ import { applyEntry, changedWorkers } from '../../../protocols/round-commit/ledg
 import type { HeldEntry, Outcome } from '../../../protocols/round-commit/committee.ts';
 import type { CheckpointState, Decree, Evidence, RoundCommitMessage } from '../../../protocols/round-commit/messages.ts';
 import type { BlobRef } from '../../../kernel/blobs.ts';
+import { workersPerCheckpointMax } from '../../../protocols/round-commit/sizes.ts';
 import { record } from '../../define.ts';
-import { adopt, leads, patch, seat, step } from './context.ts';
+import { adopt, isLarge, leads, patch, seat, step } from './context.ts';
 import type { AggregatorContext, Draft, Step } from './context.ts';
 import { openNextRound, redivide } from './dividing.ts';
 import { fetchUpdates, letGoOfUpdates } from './exchanging.ts';
 import { beginLeading, endLeading, hearMember, leadOn } from './leadership.ts';
+import { ledgerLags, readCheckpoint, writeCheckpoint } from './listing.ts';
 
 /** Takes a step of the protocol and does what follows from it. */
 export function settle(draft: Draft, outcome: Outcome): void {
   const before = draft.context;
   adopt(draft, outcome);
   followLeadership(draft, before);
+  followDecided(draft, before);
+}
+
+/** Brings the ledger up to what is decided, and the work up to the ledger. */
+export function followDecided(draft: Draft, before: AggregatorContext): void {
   applyDecided(draft);
   redivide(draft, before);
   openNextRound(draft);
@@ -53,7 +60,10 @@ function followLeadership(draft: Draft, before: AggregatorContext): void {
 /** Applies what is newly decided, in order. */
 function applyDecided(draft: Draft): void {
   const { checkpoint } = draft.context.agreement;
-  if (checkpoint.index > draft.context.ledger.index) patch(draft, { ledger: checkpoint });
+  if (ledgerLags(draft.context)) {
+    if (checkpoint.list !== undefined) return readCheckpoint(draft);
+    patch(draft, { ledger: checkpoint });
+  }
   for (const entry of committedAfter(draft.context.agreement, draft.context.ledger.index)) applyOne(draft, entry);
 }
 
@@ -87,7 +97,8 @@ function closeRound(draft: Draft): void {
   const { ledger, agreement, committee } = draft.context;
   const isTime = ledger.round % committee.checkpointEvery === 0 || buggify(draft.dice, 'checkpoint each round');
   if (isTime && agreement.savingCheckpoint === null) {
-    adopt(draft, saveCheckpoint(agreement, ledger));
+    if (isLarge(draft.context) || ledger.workers.length > workersPerCheckpointMax) writeCheckpoint(draft);
+    else adopt(draft, saveCheckpoint(agreement, ledger));
   }
   if (leads(draft.context)) leadOn(draft);
 }

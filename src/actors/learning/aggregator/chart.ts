@@ -30,6 +30,7 @@ import {
   noteAbandoned, nothingIsProposed, proposeBeginning, proposeRound, proposeStop, requestIsAnswered, requestParts, roundIsComplete,
   stopIsAsked, takeOffer,
 } from './leading.ts';
+import { isListing, noteUnlisted, takeList } from './listing.ts';
 import { takeClaim, takeRemoval, takeReport } from './removing.ts';
 import {
   evaluate, evaluationIsDue, isEvaluation, lastIsEvaluated, noteFailure, noteFollower, noteStop, noteWrongMerge, reportRound,
@@ -44,7 +45,7 @@ export function aggregatorSetup() {
     guards: {
       isReturning: stands('returning'), isFollower: stands('follower'), isAsking: stands('asking'),
       isCandidate: stands('candidate'), leadsNow, leadsNoMore,
-      restartsElectionWait, isCommitteeSave, isCutEvent, isPart, nothingIsMade, partIsDue,
+      restartsElectionWait, isCommitteeSave, isCutEvent, isListing, isPart, nothingIsMade, partIsDue,
       hasEntryToVerify, isVerification, nothingIsVerified,
       everybodyApplied, enoughApplied, somebodyTakesPart, isFirstWeights, isSettled, hasBegun, isStopped, isFinished,
       roundIsComplete, requestIsAnswered, isMerge, mergeAddsUp, nothingIsProposed, stopIsAsked,
@@ -69,7 +70,7 @@ export function aggregatorSetup() {
       restoreSeat, hearCommittee, standForElection, askWhereAllStand, beatAsLeader, takeSave, noteFailedSave, tryToSaveAgain,
       takeApplicant, takeConfirmation, takeShare, noteUncut, admitApplicants, hearHeartbeat, letGo, takeRemoval, lookAround,
       noteLostLink, takeUpdate, giveUpdates, takeUpdates, takeClaim, takeReport, makePart, takePart, giveUpPart, noteRequest,
-      beginVerifying, takeVerification, failVerification,
+      beginVerifying, takeVerification, failVerification, takeList, noteUnlisted,
       computeFirstWeights, proposeBeginning, takeOffer, requestParts, merge, noteAbandoned, proposeRound, proposeStop,
       noteFollower, welcomeFollower, sendToLeader, tellStarted, evaluate, reportRound, tellAllFinished, tellFinished,
       tellAllStopped, tellStopped, noteStop, noteFailure, noteWrongMerge,
@@ -266,8 +267,8 @@ export function aggregatorChart() {
       linkDown: { actions: 'noteLostLink' },
       sendRefused: { actions: 'noteLostLink' },
       saved: { guard: 'isCommitteeSave', actions: 'takeSave' },
-      computed: { guard: 'isCutEvent', actions: 'takeShare' },
-      computeFailed: { guard: 'isCutEvent', actions: 'noteUncut' },
+      computed: [{ guard: 'isCutEvent', actions: 'takeShare' }, { guard: 'isListing', actions: 'takeList' }],
+      computeFailed: [{ guard: 'isCutEvent', actions: 'noteUncut' }, { guard: 'isListing', actions: 'noteUnlisted' }],
     },
     states: {
       presence: presenceRegion<AggregatorContext, AggregatorEvent>(),

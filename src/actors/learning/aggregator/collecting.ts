@@ -9,6 +9,8 @@ import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { assert, present } from '../../../kernel/assert.ts';
 import { deviceFailed } from '../../../kernel/tasks.ts';
+import type { CountedUpdate } from '../../../protocols/round-commit/messages.ts';
+import { countedLists } from '../../../protocols/round-commit/worker-lists.ts';
 import { weightOf } from '../../../protocols/training/rules.ts';
 import type { PartOffered } from '../../../protocols/work-sharing/messages.ts';
 import { failedAmong, faultOfUpdate, isAcknowledged, isTaken } from '../../../protocols/work-sharing/rules.ts';
@@ -17,8 +19,8 @@ import type { SignedFrame } from '../../../protocols/signed-frames.ts';
 import { compute, record, reject, send } from '../../define.ts';
 import { rowOf, withRow } from '../roster.ts';
 import { awaitsAny, countsAllTaken, hasUpdate } from './attendance.ts';
-import { isOver, leads, patch, step } from './context.ts';
-import type { AggregatorContext, Draft, Step } from './context.ts';
+import { isLarge, isOver, leads, patch, step } from './context.ts';
+import type { AggregatorContext, Draft, Step, Summed } from './context.ts';
 import { knowing } from './dividing.ts';
 import { hold } from './exchanging.ts';
 import { redirect, update } from './joining.ts';
@@ -105,21 +107,28 @@ export const makePart = step((draft) => {
   draft.commands.push(compute(task, making.key, { model: options.model, seed: options.seed, round, updates }));
 });
 
-type Summed = {
-  readonly sum?: BlobRef | null;
-  readonly samples?: number;
-  readonly fingerprint?: number;
-  readonly counted: readonly NodeId[];
-  readonly refused: readonly { readonly worker: NodeId; readonly reason: string }[];
-};
-
 export const isPart = ({ context, event }: Step): boolean =>
   (event.type === 'computed' || event.type === 'computeFailed') && event.key === context.making?.key;
 export const nothingIsMade = ({ context }: Step): boolean => context.making === null;
 
 export const takePart = step((draft, event) => {
-  if (event.type === 'computed') offer(draft, event.result as unknown as Summed);
+  if (event.type !== 'computed') return;
+  const making = present(draft.context.making, 'what a part is made for');
+  if (making.summed !== undefined) return offer(draft, making.summed, (event.result as { readonly list: BlobRef }).list);
+  const summed = event.result as unknown as Summed;
+  if (!isLarge(draft.context) || summed.counted.length === 0) return offer(draft, summed);
+  patch(draft, { making: { ...making, summed } });
+  draft.commands.push(compute(countedLists.write.name, making.key, { rows: updatesOf(draft.context, summed.counted) }));
 });
+
+/** The updates that these workers have in the open round. */
+function updatesOf({ workers }: AggregatorContext, counted: readonly NodeId[]): readonly CountedUpdate[] {
+  const inSum = new Set(counted);
+  return workers.rows
+    .filter(hasUpdate)
+    .filter(({ node }) => inSum.has(node))
+    .map(({ node, update: taken }) => ({ worker: node, digest: taken.update.blob, samples: taken.samples }));
+}
 
 /**
  * A part could not be made. Unless the device alone failed, and another try may do it, what the part was made of is
@@ -137,7 +146,7 @@ export const giveUpPart = step((draft, event) => {
 });
 
 /** Offers what was made to the leader, unless it belongs to another time by now. */
-function offer(draft: Draft, { sum = null, samples = 0, fingerprint = 0, counted, refused }: Summed): void {
+function offer(draft: Draft, { sum = null, samples = 0, fingerprint = 0, counted, refused }: Summed, list?: BlobRef): void {
   const making = present(draft.context.making, 'what a part is made for');
   patch(draft, { making: null });
   const { agreement, openRound } = draft.context;
@@ -145,17 +154,15 @@ function offer(draft: Draft, { sum = null, samples = 0, fingerprint = 0, counted
   if (making.term !== term || making.version !== bulletin.version || making.round !== openRound) return;
   for (const { worker, reason } of refused) refuse(draft, worker, reason);
   // The sum still contains the update of a worker that was refused meanwhile, so another sum is made without it.
-  const standing = draft.context.workers.rows.filter(hasUpdate);
-  const inSum = new Set(counted);
-  const taken = standing.filter(({ node }) => inSum.has(node));
-  if (taken.length < inSum.size) return;
-  const complete = isComplete(draft.context) && standing.length === taken.length;
+  const taken = updatesOf(draft.context, counted);
+  if (taken.length < counted.length) return;
+  const complete = isComplete(draft.context) && draft.context.workers.rows.filter(hasUpdate).length === taken.length;
   const part: PartOffered = {
     kind: 'PartOffered', term, version: making.version, round: making.round, attempt: making.attempt, life: agreement.life,
     complete, samples, sum, fingerprint,
-    counted: taken.map((row) => ({ worker: row.node, digest: row.update.update.blob, samples: row.update.samples })),
+    ...(list === undefined ? { counted: taken } : { counted: [], list }),
   };
-  const offered = { node: agreement.self, ...part };
+  const offered = { node: agreement.self, ...part, counted: taken };
   const offers = draft.context.offers.filter(({ round }) => round === making.round);
   patch(draft, { offered, offers: [...offers, { round: making.round, samples, fingerprint }] });
   const failed = failedAmong(draft.context.workers.rows);

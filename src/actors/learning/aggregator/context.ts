@@ -19,6 +19,7 @@ import { firstLedger } from '../../../protocols/round-commit/ledger.ts';
 import type { CheckpointState, RoundCommitMessage } from '../../../protocols/round-commit/messages.ts';
 import { committeeOptionsOf } from '../../../protocols/round-commit/options.ts';
 import type { CommitteeOptions } from '../../../protocols/round-commit/options.ts';
+import { listsAreBlobs } from '../../../protocols/round-commit/sizes.ts';
 import type { SignedFrame } from '../../../protocols/signed-frames.ts';
 import type { TrainingMessage } from '../../../protocols/training/messages.ts';
 import { declaredCount, trainingOptionsOf } from '../../../protocols/training/options.ts';
@@ -40,8 +41,18 @@ export type Applicant = { readonly node: NodeId; readonly attempt: number };
 export type WatchedMember = { readonly node: NodeId; readonly pulse: Pulse; readonly suspected: boolean };
 /** What a worker said to this aggregator as its witness, for one round. */
 export type Claim = { readonly node: NodeId; readonly round: number; readonly frame: SignedFrame };
-/** A part as the leader holds it. */
-export type OfferedPart = PartOffered & { readonly node: NodeId };
+/** A part as the leader holds it. `reading` is the key of the task that reads its list, while one does. */
+export type OfferedPart = PartOffered & { readonly node: NodeId; readonly reading?: string | null };
+/** What a task made of a member's updates. */
+export type Summed = {
+  readonly sum?: BlobRef | null;
+  readonly samples?: number;
+  readonly fingerprint?: number;
+  readonly counted: readonly NodeId[];
+  readonly refused: readonly { readonly worker: NodeId; readonly reason: string }[];
+};
+/** A checkpoint without its rows, and the key of the task that writes or reads them. */
+export type ListedCheckpoint = { readonly key: string; readonly checkpoint: CheckpointState };
 /** A request for updates that is under way; its attempt is 0 until it is sent. */
 export type Fetch = {
   readonly node: NodeId;
@@ -83,6 +94,8 @@ export interface AggregatorContext extends WithPresence {
     readonly version: number;
     readonly round: number;
     readonly attempt: number;
+    /** The sum, while the list of its updates is written as a blob. */
+    readonly summed?: Summed;
   } | null;
   /** Counts tasks, so that no two under way have one key. */
   readonly attempts: number;
@@ -96,6 +109,9 @@ export interface AggregatorContext extends WithPresence {
   readonly proofs: Roster<Proof>;
   /** The entry that is being recomputed; null while none is. */
   readonly verifying: { readonly index: number; readonly term: number; readonly key: string } | null;
+  /** Only where lists are blobs: the checkpoints whose lists of workers are being written and read. */
+  readonly writing?: ListedCheckpoint | null;
+  readonly reading?: ListedCheckpoint | null;
 
   // As the leader.
   readonly applicants: RosterTree<Applicant>;
@@ -171,6 +187,8 @@ export const seat = seatGuards<AggregatorContext>(({ agreement }) => agreement);
 
 /** Whether this member leads the committee. */
 export const leads = ({ agreement }: AggregatorContext): boolean => agreement.standing === 'leader';
+/** Whether the training has more workers than a frame can name. */
+export const isLarge = ({ declaredWorkers }: AggregatorContext): boolean => listsAreBlobs(declaredWorkers);
 /** Whether the training has been decided to be over. */
 export const isOver = ({ ledger, options }: AggregatorContext): boolean =>
   ledger.stopReason !== null || ledger.round >= options.rounds;

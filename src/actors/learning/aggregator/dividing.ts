@@ -11,17 +11,17 @@ import type { Micros } from '../../../kernel/time.ts';
 import { firstPulse } from '../../../protocols/membership/suspicion.ts';
 import { admissionOf, changedWorkers, countTakingPart, takesPart, takingPart } from '../../../protocols/round-commit/ledger.ts';
 import type { CheckpointState } from '../../../protocols/round-commit/messages.ts';
-import { workersPerFrameMax } from '../../../protocols/round-commit/messages.ts';
 import { isUnderWay, lostWithLink, paceAfter, sentNow } from '../../../protocols/training/transfers.ts';
 import { membersFor, workersOf } from '../../../protocols/work-sharing/rules.ts';
 import type { ServedWorker } from '../../../protocols/work-sharing/rules.ts';
 import { compute, record, send } from '../../define.ts';
 import { mapRows, rosterOf, rowOf } from '../roster.ts';
 import { awaitsAny, withWorker } from './attendance.ts';
-import { isOver, leads, patch, step } from './context.ts';
+import { isLarge, isOver, leads, patch, step } from './context.ts';
 import type { AggregatorContext, Draft } from './context.ts';
 
 export const cutTask = 'learning/cut-shard';
+export const cutManyTask = 'learning/cut-shards';
 
 /** Shares that are cut at one time; well below what one node may have under way. */
 const cutsMax = 64;
@@ -43,7 +43,7 @@ export function redivide(draft: Draft, before: AggregatorContext): void {
   const sameList = dividedBy.term === given.term && dividedBy.version === given.version;
   if (bulletin.serving.length === 0 || (sameList && ledger.workers === before.ledger.workers)) return;
   // Thousands of workers are admitted by hundreds of entries, of which each concerns a few.
-  const candidates = sameList && ledger.workers.length > workersPerFrameMax ? servedOrNew(draft.context, before) : takingPart(ledger);
+  const candidates = sameList && isLarge(draft.context) ? servedOrNew(draft.context, before) : takingPart(ledger);
   const served = workersOf(agreement.self, candidates, bulletin.serving);
   const rows = served.map((node) => rowOf(draft.context.workers, node) ?? newlyServed(draft, node, !takesPart(before.ledger, node)));
   const taken = rows.filter(({ node }) => rowOf(draft.context.workers, node) === undefined && takesPart(before.ledger, node));
@@ -72,6 +72,7 @@ function newlyServed({ context, nowUs }: Draft, node: NodeId, fresh: boolean): S
 export function cutShares(draft: Draft): void {
   const { ledger, options, workers } = draft.context;
   if (!workers.rows.some(({ cut }) => cut === 'wanted')) return;
+  if (isLarge(draft.context)) return cutTogether(draft);
   const { model, train, seed, partition } = options;
   let underWay = draft.context.workers.rows.filter(({ cut }) => cut === 'underWay').length;
   for (const row of draft.context.workers.rows) {
@@ -83,6 +84,21 @@ export function cutShares(draft: Draft): void {
     draft.commands.push(compute(cutTask, cutKey(row.node, attempts), input));
   }
 }
+
+/** A task names all workers of a division, so a large training cuts the shares of one division by one task, and one at a time. */
+function cutTogether(draft: Draft): void {
+  const { ledger, options: { model, train, seed, partition }, workers } = draft.context;
+  const among = workers.rows.find((row) => row.cut === 'wanted' && row.among <= ledger.workers.length)?.among;
+  if (among === undefined || workers.rows.some(isBeingCut)) return;
+  const next = mapRows(workers, (row): ServedWorker => (row.cut === 'wanted' && row.among === among ? { ...row, cut: 'underWay' } : row));
+  const attempts = draft.context.attempts + 1;
+  patch(draft, { attempts, workers: next });
+  const owners = next.rows.filter(isBeingCut).map(({ node }) => node);
+  const input = { model, train, seed, partition, workers: divisionOf(ledger, among), owners };
+  draft.commands.push(compute(cutManyTask, `shares-${attempts}`, input));
+}
+
+export const isBeingCut = ({ cut, leaving }: ServedWorker): boolean => cut === 'underWay' && leaving === null;
 
 /** The workers among which the data are divided for a worker that was admitted as one of the first `among`. */
 function divisionOf(ledger: CheckpointState, among: number): readonly NodeId[] {

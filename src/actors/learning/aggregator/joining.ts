@@ -22,10 +22,11 @@ import { putRow, rowsIn, sizeOf } from '../roster-tree.ts';
 import { rosterOf, rowOf } from '../roster.ts';
 import { proposeDecree } from './agreement.ts';
 import { withWorker } from './attendance.ts';
-import { leads, patch, step } from './context.ts';
+import { isLarge, leads, patch, step } from './context.ts';
 import type { AggregatorContext, Applicant, Draft, Step } from './context.ts';
-import { cutShares, cutTask, knowing, openFor, serverOf, workerOfCut } from './dividing.ts';
+import { cutManyTask, cutShares, cutTask, isBeingCut, knowing, openFor, serverOf, workerOfCut } from './dividing.ts';
 import { takeFailure } from './failures.ts';
+import { ledgerLags } from './listing.ts';
 import { askForRemoval } from './removing.ts';
 
 /** Replaces what is known of a served worker. */
@@ -76,7 +77,16 @@ function refuseShare(draft: Draft, worker: NodeId, attempt: number): void {
 function apply(draft: Draft, from: NodeId, { attempt }: JoinRequested): void {
   if (!leads(draft.context)) return redirect(draft, from);
   patch(draft, { applicants: putRow(draft.context.applicants, { node: from, attempt }) });
-  if (countTakingPart(draft.context.ledger) > 0) admit(draft);
+  if (!isLarge(draft.context)) admitLate(draft);
+}
+
+/**
+ * Admits workers that came after the first ones. In a large training they wait until the leader next looks around,
+ * or each would have an entry of the log and a division of the data to itself.
+ */
+export function admitLate(draft: Draft): void {
+  const { context } = draft;
+  if (leads(context) && sizeOf(context.applicants) > 0 && countTakingPart(context.ledger) > 0 && !ledgerLags(context)) admit(draft);
 }
 
 /** Says who serves a worker, or who leads; nothing while neither is known. */
@@ -118,26 +128,34 @@ export const somebodyTakesPart = ({ context }: Step): boolean => countTakingPart
 
 // Shares.
 
-export const isCutEvent = ({ event }: Step): boolean =>
-  (event.type === 'computed' || event.type === 'computeFailed') && event.task === cutTask;
+const isCut = (task: string): boolean => task === cutTask || task === cutManyTask;
 
-/** A share was cut. A worker with an empty one has nothing to train on. */
+export const isCutEvent = ({ event }: Step): boolean =>
+  (event.type === 'computed' || event.type === 'computeFailed') && isCut(event.task);
+
+type Share = Pick<ServedWorker, 'shard' | 'samples'>;
+type Shares = { readonly shares: readonly (Share & { readonly worker: NodeId })[] };
+
+/** Shares were cut. A worker with an empty one has nothing to train on. */
 export const takeShare = step((draft, event) => {
   if (event.type !== 'computed') return;
-  const row = rowOf(draft.context.workers, workerOfCut(event.key));
-  if (row !== undefined && row.cut === 'underWay') {
-    const { shard, samples } = event.result as unknown as Pick<ServedWorker, 'shard' | 'samples'>;
-    update(draft, { ...row, cut: 'known', shard, samples });
-    if (samples === 0) {
-      refuseShare(draft, row.node, row.asked?.attempt ?? 0);
-      dismiss(draft, row.node);
-    } else {
-      tellShare(draft, row.node);
-      openFor(draft, row.node);
-    }
-  }
+  if (event.task === cutManyTask) for (const share of (event.result as Shares).shares) giveShare(draft, share.worker, share);
+  else giveShare(draft, workerOfCut(event.key), event.result as Share);
   cutShares(draft);
 });
+
+function giveShare(draft: Draft, worker: NodeId, { shard, samples }: Share): void {
+  const row = rowOf(draft.context.workers, worker);
+  if (row === undefined || row.cut !== 'underWay') return;
+  update(draft, { ...row, cut: 'known', shard, samples: draft.context.options.samplesEach ?? samples });
+  if (samples === 0) {
+    refuseShare(draft, worker, row.asked?.attempt ?? 0);
+    dismiss(draft, worker);
+  } else {
+    tellShare(draft, worker);
+    openFor(draft, worker);
+  }
+}
 
 /** A worker has nothing to train on: no round waits for it from now on, and the committee is to forget it. */
 function dismiss(draft: Draft, worker: NodeId): void {
@@ -151,16 +169,16 @@ function dismiss(draft: Draft, worker: NodeId): void {
  */
 export const noteUncut = step((draft, event) => {
   if (event.type !== 'computeFailed') return;
-  const worker = workerOfCut(event.key);
-  assert(event.task === cutTask, 'another task failed than one that cuts a share');
-  draft.commands.push(record('task-failed', { task: cutTask, worker, reason: event.reason }));
-  if (event.reason === deviceFailed) {
+  const { task, key, reason } = event;
+  assert(isCut(task), 'another task failed than one that cuts a share');
+  const owners = task === cutTask ? [workerOfCut(key)] : draft.context.workers.rows.filter(isBeingCut).map(({ node }) => node);
+  for (const worker of owners) {
+    draft.commands.push(record('task-failed', { task, worker, reason }));
     const row = rowOf(draft.context.workers, worker);
-    if (row !== undefined && row.cut === 'underWay') update(draft, { ...row, cut: 'wanted' });
-    return;
+    if (reason !== deviceFailed) dismiss(draft, worker);
+    else if (row?.cut === 'underWay') update(draft, { ...row, cut: 'wanted' });
   }
-  dismiss(draft, worker);
-  cutShares(draft);
+  if (reason !== deviceFailed) cutShares(draft);
 });
 
 /** A worker has its share on disk and takes part from now on. */

@@ -21,6 +21,7 @@ import { fetchUpdates, heldUpdates } from './exchanging.ts';
 import { noteFailedWorkers } from './failures.ts';
 import { enoughApplied } from './joining.ts';
 import { offeredParts, timeOf } from './leadership.ts';
+import { isUnread, readParts } from './listing.ts';
 import { firstWeightsTask, mergeTask } from './verifying.ts';
 import { compareClaims } from './removing.ts';
 
@@ -75,6 +76,7 @@ export const takeOffer = step((draft, event) => {
   const isOfNext = partsNow([part], { ...now, round: now.round + 1 }).length > 0;
   if (!isOfNext && partsNow([part], now).length === 0) draft.commands.push(reject('latePart', { from, round: message.round }));
   else patch(draft, { parts: withRow(draft.context.parts, part) });
+  readParts(draft);
   noteFailedWorkers(draft);
   fetchUpdates(draft);
 });
@@ -98,6 +100,7 @@ function updatesOf(context: AggregatorContext, parts: readonly OfferedPart[]): r
 
 /** Whether these parts can be merged now. */
 function canMerge(context: AggregatorContext, parts: readonly OfferedPart[]): boolean {
+  if (parts.some(isUnread)) return false;
   return makeQuorum(context, parts) && (context.options.aggregate.name === 'mean' || updatesOf(context, parts) !== undefined);
 }
 
@@ -191,13 +194,16 @@ export const proposeRound = step((draft, event) => {
 });
 
 function evidenceOf(parts: readonly OfferedPart[], { total, samples = 0 }: Omit<Merged, 'weights'>): Evidence {
-  if (total === undefined) return { kind: 'updates', updates: parts.flatMap(({ counted }) => counted) };
+  const lists = parts.map(({ list }) => list).filter((list) => list !== undefined);
+  const listed = lists.length === 0 ? {} : { lists, isRead: true as const };
+  if (total === undefined) return { kind: 'updates', updates: parts.flatMap(({ counted }) => counted), ...listed };
   return {
     kind: 'sums', total, samples,
     parts: parts
       .filter(({ sum }) => sum !== null)
       .map(({ node, life, samples: weight, fingerprint }) => ({ member: node, life, samples: weight, fingerprint })),
     counted: parts.flatMap(({ counted }) => counted),
+    ...listed,
   };
 }
 

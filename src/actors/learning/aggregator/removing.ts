@@ -13,6 +13,7 @@ import { present } from '../../../kernel/assert.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { takesPart } from '../../../protocols/round-commit/ledger.ts';
 import type { CountedUpdate, Evidence } from '../../../protocols/round-commit/messages.ts';
+import { logEntriesMax } from '../../../protocols/round-commit/sizes.ts';
 import { isSignedBy } from '../../../protocols/signed-frames.ts';
 import type { SignedFrame } from '../../../protocols/signed-frames.ts';
 import type { RemovalRequested } from '../../../protocols/work-sharing/messages.ts';
@@ -22,7 +23,7 @@ import { findRow, putRow } from '../roster-tree.ts';
 import { rowOf, withRow } from '../roster.ts';
 import { isProposed, proposeDecree } from './agreement.ts';
 import { withWorker } from './attendance.ts';
-import { leads, patch, step } from './context.ts';
+import { isLarge, leads, patch, step } from './context.ts';
 import type { AggregatorContext, Draft } from './context.ts';
 import { serverOf } from './dividing.ts';
 
@@ -40,6 +41,7 @@ export function askForRemoval(draft: Draft, worker: NodeId, reason: Reason, proo
 function proposeRemoval(draft: Draft, worker: NodeId, reason: Reason): void {
   const { ledger } = draft.context;
   if (!takesPart(ledger, worker)) return;
+  if (isLarge(draft.context) && draft.context.agreement.log.length >= logEntriesMax) return;
   if (isProposed(draft.context, (decree) => decree.kind === 'workerRemoved' && decree.worker === worker)) return;
   proposeDecree(draft, { kind: 'workerRemoved', worker, reason });
 }

@@ -7,16 +7,21 @@
  */
 import { assert, present } from '../../../kernel/assert.ts';
 import type { BlobRef } from '../../../kernel/blobs.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/tasks.ts';
 import { combineFingerprints } from '../../../ml/merging/fingerprint.ts';
-import type { ModelName } from '../../../protocols/round-commit/messages.ts';
+import type { CountedUpdate, ModelName } from '../../../protocols/round-commit/messages.ts';
 import type { HeldEntry } from '../../../protocols/round-commit/committee.ts';
-import { dispute, toVerify, verify } from '../../../protocols/round-commit/committee.ts';
+import { dispute, offerEvidence, toVerify, verify } from '../../../protocols/round-commit/committee.ts';
+import { takingPart } from '../../../protocols/round-commit/ledger.ts';
+import { countedLists } from '../../../protocols/round-commit/worker-lists.ts';
+import { membersFor } from '../../../protocols/work-sharing/rules.ts';
 import { compute, record } from '../../define.ts';
+import { rowsIn } from '../roster-tree.ts';
 import { settle } from './agreement.ts';
 import type { AggregatorContext, Draft, Step } from './context.ts';
 import { patch, step } from './context.ts';
-import { heldUpdates } from './exchanging.ts';
+import { fetchUpdates, heldUpdates } from './exchanging.ts';
 import { compareClaims } from './removing.ts';
 
 export const firstWeightsTask = 'learning/first-weights';
@@ -55,6 +60,11 @@ export const beginVerifying = step((draft) => {
   if (evidence?.kind === 'model') return conclude(draft, evidence.model, null);
   if (decree.kind === 'trainingBegun') return void draft.commands.push(compute(firstWeightsTask, key, { model, seed, start }));
   if (decree.kind !== 'roundClosed' || evidence === null) return;
+  if (evidence.lists !== undefined && evidence.isRead !== true) {
+    // A sum is recomputed without its rows: they are needed only of the workers that this member is a witness of.
+    const only = evidence.kind === 'sums' ? witnessedBy(context) : null;
+    return void draft.commands.push(compute(countedLists.read.name, key, { lists: evidence.lists, only }));
+  }
   const { weights, before } = modelsBefore(context, index);
   compareClaims(draft, decree.round, evidence);
   if (evidence.kind === 'updates') {
@@ -66,12 +76,30 @@ export const beginVerifying = step((draft) => {
   draft.commands.push(compute(applySumTask, key, { model, weights, seed, round: decree.round, total, samples }));
 });
 
+/** The workers whose claims this member has, or may still get. */
+function witnessedBy({ agreement: { self, bulletin }, claims, ledger }: AggregatorContext): readonly NodeId[] {
+  const claimed = new Set(rowsIn(claims).map(({ node }) => node));
+  return takingPart(ledger).filter((worker) => claimed.has(worker) || membersFor(worker, bulletin.serving)[1] === self);
+}
+
+/** The lists of the evidence are read: the entry is recomputed next, unless it was replaced meanwhile. */
+function takeRows(draft: Draft, rows: readonly CountedUpdate[]): void {
+  const { agreement, verifying } = draft.context;
+  patch(draft, { verifying: null });
+  const entry = agreement.log.find(({ index, term }) => index === verifying?.index && term === verifying.term);
+  if (entry === undefined || entry.evidence === null || entry.evidence.kind === 'model') return;
+  const filled = entry.evidence.kind === 'sums' ? { ...entry.evidence, counted: rows } : { ...entry.evidence, updates: rows };
+  patch(draft, { agreement: offerEvidence(agreement, entry.index, { ...filled, isRead: true }) });
+  fetchUpdates(draft);
+}
+
 export const isVerification = ({ context, event }: Step): boolean =>
   (event.type === 'computed' || event.type === 'computeFailed') && event.key === context.verifying?.key;
 export const nothingIsVerified = ({ context }: Step): boolean => context.verifying === null;
 
 export const takeVerification = step((draft, event) => {
   if (event.type !== 'computed') return;
+  if (event.task === countedLists.read.name) return takeRows(draft, (event.result as { readonly rows: readonly CountedUpdate[] }).rows);
   const { weights, fingerprint } = event.result as unknown as { weights: BlobRef; fingerprint?: number };
   conclude(draft, weights, fingerprint ?? null);
 });

@@ -4,15 +4,18 @@ import type { Micros } from '../../../kernel/time.ts';
 import { isSuspect, resumeAfterPause, watcherPauseUs } from '../../../protocols/membership/suspicion.ts';
 import type { Pulse } from '../../../protocols/membership/suspicion.ts';
 import { forgetUnverified, toVerify } from '../../../protocols/round-commit/committee.ts';
+import { logEntriesMax } from '../../../protocols/round-commit/sizes.ts';
 import type { ServedWorker } from '../../../protocols/work-sharing/rules.ts';
 import { record } from '../../define.ts';
 import { mapRows } from '../roster.ts';
 import { settle } from './agreement.ts';
 import type { AggregatorContext, Draft } from './context.ts';
-import { patch, step } from './context.ts';
+import { isLarge, patch, step } from './context.ts';
 import { cutShares, openNextRound, redivide } from './dividing.ts';
 import { fetchAgain, heldUpdates } from './exchanging.ts';
+import { admitLate } from './joining.ts';
 import { watchMembers } from './leadership.ts';
+import { readCheckpoint, readParts, writeCheckpoint } from './listing.ts';
 import { askAgainForRemovals } from './removing.ts';
 
 function isSilent({ options }: AggregatorContext, { suspected, pulse, leaving }: ServedWorker, nowUs: Micros): boolean {
@@ -66,4 +69,14 @@ export const lookAround = step((draft) => {
   cutShares(draft);
   skipDecided(draft);
   fetchAgain(draft);
+  if (isLarge(draft.context)) tendLargeTraining(draft);
 });
+
+function tendLargeTraining(draft: Draft): void {
+  admitLate(draft);
+  readCheckpoint(draft);
+  readParts(draft);
+  // Workers that come and go can fill the log between two rounds.
+  const { ledger, agreement } = draft.context;
+  if (ledger.index - agreement.checkpoint.index > logEntriesMax / 2) writeCheckpoint(draft);
+}

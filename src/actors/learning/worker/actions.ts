@@ -136,7 +136,8 @@ export const train = act<WorkerContext, WorkerEvent>(({ context }) => {
 
 export const takeUpdate = act<WorkerContext, WorkerEvent>(({ context, event }) => {
   if (event.type !== 'computed') return {};
-  const { update, samples } = event.result as unknown as { update: BlobRef; samples: number };
+  const { update, samples: trained } = event.result as unknown as { update: BlobRef; samples: number };
+  const samples = context.options.samplesEach ?? trained;
   const said = record('update-sent', { round: context.round, update: update.blob });
   return { context: { update, samples, submitted: null, attempt: 0, redirects: 0 }, commands: [said] };
 });

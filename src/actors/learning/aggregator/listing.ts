@@ -1,0 +1,103 @@
+/**
+ * How an aggregator of a large training writes and reads the lists of checkpoints, and reads those of offered parts.
+ *
+ * Each takes a task, and nothing waits inside Raft for it. Until its checkpoint is read a member's ledger lags, as that of a
+ * slow member does; until a part is read the leader does not merge. What a failing device left undone is begun again when
+ * the member next looks around. Lists of its own parts are written in collecting.ts, those of evidence read in verifying.ts.
+ */
+import type { BlobRef } from '../../../kernel/blobs.ts';
+import type { Value } from '../../../kernel/codec.ts';
+import { deviceFailed } from '../../../kernel/tasks.ts';
+import type { TaskDefinition } from '../../../kernel/tasks.ts';
+import { saveCheckpoint } from '../../../protocols/round-commit/committee.ts';
+import type { AdmittedWorker, CountedUpdate } from '../../../protocols/round-commit/messages.ts';
+import { admittedLists, countedLists } from '../../../protocols/round-commit/worker-lists.ts';
+import { compute, record } from '../../define.ts';
+import { withoutRow, withRow } from '../roster.ts';
+import { followDecided } from './agreement.ts';
+import { adopt, patch, step } from './context.ts';
+import type { AggregatorContext, Draft, ListedCheckpoint, OfferedPart, Step } from './context.ts';
+import { fetchUpdates } from './exchanging.ts';
+
+/** Keys of the tasks of this file begin with this. */
+const listing = 'list-';
+
+/** Begins a task, and returns its key. */
+function begin(draft: Draft, { name }: TaskDefinition, input: Value): string {
+  const attempts = draft.context.attempts + 1;
+  const key = `${listing}${attempts}`;
+  patch(draft, { attempts });
+  draft.commands.push(compute(name, key, input));
+  return key;
+}
+
+/** Begins a checkpoint of the ledger, unless one is under way. */
+export function writeCheckpoint(draft: Draft): void {
+  const { ledger, agreement, writing = null } = draft.context;
+  if (writing !== null || agreement.savingCheckpoint !== null) return;
+  const key = begin(draft, admittedLists.write, { rows: ledger.workers });
+  patch(draft, { writing: { key, checkpoint: { ...ledger, workers: [] } } });
+}
+
+/** Whether the log begins later than the ledger ends, because the checkpoint between them has yet to be read. */
+export const ledgerLags = ({ agreement, ledger }: AggregatorContext): boolean => agreement.checkpoint.index > ledger.index;
+
+/** Begins to read the checkpoint that the ledger waits for, if there is one. */
+export function readCheckpoint(draft: Draft): void {
+  const { agreement, reading } = draft.context;
+  const { list, ...checkpoint } = agreement.checkpoint;
+  if (list === undefined || !ledgerLags(draft.context) || reading?.checkpoint.index === checkpoint.index) return;
+  const key = begin(draft, admittedLists.read, { lists: [list], only: null });
+  patch(draft, { reading: { key, checkpoint } });
+}
+
+/** A part that counts no update names no list. */
+export const isUnread = (part: OfferedPart): part is OfferedPart & { readonly list: BlobRef } =>
+  part.list !== undefined && part.counted.length === 0;
+
+export function readParts(draft: Draft): void {
+  for (const part of draft.context.parts.rows) {
+    if (!isUnread(part) || typeof part.reading === 'string') continue;
+    const reading = begin(draft, countedLists.read, { lists: [part.list], only: null });
+    patch(draft, { parts: withRow(draft.context.parts, { ...part, reading }) });
+  }
+}
+
+export const isListing = ({ event }: Step): boolean =>
+  (event.type === 'computed' || event.type === 'computeFailed') && event.key.startsWith(listing);
+
+export const takeList = step((draft, event) => {
+  if (event.type !== 'computed') return;
+  const { writing, reading, parts, agreement } = draft.context;
+  const part = parts.rows.find((one) => one.reading === event.key);
+  if (part !== undefined) {
+    const { rows } = event.result as { readonly rows: readonly CountedUpdate[] };
+    patch(draft, { parts: withRow(parts, { ...part, counted: rows }) });
+    fetchUpdates(draft);
+  } else if (writing?.key === event.key) {
+    const checkpoint = { ...writing.checkpoint, list: (event.result as { readonly list: BlobRef }).list };
+    patch(draft, { writing: null });
+    adopt(draft, saveCheckpoint(agreement, checkpoint));
+  } else if (reading?.key === event.key) {
+    takeCheckpoint(draft, reading, (event.result as { readonly rows: readonly AdmittedWorker[] }).rows);
+  }
+});
+
+function takeCheckpoint(draft: Draft, { checkpoint }: ListedCheckpoint, workers: readonly AdmittedWorker[]): void {
+  const before = draft.context;
+  patch(draft, { reading: null, ledger: checkpoint.index > before.ledger.index ? { ...checkpoint, workers } : before.ledger });
+  followDecided(draft, before);
+}
+
+/** A list that was refused would be again: its part is dropped, and its checkpoint is not read a second time. */
+export const noteUnlisted = step((draft, event) => {
+  if (event.type !== 'computeFailed') return;
+  const { task, key, reason } = event;
+  const { writing, reading, parts } = draft.context;
+  const mayTryAgain = reason === deviceFailed;
+  draft.commands.push(record('task-failed', { task, reason }));
+  const part = parts.rows.find((one) => one.reading === key);
+  if (part !== undefined) patch(draft, { parts: mayTryAgain ? withRow(parts, { ...part, reading: null }) : withoutRow(parts, part.node) });
+  else if (writing?.key === key) patch(draft, { writing: null });
+  else if (reading?.key === key && mayTryAgain) patch(draft, { reading: null });
+});

@@ -1,0 +1,37 @@
+/**
+ * How large a training may be, and which version of round-commit and work-sharing it speaks.
+ *
+ * In version 1 lists of workers stand in frames, and a committee has at most 15 members. Version 2 adds lists that travel
+ * as blobs (worker-lists.ts) and larger committees. A network that fits version 1 speaks it, so that it can be upgraded
+ * node by node.
+ */
+import type { ValueMap } from '../../kernel/codec.ts';
+import type { LargestBlob } from '../define.ts';
+
+/** Workers whose ids and digests fit into one frame of 64 KiB. */
+export const workersPerFrameMax = 400;
+/** Workers ever admitted: a checkpoint with so many rows fits into one frame, too. */
+export const workersPerCheckpointMax = 2 * workersPerFrameMax;
+/** Workers of a training. */
+export const workersMax = 16_384;
+/** Entries in the log of a large training beyond which removals wait for a checkpoint: each is a record on every disk. */
+export const logEntriesMax = 2_048;
+
+const membersOfVersion1Max = 15;
+
+/** Whether the lists of a training with so many workers travel as blobs. */
+export const listsAreBlobs = (workers: number): boolean => workers > workersPerFrameMax;
+
+const countOf = (config: ValueMap, role: string): number => (config['counts'] as Record<string, number> | undefined)?.[role] ?? 0;
+
+/** The oldest version that can serve the network of a node's configuration. */
+export function versionFor(config: ValueMap): number {
+  return listsAreBlobs(countOf(config, 'worker')) || countOf(config, 'aggregator') > membersOfVersion1Max ? 2 : 1;
+}
+
+/** A row with the longest id, a digest and a count has 126 bytes. */
+export const listBytesMax = 128 * workersMax;
+
+/** The bound on the blobs of a message that may name a list of workers as well. */
+export const orList = (largest: LargestBlob): LargestBlob => (config) =>
+  Math.max(largest(config), listsAreBlobs(countOf(config, 'worker')) ? listBytesMax : 0);
