@@ -46,8 +46,8 @@ describe('a scenario that is wrong', () => {
     ['broken YAML', 'nodes: {', 'nodes: {{', /small\.yaml:\d+:\d+: this is no valid YAML/u],
     ['an unknown role', 'client: 1', 'clinet: 1', /unknown role "clinet"; did you mean "client"\?/u],
     [
-      'more aggregators than a committee has', 'aggregator: 3', 'aggregator: 17',
-      /small\.yaml:1:1: committee: a committee has at most 15 aggregators, and the scenario has 17/u,
+      'more aggregators than a committee has', 'aggregator: 3', 'aggregator: 33',
+      /small\.yaml:1:1: committee: a committee has at most 31 aggregators, and the scenario has 33/u,
     ],
     [
       'a quorum that cannot be met', 'network:', 'committee: { quorum: 4 }\nnetwork:',

@@ -10,10 +10,8 @@
  * Where a worker leaves, the others share its samples, and of theirs only some change hands that were passed on for the
  * sake of equal sizes: one in a hundred among forty workers of 8,000 samples.
  */
-import { assert } from '../../kernel/assert.ts';
 import { childKey, philox, seedKey } from '../../kernel/draws.ts';
 import type { Block, DrawKey } from '../../kernel/draws.ts';
-import { inIdOrder } from '../../kernel/ids.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 
 const wordsPerCall = 4; // One Philox call ranks four things.
@@ -94,20 +92,4 @@ export function ownersByHash(seed: number, workers: readonly NodeId[], samples: 
     free = Uint32Array.from(passedOn).sort();
   }
   return owners;
-}
-
-/** The workers in id order, and the place of one of them, which must be among them, each named once. */
-export function placeAmong(workers: readonly NodeId[], worker: NodeId): { ordered: readonly NodeId[]; own: number } {
-  const ordered = inIdOrder(workers);
-  const own = ordered.indexOf(worker);
-  assert(own >= 0, `worker ${worker} is not among those that share the data`);
-  assert(new Set(ordered).size === ordered.length, 'each worker is named once');
-  return { ordered, own };
-}
-
-/** The samples of one owner, ascending. */
-export function samplesOwned(owners: Uint32Array, own: number): readonly number[] {
-  const indices: number[] = [];
-  for (let index = 0; index < owners.length; index += 1) if (owners[index] === own) indices.push(index);
-  return indices;
 }

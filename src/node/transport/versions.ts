@@ -1,6 +1,6 @@
 /** Finds out why a peer does not accept a protocol: it speaks another major version, or does not speak it at all. */
 import type { Connection } from '@libp2p/interface';
-import type { Value } from '../../kernel/codec.ts';
+import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { SpokenProtocol } from './options.ts';
 import { ask } from './questions.ts';
@@ -9,6 +9,13 @@ export const versionsStreamName = '/orrery/versions/1';
 
 /** The libp2p name of a protocol's streams. Nodes of different major versions do not understand each other. */
 export const streamNameOf = ({ name, version }: SpokenProtocol): string => `/orrery/${name}/${version}`;
+
+type Versioned = SpokenProtocol & { readonly versionFor?: (config: ValueMap) => number };
+
+/** A role's protocols in the versions that a node of this configuration speaks. */
+export function spokenWith<Protocol extends Versioned>(config: ValueMap, protocols: readonly Protocol[]): readonly Protocol[] {
+  return protocols.map((protocol) => ({ ...protocol, version: protocol.versionFor?.(config) ?? protocol.version }));
+}
 
 /** A peer does not speak a protocol, in any version. */
 export class NotSpoken extends Error {}

@@ -5,7 +5,7 @@ import { defineProtocol } from '../define.ts';
 import { raftInvariants, raftObservations, raftPhrases } from '../raft/invariants.ts';
 import { roundCommitMessages } from './messages.ts';
 import { committeeSection } from './options.ts';
-import { versionFor } from './sizes.ts';
+import { versionBySize } from './sizes.ts';
 
 export const noResultDisputed: Property<null> = {
   name: 'no member disputes a result',
@@ -21,8 +21,7 @@ export const noResultDisputed: Property<null> = {
 export const roundCommitProtocol = defineProtocol({
   name: 'round-commit',
   about: 'A committee of aggregators decides one model a round (Raft).',
-  version: 2,
-  versionFor,
+  ...versionBySize,
   transport: 'stream',
   tolerates: {
     crash: 'fewer than half of the members dead, paused, cut off or forgetful at one time',

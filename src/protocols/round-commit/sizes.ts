@@ -24,10 +24,12 @@ export const listsAreBlobs = (workers: number): boolean => workers > workersPerF
 
 const countOf = (config: ValueMap, role: string): number => (config['counts'] as Record<string, number> | undefined)?.[role] ?? 0;
 
-/** The oldest version that can serve the network of a node's configuration. */
-export function versionFor(config: ValueMap): number {
-  return listsAreBlobs(countOf(config, 'worker')) || countOf(config, 'aggregator') > membersOfVersion1Max ? 2 : 1;
-}
+/** For the definitions of both protocols: a network speaks the oldest version that can serve it. */
+export const versionBySize = {
+  version: 1,
+  versionFor: (config: ValueMap): number =>
+    (listsAreBlobs(countOf(config, 'worker')) || countOf(config, 'aggregator') > membersOfVersion1Max ? 2 : 1),
+} as const;
 
 /** A row with the longest id, a digest and a count has 126 bytes. */
 export const listBytesMax = 128 * workersMax;

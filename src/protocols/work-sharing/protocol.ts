@@ -1,6 +1,6 @@
 /** The work-sharing protocol: a committee divides the workers, and adds up what each member collects. */
 import { defineProtocol } from '../define.ts';
-import { versionFor } from '../round-commit/sizes.ts';
+import { versionBySize } from '../round-commit/sizes.ts';
 import {
   aggregatorReturned, aggregatorSuspected, completeRoundsCountAll, countedUpdatesWereSent, equivocationProved, lieCounted, roundOverdue,
   workersTakenOver,
@@ -10,8 +10,7 @@ import { workSharingMessages } from './messages.ts';
 export const workSharingProtocol = defineProtocol({
   name: 'work-sharing',
   about: 'Each aggregator collects the updates of its own workers; the leader adds the parts up.',
-  version: 2,
-  versionFor,
+  ...versionBySize,
   transport: 'stream',
   tolerates: {
     crash: 'any aggregator: its workers are taken over, and asked again for their updates',

@@ -1,13 +1,14 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { makeNodeId } from '../../../src/kernel/ids.ts';
-import { ownersByHash, placeAmong } from '../../../src/ml/data/sharding.ts';
+import { inIdOrder, makeNodeId } from '../../../src/kernel/ids.ts';
+import { samplesOfShare } from '../../../src/ml/data/partitions.ts';
+import { ownersByHash } from '../../../src/ml/data/sharding.ts';
 
 const workersUpTo = (count: number) => Array.from({ length: count }, (_, index) => makeNodeId('worker', index));
 
 /** Who holds each sample. */
 function owners(seed: number, workers: readonly string[], samples: number): string[] {
-  const { ordered } = placeAmong(workers, workers[0]!);
+  const ordered = inIdOrder(workers);
   return [...ownersByHash(seed, ordered, samples)].map((owner) => ordered[owner]!);
 }
 
@@ -63,6 +64,8 @@ test('seeds share the data out differently', () => {
 });
 
 test('a worker that takes no part, or one named twice, is a programmer error', () => {
-  expect(() => placeAmong(workersUpTo(2), 'worker-07')).toThrow('worker-07 is not among');
-  expect(() => placeAmong(['worker-00', 'worker-00'], 'worker-00')).toThrow('named once');
+  const shareOf = (workers: readonly string[], worker: string) =>
+    samplesOfShare({ partition: { name: 'iid' }, seed: 1, workers, data: '' }, { labels: new Uint8Array(4), classes: 1 }, worker);
+  expect(() => shareOf(workersUpTo(2), 'worker-07')).toThrow('worker-07 is not among');
+  expect(() => shareOf(['worker-00', 'worker-00'], 'worker-00')).toThrow('named once');
 });

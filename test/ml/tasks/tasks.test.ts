@@ -46,7 +46,7 @@ beforeAll(() => startBackend(wasmFolder));
 test('names are unique, stand under learning/, and results are plain values', () => {
   expect(learningTasks.map(({ name }) => name)).toEqual(
     [
-      'first-weights', 'cut-shard', 'train', 'merge', 'sum-updates', 'inspect-updates', 'merge-sums', 'apply-sum',
+      'first-weights', 'cut-shard', 'cut-shards', 'train', 'merge', 'sum-updates', 'inspect-updates', 'merge-sums', 'apply-sum',
       'evaluate', 'forge',
     ].map((name) => `learning/${name}`),
   );
@@ -133,6 +133,13 @@ test('the bowl needs neither data nor backend and is small', () => {
     expect(task.small({ model })).toBe(false);
     expect(task.small(null)).toBe(false);
   }
+});
+
+test('shares that are cut together are those that are cut one by one', () => {
+  const division = { model, train: testSet, seed: 1, workers: ['worker-02', 'worker-00', 'worker-01'] };
+  const owners = ['worker-01', 'worker-02'];
+  const shares = owners.map((worker) => ({ worker, ...run<object>('cut-shard', { ...division, worker }) }));
+  expect(run('cut-shards', { ...division, owners })).toEqual({ shares });
 });
 
 test('work is counted in floating-point operations, from the input alone', () => {

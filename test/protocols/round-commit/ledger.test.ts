@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import type { Decree } from '../../../src/protocols/round-commit/messages.ts';
 import { applyEntry, firstLedger, takingPart } from '../../../src/protocols/round-commit/ledger.ts';
-import { workersPerCheckpointMax } from '../../../src/protocols/round-commit/messages.ts';
 import { blobOf, modelNumber, roundDecree } from '../../../examples/round-commit/seat.ts';
+import { workersMax } from '../../../src/protocols/round-commit/sizes.ts';
 
 /** What decrees add up to, one entry each. */
 const ledgerOf = (...decrees: readonly Decree[]) =>
@@ -54,7 +54,7 @@ describe('the ledger', () => {
   });
 
   it('never has more workers than a checkpoint can name', () => {
-    const names = Array.from({ length: workersPerCheckpointMax + 3 }, (_, number) => `worker-${String(number).padStart(4, '0')}`);
-    expect(ledgerOf(admitted(1, ...names)).workers).toHaveLength(workersPerCheckpointMax);
+    const names = Array.from({ length: workersMax + 3 }, (_, number) => `worker-${String(number).padStart(4, '0')}`);
+    expect(ledgerOf(admitted(1, ...names)).workers).toHaveLength(workersMax);
   });
 });

@@ -50,7 +50,7 @@ describe('the section committee', () => {
       'one that is exactly half', 4, { quorum: 2 },
       'two quorums of 2 of 4 aggregators need not share one (2 + 2 <= 4), and could commit two models of one round', ['quorum'],
     ],
-    ['a committee that is too large', 16, {}, 'a committee has at most 15 aggregators, and the scenario has 16', []],
+    ['a committee that is too large', 32, {}, 'a committee has at most 31 aggregators, and the scenario has 32', []],
   ])('refuses %s with the arithmetic', (_, members, words, message, path) => {
     expect(refusalOf(() => prepare(members, words))).toEqual({ message, path });
   });

@@ -123,7 +123,7 @@ describe('the section training', () => {
     ['no aggregator', { model: 'bowl' }, { ...everybody, aggregator: 0 }, [], /at least one aggregator/u],
     ['no worker', { model: 'bowl' }, { bootstrap: 1, aggregator: 1, client: 1 }, [], /at least one worker/u],
     ['no client', { model: 'bowl' }, { ...everybody, client: 0 }, [], /at least one client/u],
-    ['more workers than a frame names', { model: 'bowl' }, { ...everybody, worker: 401 }, [], /at most 400 workers.* has 401/u],
+    ['more workers than a list holds', { model: 'bowl' }, { ...everybody, worker: 16_385 }, [], /at most 16384 workers.* has 16385/u],
     ['suspicion without heartbeats', { model: 'bowl', heartbeatEvery: 'off' }, everybody, ['heartbeatEvery'], /suspectAt: off/u],
   ])('refuses %s in words', (_, words, counts, path, message) => {
     const refusal = refusalOf(() => prepare(words, counts));
