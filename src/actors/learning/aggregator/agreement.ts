@@ -22,7 +22,7 @@ import type { AggregatorContext, Draft, Step } from './context.ts';
 import { openNextRound, redivide } from './dividing.ts';
 import { fetchUpdates, letGoOfUpdates } from './exchanging.ts';
 import { beginLeading, endLeading, hearMember, leadOn } from './leadership.ts';
-import { ledgerLags, readCheckpoint, writeCheckpoint } from './listing.ts';
+import { ledgerLags, placeList, readCheckpoint, writeCheckpoint } from './listing.ts';
 
 /** Takes a step of the protocol and does what follows from it. */
 export function settle(draft: Draft, outcome: Outcome): void {
@@ -33,7 +33,7 @@ export function settle(draft: Draft, outcome: Outcome): void {
 }
 
 /** Brings the ledger up to what is decided, and the work up to the ledger. */
-export function followDecided(draft: Draft, before: AggregatorContext): void {
+function followDecided(draft: Draft, before: AggregatorContext): void {
   applyDecided(draft);
   redivide(draft, before);
   openNextRound(draft);
@@ -145,6 +145,14 @@ export const beatAsLeader = step((draft) => {
 export const takeSave = step((draft, event) => {
   if (event.type !== 'saved') return;
   settle(draft, takeSaved(draft.context.agreement, event.key, event.ticket, draft.nowUs));
+});
+
+/** A list of workers was written or read. */
+export const takeList = step((draft, event) => {
+  if (event.type !== 'computed') return;
+  const before = draft.context;
+  placeList(draft, event.key, event.result);
+  followDecided(draft, before);
 });
 
 export const noteFailedSave = step((draft, event) => {

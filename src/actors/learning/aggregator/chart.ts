@@ -14,7 +14,7 @@ import { diskRegion, seatDelays, seatRegion } from '../../raft/seat.ts';
 import { presenceDelays, presenceRegion } from '../presence.ts';
 import {
   askWhereAllStand, beatAsLeader, hearCommittee, isCommitteeSave, noteFailedSave, restartsElectionWait, restoreSeat,
-  standForElection, stands, takeSave, tryToSaveAgain,
+  standForElection, stands, takeList, takeSave, tryToSaveAgain,
 } from './agreement.ts';
 import { giveUpPart, isPart, makePart, nothingIsMade, noteRequest, partIsDue, takePart, takeUpdate } from './collecting.ts';
 import { firstContext, isOver, leads } from './context.ts';
@@ -30,7 +30,7 @@ import {
   noteAbandoned, nothingIsProposed, proposeBeginning, proposeRound, proposeStop, requestIsAnswered, requestParts, roundIsComplete,
   stopIsAsked, takeOffer,
 } from './leading.ts';
-import { isListing, noteUnlisted, takeList } from './listing.ts';
+import { isListing, noteUnlisted } from './listing.ts';
 import { takeClaim, takeRemoval, takeReport } from './removing.ts';
 import {
   evaluate, evaluationIsDue, isEvaluation, lastIsEvaluated, noteFailure, noteFollower, noteStop, noteWrongMerge, reportRound,

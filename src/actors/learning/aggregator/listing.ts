@@ -14,10 +14,8 @@ import type { AdmittedWorker, CountedUpdate } from '../../../protocols/round-com
 import { admittedLists, countedLists } from '../../../protocols/round-commit/worker-lists.ts';
 import { compute, record } from '../../define.ts';
 import { withoutRow, withRow } from '../roster.ts';
-import { followDecided } from './agreement.ts';
 import { adopt, patch, step } from './context.ts';
-import type { AggregatorContext, Draft, ListedCheckpoint, OfferedPart, Step } from './context.ts';
-import { fetchUpdates } from './exchanging.ts';
+import type { AggregatorContext, Draft, OfferedPart, Step } from './context.ts';
 
 /** Keys of the tasks of this file begin with this. */
 const listing = 'list-';
@@ -66,27 +64,21 @@ export function readParts(draft: Draft): void {
 export const isListing = ({ event }: Step): boolean =>
   (event.type === 'computed' || event.type === 'computeFailed') && event.key.startsWith(listing);
 
-export const takeList = step((draft, event) => {
-  if (event.type !== 'computed') return;
-  const { writing, reading, parts, agreement } = draft.context;
-  const part = parts.rows.find((one) => one.reading === event.key);
+/** Puts the result of a task where it is awaited; a newer part or checkpoint may have taken that place. */
+export function placeList(draft: Draft, key: string, result: Value): void {
+  const { writing, reading, parts, agreement, ledger } = draft.context;
+  const part = parts.rows.find((one) => one.reading === key);
   if (part !== undefined) {
-    const { rows } = event.result as { readonly rows: readonly CountedUpdate[] };
+    const { rows } = result as { readonly rows: readonly CountedUpdate[] };
     patch(draft, { parts: withRow(parts, { ...part, counted: rows }) });
-    fetchUpdates(draft);
-  } else if (writing?.key === event.key) {
-    const checkpoint = { ...writing.checkpoint, list: (event.result as { readonly list: BlobRef }).list };
+  } else if (writing?.key === key) {
+    const checkpoint = { ...writing.checkpoint, list: (result as { readonly list: BlobRef }).list };
     patch(draft, { writing: null });
     adopt(draft, saveCheckpoint(agreement, checkpoint));
-  } else if (reading?.key === event.key) {
-    takeCheckpoint(draft, reading, (event.result as { readonly rows: readonly AdmittedWorker[] }).rows);
+  } else if (reading?.key === key) {
+    const { rows } = result as { readonly rows: readonly AdmittedWorker[] };
+    patch(draft, { reading: null, ledger: reading.checkpoint.index > ledger.index ? { ...reading.checkpoint, workers: rows } : ledger });
   }
-});
-
-function takeCheckpoint(draft: Draft, { checkpoint }: ListedCheckpoint, workers: readonly AdmittedWorker[]): void {
-  const before = draft.context;
-  patch(draft, { reading: null, ledger: checkpoint.index > before.ledger.index ? { ...checkpoint, workers } : before.ledger });
-  followDecided(draft, before);
 }
 
 /** A list that was refused would be again: its part is dropped, and its checkpoint is not read a second time. */
