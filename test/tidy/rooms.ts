@@ -150,7 +150,6 @@ export const libraryRules: readonly LibraryRule[] = [
   },
   { pattern: /^ws$/u, allowedIn: ['src/server/'], instead: 'tell the page through src/server/explorer' },
   { pattern: /^vega(?:-lite)?$/u, allowedIn: ['src/report/'], instead: 'draw in src/report' },
-  { pattern: /^protobufjs(?:$|\/)/u, allowedIn: ['src/report/export/'], instead: 'write formats of other tools in src/report/export' },
   {
     pattern: /^(?:preact|preact-render-to-string|htm)(?:$|\/)/u,
     allowedIn: ['src/report/'],

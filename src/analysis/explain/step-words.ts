@@ -7,7 +7,7 @@
  */
 import { valueText } from '../../judge/first-difference.ts';
 import { printable } from '../../kernel/plain-words.ts';
-import type { Value } from '../../kernel/codec.ts';
+import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { InputEvent } from '../../kernel/contract.ts';
 import type { Registry } from '../../scenario/registry.ts';
 
@@ -27,11 +27,15 @@ export function addKeyPairs(value: Value | undefined, fields: ReadonlySet<string
     for (const part of value.slice(0, searchBreadth)) addKeyPairs(part, fields, pairs, depth - 1);
     return;
   }
-  for (const [field, part] of Object.entries(value)) {
-    if (fields.has(field) && (typeof part === 'string' || Number.isInteger(part))) pairs.add(`${field}=${String(part)}`);
+  for (const field in value) {
+    const part = (value as ValueMap)[field];
+    if (isKey(field, part, fields)) pairs.add(`${field}=${part}`);
     else addKeyPairs(part, fields, pairs, depth - 1);
   }
 }
+
+const isKey = (field: string, part: Value | undefined, fields: ReadonlySet<string>): part is string | number =>
+  (typeof part === 'string' || Number.isInteger(part)) && fields.has(field);
 
 const wordsMax = 90;
 
@@ -45,6 +49,7 @@ const timerPattern = /^xstate\.after\.([^.]+)\.(.+)$/u;
 
 /** A timer's event or id in words: `the timer "lease" of keeper.granted`. */
 export function timerWords(event: string): string {
+  if (!event.startsWith('xstate.')) return event;
   const match = timerPattern.exec(event);
   return match === null ? event : `timer "${match[1]}" of ${match[2]}`;
 }
@@ -53,9 +58,10 @@ export function timerWords(event: string): string {
 export function inputWords(event: InputEvent, fields: ReadonlySet<string>): string {
   const { type } = event;
   if ('message' in event) {
-    const pairs = new Set<string>();
-    addKeyPairs(event['message'], fields, pairs, 1);
-    return short(`${[type, ...pairs].join(' ')} from ${String(event['from'])}`);
+    const message = event['message'] as ValueMap;
+    let words = type;
+    for (const field in message) if (isKey(field, message[field], fields)) words += ` ${field}=${String(message[field])}`;
+    return short(`${words} from ${String(event['from'])}`);
   }
   switch (type) {
     case 'start':
@@ -89,8 +95,12 @@ export function inputWords(event: InputEvent, fields: ReadonlySet<string>): stri
 
 /** An observation in words: its kind and its plain fields. */
 export function observationWords(kind: string, data: Readonly<Record<string, Value>>): string {
-  const plain = Object.entries(data).map(([field, value]) => `${field}=${valueText(value).replaceAll('"', '')}`);
-  return short([kind, ...plain].join(' '));
+  let words = kind;
+  for (const field in data) {
+    const value = data[field];
+    words += ` ${field}=${Number.isFinite(value) ? String(value) : valueText(value).replaceAll('"', '')}`;
+  }
+  return short(words);
 }
 
 /** What a kept step was given, in words: those of its details or, where it was only a link, its event and sender. */

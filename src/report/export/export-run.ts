@@ -18,18 +18,17 @@ import { sha256Node } from '../../platform/sha256.ts';
 import { keyFieldsOf } from '../../analysis/explain/step-words.ts';
 import { storedRunOf } from '../stored-run.ts';
 import type { RunAbout } from './run-about.ts';
-import { tracedSteps } from './traced-steps.ts';
-import type { TracedEvent } from './traced-steps.ts';
+import { writeSteps } from './traced-steps.ts';
+import type { FormatWriter } from './traced-steps.ts';
 
-type Pieces = Iterable<string | Uint8Array>;
-type Writer = (events: Iterable<TracedEvent>, about: RunAbout) => Pieces;
+type Writer = new (about: RunAbout) => FormatWriter;
 
 /** The formats, each with the usual ending of its files; a writer is loaded when it is needed. */
 const formats = {
-  perfetto: { ending: 'perfetto-trace', writer: async (): Promise<Writer> => (await import('./perfetto.ts')).perfettoTrace },
-  shiviz: { ending: 'shiviz.log', writer: async (): Promise<Writer> => (await import('./shiviz.ts')).shivizLog },
-  otel: { ending: 'otlp.jsonl', writer: async (): Promise<Writer> => (await import('./otlp-spans.ts')).otlpSpans },
-  jsonl: { ending: 'jsonl', writer: async (): Promise<Writer> => (await import('./json-lines.ts')).jsonLines },
+  perfetto: { ending: 'perfetto-trace', writer: async (): Promise<Writer> => (await import('./perfetto.ts')).PerfettoWriter },
+  shiviz: { ending: 'shiviz.log', writer: async (): Promise<Writer> => (await import('./shiviz.ts')).ShivizWriter },
+  otel: { ending: 'otlp.jsonl', writer: async (): Promise<Writer> => (await import('./otlp-spans.ts')).OtlpWriter },
+  jsonl: { ending: 'jsonl', writer: async (): Promise<Writer> => (await import('./json-lines.ts')).JsonLinesWriter },
 } as const;
 
 export type ExportFormat = keyof typeof formats;
@@ -49,7 +48,7 @@ export interface Export {
   /** The usual ending of a file of this format. */
   readonly ending: string;
   /**
-   * The whole export, in pieces of about `pieceBytes`. A caller that begins to read them must read to the end
+   * The whole export, in pieces of some hundred kB. A caller that begins to read them must read to the end
    * or return the iterator.
    */
   readonly bytes: Iterable<Uint8Array>;
@@ -61,7 +60,7 @@ const liveStepsMax = 1_024;
 /** Opens a run for export. Throws `FolderRefused` for a folder without a run, or with a damaged one. */
 export async function exportRun({ folder, format, systems, beginUnixUs, onRead }: ExportRequest): Promise<Export> {
   const { ending, writer } = formats[format];
-  const write = await writer();
+  const Format = await writer();
   const run = openRunFolder(folder, { sha256: sha256Node, acceptPartial: true, ...(onRead === undefined ? {} : { onRead }) });
   try {
     const stored = storedRunOf(run, folder, true);
@@ -78,39 +77,22 @@ export async function exportRun({ folder, format, systems, beginUnixUs, onRead }
     };
     const definitions = messagesByKind(vocabulary);
     const openMax = verdict.world === 'sim' ? 1 : liveStepsMax;
-    return { verdict, ending, bytes: closing(run, write(tracedSteps({ ...stored, definitions, openMax }), about)) };
+    return { verdict, ending, bytes: closing(run, writeSteps({ ...stored, definitions, openMax }, new Format(about))) };
   } catch (error) {
     run.close();
     throw refusalOf(error, folder);
   }
 }
 
-/** Combines pieces into larger ones, and closes the run after the last one. */
-function* closing(run: OpenRun, pieces: Pieces): Generator<Uint8Array, void, undefined> {
+/** Closes the run after the last piece. */
+function* closing(run: OpenRun, pieces: Iterable<Uint8Array>): Generator<Uint8Array, void, undefined> {
   try {
-    yield* gathered(pieces);
+    yield* pieces;
   } catch (error) {
     throw refusalOf(error, run.path);
   } finally {
     run.close();
   }
-}
-
-const pieceBytes = 262_144;
-
-function* gathered(pieces: Pieces): Generator<Uint8Array, void, undefined> {
-  let waiting: Buffer[] = [];
-  let length = 0;
-  for (const piece of pieces) {
-    const bytes = Buffer.from(piece);
-    waiting.push(bytes);
-    length += bytes.length;
-    if (length < pieceBytes) continue;
-    yield Buffer.concat(waiting, length);
-    waiting = [];
-    length = 0;
-  }
-  if (length > 0) yield Buffer.concat(waiting, length);
 }
 
 function refusalOf(error: unknown, folder: string): unknown {

@@ -5,49 +5,64 @@
  * Values have the format of journals (platform/json-value): bytes and numbers that JSON lacks become
  * `{"$bytes": …}` and `{"$number": …}`. docs/exports.md lists the fields.
  */
-import { escapedIn } from '../../kernel/plain-words.ts';
 import type { Value } from '../../kernel/codec.ts';
-import { valueToJson } from '../../platform/json-value.ts';
+import { ascii, literals, Output } from './output.ts';
 import type { RunAbout } from './run-about.ts';
-import type { TracedEvent, TracedObservation, TracedStep } from './traced-steps.ts';
+import type { FormatWriter, TracedEvent, TracedStep } from './traced-steps.ts';
 
 /** Changes when a field changes its meaning or is removed. */
 const formatVersion = 1;
 
-export function* jsonLines(events: Iterable<TracedEvent>, { verdict, nodes }: RunAbout): Generator<string, void, undefined> {
-  const { scenario, seed, world, trace } = verdict;
-  yield lineOf({ kind: 'run', format: formatVersion, scenario, seed, world, trace, nodes });
-  for (const event of events) yield lineOf(entryOf(event));
-}
+/** What stands before each value in the line of a step. */
+const before = literals({
+  step: '{"kind":"step","step":', at: ',"atUs":', node: ',"node":', event: ',"event":',
+  cause: ',"cause":{"step":', waitedFor: ',"waitedFor":', causingFrame: ',"frame":',
+  sent: '},"sent":[', sentWithoutCause: ',"cause":null,"sent":[', frame: '{"frame":', to: ',"to":', message: ',"message":',
+  commands: '],"commands":[', observations: '],"observations":[', observation: '{"observation":', data: ',"data":', nextLine: ']}\n',
+});
 
-function lineOf(entry: Value): string {
-  return `${escapedIn(valueToJson(entry))}\n`;
-}
+export class JsonLinesWriter implements FormatWriter {
+  readonly output = new Output();
 
-function entryOf(event: TracedEvent): Value {
-  if (event.kind === 'step') return stepEntry(event);
-  const { kind, at: atUs, node } = event;
-  if (event.kind === 'observation') return { kind, atUs, node, ...observationEntry(event) };
-  const [first, second] = event.words;
-  return event.kind === 'hit' ? { kind, atUs, node, fault: first, what: second } : { kind, atUs, node, fate: first, frame: second };
-}
+  constructor({ verdict: { scenario, seed, world, trace }, nodes }: RunAbout) {
+    this.#line({ kind: 'run', format: formatVersion, scenario, seed, world, trace, nodes });
+  }
 
-function stepEntry({ mark, event, cause, sent, commands, observations }: TracedStep): Value {
-  return {
-    kind: 'step',
-    step: mark.number,
-    atUs: mark.at,
-    node: mark.node,
-    event,
-    cause: cause === null ? null : { step: cause.step.number, waitedFor: cause.wait, frame: cause.frame },
-    sent: sent.map(({ number: frame, to, message }) => ({ frame, to, message })),
-    commands: commands.map(commandEntry),
-    observations: observations.map(observationEntry),
-  };
-}
+  add(event: TracedEvent): void {
+    if (event.kind === 'step') return this.#step(event);
+    const { kind, at: atUs, node } = event;
+    if (event.kind === 'observation') return this.#line({ kind, atUs, node, observation: event.name, data: event.data });
+    const [first, second] = event.words;
+    this.#line(kind === 'hit' ? { kind, atUs, node, fault: first, what: second } : { kind, atUs, node, fate: first, frame: second });
+  }
 
-function observationEntry({ name, data }: TracedObservation): { readonly observation: string; readonly data: Value } {
-  return { observation: name, data };
+  end(): void {}
+
+  #line(entry: Value): void {
+    this.output.json(entry).byte(ascii.newline);
+  }
+
+  #step({ mark, event, cause, sent, commands, observations }: TracedStep): void {
+    const { output } = this;
+    output.literal(before.step).number(mark.number).literal(before.at).number(mark.at);
+    output.literal(before.node).jsonName(mark.node).literal(before.event).json(event);
+    if (cause !== null) {
+      output.literal(before.cause).number(cause.step.number);
+      output.literal(before.waitedFor).jsonName(cause.wait).literal(before.causingFrame).json(cause.frame);
+    }
+    output.literal(cause === null ? before.sentWithoutCause : before.sent);
+    sent.forEach(({ number, to, message }, index) => {
+      output.commaBefore(index).literal(before.frame).number(number).literal(before.to).jsonName(to);
+      output.literal(before.message).json(message).byte(ascii.closeMap);
+    });
+    output.literal(before.commands);
+    commands.forEach((command, index) => output.commaBefore(index).json(commandEntry(command)));
+    output.literal(before.observations);
+    observations.forEach(({ name, data }, index) => {
+      output.commaBefore(index).literal(before.observation).jsonName(name).literal(before.data).json(data).byte(ascii.closeMap);
+    });
+    output.literal(before.nextLine);
+  }
 }
 
 /** The trace has an armed timer as a short list; the export names its fields. */

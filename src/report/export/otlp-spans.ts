@@ -7,94 +7,152 @@
  * whose messages never end would otherwise be one trace.
  */
 import { printableJson } from '../../kernel/plain-words.ts';
-import { attributesOf, otlpSpan, scope } from '../../node/telemetry/otlp-span.ts';
-import type { OtlpSpan } from '../../node/telemetry/otlp-span.ts';
-import type { SpanIds } from '../../node/telemetry/step-spans.ts';
+import { attributesOf, scope } from '../../node/telemetry/otlp-span.ts';
 import { inputWords, observationWords, timerWords } from '../../analysis/explain/step-words.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { parseNodeId } from '../../kernel/ids.ts';
+import type { Micros } from '../../kernel/time.ts';
+import { literal, literalCache, literals, Output } from './output.ts';
+import type { Literal } from './output.ts';
 import type { RunAbout } from './run-about.ts';
 import type { StepMark } from './step-causes.ts';
-import type { TracedEvent, TracedStep } from './traced-steps.ts';
+import type { FormatWriter, TracedEvent, TracedStep } from './traced-steps.ts';
 
 const spansPerTraceMax = 1_000;
 
 /** Maximum number of spans in one line; collectors accept messages of some megabytes. */
 const spansPerLineMax = 1_000;
 
+/** The note of each step's mark. */
 interface Trace {
-  readonly id: string;
+  /** The number of the step that began it. */
+  readonly root: number;
   spans: number;
 }
 
-export function* otlpSpans(events: Iterable<TracedEvent>, about: RunAbout): Generator<string, void, undefined> {
-  const spans = new SpanMaker(about);
-  let gathered = new Map<NodeId, OtlpSpan[]>();
-  let count = 0;
-  for (const event of events) {
-    if (event.kind !== 'step') continue;
-    const { node } = event.mark;
-    const ofNode = gathered.get(node);
-    if (ofNode === undefined) gathered.set(node, [spans.make(event)]);
-    else ofNode.push(spans.make(event));
-    count += 1;
-    if (count % spansPerLineMax > 0) continue;
-    yield lineOf(gathered, about);
-    gathered = new Map();
-  }
-  if (gathered.size > 0) yield lineOf(gathered, about);
-}
+const traceOf = ({ note }: StepMark): Trace | undefined => note as Trace | undefined;
 
-/** One request to a collector; the file has one in each line (OTLP file exporter, JSON File serialization). */
-function lineOf(gathered: ReadonlyMap<NodeId, readonly OtlpSpan[]>, { verdict }: RunAbout): string {
-  const resourceSpans = [...gathered].map(([node, spans]) => {
-    const role = parseNodeId(node)?.role ?? 'world';
-    const attributes = attributesOf({
-      'service.name': role, 'service.instance.id': node, 'orrery.scenario': verdict.scenario, 'orrery.seed': verdict.seed,
-    });
-    return { resource: { attributes, droppedAttributesCount: 0 }, scopeSpans: [{ scope, spans }] };
-  });
-  return `${printableJson({ resourceSpans })}\n`;
-}
+/** What stands before each value of a span. A test compares the result with the spans of live nodes (node/telemetry/otlp-span). */
+const before = literals({
+  spanId: '","spanId":"',
+  parent: '","parentSpanId":"',
+  name: '","name":',
+  start: ',"kind":1,"startTimeUnixNano":"',
+  end: '","endTimeUnixNano":"',
+  step: '","attributes":[{"key":"orrery.event","value":{"intValue":',
+  given: '}},{"key":"orrery.given","value":{"stringValue":',
+  events: '}}],"droppedAttributesCount":0,"events":[',
+  eventName: '{"name":',
+  eventTime: ',"timeUnixNano":"',
+  said: '","attributes":[{"key":"orrery.said","value":{"stringValue":',
+  links: '],"droppedEventsCount":0,"status":{"code":0},"links":[',
+});
 
-/** The number of the step after a digit 1, since an id of zeros is not valid (W3C Trace Context, §3.2.2.4). */
-const spanIdOf = ({ number }: StepMark): string => `1${number.toString(16).padStart(15, '0')}`;
+const after = literals({
+  micros: '000',
+  event: '}}],"droppedAttributesCount":0}',
+  link: '","attributes":[],"droppedAttributesCount":0}',
+  span: '],"droppedLinksCount":0}',
+  resource: ']}]}',
+});
 
-class SpanMaker {
+export class OtlpWriter implements FormatWriter {
+  readonly output = new Output();
   readonly #about: RunAbout;
-  readonly #known = new WeakMap<StepMark, { readonly ids: SpanIds; readonly trace: Trace }>();
+  /** Ids are derived from the run, so that the same run gives the same file, and different runs have different ids. */
+  readonly #beforeTraceRoot: Literal;
+  readonly #resourceOf = literalCache((node) => resourceHead(node, this.#about));
+  /** The steps of the next line. */
+  #gathered = new Map<NodeId, TracedStep[]>();
+  #count = 0;
 
   constructor(about: RunAbout) {
     this.#about = about;
+    this.#beforeTraceRoot = literal(`{"traceId":${printableJson(about.verdict.trace.slice(0, 16)).slice(0, -1)}`);
   }
 
-  make({ mark, event, cause, observations }: TracedStep): OtlpSpan {
-    const causing = cause === null ? undefined : this.#known.get(cause.step);
-    const goesOn = causing !== undefined && cause?.wait !== 'timer' && causing.trace.spans < spansPerTraceMax;
-    const trace = goesOn ? causing.trace : { id: this.#traceIdOf(mark), spans: 0 };
+  add(step: TracedEvent): void {
+    if (step.kind !== 'step') return;
+    const { mark, cause } = step;
+    const causing = cause === null || cause.wait === 'timer' ? undefined : traceOf(cause.step);
+    const trace = causing !== undefined && causing.spans < spansPerTraceMax ? causing : { root: mark.number, spans: 0 };
     trace.spans += 1;
-    const ids = { traceId: trace.id, spanId: spanIdOf(mark) };
-    this.#known.set(mark, { ids, trace });
-    return otlpSpan({
-      ...ids,
-      name: timerWords(event.type),
-      parentSpanId: goesOn ? causing.ids.spanId : undefined,
-      links: causing === undefined || goesOn ? [] : [causing.ids],
-      startUs: this.#unixUs(goesOn ? cause!.step.at : mark.at),
-      endUs: this.#unixUs(mark.at),
-      attributes: { 'orrery.event': mark.number, 'orrery.given': inputWords(event, this.#about.keyFields) },
-      events: observations.map(({ at, name, data }) => ({
-        name, atUs: this.#unixUs(at), attributes: { 'orrery.said': observationWords(name, data) },
-      })),
+    mark.note = trace;
+    const ofNode = this.#gathered.get(mark.node);
+    if (ofNode === undefined) this.#gathered.set(mark.node, [step]);
+    else ofNode.push(step);
+    this.#count += 1;
+    if (this.#count % spansPerLineMax === 0) this.#line();
+  }
+
+  end(): void {
+    if (this.#gathered.size > 0) this.#line();
+  }
+
+  /** One request to a collector; the file has one in each line (OTLP file exporter, JSON File serialization). */
+  #line(): void {
+    const { output } = this;
+    output.text('{"resourceSpans":[');
+    [...this.#gathered].forEach(([node, steps], place) => {
+      output.commaBefore(place).literal(this.#resourceOf(node));
+      steps.forEach((step, index) => {
+        output.commaBefore(index);
+        this.#span(step);
+      });
+      output.literal(after.resource);
     });
+    output.text(']}\n');
+    this.#gathered = new Map();
   }
 
-  /** Ids are derived from the run, so that the same run gives the same file, and different runs have different ids. */
-  #traceIdOf(mark: StepMark): string {
-    return this.#about.verdict.trace.slice(0, 16) + spanIdOf(mark);
+  #span({ mark, event, cause, observations }: TracedStep): void {
+    const { output } = this;
+    const parent = cause !== null && traceOf(cause.step) === traceOf(mark) ? cause.step : undefined;
+    this.#ids(mark);
+    if (parent !== undefined) this.#id(before.parent, parent.number);
+    output.literal(before.name).jsonName(timerWords(event.type));
+    this.#time(before.start, (parent ?? mark).at);
+    this.#time(before.end, mark.at);
+    output.literal(before.step).number(mark.number).literal(before.given).jsonText(inputWords(event, this.#about.keyFields));
+    output.literal(before.events);
+    observations.forEach(({ at, name, data }, index) => {
+      output.commaBefore(index).literal(before.eventName).jsonName(name);
+      this.#time(before.eventTime, at);
+      output.literal(before.said).jsonText(observationWords(name, data)).literal(after.event);
+    });
+    output.literal(before.links);
+    if (cause !== null && parent === undefined) {
+      this.#ids(cause.step);
+      output.literal(after.link);
+    }
+    output.literal(after.span);
   }
 
-  #unixUs(at: number): number {
-    return this.#about.beginUnixUs + at;
+  /** The beginning of a span, or of a link to it. */
+  #ids(mark: StepMark): void {
+    this.#id(this.#beforeTraceRoot, traceOf(mark)!.root);
+    this.#id(before.spanId, mark.number);
   }
+
+  /** The number of the step after a digit 1, since an id of zeros is not valid (W3C Trace Context, §3.2.2.4). */
+  #id(head: Literal, step: number): void {
+    this.output.literal(head).hex32(0x1000_0000 + Math.floor(step / 0x1_0000_0000)).hex32(step);
+  }
+
+  /** Nanoseconds since 1970. */
+  #time(head: Literal, at: Micros): void {
+    const unixUs = Math.round(this.#about.beginUnixUs + at);
+    this.output.literal(head);
+    if (unixUs > 0 && unixUs <= Number.MAX_SAFE_INTEGER) this.output.number(unixUs).literal(after.micros);
+    else this.output.text(String(BigInt(unixUs) * 1_000n));
+  }
+}
+
+/** What stands before the spans of a node. */
+function resourceHead(node: NodeId, { verdict }: RunAbout): string {
+  const role = parseNodeId(node)?.role ?? 'world';
+  const attributes = attributesOf({
+    'service.name': role, 'service.instance.id': node, 'orrery.scenario': verdict.scenario, 'orrery.seed': verdict.seed,
+  });
+  return `{"resource":${printableJson({ attributes, droppedAttributesCount: 0 })},"scopeSpans":[{"scope":${printableJson(scope)},"spans":[`;
 }

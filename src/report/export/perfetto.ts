@@ -5,33 +5,18 @@
  * A step has no duration, so it is an instant. The format does not require the order of time, so faults are
  * written last, because their ends are known only at the end of a run.
  */
-import { printable } from '../../kernel/plain-words.ts';
 import { inputWords, observationWords, timerWords } from '../../analysis/explain/step-words.ts';
-import { valueToJson } from '../../platform/json-value.ts';
 import type { Measure } from '../../protocols/define.ts';
 import { FaultTimes } from '../run-tables/fault-times.ts';
 import { numberIn } from '../run-tables/reading.ts';
-import { eventTypes } from './perfetto-schema.ts';
-import type { DebugAnnotation } from './perfetto-schema.ts';
-import { PerfettoTracks } from './perfetto-tracks.ts';
+import type { Output } from './output.ts';
+import { eventTypes, PerfettoTracks } from './perfetto-tracks.ts';
 import type { RunAbout } from './run-about.ts';
-import type { Strike, TracedEvent, TracedObservation, TracedStep } from './traced-steps.ts';
+import type { FormatWriter, Strike, TracedEvent, TracedObservation, TracedStep } from './traced-steps.ts';
 
-/** Maximum number of characters of a message or its answer; the run itself has the rest. */
-const textMax = 2_000;
-
-export function* perfettoTrace(events: Iterable<TracedEvent>, about: RunAbout): Generator<Uint8Array, void, undefined> {
-  const drawing = new Drawing(about);
-  for (const event of events) {
-    drawing.add(event);
-    yield* drawing.tracks.take();
-  }
-  drawing.addFaults();
-  yield* drawing.tracks.take();
-}
-
-class Drawing {
-  readonly tracks = new PerfettoTracks();
+export class PerfettoWriter implements FormatWriter {
+  readonly #tracks = new PerfettoTracks();
+  readonly output: Output = this.#tracks.output;
   readonly #about: RunAbout;
   readonly #faults: FaultTimes;
   readonly #measures = new Map<string, { readonly measure: Measure; readonly track: number }[]>();
@@ -39,9 +24,9 @@ class Drawing {
   constructor(about: RunAbout) {
     this.#about = about;
     this.#faults = new FaultTimes(about.scenario, about.endUs, about.liars);
-    for (const node of about.nodes) this.tracks.node(node);
+    for (const node of about.nodes) this.#tracks.node(node);
     for (const measure of about.measures) {
-      const track = this.tracks.add({ name: measure.name, parentUuid: this.tracks.group('measures'), counter: {} });
+      const track = this.#tracks.add(measure.name, this.#tracks.group('measures'), 'numbers');
       this.#measures.set(measure.kind, [...(this.#measures.get(measure.kind) ?? []), { measure, track }]);
     }
   }
@@ -53,56 +38,52 @@ class Drawing {
   }
 
   #step({ mark: { number, at, node }, event, cause, sent, observations }: TracedStep): void {
-    const trackUuid = this.tracks.node(node);
-    const arrow = cause?.frame ?? null;
-    this.tracks.event(at, {
-      type: eventTypes.instant, trackUuid, name: timerWords(event.type), categories: ['step'],
-      flowIds: sent.map((frame) => frame.number),
-      terminatingFlowIds: arrow === null ? [] : [arrow],
-      debugAnnotations: [
-        { name: 'event', intValue: number },
-        text('given', inputWords(event, this.#about.keyFields)),
-        text('input', valueToJson(event)),
-      ],
-    });
-    if (cause?.wait === 'computation') this.tracks.wait(node, 'computing', cause.step.at, at, String(event['task']));
-    if (cause?.wait === 'disk') this.tracks.wait(node, 'saving', cause.step.at, at, String(event['key']));
+    const tracks = this.#tracks;
+    const track = tracks.node(node);
+    tracks.beginEvent(at)
+      .annotateCount('event', number)
+      .annotateText('given', inputWords(event, this.#about.keyFields))
+      .annotateJson('input', event)
+      .describe(eventTypes.instant, track, 'step', timerWords(event.type));
+    for (const frame of sent) tracks.beginFlow(frame.number);
+    if (cause !== null && cause.frame !== null) tracks.endFlow(cause.frame);
+    tracks.endEvent();
+    if (cause?.wait === 'computation') tracks.wait(node, 'computing', cause.step.at, at, String(event['task']));
+    if (cause?.wait === 'disk') tracks.wait(node, 'saving', cause.step.at, at, String(event['key']));
     for (const observation of observations) this.#observed(observation);
   }
 
   #observed({ at, node, name, data }: TracedObservation): void {
     this.#faults.observation({ at, node, kind: name, data });
-    this.tracks.event(at, {
-      type: eventTypes.instant, trackUuid: this.tracks.node(node), name, categories: ['observation'],
-      debugAnnotations: [text('said', observationWords(name, data))],
-    });
+    const ofNode = this.#tracks.node(node);
+    this.#tracks.beginEvent(at)
+      .annotateText('said', observationWords(name, data))
+      .describe(eventTypes.instant, ofNode, 'observation', name)
+      .endEvent();
     if (this.#about.liars.has(node)) return;
     for (const { measure, track } of this.#measures.get(name) ?? []) {
       const value = numberIn(data, measure.field);
-      if (value !== undefined && Number.isFinite(value)) {
-        this.tracks.event(at, { type: eventTypes.counter, trackUuid: track, doubleCounterValue: value });
-      }
+      if (value !== undefined && Number.isFinite(value)) this.#tracks.count(track, at, value);
     }
   }
 
   #hit({ at, node, words }: Strike): void {
     this.#faults.record({ kind: 'faultHit', at, node, value: words });
-    this.tracks.event(at, {
-      type: eventTypes.instant, trackUuid: this.tracks.node(node), name: `${words[0]}: ${words[1]}`, categories: ['fault'],
-    });
+    const track = this.#tracks.node(node);
+    this.#tracks.beginEvent(at).describe(eventTypes.instant, track, 'fault', `${words[0]}: ${words[1]}`).endEvent();
   }
 
   /** Adds each fault that took place, from its beginning to its end. */
-  addFaults(): void {
+  end(): void {
     for (const { id, words, beginUs, endUs, hits, nodes } of this.#faults.inOrder()) {
-      const track = this.tracks.add({ name: id, parentUuid: this.tracks.group('faults') });
-      const about = [text('what', words), { name: 'hits', intValue: hits }, text('nodes', nodes.join(', '))];
-      this.tracks.slice(track, beginUs, endUs, { name: id, categories: ['fault'], debugAnnotations: about });
+      const track = this.#tracks.add(id, this.#tracks.group('faults'));
+      this.#tracks.beginEvent(beginUs)
+        .annotateText('what', words)
+        .annotateCount('hits', hits)
+        .annotateText('nodes', nodes.join(', '))
+        .describe(eventTypes.sliceBegin, track, 'fault', id)
+        .endEvent();
+      this.#tracks.endSlice(track, endUs);
     }
   }
-}
-
-function text(name: string, words: string): DebugAnnotation {
-  const value = printable(words);
-  return { name, stringValue: value.length <= textMax ? value : `${value.slice(0, textMax - 1)}…` };
 }

@@ -12,12 +12,14 @@ import { isMap } from '../run-tables/reading.ts';
 /** The reason for the time between a step and the one that it caused. */
 export type Wait = 'message' | 'timer' | 'disk' | 'computation' | 'start';
 
-/** Identifies a step. Each step has one such object, to which formats can attach their own data. */
+/** Identifies a step. Each step has one such object. */
 export interface StepMark {
   /** The sequence number of the step's input, as in reports and `why`. */
   readonly number: number;
   readonly at: Micros;
   readonly node: NodeId;
+  /** What the format needs of this step when it writes a step that this one caused. */
+  note: unknown;
 }
 
 export interface Cause {

@@ -14,6 +14,7 @@ import type { MessageDefinition } from '../../protocols/define.ts';
 import { FrameLedger } from '../run-tables/frame-ledger.ts';
 import type { FollowedFrame, FrameWitness } from '../run-tables/frame-ledger.ts';
 import { isMap } from '../run-tables/reading.ts';
+import type { Output } from './output.ts';
 import { StepCauses } from './step-causes.ts';
 import type { Cause, StepMark } from './step-causes.ts';
 
@@ -67,50 +68,62 @@ export interface StepSource {
   readonly openMax: number;
 }
 
-/** Every step in the order of their beginnings. Throws `TraceRefused` where the run is damaged. */
-export function* tracedSteps({ trace, observations, definitions, openMax }: StepSource): Generator<TracedEvent, void, undefined> {
-  const steps = new StepBuilder(definitions, openMax);
-  for (const record of inOrder(trace, observations)) {
+/** Writes the events of a run in one format. */
+export interface FormatWriter {
+  readonly output: Output;
+  /** Receives finished steps in the order of their beginnings, and the events between them. */
+  add(event: TracedEvent): void;
+  end(): void;
+}
+
+const pieceBytes = 262_144;
+
+/** Passes a run to a writer and yields what it writes. Throws `TraceRefused` where the run is damaged. */
+export function* writeSteps(source: StepSource, writer: FormatWriter): Generator<Uint8Array, void, undefined> {
+  const steps = new StepBuilder(source, writer);
+  const next = inOrder(source.trace.records(true), source.observations.records(true));
+  for (let record = next(); record !== undefined; record = next()) {
     steps.add(record);
-    const taken = steps.taken();
-    if (taken.length > 0) yield* taken;
+    if (writer.output.length >= pieceBytes) yield writer.output.take();
   }
-  yield* steps.rest();
+  steps.end();
+  if (writer.output.length > 0) yield writer.output.take();
 }
 
 /** Merges both chains: an observation follows the record that was the latest one when it was made. */
-function* inOrder(trace: TraceReader, observations: TraceReader): Generator<TraceRecord, void, undefined> {
-  const said = observations.records(true);
-  let next = said.next();
-  for (const record of trace.records(true)) {
-    while (next.done !== true && next.value.sequence < record.sequence) {
-      yield next.value;
-      next = said.next();
-    }
-    yield record;
-  }
-  if (next.done === true) return;
-  yield next.value;
-  yield* said;
+function inOrder(trace: Iterator<TraceRecord>, observations: Iterator<TraceRecord>): () => TraceRecord | undefined {
+  let record: TraceRecord | undefined = trace.next().value;
+  let observation: TraceRecord | undefined = observations.next().value;
+  return () => {
+    const first = observation !== undefined && (record === undefined || observation.sequence < record.sequence) ? observation : record;
+    if (first === record) record = trace.next().value;
+    else observation = observations.next().value;
+    return first;
+  };
 }
 
-const none: readonly TracedEvent[] = [];
+interface NodeSteps {
+  readonly causes: StepCauses;
+  latest: TracedStep | undefined;
+  /** The index of the latest step among those of all nodes. */
+  place: number;
+}
 
 class StepBuilder implements FrameWitness {
   readonly #ledger: FrameLedger;
+  readonly #writer: FormatWriter;
   readonly #openMax: number;
-  readonly #causes = new Map<NodeId, StepCauses>();
-  /** The latest step of each node, with its index among all steps. */
-  readonly #latest = new Map<NodeId, { readonly step: TracedStep; readonly place: number }>();
-  #waiting: TracedEvent[] = [];
+  readonly #nodes = new Map<NodeId, NodeSteps>();
+  /** The first unfinished step, and the events after it. */
+  readonly #waiting: TracedEvent[] = [];
   #steps = 0;
   #frameCount = 0;
-  /** The cause of the current arrival according to the ledger, and the data of the current message for it. */
+  /** The cause of the current arrival, according to the ledger. */
   #arrival: Cause | undefined;
-  #message: { readonly step: TracedStep; readonly content: ValueMap } | undefined;
 
-  constructor(definitions: ReadonlyMap<string, MessageDefinition>, openMax: number) {
+  constructor({ definitions, openMax }: StepSource, writer: FormatWriter) {
     this.#ledger = new FrameLedger(definitions, this);
+    this.#writer = writer;
     this.#openMax = openMax;
   }
 
@@ -122,19 +135,20 @@ class StepBuilder implements FrameWitness {
     else if (kind === 'observation') this.#observe({ kind, at, node, name: String(parts[0]), data: isMap(parts[1]) ? parts[1] : {} });
     else {
       this.#ledger.record(record);
-      this.#waiting.push({ kind: kind === 'faultHit' ? 'hit' : 'fate', at, node, words: [String(parts[0]), String(parts[1])] });
+      this.#enqueue({ kind: kind === 'faultHit' ? 'hit' : 'fate', at, node, words: [String(parts[0]), String(parts[1])] });
     }
   }
 
   #begin(record: TraceRecord, parts: readonly Value[]): void {
     const { at, node, sequence: number } = record;
-    const mark = { number, at, node };
+    const mark = { number, at, node, note: undefined };
     const event = eventOf(parts);
-    const cause = this.#messageCause(record) ?? this.#causesOf(node).given(mark, event);
-    const step: TracedStep = { kind: 'step', mark, event, cause, sent: [], commands: [], observations: [] };
+    const ofNode = this.#stepsOf(node);
+    const cause = this.#messageCause(record) ?? ofNode.causes.given(mark, event);
     this.#steps += 1;
-    this.#latest.set(node, { step, place: this.#steps });
-    this.#waiting.push(step);
+    ofNode.latest = { kind: 'step', mark, event, cause, sent: [], commands: [], observations: [] };
+    ofNode.place = this.#steps;
+    this.#enqueue(ofNode.latest);
   }
 
   /** The step that sent the arriving message; undefined for other events, and for a second copy of a message. */
@@ -144,36 +158,30 @@ class StepBuilder implements FrameWitness {
     return this.#arrival;
   }
 
-  #causesOf(node: NodeId): StepCauses {
-    let causes = this.#causes.get(node);
-    if (causes === undefined) this.#causes.set(node, (causes = new StepCauses()));
-    return causes;
+  #stepsOf(node: NodeId): NodeSteps {
+    let steps = this.#nodes.get(node);
+    if (steps === undefined) this.#nodes.set(node, (steps = { causes: new StepCauses(), latest: undefined, place: 0 }));
+    return steps;
   }
 
   #command(record: TraceRecord, parts: readonly Value[]): void {
-    const step = this.#latest.get(record.node)?.step;
-    if (step === undefined) return;
-    const [type, , content] = parts;
-    if (type === 'send' && isMap(content)) {
-      this.#message = { step, content };
-      this.#ledger.record(record);
-      return;
-    }
-    step.commands.push(record.value);
-    this.#causesOf(record.node).asked(step.mark, record.value);
+    const { latest, causes } = this.#stepsOf(record.node);
+    if (latest === undefined) return;
+    if (parts[0] === 'send' && isMap(parts[2])) return this.#ledger.record(record);
+    latest.commands.push(record.value);
+    causes.asked(latest.mark, record.value);
   }
 
   #observe(observation: TracedObservation): void {
-    const latest = this.#latest.get(observation.node);
-    const isOwn = latest !== undefined && this.#isOpen(latest.step) && !observation.name.startsWith('world-');
-    if (isOwn) latest.step.observations.push(observation);
-    else this.#waiting.push(observation);
+    const step = observation.name.startsWith('world-') ? undefined : this.#openStep(observation.node);
+    if (step === undefined) this.#enqueue(observation);
+    else step.observations.push(observation);
   }
 
-  sent(_kind: string, _at: Micros, _bytes: () => number, frame: FollowedFrame): void {
-    const { step, content } = this.#message!;
+  sent(_kind: string, _at: Micros, _bytes: () => number, frame: FollowedFrame, message: ValueMap): void {
+    const step = this.#stepsOf(frame.from).latest!;
     this.#frameCount += 1;
-    step.sent.push({ number: this.#frameCount, to: frame.to, message: content });
+    step.sent.push({ number: this.#frameCount, to: frame.to, message });
     frame.note = { step: step.mark, wait: 'message', frame: this.#frameCount } satisfies Cause;
   }
 
@@ -183,27 +191,25 @@ class StepBuilder implements FrameWitness {
 
   ended(): void {}
 
-  /** Removes and returns the events before the first unfinished step. */
-  taken(): readonly TracedEvent[] {
-    const [oldest] = this.#waiting;
-    if (oldest === undefined || (oldest.kind === 'step' && this.#isOpen(oldest))) return none;
-    const first = this.#waiting.findIndex((event) => event.kind === 'step' && this.#isOpen(event));
-    return this.#take(first === -1 ? this.#waiting.length : first);
+  /** Adds an event, and writes those before the first unfinished step. */
+  #enqueue(event: TracedEvent): void {
+    const waiting = this.#waiting;
+    waiting.push(event);
+    const open = waiting.findIndex((one) => one.kind === 'step' && one === this.#openStep(one.mark.node));
+    const finished = open < 0 ? waiting.length : open;
+    for (let index = 0; index < finished; index += 1) this.#writer.add(waiting[index]!);
+    if (finished === 1) waiting.shift();
+    else if (finished > 1) waiting.splice(0, finished);
   }
 
-  rest(): readonly TracedEvent[] {
-    return this.#take(this.#waiting.length);
+  end(): void {
+    for (const event of this.#waiting) this.#writer.add(event);
+    this.#writer.end();
   }
 
-  #take(count: number): readonly TracedEvent[] {
-    const taken = this.#waiting.slice(0, count);
-    this.#waiting = this.#waiting.slice(count);
-    return taken;
-  }
-
-  #isOpen({ mark }: TracedStep): boolean {
-    const latest = this.#latest.get(mark.node);
-    return latest?.step.mark === mark && this.#steps - latest.place < this.#openMax;
+  #openStep(node: NodeId): TracedStep | undefined {
+    const { latest, place } = this.#stepsOf(node);
+    return this.#steps - place < this.#openMax ? latest : undefined;
   }
 }
 

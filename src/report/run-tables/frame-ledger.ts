@@ -1,24 +1,23 @@
 /**
  * Follows every frame of a run from its sending to its end, from the trace alone.
  *
- * A frame's identity (host/frames) is computed anew from the commands. The record of an arrival does not
- * contain the occurrence, so it ends the oldest frame in transit with the same sender, receiver, kind and
- * declared key. Frames with a fate that ends them are removed by their identity. The delay of a frame is the
+ * The record of an arrival or a fate names the record of the frame's sending. From the first record on that
+ * does not, frames are also indexed by their content (frames-by-content.ts). The delay of a frame is the
  * time from its sending until its receiver's actor gets it, including the time in the mailbox.
  *
  * Memory holds only frames in transit, up to a limit: a trace may be larger than memory.
  */
 import { signatureBytes } from '../../crypto/identity.ts';
-import { envelopeBytes, frameIdentityText } from '../../host/frames.ts';
-import { KeyCounts } from '../../host/occurrences.ts';
+import { envelopeBytes } from '../../host/frames.ts';
 import type { TraceRecord } from '../../judge/trace-reader.ts';
 import { forEachBlobRef, namesBlobs } from '../../kernel/blobs.ts';
-import { encode } from '../../kernel/codec.ts';
+import { decode, encode } from '../../kernel/codec.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { valueToJson } from '../../platform/json-value.ts';
 import type { MessageDefinition } from '../../protocols/define.ts';
 import { carriedBlobsMax } from '../../simulator/connections.ts';
+import { FramesByContent } from './frames-by-content.ts';
+import type { Entry, SentMessage } from './frames-by-content.ts';
 import { isMap } from './reading.ts';
 import type { RunReader } from './reading.ts';
 
@@ -26,10 +25,16 @@ import type { RunReader } from './reading.ts';
 const passingFates: ReadonlySet<string> = new Set(['retransmitted', 'stalled', 'held', 'altered', 'reordered', 'duplicated']);
 
 /**
- * Maximum number of frames that are followed at once; above it the oldest is dropped, as one that will never
+ * Maximum number of frames that are followed at once; above it the oldest are dropped, as frames that will never
  * arrive.
  */
 const framesOnTheWayMax = 262_144;
+
+/**
+ * The byte strings of a message are views of its segment of the trace. A frame that stays in transit for this many
+ * records gets a copy of its message, so that it does not keep the segment in memory.
+ */
+const recordsUntilCopy = 262_144;
 
 /** One frame; all reports about it refer to the same object. */
 export interface FollowedFrame {
@@ -45,70 +50,66 @@ export interface FollowedFrame {
 /** Receives the events of each frame. */
 export interface FrameWitness {
   /** `bytes` computes the size that links charge; it must be called at once or never. */
-  sent(kind: string, at: Micros, bytes: () => number, frame: FollowedFrame): void;
+  sent(kind: string, at: Micros, bytes: () => number, frame: FollowedFrame, message: ValueMap): void;
   arrived(kind: string, delayUs: Micros, frame: FollowedFrame): void;
   /** The frame will not arrive. */
   ended(kind: string, frame: FollowedFrame): void;
 }
 
-interface OnTheWay extends FollowedFrame {
-  readonly incarnation: number;
-  readonly key: string;
-  readonly occurrence: number;
-  /** Under which it waits in its path: its key, or its content where no protocol describes the kind. */
-  readonly name: string;
-  /** Of a kind that no protocol describes. */
-  readonly content: ValueMap | undefined;
-}
-
-/** Frames of one kind from one node to another. */
-interface Path {
-  /** The life of the sender to which `counts` belongs. */
-  incarnation: number;
-  counts: KeyCounts;
-  /** By their names, and of each name in the order of their sending: finding a frame takes as long however many are lost. */
-  readonly frames: Map<string, OnTheWay[]>;
+interface OnTheWay extends FollowedFrame, SentMessage {
+  /** The sequence number of the record of its sending. */
+  readonly sequence: number;
+  /** Kept until the frame is indexed by its content. */
+  message: ValueMap | undefined;
+  entry: Entry<OnTheWay> | undefined;
 }
 
 export class FrameLedger implements RunReader {
   readonly #definitions: ReadonlyMap<string, MessageDefinition>;
   readonly #witness: FrameWitness;
   readonly #incarnations = new Map<string, number>();
-  readonly #paths = new Map<string, Path>();
   /** The blobs that each connection has transferred, by sender and receiver. */
   readonly #carried = new Map<string, readonly string[]>();
-  /** All frames in transit, the oldest first. */
-  readonly #onTheWay = new Set<OnTheWay>();
+  /** All frames in transit by their sequence numbers, the oldest first. */
+  readonly #onTheWay = new Map<number, OnTheWay>();
+  #byContent: FramesByContent<OnTheWay> | undefined;
+  #wereAllIndexed = true;
+  /** Frames that were sent before this record have a copy of their message. */
+  #copiedUntil = 0;
 
   constructor(definitions: ReadonlyMap<string, MessageDefinition>, witness: FrameWitness) {
     this.#definitions = definitions;
     this.#witness = witness;
   }
 
-  record({ kind, at, node, value }: TraceRecord): void {
+  record(record: TraceRecord): void {
+    const { kind, node, value } = record;
     if (!Array.isArray(value)) return;
     const parts = value as readonly Value[];
-    if (kind === 'commands' && parts[0] === 'send') this.#sent(node, at, String(parts[1]), parts[2]);
-    else if (kind === 'frameFate') this.#fate(String(parts[0]), String(parts[1]));
+    if (kind === 'commands' && parts[0] === 'send') this.#sent(record, String(parts[1]), parts[2]);
+    else if (kind === 'frameFate') this.#fate(record, String(parts[0]), String(parts[1]));
     else if (kind === 'input' && parts.length === 4) this.#given(node, parts[3]);
-    else if (kind === 'input') this.#arrived(String(parts[3]), node, at, parts.at(-1));
+    else if (kind === 'input') this.#arrived(record, String(parts[3]), parts.at(-1));
   }
 
-  #sent(from: string, at: Micros, to: string, message: Value | undefined): void {
+  #sent({ node: from, at, sequence }: TraceRecord, to: string, message: Value | undefined): void {
     if (!isMap(message)) return;
     const kind = String(message['kind']);
-    const definition = this.#definitions.get(kind);
-    const key = definition === undefined ? '' : keyOf(definition, message);
-    const path = this.#pathOf(from, to, kind);
-    const { incarnation } = path;
-    const about = definition === undefined ? { name: contentName(message), content: message } : { name: key, content: undefined };
-    const frame: OnTheWay = { kind, from, to, at, incarnation, key, occurrence: path.counts.next(key), ...about, note: undefined };
-    if (this.#onTheWay.size >= framesOnTheWayMax) this.#forget(this.#onTheWay.values().next().value!);
-    this.#onTheWay.add(frame);
-    const alike = path.frames.get(frame.name);
-    if (alike === undefined) path.frames.set(frame.name, [frame]);
-    else alike.push(frame);
-    this.#witness.sent(kind, at, () => this.#bytesOf(frame, definition, message), frame);
+    const incarnation = this.#incarnations.get(from) ?? 0;
+    const frame: OnTheWay = { kind, from, to, at, incarnation, sequence, message, entry: undefined, note: undefined };
+    if (this.#onTheWay.size >= framesOnTheWayMax) this.#forgetOldest();
+    if (sequence >= this.#copiedUntil + 2 * recordsUntilCopy) this.#copyMessages(sequence - recordsUntilCopy);
+    this.#onTheWay.set(sequence, frame);
+    if (this.#byContent !== undefined) addTo(this.#byContent, frame);
+    this.#witness.sent(kind, at, () => this.#bytesOf(frame, this.#definitions.get(kind), message), frame, message);
+  }
+
+  #copyMessages(until: number): void {
+    for (const frame of this.#onTheWay.values()) {
+      if (frame.sequence >= until) break;
+      if (frame.sequence >= this.#copiedUntil && frame.message !== undefined) frame.message = decode(encode(frame.message)) as ValueMap;
+    }
+    this.#copiedUntil = until;
   }
 
   /** The size that links charge for a message. No connection transfers a blob twice (simulator/streams). */
@@ -126,17 +127,6 @@ export class FrameLedger implements RunReader {
     return bytes;
   }
 
-  #pathOf(from: string, to: string, kind: string): Path {
-    const name = pathName(from, to, kind);
-    const incarnation = this.#incarnations.get(from) ?? 0;
-    let path = this.#paths.get(name);
-    if (path === undefined) this.#paths.set(name, (path = { incarnation, counts: new KeyCounts(), frames: new Map() }));
-    if (path.incarnation === incarnation) return path;
-    path.incarnation = incarnation;
-    path.counts = new KeyCounts();
-    return path;
-  }
-
   #given(node: string, event: Value | undefined): void {
     if (!isMap(event)) return;
     const { type } = event;
@@ -147,58 +137,45 @@ export class FrameLedger implements RunReader {
     if (type === 'start') this.#incarnations.set(node, Number(event['incarnation']));
   }
 
-  #arrived(from: string, to: string, at: Micros, message: Value | undefined): void {
+  #arrived({ node, at, frame: sending }: TraceRecord, from: string, message: Value | undefined): void {
     if (!isMap(message)) return;
-    const kind = String(message['kind']);
-    const definition = this.#definitions.get(kind);
-    const name = definition === undefined ? contentName(message) : keyOf(definition, message);
-    const frame = this.#paths.get(pathName(from, to, kind))?.frames.get(name)?.[0];
-    if (frame === undefined) return; // A second copy, or a frame whose content was changed in transit.
+    const frame = sending === undefined ? this.#index().withMessage(from, node, message) : this.#onTheWay.get(sending);
+    if (frame === undefined) return; // A second copy.
     this.#forget(frame);
-    this.#witness.arrived(kind, at - frame.at, frame);
+    this.#witness.arrived(frame.kind, at - frame.at, frame);
   }
 
-  #fate(fate: string, identity: string): void {
+  #fate({ frame: sending }: TraceRecord, fate: string, identity: string): void {
     if (passingFates.has(fate)) return;
-    const [, from = '', to = '', kind = '', keys = ''] = identityPattern.exec(identity) ?? [];
-    const frames = this.#paths.get(pathName(from, to, kind))?.frames;
-    const frame = this.#definitions.has(kind)
-      ? frames?.get(keys)?.find((one) => frameIdentityText(one) === identity)
-      : oldestWith(frames, keys);
+    const frame = sending === undefined ? this.#index().withIdentity(identity, this.#wereAllIndexed) : this.#onTheWay.get(sending);
     if (frame === undefined) return;
     this.#forget(frame);
-    this.#witness.ended(kind, frame);
+    this.#witness.ended(frame.kind, frame);
   }
 
-  #forget(frame: OnTheWay): void {
-    this.#onTheWay.delete(frame);
-    const { frames } = this.#paths.get(pathName(frame.from, frame.to, frame.kind))!;
-    const alike = frames.get(frame.name)!;
-    if (alike.length === 1) frames.delete(frame.name);
-    else alike.splice(alike.indexOf(frame), 1);
+  #index(): FramesByContent<OnTheWay> {
+    if (this.#byContent !== undefined) return this.#byContent;
+    this.#byContent = new FramesByContent(this.#definitions);
+    for (const frame of this.#onTheWay.values()) addTo(this.#byContent, frame);
+    return this.#byContent;
+  }
+
+  /** Drops a sixteenth at once: a Map finds its first entry by walking over those that were deleted before. */
+  #forgetOldest(): void {
+    for (const frame of this.#onTheWay.values()) {
+      if (this.#onTheWay.size <= (framesOnTheWayMax * 15) / 16) return;
+      this.#forget(frame);
+    }
+  }
+
+  #forget({ sequence, entry }: OnTheWay): void {
+    this.#onTheWay.delete(sequence);
+    if (entry === undefined) this.#wereAllIndexed = false;
+    else this.#byContent!.remove(entry);
   }
 }
 
-/** Sender, receiver, kind and key of a frame's identity. A key may have texts of any form as its values. */
-const identityPattern = /^([^#]*)#\d+>(\S+) (\S+)(?: (.*))? \/\d+$/su;
-
-const pathName = (from: string, to: string, kind: string): string => `${from}>${to} ${kind}`;
-
-const keyOf = ({ key }: MessageDefinition, message: ValueMap): string =>
-  key.length === 0 ? '' : key.map((field) => `${field}=${String(message[field])}`).join(' ');
-
-/** A text that equal messages share. */
-const contentName = (message: ValueMap): string => valueToJson(message);
-
-/**
- * The oldest frame in transit whose message has the values of an identity (`round=5 attempt=1`). Of a kind that no protocol describes
- * the occurrence cannot be counted, so of equal keys the first one sent is taken.
- */
-function oldestWith(frames: Path['frames'] | undefined, keys: string): OnTheWay | undefined {
-  const words = keys === '' ? [] : keys.split(/ (?=[^\s=]+=)/u);
-  const wanted = words.map((word) => [word.slice(0, word.indexOf('=')), word.slice(word.indexOf('=') + 1)] as const);
-  for (const [first] of frames?.values() ?? []) {
-    if (first !== undefined && wanted.every(([field, value]) => String(first.content?.[field]) === value)) return first;
-  }
-  return undefined;
+function addTo(index: FramesByContent<OnTheWay>, frame: OnTheWay): void {
+  frame.entry = index.add(frame, frame.message!);
+  frame.message = undefined;
 }

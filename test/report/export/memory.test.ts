@@ -4,12 +4,12 @@ import { runInNewContext } from 'node:vm';
 import { expect, it } from 'vitest';
 import type { TraceReader, TraceRecord } from '../../../src/judge/trace-reader.ts';
 import type { Value } from '../../../src/kernel/codec.ts';
-import { jsonLines } from '../../../src/report/export/json-lines.ts';
-import { otlpSpans } from '../../../src/report/export/otlp-spans.ts';
-import { perfettoTrace } from '../../../src/report/export/perfetto.ts';
+import { JsonLinesWriter } from '../../../src/report/export/json-lines.ts';
+import { OtlpWriter } from '../../../src/report/export/otlp-spans.ts';
+import { PerfettoWriter } from '../../../src/report/export/perfetto.ts';
 import type { RunAbout } from '../../../src/report/export/run-about.ts';
-import { shivizLog } from '../../../src/report/export/shiviz.ts';
-import { tracedSteps } from '../../../src/report/export/traced-steps.ts';
+import { ShivizWriter } from '../../../src/report/export/shiviz.ts';
+import { writeSteps } from '../../../src/report/export/traced-steps.ts';
 
 setFlagsFromString('--expose-gc');
 const collect = runInNewContext('gc') as () => void;
@@ -47,11 +47,11 @@ const about: RunAbout = {
 };
 
 it.each([
-  ['jsonl', jsonLines],
-  ['perfetto', perfettoTrace],
-  ['shiviz', shivizLog],
-  ['otel', otlpSpans],
-])('%s', (_, write) => {
+  ['jsonl', JsonLinesWriter],
+  ['perfetto', PerfettoWriter],
+  ['shiviz', ShivizWriter],
+  ['otel', OtlpWriter],
+])('%s', (_, Writer) => {
   const heap: number[] = [];
   const measure = (step: number): void => {
     if (step !== steps / 4 && step !== steps - 1) return;
@@ -61,7 +61,8 @@ it.each([
   const trace = { records: () => talk(measure) } as unknown as TraceReader;
   const observations = { records: () => [][Symbol.iterator]() } as unknown as TraceReader;
   let written = 0;
-  for (const piece of write(tracedSteps({ trace, observations, definitions: new Map(), openMax: 1 }), about)) written += piece.length;
+  const source = { trace, observations, definitions: new Map(), openMax: 1 };
+  for (const piece of writeSteps(source, new Writer(about))) written += piece.length;
   expect(written).toBeGreaterThan(steps * 50);
   expect(heap[1]! - heap[0]!).toBeLessThan((steps * 3 / 4) * bytesPerStepMax);
 });

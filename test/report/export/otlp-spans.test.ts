@@ -1,5 +1,7 @@
 /** Spans of a run, read by the published schema of OpenTelemetry: requests to a collector, one a line. */
 import { beforeAll, expect, it } from 'vitest';
+import { otlpSpan } from '../../../src/node/telemetry/otlp-span.ts';
+import type { OtlpSpan } from '../../../src/node/telemetry/otlp-span.ts';
 import { beginUnixUs, exported, jsonLinesIn, recordStorm } from './exported.ts';
 import { publishedSchema } from './published-schema.ts';
 
@@ -42,6 +44,22 @@ it('has a span a step, and ids of the right length that never come again', () =>
   for (const { traceId, spanId } of spans) {
     expect([Buffer.from(traceId, 'base64').length, Buffer.from(spanId, 'base64').length]).toEqual([16, 8]);
   }
+});
+
+it('writes each span as a live node would', async () => {
+  const micros = (nanoseconds: string): number => Number(nanoseconds.slice(0, -3));
+  const plain = (attributes: OtlpSpan['attributes']): Record<string, string | number> =>
+    Object.fromEntries(attributes.map(({ key, value }) => [key, value.stringValue ?? Number(value.intValue)]));
+  const [request] = jsonLinesIn(await exported(recorded.folder, 'otel')) as Requested[];
+  const written = request!.resourceSpans.flatMap(({ scopeSpans }) => scopeSpans[0]!.spans) as OtlpSpan[];
+  expect(written).toEqual(written.map((span) => otlpSpan({
+    ...span,
+    startUs: micros(span.startTimeUnixNano),
+    endUs: micros(span.endTimeUnixNano),
+    attributes: plain(span.attributes),
+    links: span.links.map(({ traceId, spanId }) => ({ traceId, spanId })),
+    events: span.events.map(({ name, timeUnixNano, attributes }) => ({ name, atUs: micros(timeUnixNano), attributes: plain(attributes) })),
+  })));
 });
 
 it('begins each span where its parent ended, in the same trace, and links what a timer parted', () => {

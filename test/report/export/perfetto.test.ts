@@ -1,8 +1,7 @@
 /** A trace for Perfetto, read by the schema that Perfetto publishes. */
 import { beforeAll, describe, expect, it } from 'vitest';
 import protobuf from 'protobufjs';
-import type { Type } from 'protobufjs';
-import { perfettoSchema } from '../../../src/report/export/perfetto-schema.ts';
+import { perfettoFields } from '../../../src/report/export/perfetto-tracks.ts';
 import { exported, recordStorm } from './exported.ts';
 import { publishedSchema } from './published-schema.ts';
 
@@ -54,10 +53,9 @@ const pathOf = (uuid: string | undefined): string => {
 describe('a trace for Perfetto', () => {
   it('holds nothing that the published schema does not know, written as that schema writes it', () => {
     expect(Buffer.compare(Buffer.from(Trace.encode(Trace.decode(bytes)).finish()), bytes)).toBe(0);
-    const Known = perfettoSchema.lookup('perfetto.protos') as unknown as { readonly nestedArray: readonly Type[] };
-    for (const { name, fieldsArray } of Known.nestedArray) {
+    for (const [name, fields] of Object.entries(perfettoFields)) {
       const published = Trace.root.lookupType(`perfetto.protos.${name}`).fieldsById;
-      for (const field of fieldsArray) expect(protobuf.util.camelCase(published[field.id]!.name)).toBe(field.name);
+      for (const [field, id] of Object.entries(fields)) expect(protobuf.util.camelCase(published[id]!.name)).toBe(field);
     }
   });
 

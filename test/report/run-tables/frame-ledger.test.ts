@@ -24,8 +24,8 @@ function ledger() {
     ended: (kind) => void said.push(`${kind} ended`),
   });
   let sequence = 0;
-  const record = (kind: TraceRecord['kind'], node: string, at: number, value: Value): void => {
-    book.record({ kind, node, at, value, sequence, position: sequence });
+  const record = (kind: TraceRecord['kind'], node: string, at: number, value: Value, frame?: number): void => {
+    book.record({ kind, node, at, value, sequence, position: sequence, frame });
     sequence += 1;
   };
   return {
@@ -39,6 +39,28 @@ function ledger() {
 }
 
 const called = (attempt: number) => ({ kind: 'Called', attempt });
+
+describe('a record that names the sending of its frame', () => {
+  it('ends that frame once, even where an older one is equal or the content was changed', () => {
+    const { said, send, record } = ledger();
+    for (const at of [10, 20, 30]) send('a-00', 'b-00', at, called(1));
+    record('input', 'b-00', 35, [35, 35, 0, 'a-00', called(1)], 2);
+    record('input', 'b-00', 36, [36, 36, 0, 'a-00', called(1)], 2);
+    record('frameFate', 'b-00', 37, ['lost', 'a-00#0>b-00 Called attempt=1 /0'], 0);
+    record('input', 'b-00', 40, [40, 40, 0, 'a-00', called(7)], 1);
+    expect(said.slice(3)).toEqual(['Called arrived after 5', 'Called ended', 'Called arrived after 20']);
+  });
+
+  it('may stand among records that do not', () => {
+    const { said, send, arrive, fate, record } = ledger();
+    for (const at of [10, 20, 30, 40]) send('a-00', 'b-00', at, called(1));
+    record('input', 'b-00', 50, [50, 50, 0, 'a-00', called(1)], 0);
+    fate('lost', 'b-00', 'a-00#0>b-00 Called attempt=1 /1');
+    record('input', 'b-00', 51, [51, 51, 0, 'a-00', called(1)], 2);
+    arrive('a-00', 'b-00', 52, called(1));
+    expect(said.slice(4)).toEqual(['Called arrived after 40', 'Called ended', 'Called arrived after 21', 'Called arrived after 12']);
+  });
+});
 
 describe('a frame', () => {
   it('is charged as the links charge it, blobs and signature included', () => {

@@ -1,0 +1,60 @@
+/** The direct writers against the general ones: the JSON of journals, and protobufjs. */
+import { fc } from '@fast-check/vitest';
+import protobuf from 'protobufjs';
+import { expect, it } from 'vitest';
+import type { Value } from '../../../src/kernel/codec.ts';
+import { escapedIn, printable } from '../../../src/kernel/plain-words.ts';
+import { valueToJson } from '../../../src/platform/json-value.ts';
+import { Output } from '../../../src/report/export/output.ts';
+import { PerfettoTracks } from '../../../src/report/export/perfetto-tracks.ts';
+import { ProtobufWriter } from '../../../src/report/export/protobuf.ts';
+
+const text = fc.oneof(
+  fc.string({ unit: 'binary' }),
+  fc.string({ maxLength: 400, size: 'max' }),
+  fc.constantFrom('$bytes', '7', '\u202E', '\u007F', '\u001B[2J', '\u00FC'.repeat(3_000)),
+);
+const { value: anyValue } = fc.letrec<{ value: Value }>((tie) => ({
+  value: fc.oneof(
+    { depthSize: 'small' },
+    fc.constantFrom<Value>(null, true, false, NaN, -Infinity, -0, 1e9, 2 ** 31, 1e10, 9e15 - 1),
+    fc.double(), fc.maxSafeInteger(), fc.nat(), text, fc.uint8Array(), fc.array(tie('value')), fc.dictionary(text, tie('value')),
+  ),
+}));
+
+const jsonOf = (value: Value): string => Buffer.from(new Output().json(value).take()).toString();
+
+it('writes a value as journals do, with escapes for unprintable characters', () => {
+  fc.assert(fc.property(anyValue, (value) => {
+    expect(jsonOf(value)).toBe(escapedIn(valueToJson(value)));
+  }), { numRuns: 500 });
+});
+
+it('writes more than its buffer and its caches hold', () => {
+  const value = Array.from({ length: 17_000 }, (_, index) => ({ [`k${index}`]: `v${index}`, quoted: `"${index}` }));
+  expect(jsonOf([new Uint8Array(100_000), value])).toBe(valueToJson([new Uint8Array(100_000), value]));
+});
+
+it('gives Perfetto the printable JSON of a value, up to 2,000 characters', () => {
+  fc.assert(fc.property(anyValue, (value) => {
+    const written = new PerfettoTracks().annotateJson('input', value).output.take();
+    const whole = printable(valueToJson(value));
+    const wanted = whole.length <= 2_000 ? whole : `${whole.slice(0, 1_999)}…`;
+    expect(Buffer.from(written).includes(wanted)).toBe(true);
+  }));
+});
+
+it.each([0, 127, 128, 16_383, 16_384, 2_097_152])('writes a nested text of %d bytes and large numbers as protobufjs does', (length) => {
+  const number = length * 2 ** 31 + 5;
+  const output = new Output();
+  const fields = new ProtobufWriter(output);
+  const [outer, inner] = [fields.open(60), fields.open(1)];
+  output.text('x'.repeat(length));
+  fields.close(inner);
+  fields.natural(2, number);
+  fields.fixed64(3, number);
+  fields.close(outer);
+  const wanted = protobuf.Writer.create().uint32(60 * 8 + 2).fork()
+    .uint32(8 + 2).string('x'.repeat(length)).uint32(2 * 8).uint64(number).uint32(3 * 8 + 1).fixed64(number).ldelim().finish();
+  expect(Buffer.compare(output.take(), wanted)).toBe(0);
+});
