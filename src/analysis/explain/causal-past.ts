@@ -6,22 +6,33 @@
  * here also an arming before its timer, an asking before its answer, and the end of a life before the
  * start of the next one, which reads the same disk.
  */
+import type { NodeId } from '../../kernel/ids.ts';
 import type { Step, StepLog } from './step-log.ts';
 
-/** Sequence numbers of all steps that happened before one of `from`, those included. */
-export function causalPast(log: StepLog, from: Iterable<number>): Set<number> {
-  const past = new Set<number>();
-  const open = [...from];
-  while (open.length > 0) {
-    const sequence = open.pop()!;
-    if (past.has(sequence)) continue;
-    const step = log.step(sequence);
-    if (step === undefined) continue;
-    past.add(sequence);
-    if (step.cause !== null) open.push(step.cause);
-    if (step.previous !== null) open.push(step.previous);
+/** With a step, the past has all earlier ones of its node. So it is described like a vector clock, by one step of each node. */
+export interface CausalPast {
+  /** The sequence number of each node's last step in the past. */
+  readonly lastSteps: ReadonlyMap<NodeId, number>;
+  /** The number of its steps that the log still has. */
+  readonly size: number;
+}
+
+/** All steps that happened before one of `from`, those included. */
+export function causalPast(log: StepLog, from: Iterable<number>): CausalPast {
+  const lastSteps = new Map<NodeId, number>();
+  const awaited = new Set(from);
+  let size = 0;
+  let earlier = log.size;
+  // The walk goes back in time, until the past has a step of every node, and therefore all earlier steps.
+  while (earlier > 0 && lastSteps.size < log.nodeCount) {
+    earlier -= 1;
+    const { sequence, node, cause } = log.at(earlier);
+    if (awaited.delete(sequence) && !lastSteps.has(node)) lastSteps.set(node, sequence);
+    if (!lastSteps.has(node)) continue;
+    size += 1;
+    if (cause !== null) awaited.add(cause);
   }
-  return past;
+  return { lastSteps, size: size + earlier };
 }
 
 /** The chain of direct causes of a step, nearest first and without the step itself, at most `depth` long; looked up as it is read. */

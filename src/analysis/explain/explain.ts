@@ -1,18 +1,18 @@
 /**
- * Explains why a scenario's run failed: executes it twice and computes the causal slice of the failure.
+ * Explains why a scenario's run failed: executes it again and computes the causal slice of the failure.
  *
- * The first execution finds the failure and keeps each step with its direct cause (step-log.ts). The
- * second one, which is the same run again, looks at the steps of the failure's causal past in detail
- * and ends right after it. Memory is bounded in both: 4,194,304 steps of the skeleton, 100,000 details
- * and 50,000 frames that had trouble, the newest of each.
+ * The execution finds the failure, keeps each step with its direct cause (step-log.ts), and keeps the details
+ * of the steps that are predicted to matter (focus.ts). Only where the prediction was wrong, a second execution
+ * collects the details, and ends right after the failure. Memory is bounded: 4,194,304 steps of the skeleton,
+ * 100,000 details and 50,000 frames that had trouble, the newest of each.
  */
+import { isDeepStrictEqual } from 'node:util';
 import { makeNodeId, parseNodeId } from '../../kernel/ids.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Property } from '../../kernel/properties.ts';
 import type { FailureShape } from '../../judge/failure-shape.ts';
 import type { Finding, VerdictClass } from '../../judge/verdict.ts';
 import type { Witness } from '../../simulator/recorder.ts';
-import { bothWitnesses } from '../../run/both-witnesses.ts';
 import { evaluationOptions } from '../../scenario/evaluation-options.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
@@ -20,12 +20,14 @@ import type { RunProgress } from '../../run/result.ts';
 import { nearestWord } from '../../scenario/nearest-word.ts';
 import { trialEnd } from '../../run/trial.ts';
 import type { TrialOptions, TrialRunner } from '../../run/trial.ts';
-import { causalPast, directCauses } from './causal-past.ts';
-import { chainMax, causalSliceOf } from './causal-slice.ts';
+import { causalPast } from './causal-past.ts';
+import { causalSliceOf } from './causal-slice.ts';
 import type { CausalSlice } from './causal-slice.ts';
+import { focusOf, predictedFocus } from './focus.ts';
+import type { Focus } from './focus.ts';
 import { StandstillWatch } from './standstill.ts';
 import type { Standstill } from './standstill.ts';
-import { everything, StepDetails } from './step-details.ts';
+import { StepDetails } from './step-details.ts';
 import { StepLog } from './step-log.ts';
 import { keyFieldsOf } from './step-words.ts';
 
@@ -34,12 +36,14 @@ export interface WhyRequest {
   readonly registry: Registry;
   readonly files: ReadonlyMap<string, Uint8Array>;
   readonly trials: TrialRunner;
+  /** The folder of the same run and its findings, which spare a second execution. */
+  readonly stored?: { readonly folder: string; readonly findings: readonly Finding[] } | undefined;
   /** The property whose break is explained; left out: the weightiest finding. */
   readonly property?: string;
   /** Direct causes in a row without a key of the failure, after which a chain is followed no further. */
   readonly depth: number;
   readonly signal: AbortSignal;
-  /** Shown how far each of the two runs is. */
+  /** Shown how far each execution is. */
   readonly onProgress?: (run: 'first' | 'second', progress: RunProgress) => void;
 }
 
@@ -68,20 +72,28 @@ export type WhyAnswer =
 
 /** Explains the failure of a run. The learning backend must have been started. */
 export async function explain(request: WhyRequest): Promise<WhyAnswer> {
-  const { scenario, registry, files, trials, signal } = request;
-  const log = new StepLog();
-  const execution = await trials.execute(scenario, {
-    registry, files, signal, witness: skeletonWitness(log), ...progressOf(request, 'first'),
-  });
+  const { scenario, registry, files, trials, signal, stored, property } = request;
+  const expected = chooseFinding(stored?.findings ?? [], property);
+  const predicted = stored === undefined || typeof expected === 'string' ? null : predictedFocus(stored.folder, expected);
+  const keyFields = keyFieldsOf(registry);
+  const seen = { log: new StepLog(), details: new StepDetails(predicted, keyFields), watch: new StandstillWatch(keyFields) };
+  const execution = await trials.execute(scenario, { registry, files, signal, witness: witnessOf(seen), ...progressOf(request, 'first') });
   if (signal.aborted) return { kind: 'interrupted' };
   const { verdict, findings, shape } = trialEnd(execution);
   const { trace } = execution.hashes;
-  const chosen = chooseFinding(findings, request.property);
-  if (typeof chosen === 'string') return { kind: 'nothing', message: chosen, trace };
-  const told = await tell(request, log, chosen);
-  if (told === undefined) return { kind: 'interrupted' };
-  const about = { verdict, finding: chosen, shape: chosen === findings[0] ? shape : null, trace, forgotten: log.forgotten };
-  return { kind: 'told', explanation: { ...about, ...told } };
+  const finding = chooseFinding(findings, property);
+  if (typeof finding === 'string') return { kind: 'nothing', message: finding, trace };
+  const focus = focusOf(seen.log, finding);
+  if (!isDeepStrictEqual(focus, predicted)) {
+    const over = new AbortController();
+    seen.details = new StepDetails(focus, keyFields, () => over.abort());
+    await trials.execute(scenario, {
+      registry, files, witness: seen.details, signal: AbortSignal.any([signal, over.signal]), ...progressOf(request, 'second'),
+    });
+    if (signal.aborted) return { kind: 'interrupted' };
+  }
+  const about = { verdict, finding, shape: finding === findings[0] ? shape : null, trace, forgotten: seen.log.forgotten };
+  return { kind: 'told', explanation: { ...about, ...tell(request, seen, finding, focus) } };
 }
 
 /** What shows how far one of the runs is, if that is wanted. */
@@ -89,14 +101,31 @@ function progressOf({ onProgress }: WhyRequest, run: 'first' | 'second'): Pick<T
   return onProgress === undefined ? {} : { onProgress: (progress) => onProgress(run, progress) };
 }
 
-/** Notes of every input what caused it. */
-function skeletonWitness(log: StepLog): Witness {
+/** What is kept of an execution. */
+interface Seen {
+  readonly log: StepLog;
+  readonly details: StepDetails;
+  readonly watch: StandstillWatch;
+}
+
+function witnessOf({ log, details, watch }: Seen): Witness {
   return {
-    input: (step, at, node, input, cause) => log.note(step, at, node, input, cause),
-    command: (step, node, command) => log.command(step, node, command),
-    observed: () => {},
-    fate: () => {},
-    hit: () => {},
+    input: (step, at, node, input, cause) => {
+      log.note(step, at, node, input, cause);
+      details.input(step, at, node, input);
+      watch.input(step, at, node, input);
+    },
+    command: (step, node, command) => {
+      log.command(step, node, command);
+      details.command(step, node, command);
+      watch.command(step, node, command);
+    },
+    observed: (observation) => {
+      details.observed(observation);
+      watch.observed(observation);
+    },
+    fate: (at, frame, fate) => details.fate(at, frame, fate),
+    hit: (at, node, fault, what, frame) => details.hit(at, node, fault, what, frame),
   };
 }
 
@@ -113,51 +142,15 @@ export function chooseFinding(findings: readonly Finding[], property?: string): 
 
 type Told = Pick<Explanation, 'ancestors' | 'facts' | 'cut' | 'standstill'>;
 
-/** The second execution; undefined when it was interrupted. */
-function tell(request: WhyRequest, log: StepLog, finding: Finding): Promise<Told | undefined> {
-  const { scenario, registry } = request;
-  const named = factSteps(log, finding);
+/** The slice of the focus or, where something did not happen that must, of the steps at which the run stood still. */
+function tell({ scenario, registry, depth }: WhyRequest, { log, details, watch }: Seen, finding: Finding, focus: Focus): Told {
+  const keyFields = keyFieldsOf(registry);
   const watches = new Set(propertyNamed(scenario, registry, finding.property)?.watches ?? []);
-  const isAbsence = finding.class === 'stalled' || finding.class === 'vacuous' || named.length === 0;
-  return isAbsence ? tellAbsence(request, log, finding, watches) : tellEvent(request, log, named, watches);
-}
-
-/** Something happened that must not: the causal past of its facts. */
-async function tellEvent(
-  request: WhyRequest,
-  log: StepLog,
-  facts: readonly number[],
-  watches: ReadonlySet<string>,
-): Promise<Told | undefined> {
-  const { scenario, registry, files, trials, signal, depth } = request;
-  const keyFields = keyFieldsOf(registry);
-  const past = causalPast(log, facts);
-  const chain = facts.flatMap((fact) => [...directCauses(log, log.step(fact)!, chainMax)]);
-  const wanted = new Set([...facts, ...chain.map(({ sequence }) => sequence)]);
-  const over = new AbortController();
-  const details = new StepDetails({ past, wanted, keyFields, until: Math.max(...facts), onPassed: () => over.abort() });
-  await trials.execute(scenario, {
-    registry, files, witness: details, signal: AbortSignal.any([signal, over.signal]), ...progressOf(request, 'second'),
-  });
-  if (signal.aborted) return undefined;
-  const cut = causalSliceOf(log, details, { facts, watches, keyFields, depth });
-  return { ancestors: past.size, facts, cut, standstill: null };
-}
-
-/** Something did not happen that must: where the run stood still, and the causal past of that. */
-async function tellAbsence(
-  request: WhyRequest,
-  log: StepLog,
-  finding: Finding,
-  watches: ReadonlySet<string>,
-): Promise<Told | undefined> {
-  const { scenario, registry, files, trials, signal, depth } = request;
-  const keyFields = keyFieldsOf(registry);
-  const details = new StepDetails({ past: everything, wanted: new Set(), keyFields, until: Infinity, onPassed: () => {} });
-  const watch = new StandstillWatch(watches, keyFields);
-  await trials.execute(scenario, { registry, files, witness: bothWitnesses(details, watch), signal, ...progressOf(request, 'second') });
-  if (signal.aborted) return undefined;
-  const standstill = watch.end(waitersOf(finding, scenario, registry), details.troubles);
+  if (focus !== null) {
+    const { facts, past } = focus;
+    return { ancestors: past.size, facts, cut: causalSliceOf(log, details, { facts, watches, keyFields, depth }), standstill: null };
+  }
+  const standstill = watch.end(watches, waitersOf(finding, scenario, registry), details.troubles);
   const facts = standingSteps(log, standstill);
   // What the last progress was about is what they have in common, whether or not the property watches it.
   const { lastProgress } = standstill;
@@ -166,15 +159,6 @@ async function tellAbsence(
   const kinds = new Set(lastProgress === null ? watches : [...watches, lastProgress.kind]);
   const cut = causalSliceOf(log, details, { facts, keyFacts, watches: kinds, keyFields, depth });
   return { ancestors: causalPast(log, facts).size, facts, cut, standstill };
-}
-
-/** The steps that a finding names: those of its facts or, without any, that at which it showed. */
-function factSteps(log: StepLog, { facts, event, node }: Finding): number[] {
-  const named = facts.map((fact) => ({ event: fact.sequence, node: fact.node }));
-  const places = named.length > 0 ? named : [{ event, node }];
-  const known = new Set(places.map((place) => place.node).filter((id) => parseNodeId(id) !== undefined));
-  const steps = places.map((place) => log.lastUpTo(place.event, known.has(place.node) ? place.node : undefined));
-  return [...new Set(steps.flatMap((step) => (step === undefined ? [] : [step.sequence])))].sort((a, b) => a - b);
 }
 
 /** The last progress, and what each waiting node recorded or was given last. */

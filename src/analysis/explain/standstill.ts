@@ -68,17 +68,17 @@ const waitingMax = 6;
 /** Keys that are remembered; in a run with more of them, later ones are no progress. */
 const keysMax = 100_000;
 
-export class StandstillWatch implements Witness {
-  readonly #watches: ReadonlySet<string>;
+export class StandstillWatch implements Pick<Witness, 'input' | 'command' | 'observed'> {
   readonly #keyFields: ReadonlySet<string>;
   readonly #nodes = new Map<NodeId, Standing>();
-  #watched: Observation | null = null;
+  /** The last observation of each kind, with its place among all: which kinds matter is known only after the run. */
+  readonly #lastOfKind = new Map<string, { readonly observation: Observation; readonly place: number }>();
+  #observations = 0;
   /** The last observation with a key that none had before, or the last one at all while keys are unknown. */
   #newest: Observation | null = null;
   readonly #keys = new Set<string>();
 
-  constructor(watches: ReadonlySet<string>, keyFields: ReadonlySet<string>) {
-    this.#watches = watches;
+  constructor(keyFields: ReadonlySet<string>) {
     this.#keyFields = keyFields;
   }
 
@@ -96,6 +96,7 @@ export class StandstillWatch implements Witness {
       standing.timers.clear();
     }
     standing.given = { sequence, at, input };
+    if ('message' in input.event) return;
     for (const [id, event] of standing.timers) if (event === type) standing.timers.delete(id);
   }
 
@@ -112,7 +113,8 @@ export class StandstillWatch implements Witness {
       standing.life = kind === 'world-left' ? 'finished' : 'down';
       standing.timers.clear();
     }
-    if (this.#watches.has(kind)) this.#watched = observation;
+    this.#observations += 1;
+    this.#lastOfKind.set(kind, { observation, place: this.#observations });
     if (kind.startsWith('world-')) return;
     standing.record = observation;
     const known = this.#keys.size;
@@ -120,16 +122,13 @@ export class StandstillWatch implements Witness {
     if (this.#keys.size > known || known === 0) this.#newest = observation;
   }
 
-  fate(): void {}
-
-  hit(): void {}
-
   /**
    * Who waited: the nodes that a finding names or that a run awaits, the one that made the last progress, and
    * nodes that stay down; peers of the last progress where there are no others.
    */
-  end(named: readonly NodeId[], troubles: readonly FrameTrouble[]): Standstill {
-    const progress = this.#watched ?? this.#newest;
+  end(watches: ReadonlySet<string>, named: readonly NodeId[], troubles: readonly FrameTrouble[]): Standstill {
+    const [watched] = [...watches].flatMap((kind) => this.#lastOfKind.get(kind) ?? []).sort((a, b) => b.place - a.place);
+    const progress = watched?.observation ?? this.#newest;
     const nodes = this.#waitingNodes(named, progress?.node ?? '');
     const since = progress?.at ?? 0;
     return {

@@ -1,5 +1,5 @@
 /**
- * Details of selected steps of a run, and of frames that were lost, held or altered: taken from its second execution.
+ * Details of selected steps of a run, and of frames that were lost, held or altered.
  *
  * Given the causal past of a failure, it keeps a step of it in detail where the step left something
  * behind: an observation, a save, the answer to one, a new life. Other steps are kept only by wish
@@ -10,11 +10,12 @@ import type { Frame } from '../../host/frames.ts';
 import { frameIdentityText } from '../../host/frames.ts';
 import type { StepCommand } from '../../host/stepper/stepper.ts';
 import type { Value } from '../../kernel/codec.ts';
-import type { Input } from '../../kernel/contract.ts';
+import type { Input, InputEvent } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Observation } from '../../kernel/properties.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { Witness } from '../../simulator/recorder.ts';
+import type { Focus } from './focus.ts';
 import { addKeyPairs, inputWords } from './step-words.ts';
 
 export interface StepDetail {
@@ -67,49 +68,52 @@ export function keptBack({ fate }: FrameTrouble): boolean {
   return !passingFates.has(fate);
 }
 
-const detailsMaxDefault = 100_000;
-const troublesMaxDefault = 50_000;
+const detailsMax = 100_000;
+const troublesMax = 50_000;
 const strikesMax = 10_000;
 
-/** Stands for the causal past where everything may matter. */
-export const everything: Pick<ReadonlySet<number>, 'has'> = { has: () => true };
-
-export interface DetailOptions {
-  /** The causal past; of what failed to happen, everything. */
-  readonly past: Pick<ReadonlySet<number>, 'has'>;
-  /** Steps that are always kept. */
-  readonly wanted: ReadonlySet<number>;
-  readonly keyFields: ReadonlySet<string>;
-  /** Called at the first input after `until`: what follows is not looked at. */
-  readonly until: number;
-  readonly onPassed: () => void;
-  readonly detailsMax?: number;
-  readonly troublesMax?: number;
+/** The current step. Most steps leave nothing behind, so words and keys are computed only when it turns out to be kept. */
+interface OpenStep {
+  readonly sequence: number;
+  readonly at: Micros;
+  readonly node: NodeId;
+  readonly event: InputEvent;
+  readonly settles: boolean;
+  readonly commands: StepCommand[];
+  records: Pick<Observation, 'kind' | 'data'>[] | undefined;
 }
 
-type Growing = { -readonly [Key in keyof StepDetail]: StepDetail[Key] } & {
-  records: Pick<Observation, 'kind' | 'data'>[]; saves: string[]; pairs: Set<string>;
-};
-
 export class StepDetails implements Witness {
-  readonly #options: DetailOptions;
-  readonly #details = new Map<number, StepDetail>();
+  readonly #focus: Focus;
+  readonly #keyFields: ReadonlySet<string>;
+  readonly #onPassed: () => void;
+  readonly #wanted: StepDetail[] = [];
+  /** The newest of the other details, as a ring, and how many there were. */
+  readonly #others: StepDetail[] = [];
+  #otherCount = 0;
+  #steps: ReadonlyMap<number, StepDetail> | undefined;
   #troubles: FrameTrouble[] = [];
   readonly strikes: Strike[] = [];
   /** The step at hand, if it belongs to the past. */
-  #current: Growing | undefined;
+  #current: OpenStep | undefined;
   #passed = false;
   /** The life that each node is in. */
   readonly #lives = new Map<NodeId, number>();
 
-  constructor(options: DetailOptions) {
-    this.#options = options;
+  /** `onPassed` is called at the first input after the last fact of the focus; what follows is ignored. */
+  constructor(focus: Focus, keyFields: ReadonlySet<string>, onPassed: () => void = () => {}) {
+    this.#focus = focus;
+    this.#keyFields = keyFields;
+    this.#onPassed = onPassed;
   }
 
-  /** The details, by sequence number and in its order. */
+  /** The details, by sequence number and in its order. To be read after the run. */
   get steps(): ReadonlyMap<number, StepDetail> {
+    if (this.#steps !== undefined) return this.#steps;
     this.#close();
-    return this.#details;
+    const others = this.#others.toSorted(bySequence).slice(Math.max(0, this.#others.length + this.#wanted.length - detailsMax));
+    this.#steps = new Map([...this.#wanted, ...others].sort(bySequence).map((detail) => [detail.sequence, detail]));
+    return this.#steps;
   }
 
   /** Newest last. */
@@ -119,44 +123,31 @@ export class StepDetails implements Witness {
 
   input(step: number, at: Micros, node: NodeId, { event }: Input): void {
     this.#close();
-    const { past, keyFields, until, onPassed } = this.#options;
-    if (step > until) {
-      if (!this.#passed) onPassed();
+    const focus = this.#focus;
+    if (focus !== null && step > focus.facts.at(-1)!) {
+      if (!this.#passed) this.#onPassed();
       this.#passed = true;
       return;
     }
     const { type } = event;
     if (type === 'start') this.#lives.set(node, Number(event['incarnation']));
-    if (!past.has(step)) return;
+    if (focus !== null && step > (focus.past.lastSteps.get(node) ?? -1)) return;
     const isLaterLife = (type === 'start' || type === 'restored') && (this.#lives.get(node) ?? 0) > 0;
     const settles = type === 'saved' || type === 'saveFailed' || isLaterLife;
-    const pairs = new Set<string>();
-    const given = inputWords(event, keyFields);
-    this.#current = { sequence: step, at, node, given, records: [], saves: [], settles, pairs };
-    if ('message' in event) addKeyPairs(event['message'], keyFields, pairs);
-    else if (type === 'restored') addKeyPairs(event['records'], keyFields, pairs);
-    else if (settles) addTextPairs(`${String(event['key'])} ${String(event['ticket'])}`, keyFields, pairs);
+    this.#current = { sequence: step, at, node, event, settles, commands: [], records: undefined };
   }
 
   command(step: number, _node: NodeId, command: StepCommand): void {
-    const current = this.#at(step);
-    if (current === undefined) return;
-    const { keyFields } = this.#options;
-    if (command.type === 'save') {
-      current.saves.push(command.key);
-      addKeyPairs(command.value, keyFields, current.pairs);
-      addTextPairs(`${command.key} ${command.ticket}`, keyFields, current.pairs);
-    } else if (command.type === 'send') {
-      addKeyPairs(command.message as Value, keyFields, current.pairs);
-    }
+    if (command.type === 'save' || command.type === 'send') this.#at(step)?.commands.push(command);
   }
 
   observed({ sequence, node, kind, data }: Observation): void {
     const current = this.#at(sequence);
     // What the world observes of one node may fall into the step of another.
     if (current === undefined || current.node !== node) return;
-    current.records.push({ kind, data });
-    addKeyPairs(data, this.#options.keyFields, current.pairs);
+    // A first `push` would reserve room for 17 elements.
+    if (current.records === undefined) current.records = [{ kind, data }];
+    else current.records.push({ kind, data });
   }
 
   fate(at: Micros, frame: Frame, fate: string): void {
@@ -179,11 +170,10 @@ export class StepDetails implements Witness {
       return;
     }
     this.#troubles.push({ at, from, to, kind, key, identity, cause, fate, fault });
-    const { troublesMax = troublesMaxDefault } = this.#options;
     if (this.#troubles.length >= 2 * troublesMax) this.#troubles = this.#troubles.slice(-troublesMax);
   }
 
-  #at(step: number): Growing | undefined {
+  #at(step: number): OpenStep | undefined {
     return this.#current?.sequence === step ? this.#current : undefined;
   }
 
@@ -192,16 +182,32 @@ export class StepDetails implements Witness {
     const step = this.#current;
     this.#current = undefined;
     if (step === undefined) return;
-    const { wanted, detailsMax = detailsMaxDefault } = this.#options;
-    if (!wanted.has(step.sequence) && !step.settles && step.records.length === 0 && step.saves.length === 0) return;
-    this.#details.set(step.sequence, step);
-    if (this.#details.size <= detailsMax) return;
-    for (const sequence of this.#details.keys()) {
-      if (wanted.has(sequence)) continue;
-      this.#details.delete(sequence);
-      break;
+    if (this.#focus?.wanted.has(step.sequence) === true) {
+      this.#wanted.push(detailOf(step, this.#keyFields));
+    } else if (step.settles || step.records !== undefined || step.commands.some(({ type }) => type === 'save')) {
+      this.#others[this.#otherCount % detailsMax] = detailOf(step, this.#keyFields);
+      this.#otherCount += 1;
     }
   }
+}
+
+const bySequence = (a: StepDetail, b: StepDetail): number => a.sequence - b.sequence;
+
+function detailOf({ sequence, at, node, event, settles, commands, records = [] }: OpenStep, keyFields: ReadonlySet<string>): StepDetail {
+  const pairs = new Set<string>();
+  const saves: string[] = [];
+  if ('message' in event) addKeyPairs(event['message'], keyFields, pairs);
+  else if (event.type === 'restored') addKeyPairs(event['records'], keyFields, pairs);
+  else if (settles) addTextPairs(`${String(event['key'])} ${String(event['ticket'])}`, keyFields, pairs);
+  for (const command of commands) {
+    if (command.type === 'send') addKeyPairs(command.message as Value, keyFields, pairs);
+    if (command.type !== 'save') continue;
+    saves.push(command.key);
+    addKeyPairs(command.value, keyFields, pairs);
+    addTextPairs(`${command.key} ${command.ticket}`, keyFields, pairs);
+  }
+  for (const { data } of records) addKeyPairs(data, keyFields, pairs);
+  return { sequence, at, node, given: inputWords(event, keyFields), records, saves, settles, pairs };
 }
 
 /** Key fields in a name such as `vote term=3`. */

@@ -76,6 +76,8 @@ export class StepLog {
   #noted = 0;
   #forgotten = 0;
   readonly #causes = new DirectCauses();
+  /** The latest step of each node, by the node's number. */
+  readonly #latest: number[] = [];
 
   /** `stepsMax` is rounded up to whole chunks of 65,536. */
   constructor(stepsMax = stepsMaxDefault) {
@@ -90,6 +92,11 @@ export class StepLog {
     return this.#noted - this.#forgotten;
   }
 
+  /** Nodes that took a step. */
+  get nodeCount(): number {
+    return this.#latest.length;
+  }
+
   /** A node asked its host for something. */
   command(step: number, node: NodeId, command: StepCommand): void {
     this.#causes.command(step, node, command);
@@ -97,18 +104,24 @@ export class StepLog {
 
   /** Takes the next input of the run; `cause` is what the world knows of it. */
   note(sequence: number, at: Micros, node: NodeId, input: Input, cause: number | null): void {
-    const { event } = input;
-    const latest = this.#causes.latestOf(node);
     const [kind, by] = this.#causes.input(sequence, node, input, cause);
+    this.add(sequence, at, node, input.event.type, kind, by ?? null);
+  }
+
+  /** Takes the next step, whose direct cause is known. */
+  add(sequence: number, at: Micros, node: NodeId, event: string, kind: CauseKind, cause: number | null): void {
+    const number = this.#nodes.numberOf(node);
+    const latest = this.#latest[number];
+    this.#latest[number] = sequence;
     if (this.#noted % chunkSteps === 0) this.#openChunk();
     const chunk = this.#chunks.at(-1)!;
     const place = this.#noted % chunkSteps;
     chunk.sequences[place] = sequence;
     chunk.times[place] = at;
-    chunk.causes[place] = by ?? nobody;
-    chunk.previous[place] = event.type === 'start' ? nobody : (latest ?? nobody);
-    chunk.nodes[place] = this.#nodes.numberOf(node);
-    chunk.events[place] = this.#events.numberOf(event.type);
+    chunk.causes[place] = cause ?? nobody;
+    chunk.previous[place] = event === 'start' ? nobody : (latest ?? nobody);
+    chunk.nodes[place] = number;
+    chunk.events[place] = this.#events.numberOf(event);
     chunk.kinds[place] = causeKinds.indexOf(kind);
     this.#noted += 1;
   }
@@ -125,6 +138,11 @@ export class StepLog {
     const index = this.#indexUpTo(sequence);
     const found = index === undefined ? undefined : this.#at(index);
     return found?.sequence === sequence ? found : undefined;
+  }
+
+  /** The step at a place among those that are not forgotten, from 0 to `size` − 1. */
+  at(place: number): Step {
+    return this.#at(this.#forgotten + place);
   }
 
   /** The last step up to a sequence number, of one node or of any. */

@@ -16,6 +16,7 @@ import type { Registry } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { problemText } from '../../scenario/problems.ts';
 import { sha256Node } from '../../platform/sha256.ts';
+import type { WhyRequest } from './explain.ts';
 
 export interface SubjectRequest {
   /** A run folder or a scenario file. */
@@ -37,6 +38,7 @@ export interface Subject {
   readonly roleFiles: readonly string[];
   /** The hash that the trace must have; null where no run is stored. */
   readonly trace: string | null;
+  readonly stored: WhyRequest['stored'];
   /** What the user should know although nothing is wrong, a sentence each. */
   readonly notes: readonly string[];
 }
@@ -63,14 +65,15 @@ export async function findSubject(request: SubjectRequest): Promise<FoundSubject
     stored.close();
     if (stored.verdict.trace === '-') return refused(`orrery: the run in ${path} has no trace, so there is nothing to run again`);
     if (stored.verdict.verdict === 'pass') return { kind: 'passed', scenario: stored.verdict.scenario };
-    return await load(request, join(stored.path, runFiles.scenario), stored.verdict.trace);
+    const findings = stored.verdict.findings.map((finding) => ({ facts: [], ...finding }));
+    return await load(request, join(stored.path, runFiles.scenario), stored.verdict.trace, { folder: stored.path, findings });
   } catch (error) {
     if (!(error instanceof FolderRefused)) throw error;
     return refused(`orrery: ${error.message}`);
   }
 }
 
-async function load(request: SubjectRequest, file: string, trace: string | null): Promise<FoundSubject> {
+async function load(request: SubjectRequest, file: string, trace: string | null, stored?: Subject['stored']): Promise<FoundSubject> {
   const { seed, overrides, systems, dataFolder } = request;
   const loaded = await loadScenario({ file, overrides, systems, ...(seed === undefined ? {} : { seed }) });
   if (loaded.kind === 'refused') return refused(...loaded.problems.map(problemText));
@@ -82,5 +85,5 @@ async function load(request: SubjectRequest, file: string, trace: string | null)
   if (data.kind === 'refused') return refused(...data.problems.map(problemText));
   const roleFiles = Object.values(scenario.roles).map((role) => resolve(dirname(file), role));
   const told = [...notes, ...data.notes];
-  return { kind: 'found', subject: { scenario, file, registry, files: data.files, roleFiles, trace, notes: told } };
+  return { kind: 'found', subject: { scenario, file, registry, files: data.files, roleFiles, trace, stored, notes: told } };
 }

@@ -99,15 +99,15 @@ export async function why(run: string, flags: WhyFlags, surroundings: Surroundin
 
 type Answer = Awaited<ReturnType<typeof explain>> | { readonly kind: 'refused'; readonly message: string };
 
-async function answerOf({ scenario, registry, files }: Subject, flags: WhyFlags, { terminal }: Surroundings): Promise<Answer> {
-  if (flags.quiet !== true) terminal.words(`Asking ${scenario.name} with seed ${scenario.seed} why it failed: it is run twice.`);
+async function answerOf({ scenario, registry, files, stored }: Subject, flags: WhyFlags, { terminal }: Surroundings): Promise<Answer> {
+  if (flags.quiet !== true) terminal.words(`Asking ${scenario.name} with seed ${scenario.seed} why it failed: it is run again.`);
   const lines = new PacedLines(terminal, flags.quiet ?? false);
   installNodeTripwires();
   await startBackendOnNode();
   try {
     return await explain({
-      scenario, registry, files, trials: new TrialRunner(), depth: flags.depth, signal: terminal.interrupted,
-      onProgress: (run, progress) => lines.show(() => `${run} run · ${progressLine(progress)}`, false),
+      scenario, registry, files, stored, trials: new TrialRunner(), depth: flags.depth, signal: terminal.interrupted,
+      onProgress: (run, progress) => lines.show(() => `${run === 'second' ? 'second run · ' : ''}${progressLine(progress)}`, false),
       ...(flags.property === undefined ? {} : { property: flags.property }),
     });
   } catch (error) {

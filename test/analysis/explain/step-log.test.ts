@@ -47,7 +47,14 @@ describe('the direct cause of a step', () => {
 
 describe('the causal past', () => {
   it('goes through messages, saves, tasks, program order and lives', () => {
-    const past = (of: number): number[] => [...causalPast(story(), [of])].sort((a, b) => a - b);
+    const log = story();
+    const steps = Array.from({ length: log.size }, (_, place) => log.at(place));
+    const past = (of: number): number[] => {
+      const { lastSteps, size } = causalPast(log, [of]);
+      const found = steps.filter(({ sequence, node }) => sequence <= (lastSteps.get(node) ?? -1));
+      expect(found).toHaveLength(size);
+      return found.map(({ sequence }) => sequence);
+    };
     expect(past(12)).toEqual([0, 3, 6, 9, 12]);
     expect(past(21)).toEqual([0, 6, 9, 15, 18, 21]);
     expect(past(3)).toEqual([3]);
