@@ -96,7 +96,7 @@ export class TraceReader {
   readonly #headerHash: Uint8Array;
   #index: TraceIndex | undefined;
   /** A view of the current segment, to read numbers from. */
-  #view: DataView | undefined;
+  #current: { readonly bytes: Uint8Array; readonly view: DataView } | undefined;
 
   /** Reads the head of a trace. Throws `TraceRefused` for other files and other formats. */
   constructor(source: ByteSource, sha256: Sha256) {
@@ -168,9 +168,9 @@ export class TraceReader {
     }
   }
 
-  #viewOf({ buffer, byteOffset, length }: Uint8Array): DataView {
-    const isSame = this.#view?.buffer === buffer && this.#view.byteOffset === byteOffset && this.#view.byteLength === length;
-    return isSame ? this.#view! : (this.#view = new DataView(buffer, byteOffset, length));
+  #viewOf(bytes: Uint8Array): DataView {
+    if (this.#current?.bytes !== bytes) this.#current = { bytes, view: new DataView(bytes.buffer, bytes.byteOffset, bytes.length) };
+    return this.#current.view;
   }
 
   /**
@@ -179,7 +179,7 @@ export class TraceReader {
    * and is only displayed.
    */
   parseRecord(segment: RawSegment, index: number, toShow = false): TraceRecord {
-    const [start, end] = [segment.bounds[index]!, segment.bounds[index + 1]];
+    const start = segment.bounds[index]!;
     const view = this.#viewOf(segment.bytes);
     const position = segment.firstPosition + index;
     const kind = recordKindName(view.getUint8(start + recordOffsets.kind), this.format);
@@ -196,7 +196,7 @@ export class TraceReader {
     const nodeIndex = view.getUint32(start + recordOffsets.node, true);
     const node = nodeIndex === worldNodeIndex ? '' : this.header.nodes[nodeIndex];
     if (node === undefined) throw this.#refusal(position, 'names a node that the header does not list');
-    const written = (toShow ? decodeToShow : decode)(segment.bytes.subarray(start + recordOffsets.value, end));
+    const written = (toShow ? decodeToShow : decode)(segment.bytes, start + recordOffsets.value, segment.bounds[index + 1]!);
     if (written === undefined) throw this.#refusal(position, 'holds a value that is not canonical');
     const value = this.format === 2 ? written : expanded(kind, written, this.header.nodes);
     if (value === undefined) throw this.#refusal(position, 'names a peer or a timer that there is not');

@@ -47,6 +47,9 @@ export class CanonicalReader {
   readonly #checksSpelling: boolean;
   #bytes: Uint8Array = new Uint8Array(0);
   #numbers: DataView = new DataView(this.#bytes.buffer);
+  /** The bytes that were read before these: the readers of a run's two chains take turns, and a new view is slow to make. */
+  #otherBytes = this.#bytes;
+  #otherNumbers = this.#numbers;
   #at = 0;
   #end = 0;
 
@@ -58,14 +61,20 @@ export class CanonicalReader {
   /** The one value that fills [start, end). Its byte strings are views of `bytes`. */
   read(bytes: Uint8Array, start: number, end: number): Value | undefined {
     if (!(start >= 0 && start < end && end <= bytes.length)) return undefined;
-    if (bytes !== this.#bytes || end > this.#numbers.byteLength) {
-      this.#bytes = bytes;
-      this.#numbers = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-    }
+    if (bytes !== this.#bytes) this.#turnTo(bytes);
     this.#at = start;
     this.#end = end;
     const value = this.#value(0);
     return this.#at === end ? value : undefined;
+  }
+
+  #turnTo(bytes: Uint8Array): void {
+    // The view reaches to the end of the buffer, so that it grows with a resizable one.
+    const numbers = bytes === this.#otherBytes ? this.#otherNumbers : new DataView(bytes.buffer, bytes.byteOffset);
+    this.#otherBytes = this.#bytes;
+    this.#otherNumbers = this.#numbers;
+    this.#bytes = bytes;
+    this.#numbers = numbers;
   }
 
   #value(depth: number): Value | undefined {

@@ -133,7 +133,7 @@ class StepBuilder implements FrameWitness {
     if (kind === 'input') this.#begin(record, parts);
     else if (kind === 'commands') this.#command(record, parts);
     else if (kind === 'observation') this.#observe({ kind, at, node, name: String(parts[0]), data: isMap(parts[1]) ? parts[1] : {} });
-    else {
+    else if (kind === 'faultHit' || kind === 'frameFate') {
       this.#ledger.record(record);
       this.#enqueue({ kind: kind === 'faultHit' ? 'hit' : 'fate', at, node, words: [String(parts[0]), String(parts[1])] });
     }

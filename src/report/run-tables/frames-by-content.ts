@@ -1,6 +1,6 @@
 /**
  * Finds a frame in transit for a record that does not name its sending: all records of trace format 2, and
- * some of live runs.
+ * those of live runs.
  *
  * An arrival belongs to the oldest frame with the same sender, receiver, kind and declared key or, where no
  * protocol describes the kind, the same content. A fate names the identity of its frame (host/frames), which

@@ -25,7 +25,7 @@ function ledger() {
   });
   let sequence = 0;
   const record = (kind: TraceRecord['kind'], node: string, at: number, value: Value, frame?: number): void => {
-    book.record({ kind, node, at, value, sequence, position: sequence, frame });
+    book.record({ kind, node, at, value, sequence, position: sequence, ...(frame === undefined ? {} : { frame }) });
     sequence += 1;
   };
   return {
