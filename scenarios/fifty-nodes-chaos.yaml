@@ -36,4 +36,5 @@ expect:
   - sometimes: a leader was elected again
   - sometimes: an aggregator took workers over
   - eventually: training finished
-limits: { virtualTime: 5m }
+# A task that begins on a slowed device stays slow: an evaluation may take 500 times as long, which is minutes.
+limits: { virtualTime: 15m }
