@@ -11,12 +11,14 @@ import type { BasicEffect } from '../faults/define.ts';
 import type { Fault } from '../faults/faults.ts';
 import { faultKindOf } from '../faults/registry.ts';
 import { assert } from '../kernel/assert.ts';
+import { makeNodeId } from '../kernel/ids.ts';
 import { dataFolderKey, youngerKey } from './registry.ts';
 import type { Registry } from './registry.ts';
 import type { ResolvedScenario } from './resolved.ts';
 import { yamlText } from './yaml-text.ts';
 import { resolvedFormat, resolvedMark } from './resolved-mark.ts';
 import { expectationWordsOf } from './expectations.ts';
+import { shortFault } from './short-words.ts';
 import { nodeAt, parseSource } from './source.ts';
 import { triggerWordsOf } from './triggers.ts';
 import { environmentWordsOf } from './environment.ts';
@@ -25,9 +27,16 @@ import { wrapWordsOf } from './wrap.ts';
 
 const heading = `${resolvedMark(resolvedFormat)}\n# Every value of one run: \`orrery run\` on this file is the same run again.\n`;
 
+/** Faults of larger networks say `all`, `rest` and ranges where these are exact: 40,000 ids are more than a scenario file may hold. */
+const listedNodesMax = 1_000;
+
 /** The text of a resolved scenario. The registry is the one that it was resolved with. */
 export function toYaml(scenario: ResolvedScenario, registry: Registry): string {
-  return heading + yamlText(scenarioWordsOf(scenario, registry));
+  const words = scenarioWordsOf(scenario, registry);
+  const nodes = Object.entries(scenario.nodes).flatMap(([role, indices]) => indices.map((index) => makeNodeId(role, index)));
+  if (nodes.length <= listedNodesMax) return heading + yamlText(words);
+  const faults = (words['faults'] as readonly PlainWords[]).map((fault) => ({ ...fault, ...shortFault(fault, nodes) }));
+  return heading + yamlText({ ...words, faults });
 }
 
 /** A user's scenario text for a copy that Orrery writes: with `draws: 1` where it names no version, and otherwise unchanged. */

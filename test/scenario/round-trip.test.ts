@@ -2,7 +2,7 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { ResolvedScenario } from '../../src/scenario/resolved.ts';
 import { toYaml } from '../../src/scenario/write.ts';
-import { baseText, resolved } from './reading.ts';
+import { baseText, resolved, withFault } from './reading.ts';
 import { registry } from './roles.ts';
 
 /** Words of a duration, of a chance, of nodes: as people write them. */
@@ -104,4 +104,11 @@ describe('scenario.resolved.yaml', () => {
     expect(text).toContain('roundTimeout: 4s\n');
     expect(text).toContain('bandwidth: 100 Mbit/s\n');
   });
+});
+
+it('writes the faults of a large network in a file that is small enough to be read again', () => {
+  const scenario = resolved(withFault('{ id: cut, at: 2s, partition: [{ worker: 100..19999 }, rest] }'), ['nodes.worker=45000']);
+  const text = toYaml(scenario, registry);
+  expect(text.length).toBeLessThan(5_000);
+  expect(resolved(text).faults).toEqual(scenario.faults);
 });

@@ -19,7 +19,7 @@ import { decodeStrictly } from '../../scenario/schema-problems.ts';
 import { resolveEnvironment } from '../../scenario/environment.ts';
 import { scenarioWordsOf } from '../../scenario/write.ts';
 import type { PlainValue, PlainWords } from '../../scenario/write.ts';
-import { shortFault } from './short-words.ts';
+import { shortFault } from '../../scenario/short-words.ts';
 import { nodesOf } from './without-nodes.ts';
 
 /** Columns of a line of the comment, and letters of a section that stands on one line. */

@@ -6,10 +6,12 @@
  * Works on the plain values of a file and changes no meaning; numbers of nodes never come back, because
  * they would be drawn anew.
  */
-import { faultKindNamed } from '../../faults/registry.ts';
-import { compareText, makeNodeId, parseNodeId } from '../../kernel/ids.ts';
-import type { NodeId } from '../../kernel/ids.ts';
-import type { PlainValue, PlainWords } from '../../scenario/write.ts';
+import { faultKindNamed } from '../faults/registry.ts';
+import { compareText, makeNodeId, parseNodeId } from '../kernel/ids.ts';
+import type { NodeId } from '../kernel/ids.ts';
+import type { SourceValue as PlainValue } from './source.ts';
+
+type PlainWords = { readonly [key: string]: PlainValue };
 
 /** Fewer nodes than this are named one by one. */
 const rowMin = 3;
@@ -82,7 +84,7 @@ function rowOf(role: string, ids: readonly NodeId[], nodes: readonly NodeId[]): 
   const ofRole = nodes.filter((node) => roleOf(node) === role);
   if (ids.length === ofRole.length) return 'all';
   const indices = ids.map((id) => parseNodeId(id)!.index);
-  const [first, last] = [Math.min(...indices), Math.max(...indices)];
+  const [first, last] = [indices.reduce((a, b) => Math.min(a, b)), indices.reduce((a, b) => Math.max(a, b))];
   const within = ofRole.filter((node) => parseNodeId(node)!.index >= first && parseNodeId(node)!.index <= last);
   const isRow = ids.length >= rowMin && within.length === ids.length && ids.includes(makeNodeId(role, first));
   return isRow ? `${first}..${last}` : undefined;
