@@ -22,13 +22,12 @@ export function rankWords(key: DrawKey, count: number): Uint32Array {
 }
 
 /** The same for some of the things, named by their numbers in ascending order. */
-function rankWordsOf(key: DrawKey, things: Uint32Array): Uint32Array {
-  const ranks = new Uint32Array(things.length);
+function rankWordsOf(key: DrawKey, things: Uint32Array, ranks = new Uint32Array(things.length)): Uint32Array {
   const words: Block = [0, 0, 0, 0];
   let drawn = -1;
   for (let index = 0; index < things.length; index += 1) {
-    const thing = things[index]!;
-    const place = thing % wordsPerCall;
+    const thing = things[index]! | 0;
+    const place = thing & (wordsPerCall - 1);
     if (thing - place !== drawn) {
       drawn = thing - place;
       words[0] = drawn;
@@ -48,22 +47,37 @@ function numbersBelow(count: number): Uint32Array {
   return numbers;
 }
 
-/** For each worker the samples whose hash it has the highest of, those with its highest hashes first. The first named wins a tie. */
-function samplesWon(keys: readonly DrawKey[], workers: readonly number[], samples: Uint32Array): Map<number, number[]> {
-  const highest = new Float64Array(samples.length).fill(-1);
-  const winners = new Uint32Array(samples.length);
+/**
+ * For each worker the samples whose hash it has the highest of; the first named wins a tie. `highest` is given that hash, by
+ * sample.
+ */
+function samplesWon(
+  keys: readonly DrawKey[], workers: readonly number[], samples: Uint32Array, highest: Uint32Array,
+): Map<number, number[]> {
+  const best = new Uint32Array(samples.length);
+  const winners = new Uint32Array(samples.length).fill(workers[0]!);
+  const ranks = new Uint32Array(samples.length);
   for (const worker of workers) {
-    const ranks = rankWordsOf(keys[worker]!, samples);
+    rankWordsOf(keys[worker]!, samples, ranks);
     for (let index = 0; index < samples.length; index += 1) {
-      if (ranks[index]! <= highest[index]!) continue;
-      highest[index] = ranks[index]!;
+      if (ranks[index]! <= best[index]!) continue;
+      best[index] = ranks[index]!;
       winners[index] = worker;
     }
   }
-  const won = new Map(workers.map((worker) => [worker, [] as number[]]));
-  winners.forEach((worker, index) => won.get(worker)!.push(index));
-  for (const indices of won.values()) indices.sort((a, b) => highest[b]! - highest[a]! || a - b);
-  return new Map([...won].map(([worker, indices]) => [worker, indices.map((index) => samples[index]!)]));
+  const won = keys.map((): number[] => []);
+  for (let index = 0; index < samples.length; index += 1) {
+    won[winners[index]!]!.push(samples[index]!);
+    highest[samples[index]!] = best[index]!;
+  }
+  return new Map(workers.map((worker) => [worker, won[worker]!]));
+}
+
+/** The `count` samples with the lowest hashes, of equal ones the later. Few are passed on, so only these are sorted by comparison. */
+function lowestOf(wins: readonly number[], count: number, highest: Uint32Array): readonly number[] {
+  if (count === 0) return [];
+  const bound = new Uint32Array(wins).map((sample) => highest[sample]!).sort()[count - 1]!;
+  return wins.filter((sample) => highest[sample]! <= bound).sort((a, b) => highest[a]! - highest[b]! || b - a).slice(0, count);
 }
 
 /** The owner of each sample, as an index into `workers`, which stand in id order. */
@@ -71,22 +85,22 @@ export function ownersByHash(seed: number, workers: readonly NodeId[], samples: 
   const key = childKey(seedKey(seed, 0), 'sharding');
   const keys = workers.map((worker) => childKey(key, worker));
   const owners = new Uint32Array(samples);
+  const highest = new Uint32Array(samples);
   const held = new Uint32Array(workers.length);
   const part = Math.floor(samples / workers.length);
   let larger = samples % workers.length; // So many workers may still come to hold one sample more than that.
   let free = numbersBelow(samples);
   while (free.length > 0) {
     const most = larger > 0 ? part + 1 : part;
-    const won = samplesWon(keys, [...held.keys()].filter((worker) => held[worker]! < most), free);
+    const won = samplesWon(keys, [...held.keys()].filter((worker) => held[worker]! < most), free, highest);
     const passedOn: number[] = [];
     // The workers that won most keep the extra sample, so that the fewest are passed on.
     for (const [worker, wins] of [...won].sort(([a, some], [b, others]) => others.length + held[b]! - some.length - held[a]! || a - b)) {
       const wanted = held[worker]! + wins.length;
       const kept = Math.min(wanted, larger > 0 ? part + 1 : part);
       if (kept > part) larger -= 1;
-      const taken = kept - held[worker]!;
-      for (const sample of wins.slice(0, taken)) owners[sample] = worker;
-      for (const sample of wins.slice(taken)) passedOn.push(sample);
+      for (const sample of wins) owners[sample] = worker; // One that is passed on gets its owner in a later pass.
+      for (const sample of lowestOf(wins, wanted - kept, highest)) passedOn.push(sample);
       held[worker] = kept;
     }
     free = Uint32Array.from(passedOn).sort();

@@ -145,7 +145,7 @@ function commonDivisor(values: Float64Array, samples: number): number {
   for (let index = 0; index < values.length && divisor > 1; index += 1) {
     // A quotient that is a whole number is exact; another one, rounded, does not multiply back.
     const value = values[index]!;
-    if (Math.round(value / divisor) * divisor !== value) divisor = greatestCommonDivisor(Math.abs(value), divisor);
+    if (Math.trunc(value / divisor) * divisor !== value) divisor = greatestCommonDivisor(Math.abs(value), divisor);
   }
   return divisor;
 }
@@ -164,15 +164,15 @@ function widthsOf(values: Float64Array): Uint8Array {
 /** The least bits in which two's complement holds every value of a block; 0 where all are zero. */
 function widthOfBlock(values: Float64Array, block: number): number {
   const end = endOfBlock(block, values.length);
-  let largest = 0;
-  let allZero = true;
+  // By least and greatest, since a branch on each sign cannot be predicted.
+  let least = 0;
+  let greatest = 0;
   for (let index = block * blockCoordinates; index < end; index += 1) {
     const value = values[index]!;
-    if (value === 0) continue;
-    allZero = false;
-    largest = Math.max(largest, value < 0 ? -1 - value : value);
+    if (value < least) least = value;
+    if (value > greatest) greatest = value;
   }
-  return allZero ? 0 : 1 + bitLength(largest);
+  return least === greatest ? 0 : 1 + bitLength(Math.max(greatest, -1 - least));
 }
 
 /** Bits of an integer from 0 to 2^53 − 1. */

@@ -28,17 +28,16 @@ function curvatureOf(index: number): number {
   return 0.25 + 0.75 * ((index % curvatures) / (curvatures - 1));
 }
 
-/** Vectors that a run asks for again and again, drawn once; what is remembered is a pure function of its name. */
-const drawn = new Map<string, Float32Array>();
+/** Vectors that a run asks for again and again, drawn once: of each name the one of the latest seed and length. */
+const drawn = new Map<string, { readonly seed: number; readonly vector: Float32Array }>();
 /** 64 MiB of them at most; a vector counts for its coordinates and for what it costs to keep it. */
 const drawnWordsMax = 16 * 1_024 * 1_024;
 const wordsPerVector = 64;
 let drawnWords = 0;
 
 function drawnVector(dimensions: number, seed: number, name: string, reach: number): Float32Array {
-  const key = `${dimensions} ${seed} ${name}`;
-  const known = drawn.get(key);
-  if (known !== undefined) return known;
+  const known = drawn.get(name);
+  if (known?.seed === seed && known.vector.length === dimensions) return known.vector;
   const stream = bowlStream(seed, name);
   const vector = new Float32Array(dimensions);
   for (let index = 0; index < dimensions; index += 1) vector[index] = between(stream, -reach, reach);
@@ -47,7 +46,7 @@ function drawnVector(dimensions: number, seed: number, name: string, reach: numb
     drawnWords = 0;
   }
   drawnWords += dimensions + wordsPerVector;
-  drawn.set(key, vector);
+  drawn.set(name, { seed, vector });
   return vector;
 }
 

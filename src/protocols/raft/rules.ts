@@ -114,7 +114,8 @@ export function acknowledgedIndex(state: RaftState): number {
 
 /** The first entry that waits to be recomputed, all before it being verified; undefined when none does. */
 export function firstUnverified<Held extends HeldEntry>(state: RaftState<Held>): Held | undefined {
-  return entryAt(state, verifiedIndex(state) + 1);
+  const place = verifiedEntries(state.log);
+  return place < state.log.length ? state.log[place] : undefined;
 }
 
 /** The other members with one of them changed. */

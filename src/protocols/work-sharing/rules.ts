@@ -164,7 +164,8 @@ export function statementOf({ from, message }: SignedFrame): UpdateStatement | u
  * that a restarted worker sends the same statement again. Signatures are checked apart (signed-frames.ts).
  */
 export function areEquivocal(first: SignedFrame, second: SignedFrame): boolean {
-  if (first.message['round'] !== second.message['round']) return false; // Nearly always so, and it spares two checks of a schema.
+  // Nearly always so, and it spares two checks of a schema.
+  if (first === second || first.message['round'] !== second.message['round']) return false;
   const [a, b] = [statementOf(first), statementOf(second)];
   if (a === undefined || b === undefined || a.worker !== b.worker || a.round !== b.round) return false;
   return a.digest !== b.digest || a.samples !== b.samples;

@@ -11,6 +11,8 @@
 import { ed25519Pure } from '../../../crypto/ed25519.ts';
 import { present } from '../../../kernel/assert.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
+import { rememberedByIdentity } from '../../../protocols/remembered.ts';
+import type { HeldEntry } from '../../../protocols/round-commit/committee.ts';
 import { takesPart } from '../../../protocols/round-commit/ledger.ts';
 import type { CountedUpdate, Evidence } from '../../../protocols/round-commit/messages.ts';
 import { logEntriesMax } from '../../../protocols/round-commit/sizes.ts';
@@ -150,10 +152,18 @@ function compareClaim(draft: Draft, round: number, { worker, digest }: Counted):
   else if (server !== undefined) draft.commands.push(send(server, { kind: 'ClaimReported', worker, round, claim: claim.frame }));
 }
 
+/** The last entry of a log that closes each round. Every claim asks, and the log may hold hundreds of admissions. */
+const closingsIn = rememberedByIdentity((log: readonly HeldEntry[]) => {
+  const closings = new Map<number, HeldEntry>();
+  for (const entry of log) if (entry.decree.kind === 'roundClosed') closings.set(entry.decree.round, entry);
+  return closings;
+});
+const countedByWorker = rememberedByIdentity((evidence: Evidence) => new Map(countedBy(evidence).map((one) => [one.worker, one])));
+
 /** A claim that comes after its round was proposed is compared as one that came before. */
 function compareLateClaim(draft: Draft, worker: NodeId, round: number): void {
-  const proposed = draft.context.agreement.log.findLast(({ decree }) => decree.kind === 'roundClosed' && decree.round === round);
+  const proposed = closingsIn(draft.context.agreement.log).get(round);
   if (proposed === undefined || proposed.evidence === null) return;
-  const counted = countedBy(proposed.evidence).find((one) => one.worker === worker);
+  const counted = countedByWorker(proposed.evidence).get(worker);
   if (counted !== undefined) compareClaim(draft, round, counted);
 }

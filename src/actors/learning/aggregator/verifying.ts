@@ -42,8 +42,12 @@ export const hasEntryToVerify = ({ context }: Step): boolean => nextEntry(contex
 /** The model that an entry builds on, that of the newest entry before it that names one, and the model before that. */
 function modelsBefore({ agreement }: AggregatorContext, index: number): { weights: BlobRef | null; before: BlobRef | null } {
   const { checkpoint, log } = agreement;
-  const named = log.flatMap((entry) => (entry.index < index && entry.model !== null ? [entry.model] : []));
-  const [before = null, weights = null] = [checkpoint.modelBefore, checkpoint.model, ...named].slice(-2);
+  let { model: weights, modelBefore: before } = checkpoint;
+  for (const entry of log) {
+    if (entry.index >= index || entry.model === null) continue;
+    before = weights;
+    weights = entry.model;
+  }
   return { weights, before };
 }
 
