@@ -73,7 +73,8 @@ export const committeeLog: LogContents<RoundCommitState> = {
   mustVerify: ({ decree }) => namesModel(decree),
 
   announced: ({ bulletin }) => ({ bulletin }),
-  sentWith: (entries, commitIndex) => ({ evidence: entries.length === 0 ? [] : entries.flatMap((entry) => evidenceOf(entry, commitIndex)) }),
+  sentWith: (entries, commitIndex) =>
+    ({ evidence: entries.length === 0 ? [] : entries.flatMap((entry) => evidenceOf(entry, commitIndex)) }),
   heard({ leader, bulletin: known }, from, frame) {
     const { bulletin } = frame as EntriesAppended;
     // A sign of life passes frames that were sent before it, and these bring an older list of who serves.

@@ -44,6 +44,8 @@ type Workers = readonly AdmittedWorker[];
 interface WorkerIndex {
   readonly places: Map<NodeId, number>;
   readonly takingPart: number;
+  /** Lists have the same stem where the shorter one is the beginning of the longer. */
+  readonly stem: object;
 }
 
 const indexes = new WeakMap<Workers, WorkerIndex>();
@@ -53,7 +55,7 @@ const placesOf = (rows: Workers): Map<NodeId, number> => new Map(rows.map(({ wor
 function indexOf(rows: Workers): WorkerIndex {
   let index = indexes.get(rows);
   if (index === undefined) {
-    index = { places: placesOf(rows), takingPart: rows.filter(({ removed }) => removed === '').length };
+    index = { places: placesOf(rows), takingPart: rows.filter(({ removed }) => removed === '').length, stem: {} };
     indexes.set(rows, index);
   }
   return index;
@@ -74,7 +76,8 @@ function admit(before: Workers, workers: readonly NodeId[], among: number): Work
     admitted += 1;
   }
   if (admitted === 0) return before;
-  indexes.set(rows, { places, takingPart: index.takingPart + admitted });
+  const hasOnlyGrown = places === index.places && rows.length === before.length + admitted;
+  indexes.set(rows, { places, takingPart: index.takingPart + admitted, stem: hasOnlyGrown ? index.stem : {} });
   return rows;
 }
 
@@ -84,7 +87,7 @@ function remove(before: Workers, worker: NodeId, reason: string): Workers {
   const row = before[place];
   if (row?.removed !== '') return before;
   const rows = before.with(place, { ...row, removed: reason });
-  indexes.set(rows, { places: index.places, takingPart: index.takingPart - 1 });
+  indexes.set(rows, { places: index.places, takingPart: index.takingPart - 1, stem: {} });
   return rows;
 }
 
@@ -100,7 +103,8 @@ export const countTakingPart = ({ workers }: CheckpointState): number => indexOf
 /** The workers that take part in one of two ledgers only, as the later one has them, in the order of admission. */
 export function changedWorkers({ workers: earlier }: CheckpointState, { workers: later }: CheckpointState): Workers {
   const changed: AdmittedWorker[] = [];
-  for (let place = 0; place < later.length; place += 1) {
+  const shared = indexOf(earlier).stem === indexOf(later).stem ? earlier.length : 0;
+  for (let place = shared; place < later.length; place += 1) {
     const row = later[place]!;
     if (row !== earlier[place] && (row.removed === '') !== (earlier[place]?.removed === '')) changed.push(row);
   }

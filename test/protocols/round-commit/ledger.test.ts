@@ -1,7 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import type { Decree } from '../../../src/protocols/round-commit/messages.ts';
-import { applyEntry, firstLedger, takingPart } from '../../../src/protocols/round-commit/ledger.ts';
+import type { CheckpointState, Decree } from '../../../src/protocols/round-commit/messages.ts';
+import {
+  applyEntry, changedWorkers, countTakingPart, firstLedger, takesPart, takingPart,
+} from '../../../src/protocols/round-commit/ledger.ts';
 import { blobOf, modelNumber, roundDecree } from '../../../examples/round-commit/seat.ts';
+import type { HeldEntry } from '../../../src/protocols/round-commit/committee.ts';
 import { workersMax } from '../../../src/protocols/round-commit/sizes.ts';
 
 /** What decrees add up to, one entry each. */
@@ -57,4 +60,22 @@ describe('the ledger', () => {
     const names = Array.from({ length: workersMax + 3 }, (_, number) => `worker-${String(number).padStart(4, '0')}`);
     expect(ledgerOf(admitted(1, ...names)).workers).toHaveLength(workersMax);
   });
+});
+
+it('ledgers that branch from one another answer as their rows do', () => {
+  const names = ['worker-00', 'worker-01', 'worker-02'];
+  const decrees = names.flatMap((worker): Decree[] => [admitted(3, worker), { kind: 'workerRemoved', worker, reason: 'left' }]);
+  const explore = (path: readonly CheckpointState[]): void => {
+    const ledger = path.at(-1)!;
+    for (const decree of path.length > 4 ? [] : decrees) {
+      explore([...path, applyEntry(ledger, { index: path.length, term: 1, decree, model: null } as HeldEntry)]);
+    }
+    const present = takingPart(ledger);
+    expect([countTakingPart(ledger), names.filter((name) => takesPart(ledger, name))]).toEqual([present.length, present.toSorted()]);
+    for (const earlier of path) {
+      const changed = ledger.workers.filter(({ worker }) => present.includes(worker) !== takingPart(earlier).includes(worker));
+      expect(changedWorkers(earlier, ledger)).toEqual(changed);
+    }
+  };
+  explore([firstLedger()]);
 });

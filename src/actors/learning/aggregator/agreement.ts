@@ -36,7 +36,9 @@ export function settle(draft: Draft, outcome: Outcome): void {
 function followDecided(draft: Draft, before: AggregatorContext): void {
   applyDecided(draft);
   redivide(draft, before);
-  openNextRound(draft);
+  // Without news this only sends again what is overdue, which a large training leaves to heartbeats and to `lookAround`.
+  const { ledger, workers } = draft.context;
+  if (!isLarge(before) || ledger !== before.ledger || workers !== before.workers) openNextRound(draft);
   fetchUpdates(draft);
 }
 

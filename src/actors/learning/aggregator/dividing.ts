@@ -42,9 +42,8 @@ export function redivide(draft: Draft, before: AggregatorContext): void {
   const given = leader === null ? dividedBy : { term: agreement.term, version: bulletin.version };
   const sameList = dividedBy.term === given.term && dividedBy.version === given.version;
   if (bulletin.serving.length === 0 || (sameList && ledger.workers === before.ledger.workers)) return;
-  // Thousands of workers are admitted by hundreds of entries, of which each concerns a few.
-  const candidates = sameList && isLarge(draft.context) ? servedOrNew(draft.context, before) : takingPart(ledger);
-  const served = workersOf(agreement.self, candidates, bulletin.serving);
+  if (sameList && isLarge(draft.context)) return followChanges(draft, changedWorkers(before.ledger, ledger));
+  const served = workersOf(agreement.self, takingPart(ledger), bulletin.serving);
   const rows = served.map((node) => rowOf(draft.context.workers, node) ?? newlyServed(draft, node, !takesPart(before.ledger, node)));
   const taken = rows.filter(({ node }) => rowOf(draft.context.workers, node) === undefined && takesPart(before.ledger, node));
   patch(draft, { workers: rosterOf(rows), dividedBy: given });
@@ -52,10 +51,15 @@ export function redivide(draft: Draft, before: AggregatorContext): void {
   cutShares(draft);
 }
 
-/** The workers that take part, and that this member served before or that were admitted since. */
-function servedOrNew({ workers, ledger }: AggregatorContext, before: AggregatorContext): readonly NodeId[] {
-  const changed = changedWorkers(before.ledger, ledger).map(({ worker }) => worker);
-  return [...workers.rows.map(({ node }) => node), ...changed].filter((node) => takesPart(ledger, node));
+/** The same for some workers that came or went: thousands are admitted by hundreds of entries, of which each concerns a few. */
+function followChanges(draft: Draft, changed: CheckpointState['workers']): void {
+  const { agreement, ledger, workers } = draft.context;
+  const own = new Set(workersOf(agreement.self, changed.map(({ worker }) => worker), agreement.bulletin.serving));
+  if (own.size > 0) {
+    const admitted = [...own].filter((node) => takesPart(ledger, node)).map((node) => newlyServed(draft, node, true));
+    patch(draft, { workers: rosterOf([...workers.rows.filter(({ node }) => !own.has(node)), ...admitted]) });
+  }
+  cutShares(draft);
 }
 
 /** `fresh`: it has just been admitted, so that it has yet to be told of its share. */
