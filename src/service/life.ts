@@ -17,6 +17,7 @@ import type { NodeWatcher } from '../node/host/watcher.ts';
 import type { TransportOptions } from '../node/transport/options.ts';
 import { startTransport } from '../node/transport/start-transport.ts';
 import type { Peer } from '../node/transport/transport.ts';
+import { spokenWith } from '../node/transport/versions.ts';
 import { ed25519Node } from '../platform/ed25519.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import type { LiveNetwork } from './live-network.ts';
@@ -64,7 +65,7 @@ export async function beginLife(network: LiveNetwork, options: LifeOptions): Pro
       startTransport: (events, mayTalk) =>
         startTransport({
           id: specification.id, secret: folder.secret, peers, medium, events, blobs, mayTalk,
-          protocols: specification.role.protocols, ...door,
+          protocols: spokenWith(specification.config, specification.role.protocols), ...door,
         }),
     });
     try {
