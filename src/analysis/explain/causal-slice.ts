@@ -90,7 +90,9 @@ class Cutting {
   readonly #details: StepDetails;
   readonly #options: SliceOptions;
   readonly #keys = new Set<string>();
-  readonly #kept = new Map<number, Reason>();
+  readonly #kept = new Map<number, { readonly step: Step; readonly reason: Reason }>();
+  /** By node: its last kept step. */
+  readonly #lastKept = new Map<NodeId, number>();
   /** Details by node, in the order of time. */
   readonly #byNode = new Map<NodeId, StepDetail[]>();
   /** By node: up to which step its past was searched for state. */
@@ -120,7 +122,7 @@ class Cutting {
   #dropCommonKeys(): void {
     const counts = new Map([...this.#keys].map((key) => [key, 0]));
     for (const { pairs } of this.#details.steps.values()) {
-      for (const key of this.#keys) if (pairs.has(key)) counts.set(key, counts.get(key)! + 1);
+      for (const key of this.#keys) if (pairs.includes(key)) counts.set(key, counts.get(key)! + 1);
     }
     const half = this.#details.steps.size / 2;
     const rare = [...counts].filter(([, count]) => count <= half).map(([key]) => key);
@@ -137,7 +139,7 @@ class Cutting {
     // Each round may bring in further nodes, whose state is looked through in the next one.
     for (let known = -1; known !== this.#kept.size; ) {
       known = this.#kept.size;
-      for (const [node, last] of this.#lastKeptByNode()) this.#keepState(node, last);
+      for (const [node, last] of [...this.#lastKept].sort(([a], [b]) => compareNodeIds(a, b))) this.#keepState(node, last);
     }
     const steps = this.#steps();
     const missing = this.#missing(steps);
@@ -145,8 +147,10 @@ class Cutting {
   }
 
   #keep(sequence: number, reason: Reason): boolean {
-    if (this.#kept.has(sequence) || this.#log.step(sequence) === undefined) return false;
-    this.#kept.set(sequence, reason);
+    const step = this.#kept.has(sequence) ? undefined : this.#log.step(sequence);
+    if (step === undefined) return false;
+    this.#kept.set(sequence, { step, reason });
+    this.#lastKept.set(step.node, Math.max(this.#lastKept.get(step.node) ?? -1, sequence));
     return true;
   }
 
@@ -177,15 +181,6 @@ class Cutting {
     return records.some(({ kind }) => this.#options.watches.has(kind));
   }
 
-  #lastKeptByNode(): Map<NodeId, number> {
-    const last = new Map<NodeId, number>();
-    for (const sequence of this.#kept.keys()) {
-      const { node } = this.#log.step(sequence)!;
-      last.set(node, Math.max(last.get(node) ?? -1, sequence));
-    }
-    return new Map([...last].sort(([a], [b]) => compareNodeIds(a, b)));
-  }
-
   #keepState(node: NodeId, until: number): void {
     const from = this.#searched.get(node) ?? -1;
     if (until <= from) return;
@@ -208,31 +203,30 @@ class Cutting {
     return shares || this.#shares(pairs) ? 'state' : undefined;
   }
 
-  #shares(pairs: ReadonlySet<string> | undefined): boolean {
+  #shares(pairs: readonly string[] | undefined): boolean {
     if (pairs === undefined) return false;
     for (const pair of pairs) if (this.#keys.has(pair)) return true;
     return false;
   }
 
   #steps(): SliceStep[] {
-    return [...this.#kept]
-      .sort(([a], [b]) => a - b)
-      .map(([sequence, reason]) => {
-        const step = this.#log.step(sequence)!;
-        const cause = step.causedBy === 'message' && step.cause !== null ? this.#log.step(step.cause) : undefined;
-        return { step, detail: this.#details.steps.get(sequence) ?? null, sender: cause?.node ?? null, reason };
-      });
+    return Array.from(Float64Array.from(this.#kept.keys()).sort(), (sequence) => {
+      const { step, reason } = this.#kept.get(sequence)!;
+      const cause = step.causedBy === 'message' && step.cause !== null ? this.#log.step(step.cause) : undefined;
+      return { step, detail: this.#details.steps.get(sequence) ?? null, sender: cause?.node ?? null, reason };
+    });
   }
 
   #edges(steps: readonly SliceStep[]): SliceEdge[] {
     const edges: SliceEdge[] = [];
     const latest = new Map<NodeId, number>();
-    const troubles = Map.groupBy(this.#details.troubles, frameKey);
+    const troubles = Map.groupBy(this.#details.troubles, ({ cause }) => cause);
     for (const { step } of steps) {
       const { sequence, node, cause, causedBy, event } = step;
       const joined = cause !== null && this.#kept.has(cause);
       if (joined) {
-        const befell = causedBy === 'message' ? (troubles.get(frameKey({ cause, to: node, kind: event })) ?? []) : [];
+        const ofCause = causedBy === 'message' ? troubles.get(cause) : undefined;
+        const befell = ofCause?.filter(({ to, kind }) => to === node && kind === event) ?? [];
         edges.push({ from: cause, to: sequence, kind: causedBy, troubles: befell });
       }
       const before = latest.get(node);
@@ -297,6 +291,4 @@ class Spans {
   }
 }
 
-const frameKey = ({ cause, to, kind }: Pick<FrameTrouble, 'cause' | 'to' | 'kind'>): string => `${cause} ${to} ${kind}`;
-
-const pairsOfKey = (key: string): ReadonlySet<string> => new Set(key === '' ? [] : key.split(' '));
+const pairsOfKey = (key: string): readonly string[] => (key === '' ? [] : key.split(' '));

@@ -31,7 +31,7 @@ export interface StepDetail {
   /** Whether it is a save's answer or belongs to the begin of a later life: what it depends on was left behind before. */
   readonly settles: boolean;
   /** Key fields of all that it was given, said, saved and recorded, as `round=5`. */
-  readonly pairs: ReadonlySet<string>;
+  readonly pairs: readonly string[];
 }
 
 /** Something that happened to a frame. */
@@ -207,7 +207,7 @@ function detailOf({ sequence, at, node, event, settles, commands, records = [] }
     addTextPairs(`${command.key} ${command.ticket}`, keyFields, pairs);
   }
   for (const { data } of records) addKeyPairs(data, keyFields, pairs);
-  return { sequence, at, node, given: inputWords(event, keyFields), records, saves, settles, pairs };
+  return { sequence, at, node, given: inputWords(event, keyFields), records, saves, settles, pairs: [...pairs] };
 }
 
 /** Key fields in a name such as `vote term=3`. */

@@ -156,18 +156,18 @@ export class StepLog {
 
   /** Number of the last step that is not after a sequence number. */
   #indexUpTo(sequence: number): number | undefined {
-    let low = this.#forgotten;
-    let high = this.#noted - 1;
+    const number = this.#chunks.findLastIndex(({ sequences }) => sequences[0]! <= sequence);
+    if (number < 0) return undefined;
+    const { sequences } = this.#chunks[number]!;
+    const first = this.#forgotten + number * chunkSteps;
+    let low = 0;
+    let high = Math.min(chunkSteps, this.#noted - first) - 1;
     while (low <= high) {
-      const middle = Math.floor((low + high) / 2);
-      if (this.#sequenceAt(middle) <= sequence) low = middle + 1;
+      const middle = (low + high) >> 1;
+      if (sequences[middle]! <= sequence) low = middle + 1;
       else high = middle - 1;
     }
-    return high < this.#forgotten ? undefined : high;
-  }
-
-  #sequenceAt(index: number): number {
-    return this.#chunks[Math.floor((index - this.#forgotten) / chunkSteps)]!.sequences[index % chunkSteps]!;
+    return first + high;
   }
 
   #at(index: number): Step {

@@ -65,14 +65,8 @@ export function whyLines(explanation: Explanation, { scenario, seed, faults }: W
 }
 
 function entriesOf(cut: CausalSlice, faults: ReadonlyMap<string, string>): Entry[] {
-  const into = Map.groupBy(cut.edges, ({ to }) => to);
-  const chain = cut.steps.filter(({ reason }) => reason === 'chain').length;
-  let seen = 0;
-  const steps = cut.steps.map((one): Entry => {
-    // The nearer to the facts a link of a chain is, the more it tells.
-    const distance = one.reason === 'chain' ? (chain - (seen += 1)) / (chain + 1) : 0;
-    return stepEntry(one, into.get(one.step.sequence) ?? [], ranks[one.reason] + distance);
-  });
+  const into = Map.groupBy(cut.edges.filter(({ troubles }) => troubles.length > 0), ({ to }) => to);
+  const steps = cut.steps.map((one) => stepEntry(one, into.get(one.step.sequence) ?? [], ranks[one.reason]));
   const missing = grouped(cut.missing).map(({ from, to, kind, fate, count, lastAt }): Entry => {
     const words = `${kind} from ${from} was ${fate}${count === 1 ? '' : `, ${count} times`}`;
     return { at: lastAt, event: '', mark: '-', node: to, tell: () => ({ words, left: '' }), rank: missingRank };
@@ -112,7 +106,8 @@ function troubleText(edges: readonly SliceEdge[]): string {
 function inTime(entries: readonly Entry[], room: number): string[] {
   const width = longest(entries.map(({ event }) => event));
   const lanes = longest(entries.map(({ node }) => node));
-  const byRank = [...entries].sort((a, b) => a.rank - b.rank || b.at - a.at);
+  // The nearer to the facts a link of a chain is, the more it tells.
+  const byRank = entries.toSorted((a, b) => a.rank - b.rank || (a.rank === ranks.chain ? Number(b.event) - Number(a.event) : b.at - a.at));
   const chosen: { readonly at: Micros; readonly lines: readonly string[] }[] = [];
   let used = 0;
   for (const entry of byRank) {
