@@ -24,7 +24,7 @@ it('writes each format into a file or to standard output, and refuses in words w
     ['truncated', (copy) => truncateSync(join(copy, 'trace'), 100_000), /trace: it is truncated: 100000 bytes of \d+$/u],
     ['half copied', (copy) => rmSync(join(copy, 'observations')), /is not a whole run: observations is missing$/u],
     ['of another version', (copy) => changeByte(join(copy, 'trace'), 'format', 1),
-      /the trace has format 1; this version reads format 2; open it with /u],
+      /the trace has format 1; this version reads formats 2 and 3; open it with /u],
     ['edited', (copy) => changeByte(join(copy, 'trace'), 'digits', 0x44, 2_000), /contradicts its table of segments/u],
     ['no run', (copy) => rmSync(join(copy, 'verdict.json')), /is not a run: it has no verdict.json$/u],
   ];

@@ -30,6 +30,13 @@ interface Trace {
   spans: number;
 }
 
+/** What is kept of a step until its line is written: short words, where its messages may be large. */
+interface Span extends Pick<TracedStep, 'mark' | 'cause'> {
+  readonly name: string;
+  readonly given: string;
+  readonly events: readonly { readonly at: Micros; readonly name: string; readonly said: string }[];
+}
+
 const traceOf = ({ note }: StepMark): Trace | undefined => note as Trace | undefined;
 
 /** What stands before each value of a span. A test compares the result with the spans of live nodes (node/telemetry/otlp-span). */
@@ -62,8 +69,8 @@ export class OtlpWriter implements FormatWriter {
   /** Ids are derived from the run, so that the same run gives the same file, and different runs have different ids. */
   readonly #beforeTraceRoot: Literal;
   readonly #resourceOf = literalCache((node) => resourceHead(node, this.#about));
-  /** The steps of the next line. */
-  #gathered = new Map<NodeId, TracedStep[]>();
+  /** The spans of the next line. */
+  #gathered = new Map<NodeId, Span[]>();
   #count = 0;
 
   constructor(about: RunAbout) {
@@ -73,14 +80,16 @@ export class OtlpWriter implements FormatWriter {
 
   add(step: TracedEvent): void {
     if (step.kind !== 'step') return;
-    const { mark, cause } = step;
+    const { mark, cause, event, observations } = step;
     const causing = cause === null || cause.wait === 'timer' ? undefined : traceOf(cause.step);
     const trace = causing !== undefined && causing.spans < spansPerTraceMax ? causing : { root: mark.number, spans: 0 };
     trace.spans += 1;
     mark.note = trace;
+    const events = observations.map(({ at, name, data }) => ({ at, name, said: observationWords(name, data) }));
+    const span = { mark, cause, name: timerWords(event.type), given: inputWords(event, this.#about.keyFields), events };
     const ofNode = this.#gathered.get(mark.node);
-    if (ofNode === undefined) this.#gathered.set(mark.node, [step]);
-    else ofNode.push(step);
+    if (ofNode === undefined) this.#gathered.set(mark.node, [span]);
+    else ofNode.push(span);
     this.#count += 1;
     if (this.#count % spansPerLineMax === 0) this.#line();
   }
@@ -93,11 +102,11 @@ export class OtlpWriter implements FormatWriter {
   #line(): void {
     const { output } = this;
     output.text('{"resourceSpans":[');
-    [...this.#gathered].forEach(([node, steps], place) => {
+    [...this.#gathered].forEach(([node, spans], place) => {
       output.commaBefore(place).literal(this.#resourceOf(node));
-      steps.forEach((step, index) => {
+      spans.forEach((span, index) => {
         output.commaBefore(index);
-        this.#span(step);
+        this.#span(span);
       });
       output.literal(after.resource);
     });
@@ -105,20 +114,20 @@ export class OtlpWriter implements FormatWriter {
     this.#gathered = new Map();
   }
 
-  #span({ mark, event, cause, observations }: TracedStep): void {
+  #span({ mark, cause, name, given, events }: Span): void {
     const { output } = this;
     const parent = cause !== null && traceOf(cause.step) === traceOf(mark) ? cause.step : undefined;
     this.#ids(mark);
     if (parent !== undefined) this.#id(before.parent, parent.number);
-    output.literal(before.name).jsonName(timerWords(event.type));
+    output.literal(before.name).jsonName(name);
     this.#time(before.start, (parent ?? mark).at);
     this.#time(before.end, mark.at);
-    output.literal(before.step).number(mark.number).literal(before.given).jsonText(inputWords(event, this.#about.keyFields));
+    output.literal(before.step).number(mark.number).literal(before.given).jsonText(given);
     output.literal(before.events);
-    observations.forEach(({ at, name, data }, index) => {
-      output.commaBefore(index).literal(before.eventName).jsonName(name);
-      this.#time(before.eventTime, at);
-      output.literal(before.said).jsonText(observationWords(name, data)).literal(after.event);
+    events.forEach((event, index) => {
+      output.commaBefore(index).literal(before.eventName).jsonName(event.name);
+      this.#time(before.eventTime, event.at);
+      output.literal(before.said).jsonText(event.said).literal(after.event);
     });
     output.literal(before.links);
     if (cause !== null && parent === undefined) {
