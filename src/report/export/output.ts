@@ -28,6 +28,8 @@ export function literals<Name extends string>(texts: Readonly<Record<Name, strin
 
 const cachedNamesMax = 16_384;
 const cachedNameLengthMax = 200;
+/** Fewer, because texts in values include those that never repeat. */
+const quotedNamesMax = 4_096;
 
 /** Caches the literal of `form(name)`, for names that repeat: keys, kinds, node ids. */
 export function literalCache(form: (name: string) => string): (name: string) => Literal {
@@ -195,7 +197,7 @@ export class Output {
   jsonName(name: string): this {
     let quoted = this.#quoted.get(name);
     if (quoted === undefined) {
-      if (this.#quoted.size === cachedNamesMax || name.length > cachedNameLengthMax) return this.jsonText(name);
+      if (this.#quoted.size === quotedNamesMax || name.length > cachedNameLengthMax) return this.jsonText(name);
       this.#quoted.set(name, (quoted = literal(this.#quote(name))));
     }
     return this.literal(quoted);
