@@ -14,6 +14,10 @@
 const tileBytes: usize = 32;
 /** So many rows of a batch of 32 stay in the nearest cache while all outputs pass over them. */
 const innerAtOnce: i32 = 192;
+/** The inputs of a sample that `descendSparse` takes at once: 24 floats, measured 4 % faster than 32. */
+const stripBytes: usize = 96;
+/** An entry of a list of gradients: the offset of a sample in the strip (u32), and its gradient (f32). */
+const entryBytes: usize = 8;
 
 /**
  * into = left · right. A step along the inner side is `leftStep` bytes of the left matrix and a next row of the
@@ -28,18 +32,84 @@ export function multiply(
     const leftFrom = left + <usize>from * leftStep;
     const rightFrom = right + <usize>from * line;
     for (let column: usize = 0; column < line; column += tileBytes) {
-      let row = 0;
-      for (; row + 4 <= rows; row += 4) {
-        multiplyFour(leftFrom + <usize>row * leftRow, leftRow, leftStep, rightFrom + column, into + <usize>row * line + column, line, count);
-      }
-      for (; row < rows; row += 1) {
-        multiplyOne(leftFrom + <usize>row * leftRow, leftStep, rightFrom + column, into + <usize>row * line + column, line, count);
-      }
+      multiplyColumns(leftFrom, leftRow, leftStep, rightFrom + column, line, into + column, line, rows, count);
     }
   }
 }
 
-function multiplyFour(left: usize, leftRow: usize, leftStep: usize, right: usize, into: usize, line: usize, count: i32): void {
+/**
+ * into = weights · samplesᵀ, where `samples` has a row a sample. Sixteen samples at a time are turned into `panel`, which
+ * stays in the cache. Turned all at once, a batch of 256 has rows 1 KiB apart, which evict each other.
+ */
+export function multiplyRows(weights: usize, samples: usize, panel: usize, into: usize, outputs: i32, inputs: i32, line: usize): void {
+  const width = <usize>inputs << 2;
+  memory.fill(into, 0, <usize>outputs * line);
+  let column: usize = 0;
+  for (; column + 2 * tileBytes <= line; column += 2 * tileBytes, samples += 16 * width) {
+    turn(samples, 16, inputs, panel);
+    let row: usize = 0;
+    for (; row + 2 <= <usize>outputs; row += 2) multiplyWide(weights + row * width, width, panel, into + row * line + column, line);
+    if (row === <usize>outputs) continue;
+    for (let half: usize = 0; half < 2 * tileBytes; half += tileBytes) {
+      multiplyOne(weights + row * width, 4, panel + half, 2 * tileBytes, into + row * line + column + half, inputs);
+    }
+  }
+  for (; column < line; column += tileBytes, samples += 8 * width) {
+    turn(samples, 8, inputs, panel);
+    multiplyColumns(weights, width, 4, panel, tileBytes, into + column, line, outputs, inputs);
+  }
+}
+
+/** Two outputs of sixteen samples. Constant offsets save instructions: about 1.15 × the pace of `multiplyFour`. */
+function multiplyWide(weights: usize, width: usize, panel: usize, into: usize, line: usize): void {
+  let a0 = f32x4.splat(0);
+  let a1 = a0;
+  let a2 = a0;
+  let a3 = a0;
+  let b0 = a0;
+  let b1 = a0;
+  let b2 = a0;
+  let b3 = a0;
+  for (const end = weights + width; weights < end; weights += 4, panel += 2 * tileBytes) {
+    const upper = v128.load32_splat(weights);
+    const lower = v128.load32_splat(weights + width);
+    let x = v128.load(panel);
+    a0 = f32x4.add(a0, f32x4.mul(upper, x));
+    b0 = f32x4.add(b0, f32x4.mul(lower, x));
+    x = v128.load(panel, 16);
+    a1 = f32x4.add(a1, f32x4.mul(upper, x));
+    b1 = f32x4.add(b1, f32x4.mul(lower, x));
+    x = v128.load(panel, 32);
+    a2 = f32x4.add(a2, f32x4.mul(upper, x));
+    b2 = f32x4.add(b2, f32x4.mul(lower, x));
+    x = v128.load(panel, 48);
+    a3 = f32x4.add(a3, f32x4.mul(upper, x));
+    b3 = f32x4.add(b3, f32x4.mul(lower, x));
+  }
+  v128.store(into, a0);
+  v128.store(into, a1, 16);
+  v128.store(into, a2, 32);
+  v128.store(into, a3, 48);
+  v128.store(into + line, b0);
+  v128.store(into + line, b1, 16);
+  v128.store(into + line, b2, 32);
+  v128.store(into + line, b3, 48);
+}
+
+/** Adds `count` products to eight columns of every row. */
+function multiplyColumns(
+  left: usize, leftRow: usize, leftStep: usize, right: usize, rightLine: usize, into: usize, line: usize, rows: i32, count: i32,
+): void {
+  let row = 0;
+  for (; row + 4 <= rows; row += 4) {
+    multiplyFour(left + <usize>row * leftRow, leftRow, leftStep, right, rightLine, into + <usize>row * line, line, count);
+  }
+  for (; row < rows; row += 1) multiplyOne(left + <usize>row * leftRow, leftStep, right, rightLine, into + <usize>row * line, count);
+}
+
+function multiplyFour(
+  left: usize, leftRow: usize, leftStep: usize, right: usize, rightLine: usize, into: usize, line: usize, count: i32,
+): void {
   const into1 = into + line;
   const into2 = into1 + line;
   const into3 = into2 + line;
@@ -73,7 +143,7 @@ function multiplyFour(left: usize, leftRow: usize, leftStep: usize, right: usize
     left1 += leftStep;
     left2 += leftStep;
     left3 += leftStep;
-    right += line;
+    right += rightLine;
   }
   v128.store(into, a0);
   v128.store(into, b0, 16);
@@ -85,7 +155,7 @@ function multiplyFour(left: usize, leftRow: usize, leftStep: usize, right: usize
   v128.store(into3, b3, 16);
 }
 
-function multiplyOne(left: usize, leftStep: usize, right: usize, into: usize, line: usize, count: i32): void {
+function multiplyOne(left: usize, leftStep: usize, right: usize, rightLine: usize, into: usize, count: i32): void {
   let a = v128.load(into);
   let b = v128.load(into, 16);
   for (let step = 0; step < count; step += 1) {
@@ -93,7 +163,7 @@ function multiplyOne(left: usize, leftStep: usize, right: usize, into: usize, li
     a = f32x4.add(a, f32x4.mul(factor, v128.load(right)));
     b = f32x4.add(b, f32x4.mul(factor, v128.load(right, 16)));
     left += leftStep;
-    right += line;
+    right += rightLine;
   }
   v128.store(into, a);
   v128.store(into, b, 16);
@@ -204,6 +274,96 @@ function descendOne(gradient: usize, samples: usize, width: usize, count: i32, w
   move(weight, velocity, momentum, a, b);
 }
 
+/**
+ * `descend` for a layer before a ReLU, where about half of the gradients are 0: their products are left out. Samples
+ * must be finite. Then the bits are the same, because adding ±0 changes no sum that began at +0. `lists` has room for
+ * `count` + 1 entries an output, and `strip` for `stripBytes` a sample.
+ */
+export function descendSparse(
+  gradient: usize, line: usize, samples: usize, count: i32, weights: usize, velocities: usize, outputs: i32, inputs: i32, momentum: f32,
+  lists: usize, strip: usize,
+): void {
+  const width = <usize>inputs << 2;
+  const end = <usize>outputs * width;
+  listGradients(gradient, line, count, outputs, lists);
+  let input: usize = 0;
+  // The same inputs of all samples are copied side by side, and stay in the nearest cache while the outputs pass over them.
+  while (input + tileBytes <= width) {
+    const wide = input + stripBytes <= width;
+    copyStrip(samples + input, width, count, wide ? stripBytes : tileBytes, strip);
+    for (let at = input, list = lists; at < end; at += width) {
+      const next = <usize>load<u32>(list);
+      if (wide) descendListWide(list + entryBytes, next, strip, weights + at, velocities + at, momentum);
+      else descendList(list + entryBytes, next, strip, weights + at, velocities + at, momentum);
+      list = next;
+    }
+    input += wide ? stripBytes : tileBytes;
+  }
+  for (let at: usize = 0; at < end; at += width, gradient += line) {
+    descendRest(gradient, samples, width, count, weights + at, velocities + at, input, momentum);
+  }
+}
+
+function copyStrip(from: usize, width: usize, count: i32, bytes: usize, into: usize): void {
+  for (let sample = 0; sample < count; sample += 1, from += width, into += stripBytes) {
+    for (let at: usize = 0; at < bytes; at += tileBytes) {
+      v128.store(into + at, v128.load(from + at));
+      v128.store(into + at, v128.load(from + at, 16), 16);
+    }
+  }
+}
+
+/** Writes for each output an entry that says where its list ends, and then its gradients that are not 0. */
+function listGradients(gradient: usize, line: usize, count: i32, outputs: i32, list: usize): void {
+  for (let output = 0; output < outputs; output += 1, gradient += line) {
+    let entry = list + entryBytes;
+    for (let sample: usize = 0; sample < <usize>count; sample += 1) {
+      const bits = load<u32>(gradient + (sample << 2));
+      store<u32>(entry, <u32>(sample * stripBytes));
+      store<u32>(entry, bits, 4);
+      entry += <usize>(bits << 1 !== 0) * entryBytes; // The shift drops the sign; a branch here could not be predicted.
+    }
+    store<u32>(list, <u32>entry);
+    list = entry;
+  }
+}
+
+/** Moves 24 weights of one output. */
+function descendListWide(entry: usize, end: usize, samples: usize, weight: usize, velocity: usize, momentum: f32): void {
+  let sum0 = f32x4.splat(0);
+  let sum1 = sum0;
+  let sum2 = sum0;
+  let sum3 = sum0;
+  let sum4 = sum0;
+  let sum5 = sum0;
+  for (; entry < end; entry += entryBytes) {
+    const row = samples + <usize>load<u32>(entry);
+    const factor = v128.load32_splat(entry, 4);
+    sum0 = f32x4.add(sum0, f32x4.mul(factor, v128.load(row)));
+    sum1 = f32x4.add(sum1, f32x4.mul(factor, v128.load(row, 16)));
+    sum2 = f32x4.add(sum2, f32x4.mul(factor, v128.load(row, 32)));
+    sum3 = f32x4.add(sum3, f32x4.mul(factor, v128.load(row, 48)));
+    sum4 = f32x4.add(sum4, f32x4.mul(factor, v128.load(row, 64)));
+    sum5 = f32x4.add(sum5, f32x4.mul(factor, v128.load(row, 80)));
+  }
+  inline.always(move(weight, velocity, momentum, sum0, sum1));
+  inline.always(move(weight + 32, velocity + 32, momentum, sum2, sum3));
+  inline.always(move(weight + 64, velocity + 64, momentum, sum4, sum5));
+}
+
+/** Moves eight weights of one output. */
+function descendList(entry: usize, end: usize, samples: usize, weight: usize, velocity: usize, momentum: f32): void {
+  let a = f32x4.splat(0);
+  let b = a;
+  for (; entry < end; entry += entryBytes) {
+    const row = samples + <usize>load<u32>(entry);
+    const factor = v128.load32_splat(entry, 4);
+    a = f32x4.add(a, f32x4.mul(factor, v128.load(row)));
+    b = f32x4.add(b, f32x4.mul(factor, v128.load(row, 16)));
+  }
+  move(weight, velocity, momentum, a, b);
+}
+
 /** Moves eight weights that stand in a row. */
 function move(weight: usize, velocity: usize, momentum: f32, a: v128, b: v128): void {
   const factor = f32x4.splat(momentum);
@@ -270,7 +430,14 @@ function turnRest(matrix: usize, line: usize, into: usize, intoLine: usize, row:
 
 /** Writes for each byte the float that stands for it in a table of 256. */
 export function look(bytes: usize, count: i32, table: usize, into: usize): void {
-  for (const end = bytes + <usize>count; bytes < end; bytes += 1, into += 4) {
+  const end = bytes + <usize>count;
+  for (; bytes + 4 <= end; bytes += 4, into += 16) {
+    store<u32>(into, load<u32>(table + (<usize>load<u8>(bytes, 0) << 2)), 0);
+    store<u32>(into, load<u32>(table + (<usize>load<u8>(bytes, 1) << 2)), 4);
+    store<u32>(into, load<u32>(table + (<usize>load<u8>(bytes, 2) << 2)), 8);
+    store<u32>(into, load<u32>(table + (<usize>load<u8>(bytes, 3) << 2)), 12);
+  }
+  for (; bytes < end; bytes += 1, into += 4) {
     store<f32>(into, load<f32>(table + (<usize>load<u8>(bytes) << 2)));
   }
 }

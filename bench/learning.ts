@@ -1,9 +1,9 @@
 /**
  * How fast a worker learns: samples a second of local training, beside nothing but its matrix products.
  *
- * The network is 784-100-10 with batches of 32. Bare are products of as many operations as a step cannot do
- * without, by the same kernel: forward, and the gradients by both weights; so the share says what everything
- * else of a step costs. Both are processor time of one thread, taken in turns.
+ * The network is 784-100-10 with batches of 32. Bare are products of as many operations as a dense step has, by the
+ * kernel of the forward pass: forward, and the gradients by both weights. A step leaves out gradients that are 0, so
+ * its share can pass 100 %. Both are processor time of one thread, taken in turns.
  */
 import { BlobStore } from '../src/kernel/blobs.ts';
 import { encodeDataset } from '../src/ml/data/dataset.ts';
@@ -53,13 +53,14 @@ function bareProducts(): void {
       memory.floatsAt(at, rows * columns).fill(0.5);
       return at;
     };
+    const panel = matrix(model.inputs, batch);
     const products = ([[model.hidden, model.inputs], [model.classes, model.hidden]] as const).flatMap(([outputs, inputs]) => {
       const product = { outputs, inputs, weight: matrix(outputs, inputs), input: matrix(inputs, batch), output: matrix(outputs, batch) };
       return [product, product];
     });
     for (let step = 0; step < samples / batch; step += 1) {
       for (const { outputs, inputs, weight, input, output } of products) {
-        memory.kernels.multiply(weight, inputs * floatBytes, floatBytes, input, output, outputs, inputs, batch * floatBytes);
+        memory.kernels.multiplyRows(weight, input, panel, output, outputs, inputs, batch * floatBytes);
       }
     }
   } finally {

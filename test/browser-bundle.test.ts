@@ -19,8 +19,6 @@ async function bundleErrors(input: Pick<BuildOptions, 'entryPoints' | 'stdin'>):
       platform: 'browser',
       format: 'esm',
       target: 'es2024',
-      // The page asks for the address of the numeric backend's binary.
-      loader: { '.wasm': 'file' },
       outdir: 'never-written',
       write: false,
       logLevel: 'silent',

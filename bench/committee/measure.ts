@@ -2,8 +2,6 @@
  * The figures of the committee: commits, fail-over, bytes a round. All of them are virtual, so they
  * are the same on every machine, and a spread is over seeds and rounds instead of repetitions.
  */
-import { createRequire } from 'node:module';
-import { dirname, join, sep } from 'node:path';
 import type { Observation } from '../../src/kernel/properties.ts';
 import { startBackend } from '../../src/ml/backend.ts';
 import type { CommitteeOptions } from '../../src/protocols/round-commit/options.ts';
@@ -46,8 +44,7 @@ const bytesPerParameter = 4;
 const firstSeeds = (count: number): number[] => Array.from({ length: count }, (_, index) => index + 1);
 
 export async function measureCommittee(): Promise<CommitteeFigures> {
-  const require = createRequire(import.meta.url);
-  await startBackend(join(dirname(require.resolve('@tensorflow/tfjs-backend-wasm')), sep));
+  await startBackend();
   const figures: Figure[] = [];
   const traffic: CommitteeFigures['traffic'][number][] = [];
   for (const calm of calmCases) {

@@ -13,7 +13,7 @@ export interface KnownRun {
 
 export type Wanted =
   /** Answered with why the scenario cannot be run here, or null; from then on nothing has to be fetched for it. */
-  | { readonly kind: 'prepare'; readonly text: string; readonly binary: string }
+  | { readonly kind: 'prepare'; readonly text: string }
   /** Answered with a `SimulationEnd`. */
   | { readonly kind: 'repeat'; readonly text: string }
   /** Answered with the name of the branch, which can be asked about from then on. */

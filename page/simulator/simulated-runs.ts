@@ -36,15 +36,13 @@ const noBranch: BranchWords = { of: null, edits: [] };
 export class SimulatedRuns implements NamedRuns {
   readonly #simulation = new Simulation();
   readonly #kept = new Map<string, Kept>();
-  #binary = '';
   #branches = 0;
 
-  /** Fetches all that runs need; gives the reason why the scenario cannot be run here, or null. */
-  async prepare(text: string, binary: string): Promise<string | null> {
-    this.#binary = binary;
+  /** Gives the reason why the scenario cannot be run here, or null. */
+  async prepare(text: string): Promise<string | null> {
     const opened = this.#simulation.open(text);
     if (opened.kind === 'refused') return opened.messages.join('; ');
-    await this.#simulation.warmUp(binary);
+    await this.#simulation.warmUp();
     return null;
   }
 
@@ -56,7 +54,7 @@ export class SimulatedRuns implements NamedRuns {
   }
 
   #request(scenario: string) {
-    return { kind: 'run', scenario, binary: this.#binary, replayLine: 'npx orrery run branch.yaml' } as const;
+    return { kind: 'run', scenario, replayLine: 'npx orrery run branch.yaml' } as const;
   }
 
   /** Makes a branch, and gives its name. Throws `RequestRefused` with what is in the way. */

@@ -1,6 +1,5 @@
 /// <reference types="vite/client" />
 /** The page's side of its simulator: asks the worker, which begins with the first question and stays for the next ones. */
-import binary from '@tensorflow/tfjs-backend-wasm/dist/tfjs-backend-wasm-simd.wasm?url';
 import type { SimulationEnd } from '../../src/browser/messages.ts';
 import type { BranchRequest } from '../../src/server/explorer/api.ts';
 import type { FromWorker, KnownRun, SimulationProgress, ToWorker, Wanted } from './messages.ts';
@@ -16,7 +15,7 @@ export class PageSimulator {
 
   /** Gets ready for a scenario; gives the reason why it cannot be run here, or null. */
   prepare(text: string): Promise<string | null> {
-    return this.#ask({ kind: 'prepare', text, binary: new URL(binary, import.meta.url).href });
+    return this.#ask({ kind: 'prepare', text });
   }
 
   /** Runs a scenario that was prepared. */

@@ -10,7 +10,7 @@ let lastRun: Promise<unknown> = Promise.resolve();
 function answerTo(wanted: Exclude<ToWorker, { kind: 'cancel' }>, signal: AbortSignal, tell: Tell): Promise<unknown> {
   switch (wanted.kind) {
     case 'prepare':
-      return runs.prepare(wanted.text, wanted.binary);
+      return runs.prepare(wanted.text);
     case 'ask':
       return runs.answer(wanted.path);
     case 'repeat':

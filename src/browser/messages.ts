@@ -7,8 +7,8 @@ export type ToSimulator =
       readonly kind: 'run';
       /** The text of a scenario, as in the scenario.resolved.yaml of a run. */
       readonly scenario: string;
-      /** The address of tfjs-backend-wasm-simd.wasm; the first run fetches it. */
-      readonly binary: string;
+      /** Ignored, because training fetches nothing; programs that give the address of a binary keep working. */
+      readonly binary?: string;
       /** The command that repeats this run on the command line. */
       readonly replayLine: string;
     }

@@ -31,9 +31,6 @@ type RunRequest = Extract<ToSimulator, { kind: 'run' }>;
 /** The name of the scenario's file in messages about it. */
 const fileName = 'scenario.yaml';
 
-/** The backend needs an address for each of its binaries, and loads the one with SIMD or none (ml/backend). */
-const binaryNames = ['tfjs-backend-wasm.wasm', 'tfjs-backend-wasm-simd.wasm', 'tfjs-backend-wasm-threaded-simd.wasm'];
-
 /** Maximum size of the cache of task results, in bytes. */
 const cacheBytesMax = 128 * 1024 * 1024;
 
@@ -81,19 +78,19 @@ export class Simulation {
     }
   }
 
-  /** Fetches the training backend, so that later runs need no network. Rejects with `BackendUnavailable`. */
-  async warmUp(binary: string): Promise<void> {
-    await startBackend(Object.fromEntries(binaryNames.map((name) => [name, binary])));
+  /** Rejects with `BackendUnavailable` where this browser cannot train. The address of a binary is ignored. */
+  async warmUp(_binary?: string): Promise<void> {
+    await startBackend();
   }
 
   async #execute(
     scenario: ResolvedScenario,
-    { binary, replayLine }: RunRequest,
+    { replayLine }: RunRequest,
     signal: AbortSignal,
     tell: (message: FromSimulator) => void,
     recorder: RunRecorder | undefined,
   ): Promise<SimulationEnd> {
-    await this.warmUp(binary);
+    await this.warmUp();
     useStepper('compiled');
     const execution = await execute(scenario, this.registry, {
       ...withoutFiles,

@@ -1,11 +1,8 @@
 /** The simulator in a page: both bundled as a page's builder would, and served from this machine alone. */
-import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { join } from 'node:path';
 import { build } from 'esbuild';
 import type { BuildOptions } from 'esbuild';
-import { wasmFolder } from '../ml/wasm-folder.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
 
 /** What the page keeps for tests to call. */
@@ -29,7 +26,6 @@ export async function serveSimulatorPage(): Promise<{ readonly address: string; 
     ['/', ['text/html', '<!doctype html><title>Simulator</title><script type="module" src="/page.js"></script>']],
     ['/page.js', [script, await bundled({ stdin: { contents: pageText, resolveDir: repositoryRoot, loader: 'ts' } })]],
     ['/worker.js', [script, await bundled({ entryPoints: ['src/browser/worker.ts'] })]],
-    ['/simd.wasm', ['application/wasm', readFileSync(join(wasmFolder, 'tfjs-backend-wasm-simd.wasm'))]],
   ]);
   const server = createServer(({ url }, response) => {
     const file = files.get(url ?? '');

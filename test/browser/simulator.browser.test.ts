@@ -55,7 +55,7 @@ function simulated(scenario: string, interrupted = false): Promise<Heard> {
     const interruption = new AbortController();
     const [rounds, nodesUp] = [[] as (number | null)[], [] as number[]];
     const end = await simulator.run({
-      scenario: text, binary: new URL('/simd.wasm', location.href).href, replayLine: 'npx orrery run storm.yaml --seed 1',
+      scenario: text, replayLine: 'npx orrery run storm.yaml --seed 1',
       signal: interruption.signal,
       onProgress: (progress) => {
         rounds.push(progress.round);

@@ -1,17 +1,14 @@
-import * as tf from '@tensorflow/tfjs-core';
-import { beforeAll, describe, expect, test } from 'vitest';
-import { startBackend } from '../../src/ml/backend.ts';
-import { unpool } from '../../src/ml/models/convolution-layers.ts';
+import { describe, expect, test } from 'vitest';
 import { stageShapes, unfitForConvolution } from '../../src/ml/models/convolution-shape.ts';
 import { normalisedPixels } from '../../src/ml/data/dataset.ts';
 import { drawDigits } from '../../src/ml/data/digits.ts';
 import { evaluateNetwork } from '../../src/ml/training/evaluation.ts';
 import { firstWeights } from '../../src/ml/models/first-weights.ts';
 import { forwardOperations, inputsOf, parameterCount, tensorsOf } from '../../src/ml/models/models.ts';
-import { loadParameters, networkOf, readParameters } from '../../src/ml/models/network.ts';
+import { networkOf } from '../../src/ml/models/network.ts';
 import { trainNetwork } from '../../src/ml/training/training.ts';
 import { referenceCnn } from './models/reference-cnn.ts';
-import { wasmFolder } from './wasm-folder.ts';
+import { unpool } from './reference/convolution-layers.ts';
 
 const mnistCnn = { name: 'cnn', channels: 1, height: 28, width: 28, classes: 10 } as const;
 const colourCnn = { name: 'cnn', channels: 2, height: 17, width: 17, classes: 3 } as const;
@@ -37,8 +34,6 @@ function reference(weights: Float32Array) {
 }
 
 const wholeBatch = { seed: 3, worker: 'worker-00', round: 1, batch: 3, rate: 1, momentum: 0, epochs: 1 };
-
-beforeAll(() => startBackend(wasmFolder));
 
 describe('the cnn', () => {
   test('has the names and shapes of the PyTorch module', () => {
@@ -88,27 +83,22 @@ describe('the cnn', () => {
   test('takes parameters in and gives them back in the same order', () => {
     const network = networkOf(mnistCnn);
     const weights = firstWeights(mnistCnn, 5);
-    const tensors = loadParameters(network, weights);
-    expect(tensors['conv2.weight']!.shape).toEqual([5, 5, 8, 16]);
-    expect(readParameters(network, tensors)).toEqual(weights);
-    for (const tensor of Object.values(tensors)) tensor.dispose();
+    expect(trainNetwork(network, weights, drawDigits(1, 3, 1).train, { ...wholeBatch, rate: 0 }).weights).toEqual(weights);
   });
 
-  test('learns digits, repeats bit for bit and leaves no tensor behind', () => {
+  test('learns digits and repeats bit for bit', () => {
     const { train, test: testSet } = drawDigits(1, 400, 100);
     const network = networkOf(mnistCnn);
     const weights = firstWeights(mnistCnn, 1);
     const options = { ...wholeBatch, batch: 32, rate: 0.05, momentum: 0.9, epochs: 6 };
-    const before = tf.memory().numTensors;
     const trained = trainNetwork(network, weights, train, options);
-    expect(tf.memory().numTensors).toBe(before);
     expect(evaluateNetwork(network, weights, testSet).accuracy).toBeLessThan(0.3);
     expect(evaluateNetwork(network, trained.weights, testSet).accuracy).toBeGreaterThan(0.75);
     expect(trainNetwork(network, weights, train, options)).toEqual(trained);
   });
 });
 
-test('pooling sends its gradient to the largest value, of equal ones to the first by rows', () => {
+test('pooling of the reference sends its gradient to the largest value, of equal ones to the first by rows', () => {
   // Two channels side by side, 3 × 5 pixels, of which the last row and column are in no square.
   const first = [1, 4, 7, 7, 9, 3, 2, 7, 7, 9, 9, 9, 9, 9, 9];
   const second = [0, 0, -1, -2, 9, 0, 0, -3, -0.5, 9, 9, 9, 9, 9, 9];

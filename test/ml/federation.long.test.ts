@@ -1,11 +1,9 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
-import { beforeAll, expect, test } from 'vitest';
-import { startBackend } from '../../src/ml/backend.ts';
+import { expect, test } from 'vitest';
 import { findDataset } from '../../src/ml/data/datasets.ts';
 import { runFederation } from './federation.ts';
-import { wasmFolder } from './wasm-folder.ts';
 
 const folder = process.env['ORRERY_DATA'];
 
@@ -17,8 +15,6 @@ function accuracyAfterTwentyRounds(name: string, seed: number): number {
   const model = { name: 'mlp', inputs: 784, hidden: 100, classes: 10 } as const;
   return runFederation({ model, data, seed, workers: 40, rounds: 20 }).accuracies.at(-1)!;
 }
-
-beforeAll(() => startBackend(wasmFolder));
 
 test.each([1, 2])('digits, seed %i: forty workers pass 95 % in twenty rounds', (seed) => {
   expect(accuracyAfterTwentyRounds('digits', seed)).toBeGreaterThan(0.95);

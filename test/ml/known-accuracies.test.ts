@@ -5,15 +5,13 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
-import { beforeAll, describe, expect, test } from 'vitest';
-import { startBackend } from '../../src/ml/backend.ts';
+import { describe, expect, test } from 'vitest';
 import { featuresPerSample } from '../../src/ml/data/dataset.ts';
 import { findDataset } from '../../src/ml/data/datasets.ts';
 import { evaluateNetwork } from '../../src/ml/training/evaluation.ts';
 import { firstWeights } from '../../src/ml/models/first-weights.ts';
 import { networkOf } from '../../src/ml/models/network.ts';
 import { trainNetwork } from '../../src/ml/training/training.ts';
-import { wasmFolder } from './wasm-folder.ts';
 
 const folder = process.env['ORRERY_DATA'];
 const isThere = (name: string): boolean =>
@@ -37,8 +35,6 @@ function accuracyOf(name: string, { hidden, rate, epochs }: Training): number {
   const options = { seed: 1, worker: 'worker-00', round: 1, batch: 32, momentum: 0.9, rate, epochs };
   return evaluateNetwork(network, trainNetwork(network, firstWeights(model, 1), train, options).weights, testSet).accuracy;
 }
-
-beforeAll(() => startBackend(wasmFolder));
 
 describe.each([
   ['uci-digits', { rate: 0.02, epochs: 40 }, 0.955],

@@ -2,6 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
+import { numerics } from '../../src/ml/backend.ts';
 
 const program = fileURLToPath(new URL('print-model-hashes.ts', import.meta.url));
 const node26 = fileURLToPath(new URL('../../node_modules/node26/bin/node', import.meta.url));
@@ -16,6 +17,14 @@ const hashes = hashesUnder(process.execPath);
 test('training repeats bit for bit in a fresh process', () => {
   expect(hashes).toMatch(/^(?:[0-9a-f]{64} [\d. ]+\n){4}$/u);
   expect(hashesUnder(process.execPath)).toBe(hashes);
+});
+
+test('each network has the bits that its part of the numerics tag stands for', () => {
+  const [mlp, softmax, cnn] = hashes.split('\n').map((line) => line.slice(0, 16));
+  expect({ numerics, mlp, softmax, cnn }).toEqual({
+    numerics: 'dense 1, convolution 2, wasm simd, one thread',
+    mlp: '651c670fe5efc4fd', softmax: '0fb0ab87227ccbae', cnn: '5466571aa50825f5',
+  });
 });
 
 test.skipIf(!existsSync(node26))('Node 26 trains the same models (skipped where node26 is not installed)', () => {

@@ -2,12 +2,9 @@
  * A program: trains small federations of each kind of model and prints one line a model hash. It is
  * run under several versions of Node, whose lines must be equal.
  */
-import { startBackend } from '../../src/ml/backend.ts';
 import { drawDigits } from '../../src/ml/data/digits.ts';
 import { runFederation } from './federation.ts';
-import { wasmFolder } from './wasm-folder.ts';
 
-await startBackend(wasmFolder);
 const data = drawDigits(5, 600, 100);
 const shape = { inputs: 784, classes: 10 };
 const runs = [

@@ -114,7 +114,7 @@ export const libraryRules: readonly LibraryRule[] = [
     allowedIn: ['src/ml/', 'src/report/table.ts'],
     instead: 'read data sets through src/ml/data/csv-file.ts, and write tables through src/report/table.ts',
   },
-  { pattern: /^@tensorflow\//u, allowedIn: ['src/ml/'], instead: 'ask for a task of src/ml by `compute`' },
+  { pattern: /^@tensorflow\//u, allowedIn: ['test/ml/reference/'], instead: 'ask for a task of src/ml by `compute`' },
   {
     // Its Schema, and the small data types in which Schema gives its answers.
     pattern: /^effect\/(?:Schema\w*|JsonSchema|Option|Result|Exit)$/u,

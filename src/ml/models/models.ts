@@ -106,6 +106,7 @@ export function tensorsOf(model: Model): readonly PlacedTensor[] {
 
 /** How many numbers a model has. */
 export function parameterCount(model: Model): number {
+  if (model.name === 'bowl') return model.dimensions; // Placing its tensor took 0.6 % of a run with the surrogate.
   return tensorsOf(model).reduce((sum, tensor) => sum + tensor.length, 0);
 }
 

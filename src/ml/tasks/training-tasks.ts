@@ -1,7 +1,7 @@
 /**
  * The tasks of training: first weights, shards, local training, evaluation.
  *
- * Networks are computed by tfjs, which must have been started in the thread; the quadratic model
+ * Networks are computed by the WebAssembly kernels of ml/training; the quadratic model
  * needs plain arithmetic only. What happens to updates afterwards is merging-tasks.ts.
  */
 import type { BlobRef } from '../../kernel/blobs.ts';

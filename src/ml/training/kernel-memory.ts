@@ -1,38 +1,68 @@
 /**
- * The kernels of dense networks, and the memory that they work in.
+ * The kernels of networks, and the memory that they work in.
  *
- * One WebAssembly instance a thread, made when it is first wanted. A computation takes the whole
+ * One WebAssembly memory a thread, made when it is first wanted. A computation takes the whole
  * memory, allocates places one after the other, and frees them together. Its bits are those of
  * every engine: there is no relaxed SIMD, and no operation whose result WebAssembly leaves open.
  */
 import { assert } from '../../kernel/assert.ts';
+import { convolutionKernels } from './convolution-kernels.ts';
 import { denseKernels } from './dense-kernels.ts';
 
-/** The functions of assembly/dense-network.ts; places and lengths are in bytes, the other numbers count. */
+/** The functions of assembly/dense-network.ts and assembly/convolution.ts; places and lengths are in bytes, the other numbers count. */
 export interface Kernels {
   multiply(left: number, leftRow: number, leftStep: number, right: number, into: number, rows: number, inner: number, line: number): void;
+  multiplyRows(weights: number, samples: number, panel: number, into: number, outputs: number, inputs: number, line: number): void;
   activate(matrix: number, additions: number, rows: number, line: number, least: number): void;
   passBack(gradient: number, output: number, bytes: number): void;
   descend(
     gradient: number, line: number, samples: number, count: number,
     weights: number, velocities: number, outputs: number, inputs: number, momentum: number,
   ): void;
+  descendSparse(
+    gradient: number, line: number, samples: number, count: number,
+    weights: number, velocities: number, outputs: number, inputs: number, momentum: number, lists: number, strip: number,
+  ): void;
   turn(matrix: number, rows: number, columns: number, into: number): void;
   look(bytes: number, count: number, table: number, into: number): void;
+  convolve(
+    image: number, line: number, offsets: number, taps: number, weights: number, biases: number, filters: number,
+    output: number, winners: number, rows: number, columns: number,
+  ): void;
+  convolveBack(
+    image: number, line: number, plane: number, channels: number, weights: number, filters: number,
+    output: number, winners: number, gradient: number, squares: number, list: number,
+    weightGradient: number, biasGradient: number, imageGradient: number,
+  ): void;
+  applyGradient(gradient: number, parameters: number, velocities: number, count: number, momentum: number): void;
 }
 
 const pageBytes = 65_536;
-/** Where vectors of four floats begin. */
-const alignment = 16;
+/** Places begin with a line of the processor's cache, and none begins at 0. */
+const alignment = 64;
 export const floatBytes = Float32Array.BYTES_PER_ELEMENT;
+/** An entry of the lists in which kernels collect the gradients that are not 0. */
+export const entryBytes = 8;
+/** What `descendSparse` copies of each sample at once. */
+export const stripBytes = 96;
 
 let instance: { readonly kernels: Kernels; readonly memory: WebAssembly.Memory } | undefined;
 let taken = false;
 
+const decode = (base64: string): Uint8Array<ArrayBuffer> => Uint8Array.from(atob(base64), (letter) => letter.charCodeAt(0));
+
+/** Whether this engine has the instructions of the kernels, which is a question of SIMD. */
+export function kernelsRunHere(): boolean {
+  return typeof WebAssembly === 'object' && WebAssembly.validate(decode(convolutionKernels));
+}
+
 function start(): NonNullable<typeof instance> {
   const memory = new WebAssembly.Memory({ initial: 1 });
-  const module = new WebAssembly.Module(Uint8Array.from(atob(denseKernels), (letter) => letter.charCodeAt(0)));
-  return { kernels: new WebAssembly.Instance(module, { env: { memory } }).exports as unknown as Kernels, memory };
+  const exportsOf = (code: string): WebAssembly.Exports => {
+    const module = new WebAssembly.Module(decode(code));
+    return new WebAssembly.Instance(module, { env: { memory } }).exports;
+  };
+  return { kernels: { ...exportsOf(denseKernels), ...exportsOf(convolutionKernels) } as unknown as Kernels, memory };
 }
 
 export class KernelMemory {

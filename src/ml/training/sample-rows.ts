@@ -24,13 +24,15 @@ export class SampleRows {
 
   write(samples: Uint32Array, into: number): void {
     const [memory, features] = [this.#memory, this.#features];
-    for (const [row, sample] of samples.entries()) {
+    const pixels = memory.bytesAt(this.#pixels, features);
+    for (let row = 0; row < samples.length; row += 1) {
+      const sample = samples[row]!;
       const at = into + row * features * floatBytes;
       const [first, end] = [sample * features, (sample + 1) * features];
       if ('values' in this.#dataset) {
         memory.floatsAt(at, features).set(this.#dataset.values.subarray(first, end));
       } else {
-        memory.bytesAt(this.#pixels, features).set(this.#dataset.pixels.subarray(first, end));
+        pixels.set(this.#dataset.pixels.subarray(first, end));
         memory.kernels.look(this.#pixels, features, this.#table, at);
       }
     }

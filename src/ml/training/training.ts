@@ -9,9 +9,8 @@
  */
 import { assertInteger } from '../../kernel/assert.ts';
 import { childKey, numberedKey, seedKey } from '../../kernel/draws.ts';
-import { DenseDescent } from './dense-descent.ts';
-import type { Descent, DescentOptions } from './descent.ts';
-import { TensorDescent } from './tensor-descent.ts';
+import type { DescentOptions } from './descent.ts';
+import { KernelDescent } from './kernel-descent.ts';
 import type { Dataset } from '../data/dataset.ts';
 import type { Network } from '../models/network.ts';
 import { permutation, streamOf } from '../streams.ts';
@@ -38,7 +37,7 @@ export function trainNetwork(
   options: TrainingOptions,
 ): TrainingResult {
   const samples = assertInteger(shard.labels.length, 'samples of a shard', 1, 0xffff_ffff);
-  const descent = descentOf(network, weights, shard, options);
+  const descent = new KernelDescent(network, weights, shard, options);
   try {
     let lossSum = 0;
     for (let epoch = 0; epoch < options.epochs; epoch += 1) {
@@ -54,14 +53,8 @@ export function trainNetwork(
   }
 }
 
-/** Dense layers have kernels of their own. */
-function descentOf(network: Network, weights: Float32Array, shard: Dataset, options: DescentOptions): Descent {
-  const Way = network.model.name === 'cnn' ? TensorDescent : DenseDescent;
-  return new Way(network, weights, shard, options);
-}
-
 /** The order in which one epoch visits the samples. */
-function sampleOrder(samples: number, options: TrainingOptions, epoch: number): Uint32Array {
+export function sampleOrder(samples: number, options: TrainingOptions, epoch: number): Uint32Array {
   const worker = childKey(childKey(seedKey(options.seed, 0), 'shuffle'), options.worker);
   return permutation(samples, streamOf(numberedKey(worker, options.round, epoch)));
 }

@@ -1,5 +1,4 @@
-import { beforeAll, expect, test } from 'vitest';
-import { startBackend } from '../../../src/ml/backend.ts';
+import { expect, test } from 'vitest';
 import type { DatasetSplit } from '../../../src/ml/data/dataset.ts';
 import { drawDigits } from '../../../src/ml/data/digits.ts';
 import { evaluateNetwork } from '../../../src/ml/training/evaluation.ts';
@@ -7,7 +6,6 @@ import { firstWeights } from '../../../src/ml/models/first-weights.ts';
 import type { NetworkModel } from '../../../src/ml/models/models.ts';
 import { networkOf } from '../../../src/ml/models/network.ts';
 import { trainNetwork } from '../../../src/ml/training/training.ts';
-import { wasmFolder } from '../wasm-folder.ts';
 
 /** Test accuracy after training on all training samples in one place. */
 function centralAccuracy(model: NetworkModel, data: DatasetSplit, seed: number, epochs: number, rate: number): number {
@@ -16,8 +14,6 @@ function centralAccuracy(model: NetworkModel, data: DatasetSplit, seed: number, 
   const { weights } = trainNetwork(network, firstWeights(model, seed), data.train, options);
   return evaluateNetwork(network, weights, data.test).accuracy;
 }
-
-beforeAll(() => startBackend(wasmFolder));
 
 test.each([1, 2, 3])('seed %i: a linear model stays below 93 %, the perceptron passes 95 %', (seed) => {
   const data = drawDigits(seed);

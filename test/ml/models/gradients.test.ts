@@ -1,12 +1,10 @@
-import { beforeAll, describe, expect, test } from 'vitest';
-import { startBackend } from '../../../src/ml/backend.ts';
+import { describe, expect, test } from 'vitest';
 import type { Dataset } from '../../../src/ml/data/dataset.ts';
 import { evaluateNetwork } from '../../../src/ml/training/evaluation.ts';
 import { firstWeights } from '../../../src/ml/models/first-weights.ts';
 import type { NetworkModel } from '../../../src/ml/models/models.ts';
 import { networkOf } from '../../../src/ml/models/network.ts';
 import { trainNetwork } from '../../../src/ml/training/training.ts';
-import { wasmFolder } from '../wasm-folder.ts';
 
 const models: readonly NetworkModel[] = [
   { name: 'softmax', inputs: 6, classes: 3 },
@@ -43,8 +41,6 @@ function differenceAt(model: NetworkModel, weights: Float32Array, index: number)
   };
   return (lossAt(step) - lossAt(-step)) / (2 * step);
 }
-
-beforeAll(() => startBackend(wasmFolder));
 
 describe.each(models)('$name', (model) => {
   test('the gradient of every parameter agrees with finite differences', () => {

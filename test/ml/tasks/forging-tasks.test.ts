@@ -1,15 +1,13 @@
-import { beforeAll, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import type { BlobRef } from '../../../src/kernel/blobs.ts';
 import type { Value, ValueMap } from '../../../src/kernel/codec.ts';
 import { TaskRefused } from '../../../src/kernel/tasks.ts';
 import { attacks } from '../../../src/ml/attacks/attack.ts';
-import { startBackend } from '../../../src/ml/backend.ts';
 import { encodeDataset } from '../../../src/ml/data/dataset.ts';
 import { drawDigits } from '../../../src/ml/data/digits.ts';
 import { bytesOfFloats, floatsOfBytes } from '../../../src/ml/floats.ts';
 import { learningTasks } from '../../../src/ml/tasks/tasks.ts';
 import { makeStore, runTask } from '../federation.ts';
-import { wasmFolder } from '../wasm-folder.ts';
 
 const store = makeStore();
 const blobOf = (...values: number[]): BlobRef => store.put(bytesOfFloats(Float32Array.from(values)));
@@ -23,8 +21,6 @@ const known = {
 const forgeInput = (change: ValueMap): ValueMap => ({ ...known, attack: { name: 'sign-flip', factor: 1 }, ...change });
 const forge = (change: ValueMap): Float32Array =>
   floatsOfBytes(store.get(runTask<{ update: BlobRef }>(store, 'forge', forgeInput(change)).update));
-
-beforeAll(() => startBackend(wasmFolder));
 
 describe('learning/forge', () => {
   const usual = attacks.flatMap(({ usual: attack }) => (attack === null ? [] : [attack]));

@@ -1,16 +1,14 @@
-import { beforeAll, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import type { BlobRef } from '../../../src/kernel/blobs.ts';
 import { encode } from '../../../src/kernel/codec.ts';
 import type { Value, ValueMap } from '../../../src/kernel/codec.ts';
 import { TaskRefused } from '../../../src/kernel/tasks.ts';
-import { startBackend } from '../../../src/ml/backend.ts';
 import { decodeDataset, encodeDataset } from '../../../src/ml/data/dataset.ts';
 import { drawDigits } from '../../../src/ml/data/digits.ts';
 import { bytesOfFloats } from '../../../src/ml/floats.ts';
 import type { Evaluation } from '../../../src/ml/training/evaluation.ts';
 import { learningTasks } from '../../../src/ml/tasks/tasks.ts';
 import { makeStore, runTask } from '../federation.ts';
-import { wasmFolder } from '../wasm-folder.ts';
 
 const model = { name: 'mlp', inputs: 784, hidden: 8, classes: 10 };
 const bowl = { name: 'bowl', dimensions: 1_000 };
@@ -40,8 +38,6 @@ function cutShards(workerIds: readonly string[]): Shard[] {
 }
 
 const taskNamed = (name: string) => learningTasks.find((task) => task.name === name)!;
-
-beforeAll(() => startBackend(wasmFolder));
 
 test('names are unique, stand under learning/, and results are plain values', () => {
   expect(learningTasks.map(({ name }) => name)).toEqual(

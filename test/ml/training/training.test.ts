@@ -1,30 +1,14 @@
-import * as tf from '@tensorflow/tfjs-core';
-import { beforeAll, expect, test } from 'vitest';
-import { startBackend } from '../../../src/ml/backend.ts';
+import { expect, test } from 'vitest';
 import { drawDigits } from '../../../src/ml/data/digits.ts';
 import { evaluateNetwork } from '../../../src/ml/training/evaluation.ts';
 import { firstWeights } from '../../../src/ml/models/first-weights.ts';
 import { networkOf } from '../../../src/ml/models/network.ts';
 import { trainNetwork } from '../../../src/ml/training/training.ts';
-import { wasmFolder } from '../wasm-folder.ts';
 
 const model = { name: 'mlp', inputs: 784, hidden: 20, classes: 10 } as const;
 const network = networkOf(model);
-const { train, test: testSet } = drawDigits(2, 110, 50);
+const { train } = drawDigits(2, 110, 50);
 const options = { seed: 9, worker: 'worker-00', round: 1, epochs: 2, batch: 32, rate: 0.05, momentum: 0.9 };
-
-beforeAll(() => startBackend(wasmFolder));
-
-test('training and evaluation leave no tensor behind', () => {
-  const weights = firstWeights(model, 1);
-  trainNetwork(network, weights, train, options);
-  const before = tf.memory();
-  trainNetwork(network, weights, train, options);
-  evaluateNetwork(network, weights, testSet);
-  const after = tf.memory();
-  expect(after.numTensors).toBe(before.numTensors);
-  expect(after.numDataBuffers).toBe(before.numDataBuffers);
-});
 
 test('the same call gives the same bits and leaves its inputs alone', () => {
   const weights = firstWeights(model, 1);

@@ -1,28 +1,28 @@
 /** The fast way down has the same bits as the plain one, for every shape and also where training diverges. */
 import { fc } from '@fast-check/vitest';
 import { beforeAll, expect, test } from 'vitest';
-import { startBackend } from '../../../src/ml/backend.ts';
 import type { NumberDataset } from '../../../src/ml/data/dataset.ts';
 import { firstWeights } from '../../../src/ml/models/first-weights.ts';
 import type { NetworkModel } from '../../../src/ml/models/models.ts';
-import { loadParameters, networkOf, scoresOf } from '../../../src/ml/models/network.ts';
-import { BatchReader } from '../../../src/ml/training/batches.ts';
-import { DenseDescent } from '../../../src/ml/training/dense-descent.ts';
-import { columnsFor, DenseNetwork } from '../../../src/ml/training/dense-network.ts';
+import { networkOf } from '../../../src/ml/models/network.ts';
+import { KernelDescent } from '../../../src/ml/training/kernel-descent.ts';
+import { columnsFor, KernelNetwork } from '../../../src/ml/training/kernel-network.ts';
 import type { Descent, DescentOptions } from '../../../src/ml/training/descent.ts';
-import { TensorDescent } from '../../../src/ml/training/tensor-descent.ts';
-import { wasmFolder } from '../wasm-folder.ts';
+import { BatchReader } from '../reference/batches.ts';
+import { TensorDescent } from '../reference/tensor-descent.ts';
+import { startTensorLibrary } from '../reference/tensor-library.ts';
+import { loadParameters, scoresOf } from '../reference/tensor-network.ts';
 
-beforeAll(() => startBackend(wasmFolder));
+beforeAll(startTensorLibrary);
 
 const batchMax = 37;
 const batch = batchMax;
 
 /** Samples whose values follow from their places, some of them 0. */
-function samplesFor(inputs: number, classes: number): NumberDataset {
+function samplesFor(inputs: number, classes: number, count = batchMax): NumberDataset {
   const valueAt = (_: unknown, index: number) => (index % 101 === 0 ? 0 : ((index * 7_919) % 199) / 50 - 2);
-  const values = Float32Array.from({ length: batchMax * inputs }, valueAt);
-  const labels = Uint8Array.from({ length: batchMax }, (_, index) => index % classes);
+  const values = Float32Array.from({ length: count * inputs }, valueAt);
+  const labels = Uint8Array.from({ length: count }, (_, index) => index % classes);
   return { channels: 1, height: 1, width: inputs, classes, labels, values };
 }
 
@@ -48,9 +48,9 @@ function expectSameBits(model: NetworkModel, steps: readonly number[], options: 
   const network = networkOf(model);
   const weights = firstWeights(model, 1);
   const dataset = samplesFor(model.name === 'cnn' ? 1 : model.inputs, model.classes);
-  const by = (Way: typeof TensorDescent | typeof DenseDescent) =>
+  const by = (Way: typeof TensorDescent | typeof KernelDescent) =>
     descended(new Way(network, weights, dataset, { batch, ...options }), steps);
-  expect(by(DenseDescent)).toEqual(by(TensorDescent));
+  expect(by(KernelDescent)).toEqual(by(TensorDescent));
 }
 
 test('steps of any network and batch end in the same bits', () => {
@@ -66,7 +66,7 @@ test('scores of any network and batch have the same bits', () => {
     const parameters = loadParameters(network, weights);
     const plain = scoresOf(network, parameters, new BatchReader(dataset, batch).read(samples).columns, size);
     for (const tensor of Object.values(parameters)) tensor.dispose();
-    const dense = new DenseNetwork(network, weights, dataset, batch);
+    const dense = new KernelNetwork(network, weights, dataset, batch);
     const scores = dense.scoresOf(samples);
     const line = columnsFor(size);
     const compact = Array.from({ length: model.classes }, (_, row) => [...scores.subarray(row * line, row * line + size)]).flat();
@@ -79,10 +79,18 @@ test('so do steps of the usual network', () => {
   expectSameBits({ name: 'mlp', inputs: 784, hidden: 100, classes: 10 }, [32, 32, 7, 32, 1], { rate: 0.1, momentum: 0.9 });
 });
 
+test('and large batches', () => {
+  const model = { name: 'mlp', inputs: 203, hidden: 13, classes: 5 } as const;
+  const large = [256, 257, 199];
+  const by = (Way: typeof TensorDescent | typeof KernelDescent) =>
+    descended(new Way(networkOf(model), firstWeights(model, 1), samplesFor(203, 5, 257), { batch: 257, rate: 0.1, momentum: 0.9 }), large);
+  expect(by(KernelDescent)).toEqual(by(TensorDescent));
+});
+
 test('and those of a training that diverges, until there are numbers no more', () => {
   const model = { name: 'mlp', inputs: 20, hidden: 10, classes: 4 } as const;
   const [network, weights, options] = [networkOf(model), firstWeights(model, 1), { batch, rate: 1e30, momentum: 0.9 }];
-  for (const Way of [TensorDescent, DenseDescent]) {
+  for (const Way of [TensorDescent, KernelDescent]) {
     const { bits } = descended(new Way(network, weights, samplesFor(20, 4), options), [32, 32, 32, 32, 32]);
     expect(new Float32Array(bits.buffer).some((value) => !Number.isFinite(value))).toBe(true);
   }
@@ -90,7 +98,7 @@ test('and those of a training that diverges, until there are numbers no more', (
 
 test('one network is computed at a time', () => {
   const model = { name: 'softmax', inputs: 4, classes: 2 } as const;
-  const start = () => new DenseDescent(networkOf(model), firstWeights(model, 1), samplesFor(4, 2), { batch, rate: 0.1, momentum: 0 });
+  const start = () => new KernelDescent(networkOf(model), firstWeights(model, 1), samplesFor(4, 2), { batch, rate: 0.1, momentum: 0 });
   const first = start();
   expect(start).toThrow('one network is computed at a time');
   first.free();

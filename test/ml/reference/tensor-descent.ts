@@ -1,19 +1,18 @@
 /**
  * Descent of any network, in tensors that tfjs makes anew at each step.
  *
- * It is the reference for what a step is. Networks of dense layers take theirs in dense-descent.ts, with the same
- * bits in less time.
+ * It is the reference for what a step is. src/ml/training/kernel-descent.ts is compared with it.
  */
+import * as tf from '@tensorflow/tfjs-core';
 import type { Tensor } from '@tensorflow/tfjs-core';
-import { tensorLibrary } from '../backend.ts';
-import type { Dataset } from '../data/dataset.ts';
-import type { TensorsByName } from '../models/layers.ts';
-import { inputsOf } from '../models/models.ts';
-import { backward, forward, loadParameters, readParameters } from '../models/network.ts';
-import type { Network } from '../models/network.ts';
+import type { Dataset } from '../../../src/ml/data/dataset.ts';
+import type { TensorsByName } from './layers.ts';
+import { inputsOf } from '../../../src/ml/models/models.ts';
+import { backward, forward, loadParameters, readParameters } from './tensor-network.ts';
+import type { Network } from '../../../src/ml/models/network.ts';
 import { BatchReader } from './batches.ts';
-import { crossEntropy } from './cross-entropy.ts';
-import type { Descent, DescentOptions } from './descent.ts';
+import { crossEntropy } from '../../../src/ml/training/cross-entropy.ts';
+import type { Descent, DescentOptions } from '../../../src/ml/training/descent.ts';
 
 export class TensorDescent implements Descent {
   readonly #network: Network;
@@ -24,7 +23,6 @@ export class TensorDescent implements Descent {
   #velocities: TensorsByName;
 
   constructor(network: Network, weights: Float32Array, shard: Dataset, { batch, rate, momentum }: DescentOptions) {
-    const tf = tensorLibrary();
     this.#network = network;
     this.#reader = new BatchReader(shard, Math.min(batch, shard.labels.length));
     this.#rate = rate;
@@ -34,7 +32,6 @@ export class TensorDescent implements Descent {
   }
 
   step(samples: Uint32Array): number {
-    const tf = tensorLibrary();
     const { model } = this.#network;
     const batch = this.#reader.read(samples);
     let lossSum = 0;

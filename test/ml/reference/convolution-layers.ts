@@ -7,10 +7,10 @@
  * a forward convolution; so both gradients of a convolution are forward convolutions of rearranged
  * operands, and pooling sends its gradient back in plain arrays.
  */
+import * as tf from '@tensorflow/tfjs-core';
 import type { Tensor, Tensor4D } from '@tensorflow/tfjs-core';
-import { tensorLibrary } from '../backend.ts';
-import { filterSide, poolSide, valuesOf } from './convolution-shape.ts';
-import type { ImageShape } from './convolution-shape.ts';
+import { filterSide, poolSide, valuesOf } from '../../../src/ml/models/convolution-shape.ts';
+import type { ImageShape } from '../../../src/ml/models/convolution-shape.ts';
 import type { Layer } from './layers.ts';
 
 /** Columns [channels · height · width, batch], channels first as in PyTorch, become images. Only the first layer. */
@@ -18,7 +18,6 @@ export function imagesLayer({ channels, height, width }: ImageShape): Layer {
   return {
     tensors: [],
     forward(_parameters, input) {
-      const tf = tensorLibrary();
       return tf.transpose(tf.reshape(input, [channels, height, width, -1]), [3, 1, 2, 0]);
     },
     backward: () => ({ parameters: {}, input: undefined }), // Nothing before it is trained.
@@ -31,11 +30,9 @@ export function flattenLayer(shape: ImageShape): Layer {
   return {
     tensors: [],
     forward(_parameters, input) {
-      const tf = tensorLibrary();
       return tf.reshape(tf.transpose(input, [3, 1, 2, 0]), [valuesOf(shape), -1]);
     },
     backward(_parameters, _pass, outputGradient) {
-      const tf = tensorLibrary();
       const byChannel = tf.reshape(outputGradient, [channels, height, width, -1]);
       return { parameters: {}, input: tf.transpose(byChannel, [3, 1, 2, 0]) };
     },
@@ -49,12 +46,10 @@ export function convolutionLayer(name: string): Layer {
   return {
     tensors: [weightName, biasName],
     forward(parameters, input) {
-      const tf = tensorLibrary();
       const product = tf.conv2d(input as Tensor4D, parameters[weightName] as Tensor4D, 1, 'valid');
       return tf.add(product, tf.reshape(parameters[biasName]!, [-1]));
     },
     backward(parameters, pass, outputGradient, wantsInputGradient) {
-      const tf = tensorLibrary();
       const weightGradient = filterGradient(pass.input, outputGradient);
       const biasGradient = tf.reshape(tf.sum(outputGradient, [0, 1, 2]), [-1, 1]);
       const input = wantsInputGradient ? inputGradient(parameters[weightName]!, outputGradient) : undefined;
@@ -65,7 +60,6 @@ export function convolutionLayer(name: string): Layer {
 
 /** Correlates input and gradient over the batch: channels become the batch, the batch becomes channels. */
 function filterGradient(input: Tensor, outputGradient: Tensor): Tensor {
-  const tf = tensorLibrary();
   const images = tf.transpose(input, [3, 1, 2, 0]) as Tensor4D; // [in, height, width, batch]
   const filters = tf.transpose(outputGradient, [1, 2, 0, 3]) as Tensor4D; // [height', width', batch, out]
   return tf.transpose(tf.conv2d(images, filters, 1, 'valid'), [1, 2, 0, 3]);
@@ -73,7 +67,6 @@ function filterGradient(input: Tensor, outputGradient: Tensor): Tensor {
 
 /** Convolves the gradient, with a border of zeros, with the filters turned by half a circle. */
 function inputGradient(weight: Tensor, outputGradient: Tensor): Tensor {
-  const tf = tensorLibrary();
   const turned = tf.transpose(tf.reverse(weight, [0, 1]), [0, 1, 3, 2]) as Tensor4D;
   return tf.conv2d(outputGradient as Tensor4D, turned, 1, filterSide - 1);
 }
@@ -82,13 +75,13 @@ function inputGradient(weight: Tensor, outputGradient: Tensor): Tensor {
 export const poolLayer: Layer = {
   tensors: [],
   forward(_parameters, input) {
-    return tensorLibrary().maxPool(input as Tensor4D, poolSide, poolSide, 'valid');
+    return tf.maxPool(input as Tensor4D, poolSide, poolSide, 'valid');
   },
   backward(_parameters, pass, outputGradient) {
     const shape = pass.input.shape as [number, number, number, number];
     const values = pass.input.dataSync<'float32'>();
     const gradient = unpool(values, shape, outputGradient.dataSync<'float32'>());
-    return { parameters: {}, input: tensorLibrary().tensor(gradient, shape) };
+    return { parameters: {}, input: tf.tensor(gradient, shape) };
   },
 };
 

@@ -7,8 +7,8 @@
  * flags take eleven times as long as the same product on a turned copy, so the flags are not used.
  * Images and their convolutions are in convolution-layers.ts; nothing here knows the loss.
  */
+import * as tf from '@tensorflow/tfjs-core';
 import type { Tensor, Tensor2D } from '@tensorflow/tfjs-core';
-import { tensorLibrary } from '../backend.ts';
 
 /** The tensors of a network, or their gradients, by name. */
 export type TensorsByName = Readonly<Record<string, Tensor>>;
@@ -46,12 +46,10 @@ export function denseLayer(name: string): Layer {
   return {
     tensors: [weightName, biasName],
     forward(parameters, input) {
-      const tf = tensorLibrary();
       const product: Tensor2D = tf.matMul(parameters[weightName]!, input);
       return tf.add(product, parameters[biasName]!);
     },
     backward(parameters, pass, outputGradient, wantsInputGradient) {
-      const tf = tensorLibrary();
       // Gradient · inputᵀ, computed turned so that the large input need not be turned and repacked.
       const weightGradient = tf.transpose(tf.matMul(pass.input, tf.transpose(outputGradient)));
       const biasGradient = tf.sum(outputGradient, 1, true);
@@ -67,10 +65,9 @@ export function denseLayer(name: string): Layer {
 export const reluLayer: Layer = {
   tensors: [],
   forward(_parameters, input) {
-    return tensorLibrary().relu(input);
+    return tf.relu(input);
   },
   backward(_parameters, pass, outputGradient) {
-    const tf = tensorLibrary();
     return { parameters: {}, input: tf.mul(outputGradient, tf.step(pass.output)) };
   },
 };

@@ -3,8 +3,8 @@
  *
  * One buffer is made for a whole training and filled again and again; the kernels copy it.
  */
-import { featuresPerSample, normalisedPixels } from '../data/dataset.ts';
-import type { Dataset } from '../data/dataset.ts';
+import { featuresPerSample, normalisedPixels } from '../../../src/ml/data/dataset.ts';
+import type { Dataset } from '../../../src/ml/data/dataset.ts';
 
 export interface Batch {
   readonly size: number;

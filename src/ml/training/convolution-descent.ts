@@ -1,0 +1,48 @@
+/** The part of a step that moves the parameters of the cnn's convolutions. */
+import type { Network } from '../models/network.ts';
+import { bytesOf } from './convolution-stage.ts';
+import { floatBytes } from './kernel-memory.ts';
+import { columnsFor } from './kernel-network.ts';
+import type { KernelNetwork } from './kernel-network.ts';
+
+export class ConvolutionDescent {
+  /** Where the dense layer writes the gradient by its input, a column a sample. */
+  readonly outputGradient: number;
+  readonly #network: Network;
+  readonly #loaded: KernelNetwork;
+  /** `outputGradient`, a row a sample. */
+  readonly #rows: number;
+  /** Gradients by the parameters, in their order; 0 between steps. */
+  readonly #gradients: number;
+  /** By stage: the gradient by its input, for one image. The first stage needs none, and has 0. */
+  readonly #inputGradients: readonly number[];
+
+  constructor(network: Network, loaded: KernelNetwork, batch: number) {
+    const { memory, stages, layers } = loaded;
+    const batchBytes = layers[0]!.inputs * columnsFor(batch) * floatBytes;
+    this.#network = network;
+    this.#loaded = loaded;
+    this.outputGradient = memory.allocate(batchBytes);
+    this.#rows = memory.allocate(batchBytes);
+    this.#gradients = memory.allocate(network.parameterCount * floatBytes);
+    this.#inputGradients = stages.map(({ input }, index) => (index === 0 ? 0 : memory.allocate(bytesOf(input.shape))));
+  }
+
+  /** Sends `outputGradient` back through the stages, image by image, and then moves their parameters. */
+  step(samples: number, velocities: number, momentum: number): void {
+    const { memory: { kernels }, stages, layers, parameters } = this.#loaded;
+    const { inputs } = layers[0]!;
+    kernels.turn(this.outputGradient, inputs, columnsFor(samples), this.#rows);
+    for (let image = 0; image < samples; image += 1) {
+      let gradient = this.#rows + image * inputs * floatBytes;
+      for (let index = stages.length - 1; index >= 0; index -= 1) {
+        stages[index]!.backward(image, gradient, this.#gradients, this.#inputGradients[index]!);
+        gradient = this.#inputGradients[index]!;
+      }
+    }
+    for (const { offset, length } of this.#network.convolutions.flatMap(({ weight, bias }) => [weight, bias])) {
+      const at = offset * floatBytes;
+      kernels.applyGradient(this.#gradients + at, parameters + at, velocities + at, length, momentum);
+    }
+  }
+}

@@ -1,0 +1,101 @@
+/**
+ * Descent of a network in the memory of the kernels.
+ *
+ * test/ml/reference/tensor-descent.ts says in tensors what a step is. Dense layers have the same bits here, because every
+ * element is summed up in the same order; convolutions agree up to rounding. Gradients of dense weights are never
+ * written down: velocity and weight move as soon as the gradient of a tile is summed up.
+ */
+import type { Dataset } from '../data/dataset.ts';
+import type { Network } from '../models/network.ts';
+import { ConvolutionDescent } from './convolution-descent.ts';
+import { crossEntropy } from './cross-entropy.ts';
+import type { Descent, DescentOptions } from './descent.ts';
+import { entryBytes, floatBytes, stripBytes } from './kernel-memory.ts';
+import { columnsFor, KernelNetwork } from './kernel-network.ts';
+
+export class KernelDescent implements Descent {
+  readonly #network: Network;
+  readonly #loaded: KernelNetwork;
+  readonly #labels: Uint8Array;
+  readonly #options: DescentOptions;
+  /** Where the velocities begin, in the order of the parameters. */
+  readonly #velocities: number;
+  /** By layer: the gradient of the loss by its output, a column a sample, and its input, a row a sample. */
+  readonly #gradients: readonly number[];
+  readonly #rows: readonly number[];
+  /** A one for each sample: the input that a bias is the weight of. */
+  readonly #ones: number;
+  /** Room for `descendSparse`, where the first layer is followed by a ReLU. */
+  readonly #sparse: { readonly lists: number; readonly strip: number } | undefined;
+  readonly #convolutions: ConvolutionDescent | undefined;
+
+  constructor(network: Network, weights: Float32Array, shard: Dataset, options: DescentOptions) {
+    const batch = Math.min(options.batch, shard.labels.length);
+    const loaded = new KernelNetwork(network, weights, shard, batch);
+    const { memory, layers } = loaded;
+    const columns = columnsFor(batch);
+    const matrix = (rows: number): number => memory.allocate(rows * columns * floatBytes);
+    this.#network = network;
+    this.#loaded = loaded;
+    this.#labels = shard.labels;
+    this.#options = options;
+    this.#velocities = memory.allocate(network.parameterCount * floatBytes);
+    this.#gradients = layers.map(({ outputs }) => matrix(outputs));
+    this.#rows = layers.map(({ inputs }, index) => (index === 0 ? loaded.rows : matrix(inputs)));
+    this.#ones = matrix(1);
+    memory.floatsAt(this.#ones, columns).fill(1);
+    this.#sparse = layers.length > 1
+      ? { lists: memory.allocate(layers[0]!.outputs * (batch + 1) * entryBytes), strip: memory.allocate(batch * stripBytes) }
+      : undefined;
+    this.#convolutions = loaded.stages.length > 0 ? new ConvolutionDescent(network, loaded, batch) : undefined;
+  }
+
+  step(samples: Uint32Array): number {
+    const loaded = this.#loaded;
+    const columns = columnsFor(samples.length);
+    const { classes } = this.#network.model;
+    const scores = loaded.scoresOf(samples);
+    const gradient = loaded.memory.floatsAt(this.#gradients.at(-1)!, classes * columns);
+    const labels = samples.map((sample) => this.#labels[sample]!);
+    const { lossSum } = crossEntropy(scores, labels, classes, gradient, this.#options.rate, columns);
+    for (let index = loaded.layers.length - 1; index >= 0; index -= 1) this.#backward(index, samples.length, columns);
+    this.#convolutions?.step(samples.length, this.#velocities, this.#options.momentum);
+    return lossSum;
+  }
+
+  /** Hands the gradient to the layer before it, by the weights as they were, and moves the layer's own parameters. */
+  #backward(index: number, samples: number, columns: number): void {
+    const { memory: { kernels }, layers, parameters } = this.#loaded;
+    const { weight, bias, inputs, outputs } = layers[index]!;
+    const gradient = this.#gradients[index]!;
+    const rows = this.#rows[index]!;
+    const line = columns * floatBytes;
+    const before = index > 0 ? this.#gradients[index - 1] : this.#convolutions?.outputGradient;
+    if (before !== undefined) {
+      kernels.multiply(parameters + weight, floatBytes, inputs * floatBytes, gradient, before, inputs, outputs, line);
+      if (index > 0) {
+        const input = layers[index - 1]!.output;
+        kernels.passBack(before, input, inputs * line);
+        kernels.turn(input, inputs, columns, rows);
+      }
+    }
+    const { momentum } = this.#options;
+    const [weights, velocities] = [parameters + weight, this.#velocities + weight];
+    if (index === 0 && this.#sparse !== undefined) {
+      const { lists, strip } = this.#sparse;
+      kernels.descendSparse(gradient, line, rows, samples, weights, velocities, outputs, inputs, momentum, lists, strip);
+    } else {
+      kernels.descend(gradient, line, rows, samples, weights, velocities, outputs, inputs, momentum);
+    }
+    kernels.descend(gradient, line, this.#ones, samples, parameters + bias, this.#velocities + bias, outputs, 1, momentum);
+  }
+
+  weights(): Float32Array {
+    const { memory, parameters } = this.#loaded;
+    return memory.floatsAt(parameters, this.#network.parameterCount).slice();
+  }
+
+  free(): void {
+    this.#loaded.free();
+  }
+}

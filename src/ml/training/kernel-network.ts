@@ -1,0 +1,87 @@
+/** A network set up in the memory of the kernels: its parameters, and a batch on its way through it. */
+import type { Dataset } from '../data/dataset.ts';
+import { inputsOf } from '../models/models.ts';
+import type { Network } from '../models/network.ts';
+import { ConvolutionStage } from './convolution-stage.ts';
+import type { Images } from './convolution-stage.ts';
+import { floatBytes, KernelMemory } from './kernel-memory.ts';
+import { SampleRows } from './sample-rows.ts';
+
+export interface DenseLayer {
+  readonly outputs: number;
+  readonly inputs: number;
+  /** Where its parameters stand, in bytes from the first parameter. */
+  readonly weight: number;
+  readonly bias: number;
+  /** Where it writes what it makes of a batch, a column a sample. */
+  readonly output: number;
+}
+
+/** The kernels take so many columns at once; the last ones of a batch may belong to no sample. */
+const columnsAtOnce = 8;
+export const columnsFor = (samples: number): number => Math.ceil(samples / columnsAtOnce) * columnsAtOnce;
+/** So many samples `multiplyRows` turns at once. */
+const panelColumns = 16;
+
+export class KernelNetwork {
+  readonly memory = new KernelMemory();
+  readonly stages: readonly ConvolutionStage[];
+  readonly layers: readonly DenseLayer[];
+  /** Where the parameters begin, in the order of the parameter vector. */
+  readonly parameters: number;
+  /** Where the inputs of the first dense layer stand, a row a sample: the samples, or what the convolutions make of them. */
+  readonly rows: number;
+  readonly #samples: SampleRows;
+  readonly #sampleRows: number;
+  /** Room for `panelColumns` of `rows`, turned. */
+  readonly #panel: number;
+
+  /** `batch` is the most samples that it will see at once. */
+  constructor(network: Network, weights: Float32Array, data: Dataset, batch: number) {
+    const { memory } = this;
+    const columns = columnsFor(batch);
+    const matrix = (rows: number): number => memory.allocate(rows * columns * floatBytes);
+    this.parameters = memory.allocate(network.parameterCount * floatBytes);
+    memory.floatsAt(this.parameters, network.parameterCount).set(weights);
+    this.#samples = new SampleRows(memory, data);
+    this.#sampleRows = matrix(inputsOf(network.model));
+    this.stages = this.#stagesOf(network, columns);
+    this.rows = this.stages.at(-1)?.output.at ?? this.#sampleRows;
+    this.layers = network.dense.map(({ weight, bias }) => {
+      const [outputs, inputs] = weight.shape as [number, number];
+      return { outputs, inputs, weight: weight.offset * floatBytes, bias: bias.offset * floatBytes, output: matrix(outputs) };
+    });
+    this.#panel = memory.allocate(this.layers[0]!.inputs * panelColumns * floatBytes);
+  }
+
+  #stagesOf({ model, convolutions }: Network, batch: number): readonly ConvolutionStage[] {
+    if (model.name !== 'cnn') return [];
+    let images: Images = { at: this.#sampleRows, shape: model };
+    return convolutions.map((layer) => {
+      const stage = new ConvolutionStage(this.memory, this.parameters, layer, images, batch);
+      images = stage.output;
+      return stage;
+    });
+  }
+
+  /** Scores of these samples: those of a class stand in a row of `columnsFor` the samples. Valid until the next call. */
+  scoresOf(samples: Uint32Array): Float32Array {
+    const { memory: { kernels }, layers, parameters } = this;
+    const columns = columnsFor(samples.length);
+    const line = columns * floatBytes;
+    this.#samples.write(samples, this.#sampleRows);
+    for (const stage of this.stages) stage.forward(samples.length);
+    for (const [index, { outputs, inputs, weight, bias, output }] of layers.entries()) {
+      if (index === 0) kernels.multiplyRows(parameters + weight, this.rows, this.#panel, output, outputs, inputs, line);
+      else kernels.multiply(parameters + weight, inputs * floatBytes, floatBytes, layers[index - 1]!.output, output, outputs, inputs, line);
+      // Only the scores may be negative.
+      kernels.activate(output, parameters + bias, outputs, line, index === layers.length - 1 ? -Infinity : 0);
+    }
+    const { output, outputs } = layers.at(-1)!;
+    return this.memory.floatsAt(output, outputs * columns);
+  }
+
+  free(): void {
+    this.memory.free();
+  }
+}
