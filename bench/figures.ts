@@ -8,6 +8,7 @@ import { helpCommand, mainJob } from './commands.ts';
 import { reportCommand } from './report.ts';
 import { learningSpeed } from './learning.ts';
 import { longRun } from './long-run.ts';
+import { besidePyTorch } from './pytorch.ts';
 import { ruleFigures } from './rules.ts';
 import { studySpeed } from './study.ts';
 import { tableFigures } from './table.ts';
@@ -19,6 +20,7 @@ export const figures: readonly FigureSource[] = [
   { name: 'hundred-runs', take: hundredRuns },
   { name: 'rules', take: ruleFigures },
   { name: 'learning', take: learningSpeed },
+  { name: 'pytorch', take: besidePyTorch },
   { name: 'table', take: tableFigures },
   { name: 'study', take: studySpeed },
   { name: 'event-parts', take: eventParts },
