@@ -23,7 +23,7 @@ test.each([
   const folder = storedProject();
   change(folder, 'runs/counting/1/trace.segments', 'segments 2', 'segments 1');
   const { exitCode, stderr } = await orreryHere(words, { folder });
-  expect(stderr).toContain('the trace has format 1; this version reads format 2');
+  expect(stderr).toContain('the trace has format 1; this version reads formats 2 and 3');
   expect(stderr).toMatch(/npx orrery run \S*runs\/counting\/1\/scenario\.resolved\.yaml/u);
   expect(exitCode).toBe(2);
 });
