@@ -49,6 +49,9 @@ export interface TraceHashes {
 
 const noBytes = new Uint8Array(0);
 const twoTo32 = 0x1_0000_0000;
+// Constants of this module are compiled into its code, where those of another one are read at each use.
+const { kind: kindAt, at: timeAt, sequence: sequenceAt, node: nodeAt, value: valueAt } = recordOffsets;
+const segmentRecords = recordsPerSegment;
 
 /** One hash chain with its unfinished segment. */
 class SegmentChain {
@@ -94,24 +97,24 @@ class SegmentChain {
   /** Begins a record; the caller writes its value into the returned writer. */
   open(kind: RecordKind, at: Micros, sequence: number, node: number): CanonicalWriter {
     const records = this.#records.cutTo(this.#end);
-    const start = records.room(recordOffsets.value);
+    const start = records.room(valueAt);
     const { numbers } = records;
-    numbers.setUint8(start + recordOffsets.kind, kind);
-    numbers.setUint32(start + recordOffsets.at, at, true);
-    numbers.setUint32(start + recordOffsets.at + 4, at < twoTo32 ? 0 : at / twoTo32, true);
-    numbers.setUint32(start + recordOffsets.sequence, sequence, true);
-    numbers.setUint32(start + recordOffsets.sequence + 4, sequence < twoTo32 ? 0 : sequence / twoTo32, true);
-    numbers.setUint32(start + recordOffsets.node, node, true);
+    numbers.setUint8(start + kindAt, kind);
+    numbers.setUint32(start + timeAt, at, true);
+    numbers.setUint32(start + timeAt + 4, at < twoTo32 ? 0 : at / twoTo32, true);
+    numbers.setUint32(start + sequenceAt, sequence, true);
+    numbers.setUint32(start + sequenceAt + 4, sequence < twoTo32 ? 0 : sequence / twoTo32, true);
+    numbers.setUint32(start + nodeAt, node, true);
     return records;
   }
 
   /** Ends the record. */
   close(): void {
     const records = this.#records;
-    records.uint32At(this.#end, records.length - this.#end - recordOffsets.kind);
+    records.uint32At(this.#end, records.length - this.#end - kindAt);
     this.#end = records.length;
     this.#count += 1;
-    if (this.#count % recordsPerSegment === 0) this.#closeSegment();
+    if (this.#count % segmentRecords === 0) this.#closeSegment();
   }
 
   /** The records since the last finished segment, as the segment that they would form if the chain ended here. */

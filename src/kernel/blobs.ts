@@ -12,18 +12,27 @@ import type { Value } from './codec.ts';
 import { limits } from './limits.ts';
 
 /** SHA-256 of some bytes, as a port: node:crypto in Node, noble in a browser, the same 32 bytes. */
-export type Sha256 = (bytes: Uint8Array) => Uint8Array;
+export type Sha256 = ((bytes: Uint8Array) => Uint8Array) & {
+  /** The same in hexadecimal, where a platform has that for less: in Node for half the time of a small blob. */
+  readonly hex?: (bytes: Uint8Array) => string;
+};
 
 /** The name and length of a blob, as it stands inside values. */
 export type BlobRef = { readonly blob: string; readonly bytes: number };
 
 const namePattern = /^[0-9a-f]{64}$/u;
 
+/** The name that matched last: one message is searched several times on its way. */
+let lastName = '0'.repeat(64);
+
 /** Whether a value is a reference to a blob. */
 export function isBlobRef(value: Value): value is BlobRef {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return false;
-  const { blob, bytes } = value as { blob?: Value; bytes?: Value };
-  return typeof blob === 'string' && typeof bytes === 'number' && blob.length === 64 && namePattern.test(blob);
+  const { blob } = value as { blob?: Value };
+  if (typeof blob !== 'string' || typeof (value as { bytes?: Value }).bytes !== 'number') return false;
+  if (blob !== lastName && !namePattern.test(blob)) return false;
+  lastName = blob;
+  return true;
 }
 
 /** Calls `visit` for each blob reference inside a value, in the order of its keys. */
@@ -35,7 +44,8 @@ export function forEachBlobRef(value: Value, visit: (ref: BlobRef) => void): voi
     visit(value);
   } else {
     const map = value as { [key: string]: Value };
-    for (const key in map) forEachBlobRef(map[key]!, visit); // Makes no list, unlike Object.values.
+    // Makes no list, unlike Object.values.
+    for (const key in map) if (typeof map[key] === 'object') forEachBlobRef(map[key]!, visit);
   }
 }
 
@@ -80,16 +90,20 @@ export class BlobStore {
   /** Keeps `bytes`, which must not change afterwards, and returns their name. */
   put(bytes: Uint8Array): BlobRef {
     assert(bytes.length <= limits.blobBytesMax, () => `a blob of ${bytes.length} bytes is larger than ${limits.blobBytesMax}`);
-    const blob = toHex(this.#sha256(bytes));
+    const blob = this.#nameOf(bytes);
     this.#keep(blob, bytes);
     return { blob, bytes: bytes.length };
   }
 
   /** Keeps bytes that another node sent under a name, if they match the name; otherwise keeps nothing and returns false. */
   putNamed(ref: BlobRef, bytes: Uint8Array): boolean {
-    if (bytes.length !== ref.bytes || bytes.length > limits.blobBytesMax || toHex(this.#sha256(bytes)) !== ref.blob) return false;
+    if (bytes.length !== ref.bytes || bytes.length > limits.blobBytesMax || this.#nameOf(bytes) !== ref.blob) return false;
     this.#keep(ref.blob, bytes);
     return true;
+  }
+
+  #nameOf(bytes: Uint8Array): string {
+    return this.#sha256.hex?.(bytes) ?? toHex(this.#sha256(bytes));
   }
 
   #keep(blob: string, bytes: Uint8Array): void {
@@ -159,7 +173,7 @@ export class BlobStore {
   load(saved: Value): void {
     const list = saved as readonly Uint8Array[];
     let named = loadedBlobs.get(list);
-    if (named === undefined) loadedBlobs.set(list, (named = list.map((bytes) => [toHex(this.#sha256(bytes)), new Uint8Array(bytes)])));
+    if (named === undefined) loadedBlobs.set(list, (named = list.map((bytes) => [this.#nameOf(bytes), new Uint8Array(bytes)])));
     this.#blobs.clear();
     this.#residentBytes = 0;
     for (const [name, bytes] of named) this.#keep(name, bytes);

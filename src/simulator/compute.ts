@@ -12,6 +12,7 @@ import { drawUniform, logNormal, purposes } from '../kernel/draws.ts';
 import { inIdOrder } from '../kernel/ids.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
+import { NameTable } from '../kernel/name-table.ts';
 import { microsPerSecond } from '../kernel/time.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { TaskDefinition } from '../kernel/tasks.ts';
@@ -33,6 +34,8 @@ export class SimCompute {
   readonly #runner: TaskRunner;
   /** By node; a node has few at a time. */
   readonly #underWay = new Map<NodeId, UnderWay[]>();
+  /** What the names of tasks mean, by node. */
+  readonly #meant = new Map<NodeId, NameTable<TaskDefinition | undefined>>();
   readonly #speeds = new Map<NodeId, number>();
 
   constructor(environment: DeviceEnvironment, chance: Chance, tasks: ReadonlyMap<string, TaskDefinition>, runner: TaskRunner) {
@@ -55,7 +58,9 @@ export class SimCompute {
 
   /** Begins a task and returns its virtual duration. */
   begin(node: NodeId, incarnation: number, command: ComputeCommand, slowFactor: number): Micros {
-    const task = taskAskedFor(this.#tasks, node, command.task);
+    let meant = this.#meant.get(node);
+    if (meant === undefined) this.#meant.set(node, (meant = new NameTable()));
+    const task = meant.get(command.task) ?? meant.add(command.task, taskAskedFor(this.#tasks, node, command.task));
     assert(task !== undefined, () => `${node} asked for the task "${command.task}", which is not defined`);
     const tasks = this.#tasksOf(node);
     const isNew = placeOf(tasks, incarnation, command.task, command.key) < 0;

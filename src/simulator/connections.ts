@@ -27,6 +27,8 @@ export interface Channel {
 
 export interface CarriedBlob {
   readonly name: string;
+  /** The first letters of its name as a number, by which most others are passed over without comparing texts. */
+  readonly tag: number;
   /** When its last bit has left the sender, and when it is there. */
   readonly left: Micros;
   readonly arrival: Micros;

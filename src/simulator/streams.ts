@@ -33,6 +33,8 @@ interface BlobsToCarry {
 
 const noBlobs: BlobsToCarry = { fresh: [], blobBytes: 0, before: { left: 0, arrival: 0 } };
 
+const tagOf = (name: string): number => (name.charCodeAt(0) << 16) | (name.charCodeAt(1) << 8) | name.charCodeAt(2);
+
 /** No connection carries a blob twice: a node that is told of one again has it, or waits for the first copy. */
 function blobsToCarry({ carried }: Direction, { message, blobBytes: named }: Frame): BlobsToCarry {
   if (named === 0) return noBlobs;
@@ -41,7 +43,8 @@ function blobsToCarry({ carried }: Direction, { message, blobBytes: named }: Fra
   let left = 0;
   let arrival = 0;
   forEachBlobRef(message, ({ blob, bytes }) => {
-    const known = carried.findLast(({ name }) => name === blob);
+    const tag = tagOf(blob);
+    const known = carried.find((one) => one.tag === tag && one.name === blob);
     if (known !== undefined) {
       left = Math.max(left, known.left);
       arrival = Math.max(arrival, known.arrival);
@@ -133,8 +136,8 @@ export class Streams {
       channel.lastArrival = arrival;
     }
     const wholeLeft = Math.max(left.whole, before.left);
-    for (const name of fresh) direction.carried.push({ name, left: wholeLeft, arrival });
-    if (direction.carried.length > carriedBlobsMax) direction.carried.splice(0, direction.carried.length - carriedBlobsMax);
+    for (const name of fresh) direction.carried.push({ name, tag: tagOf(name), left: wholeLeft, arrival });
+    while (direction.carried.length > carriedBlobsMax) direction.carried.shift();
     world.push(arrival, frame.drawKey, {
       kind: 'frame', frame, connection: connection.number, order: direction.sent, blobBytes, left: wholeLeft, admitted: false,
     });

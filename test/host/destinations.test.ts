@@ -25,7 +25,8 @@ it('version 1 draws from the identity as a text', () => {
 });
 
 it('version 2 never changes', () => {
-  expect([wordOf(), byRound, byBoth].map((word) => Object.values(drawKeyOf(2, {}, word))).join(' ')).toMatchInlineSnapshot(`"-813145973,1913458015 -1019821212,-1041544296 -512237476,1535391"`);
+  const keys = [wordOf(), byRound, byBoth].map((word) => Object.values(drawKeyOf(2, {}, word)));
+  expect(keys).toEqual([[-813_145_973, 1_913_458_015], [-1_019_821_212, -1_041_544_296], [-512_237_476, 1_535_391]]);
 });
 
 describe.each([1, 2] as const)('draws of version %i', (version) => {

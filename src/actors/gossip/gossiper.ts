@@ -12,7 +12,7 @@ import type { StartInput } from '../../kernel/contract.ts';
 import { choose } from '../../kernel/draws.ts';
 import type { Dice } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import type { GossipMessage } from '../../protocols/gossip/messages.ts';
+import type { GossipMessage, RumourPassed } from '../../protocols/gossip/messages.ts';
 import { drawNeighbours } from '../../protocols/gossip/neighbours.ts';
 import { gossipOptionsOf } from '../../protocols/gossip/options.ts';
 import type { GossipOptions } from '../../protocols/gossip/options.ts';
@@ -111,13 +111,15 @@ const hearing = (teller: NodeId, number: number, by: 'itself' | 'passing' | 'com
 function passing(
   { neighbours, options }: GossiperContext,
   dice: Dice,
-  { hopsLeft, ...rumour }: { readonly teller: NodeId; readonly number: number; readonly hopsLeft: number; readonly text: string },
+  { teller, number, hopsLeft, text }: Omit<RumourPassed, 'kind'>,
 ): readonly IssuedCommand[] {
   if (hopsLeft === 0 || neighbours.length === 0) return [];
   const start = choose(dice, 'pass on', neighbours.length);
-  const message: GossipMessage = { kind: 'RumourPassed', ...rumour, hopsLeft: hopsLeft - 1 };
+  const message: GossipMessage = { kind: 'RumourPassed', teller, number, text, hopsLeft: hopsLeft - 1 };
   const receivers = Math.min(options.fanOut ?? 0, neighbours.length);
-  return Array.from({ length: receivers }, (_, index) => send(neighbours[(start + index) % neighbours.length]!, message));
+  const commands: IssuedCommand[] = [];
+  for (let index = 0; index < receivers; index += 1) commands.push(send(neighbours[(start + index) % neighbours.length]!, message));
+  return commands;
 }
 
 /** A rumour was passed on to it. One that comes before older ones is left, and what is missing is asked for. */

@@ -28,7 +28,9 @@ export function drawNeighbours(dice: Dice, self: NodeId, nodes: readonly NodeId[
   while (numbers <= last) numbers *= 2;
   const drawn = new Set<NodeId>();
   for (let draw = 0; drawn.size < count; draw += 1) {
-    const node = known(nodes, makeNodeId(role, choose(dice, `neighbour ${draw}`, numbers)));
+    const number = choose(dice, `neighbour ${draw}`, numbers);
+    // Where no node was removed, each stands at its number.
+    const node = last === nodes.length - 1 ? nodes.at(number) : known(nodes, makeNodeId(role, number));
     if (node !== undefined && node !== self) drawn.add(node);
   }
   return [...drawn];

@@ -39,10 +39,12 @@ export function missingThere(
   heard: readonly Heard[],
   theirs: readonly HeardCount[],
 ): readonly { readonly teller: NodeId; readonly first: number; readonly texts: readonly string[] }[] {
-  return heard.flatMap(({ teller, texts }) => {
+  const missing = [];
+  for (const { teller, texts } of heard) {
     const known = theirs.find((one) => one.teller === teller)?.count ?? 0;
-    return known >= texts.length ? [] : [{ teller, first: known + 1, texts: fitting(texts.slice(known, known + textsPerFrameMax)) }];
-  });
+    if (known < texts.length) missing.push({ teller, first: known + 1, texts: fitting(texts.slice(known, known + textsPerFrameMax)) });
+  }
+  return missing;
 }
 
 /** The first texts, as many as may stand in one frame; one at least. */
