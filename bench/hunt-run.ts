@@ -27,8 +27,7 @@ type Cost = ProcessorTime & { readonly events: number };
 
 class Side {
   readonly title: string;
-  /** Of the mean run of each repetition. */
-  readonly costs: Cost[] = [];
+  readonly #runs: Cost[] = [];
   readonly #child: ChildProcess;
   readonly #setup: ToProcess;
   #used: ProcessorTime | undefined;
@@ -44,19 +43,23 @@ class Side {
     this.#child = fork(entry, { execArgv, serialization: 'advanced' });
   }
 
-  /** Makes the runs of one repetition. Throws when one fails, since its time would mean nothing. */
-  async repeat(firstSeed: number): Promise<Cost> {
-    const before = this.#used ?? (await this.#ask(this.#setup)).used;
-    let [used, events] = [before, 0];
-    for (let seed = firstSeed; seed < firstSeed + seedsOfRepetition; seed += 1) {
-      const answer = await this.#ask({ kind: 'run', order: { kind: 'seed', source: 0, seed } });
-      if (answer.kind !== 'ended' || answer.figures.verdict !== 'pass') throw new Error(`${this.title}: seed ${seed} does not pass`);
-      used = answer.used;
-      events += answer.figures.events;
-    }
+  /** Makes a run. Throws when it fails, since its time would mean nothing. */
+  async run(seed: number): Promise<void> {
+    this.#used ??= (await this.#ask(this.#setup)).used;
+    const answer = await this.#ask({ kind: 'run', order: { kind: 'seed', source: 0, seed } });
+    if (answer.kind !== 'ended' || answer.figures.verdict !== 'pass') throw new Error(`${this.title}: seed ${seed} does not pass`);
+    const { used, figures: { events } } = answer;
+    this.#runs.push({ threadMs: used.threadMs - this.#used.threadMs, processMs: used.processMs - this.#used.processMs, events });
     this.#used = used;
-    const mean = (part: keyof ProcessorTime): number => (used[part] - before[part]) / seedsOfRepetition;
-    return { threadMs: mean('threadMs'), processMs: mean('processMs'), events: events / seedsOfRepetition };
+  }
+
+  /** The mean run of each repetition that counts. */
+  get costs(): readonly Cost[] {
+    return Array.from({ length: this.#runs.length / seedsOfRepetition }, (_, count) => {
+      const runs = this.#runs.slice(count * seedsOfRepetition, (count + 1) * seedsOfRepetition);
+      const mean = (part: keyof Cost): number => runs.reduce((sum, run) => sum + run[part], 0) / runs.length;
+      return { threadMs: mean('threadMs'), processMs: mean('processMs'), events: mean('events') };
+    }).slice(warmUps);
   }
 
   #ask(question: ToProcess): Promise<Answer> {
@@ -84,11 +87,8 @@ async function inTurns(root: string, repeat: number, others: readonly Side[]): P
   const own = [new Side('warm', root, []), new Side('cold', root, ['warm.cold=100%'])];
   const sides = [...own, ...others];
   try {
-    for (let count = 0; count < warmUps + repeat; count += 1) {
-      for (const side of count % 2 === 0 ? sides : sides.toReversed()) {
-        const cost = await side.repeat(1 + count * seedsOfRepetition);
-        if (count >= warmUps) side.costs.push(cost);
-      }
+    for (let seed = 1; seed <= (warmUps + repeat) * seedsOfRepetition; seed += 1) {
+      for (const side of seed % 2 === 0 ? sides : sides.toReversed()) await side.run(seed);
     }
   } finally {
     for (const side of sides) side.close();
