@@ -45,7 +45,10 @@ export function forEachBlobRef(value: Value, visit: (ref: BlobRef) => void): voi
   } else {
     const map = value as { [key: string]: Value };
     // Makes no list, unlike Object.values.
-    for (const key in map) if (typeof map[key] === 'object') forEachBlobRef(map[key]!, visit);
+    for (const key in map) {
+      const part = map[key]!;
+      if (typeof part === 'object') forEachBlobRef(part, visit);
+    }
   }
 }
 

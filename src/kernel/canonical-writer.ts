@@ -11,6 +11,7 @@
 import { assert, InvariantViolation } from './assert.ts';
 import type { Value, ValueMap } from './codec.ts';
 import { KeyOrders } from './key-orders.ts';
+import type { OrderedKeys } from './key-orders.ts';
 import { limits } from './limits.ts';
 import type { ShortHash } from './short-hash.ts';
 
@@ -36,17 +37,23 @@ const utf8 = new TextEncoder();
 
 /** Canonical bytes of a text as words of 32 bits, which are copied several times as fast as its letters are read. */
 export interface EncodedText {
-  readonly text: string;
   readonly bytes: number;
   readonly words: readonly number[];
 }
 
-/** A key of one kind of map, with the text that stood under it last: kinds, names and digests mostly come again. */
-interface Field {
-  readonly key: EncodedText;
-  readonly isBlob: boolean;
-  last: EncodedText;
+/** Maps with the same keys, written down in the same order. */
+interface Shape {
+  readonly written: readonly string[];
+  /** For each key in canonical order: its place in `written`, the number of its bytes, and those as words. One list, few cache lines. */
+  readonly script: readonly number[];
+  readonly hasBlob: boolean;
 }
+
+/** Maps with more keys are mostly tables, whose keys seldom come again. */
+const shapeKeysMax = 12;
+/** The latest shapes, two for each hash of their keys. */
+const shapeSlots = 2_048;
+const shapes = Array.from({ length: shapeSlots }, (): Shape => ({ written: [], script: [], hasBlob: false }));
 
 export class CanonicalWriter {
   #buffer = new ArrayBuffer(chunkBytes);
@@ -56,8 +63,8 @@ export class CanonicalWriter {
   #start = 0;
   #length = 0;
   #mayNameBlobs = false;
-  /** For each depth the values of the map that is being written. */
-  readonly #values: Value[][] = [];
+  /** For each depth the keys and values of the map that is being written, in turns. */
+  readonly #entries: Value[] = [null];
 
   /** Begins anew where the last value that was taken ends. */
   begin(): this {
@@ -225,37 +232,49 @@ export class CanonicalWriter {
   }
 
   #map(map: ValueMap, depth: number): this {
-    while (this.#values.length <= depth) this.#values.push([null]);
-    const values = this.#values[depth]!;
-    const { keys, encoded: fields, places } = keyOrders.of(map, values);
+    const entries = this.#entries;
+    const base = 2 * shapeKeysMax * depth;
+    while (entries.length < base + 2 * shapeKeysMax) entries.push(null);
+    let count = 0;
+    let hash = 0;
+    // Within this loop the engine reads a value by its place, where elsewhere it would look the key up.
+    for (const key in map) {
+      if (count === shapeKeysMax || key === '' || !Object.prototype.hasOwnProperty.call(map, key)) return this.#table(map, depth);
+      entries[base + 2 * count] = key;
+      entries[base + 2 * count + 1] = map[key]!;
+      hash = (hash * 37 + key.length * 29 + key.charCodeAt(key.length - 1)) & 0xfffff;
+      count += 1;
+    }
     // To ask for the prototype is a call into the engine.
-    if (fields === undefined || map.constructor !== Object) assertPlain(map);
-    this.#reserve(headBytesMax);
-    this.#head(major.map, keys.length);
-    if (fields === undefined) return this.#table(map, keys, depth);
-    for (let index = 0; index < fields.length; index += 1) {
-      const field = fields[index]!;
-      const value = values[places![index]!]!;
-      this.encoded(field.key);
+    const shape = map.constructor === Object ? shapeOf(map, (2 * hash) & (shapeSlots - 1), entries, base, count) : undefined;
+    if (shape === undefined) return this.#table(map, depth);
+    if (shape.hasBlob) this.#mayNameBlobs = true;
+    this.byte(major.map + count);
+    const { script } = shape;
+    for (let next = 0; next < script.length;) {
+      const value = entries[base + 2 * script[next]! + 1]!;
+      const bytes = script[next + 1]!;
+      this.#reserve(bytes + 3);
+      const numbers = this.#numbers;
+      const end = this.#length + bytes;
+      next += 2;
+      for (let at = this.#length; at < end; at += 4, next += 1) numbers.setInt32(at, script[next]!, true);
+      this.#length = end;
       if (typeof value === 'number') this.number(value);
-      else if (typeof value === 'string') this.#textOf(field, value);
+      else if (typeof value === 'string') this.text(value);
       else this.value(value, depth + 1);
     }
     return this;
   }
 
-  #textOf(field: Field, text: string): this {
-    if (field.isBlob) this.#mayNameBlobs = true;
-    if (field.last.text !== text) {
-      const known = knownText(text);
-      if (known === undefined) return this.spelledOut(text);
-      field.last = known;
-    }
-    return this.encoded(field.last);
-  }
-
-  #table(map: ValueMap, keys: readonly string[], depth: number): this {
+  /** Any map, without a shape. */
+  #table(map: ValueMap, depth: number): this {
+    const prototype: unknown = Object.getPrototypeOf(map);
+    assert(prototype === Object.prototype || prototype === null, 'only plain objects have a canonical encoding');
+    const { keys } = keyOrders.of(map);
     if ('blob' in map) this.#mayNameBlobs = true;
+    this.#reserve(headBytesMax);
+    this.#head(major.map, keys.length);
     for (const key of keys) this.text(key).value(map[key]!, depth + 1);
     return this;
   }
@@ -316,9 +335,33 @@ export class CanonicalWriter {
   }
 }
 
-function assertPlain(map: object): void {
-  const prototype: unknown = Object.getPrototypeOf(map);
-  assert(prototype === Object.prototype || prototype === null, 'only plain objects have a canonical encoding');
+function fits({ written }: Shape, entries: readonly Value[], base: number, count: number): boolean {
+  if (written.length !== count) return false;
+  for (let place = 0; place < count; place += 1) if (written[place] !== entries[base + 2 * place]) return false;
+  return true;
+}
+
+/** The shape of a map whose keys stand in `entries`; undefined where such keys are not remembered. */
+function shapeOf(map: ValueMap, slot: number, entries: readonly Value[], base: number, count: number): Shape | undefined {
+  for (let at = slot; at <= slot + 1; at += 1) if (fits(shapes[at]!, entries, base, count)) return shapes[at];
+  return missedShape(map, slot);
+}
+
+const shapesByOrder = new WeakMap<OrderedKeys<EncodedText>, Shape>();
+
+function missedShape(map: ValueMap, slot: number): Shape | undefined {
+  const order = keyOrders.of(map);
+  const { keys, encoded } = order;
+  if (encoded === undefined) return undefined;
+  let shape = shapesByOrder.get(order);
+  if (shape === undefined) {
+    const written = Object.keys(map);
+    const script: number[] = [];
+    for (const [index, { bytes, words }] of encoded.entries()) script.push(written.indexOf(keys[index]!), bytes, ...words);
+    shapesByOrder.set(order, (shape = { written, script, hasBlob: keys.includes('blob') }));
+  }
+  shapes[slot + 1] = shapes[slot]!;
+  return (shapes[slot] = shape);
 }
 
 const textWriter = new CanonicalWriter();
@@ -329,13 +372,13 @@ export function encodedText(text: string): EncodedText {
   const { numbers } = textWriter.uint32(0);
   const words: number[] = [];
   for (let at = 0; at < bytes; at += 4) words.push(numbers.getInt32(at, true));
-  return { text, bytes, words };
+  return { bytes, words };
 }
 
 /** Texts whose bytes are remembered, and their lengths. Shorter ones are spelled out as fast as they are found. */
 const knownTexts = new Map<string, EncodedText>();
-const knownTextsMax = 2_048;
-const [knownLengthMin, knownLengthMax] = [5, 96];
+const knownTextsMax = 512;
+const [knownLengthMin, knownLengthMax] = [24, 96];
 
 function knownText(text: string): EncodedText | undefined {
   if (text.length < knownLengthMin || text.length > knownLengthMax) return undefined;
@@ -347,5 +390,4 @@ function knownText(text: string): EncodedText | undefined {
   return known;
 }
 
-const noText = encodedText('');
-const keyOrders = new KeyOrders<Field>((key) => ({ key: encodedText(key), isBlob: key === 'blob', last: noText }));
+const keyOrders = new KeyOrders(encodedText);

@@ -12,8 +12,6 @@ export interface OrderedKeys<Encoded = Uint8Array> {
   readonly keys: readonly string[];
   /** Each key as CBOR text; left out where the row is not remembered. */
   readonly encoded?: readonly Encoded[];
-  /** Where each key stands among those of the map as it was written down; left out with `encoded`. */
-  readonly places?: readonly number[];
 }
 
 /** Maps with more keys are mostly tables, whose keys seldom come again. */
@@ -25,70 +23,45 @@ const keyLengthMax = 64;
 /** Steps that are remembered in all; past it the memory starts anew. */
 const stepsMax = 16_384;
 
-/** Steps behind one step that are searched in a list; keys are the engine's own objects, which it compares at once. */
-const listedMax = 12;
-
 class Step<Encoded> {
-  readonly #key: string;
-  /** The head of the list; once there is a Map, the step that was asked for last. */
-  #first: Step<Encoded> | undefined;
-  #sibling: Step<Encoded> | undefined;
-  #listed = 0;
-  #byKey: Map<string, Step<Encoded>> | undefined;
+  readonly #next = new Map<string, Step<Encoded>>();
+  /** The key that was asked for last, and what it leads to: mostly it is asked for again. */
+  #lastKey: string | undefined;
+  #last: Step<Encoded> | undefined;
   /** The order of the keys that end here, once it was asked for. */
   order: OrderedKeys<Encoded> | undefined;
 
-  constructor(key: string) {
-    this.#key = key;
-  }
-
   after(key: string): Step<Encoded> | undefined {
-    if (this.#byKey !== undefined && this.#first!.#key !== key) {
-      const found = this.#byKey.get(key);
-      if (found !== undefined) this.#first = found;
-      return found;
+    if (key === this.#lastKey) return this.#last;
+    const next = this.#next.get(key);
+    if (next !== undefined) {
+      this.#lastKey = key;
+      this.#last = next;
     }
-    let step = this.#first;
-    while (step !== undefined && step.#key !== key) step = step.#sibling;
-    return step;
+    return next;
   }
 
-  add(key: string): Step<Encoded> {
-    const added = new Step<Encoded>(key);
-    added.#sibling = this.#first;
-    this.#first = added;
-    this.#byKey?.set(key, added);
-    this.#listed += 1;
-    if (this.#listed === listedMax) {
-      this.#byKey = new Map();
-      for (let step: Step<Encoded> | undefined = added; step !== undefined; step = step.#sibling) this.#byKey.set(step.#key, step);
-    }
-    return added;
+  add(key: string, step: Step<Encoded>): void {
+    this.#next.set(key, step);
   }
 }
 
 export class KeyOrders<Encoded = Uint8Array> {
   readonly #encode: (key: string) => Encoded;
-  #first = new Step<Encoded>('');
+  #first = new Step<Encoded>();
   #steps = 0;
 
   constructor(encode: (key: string) => Encoded) {
     this.#encode = encode;
   }
 
-  /**
-   * The keys of a plain object in order. Throws `InvariantViolation` where one of them has no canonical encoding.
-   * The values of a remembered row are left in `values`, for `places` to find: the engine reads them fastest within this loop.
-   */
-  of(value: object, values: unknown[] = []): OrderedKeys<Encoded> {
+  /** The keys of a plain object in order. Throws `InvariantViolation` where one of them has no canonical encoding. */
+  of(value: object): OrderedKeys<Encoded> {
     let step = this.#first;
     let count = 0;
     // Unlike Object.keys, this makes no list.
     for (const key in value) {
-      if (count === keysMax || key.length > keyLengthMax || !Object.prototype.hasOwnProperty.call(value, key)) {
-        return { keys: inOrder(Object.keys(value)) };
-      }
-      values[count] = (value as Record<string, unknown>)[key];
+      if (count === keysMax || key.length > keyLengthMax) return { keys: inOrder(Object.keys(value)) };
       count += 1;
       step = step.after(key) ?? this.#add(step, key);
     }
@@ -96,18 +69,19 @@ export class KeyOrders<Encoded = Uint8Array> {
   }
 
   #ordered(value: object): OrderedKeys<Encoded> {
-    const written = Object.keys(value);
-    const keys = inOrder(written);
-    return { keys, encoded: keys.map(this.#encode), places: keys.map((key) => written.indexOf(key)) };
+    const keys = inOrder(Object.keys(value));
+    return { keys, encoded: keys.map(this.#encode) };
   }
 
   #add(before: Step<Encoded>, key: string): Step<Encoded> {
     if (this.#steps === stepsMax) {
-      this.#first = new Step('');
+      this.#first = new Step<Encoded>();
       this.#steps = 0;
     }
     this.#steps += 1;
-    return before.add(key);
+    const step = new Step<Encoded>();
+    before.add(key, step);
+    return step;
   }
 }
 

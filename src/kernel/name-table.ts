@@ -2,48 +2,52 @@
  * Values by name, for the few names that every event looks up: kinds of messages, timers, protocols.
  *
  * Such names stand in the source, so that equal ones are one object and comparing them is one instruction, where a Map calls into
- * the engine. The first names are therefore searched in a list, and only further ones in a Map.
+ * the engine. The first three names therefore stand in the table's own fields, and only further ones in a Map.
  */
 
-interface Entry<Value> {
-  readonly name: string;
-  readonly value: Value;
-  next: Entry<Value> | undefined;
-}
-
-const listedMax = 8;
-
 export class NameTable<Value> {
-  #first: Entry<Value> | undefined;
+  #size = 0;
+  #firstName = '';
+  #first: Value | undefined;
+  #secondName = '';
+  #second: Value | undefined;
+  #thirdName = '';
+  #third: Value | undefined;
   #further: Map<string, Value> | undefined;
 
   get(name: string): Value | undefined {
-    for (let entry = this.#first; entry !== undefined; entry = entry.next) if (entry.name === name) return entry.value;
-    return this.#further?.get(name);
+    if (name === this.#firstName) return this.#first;
+    if (name === this.#secondName) return this.#second;
+    return name === this.#thirdName ? this.#third : this.#further?.get(name);
   }
 
   /** Adds a name that is not there yet, and returns its value. */
   add(name: string, value: Value): Value {
-    let last = this.#first;
-    let listed = 1;
-    for (; last?.next !== undefined; last = last.next) listed += 1;
-    if (last === undefined) this.#first = { name, value, next: undefined };
-    else if (listed < listedMax) last.next = { name, value, next: undefined };
-    else (this.#further ??= new Map()).set(name, value);
+    this.#size += 1;
+    if (this.#size === 1) {
+      this.#firstName = name;
+      this.#first = value;
+    } else if (this.#size === 2) {
+      this.#secondName = name;
+      this.#second = value;
+    } else if (this.#size === 3) {
+      this.#thirdName = name;
+      this.#third = value;
+    } else {
+      (this.#further ??= new Map()).set(name, value);
+    }
     return value;
   }
 
-  /** Names and values in the order in which they were added. */
-  entries(): [name: string, value: Value][] {
-    const entries: [string, Value][] = [];
-    for (let entry = this.#first; entry !== undefined; entry = entry.next) entries.push([entry.name, entry.value]);
-    return this.#further === undefined ? entries : [...entries, ...this.#further];
+  /** Values in the order in which they were added. */
+  values(): Value[] {
+    const own = [this.#first!, this.#second!, this.#third!];
+    return this.#further === undefined ? own.slice(0, this.#size) : [...own, ...this.#further.values()];
   }
 
-  values(): Value[] {
-    const values: Value[] = [];
-    for (let entry = this.#first; entry !== undefined; entry = entry.next) values.push(entry.value);
-    return this.#further === undefined ? values : [...values, ...this.#further.values()];
+  entries(): [name: string, value: Value][] {
+    const names = [this.#firstName, this.#secondName, this.#thirdName, ...(this.#further?.keys() ?? [])];
+    return this.values().map((value, place) => [names[place]!, value]);
   }
 }
 
