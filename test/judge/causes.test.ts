@@ -39,3 +39,15 @@ describe('the causes of an event', () => {
     expect(() => ring.note(4, 1, 'ring-00', 'start', 4)).toThrow('cannot be caused by');
   });
 });
+
+it('a ring that has wrapped goes on from its save, and leaves that as it is', () => {
+  const first = new CauseRing(3);
+  for (const sequence of [1, 2, 3, 4]) first.note(sequence, sequence, 'ring-00', 'tick', sequence - 1);
+  const saved = first.save();
+  for (const next of [5, 6]) {
+    const loaded = new CauseRing(3);
+    loaded.load(saved);
+    loaded.note(next, next, 'ring-01', 'tick', 4);
+    expect(loaded.ancestors(next, 9).map(({ sequence }) => sequence)).toEqual([next, 4, 3]);
+  }
+});

@@ -45,6 +45,8 @@ export interface Setting {
   readonly parts?: Readonly<Record<NodeId, Part>>;
   /** Nodes of other roles. */
   readonly others?: readonly NodeSpecification[];
+  /** Takes the records in the place of the run's own writer. */
+  readonly trace?: TraceWriter;
   readonly branch?: { atUs: number; seed: number };
   readonly seed?: number;
   readonly network?: Partial<NetworkEnvironment>;
@@ -130,7 +132,7 @@ export class SimulatedRun {
         startStaggerUs: setting.startStaggerUs ?? 0,
       },
       runner: setting.runnerFor?.(this.blobs) ?? new InlineRunner(this.blobs),
-      watcher: this.#watcher(),
+      watcher: { ...this.#watcher(), ...(setting.trace === undefined ? {} : { trace: setting.trace }) },
       recording: setting.recording,
       branch: setting.branch,
       stalledAfterUs: setting.stalledAfterUs,
