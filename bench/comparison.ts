@@ -45,6 +45,9 @@ export function compareWithKept(
   return { name: now.name, against, speed, bytes: spreadOf([now.bytesPerEvent / kept.bytesPerEvent]), sameTrace: null };
 }
 
+/** Both sides are timed by the same code. */
+const timing = 'bench/repetition.ts';
+
 type Pair = readonly [own: Repetition, other: Repetition];
 
 /** Ratios of pairs: this version's repetition and the other's beside it. */
@@ -69,10 +72,11 @@ export async function measureInTurns(
   const [ours, theirs] = [root, other.root].map((one) => new Lane({ root: one, workload, long })) as [Lane, Lane];
   try {
     const pairs: Pair[] = [];
-    for (let count = 0; count <= repeat; count += 1) {
+    for (const lane of [ours, theirs]) await lane.warmUp();
+    for (let count = 0; count < repeat; count += 1) {
       const first = await (count % 2 === 0 ? ours : theirs).repeat();
       const second = await (count % 2 === 0 ? theirs : ours).repeat();
-      if (count > 0) pairs.push(count % 2 === 0 ? [first, second] : [second, first]); // The first pair only warms up.
+      pairs.push(count % 2 === 0 ? [first, second] : [second, first]);
     }
     return compareInPairs(workload, other.revision, pairs);
   } finally {
@@ -97,6 +101,8 @@ export async function withRevision<T>(root: string, revision: string, work: (che
     if (hasWhatIsImported(join(root, 'bench'), folder)) {
       rmSync(join(folder, 'bench'), { recursive: true, force: true });
       cpSync(join(root, 'bench'), join(folder, 'bench'), { recursive: true });
+    } else if (existsSync(join(folder, timing))) {
+      cpSync(join(root, timing), join(folder, timing));
     }
     if (existsSync(join(root, 'node_modules'))) symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'));
     return await work(folder);

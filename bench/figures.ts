@@ -10,6 +10,7 @@ import { learningSpeed } from './learning.ts';
 import { longRun } from './long-run.ts';
 import { besidePyTorch } from './pytorch.ts';
 import { ruleFigures } from './rules.ts';
+import { besideSimPy } from './simpy.ts';
 import { studySpeed } from './study.ts';
 import { tableFigures } from './table.ts';
 
@@ -27,6 +28,8 @@ export const figures: readonly FigureSource[] = [
   { name: 'hunt', take: huntSpeed },
   { name: 'hunt-memory', take: huntMemory },
   { name: 'checker', take: checkerFigures },
+  { name: 'simpy', byNameOnly: true, take: besideSimPy },
+  { name: 'scale', byNameOnly: true, take: async (repeat) => (await import('./scale.ts')).scaleCurve(repeat) },
   { name: 'long-run', byNameOnly: true, take: longRun },
   // Loaded when it is wanted: libp2p would weigh on the memory of all others.
   { name: 'frames', take: async (repeat) => (await import('./live-frames.ts')).liveFrames(repeat) },

@@ -14,6 +14,8 @@ export interface LaneOptions {
   readonly long: boolean;
 }
 
+const warmUpEvents = 200_000;
+
 export class Lane {
   readonly #child: ChildProcess;
   readonly #name: string;
@@ -28,6 +30,11 @@ export class Lane {
   /** Repeats the workload once. Throws when that fails, since its time would mean nothing. */
   async repeat(): Promise<Repetition> {
     return (await this.#answer({ order: 'repeat' })).repetition!;
+  }
+
+  /** Repeats the workload until the engine has compiled it, which takes a short one many runs. */
+  async warmUp(): Promise<void> {
+    for (let events = 0; events < warmUpEvents;) events += (await this.repeat()).events;
   }
 
   /** Writes a profile of one run, and names the functions that took most time. */

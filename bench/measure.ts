@@ -1,4 +1,4 @@
-/** Figures of a workload, from repetitions in a lane of its own. The first one only warms up and counts nowhere. */
+/** Figures of a workload, from repetitions in a lane of its own. Those that warm it up count nowhere. */
 import { mkdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { Lane } from './lane.ts';
@@ -65,7 +65,7 @@ export async function measure(
 ): Promise<{ readonly figures: WorkloadFigures; readonly hottest: readonly string[] }> {
   const lane = new Lane({ root, workload, long });
   try {
-    await lane.repeat();
+    await lane.warmUp();
     const repetitions: Repetition[] = [];
     for (let count = 0; count < repeat; count += 1) repetitions.push(await lane.repeat());
     const figures = figuresOf(workload, repetitions);

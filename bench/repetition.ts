@@ -5,7 +5,7 @@
  * whoever else works on the machine changes wall time by a multiple, and this by a few hundredths.
  */
 import { runBareLoop } from './bare.ts';
-import { allocatedBytes, collectGarbage } from './heap-bytes.ts';
+import { allocatedBytes } from './heap-bytes.ts';
 import type { RepeatableRun } from './scenario-runs.ts';
 
 export interface Repetition {
@@ -25,7 +25,7 @@ export interface Repetition {
 }
 
 export async function repeatOnce(run: RepeatableRun): Promise<Repetition> {
-  collectGarbage();
+  // No collection is forced here: it would throw away the compiled code that refers to the last run, and the compiler would be measured.
   const from = performance.now();
   const before = process.threadCpuUsage();
   const { result, bytes } = await allocatedBytes(run);

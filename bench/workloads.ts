@@ -37,6 +37,20 @@ function crowd(nodes: number, memoryMebibytes: number): Workload {
   return { ...workload, byNameOnly: true, memoryMebibytes };
 }
 
+export const scaleSystems = ['gossip', 'training'] as const;
+export const scaleSizes: readonly number[] = [50, 500, 5_000];
+const largeTraining = './scenarios/training-10000.yaml';
+
+/** One point of the curve of bench/scale.ts. */
+function ofScale(system: (typeof scaleSystems)[number], nodes: number): Workload {
+  const aggregators = nodes > 1_000 ? 20 : 5;
+  const cut = `faults=[{ id: cut, at: 1s, partition: [{ gossiper: ${nodes * 0.9}..${nodes - 1} }, rest], for: 1s }]`;
+  const [file, sizes] = system === 'gossip'
+    ? ['./scenarios/gossip-1000.yaml', [`nodes.gossiper=${nodes}`, cut, 'gossip.rumours=3', 'limits.virtualTime=6s']]
+    : [largeTraining, [`nodes.aggregator=${aggregators}`, `nodes.worker=${nodes - aggregators - 4}`]];
+  return { ...ofScenario(`scale-${system}-${nodes}`, `${system} of ${nodes} nodes`, file, sizes, []), byNameOnly: true };
+}
+
 /** Explores two-phase commit, whole, in a fresh model each time. */
 function exploration(managers: number): RepeatableRun {
   return () => {
@@ -59,7 +73,7 @@ export const workloads: readonly Workload[] = [
   ),
   ofScenario(
     'training-50-surrogate', 'federated training of 50 nodes, five of which die, whose model is a quadratic bowl',
-    '../scenarios/kill-five-workers.yaml', ['training.model=bowl'], ['training.rounds=200'],
+    '../scenarios/kill-five-workers.yaml', ['training.model=bowl', 'draws=2'], ['training.rounds=200'],
   ),
   ofScenario(
     'timers', '500 nodes that arm three timers a step and cancel two',
@@ -72,4 +86,6 @@ export const workloads: readonly Workload[] = [
   },
   crowd(10_000, 4_096),
   crowd(100_000, 12_288),
+  ...scaleSystems.flatMap((system) => scaleSizes.map((nodes) => ofScale(system, nodes))),
+  { ...ofScenario('training-10000', '10,000 workers and 20 aggregators train the surrogate', largeTraining, [], []), byNameOnly: true },
 ];
