@@ -91,12 +91,20 @@ export function stopAtNextStep(): void {
   stopping = true;
 }
 
+/** Its parameters are what the user sees in the debugger; they are returned so that the engine keeps them. */
+function stopBefore(role: RoleDefinition, node: string, snapshot: Snapshot | undefined, event: StampedEvent | StartInput): unknown {
+  stopping = false;
+  debugger; // `replay --break-at` stops here: step out, and then into the role's chart.
+  return [role, node, snapshot, event];
+}
+
 const takeFirst = (stepper: Stepper, _: undefined, input: StartInput): Snapshot => stepper.start(input);
 const takeNext = (stepper: Stepper, snapshot: Snapshot, event: StampedEvent): Snapshot => stepper.step(snapshot, event);
 
 /** The steps of one role, with what each of them needs of its definition. All nodes of the role share it. */
 export class RoleSteps {
   static readonly #made = new WeakMap<RoleDefinition, RoleSteps>();
+  readonly #role: RoleDefinition;
   readonly #name: string;
   readonly #machine: AnyStateMachine;
   readonly #watch: ChartMarks | undefined;
@@ -104,6 +112,7 @@ export class RoleSteps {
   #stepper: { readonly name: StepperName; readonly stepper: Stepper } | undefined;
 
   private constructor(role: RoleDefinition) {
+    this.#role = role;
     this.#name = role.name;
     this.#machine = role.machine;
     this.#watch = (role as Partial<WatchedRole>).watch;
@@ -118,12 +127,14 @@ export class RoleSteps {
 
   start(input: StartInput): StepResult {
     this.#begin(input.self, 'start');
+    if (stopping) stopBefore(this.#role, input.self, undefined, input);
     this.#watch?.started();
     return this.#take(takeFirst, undefined, input);
   }
 
   step(node: string, snapshot: Snapshot, event: StampedEvent): StepResult {
     this.#begin(node, event.type);
+    if (stopping) stopBefore(this.#role, node, snapshot, event);
     return snapshot.status === 'active' ? this.#take(takeNext, snapshot, event) : { snapshot, commands: [] };
   }
 
@@ -131,10 +142,6 @@ export class RoleSteps {
     subject.node = node;
     subject.role = this.#name;
     subject.event = event;
-    if (stopping) {
-      stopping = false;
-      debugger; // `replay --break-at` stops here: step into the role's chart.
-    }
   }
 
   #take<Before, Given>(take: (stepper: Stepper, before: Before, given: Given) => Snapshot, before: Before, given: Given): StepResult {

@@ -86,7 +86,7 @@ test('a replay stops in the debugger before its event, with node and input in si
   await inspector.ask('Runtime.runIfWaitingForDebugger');
   const paused = await inspector.wait(({ method }) => method === 'Debugger.paused');
   const [frame] = paused.params!.callFrames;
-  expect(frame!.functionName).toBe('stepStamped');
+  expect(frame!.functionName).toBe('stopBefore');
   const expression = 'JSON.stringify([node, role.name, event.type])';
   const seen = await inspector.ask('Debugger.evaluateOnCallFrame', { callFrameId: frame!.callFrameId, expression });
   const [node, role, type] = JSON.parse(String(seen.result!.result!.value)) as string[];
