@@ -1,5 +1,5 @@
 /**
- * The module that a compute thread runs: it starts the learning backend once and then computes tasks.
+ * The module that a compute thread runs: it checks that the kernels can run and then computes tasks.
  *
  * The tasks are those of the built-in roles and of the role files that the scenario names. compute/threads is
  * the other side.

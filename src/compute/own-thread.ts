@@ -11,7 +11,7 @@ import { InlineRunner, runTask } from './inline-runner.ts';
 import { startBackendOnNode } from '../platform/backend.ts';
 
 /**
- * Makes runners that put results into the blob store of their caller. The learning backend starts with the
+ * Makes runners that put results into the blob store of their caller. The learning backend is checked with the
  * first large task.
  */
 export function ownThreadRunners(): (blobs: BlobStore) => TaskRunner {

@@ -31,7 +31,7 @@ let kept: { readonly key: string; readonly pool: ThreadPool } | undefined;
 /**
  * Threads for one run. The next run of this process takes them over where it needs the same ones.
  *
- * This spares each run the start of its backend. Also, V8 can end a whole process when a thread with
+ * This spares each run the start of its threads. Also, V8 can end a whole process when a thread with
  * WebAssembly ends while others compile ("Check failed: jit_page.has_value()",
  * https://github.com/nodejs/node/issues/64500), so a process that runs hundreds of scenarios should end few
  * threads. `giveBack` must be called once.

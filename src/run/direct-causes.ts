@@ -17,11 +17,6 @@ export class DirectCauses {
   /** By node and what was asked: the step that asked and has no answer yet. */
   readonly #asked = new Map<string, number>();
 
-  /** The step that a node took last. */
-  latestOf(node: NodeId): number | undefined {
-    return this.#latest.get(node);
-  }
-
   /** A node asked its host for something; the answer to a save or a task is caused by the step that asked last. */
   command(step: number, node: NodeId, command: StepCommand): void {
     if (command.type === 'save') this.#asked.set(`${node} save ${command.key} ${command.ticket}`, step);

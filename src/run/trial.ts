@@ -52,7 +52,7 @@ export interface TrialOptions {
   readonly quick?: boolean;
 }
 
-/** Executes scenarios with one memory of task results. The learning backend must have been started. */
+/** Executes scenarios with one memory of task results. */
 export class TrialRunner {
   readonly #cache = new TaskCache({ sha256: sha256Node, numerics, bytesMax: cacheBytesMax });
   /** By registry, of which each scenario of a hunt and each mutant has its own. */

@@ -70,7 +70,7 @@ export type WhyAnswer =
   | { readonly kind: 'nothing'; readonly message: string; readonly trace: string }
   | { readonly kind: 'interrupted' };
 
-/** Explains the failure of a run. The learning backend must have been started. */
+/** Explains the failure of a run. */
 export async function explain(request: WhyRequest): Promise<WhyAnswer> {
   const { scenario, registry, files, trials, signal, stored, property } = request;
   const expected = chooseFinding(stored?.findings ?? [], property);

@@ -31,7 +31,7 @@ type Reading = { readonly lists: readonly BlobRef[]; readonly only: readonly Nod
 /** Copying a byte counts as one operation, and a row has about so many. */
 const operationsPerRow = 80;
 
-function listTasks(name: string, schema: Schema.Struct<Schema.Struct.Fields>, columns: readonly string[]): ListTasks {
+function listTasks(name: string, schema: Schema.Struct<Schema.Struct.Fields>, columns: readonly string[], mayBeEmpty: boolean): ListTasks {
   const accepts = acceptanceOf(schema);
   const refusal = (words: string): TaskRefused => new TaskRefused(`a list of ${name} workers ${words}`);
   const rowOf = (cells: Value, place: number): Row => {
@@ -44,6 +44,7 @@ function listTasks(name: string, schema: Schema.Struct<Schema.Struct.Fields>, co
   const rowsOf = rememberedByIdentity((bytes: Uint8Array): readonly Row[] => {
     const table = bytes.length <= listBytesMax ? decode(bytes) : undefined;
     if (!Array.isArray(table) || table.length > workersMax) throw refusal(`is no array of at most ${workersMax} rows`);
+    if (table.length === 0 && !mayBeEmpty) throw refusal('is empty');
     const rows = table.map(rowOf);
     if (new Set(rows.map(({ worker }) => worker)).size < rows.length) throw refusal('names a worker twice');
     return rows;
@@ -63,11 +64,18 @@ function listTasks(name: string, schema: Schema.Struct<Schema.Struct.Fields>, co
       work: ({ lists }: Reading) => lists.reduce((sum, { bytes }) => sum + bytes, 0),
       run({ lists, only }: Reading, context: TaskContext) {
         const wanted = new Set(only);
-        return { rows: lists.flatMap((list) => rowsOf(context.read(list)).filter(({ worker }) => only === null || wanted.has(worker))) };
+        let count = 0;
+        const rows = lists.flatMap((list) => {
+          const ofList = rowsOf(context.read(list));
+          count += ofList.length;
+          if (count > workersMax) throw refusal(`has, with those before it, more than ${workersMax} rows`);
+          return ofList.filter(({ worker }) => only === null || wanted.has(worker));
+        });
+        return { rows };
       },
     },
   };
 }
 
-export const countedLists = listTasks('counted', CountedUpdateSchema, ['worker', 'digest', 'samples']);
-export const admittedLists = listTasks('admitted', AdmittedWorkerSchema, ['worker', 'among', 'removed']);
+export const countedLists = listTasks('counted', CountedUpdateSchema, ['worker', 'digest', 'samples'], false);
+export const admittedLists = listTasks('admitted', AdmittedWorkerSchema, ['worker', 'among', 'removed'], true);

@@ -10,7 +10,7 @@ import { compareNodeIds, inIdOrder } from '../../kernel/ids.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
 import type { Pulse } from '../membership/suspicion.ts';
-import { rememberedByIdentity, rememberedByText } from '../remembered.ts';
+import { rememberedByText } from '../remembered.ts';
 import type { SignedFrame } from '../signed-frames.ts';
 import { trainingMessages, wordsOf } from '../training/messages.ts';
 import type { UpdateClaimed, UpdateSubmitted } from '../training/messages.ts';
@@ -67,7 +67,7 @@ export type ServedWorker = {
  * out moves its own workers only. The first serves, the second is the witness.
  */
 export function membersFor(worker: NodeId, serving: readonly NodeId[]): readonly NodeId[] {
-  return orderAmong(serving)(worker);
+  return orderAmong(serving)(worker).slice();
 }
 
 const root = seedKey(0, 0);
@@ -86,7 +86,16 @@ const orderAmongNamed = rememberedByText(listsRememberedMax, (names) => {
   const serving = JSON.parse(names) as readonly NodeId[];
   return rememberedByText(limits.nodesMax, (worker) => ranked(worker, serving));
 });
-const orderAmong = rememberedByIdentity((serving: readonly NodeId[]) => orderAmongNamed(JSON.stringify(serving)));
+
+let latest = { serving: [] as readonly NodeId[], orderOf: orderAmongNamed('[]') };
+
+/** A list is known by its members, since a caller may have changed it. Mostly it is the one of the call before. */
+function orderAmong(serving: readonly NodeId[]): (worker: NodeId) => readonly NodeId[] {
+  if (serving.length !== latest.serving.length || serving.some((member, place) => member !== latest.serving[place])) {
+    latest = { serving: [...serving], orderOf: orderAmongNamed(JSON.stringify(serving)) };
+  }
+  return latest.orderOf;
+}
 
 /** The workers, of those that take part, which `member` serves. */
 export function workersOf(member: NodeId, workers: readonly NodeId[], serving: readonly NodeId[]): readonly NodeId[] {

@@ -26,12 +26,19 @@ it('lists are read in their order, whole or for some workers', () => {
 it.each([
   ['no encoding', Uint8Array.of(0xff, 0), 'is no array'],
   ['too many rows', encode(Array.from({ length: workersMax + 1 }, () => 0)), 'at most 16384 rows'],
+  ['no row', encode([]), 'is empty'],
   ['a short row', encode([['worker-01', digest]]), 'in row 0'],
   ['a wrong cell', encode([['worker-01', digest, 1], ['worker-02', 'abc', 1]]), 'in row 1'],
   ['one worker twice', encode([['worker-01', digest, 1], ['worker-01', digest, 1]]), 'twice'],
 ])('a list with %s is refused', (_, bytes, words) => {
   const answer = runTask(countedLists.read, { lists: [blobs.put(bytes)], only: null }, blobs);
   expect(answer).toEqual({ refused: expect.stringContaining(words) });
+});
+
+it('lists are bounded together', () => {
+  const list = written(...Array.from({ length: 600 }, (_, index) => row(`worker-${100 + index}`)));
+  const answer = runTask(countedLists.read, { lists: Array.from({ length: 31 }, () => list), only: null }, blobs);
+  expect(answer).toEqual({ refused: expect.stringContaining('more than 16384 rows') });
 });
 
 it('the longest rows fit the bound on a list', () => {

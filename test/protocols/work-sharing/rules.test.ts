@@ -225,3 +225,11 @@ describe('workers that cannot deliver', () => {
     }
   });
 });
+
+it('the order of members does not depend on what callers did to earlier lists and answers', () => {
+  const serving = ['aggregator-00', 'aggregator-01', 'aggregator-02'];
+  const order = (membersFor('worker-01', serving) as string[]).splice(0);
+  expect(membersFor('worker-01', serving)).toEqual(order);
+  const gone = serving.pop();
+  expect(membersFor('worker-01', serving)).toEqual(order.filter((member) => member !== gone));
+});

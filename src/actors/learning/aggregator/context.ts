@@ -105,16 +105,19 @@ export interface AggregatorContext extends WithPresence {
   readonly fetches: Roster<Fetch>;
   /** Who could not give which update. */
   readonly lacking: readonly { readonly node: NodeId; readonly digest: string }[];
-  readonly claims: RosterTree<Claim>;
+  readonly claims: Roster<Claim>;
   readonly proofs: Roster<Proof>;
   /** The entry that is being recomputed; null while none is. */
   readonly verifying: { readonly index: number; readonly term: number; readonly key: string } | null;
   /** Only where lists are blobs: the checkpoints whose lists of workers are being written and read. */
   readonly writing?: ListedCheckpoint | null;
   readonly reading?: ListedCheckpoint | null;
+  /** Only there, too, in the place of `claims` and `applicants`, which users' code reads as rosters. */
+  readonly manyClaims?: RosterTree<Claim>;
+  readonly manyApplicants?: RosterTree<Applicant>;
 
   // As the leader.
-  readonly applicants: RosterTree<Applicant>;
+  readonly applicants: Roster<Applicant>;
   readonly watched: Roster<WatchedMember>;
   readonly parts: Roster<OfferedPart>;
   /** Counts requests for parts in one round. */
@@ -228,3 +231,6 @@ export function adopt(draft: Draft, outcome: Outcome): void {
   draft.context = { ...draft.context, agreement: outcome.state };
   for (const command of outcome.commands) draft.commands.push(command);
 }
+
+export const claimsOf = ({ claims, manyClaims }: AggregatorContext): RosterTree<Claim> => manyClaims ?? claims;
+export const applicantsOf = ({ applicants, manyApplicants }: AggregatorContext): RosterTree<Applicant> => manyApplicants ?? applicants;

@@ -19,10 +19,10 @@ import type { ServedWorker } from '../../../protocols/work-sharing/rules.ts';
 import { beat, firstPulse } from '../../../protocols/membership/suspicion.ts';
 import { record, reject, send } from '../../define.ts';
 import { putRow, rowsIn, sizeOf } from '../roster-tree.ts';
-import { rosterOf, rowOf } from '../roster.ts';
+import { rosterOf, rowOf, withRow } from '../roster.ts';
 import { proposeDecree } from './agreement.ts';
 import { withWorker } from './attendance.ts';
-import { isLarge, leads, patch, step } from './context.ts';
+import { applicantsOf, isLarge, leads, patch, step } from './context.ts';
 import type { AggregatorContext, Applicant, Draft, Step } from './context.ts';
 import { cutManyTask, cutShares, cutTask, isBeingCut, knowing, openFor, serverOf, workerOfCut } from './dividing.ts';
 import { takeFailure } from './failures.ts';
@@ -76,7 +76,8 @@ function refuseShare(draft: Draft, worker: NodeId, attempt: number): void {
 /** A worker that no member serves yet: the leader notes it, the others say which member leads. */
 function apply(draft: Draft, from: NodeId, { attempt }: JoinRequested): void {
   if (!leads(draft.context)) return redirect(draft, from);
-  patch(draft, { applicants: putRow(draft.context.applicants, { node: from, attempt }) });
+  if (isLarge(draft.context)) patch(draft, { manyApplicants: putRow(applicantsOf(draft.context), { node: from, attempt }) });
+  else patch(draft, { applicants: withRow(draft.context.applicants, { node: from, attempt }) });
   if (!isLarge(draft.context)) admitLate(draft);
 }
 
@@ -86,7 +87,7 @@ function apply(draft: Draft, from: NodeId, { attempt }: JoinRequested): void {
  */
 export function admitLate(draft: Draft): void {
   const { context } = draft;
-  if (leads(context) && sizeOf(context.applicants) > 0 && countTakingPart(context.ledger) > 0 && !ledgerLags(context)) admit(draft);
+  if (leads(context) && sizeOf(applicantsOf(context)) > 0 && countTakingPart(context.ledger) > 0 && !ledgerLags(context)) admit(draft);
 }
 
 /** Says who serves a worker, or who leads; nothing while neither is known. */
@@ -103,10 +104,11 @@ export function redirect(draft: Draft, from: NodeId): void {
 export const admitApplicants = step((draft) => admit(draft));
 
 function admit(draft: Draft): void {
-  const { applicants, ledger } = draft.context;
+  const { ledger } = draft.context;
+  const applicants = applicantsOf(draft.context);
   const proposed = new Set(proposedWorkers(draft.context));
   const fresh = rowsIn(applicants).map(({ node }) => node).filter((node) => !proposed.has(node) && !takesPart(ledger, node));
-  patch(draft, { applicants: rosterOf<Applicant>([]) });
+  patch(draft, isLarge(draft.context) ? { manyApplicants: rosterOf<Applicant>([]) } : { applicants: rosterOf<Applicant>([]) });
   const among = ledger.workers.length + [...proposed, ...fresh].filter((node) => admissionOf(ledger, node) === undefined).length;
   for (let first = 0; first < fresh.length; first += workersPerDecreeMax) {
     proposeDecree(draft, { kind: 'workersAdmitted', workers: fresh.slice(first, first + workersPerDecreeMax), among });
@@ -122,8 +124,8 @@ function proposedWorkers({ agreement, ledger }: AggregatorContext): readonly Nod
 const enough = (count: number, { options, declaredWorkers }: AggregatorContext): boolean =>
   count >= quorumOf(options.quorum, declaredWorkers) && refusalOf(options.aggregate, count) === undefined;
 
-export const everybodyApplied = ({ context }: Step): boolean => sizeOf(context.applicants) >= context.declaredWorkers;
-export const enoughApplied = ({ context }: Pick<Step, 'context'>): boolean => enough(sizeOf(context.applicants), context);
+export const everybodyApplied = ({ context }: Step): boolean => sizeOf(applicantsOf(context)) >= context.declaredWorkers;
+export const enoughApplied = ({ context }: Pick<Step, 'context'>): boolean => enough(sizeOf(applicantsOf(context)), context);
 export const somebodyTakesPart = ({ context }: Step): boolean => countTakingPart(context.ledger) > 0;
 
 // Shares.

@@ -25,7 +25,7 @@ import { findRow, putRow } from '../roster-tree.ts';
 import { rowOf, withRow } from '../roster.ts';
 import { isProposed, proposeDecree } from './agreement.ts';
 import { withWorker } from './attendance.ts';
-import { isLarge, leads, patch, step } from './context.ts';
+import { claimsOf, isLarge, leads, patch, step } from './context.ts';
 import type { AggregatorContext, Draft } from './context.ts';
 import { serverOf } from './dividing.ts';
 
@@ -107,9 +107,11 @@ export const takeClaim = step((draft, event) => {
   if (message.round > newest) return void draft.commands.push(reject('futureClaim', { from, round: message.round }));
   const frame = present(event.signed, 'the signed frame of a claim');
   compareStatements(draft, from, frame);
-  const known = findRow(draft.context.claims, from);
+  const known = findRow(claimsOf(draft.context), from);
   if (known !== undefined && known.round > message.round) return;
-  patch(draft, { claims: putRow(draft.context.claims, { node: from, round: message.round, frame }) });
+  const { context } = draft;
+  const claim = { node: from, round: message.round, frame };
+  patch(draft, isLarge(context) ? { manyClaims: putRow(claimsOf(context), claim) } : { claims: withRow(context.claims, claim) });
   compareLateClaim(draft, from, message.round);
 });
 
@@ -118,7 +120,7 @@ export function compareStatements(draft: Draft, worker: NodeId, frame: SignedFra
   if (!takesPart(draft.context.ledger, worker)) return;
   const row = rowOf(draft.context.workers, worker);
   const taken = row === undefined || row.update === null || row.update === 'refused' ? undefined : row.update.frame;
-  const earlier = [taken, row?.previous ?? undefined, findRow(draft.context.claims, worker)?.frame];
+  const earlier = [taken, row?.previous ?? undefined, findRow(claimsOf(draft.context), worker)?.frame];
   const other = earlier.find((one) => one !== undefined && areEquivocal(one, frame));
   if (other !== undefined) accuse(draft, worker, [other, frame]);
 }
@@ -145,7 +147,7 @@ export function compareClaims(draft: Draft, round: number, evidence: Evidence): 
 }
 
 function compareClaim(draft: Draft, round: number, { worker, digest }: Counted): void {
-  const claim = findRow(draft.context.claims, worker);
+  const claim = findRow(claimsOf(draft.context), worker);
   if (claim === undefined || claim.round !== round || claim.frame.message['digest'] === digest) return;
   const server = serverOf(draft.context, worker)?.server;
   if (server === draft.context.agreement.self) compareStatements(draft, worker, claim.frame);

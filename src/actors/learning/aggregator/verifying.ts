@@ -20,7 +20,7 @@ import { compute, record } from '../../define.ts';
 import { rowsIn } from '../roster-tree.ts';
 import { settle } from './agreement.ts';
 import type { AggregatorContext, Draft, Step } from './context.ts';
-import { patch, step } from './context.ts';
+import { claimsOf, patch, step } from './context.ts';
 import { fetchUpdates, heldUpdates } from './exchanging.ts';
 import { compareClaims } from './removing.ts';
 
@@ -81,8 +81,9 @@ export const beginVerifying = step((draft) => {
 });
 
 /** The workers whose claims this member has, or may still get. */
-function witnessedBy({ agreement: { self, bulletin }, claims, ledger }: AggregatorContext): readonly NodeId[] {
-  const claimed = new Set(rowsIn(claims).map(({ node }) => node));
+function witnessedBy(context: AggregatorContext): readonly NodeId[] {
+  const { agreement: { self, bulletin }, ledger } = context;
+  const claimed = new Set(rowsIn(claimsOf(context)).map(({ node }) => node));
   return takingPart(ledger).filter((worker) => claimed.has(worker) || membersFor(worker, bulletin.serving)[1] === self);
 }
 
