@@ -86,7 +86,8 @@ describe('a restored start', () => {
       const sets = [`draws=${draws}`, `warm={ until: ${untilMs}ms, seed: ${first} }`];
       const of = (seed: number): ResolvedScenario => resolved(coldText, sets, { seed }, registry);
       const [run, load] = [hunter(), vi.spyOn(SimWorld.prototype, 'load').mockClear()];
-      await run(of(first!));
+      // A training that is over within its start leaves none.
+      fc.pre(((await run(of(first!))) as { virtualUs: number }).virtualUs >= untilMs * 1_000);
       for (const seed of others) expect(await run(of(seed))).toEqual(await hunter()(of(seed)));
       expect(load).toHaveBeenCalledTimes(others.length);
     }), { numRuns: 2 });
