@@ -1,4 +1,5 @@
 /** Formats numbers for progress lines, independently of the locale. */
+import { grouped } from '../kernel/plain-words.ts';
 import type { RunProgress } from '../run/result.ts';
 
 /** `round 5 of 20`, `accuracy 0.873`, as far as the run has them. */
@@ -11,9 +12,4 @@ export function learningParts({ round, rounds, measures }: RunProgress): string[
 /** Whole numbers as they are, fractions with three digits. */
 function measureText(value: number): string {
   return Number.isInteger(value) && Math.abs(value) > 1 ? String(value) : value.toFixed(3);
-}
-
-/** 41250 → `41,250` */
-export function grouped(count: number): string {
-  return String(count).replaceAll(/\B(?=(?:\d{3})+$)/gu, ',');
 }

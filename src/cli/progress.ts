@@ -5,9 +5,9 @@
  * It has no effect on the run.
  */
 import { styleText } from 'node:util';
-import { grouped, learningParts } from './progress-words.ts';
+import { learningParts } from './progress-words.ts';
 import type { Screen, Terminal } from './terminal.ts';
-import { printable } from '../kernel/plain-words.ts';
+import { grouped, printable } from '../kernel/plain-words.ts';
 import type { RunProgress } from '../run/result.ts';
 
 /** Minimum time between two lines, and between two updates of a terminal. */

@@ -58,3 +58,8 @@ export function shellWord(word: string): string {
 export function capitalized(name: string): string {
   return `${name.charAt(0).toUpperCase()}${name.slice(1)}`;
 }
+
+/** 41250 → `41,250`, in every locale. */
+export function grouped(count: number | string): string {
+  return String(count).replaceAll(/\B(?=(?:\d{3})+$)/gu, ',');
+}

@@ -7,6 +7,7 @@
  */
 import { html } from 'htm/preact';
 import type { VNode } from 'preact';
+import { grouped } from '../kernel/plain-words.ts';
 import { describeDifference, firstDifference } from '../judge/first-difference.ts';
 import { findingTitle } from '../judge/verdict.ts';
 import { compareText } from '../kernel/ids.ts';
@@ -15,7 +16,7 @@ import { sha256Node } from '../platform/sha256.ts';
 import { comparisonCharts } from './comparison-charts.ts';
 import { pageOf } from './page.ts';
 import type { RunMaterial } from './run-report.ts';
-import { grouped, toneOf } from './run-words.ts';
+import { toneOf } from './run-words.ts';
 import { openRunFolder } from '../run/folder/open.ts';
 import type { VerdictFile } from '../run/folder/verdict-file.ts';
 import { parseSource } from '../scenario/source.ts';

@@ -6,7 +6,7 @@
 import { html } from 'htm/preact';
 import type { VNode } from 'preact';
 import { measureWords } from '../judge/measures.ts';
-import { counted } from '../kernel/plain-words.ts';
+import { counted, grouped } from '../kernel/plain-words.ts';
 import type { VerdictClass } from '../judge/verdict.ts';
 import { toSecondsText } from '../kernel/time.ts';
 import type { VerdictFile } from '../run/folder/verdict-file.ts';
@@ -92,11 +92,6 @@ function factsOf(
   facts.push({ name: 'trace', value: verdict.trace, form: 'hash' });
   if (verdict.modelHash !== null) facts.push({ name: 'model', value: verdict.modelHash, form: 'hash' });
   return facts;
-}
-
-/** 41250 → `41,250`, in every locale. */
-export function grouped(count: number): string {
-  return String(count).replaceAll(/\B(?=(?:\d{3})+$)/gu, ',');
 }
 
 /** Every finding with the facts that conflict. */

@@ -7,7 +7,7 @@
  * it could not begin.
  */
 import { wholeExploration } from '../../checker/exploration.ts';
-import { printableJson } from '../../kernel/plain-words.ts';
+import { grouped, printableJson } from '../../kernel/plain-words.ts';
 import { writeFolder } from '../../report/study/files.ts';
 import { checkLine, checkReport } from '../../analysis/check/check-text.ts';
 import { invalidCheck, summarizeCheck } from '../../analysis/check/check-summary.ts';
@@ -82,9 +82,4 @@ function progressWriter(terminal: Terminal, isQuiet: boolean): (progress: CheckP
     const seen = [`${grouped(unique)} states`, `${grouped(generated)} met`, `depth ${depth}`];
     terminal.words([...seen, ...searched, rate, `${wallSeconds.toFixed(1)} s`].join(' · '));
   };
-}
-
-/** 41250 → `41,250`, in every locale. */
-function grouped(count: number): string {
-  return String(count).replaceAll(/\B(?=(?:\d{3})+$)/gu, ',');
 }

@@ -3,6 +3,7 @@
  * same bytes.
  */
 
+import { grouped } from '../../kernel/plain-words.ts';
 import type { Estimate } from '../../analysis/study/statistics.ts';
 
 /** Number of digits in tables: more than the precision of any interval of a study. */
@@ -33,9 +34,4 @@ export function estimateText({ mean, low, high }: Pick<Estimate, 'mean' | 'low' 
   const isSkewed = Math.abs(mean - (low + high) / 2) > skewMax * (high - low);
   if (isShare || isSkewed) return `${figureText(mean)} (${figureText(low)}–${figureText(high)})`;
   return `${figureText(mean)} ± ${figureText((high - low) / 2)}`;
-}
-
-/** 41250 → `41,250`, in every locale. */
-function grouped(digits: string): string {
-  return digits.replaceAll(/\B(?=(?:\d{3})+$)/gu, ',');
 }
