@@ -1,5 +1,4 @@
 /** Formats numbers for progress lines, independently of the locale. */
-import { grouped } from '../kernel/plain-words.ts';
 import type { RunProgress } from '../run/result.ts';
 
 /** `round 5 of 20`, `accuracy 0.873`, as far as the run has them. */
