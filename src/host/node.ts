@@ -24,7 +24,7 @@ import { Destinations } from './destinations.ts';
 import type { Destination } from './destinations.ts';
 import { assertInline, envelopeBytes, isAsSigned, signedLate, Vocabulary } from './frames.ts';
 import type { BlobBounds, DeclaredKey, Frame, ReceivedFrame, SignStatement, Word } from './frames.ts';
-import type { HostPorts } from './ports.ts';
+import type { HostPorts, SignerPort } from './ports.ts';
 import { stepTwice } from './purity.ts';
 import type { Snapshot, StepCommand } from './stepper/stepper.ts';
 import { TimerTable } from './timers.ts';
@@ -54,6 +54,9 @@ interface Content {
 const noBlobs = { blobBytes: 0, areThere: true };
 const messageWriter = new CanonicalWriter();
 
+/** Signed frames keep this function, also in a saved start, so it holds nothing of the node's world. */
+const signingAs = (node: NodeId, signer: SignerPort): SignStatement => (statement) => toHex(signer.sign(node, bytesToSign(statement)));
+
 export class HostedNode {
   readonly id: NodeId;
   readonly role: RoleDefinition;
@@ -65,6 +68,7 @@ export class HostedNode {
   readonly vocabulary: Vocabulary;
   readonly #destinations: Destinations;
   readonly #pure: boolean;
+  #sign: SignStatement | undefined;
   /** Its index in its world, as of a `Destination`. */
   #index: number | undefined;
   #incarnation = -1;
@@ -288,7 +292,7 @@ export class HostedNode {
       number: 0,
       isChecked: isSound && destination.checksAlike,
     };
-    if (signed) signedLate(frame, this.#sign);
+    if (signed) signedLate(frame, (this.#sign ??= signingAs(this.id, this.#ports.signer)));
     observer.command(this.id, command, 0, frame);
     if (bytes.length > limits.frameBytesMax) transport.refuse(frame, 'tooLarge');
     else transport.send(frame);
@@ -309,8 +313,6 @@ export class HostedNode {
   #checkMessage(message: Message): void {
     assertInline(message, () => `the ${message.kind} that ${this.id} sent`);
   }
-
-  readonly #sign: SignStatement = (statement) => toHex(this.#ports.signer.sign(this.id, bytesToSign(statement)));
 
   /** Everything that makes the node what it is, as a plain value. */
   save(): Value {

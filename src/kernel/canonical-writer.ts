@@ -245,7 +245,7 @@ export class CanonicalWriter {
       hash = (hash * 37 + key.length * 29 + key.charCodeAt(key.length - 1)) & 0xfffff;
       count += 1;
     }
-    // To ask for the prototype is a call into the engine.
+    // To ask for the prototype is a call into the engine. So an object passes that inherits only fields which are not enumerable.
     const shape = map.constructor === Object ? shapeOf(map, (2 * hash) & (shapeSlots - 1), entries, base, count) : undefined;
     if (shape === undefined) return this.#table(map, depth);
     if (shape.hasBlob) this.#mayNameBlobs = true;

@@ -17,11 +17,10 @@ const Adopting = function adopt(given: object): object {
 
 /** Keeps the function that computes late fields in a private field of their object: no copy has it, and a WeakMap is slower. */
 class Makers extends Adopting {
-  readonly #make: Make<never>;
+  #make: Make<never> | undefined;
 
-  constructor(given: object, make: Make<never>) {
-    super(given);
-    this.#make = make;
+  static set(given: object, make: Make<never>): void {
+    (#make in given ? given : new Makers(given)).#make = make;
   }
 
   static of(given: object): Make<never> | undefined {
@@ -49,8 +48,8 @@ function getterOf(name: string): () => unknown {
 export function addLate<Given extends object, Name extends string, Made>(
   given: Given, names: readonly Name[], make: (given: Given, name: Name) => Made,
 ): Given & { readonly [Field in Name]: Made } {
-  const adopted: object = new Makers(given, make as unknown as Make<never>);
-  for (const name of names) Object.defineProperty(adopted, name, { enumerable: true, configurable: true, get: getterOf(name) });
+  Makers.set(given, make as unknown as Make<never>);
+  for (const name of names) Object.defineProperty(given, name, { enumerable: true, configurable: true, get: getterOf(name) });
   return given as Given & { readonly [Field in Name]: Made };
 }
 

@@ -126,7 +126,8 @@ class RunningScenario {
     this.#began = ports.wallSeconds();
     const { recorder, sha256 = sha256Pure, signatures: scheme = ed25519Pure } = ports;
     const identities = new SimulatedIdentities({ seed: startSeedOf(scenario), sha256, scheme });
-    const publicKeyOf = (node: NodeId): Uint8Array => identities.publicKeyOf(node);
+    // No closure: a saved start keeps this function, and would keep the whole run with it.
+    const publicKeyOf = identities.publicKeyOf.bind(identities);
     this.#blobs = new BlobStore(sha256);
     const saved = ports.start?.saved;
     this.#prepared = saved?.prepared ?? prepare(scenario, registry, { ...ports, sha256, publicKeyOf }, this.#blobs);

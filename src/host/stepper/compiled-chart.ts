@@ -22,7 +22,7 @@ export class CompiledChart implements ChartTables {
   readonly #operations = new Map<unknown, Operation>();
   readonly #candidates = new Map<AnyTransitionDefinition, Candidate>();
   #configurations = new Map<string, Configuration>();
-  /** Configurations of snapshots that xstate made, by the list of their states. */
+  /** Configurations of snapshots that xstate or a forgotten configuration made, by the list of their states. */
   #byNodes = new WeakMap<object, Configuration>();
   #first: Microstep | undefined;
 
@@ -41,7 +41,7 @@ export class CompiledChart implements ChartTables {
 
   configurationOf(snapshot: Snapshot): Configuration {
     const maker = madeBy(snapshot);
-    return maker?.tables === this ? maker : this.#configurationOfForeign(snapshot);
+    return maker?.isKnownTo(this) === true ? maker : this.#configurationOfForeign(snapshot);
   }
 
   #configurationOfForeign(snapshot: Snapshot): Configuration {
@@ -93,6 +93,7 @@ export class CompiledChart implements ChartTables {
 
   /** Begins anew, so that a process that makes run after run keeps its size. */
   #forget(): void {
+    for (const configuration of this.#configurations.values()) configuration.forget();
     this.#configurations = new Map();
     this.#byNodes = new WeakMap();
     this.#first = undefined;

@@ -72,18 +72,30 @@ export class Configuration {
   readonly states: Snapshot;
   /** For each innermost state the transitions without an event, from the inside out; states that have none are left out. */
   readonly eventless: readonly (readonly Candidate[])[];
-  readonly tables: ChartTables;
+  readonly #tables: ChartTables;
   readonly #respondents = new NameTable<Respondents>();
   /** Where each choice of transitions begins. */
-  readonly nothing = new Choice([]);
+  nothing = new Choice([]);
+  #isForgotten = false;
 
   constructor(states: Snapshot, tables: ChartTables) {
     // A list of its own, which all its snapshots share and which leads back here; no copy or comparison sees the link.
     this.states = { ...states, _nodes: Object.defineProperty([...states._nodes], backLink, { value: this }) } as Snapshot;
-    this.tables = tables;
+    this.#tables = tables;
     const always = (node: AnyStateNode | undefined): readonly Candidate[] =>
       node === undefined ? [] : [...tables.alwaysOf(node), ...always(node.parent)];
     this.eventless = states._nodes.filter(isInnermost).map(always).filter(({ length }) => length > 0);
+  }
+
+  /** Whether it is one of those that a chart remembers. */
+  isKnownTo(tables: ChartTables): boolean {
+    return this.#tables === tables && !this.#isForgotten;
+  }
+
+  /** Lets go of the configurations that it leads to, which an old snapshot would otherwise keep alive. */
+  forget(): void {
+    this.nothing = new Choice([]);
+    this.#isForgotten = true;
   }
 
   /** Who answers an event of this type. */
@@ -93,7 +105,7 @@ export class Configuration {
   }
 
   microstep(choice: Choice): Microstep {
-    return (choice.microstep ??= this.tables.microstepOf(this.states, choice.transitions));
+    return (choice.microstep ??= this.#tables.microstepOf(this.states, choice.transitions));
   }
 
   /** A snapshot as xstate 5.33.3 makes it. Its fields are written out, because a spread is a call into the engine. */
@@ -110,7 +122,7 @@ export class Configuration {
     const inside = active
       .map(([key, within]) => this.#respondentsIn(node.states[key] as AnyStateNode, within, type))
       .filter((one) => one.inside.length > 0 || one.candidates.length > 0);
-    const candidates = this.tables.candidatesOn(node, type);
+    const candidates = this.#tables.candidatesOn(node, type);
     // One state inside that holds no regions of its own is asked first, which is the same as one longer list.
     const [only] = inside;
     if (inside.length !== 1 || only!.inside.length > 0) return { inside, candidates };
