@@ -24,7 +24,7 @@ export interface RunSample {
   /** Inputs given to actors, or what else a workload counts. */
   readonly events: number;
   readonly virtualSeconds: number;
-  /** Most events that waited in the queue at the end of a slice. */
+  /** Most events that waited in the queue at the end of a batch of events. */
   readonly pending: number;
   readonly trace: string;
 }

@@ -49,6 +49,8 @@ export interface ResolveOptions {
   readonly seed?: number;
   /** Wins over the file's key `world`. */
   readonly world?: ResolvedScenario['world'];
+  /** Whether the run is to re-create a live one, whose recording the file does not name yet. */
+  readonly recreates?: boolean;
   /** Where the file does not say after how long a run is stalled: the default if left out, or null for never. */
   readonly stalledAfterUs?: null;
 }
@@ -168,7 +170,7 @@ class Resolver {
     const { chaos, recording, world } = words;
     // Chaos that ends within the start asks for faults there, which only cold runs have.
     if (chaos !== undefined && warm.until + chaos.lasting.min > chaos.until) return undefined;
-    const isSimulated = (this.#options.world ?? world ?? 'sim') === 'sim' && recording === undefined;
+    const isSimulated = (this.#options.world ?? world ?? 'sim') === 'sim' && recording === undefined && this.#options.recreates !== true;
     return isSimulated ? warmStartOf(warm, seed) : undefined;
   }
 

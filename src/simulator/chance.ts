@@ -10,6 +10,7 @@ import type { Value } from '../kernel/codec.ts';
 export class Chance {
   #seed: number;
   #salt: number;
+  readonly #firstSalt: number;
   #root: DrawKey;
   readonly #standingRoot: DrawKey;
   #buggify: BuggifyRun | undefined;
@@ -18,6 +19,7 @@ export class Chance {
   constructor(seed: number, salt: number, buggify?: number) {
     this.#seed = seed;
     this.#salt = salt;
+    this.#firstSalt = salt;
     this.#root = seedKey(seed, salt);
     this.#standingRoot = this.#root;
     this.#buggify = buggify === undefined ? undefined : buggifyRunFrom(this.#root, buggify);
@@ -53,7 +55,7 @@ export class Chance {
   branch(seed: number): void {
     this.#seed = seed;
     this.reseed(this.#salt);
-    this.#buggify &&= buggifyRunFrom(this.#root, this.#buggify.share);
+    this.#buggify &&= buggifyRunFrom(seedKey(seed, this.#firstSalt), this.#buggify.share);
   }
 
   /** The key of a name. */

@@ -4,8 +4,8 @@
  * To sign takes some 40 µs and to verify 110 µs over OpenSSL (measured), where a whole event takes a
  * few, and most frames arrive as they left. So each distinct text is signed once, and a signature that
  * was made here over exactly these bytes is not verified again: RFC 8032 §5.1.7 accepts every signature
- * that §5.1.6 makes, so the arithmetic could only say yes. A frame that differs in a byte, or was
- * signed before a restore, is verified for real. The memory decides nothing and is no part of the
+ * that §5.1.6 makes, so the arithmetic could only say yes. A frame that differs in a byte, or whose
+ * signature is not remembered, is verified for real. The memory decides nothing and is no part of the
  * world's value.
  */
 import type { SimulatedIdentities } from '../crypto/simulated-identities.ts';

@@ -209,7 +209,8 @@ export class SimWorld {
         this.#timeline.skipTo(virtualTimeMaxUs);
         return { kind: 'done', why: 'virtualTime' };
       }
-      if (this.#standstill?.isReached(at) === true) return { kind: 'done', why: 'stalled' };
+      // Faults that could end a standstill are queued at the branch.
+      if (this.#branchAt === undefined && this.#standstill?.isReached(at) === true) return { kind: 'done', why: 'stalled' };
       const job = this.#jobToAwait(this.#timeline.peek()!);
       if (job !== undefined) return { kind: 'waiting', job };
       const key = this.#timeline.nextKey!;

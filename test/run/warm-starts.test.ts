@@ -10,6 +10,7 @@ import type { SavedStart } from '../../src/run/warm-starts.ts';
 import { createRegistry } from '../../src/scenario/registry.ts';
 import type { ResolvedScenario } from '../../src/scenario/resolved.ts';
 import { toYaml } from '../../src/scenario/write.ts';
+import { Chance } from '../../src/simulator/chance.ts';
 import { SimWorld } from '../../src/simulator/world.ts';
 import { problemsOf, resolved } from '../scenario/reading.ts';
 import { seedsFrom } from '../support/shipped-scenarios.ts';
@@ -104,4 +105,18 @@ describe('a restored start', () => {
     expect(slotOf(5, 'faults=[{ id: early, at: 1s, kill: { worker: 1 } }]')).toBeUndefined();
     expect(starts.slotOf(scenarioOf(5, 'warm.cold=0%'), [new Map()])!.saved).toBeUndefined();
   });
+});
+
+test('a run that stands still within its start waits for the faults behind it', async () => {
+  const faults = '[{ id: nap, at: 1ms, kill: { aggregator: 3 } }, { id: wake, at: 40s, restart: { aggregator: 3 } }]';
+  const sets = [`faults=${faults}`, 'limits={ virtualTime: 2m, stalledAfter: 10s }', 'start.stagger=1us', 'warm={ until: 35s, seed: 2 }'];
+  const scenario = resolved(coldText.replace(/^chaos.*\n/mu, ''), sets, {}, registry);
+  expect((await new TrialRunner().execute(scenario, { registry, files })).summary.faultHits['wake']).toBe(3);
+});
+
+test('a reseed within a start leaves the buggify points of the branch as they are', () => {
+  const [plain, reseeded] = [new Chance(1, 0, 0.5), new Chance(1, 0, 0.5)];
+  reseeded.reseed(5);
+  for (const chance of [plain, reseeded]) chance.branch(9);
+  expect(reseeded.dice(plain.root)).toEqual(plain.dice(plain.root));
 });

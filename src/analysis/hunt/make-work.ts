@@ -84,7 +84,9 @@ const repeatedFields = ['verdict', 'events', 'virtualUs', 'shape', 'faultHits', 
 /** The entry of a failed run that was made again in full: that of the second run, or an alarm where it went otherwise. */
 function confirmed(first: LedgerEntry, full: LedgerEntry): LedgerEntry {
   const differing = repeatedFields.filter((field) => !isDeepStrictEqual(first[field], full[field]));
-  if (full.verdict === 'lost' || differing.length === 0) return full;
+  // The run in full is slower, and may be lost by that alone; the failure stands.
+  if (full.verdict === 'lost') return first;
+  if (differing.length === 0) return full;
   return asNondeterministic(full, `the run ended as ${endWordsOf(first)}, and made again in full as ${endWordsOf(full)} `
     + `(they differ in ${differing.join(', ')}): look for state that a role or property keeps between runs, with orrery run --twice`);
 }

@@ -39,6 +39,8 @@ export interface HuntTally {
   readonly runs: number;
   readonly verdicts: ReadonlyMap<RunVerdict, number>;
   readonly failed: number;
+  /** Runs that are known to have had the very events of another seed. */
+  readonly copies: number;
   /** The most frequent first. */
   readonly failures: readonly DistinctFailure[];
   /** By name. */
@@ -79,6 +81,9 @@ class Counter {
   }
 }
 
+/** Traces that are remembered. Runs that end within a warm start are copies, and the first seeds meet every start. */
+const tracesMax = 1_024;
+
 export class HuntTallier {
   readonly #kinds: readonly string[];
   readonly #verdicts = new Map<RunVerdict, number>();
@@ -88,6 +93,8 @@ export class HuntTallier {
   readonly #unexercised = new Counter();
   readonly #kindsThere = new Counter();
   readonly #kindsHit = new Counter();
+  readonly #firstTraces = new Set<string>();
+  #copies = 0;
   #runs = 0;
   #whole = 0;
   #virtualUs = 0;
@@ -110,10 +117,16 @@ export class HuntTallier {
     }
     if (!isWhole(entry)) return;
     this.#whole += 1;
+    if (entry.traceWithoutHeader !== null) this.#addTrace(entry.traceWithoutHeader);
     for (const [name, times] of Object.entries(entry.sometimes)) this.#held.add(name, times > 0 ? 1 : 0);
     const vacuous = entry.findings.filter((finding) => finding.class === 'vacuous').map(({ property }) => property);
     for (const name of vacuous) if (!Object.hasOwn(entry.sometimes, name)) this.#lacked.add(name);
     for (const name of entry.unexercised) this.#unexercised.add(name);
+  }
+
+  #addTrace(trace: string): void {
+    if (this.#firstTraces.has(trace)) this.#copies += 1;
+    else if (this.#firstTraces.size < tracesMax) this.#firstTraces.add(trace);
   }
 
   #addFailure(entry: LedgerEntry): void {
@@ -141,6 +154,7 @@ export class HuntTallier {
     const kinds = [...new Set([...this.#kinds, ...this.#kindsThere.names])].sort(compareText);
     return {
       runs: this.#runs,
+      copies: this.#copies,
       verdicts: this.#verdicts,
       failed: failures.reduce((sum, { runs }) => sum + runs, 0),
       failures: failures.sort((a, b) => b.runs - a.runs || a.firstSeed - b.firstSeed || compareText(a.shape, b.shape)),

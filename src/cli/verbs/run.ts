@@ -38,6 +38,7 @@ export async function runScenario(file: string, flags: RunFlags, { terminal, eng
     file,
     overrides: flags.set,
     systems,
+    recreates: live !== undefined,
     ...(seed === undefined ? {} : { seed }),
     ...(world === undefined ? {} : { world }),
   });
@@ -90,6 +91,7 @@ function execute(
   const liars = scenario.wrap.reduce((sum, { nodes }) => sum + nodes.length, 0);
   const size = [
     counted(count, 'node'), ...(liars === 0 ? [] : [`${liars} of them lying`]), counted(scenario.faults.length, 'fault'),
+    ...(scenario.warm === undefined ? [] : [`the warm start of seed ${scenario.warm.seed}`]),
   ].join(', ');
   // Notes appear together with the title, once the data are known to be usable, so that an error appears
   // alone.

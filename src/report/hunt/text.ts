@@ -24,6 +24,7 @@ function scenarioLines(scenario: HuntScenario, tally: HuntTally, pasteLines: Pas
   const verdicts = [...tally.verdicts].sort((a, b) => b[1] - a[1]).map(([verdict, runs]) => `${verdict} ${runs}`);
   return [
     `${scenario.name}: ${counted(tally.runs, 'run')}${verdicts.length === 0 ? '' : `: ${verdicts.join(', ')}`}`,
+    ...(tally.copies === 0 ? [] : [`  ${counted(tally.copies, 'run')} only repeated another seed: set warm.until before the end of runs`]),
     ...failureLines(scenario, tally, pasteLines),
     ...section('sometimes', tally.sometimes.map(rateLine)),
     ...section('kinds of faults', tally.kinds.map(kindLine)),

@@ -21,6 +21,11 @@ const tallyOf = (...entries: readonly LedgerEntry[]) => {
 };
 
 describe('the tally of a hunt', () => {
+  it('counts the runs that had the events of another seed', () => {
+    const runs = ['a', 'b', 'a', 'a', 'c'].map((traceWithoutHeader, seed) => ({ ...passed, seed, traceWithoutHeader }));
+    expect(tallyOf(...runs).copies).toBe(2);
+  });
+
   it('groups failures by shape, the most frequent first, each with its least seed', () => {
     const tally = tallyOf(failed(9, 'fail b'), failed(5, 'fail a'), passed, failed(3, 'fail b'), failed(7, 'fail b'));
     expect(tally).toMatchObject({ runs: 5, failed: 4, virtualUs: 10_000_000, events: 500 });

@@ -113,3 +113,9 @@ test('what cannot be re-created is refused in one sentence', async () => {
   const twice = await command('run', join(again, 'scenario.resolved.yaml'), '--from-journal', live.run);
   expect(twice).toMatchObject({ exitCode: 2, words: expect.stringContaining('re-creates a live run already') as unknown });
 });
+
+test('a scenario with warm starts is re-created from the cold, as it ran live', async () => {
+  const flags = ['--set', 'warm={ until: 50ms, seed: 9 }', '--out', join(home, 'warm'), '--no-report'];
+  const { verdict } = await command('run', live.scenario, '--from-journal', live.run, ...flags);
+  expect(verdict.trace).toBe(recreated.verdict.trace);
+});
