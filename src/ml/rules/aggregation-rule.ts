@@ -169,3 +169,8 @@ export function aggregateUpdates(
       return centeredClipping(updates, rule, lastAggregate);
   }
 }
+
+/** Whether the input of a merge must name the round: a rule with a seed draws anew in each. */
+export function readsRound(rule: AggregationRule): boolean {
+  return 'seed' in rule;
+}
