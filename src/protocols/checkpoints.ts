@@ -1,0 +1,26 @@
+/** How a protocol makes checkpoints of a run from its observations. The run writes them into its folder (docs/checkpoints.md). */
+import type { ValueMap } from '../kernel/codec.ts';
+import type { Observation } from '../kernel/properties.ts';
+
+/** The newest checkpoint in a run's folder, and the folder of the earlier ones. */
+export const checkpointFile = 'checkpoint';
+export const checkpointsFolder = 'checkpoints';
+
+/** The bytes of a blob by its name; undefined where they are gone. */
+export type BlobsByName = (name: string) => Uint8Array | undefined;
+
+/** Begins to follow a run. `section` is the protocol's own, prepared. */
+export type CheckpointDefinition = (section: ValueMap, blobs: BlobsByName) => CheckpointWatch;
+
+export interface CheckpointWatch {
+  /** Whether this observation completes a checkpoint that is to be kept beside the newest one. */
+  observe(observation: Observation): boolean;
+  /** The checkpoint of the last finished round; undefined where there is none, or where some of its blobs are gone. */
+  latest(): StoredCheckpoint | undefined;
+}
+
+export interface StoredCheckpoint {
+  readonly round: number;
+  /** The content of the file, in pieces. */
+  readonly pieces: readonly Uint8Array[];
+}
