@@ -1,12 +1,15 @@
 /**
  * Labelled samples in two binary layouts: what a dataset, a shard and a test set are made of.
  *
- * Both begin, little-endian, with magic "ORDS", u16 version, u16 classes, u32 samples, u32 channels,
+ * Both begin, little-endian, with magic "ORDS", u8 version, u8 flags, u16 classes, u32 samples, u32 channels,
  * u32 height, u32 width. Version 1 holds bytes: f32 mean, f32 deviation, one label byte a sample, then
  * the pixels of each sample in [channels, height, width] order. Mean and deviation are those of the
  * training pixels on the scale [0, 1]; a model sees (pixel / 255 − mean) / deviation. They travel with
  * every shard, so that a worker needs nothing else. Version 2 holds numbers that a model sees as they
  * are: eight bytes of 0, one label byte a sample, zeros up to a multiple of four, then f32 values.
+ *
+ * Flags add to either. 1: f32 targets follow. 2: a u32 owner for each sample follows, behind any targets.
+ * 4: the values of version 2 are token ids, and the first four of its eight bytes are the u32 vocabulary.
  */
 import { assert } from '../../kernel/assert.ts';
 import { bytesOfFloats, floatsOfBytes } from '../floats.ts';
@@ -15,9 +18,14 @@ interface LabelledSamples {
   readonly channels: number;
   readonly height: number;
   readonly width: number;
+  /** The outputs of a model: the classes, or with `targets` the numbers to predict for each sample. */
   readonly classes: number;
-  /** Class of each sample, from 0. */
+  /** Class of each sample, from 0; all 0 with `targets`. */
   readonly labels: Uint8Array;
+  /** Finite numbers to predict, samples × classes. */
+  readonly targets?: Float32Array;
+  /** Of a training set whose partition is given: the client of each sample, from 0. */
+  readonly owners?: Uint32Array;
 }
 
 /** Samples of bytes, as images have them. */
@@ -34,12 +42,14 @@ export interface PixelDataset extends LabelledSamples {
 export interface NumberDataset extends LabelledSamples {
   /** Finite values, samples × channels × height × width. */
   readonly values: Float32Array;
+  /** Where the values are token ids: they are not scaled, and are whole numbers from 0 to `vocabulary` − 1. */
+  readonly vocabulary?: number;
 }
 
 export type Dataset = PixelDataset | NumberDataset;
 
 /** What a partition of a dataset looks at. */
-export type Labels = Pick<Dataset, 'labels' | 'classes'>;
+export type Labels = Pick<Dataset, 'labels' | 'classes' | 'targets' | 'owners'>;
 
 /** A training and a test set with the same shape, classes and statistics. */
 export interface DatasetSplit<Kind extends Dataset = Dataset> {
@@ -68,11 +78,16 @@ export class DatasetRefused extends Error {
 const magic = [0x4f, 0x52, 0x44, 0x53]; // "ORDS"
 const pixelLayout = 1;
 const numberLayout = 2;
+const flags = { targets: 1, owners: 2, tokens: 4 } as const;
 export const datasetHeaderBytes = 32;
 /** Channels, height or width of a sample, each at most. */
 export const sampleSideMax = 4_096;
 /** Samples of one dataset, at most. */
 export const samplesMax = 10_000_000;
+/** Classes, or targets of one sample, at most. */
+export const classesMax = 256;
+/** Token ids are kept as float32, which holds every whole number below this. */
+export const vocabularyMax = 16_777_216;
 
 /** Values of one sample. */
 export function featuresPerSample(dataset: Dataset): number {
@@ -92,14 +107,19 @@ export function samplesInBytes(bytes: number, features: number): number {
 const paddedLabels = (samples: number): number => Math.ceil(samples / 4) * 4;
 
 export function encodeDataset(dataset: Dataset): Uint8Array {
-  const { labels } = dataset;
+  const { labels, targets, owners } = dataset;
+  const vocabulary = 'values' in dataset ? dataset.vocabulary : undefined;
   const values = 'values' in dataset ? dataset.values : dataset.pixels;
   assert(values.length === labels.length * featuresPerSample(dataset), 'a dataset has one label for each sample');
   const valuesAt = datasetHeaderBytes + ('values' in dataset ? paddedLabels(labels.length) : labels.length);
-  const bytes = new Uint8Array(valuesAt + values.byteLength);
+  assert(targets === undefined || targets.length === labels.length * dataset.classes, 'a dataset has targets for each sample');
+  const targetsAt = valuesAt + values.byteLength;
+  const ownersAt = targetsAt + (targets?.byteLength ?? 0);
+  const bytes = new Uint8Array(ownersAt + (owners?.byteLength ?? 0));
   const view = new DataView(bytes.buffer);
   bytes.set(magic);
-  view.setUint16(4, 'values' in dataset ? numberLayout : pixelLayout, true);
+  view.setUint8(4, 'values' in dataset ? numberLayout : pixelLayout);
+  view.setUint8(5, (targets ? flags.targets : 0) | (owners ? flags.owners : 0) | (vocabulary ? flags.tokens : 0));
   view.setUint16(6, dataset.classes, true);
   view.setUint32(8, labels.length, true);
   view.setUint32(12, dataset.channels, true);
@@ -107,12 +127,15 @@ export function encodeDataset(dataset: Dataset): Uint8Array {
   view.setUint32(20, dataset.width, true);
   bytes.set(labels, datasetHeaderBytes);
   if ('values' in dataset) {
+    view.setUint32(24, vocabulary ?? 0, true);
     bytes.set(bytesOfFloats(dataset.values), valuesAt);
   } else {
     view.setFloat32(24, dataset.mean, true);
     view.setFloat32(28, dataset.deviation, true);
     bytes.set(dataset.pixels, valuesAt);
   }
+  if (targets !== undefined) bytes.set(bytesOfFloats(targets), targetsAt);
+  owners?.forEach((owner, sample) => view.setUint32(ownersAt + 4 * sample, owner, true));
   return bytes;
 }
 
@@ -127,11 +150,14 @@ export function decodeDataset(bytes: Uint8Array, name: string): Dataset {
   refuseIf(bytes.length < datasetHeaderBytes, `${bytes.length} bytes are fewer than the header of a dataset`);
   refuseIf(magic.some((byte, index) => bytes[index] !== byte), 'this is no dataset: it does not begin with "ORDS"');
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  const version = view.getUint16(4, true);
+  const version = view.getUint8(4);
   const layouts = `${pixelLayout} and ${numberLayout}`;
   refuseIf(version !== pixelLayout && version !== numberLayout, `layout version ${version} is unknown; this program reads ${layouts}`);
+  const has = (flag: number): boolean => (view.getUint8(5) & flag) !== 0;
+  refuseIf(has(~(flags.targets | flags.owners | (version === numberLayout ? flags.tokens : 0))), `the flags ${bytes[5]} are unknown`);
   const classes = view.getUint16(6, true);
-  refuseIf(classes < 2 || classes > 256, `${classes} classes were declared; 2 to 256 are possible`);
+  const least = has(flags.targets) ? 1 : 2;
+  refuseIf(classes < least || classes > classesMax, `${classes} classes were declared; ${least} to ${classesMax} are possible`);
   const samples = view.getUint32(8, true);
   refuseIf(samples > samplesMax, `${samples} samples are more than ${samplesMax}`);
   const channels = view.getUint32(12, true);
@@ -140,40 +166,58 @@ export function decodeDataset(bytes: Uint8Array, name: string): Dataset {
   const shapeFits = [channels, height, width].every((side) => side >= 1 && side <= sampleSideMax);
   refuseIf(!shapeFits, `an image of ${channels} × ${height} × ${width} is outside 1 to ${sampleSideMax} a side`);
   const valuesAt = datasetHeaderBytes + (version === pixelLayout ? samples : paddedLabels(samples));
-  const expectedBytes = valuesAt + samples * channels * height * width * (version === pixelLayout ? 1 : 4);
+  const targetsAt = valuesAt + samples * channels * height * width * (version === pixelLayout ? 1 : 4);
+  const ownersAt = targetsAt + (has(flags.targets) ? 4 * samples * classes : 0);
+  const expectedBytes = ownersAt + (has(flags.owners) ? 4 * samples : 0);
   refuseIf(bytes.length !== expectedBytes, `the header promises ${expectedBytes} bytes, there are ${bytes.length}`);
   const labels = bytes.subarray(datasetHeaderBytes, datasetHeaderBytes + samples);
   const wrong = labels.findIndex((label) => label >= classes);
   refuseIf(wrong >= 0, `sample ${wrong} has label ${labels[wrong]}, but there are ${classes} classes`);
-  const shape = { channels, height, width, classes };
+  const targets = has(flags.targets) ? finiteFloats(bytes.subarray(targetsAt, ownersAt), 'target', name) : undefined;
+  const owners = has(flags.owners) ? new Uint32Array(samples).map((_, sample) => view.getUint32(ownersAt + 4 * sample, true)) : undefined;
+  const shape = { channels, height, width, classes, ...(targets && { targets }), ...(owners && { owners }) };
   if (version === pixelLayout) {
     const mean = view.getFloat32(24, true);
     const deviation = view.getFloat32(28, true);
     refuseIf(!(mean >= 0 && mean <= 1), `the mean ${mean} is outside [0, 1]`);
     refuseIf(!(deviation > 0 && deviation <= 1), `the deviation ${deviation} is outside (0, 1]`);
-    return { ...shape, mean, deviation, labels, pixels: bytes.subarray(valuesAt) };
+    return { ...shape, mean, deviation, labels, pixels: bytes.subarray(valuesAt, targetsAt) };
   }
-  const unused = [bytes.subarray(24, datasetHeaderBytes), bytes.subarray(datasetHeaderBytes + samples, valuesAt)];
+  const unused = [bytes.subarray(has(flags.tokens) ? 28 : 24, datasetHeaderBytes), bytes.subarray(datasetHeaderBytes + samples, valuesAt)];
   refuseIf(unused.some((part) => part.some((byte) => byte !== 0)), 'bytes that mean nothing are not 0');
-  const values = floatsOfBytes(bytes.subarray(valuesAt));
-  const odd = values.findIndex((value) => !Number.isFinite(value));
-  refuseIf(odd >= 0, `value ${odd} is ${values[odd]}`);
-  return { ...shape, labels, values };
+  const values = finiteFloats(bytes.subarray(valuesAt, targetsAt), 'value', name);
+  if (!has(flags.tokens)) return { ...shape, labels, values };
+  const vocabulary = view.getUint32(24, true);
+  refuseIf(vocabulary < 1 || vocabulary > vocabularyMax, `a vocabulary of ${vocabulary} is outside 1 to ${vocabularyMax}`);
+  const odd = values.findIndex((value) => !Number.isInteger(value) || value < 0 || value >= vocabulary);
+  refuseIf(odd >= 0, `value ${odd} is ${values[odd]}, which is no token id below ${vocabulary}`);
+  return { ...shape, labels, values, vocabulary };
 }
 
-/** The given samples of a dataset, in the given order, as a dataset of their own. */
+function finiteFloats(bytes: Uint8Array, what: string, name: string): Float32Array {
+  const floats = floatsOfBytes(bytes);
+  const odd = floats.findIndex((value) => !Number.isFinite(value));
+  if (odd >= 0) throw new DatasetRefused(name, `${what} ${odd} is ${floats[odd]}`);
+  return floats;
+}
+
+/** The given samples of a dataset, in the given order, as a dataset of their own, which has no owners. */
 export function selectSamples<Kind extends Dataset>(dataset: Kind, indices: ArrayLike<number>): Kind {
   const size = featuresPerSample(dataset);
   const labels = new Uint8Array(indices.length);
   const from = 'values' in dataset ? dataset.values : dataset.pixels;
   const values = 'values' in dataset ? new Float32Array(indices.length * size) : new Uint8Array(indices.length * size);
+  const { owners: _owners, ...common } = dataset;
+  const { classes } = dataset;
+  const targets = dataset.targets && new Float32Array(indices.length * classes);
   for (let position = 0; position < indices.length; position += 1) {
     const index = indices[position]!;
     assert(index >= 0 && index < dataset.labels.length, `sample ${index} is not in the dataset`);
     labels[position] = dataset.labels[index]!;
     values.set(from.subarray(index * size, (index + 1) * size), position * size);
+    targets?.set(dataset.targets!.subarray(index * classes, (index + 1) * classes), position * classes);
   }
-  return 'values' in dataset ? { ...dataset, labels, values } : { ...dataset, labels, pixels: values };
+  return { ...common, labels, ...(targets && { targets }), ...('values' in dataset ? { values } : { pixels: values }) } as unknown as Kind;
 }
 
 /**
