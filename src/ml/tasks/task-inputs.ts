@@ -8,21 +8,19 @@
 import * as Exit from 'effect/Exit';
 import * as Schema from 'effect/Schema';
 import { limits } from '../../kernel/limits.ts';
-import { Attack } from '../attacks/attack.ts';
 import { mergedSamplesMax } from '../merging/merge.ts';
 import { Model } from '../models/models.ts';
-import { Partition } from '../data/partitions.ts';
 import { AggregationRule } from '../rules/aggregation-rule.ts';
 
-const integer = (minimum: number, maximum: number) => Schema.Int.check(Schema.isBetween({ minimum, maximum }));
+export const integer = (minimum: number, maximum: number) => Schema.Int.check(Schema.isBetween({ minimum, maximum }));
 const number = (minimum: number, maximum: number) => Schema.Finite.check(Schema.isBetween({ minimum, maximum }));
 
-const Blob = Schema.Struct({
+export const Blob = Schema.Struct({
   blob: Schema.String.check(Schema.isPattern(/^[0-9a-f]{64}$/u)),
   bytes: integer(0, limits.blobBytesMax),
 });
-const Seed = integer(0, Number.MAX_SAFE_INTEGER);
-const Round = integer(0, Number.MAX_SAFE_INTEGER);
+export const Seed = integer(0, Number.MAX_SAFE_INTEGER);
+export const Round = integer(0, Number.MAX_SAFE_INTEGER);
 /** What an update or a sum of updates weighs. */
 const Samples = integer(1, mergedSamplesMax - 1);
 
@@ -32,23 +30,6 @@ export const FirstWeightsInput = Schema.Struct({
   seed: Seed,
   start: Schema.NullOr(Blob).pipe(Schema.withDecodingDefaultKey(Exit.succeed(null))),
 });
-
-/** `learning/cut-shard`: gives `{ shard, samples }`; the shard is null for the quadratic model, or where it would be empty. */
-export const CutShardInput = Schema.Struct({
-  model: Model,
-  /** The training set; null for the quadratic model. */
-  train: Schema.NullOr(Blob),
-  seed: Seed,
-  partition: Partition.pipe(Schema.withDecodingDefaultKey(Exit.succeed({ name: 'iid' as const }))),
-  /** All workers that share the data, in any order, and the one whose shard is cut. */
-  workers: Schema.Array(Schema.String).check(Schema.isMinLength(1), Schema.isMaxLength(limits.nodesMax)),
-  worker: Schema.String,
-});
-
-const { worker: oneWorker, ...division } = CutShardInput.fields;
-
-/** `learning/cut-shards`: the same for several owners, so that a long list of workers is named once. Gives `{ shares }`. */
-export const CutShardsInput = Schema.Struct({ ...division, owners: Schema.Array(oneWorker).check(Schema.isMaxLength(limits.nodesMax)) });
 
 /** `learning/train`: gives `{ update, samples, loss }`. */
 export const TrainInput = Schema.Struct({
@@ -65,23 +46,6 @@ export const TrainInput = Schema.Struct({
   momentum: number(0, 1),
   /** Flipped labels are an attack: see attacks/flipped-labels.ts. */
   labels: Schema.optionalKey(Schema.Literals(['given', 'flipped'])),
-});
-
-/** `learning/forge`: gives `{ update }`. What an attack needs stands in attacks/attack.ts; the rest it does not look at. */
-export const ForgeInput = Schema.Struct({
-  model: Model,
-  seed: Seed,
-  worker: Schema.String,
-  round: Round,
-  attack: Attack,
-  /** What the adversary would send if it were honest; null when it did not train. */
-  own: Schema.NullOr(Blob),
-  /** Updates of honest workers, in id order. */
-  honest: Schema.Array(Blob).check(Schema.isMaxLength(limits.nodesMax)),
-  /** All workers of the round, Byzantine ones included. */
-  workers: integer(1, limits.nodesMax),
-  /** How many of them are Byzantine. */
-  liars: integer(1, limits.nodesMax),
 });
 
 /** Updates of one round, each of one worker; their order cannot matter. */

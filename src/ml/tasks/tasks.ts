@@ -5,8 +5,9 @@
  */
 import { forgeTask } from './forging-tasks.ts';
 import { applySumTask, inspectUpdatesTask, mergeSumsTask, mergeTask, sumUpdatesTask } from './merging-tasks.ts';
+import { cutShardsTask, cutShardTask } from './shard-tasks.ts';
 import type { LearningTaskDefinition } from './task-definition.ts';
-import { cutShardsTask, cutShardTask, evaluateTask, firstWeightsTask, trainTask } from './training-tasks.ts';
+import { evaluateTask, firstWeightsTask, trainTask } from './training-tasks.ts';
 
 /** All learning tasks. */
 export const learningTasks: readonly LearningTaskDefinition[] = [

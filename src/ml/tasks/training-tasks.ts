@@ -1,5 +1,5 @@
 /**
- * The tasks of training: first weights, shards, local training, evaluation.
+ * The tasks of training: first weights, local training, evaluation.
  *
  * Networks are computed by the WebAssembly kernels of ml/training; the quadratic model
  * needs plain arithmetic only. What happens to updates afterwards is merging-tasks.ts.
@@ -7,10 +7,9 @@
 import type { BlobRef } from '../../kernel/blobs.ts';
 import { limits } from '../../kernel/limits.ts';
 import { TaskRefused } from '../../kernel/tasks.ts';
-import type { TaskContext } from '../../kernel/tasks.ts';
 import { flipLabels } from '../attacks/flipped-labels.ts';
 import { quadraticSamplesPerWorker, evaluateQuadratic, trainQuadratic } from '../models/quadratic.ts';
-import { encodeDataset, samplesInBytes, selectSamples } from '../data/dataset.ts';
+import { samplesInBytes } from '../data/dataset.ts';
 import { evaluateNetwork } from '../training/evaluation.ts';
 import { firstWeights } from '../models/first-weights.ts';
 import { bytesOfFloats } from '../floats.ts';
@@ -18,10 +17,9 @@ import { isMergeable } from '../merging/merge.ts';
 import { forwardOperations, inputsOf, parameterCount } from '../models/models.ts';
 import type { Model } from '../models/models.ts';
 import { networkOf } from '../models/network.ts';
-import { samplesOfShares } from '../data/partitions.ts';
 import { readDataset, readVector } from './task-blobs.ts';
 import { defineLearningTask } from './task-definition.ts';
-import { CutShardInput, CutShardsInput, EvaluateInput, FirstWeightsInput, TrainInput } from './task-inputs.ts';
+import { EvaluateInput, FirstWeightsInput, TrainInput } from './task-inputs.ts';
 import { trainNetwork } from '../training/training.ts';
 
 /** Samples of an encoded dataset by its length; the quadratic model counts as its usual number. */
@@ -55,38 +53,6 @@ export const firstWeightsTask = defineLearningTask({
     return { weights: context.write(bytesOfFloats(weights)) };
   },
 });
-
-export const cutShardTask = defineLearningTask({
-  name: 'cut-shard',
-  version: 2,
-  input: CutShardInput,
-  work: ({ train }) => train?.bytes ?? 1, // It copies bytes; one a floating-point operation is near enough.
-  run: (input, context) => sharesOf(input, [input.worker], context)[0]!,
-});
-
-export const cutShardsTask = defineLearningTask({
-  name: 'cut-shards',
-  version: 1,
-  input: CutShardsInput,
-  work: ({ train, owners }) => (train?.bytes ?? 0) + owners.length,
-  run: (input, context) =>
-    ({ shares: sharesOf(input, input.owners, context).map((share, place) => ({ worker: input.owners[place]!, ...share })) }),
-});
-
-function sharesOf(
-  { model, train, seed, partition, workers }: Omit<typeof CutShardInput.Type, 'worker'>, owners: readonly string[], context: TaskContext,
-): readonly { shard: BlobRef | null; samples: number }[] {
-  const named = new Set(workers);
-  const unfit = owners.find((owner) => !named.has(owner) || named.size !== workers.length);
-  if (unfit !== undefined) throw new TaskRefused(`workers: each is named once, and ${unfit} is among them`);
-  if (model.name === 'bowl') return owners.map(() => ({ shard: null, samples: quadraticSamplesPerWorker }));
-  const dataset = readDataset(model, train, 'training set', context);
-  const shares = samplesOfShares({ partition, seed, workers, data: train?.blob ?? '' }, dataset);
-  return owners.map((owner) => {
-    const indices = shares.get(owner)!;
-    return { shard: indices.length === 0 ? null : context.write(encodeDataset(selectSamples(dataset, indices))), samples: indices.length };
-  });
-}
 
 export const trainTask = defineLearningTask({
   name: 'train',

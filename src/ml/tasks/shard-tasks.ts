@@ -1,0 +1,63 @@
+/** The tasks that cut a training set into the shards of workers. */
+import * as Exit from 'effect/Exit';
+import * as Schema from 'effect/Schema';
+import type { BlobRef } from '../../kernel/blobs.ts';
+import { limits } from '../../kernel/limits.ts';
+import { TaskRefused } from '../../kernel/tasks.ts';
+import type { TaskContext } from '../../kernel/tasks.ts';
+import { encodeDataset, selectSamples } from '../data/dataset.ts';
+import { Partition, samplesOfShares } from '../data/partitions.ts';
+import { Model } from '../models/models.ts';
+import { quadraticSamplesPerWorker } from '../models/quadratic.ts';
+import { readDataset } from './task-blobs.ts';
+import { defineLearningTask } from './task-definition.ts';
+import { Blob, Seed } from './task-inputs.ts';
+
+/** `learning/cut-shard`: gives `{ shard, samples }`; the shard is null for the quadratic model, or where it would be empty. */
+const CutShardInput = Schema.Struct({
+  model: Model,
+  /** The training set; null for the quadratic model. */
+  train: Schema.NullOr(Blob),
+  seed: Seed,
+  partition: Partition.pipe(Schema.withDecodingDefaultKey(Exit.succeed({ name: 'iid' as const }))),
+  /** All workers that share the data, in any order, and the one whose shard is cut. */
+  workers: Schema.Array(Schema.String).check(Schema.isMinLength(1), Schema.isMaxLength(limits.nodesMax)),
+  worker: Schema.String,
+});
+
+const { worker: oneWorker, ...division } = CutShardInput.fields;
+
+/** `learning/cut-shards`: the same for several owners, so that a long list of workers is named once. Gives `{ shares }`. */
+const CutShardsInput = Schema.Struct({ ...division, owners: Schema.Array(oneWorker).check(Schema.isMaxLength(limits.nodesMax)) });
+
+export const cutShardTask = defineLearningTask({
+  name: 'cut-shard',
+  version: 2,
+  input: CutShardInput,
+  work: ({ train }) => train?.bytes ?? 1, // It copies bytes; one a floating-point operation is near enough.
+  run: (input, context) => sharesOf(input, [input.worker], context)[0]!,
+});
+
+export const cutShardsTask = defineLearningTask({
+  name: 'cut-shards',
+  version: 1,
+  input: CutShardsInput,
+  work: ({ train, owners }) => (train?.bytes ?? 0) + owners.length,
+  run: (input, context) =>
+    ({ shares: sharesOf(input, input.owners, context).map((share, place) => ({ worker: input.owners[place]!, ...share })) }),
+});
+
+function sharesOf(
+  { model, train, seed, partition, workers }: Omit<typeof CutShardInput.Type, 'worker'>, owners: readonly string[], context: TaskContext,
+): readonly { shard: BlobRef | null; samples: number }[] {
+  const named = new Set(workers);
+  const unfit = owners.find((owner) => !named.has(owner) || named.size !== workers.length);
+  if (unfit !== undefined) throw new TaskRefused(`workers: each is named once, and ${unfit} is among them`);
+  if (model.name === 'bowl') return owners.map(() => ({ shard: null, samples: quadraticSamplesPerWorker }));
+  const dataset = readDataset(model, train, 'training set', context);
+  const shares = samplesOfShares({ partition, seed, workers, data: train?.blob ?? '' }, dataset);
+  return owners.map((owner) => {
+    const indices = shares.get(owner)!;
+    return { shard: indices.length === 0 ? null : context.write(encodeDataset(selectSamples(dataset, indices))), samples: indices.length };
+  });
+}
