@@ -46,10 +46,15 @@ export type Redirected = { kind: 'Redirected'; to: NodeId };
  * a node that does not know the field refuses the frame.
  */
 export type HeartbeatSent = { kind: 'HeartbeatSent'; sequence: number; round: number; answered: number; failure?: string };
-/** Aggregator to its workers: train on this model. `witness` is another aggregator, which is to hear the update's digest. */
-export type RoundOpened = { kind: 'RoundOpened'; round: number; weights: BlobRef; witness: NodeId | null };
+/**
+ * Aggregator to its workers: train on this model. `witness` is another aggregator, which is to hear the update's digest.
+ * `broadcast` is what the strategy gives workers beside the model, such as SCAFFOLD's control variate.
+ */
+export type RoundOpened = { kind: 'RoundOpened'; round: number; weights: BlobRef; witness: NodeId | null; broadcast?: BlobRef };
+/** What selection by utility needs to know of a worker's training: the root mean square of its samples' losses. */
+export type UpdateMetrics = { lossRms: number };
 /** Worker to its aggregator, signed. */
-export type UpdateSubmitted = { kind: 'UpdateSubmitted'; round: number; update: BlobRef; samples: number };
+export type UpdateSubmitted = { kind: 'UpdateSubmitted'; round: number; update: BlobRef; samples: number; metrics?: UpdateMetrics };
 /** Worker to its witness, signed: the update that I sent to my aggregator has this digest. */
 export type UpdateClaimed = { kind: 'UpdateClaimed'; round: number; digest: string; samples: number };
 /** Aggregator to worker: this round needs nothing more from you. */
@@ -84,6 +89,8 @@ export const WordsSchema = Schema.String.check(Schema.isMaxLength(wordsMax));
 /** As much of a text as such words may have. A cut through a character leaves no half of it, which has no encoding. */
 export const wordsOf = (text: string): string => text.slice(0, wordsMax).toWellFormed();
 
+const UpdateMetricsSchema = Schema.Struct({ lossRms: Schema.Finite.check(Schema.isGreaterThanOrEqualTo(0)) });
+
 export const trainingMessages = [
   defineMessage('TrainingRequested', { attempt: CountSchema }, ['attempt']),
   defineMessage('TrainingStarted', { attempt: CountSchema, round: CountSchema }, ['attempt']),
@@ -110,13 +117,13 @@ export const trainingMessages = [
   ),
   defineMessage(
     'RoundOpened',
-    { round: CountSchema, weights: BlobRefSchema, witness: Schema.NullOr(NodeIdSchema) },
+    { round: CountSchema, weights: BlobRefSchema, witness: Schema.NullOr(NodeIdSchema), broadcast: Schema.optionalKey(BlobRefSchema) },
     ['round'],
     { largestBlob: largestModel },
   ),
   defineMessage(
     'UpdateSubmitted',
-    { round: CountSchema, update: BlobRefSchema, samples: CountSchema },
+    { round: CountSchema, update: BlobRefSchema, samples: CountSchema, metrics: Schema.optionalKey(UpdateMetricsSchema) },
     ['round'],
     { signed: true, largestBlob: largestModel },
   ),

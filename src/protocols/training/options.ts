@@ -6,6 +6,7 @@
  * the seed of the run.
  */
 import * as Schema from 'effect/Schema';
+import type { BlobRef } from '../../kernel/blobs.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { AggregationRule } from '../../ml/rules/aggregation-rule.ts';
 import { SectionRefused } from '../define.ts';
@@ -32,6 +33,7 @@ const TrainingWords = Schema.Struct({
   localEpochs: withDefault(integer(1, 1_000), 2).annotateKey(about('Passes over its shard that a worker makes a round.')),
   batch: withDefault(integer(1, 65_536), 32).annotateKey(about('Samples of one step.')),
   momentum: withDefault(number(0, 1), 0.9).annotateKey(about('Momentum, reset each round.')),
+  clientMetrics: Schema.optionalKey(Schema.Boolean).annotateKey(about('Whether each worker records its loss and accuracy of each round.')),
   heartbeatEvery: withDefault(DurationUsOrOff, '1s').annotateKey(about('How often a worker says that it lives.')),
   suspectAt: withDefault(Schema.Union([number(0.1, 1_000), Off]), 8)
     .annotateKey(about('How unlikely a silence must be, as the power of ten φ, before a node is not waited for.')),
@@ -44,8 +46,29 @@ const TrainingWords = Schema.Struct({
 
 type Words = typeof TrainingWords.Type;
 
+/** Where a training continues that begins with the model `start`: what the observation `round-closed` of that model names. */
+export type Resumed = {
+  /** The round of that model. The next one is the first to be trained, and `rounds` is still the number of the last. */
+  readonly round: number;
+  /** The model of the round before, which centered clipping looks at. */
+  readonly before?: BlobRef;
+  readonly state?: BlobRef;
+  readonly broadcast?: BlobRef;
+  /** What selection by utility has learned of the workers. */
+  readonly history?: BlobRef;
+  /** The best evaluation so far, for early stopping. */
+  readonly best?: { readonly round: number; readonly score: number };
+};
+
 /** `config.training` of every role that speaks the protocol. */
-export type TrainingOptions = Omit<Words, keyof LearningOptions | 'aggregate'> & LearningOptions & { readonly aggregate: AggregationRule };
+export type TrainingOptions = Omit<Words, keyof LearningOptions | 'aggregate'> & LearningOptions & {
+  readonly aggregate: AggregationRule;
+  readonly resumed?: Resumed;
+  readonly selection?: { readonly by: 'random' | 'oort' };
+};
+
+/** Whether workers send `metrics` with their updates. */
+export const selectionNeedsMetrics = ({ selection }: TrainingOptions): boolean => selection?.by === 'oort';
 
 /** The options of a node's configuration. */
 export function trainingOptionsOf(config: ValueMap): TrainingOptions {

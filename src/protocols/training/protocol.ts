@@ -40,6 +40,7 @@ export const trainingProtocol = defineProtocol({
     'worker-resumed': 'a worker continued with the shard on its disk',
     'shard-stored': 'a worker has its shard on disk',
     'round-opened': 'an aggregator sent a model out to be trained',
+    'client-trained': 'with clientMetrics: samples, loss and accuracy of a worker on its own data in a round',
     'update-sent': 'a worker sent its update of a round for the first time',
     'round-closed': 'a member learned the one model of a round: attendance of so many admitted',
     'round-evaluated': 'accuracy and loss of the model of a round on the test set',
