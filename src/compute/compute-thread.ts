@@ -13,14 +13,14 @@ import { runTask } from './inline-runner.ts';
 import type { FromThread, ThreadSetup, ToThread } from './thread-messages.ts';
 import { startBackendOnNode } from '../platform/backend.ts';
 import { createRegistry } from '../scenario/registry.ts';
-import { importKnownRole } from '../scenario/role-files.ts';
+import { importKnownFiles } from '../scenario/role-files.ts';
 import { sha256Node } from '../platform/sha256.ts';
 
 const port = present(parentPort, 'the port of a compute thread');
 
 const started = (async () => {
   const { roleFiles } = workerData as ThreadSetup;
-  const own = await Promise.all(roleFiles.map(({ path, name }) => importKnownRole(path, name)));
+  const own = await importKnownFiles(roleFiles);
   await startBackendOnNode();
   return createRegistry(systems, own).tasks;
 })();

@@ -10,6 +10,7 @@ import { assert, InvariantViolation } from '../kernel/assert.ts';
 import type { BlobRef } from '../kernel/blobs.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import { limits } from '../kernel/limits.ts';
+import type { OwnModule } from '../kernel/modules.ts';
 import type { Property } from '../kernel/properties.ts';
 import { acceptanceOf } from './acceptance.ts';
 
@@ -103,6 +104,8 @@ export interface SectionDefinition {
   readonly schema: Schema.Codec<unknown, unknown>;
   /** Names of the data files that the decoded section asks for; the caller reads them. */
   readonly files?: (section: ValueMap) => readonly string[];
+  /** Paths of the modules that the decoded section names. They are imported, stored and trusted as role files are. */
+  readonly modules?: (section: ValueMap) => readonly string[];
   /** What the user should know of the files that `files` named, a sentence each. What is wrong with them, `prepare` says. */
   readonly notesOnFiles?: (section: ValueMap, input: Pick<PrepareInput, 'files' | 'gunzip'>) => readonly string[];
   /**
@@ -123,6 +126,8 @@ export interface PrepareInput {
   readonly counts: Readonly<Record<string, number>>;
   readonly gunzip: (bytes: Uint8Array) => Uint8Array;
   write(bytes: Uint8Array): BlobRef;
+  /** A module that `modules` named. Tasks find it by its id: `moduleOf` of kernel/modules. */
+  module(path: string): OwnModule;
 }
 
 /** A section that cannot be served, in words; `path` is the key under the section that is wrong. */

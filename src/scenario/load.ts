@@ -11,6 +11,7 @@ import type { SystemDefinition } from '../actors/system.ts';
 import { present } from '../kernel/assert.ts';
 import type { ValueMap } from '../kernel/codec.ts';
 import { limits } from '../kernel/limits.ts';
+import { isModulePath } from '../kernel/modules.ts';
 import { labelOf } from '../ml/data/table/text.ts';
 import { builtInName } from './beside-own.ts';
 import { knownDataFile } from './data/data-catalogue.ts';
@@ -26,7 +27,7 @@ import { openScenario, resolveScenario } from './resolve.ts';
 import type { Opened, ResolveOptions } from './resolve.ts';
 import { isResolvedText, wrongWithMark } from './resolved-mark.ts';
 import type { ResolvedScenario } from './resolved.ts';
-import { importRole, textsOfRoles } from './role-files.ts';
+import { importModules, importRole, ownRolesOf, textsOfRoles } from './role-files.ts';
 import { nodeAt, placeOf, plainValue, positionOf } from './source.ts';
 import type { SourceNode } from './source.ts';
 import { notesOnStoredRoles, storedRolesAt, unchangedOriginal } from './stored-roles.ts';
@@ -44,6 +45,8 @@ export interface LoadRequest extends ResolveOptions {
   readonly systems: readonly SystemDefinition[];
   /** Roles at hand, in the place of built-in ones and of role files of the same names. */
   readonly givenRoles?: readonly RoleDefinition[];
+  /** For a text from elsewhere: why a module that it names may not be imported. */
+  readonly refuseModule?: ((written: string) => string | undefined) | undefined;
 }
 
 export type Loaded =
@@ -89,6 +92,8 @@ export async function loadScenario(request: LoadRequest): Promise<Loaded> {
     return other === undefined ? resolution : { kind: 'refused', problems: [other] };
   }
   const { scenario } = resolution;
+  const unusable = await loadModules(scenario, available, opened.root, request);
+  if (unusable !== undefined) return unusable;
   // Built-in systems that the scenario does not use have no part in its run.
   const registry = vocabularyOf(available, [...available.own, ...Object.keys(scenario.nodes)]);
   const unknown = unknownKinds(scenario, registry, file, opened.root);
@@ -181,7 +186,7 @@ async function loadRoles(
     if (node.kind !== 'scalar' || typeof node.value !== 'string') {
       return refused(place.at, place.path, 'expected the path of a role file');
     }
-    if (given.has(name)) continue;
+    if (given.has(name) || isModulePath(name)) continue;
     const imported = await importRole(resolve(dirname(scenarioFile), node.value), name);
     if (typeof imported === 'string') return refused(place.at, place.path, `${node.value} ${imported}`);
     if (imported.name !== name) {
@@ -190,6 +195,30 @@ async function loadRoles(
     roles.push(imported);
   }
   return { kind: 'loaded', roles };
+}
+
+/** Imports the modules that sections name. What they must export, the sections check when they are prepared. */
+async function loadModules(
+  scenario: ResolvedScenario, { modules }: Registry, root: SourceNode, { file, refuseModule }: LoadRequest,
+): Promise<Refused | undefined> {
+  const refusedAt = (name: string, message: string): Refused =>
+    ({ kind: 'refused', problems: [{ ...placeOf(root, pathOfText(root, name) ?? []), message }] });
+  for (const [name, written] of Object.entries(scenario.roles)) {
+    const refusal = isModulePath(name) ? refuseModule?.(written) : undefined;
+    if (refusal !== undefined) return refusedAt(name, refusal);
+  }
+  const failed = await importModules(ownRolesOf(scenario, file), modules);
+  return failed === undefined ? undefined : refusedAt(failed.name, `${scenario.roles[failed.name]} ${failed.wrong}`);
+}
+
+/** The first key whose value is a text. */
+function pathOfText(node: SourceNode, text: string): KeyPath | undefined {
+  if (node.kind !== 'map') return node.kind === 'scalar' && node.value === text ? [] : undefined;
+  for (const [key, entry] of node.entries) {
+    const below = pathOfText(entry.node, text);
+    if (below !== undefined) return [key, ...below];
+  }
+  return undefined;
 }
 
 /** Observation kinds by which a run would be judged, and which cannot come: mistakes, and what may be none. */

@@ -13,6 +13,7 @@ import { addLate } from '../kernel/late-fields.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import { makeNodeId } from '../kernel/ids.ts';
 import type { NodeId } from '../kernel/ids.ts';
+import type { OwnModule } from '../kernel/modules.ts';
 import { SectionRefused } from '../protocols/define.ts';
 import type { Registry } from './registry.ts';
 import type { ResolvedScenario } from './resolved.ts';
@@ -78,9 +79,14 @@ export function prepareSections(
 ): Record<string, ValueMap> {
   const counts = Object.fromEntries(Object.entries(scenario.nodes).map(([role, { length }]) => [role, length]));
   const sections: Record<string, ValueMap> = {};
+  const module = (path: string): OwnModule => {
+    const found = registry.modules.get(path);
+    if (found === undefined) throw new SectionRefused(`${path} cannot be imported here: run the scenario with \`orrery run\``, []);
+    return found;
+  };
   for (const [key, section] of Object.entries(scenario.sections)) {
     const definition = present(registry.sections.get(key), `the section "${key}"`);
-    const input = { files, counts, gunzip, write: (bytes: Uint8Array) => blobs.put(bytes) };
+    const input = { files, counts, gunzip, write: (bytes: Uint8Array) => blobs.put(bytes), module };
     sections[key] = underKey(key, () => definition.prepare?.(section, input) ?? section);
   }
   return sections;

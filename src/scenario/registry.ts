@@ -12,6 +12,7 @@ import type { RoleDefinition } from '../actors/define.ts';
 import type { ProgressDefinition, SystemDefinition } from '../actors/system.ts';
 import { taskNameOf } from '../host/task-runner.ts';
 import type { ValueMap } from '../kernel/codec.ts';
+import type { OwnModule } from '../kernel/modules.ts';
 import type { Property } from '../kernel/properties.ts';
 import type { TaskDefinition } from '../kernel/tasks.ts';
 import type { Measure, MessageDefinition, ProtocolDefinition, SectionDefinition } from '../protocols/define.ts';
@@ -47,6 +48,8 @@ export interface Registry {
   readonly tasks: ReadonlyMap<string, TaskDefinition>;
   /** Names of the roles that a scenario brings along. */
   readonly own: ReadonlySet<string>;
+  /** By path, the modules that sections name. Only a decoded scenario says which they are, so `importModules` adds them later. */
+  readonly modules: Map<string, OwnModule>;
   /** What counts rounds here; undefined where no role records them. */
   readonly progress: ProgressDefinition | undefined;
   /** By observation kind: a bound that the decoded sections set, if they do. */
@@ -194,6 +197,7 @@ function registryOf(
     records: records.inNameOrder(),
     tasks: tasks.inNameOrder(),
     own: new Set(own.map(({ name }) => name)),
+    modules: new Map(),
     progress,
     recordBounds: progress === undefined ? new Map() : roundBounds(progress, protocols.inNameOrder().values()),
   };
@@ -256,9 +260,10 @@ const vocabulariesMax = 64;
 
 /** A registry with other roles in the place of its own, each as built in or as a scenario's as it was. */
 export function withRoles(
-  { systems, roles, own }: Registry,
+  { systems, roles, own, modules }: Registry,
   change: (roles: readonly RoleDefinition[]) => readonly RoleDefinition[],
 ): Registry {
   const changed = change([...roles.values()]);
-  return registryOf(systems, changed.filter(({ name }) => !own.has(name)), changed.filter(({ name }) => own.has(name)));
+  const builtIn = changed.filter(({ name }) => !own.has(name));
+  return { ...registryOf(systems, builtIn, changed.filter(({ name }) => own.has(name))), modules };
 }

@@ -9,6 +9,7 @@ import type { ValueMap } from '../kernel/codec.ts';
 import { seedKey } from '../kernel/draws.ts';
 import { makeNodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
+import { isModulePath } from '../kernel/modules.ts';
 import type { Micros } from '../kernel/time.ts';
 import { dimensions, writeQuantity } from '../kernel/units.ts';
 import { dataFolderKey, vocabularyOf, youngerKey } from './registry.ts';
@@ -138,7 +139,7 @@ class Resolver {
       ...(warm === undefined ? {} : { warm }),
       world: this.#options.world ?? words.world ?? 'sim',
       nodes,
-      roles: words.roles ?? {},
+      roles: codeFiles(words.roles ?? {}, sections, vocabulary),
       sections,
       weather: environment,
       wrap: resolveWrap(words.wrap ?? {}, expect, { ...context, key: context.startKey }),
@@ -278,6 +279,13 @@ class Resolver {
       }
     }
   }
+}
+
+/** Role files, and after them the modules that sections name. A run's own file says under `roles` where its copy of a module lies. */
+function codeFiles(listed: ResolvedScenario['roles'], sections: ResolvedScenario['sections'], known: Registry): ResolvedScenario['roles'] {
+  const modules = Object.entries(sections).flatMap(([key, section]) => known.sections.get(key)?.modules?.(section) ?? []);
+  const roles = Object.entries(listed).filter(([name]) => !isModulePath(name));
+  return Object.fromEntries([...roles, ...modules.filter(isModulePath).sort().map((path) => [path, listed[path] ?? path] as const)]);
 }
 
 /** A number of nodes has the indices from 0; a list is in its order. */

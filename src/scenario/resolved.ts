@@ -59,7 +59,7 @@ export interface ResolvedScenario {
   readonly world: 'sim' | 'memory' | 'tcp';
   /** Indices of the nodes of each role, in order; shrinking leaves gaps. */
   readonly nodes: Readonly<Record<string, readonly number[]>>;
-  /** Roles from files, by name: the path relative to the scenario file. */
+  /** The user's code, as paths from the scenario file: roles by name, then the modules that sections name, by what they write. */
   readonly roles: Readonly<Record<string, string>>;
   /** Decoded sections of protocols and roles, by key. */
   readonly sections: Readonly<Record<string, ValueMap>>;

@@ -11,6 +11,8 @@ import { basename, dirname, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { RoleDefinition } from '../actors/define.ts';
 import { concatBytes, toHex } from '../kernel/bytes.ts';
+import { isModulePath, registerModule } from '../kernel/modules.ts';
+import type { ModuleExports, OwnModule } from '../kernel/modules.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import { fileNear, importWords } from './import-words.ts';
 import { findMovedModules } from './moved-modules.ts';
@@ -39,28 +41,54 @@ const importedDigests = new Map<string, string>();
 /** Frames of a stack that are kept while a role file is imported: xstate alone takes ten to refuse a chart. */
 const importFrames = 50;
 
-/** The role of a name in a file, or what is wrong with the file, as the end of a sentence. */
-export async function importRole(path: string, name: string): Promise<RoleDefinition | string> {
+/** What a file exports, or what is wrong with it, as the end of a sentence. */
+async function importFile(path: string): Promise<ModuleExports | string> {
   const missing = await stat(path).then((found) => !found.isFile(), () => true);
   if (missing) {
     const near = fileNear(path);
     return `does not exist${near === undefined ? '' : `; beside it stands ${basename(near)}`}`;
   }
-  let module: Readonly<Record<string, unknown>>;
   const framesBefore = Error.stackTraceLimit;
   try {
     const found = moduleAt(path);
     if (found === undefined) return 'has changed since this Orrery read it: start Orrery anew';
     Error.stackTraceLimit = importFrames;
     findMovedModules();
-    module = (await import(found.address)) as typeof module;
+    const module = (await import(found.address)) as ModuleExports;
     if (found.digest !== undefined) importedDigests.set(found.file, found.digest);
+    return module;
   } catch (error) {
     const files = Array.from(codeOf(path), ({ file }) => file);
     return `cannot be imported: ${importWords(error, files, (file) => files.includes(file) || !isForeign(file))}`;
   } finally {
     Error.stackTraceLimit = framesBefore;
   }
+}
+
+/** Imports the modules among a scenario's files that `known` lacks. Gives the first that is wrong, with the end of a sentence. */
+export async function importModules(
+  files: readonly OwnRole[], known: Map<string, OwnModule>,
+): Promise<{ readonly name: string; readonly wrong: string } | undefined> {
+  for (const { name, path } of files) {
+    if (!isModulePath(name) || known.has(name)) continue;
+    const exports = await importFile(path);
+    if (typeof exports === 'string') return { name, wrong: exports };
+    known.set(name, registerModule(name, toHex(roleFileDigest(path)).slice(0, 16), exports));
+  }
+  return undefined;
+}
+
+/** Imports files that were imported before, when their scenario was loaded, and gives the roles. Throws for one that is gone. */
+export async function importKnownFiles(files: readonly OwnRole[], modules = new Map<string, OwnModule>()): Promise<RoleDefinition[]> {
+  const failed = await importModules(files, modules);
+  if (failed !== undefined) throw new Error(`${failed.name} ${failed.wrong}`);
+  return Promise.all(files.filter(({ name }) => !isModulePath(name)).map(({ path, name }) => importKnownRole(path, name)));
+}
+
+/** The role of a name in a file, or what is wrong with the file, as the end of a sentence. */
+export async function importRole(path: string, name: string): Promise<RoleDefinition | string> {
+  const module = await importFile(path);
+  if (typeof module === 'string') return module;
   // A file with a whole example (examples/paxos.ts) exports several roles.
   const exported = Object.values(module);
   const named = exported.find((value) => wrongWithRole(value) === undefined && (value as RoleDefinition).name === name);
@@ -102,7 +130,7 @@ function moduleAt(path: string): FoundModule | undefined {
 }
 
 /** A role that was imported before, when its scenario was loaded. Throws for one that is not there any more. */
-export async function importKnownRole(path: string, name: string): Promise<RoleDefinition> {
+async function importKnownRole(path: string, name: string): Promise<RoleDefinition> {
   const role = await importRole(path, name);
   if (typeof role === 'string') throw new Error(`${path} ${role}`);
   return role;

@@ -15,7 +15,7 @@ import { readDataFiles } from '../../scenario/data/data-files.ts';
 import { faultKind } from '../../scenario/fault-kinds.ts';
 import { codeId } from '../../scenario/identity.ts';
 import { loadScenario, readText } from '../../scenario/load.ts';
-import type { Loaded } from '../../scenario/load.ts';
+import type { Loaded, LoadRequest } from '../../scenario/load.ts';
 import { wordsWithoutPaths } from '../../scenario/registry.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
@@ -30,7 +30,7 @@ import { sha256Node } from '../../platform/sha256.ts';
 import { plainChange } from '../study/settings.ts';
 import type { HuntPlan, HuntRoleFile, HuntScenario } from './work.ts';
 
-export interface HuntRequest {
+export interface HuntRequest extends Pick<LoadRequest, 'refuseModule'> {
   /** Scenario files, as the user wrote them. */
   readonly files: readonly string[];
   /** Values of the `--set` flags. */
@@ -85,7 +85,7 @@ export async function planScenario(file: string, request: Omit<HuntRequest, 'fil
   const changes = [plainChange('seed', seeds[0]!, { file })];
   const read = text === undefined ? await readText(file) : { kind: 'read' as const, text };
   if (read.kind === 'refused') return read;
-  const loaded = await loadScenario({ file, text: read.text, overrides, changes, systems });
+  const loaded = await loadScenario({ file, text: read.text, overrides, changes, systems, refuseModule: request.refuseModule });
   if (loaded.kind === 'refused') return loaded;
   const { scenario, registry, place } = loaded;
   if (scenario.world !== 'sim') {

@@ -1,7 +1,7 @@
 /** The roles that the scenarios of a hunt speak of: the built-in ones and those of their own files. */
 import type { RoleDefinition } from '../../actors/define.ts';
 import type { SystemDefinition } from '../../actors/system.ts';
-import { importKnownRole } from '../../scenario/role-files.ts';
+import { importKnownFiles } from '../../scenario/role-files.ts';
 import type { HuntPlan } from './work.ts';
 
 /** By name. The files were imported when the hunt was planned, so that none of them fails here. */
@@ -10,6 +10,6 @@ export async function rolesOfPlan(
   systems: readonly SystemDefinition[],
 ): Promise<ReadonlyMap<string, RoleDefinition>> {
   const files = scenarios.flatMap(({ roleFiles }) => roleFiles);
-  const own = await Promise.all(files.map(({ path, name }) => importKnownRole(path, name)));
+  const own = await importKnownFiles(files);
   return new Map([...systems.flatMap(({ roles }) => roles), ...own].map((role) => [role.name, role]));
 }

@@ -6,6 +6,7 @@
  */
 import { systems } from '../../actors/systems.ts';
 import { assert } from '../../kernel/assert.ts';
+import { isModulePath } from '../../kernel/modules.ts';
 import { dataFileNames, readDataFiles } from '../../scenario/data/data-files.ts';
 import { runIdOf } from '../../scenario/identity.ts';
 import { withMutant } from '../mutation/mutants.ts';
@@ -13,7 +14,7 @@ import type { MutantChange } from '../mutation/mutants.ts';
 import { createRegistry, withRoles } from '../../scenario/registry.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
-import { importKnownRole, roleFileDigest } from '../../scenario/role-files.ts';
+import { importKnownFiles, ownRolesOf, roleFileDigest } from '../../scenario/role-files.ts';
 import { digestOfFile } from '../../scenario/prepare.ts';
 import { problemText } from '../../scenario/problems.ts';
 import { openScenario, resolverOfSeeds } from '../../scenario/resolve.ts';
@@ -33,7 +34,7 @@ export class PreparedSource {
   readonly #root: SourceNode | null;
   readonly #dataFolder: string | undefined;
   readonly #file: string;
-  readonly #roleDigests: readonly Uint8Array[];
+  readonly #digests = new Map<string, Uint8Array>();
   readonly #filesRead = new Map<string, ReadonlyMap<string, Uint8Array>>();
   #resolver: ((seed: number) => Resolution) | undefined;
   #mutated: { readonly key: string; readonly registry: Registry } | undefined;
@@ -48,15 +49,16 @@ export class PreparedSource {
     this.#dataFolder = dataFolder;
     this.#root = root;
     this.#file = source.file;
-    this.#roleDigests = source.roleFiles.map(roleFileDigest);
   }
 
   /** Imports the roles and parses the text. */
   static async load(source: ScenarioSource, dataFolder: string | undefined): Promise<PreparedSource> {
     const root = rootOf(source);
-    const names = source.roleNames ?? namesOfRoles(root);
-    const own = await Promise.all(source.roleFiles.map((file, index) => importKnownRole(file, names[index] ?? '')));
-    return new PreparedSource(source, root, createRegistry(systems, own), dataFolder);
+    const names = (source.roleNames ?? namesOfRoles(root)).filter((name) => !isModulePath(name));
+    const files = names.map((name, index) => ({ name, path: source.roleFiles[index]! }));
+    const prepared = new PreparedSource(source, root, createRegistry(systems, await importKnownFiles(files)), dataFolder);
+    for (const { name, path } of files) prepared.#digests.set(name, roleFileDigest(path));
+    return prepared;
   }
 
   /** The roles with one of them altered. The latest mutant is kept, since its seeds come one after another. */
@@ -75,6 +77,13 @@ export class PreparedSource {
     return { kind: 'refused', figures: refusedFigures(resolution.problems.map(problemText).join('; '), 0) };
   }
 
+  /** Imports the modules that a scenario names. They may differ between the cells of a study. */
+  async importModules(scenario: ResolvedScenario): Promise<void> {
+    const files = ownRolesOf(scenario, this.#file).filter(({ name }) => !this.#digests.has(name));
+    await importKnownFiles(files, this.registry.modules);
+    for (const { name, path } of files) this.#digests.set(name, roleFileDigest(path));
+  }
+
   /** The data files of a scenario; the parent process has read them before, so they are there. */
   async filesOf(scenario: ResolvedScenario): Promise<ReadonlyMap<string, Uint8Array>> {
     const wanted = dataFileNames(scenario, this.registry).join('\n');
@@ -90,7 +99,7 @@ export class PreparedSource {
   /** The run's id, the same that `orrery run` gives it. */
   idOf(scenario: ResolvedScenario, files: ReadonlyMap<string, Uint8Array>): string {
     const data = Object.fromEntries([...files].map(([name, bytes]) => [name, digestOfFile(bytes, sha256Node)]));
-    return runIdOf(scenario, this.#roleDigests, data);
+    return runIdOf(scenario, Object.keys(scenario.roles).map((name) => this.#digests.get(name)!), data);
   }
 }
 

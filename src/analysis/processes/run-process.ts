@@ -32,6 +32,7 @@ async function makeRun(order: RunOrder): Promise<FromProcess> {
   const { setup: { measures, watchIntent = false }, sources } = await present(ready, 'the setup, which comes before the first run');
   if (order.kind === 'resolved') {
     const source = present(sources[0], 'the source of the roles');
+    await source.importModules(order.scenario);
     const files = await source.filesOf(order.scenario);
     const figures = await maker.make(order.scenario, { registry: source.registry, files, measures, watchIntent });
     return { kind: 'ended', id: null, figures };
@@ -40,6 +41,7 @@ async function makeRun(order: RunOrder): Promise<FromProcess> {
   assert(source !== undefined, `there is no scenario ${order.source} in the setup`);
   const resolved = source.resolve(order.seed);
   if (resolved.kind === 'refused') return { kind: 'ended', id: null, figures: resolved.figures };
+  await source.importModules(resolved.scenario);
   const files = await source.filesOf(resolved.scenario);
   const id = source.idOf(resolved.scenario, files);
   const registry = order.mutant === undefined ? source.registry : source.mutated(order.mutant);

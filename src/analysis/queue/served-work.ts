@@ -54,7 +54,8 @@ export async function serveWork(work: QueuedWork, seed: number, { folder, system
   if (!isWithin(folder, file)) return refused(`names ${work.file}, which is outside of the working folder`);
   const wrongRole = wrongWithRoles(work, file, folder);
   if (wrongRole !== undefined) return refused(wrongRole);
-  const planned = await planScenario(file, { overrides: work.overrides, seeds: [seed], systems, dataFolder }, work.text);
+  const refuseModule = (written: string): string | undefined => wrongWithFile('module', written, work, file, folder);
+  const planned = await planScenario(file, { overrides: work.overrides, seeds: [seed], systems, dataFolder, refuseModule }, work.text);
   if (planned.kind === 'refused') return refused(`cannot be made here: ${planned.problems.map(problemText)[0] ?? ''}`);
   const { scenario } = planned;
   const otherData = Object.keys(work.data).find((name) => scenario.data[name] !== work.data[name]);
@@ -64,19 +65,20 @@ export async function serveWork(work: QueuedWork, seed: number, { folder, system
 }
 
 /** What is wrong with the role files, checked before any of them is imported. */
-function wrongWithRoles({ text, overrides, roleFiles }: QueuedWork, file: string, folder: string): string | undefined {
-  const opened = openScenario(text, file, overrides);
+function wrongWithRoles(work: QueuedWork, file: string, folder: string): string | undefined {
+  const opened = openScenario(work.text, file, work.overrides);
   if (opened.kind === 'refused') return `cannot be read: ${opened.problems.map(problemText)[0] ?? ''}`;
   const roles = nodeAt(opened.root, ['roles']);
   const named = roles === undefined ? [] : Object.values((plainValue(roles) ?? {}) as Record<string, unknown>);
-  for (const written of named) {
-    const digest = roleFiles.find((one) => one.written === written)?.digest;
-    if (digest === undefined) return `names the role file ${String(written)} without its digest`;
-    const here = digestWithin(folder, resolve(dirname(file), String(written)));
-    if (here === undefined) return `needs the role file ${String(written)}, which is not inside the working folder here`;
-    if (here !== digest) return `needs the role file ${String(written)} as its sender has it, and the file here differs`;
-  }
-  return undefined;
+  return named.map((written) => wrongWithFile('role file', String(written), work, file, folder)).find((wrong) => wrong !== undefined);
+}
+
+function wrongWithFile(what: string, written: string, { roleFiles }: QueuedWork, file: string, folder: string): string | undefined {
+  const digest = roleFiles.find((one) => one.written === written)?.digest;
+  if (digest === undefined) return `names the ${what} ${written} without its digest`;
+  const here = digestWithin(folder, resolve(dirname(file), written));
+  if (here === undefined) return `needs the ${what} ${written}, which is not inside the working folder here`;
+  return here === digest ? undefined : `needs the ${what} ${written} as its sender has it, and the file here differs`;
 }
 
 /** The digest of a file, links followed, or undefined where it is not inside of the folder. */

@@ -8,6 +8,7 @@
 import type { OptionValues } from '../../actors/adversaries/options.ts';
 import { makeNodeId } from '../../kernel/ids.ts';
 import type { NodeId } from '../../kernel/ids.ts';
+import { isModulePath } from '../../kernel/modules.ts';
 import { vocabularyOf } from '../../scenario/registry.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import type { Expectation, ResolvedScenario, Wrap } from '../../scenario/resolved.ts';
@@ -40,7 +41,7 @@ export function withNodes(scenario: ResolvedScenario, kept: readonly NodeId[], r
     nodes,
     faults,
     wrap,
-    roles: keysKept(scenario.roles, roles),
+    roles: keysKept(scenario.roles, { has: (name) => roles.has(name) || isModulePath(name) }),
     sections: keysKept(scenario.sections, vocabulary.sections),
     expect: scenario.expect.filter((expectation) => isSpoken(expectation, vocabulary)),
   };
