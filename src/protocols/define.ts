@@ -13,6 +13,7 @@ import { limits } from '../kernel/limits.ts';
 import type { OwnModule } from '../kernel/modules.ts';
 import type { Property } from '../kernel/properties.ts';
 import { acceptanceOf } from './acceptance.ts';
+import type { CheckpointDefinition } from './checkpoints.ts';
 
 const messageKindPattern = /^[A-Z][A-Za-z0-9]*$/u;
 
@@ -104,6 +105,10 @@ export interface SectionDefinition {
   readonly schema: Schema.Codec<unknown, unknown>;
   /** Names of the data files that the decoded section asks for; the caller reads them. */
   readonly files?: (section: ValueMap) => readonly string[];
+  /** Names among those of `files` that may be missing; `prepare` says what then is wrong. */
+  readonly optionalFiles?: (section: ValueMap) => readonly string[];
+  /** Keys of the section that a file may also write at its top, beside `roles`, with their schemas. */
+  readonly topLevel?: Readonly<Record<string, Schema.Codec<unknown, unknown>>>;
   /** Paths of the modules that the decoded section names. They are imported, stored and trusted as role files are. */
   readonly modules?: (section: ValueMap) => readonly string[];
   /** What the user should know of the files that `files` named, a sentence each. What is wrong with them, `prepare` says. */
@@ -142,6 +147,11 @@ export class SectionRefused extends Error {
   }
 }
 
+/** `PrepareInput.module` where no file can be imported, as in a web page. */
+export function withoutModules(path: string): never {
+  throw new SectionRefused(`${path} cannot be imported here: run the scenario with \`orrery run\``, []);
+}
+
 /** Where a run's final model is told, for verdict.json and the run folder. */
 export interface RunOutcome {
   /** The observation kind that reports a finished round, with its round number and model. */
@@ -151,6 +161,8 @@ export interface RunOutcome {
   readonly modelField: string;
   /** The model as a file that other tools read; `section` is the protocol's own, prepared. */
   readonly modelFile?: (section: ValueMap, model: Uint8Array) => Uint8Array;
+  /** How a run's folder gets checkpoints, from which another run can continue. */
+  readonly checkpoints?: CheckpointDefinition;
   /** The observation kind that reports an end before the last round, and what it says, in words. */
   readonly stopped?: { readonly kind: string; readonly words: (data: ValueMap) => string };
 }

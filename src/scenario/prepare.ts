@@ -14,7 +14,7 @@ import type { Value, ValueMap } from '../kernel/codec.ts';
 import { makeNodeId } from '../kernel/ids.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import type { OwnModule } from '../kernel/modules.ts';
-import { SectionRefused } from '../protocols/define.ts';
+import { SectionRefused, withoutModules } from '../protocols/define.ts';
 import type { Registry } from './registry.ts';
 import type { ResolvedScenario } from './resolved.ts';
 
@@ -79,11 +79,7 @@ export function prepareSections(
 ): Record<string, ValueMap> {
   const counts = Object.fromEntries(Object.entries(scenario.nodes).map(([role, { length }]) => [role, length]));
   const sections: Record<string, ValueMap> = {};
-  const module = (path: string): OwnModule => {
-    const found = registry.modules.get(path);
-    if (found === undefined) throw new SectionRefused(`${path} cannot be imported here: run the scenario with \`orrery run\``, []);
-    return found;
-  };
+  const module = (path: string): OwnModule => registry.modules.get(path) ?? withoutModules(path);
   for (const [key, section] of Object.entries(scenario.sections)) {
     const definition = present(registry.sections.get(key), `the section "${key}"`);
     const input = { files, counts, gunzip, write: (bytes: Uint8Array) => blobs.put(bytes), module };

@@ -244,8 +244,20 @@ class Resolver {
         if (decoded.kind === 'decoded') sections[key] = decoded.value as ValueMap;
         else for (const { path, message, nearest } of decoded.problems) this.#report(path, message, nearest);
       }
+      this.#addTopLevel(key, words, sections);
     }
     return sections;
+  }
+
+  /** Puts into a section what stands for it at the top of the file. A section of the user's with such a name goes first. */
+  #addTopLevel(key: string, words: Record<string, unknown>, sections: Record<string, ValueMap>): void {
+    for (const name of Object.keys(this.#registry.sections.get(key)!.topLevel ?? {})) {
+      if (words[name] === undefined || this.#registry.sections.has(name)) continue;
+      const section = sections[key];
+      if (section === undefined) this.#report([name], `belongs to the section ${key}, which no role of this scenario reads`);
+      else if (nodeAt(this.#root, [key, name]) !== undefined) this.#report([name], `stands here and under ${key}: keep one of them`);
+      else sections[key] = { ...section, [name]: words[name] as ValueMap };
+    }
   }
 
   #virtualTime(words: ScenarioWords): number {

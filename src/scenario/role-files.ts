@@ -130,7 +130,7 @@ function moduleAt(path: string): FoundModule | undefined {
 }
 
 /** A role that was imported before, when its scenario was loaded. Throws for one that is not there any more. */
-async function importKnownRole(path: string, name: string): Promise<RoleDefinition> {
+export async function importKnownRole(path: string, name: string): Promise<RoleDefinition> {
   const role = await importRole(path, name);
   if (typeof role === 'string') throw new Error(`${path} ${role}`);
   return role;

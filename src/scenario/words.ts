@@ -124,5 +124,7 @@ function makeSchema(registry: Registry): LooseSchema {
     [youngerKey('draws', registry)]: drawsWord,
     [youngerKey('warm', registry)]: optional(warmWords),
   };
-  return Schema.Struct({ ...house, ...sections, ...younger }) as unknown as LooseSchema;
+  const lifted = [...registry.sections.values()].flatMap(({ topLevel = {} }) => Object.entries(topLevel));
+  const ofSections = Object.fromEntries(lifted.map(([key, schema]) => [key, optional(schema)]));
+  return Schema.Struct({ ...house, ...ofSections, ...sections, ...younger }) as unknown as LooseSchema;
 }

@@ -12,6 +12,7 @@ import type { Value, ValueMap } from '../kernel/codec.ts';
 import { makeNodeId } from '../kernel/ids.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { gunzipData } from '../platform/gunzip.ts';
+import { withoutModules } from '../protocols/define.ts';
 import { configurationOf, keysOf } from '../scenario/prepare.ts';
 
 export interface Surroundings {
@@ -37,7 +38,7 @@ export function configurationFor(
     const asks = () => `the section "${key}" asks for data files (${wanted.join(', ')}), which no actor under test is given`;
     assert(wanted.length === 0, asks);
     const write = (bytes: Uint8Array) => blobs.put(bytes);
-    prepared[key] = prepare?.(decoded, { files: new Map(), counts: nodes, gunzip: gunzipData, write }) ?? decoded;
+    prepared[key] = prepare?.(decoded, { files: new Map(), counts: nodes, gunzip: gunzipData, write, module: withoutModules }) ?? decoded;
   }
   const known = definitions.map(({ key }) => key);
   const foreign = Object.keys(sections).find((key) => !known.includes(key));

@@ -21,6 +21,7 @@ import type { Value, ValueMap } from '../../src/kernel/codec.ts';
 import { makeNodeId } from '../../src/kernel/ids.ts';
 import type { NodeId } from '../../src/kernel/ids.ts';
 import type { Observation, Property } from '../../src/kernel/properties.ts';
+import { withoutModules } from '../../src/protocols/define.ts';
 import type { SectionDefinition } from '../../src/protocols/define.ts';
 import { createRegistry } from '../../src/scenario/registry.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
@@ -103,7 +104,7 @@ export function decodeSection(
   const section = Schema.decodeUnknownSync(definition.schema)(words, { onExcessProperty: 'error' }) as ValueMap;
   const gunzip = (bytes: Uint8Array) => gunzipSync(bytes);
   const write = (bytes: Uint8Array) => blobs.put(bytes);
-  return definition.prepare?.(section, { files, counts, gunzip, write }) ?? section;
+  return definition.prepare?.(section, { files, counts, gunzip, write, module: withoutModules }) ?? section;
 }
 
 function rolesOf({ roles = [] }: Simulation): RoleDefinition[] {

@@ -4,7 +4,7 @@ import { BlobStore } from '../../../src/kernel/blobs.ts';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
 import { bytesOfFloats } from '../../../src/ml/floats.ts';
 import { writeSafetensors } from '../../../src/ml/models/safetensors.ts';
-import { SectionRefused } from '../../../src/protocols/define.ts';
+import { SectionRefused, withoutModules } from '../../../src/protocols/define.ts';
 import { declaredCount, trainingSection } from '../../../src/protocols/training/options.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
 import { decodeSection } from '../../support/simulate.ts';
@@ -134,7 +134,7 @@ describe('the section training', () => {
   it('refuses a quorum above 100 %, which the units do not let through', () => {
     expect(() => prepare({ model: 'bowl', quorum: '101%' })).toThrow(/101%/u);
     expect(() => trainingSection.prepare!({ ...prepare({ model: 'bowl' }), model: 'bowl', quorum: 1.5 }, {
-      files: new Map(), counts: everybody, gunzip: (bytes) => bytes, write: () => ({ blob: '', bytes: 0 }),
+      files: new Map(), counts: everybody, gunzip: (bytes) => bytes, write: () => ({ blob: '', bytes: 0 }), module: withoutModules,
     })).toThrow(/60 of 40 workers can never be met/u);
   });
 
