@@ -17,6 +17,7 @@ export interface AssemblyModule {
 export const assemblyModules: readonly AssemblyModule[] = [
   { source: 'dense-network.ts', file: pathOf('src/ml/training/dense-kernels.ts'), constant: 'denseKernels' },
   { source: 'convolution.ts', file: pathOf('src/ml/training/convolution-kernels.ts'), constant: 'convolutionKernels' },
+  { source: 'optimizers.ts', file: pathOf('src/ml/training/optimizer-kernels.ts'), constant: 'optimizerKernels' },
   { source: 'philox.ts', file: pathOf('src/kernel/philox-code.ts'), constant: 'philoxCode' },
   { source: 'murmur.ts', file: pathOf('src/kernel/murmur-code.ts'), constant: 'murmurCode' },
 ];

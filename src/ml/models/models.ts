@@ -39,14 +39,42 @@ export const CnnModel = Schema.Struct({
 /** The surrogate: a quadratic model that replaces training when only the protocol is under test. */
 export const BowlModel = Schema.Struct({ name: Schema.Literal('bowl'), dimensions: size(1_000_000) });
 
-export const Model = Schema.Union([MlpModel, SoftmaxModel, CnnModel, BowlModel]);
+/** A tensor of a model that Orrery does not compute itself. */
+export const ListedTensor = Schema.Struct({
+  name: Schema.String.check(Schema.isMinLength(1), Schema.isMaxLength(256)),
+  shape: Schema.Array(size(100_000_000)).check(Schema.isMaxLength(8)),
+  /** True where it belongs to a normalisation layer, which FedBN keeps with the worker. */
+  normalisation: Schema.optionalKey(Schema.Boolean),
+  /** False where no optimiser moves it, as with running statistics. */
+  trainable: Schema.optionalKey(Schema.Boolean),
+});
+export type ListedTensor = typeof ListedTensor.Type;
+
+const listed = {
+  tensors: Schema.Array(ListedTensor).check(Schema.isMinLength(1), Schema.isMaxLength(4_096)),
+  inputs: size(1_000_000),
+  classes: size(256),
+  /** Floating-point operations of one sample's forward pass; two a parameter where it is left out. */
+  operations: Schema.optionalKey(size(Number.MAX_SAFE_INTEGER)),
+} as const;
+
+/** A model in a user's TypeScript file. `module` is the id that `TaskContext` knows the file by. */
+export const FileModel = Schema.Struct({ name: Schema.Literal('file'), module: Schema.String, ...listed });
+export type FileModel = typeof FileModel.Type;
+
+/** A model that a trainer process computes. `trainer` identifies that trainer. */
+export const ProcessModel = Schema.Struct({ name: Schema.Literal('process'), trainer: Schema.optionalKey(Schema.String), ...listed });
+export type ProcessModel = typeof ProcessModel.Type;
+
+export const Model = Schema.Union([MlpModel, SoftmaxModel, CnnModel, BowlModel, FileModel, ProcessModel]);
 export type Model = typeof Model.Type;
+/** The built-in networks. */
 export type NetworkModel = typeof MlpModel.Type | typeof SoftmaxModel.Type | typeof CnnModel.Type;
+/** Every model that learns from data. */
+export type DataModel = Exclude<Model, typeof BowlModel.Type>;
 
 /** One tensor of a model. `fanIn` is how many inputs feed one of its outputs. */
-export interface TensorDefinition {
-  readonly name: string;
-  readonly shape: readonly number[];
+export interface TensorDefinition extends ListedTensor {
   readonly fanIn: number;
 }
 
@@ -86,6 +114,9 @@ function definitionsOf(model: Model): TensorDefinition[] {
         ...convolutionTensors('conv2', filterCounts[0], filterCounts[1]),
         ...denseTensors('fc', valuesOf(stageShapes(model).flattened), model.classes),
       ];
+    case 'file':
+    case 'process':
+      return model.tensors.map((tensor) => ({ ...tensor, fanIn: tensor.shape.slice(1).reduce((product, side) => product * side, 1) }));
     case 'bowl':
       return [{ name: 'position', shape: [model.dimensions], fanIn: 1 }];
   }
@@ -111,12 +142,13 @@ export function parameterCount(model: Model): number {
 }
 
 /** Numbers that one sample feeds in. */
-export function inputsOf(model: NetworkModel): number {
+export function inputsOf(model: DataModel): number {
   return model.name === 'cnn' ? valuesOf(model) : model.inputs;
 }
 
 /** Floating-point operations of one sample's forward pass: two a product. The backward pass takes twice as many. */
 export function forwardOperations(model: Model): number {
+  if ('operations' in model && model.operations !== undefined) return model.operations;
   if (model.name !== 'cnn') return 2 * parameterCount(model);
   return 2 * (convolutionProducts(model) + valuesOf(stageShapes(model).flattened) * model.classes);
 }

@@ -125,6 +125,18 @@ export function trainQuadratic(position: Float32Array, options: QuadraticTrainin
   return { update, loss: lossSum / 2 / position.length };
 }
 
+/** Writes the gradient that `trainQuadratic` follows, and returns the worker's own loss. */
+export function quadraticGradient(position: Float32Array, { seed, worker }: QuadraticTraining, into: Float32Array): number {
+  const optimum = drawnVector(position.length, seed, worker, disagreement);
+  let lossSum = 0;
+  for (let index = 0; index < position.length; index += 1) {
+    const distance = position[index]! - optimum[index]!;
+    into[index] = curvatureOf(index) * distance;
+    lossSum += curvatureOf(index) * distance * distance;
+  }
+  return lossSum / 2 / position.length;
+}
+
 /** How good a position is. */
 export function evaluateQuadratic(position: Float32Array, seed: number): { accuracy: number; loss: number } {
   const loss = lossAt(position);

@@ -13,7 +13,7 @@ import { floatsOfBytes } from '../floats.ts';
 import { isReachable } from '../merging/merge.ts';
 import type { PartialSum } from '../merging/merge.ts';
 import { inputsOf, parameterCount } from '../models/models.ts';
-import type { Model, NetworkModel } from '../models/models.ts';
+import type { DataModel, Model } from '../models/models.ts';
 import { packSum, PackedSumRefused, unpackSum } from '../merging/packed-sums.ts';
 
 /** The float32 vector of a blob, which must have one number for each parameter of the model. */
@@ -26,7 +26,7 @@ export function readVector(model: Model, ref: BlobRef, what: string, context: Ta
 }
 
 /** The dataset of a blob, which must have the inputs and classes of the model, and a sample. */
-export function readDataset(model: NetworkModel, ref: BlobRef | null, what: string, context: TaskContext): Dataset {
+export function readDataset(model: DataModel, ref: BlobRef | null, what: string, context: TaskContext): Dataset {
   if (ref === null) throw new TaskRefused(`${what}: model ${model.name} needs data, and there is none`);
   const dataset = decodeDataset(context.read(ref), what);
   const features = featuresPerSample(dataset);

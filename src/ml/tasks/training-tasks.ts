@@ -10,17 +10,15 @@ import { TaskRefused } from '../../kernel/tasks.ts';
 import { flipLabels } from '../attacks/flipped-labels.ts';
 import { quadraticSamplesPerWorker, evaluateQuadratic, trainQuadratic } from '../models/quadratic.ts';
 import { samplesInBytes } from '../data/dataset.ts';
-import { evaluateNetwork } from '../training/evaluation.ts';
 import { firstWeights } from '../models/first-weights.ts';
 import { bytesOfFloats } from '../floats.ts';
 import { isMergeable } from '../merging/merge.ts';
 import { forwardOperations, inputsOf, parameterCount } from '../models/models.ts';
 import type { Model } from '../models/models.ts';
-import { networkOf } from '../models/network.ts';
 import { readDataset, readVector } from './task-blobs.ts';
 import { defineLearningTask } from './task-definition.ts';
 import { EvaluateInput, FirstWeightsInput, TrainInput } from './task-inputs.ts';
-import { trainNetwork } from '../training/training.ts';
+import { evaluateLocally, trainLocally } from '../training/local-training.ts';
 
 /** Samples of an encoded dataset by its length; the quadratic model counts as its usual number. */
 function samplesOf(model: Model, ref: BlobRef | null): number {
@@ -70,7 +68,7 @@ export const trainTask = defineLearningTask({
     }
     const given = readDataset(model, shard, 'shard', context);
     const data = input.labels === 'flipped' ? flipLabels(given) : given;
-    const trained = trainNetwork(networkOf(model), weights, data, input);
+    const trained = trainLocally(model, weights, data, input);
     const update = changeSince(weights, trained.weights);
     return { update: context.write(bytesOfFloats(update)), samples: data.labels.length, loss: trained.loss };
   },
@@ -84,6 +82,6 @@ export const evaluateTask = defineLearningTask({
   run({ model, weights, test, seed }, context) {
     const parameters = readVector(model, weights, 'weights', context);
     if (model.name === 'bowl') return { ...evaluateQuadratic(parameters, seed) };
-    return { ...evaluateNetwork(networkOf(model), parameters, readDataset(model, test, 'test set', context)) };
+    return { ...evaluateLocally(model, parameters, readDataset(model, test, 'test set', context)) };
   },
 });

@@ -29,8 +29,8 @@ export class ConvolutionDescent {
   }
 
   /** Sends `outputGradient` back through the stages, image by image, and then moves their parameters. */
-  step(samples: number, velocities: number, momentum: number): void {
-    const { memory: { kernels }, stages, layers, parameters } = this.#loaded;
+  step(samples: number, parameters: number, velocities: number, momentum: number): void {
+    const { memory: { kernels }, stages, layers } = this.#loaded;
     const { inputs } = layers[0]!;
     kernels.turn(this.outputGradient, inputs, columnsFor(samples), this.#rows);
     for (let image = 0; image < samples; image += 1) {

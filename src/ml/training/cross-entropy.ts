@@ -6,16 +6,11 @@
  * class c for sample s is at c · line + s.
  */
 import { exp, log } from '../../kernel/arithmetic.ts';
-
-export interface BatchLoss {
-  /** Sum over the samples of −log(probability of the right class), in nats. */
-  readonly lossSum: number;
-  /** Samples whose largest score belongs to the right class; of equal scores the first counts. */
-  readonly correct: number;
-}
+import type { BatchLoss } from './objective.ts';
 
 /**
- * The loss of a batch. When `gradient` is given, it receives the gradient of the mean loss by the
+ * The loss of a batch, in nats; of equal scores the first is the prediction.
+ * When `gradient` is given, it receives the gradient of the mean loss by the
  * scores, times `scale`: (probability − 1[right class]) · scale / batch. Rows of both may be longer than the
  * batch: `line` is their length.
  */
@@ -30,6 +25,7 @@ export function crossEntropy(
   const batch = labels.length;
   const exponentials = new Float64Array(classes);
   let lossSum = 0;
+  let lossSquares = 0;
   let correct = 0;
   for (let sample = 0; sample < batch; sample += 1) {
     let best = 0;
@@ -43,12 +39,14 @@ export function crossEntropy(
       sum += exponentials[c]!;
     }
     const label = labels[sample]!;
-    lossSum += log(sum) - (scores[label * line + sample]! - largest);
+    const loss = log(sum) - (scores[label * line + sample]! - largest);
+    lossSum += loss;
+    lossSquares += loss * loss;
     if (best === label) correct += 1;
     if (gradient === undefined) continue;
     for (let c = 0; c < classes; c += 1) {
       gradient[c * line + sample] = ((exponentials[c]! / sum - (c === label ? 1 : 0)) * scale) / batch;
     }
   }
-  return { lossSum, correct };
+  return { lossSum, lossSquares, correct };
 }

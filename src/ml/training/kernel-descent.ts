@@ -8,15 +8,16 @@
 import type { Dataset } from '../data/dataset.ts';
 import type { Network } from '../models/network.ts';
 import { ConvolutionDescent } from './convolution-descent.ts';
-import { crossEntropy } from './cross-entropy.ts';
 import type { Descent, DescentOptions } from './descent.ts';
 import { entryBytes, floatBytes, stripBytes } from './kernel-memory.ts';
 import { columnsFor, KernelNetwork } from './kernel-network.ts';
+import { batchLoss, defaultLoss } from './losses.ts';
+import type { BatchLoss, LoadedModel } from './objective.ts';
 
 export class KernelDescent implements Descent {
   readonly #network: Network;
   readonly #loaded: KernelNetwork;
-  readonly #labels: Uint8Array;
+  readonly #shard: Dataset;
   readonly #options: DescentOptions;
   /** Where the velocities begin, in the order of the parameters. */
   readonly #velocities: number;
@@ -28,6 +29,16 @@ export class KernelDescent implements Descent {
   /** Room for `descendSparse`, where the first layer is followed by a ReLU. */
   readonly #sparse: { readonly lists: number; readonly strip: number } | undefined;
   readonly #convolutions: ConvolutionDescent | undefined;
+  /** What a step subtracts the velocities from. */
+  #moved: number;
+
+  /** The network for another optimiser. At rate 1 without momentum the velocities are the gradients; a spare vector takes the steps. */
+  static load(network: Network, weights: Float32Array, shard: Dataset, batch: number): LoadedModel {
+    const descent = new KernelDescent(network, weights, shard, { batch, rate: 1, momentum: 0 });
+    const { memory, parameters } = descent.#loaded;
+    descent.#moved = memory.allocate(weights.byteLength);
+    return { memory, parameters, gradients: descent.#velocities, gradient: (samples) => descent.measuredStep(samples) };
+  }
 
   constructor(network: Network, weights: Float32Array, shard: Dataset, options: DescentOptions) {
     const batch = Math.min(options.batch, shard.labels.length);
@@ -37,7 +48,8 @@ export class KernelDescent implements Descent {
     const matrix = (rows: number): number => memory.allocate(rows * columns * floatBytes);
     this.#network = network;
     this.#loaded = loaded;
-    this.#labels = shard.labels;
+    this.#moved = loaded.parameters;
+    this.#shard = shard;
     this.#options = options;
     this.#velocities = memory.allocate(network.parameterCount * floatBytes);
     this.#gradients = layers.map(({ outputs }) => matrix(outputs));
@@ -51,16 +63,19 @@ export class KernelDescent implements Descent {
   }
 
   step(samples: Uint32Array): number {
+    return this.measuredStep(samples).lossSum;
+  }
+
+  measuredStep(samples: Uint32Array): BatchLoss {
     const loaded = this.#loaded;
     const columns = columnsFor(samples.length);
     const { classes } = this.#network.model;
     const scores = loaded.scoresOf(samples);
     const gradient = loaded.memory.floatsAt(this.#gradients.at(-1)!, classes * columns);
-    const labels = samples.map((sample) => this.#labels[sample]!);
-    const { lossSum } = crossEntropy(scores, labels, classes, gradient, this.#options.rate, columns);
+    const loss = batchLoss(defaultLoss(this.#shard), this.#shard, samples, scores, gradient, this.#options.rate);
     for (let index = loaded.layers.length - 1; index >= 0; index -= 1) this.#backward(index, samples.length, columns);
-    this.#convolutions?.step(samples.length, this.#velocities, this.#options.momentum);
-    return lossSum;
+    this.#convolutions?.step(samples.length, this.#moved, this.#velocities, this.#options.momentum);
+    return loss;
   }
 
   /** Hands the gradient to the layer before it, by the weights as they were, and moves the layer's own parameters. */
@@ -80,14 +95,14 @@ export class KernelDescent implements Descent {
       }
     }
     const { momentum } = this.#options;
-    const [weights, velocities] = [parameters + weight, this.#velocities + weight];
+    const [weights, velocities] = [this.#moved + weight, this.#velocities + weight];
     if (index === 0 && this.#sparse !== undefined) {
       const { lists, strip } = this.#sparse;
       kernels.descendSparse(gradient, line, rows, samples, weights, velocities, outputs, inputs, momentum, lists, strip);
     } else {
       kernels.descend(gradient, line, rows, samples, weights, velocities, outputs, inputs, momentum);
     }
-    kernels.descend(gradient, line, this.#ones, samples, parameters + bias, this.#velocities + bias, outputs, 1, momentum);
+    kernels.descend(gradient, line, this.#ones, samples, this.#moved + bias, this.#velocities + bias, outputs, 1, momentum);
   }
 
   weights(): Float32Array {

@@ -8,8 +8,9 @@
 import { assert } from '../../kernel/assert.ts';
 import { convolutionKernels } from './convolution-kernels.ts';
 import { denseKernels } from './dense-kernels.ts';
+import { optimizerKernels } from './optimizer-kernels.ts';
 
-/** The functions of assembly/dense-network.ts and assembly/convolution.ts; places and lengths are in bytes, the other numbers count. */
+/** The functions of the folder assembly; places and lengths are in bytes, the other numbers count. */
 export interface Kernels {
   multiply(left: number, leftRow: number, leftStep: number, right: number, into: number, rows: number, inner: number, line: number): void;
   multiplyRows(weights: number, samples: number, panel: number, into: number, outputs: number, inputs: number, line: number): void;
@@ -35,6 +36,13 @@ export interface Kernels {
     weightGradient: number, biasGradient: number, imageGradient: number,
   ): void;
   applyGradient(gradient: number, parameters: number, velocities: number, count: number, momentum: number): void;
+  addScaled(into: number, vector: number, bytes: number, factor: number): void;
+  addDistance(into: number, vector: number, origin: number, bytes: number, factor: number): void;
+  stepSgd(weights: number, gradients: number, velocities: number, bytes: number, rate: number, momentum: number): void;
+  stepAdam(
+    weights: number, gradients: number, means: number, squares: number, bytes: number,
+    rate: number, gain1: number, gain2: number, epsilon: number,
+  ): void;
 }
 
 const pageBytes = 65_536;
@@ -62,7 +70,7 @@ function start(): NonNullable<typeof instance> {
     const module = new WebAssembly.Module(decode(code));
     return new WebAssembly.Instance(module, { env: { memory } }).exports;
   };
-  return { kernels: { ...exportsOf(denseKernels), ...exportsOf(convolutionKernels) } as unknown as Kernels, memory };
+  return { kernels: Object.assign({}, ...[denseKernels, convolutionKernels, optimizerKernels].map(exportsOf)) as Kernels, memory };
 }
 
 export class KernelMemory {
@@ -83,6 +91,13 @@ export class KernelMemory {
     const missing = Math.ceil((this.#end - this.#memory.buffer.byteLength) / pageBytes);
     if (missing > 0) this.#grow(missing);
     this.bytesAt(at, bytes).fill(0);
+    return at;
+  }
+
+  /** Sets a place aside that holds these values. */
+  copyOf(values: Float32Array | Int32Array): number {
+    const at = this.allocate(values.byteLength);
+    this.bytesAt(at, values.byteLength).set(new Uint8Array(values.buffer, values.byteOffset, values.byteLength));
     return at;
   }
 

@@ -1,6 +1,7 @@
 /**
- * Local training: epochs of stochastic gradient descent with momentum over one shard.
+ * Local training: epochs of an optimiser (optimizer.ts) over one shard.
  *
+ * Plain SGD of the built-in networks takes a faster way, on which no gradient is written down:
  * velocity ← momentum · velocity + rate · gradient; weight ← weight − velocity. With a constant rate
  * this is PyTorch's SGD, whose velocity lacks the factor rate. The rate is folded into the gradient
  * by the scores, because everything behind it is linear. The velocity starts at 0 at each call. The
@@ -13,9 +14,15 @@ import type { DescentOptions } from './descent.ts';
 import { KernelDescent } from './kernel-descent.ts';
 import type { Dataset } from '../data/dataset.ts';
 import type { Network } from '../models/network.ts';
+import type { PlacedTensor } from '../models/models.ts';
+import { passOver } from './evaluation.ts';
+import type { PassResult } from './evaluation.ts';
+import type { BatchLoss, LoadedModel } from './objective.ts';
+import { isPlainSgd, optimizerOf } from './optimizer.ts';
+import type { OptimizerOptions } from './optimizer.ts';
 import { permutation, streamOf } from '../streams.ts';
 
-export interface TrainingOptions extends DescentOptions {
+export interface TrainingOptions extends DescentOptions, OptimizerOptions {
   readonly seed: number;
   readonly worker: string;
   readonly round: number;
@@ -23,10 +30,11 @@ export interface TrainingOptions extends DescentOptions {
   readonly epochs: number;
 }
 
-export interface TrainingResult {
+/** Loss and accuracy are those of the last epoch's samples, each measured before its own step. */
+export interface TrainingResult extends PassResult {
   readonly weights: Float32Array;
-  /** Mean loss of the last epoch's samples, each measured before its own step, in nats. */
-  readonly loss: number;
+  /** Steps of the optimiser in all epochs. */
+  readonly steps: number;
 }
 
 /** Trains from `weights`, which are left alone. The shard must not be empty. */
@@ -36,21 +44,40 @@ export function trainNetwork(
   shard: Dataset,
   options: TrainingOptions,
 ): TrainingResult {
-  const samples = assertInteger(shard.labels.length, 'samples of a shard', 1, 0xffff_ffff);
+  if (!isPlainSgd(options)) {
+    return trainLoaded(KernelDescent.load(network, weights, shard, options.batch), network.tensors, weights, shard, options);
+  }
   const descent = new KernelDescent(network, weights, shard, options);
   try {
-    let lossSum = 0;
-    for (let epoch = 0; epoch < options.epochs; epoch += 1) {
-      const order = sampleOrder(samples, options, epoch);
-      lossSum = 0;
-      for (let first = 0; first < samples; first += options.batch) {
-        lossSum += descent.step(order.subarray(first, first + options.batch));
-      }
-    }
-    return { weights: descent.weights(), loss: lossSum / samples };
+    return { ...runEpochs(shard, options, (samples) => descent.measuredStep(samples)), weights: descent.weights() };
   } finally {
     descent.free();
   }
+}
+
+/** Trains a model that was loaded with the weights `start`, and frees its memory. */
+export function trainLoaded(
+  loaded: LoadedModel, tensors: readonly PlacedTensor[], start: Float32Array, shard: Dataset, options: TrainingOptions,
+): TrainingResult {
+  try {
+    const move = optimizerOf(loaded, tensors, start, options);
+    const random = streamOf(numberedKey(childKey(childKey(seedKey(options.seed, 0), 'dropout'), options.worker), options.round, 0));
+    const result = runEpochs(shard, options, (samples) => {
+      const loss = loaded.gradient(samples, random);
+      move();
+      return loss;
+    });
+    return { ...result, weights: loaded.memory.floatsAt(loaded.parameters, start.length).slice() };
+  } finally {
+    loaded.memory.free();
+  }
+}
+
+function runEpochs(shard: Dataset, options: TrainingOptions, step: (samples: Uint32Array) => BatchLoss): Omit<TrainingResult, 'weights'> {
+  const samples = assertInteger(shard.labels.length, 'samples of a shard', 1, 0xffff_ffff);
+  let last: PassResult = { accuracy: 0, loss: 0, lossRms: 0 };
+  for (let epoch = 0; epoch < options.epochs; epoch += 1) last = passOver(shard, sampleOrder(samples, options, epoch), options.batch, step);
+  return { ...last, steps: options.epochs * Math.ceil(samples / options.batch) };
 }
 
 /** The order in which one epoch visits the samples. */

@@ -1,0 +1,54 @@
+/** Trains and evaluates any model: it chooses how the model is computed. */
+import { present } from '../../kernel/assert.ts';
+import { TaskRefused } from '../../kernel/tasks.ts';
+import type { Dataset } from '../data/dataset.ts';
+import { tensorsOf } from '../models/models.ts';
+import type { DataModel, FileModel, Model, ProcessModel } from '../models/models.ts';
+import { networkOf } from '../models/network.ts';
+import { evaluateQuadratic, quadraticGradient } from '../models/quadratic.ts';
+import { evaluateBatches, evaluateNetwork } from './evaluation.ts';
+import type { Evaluation } from './evaluation.ts';
+import { KernelMemory } from './kernel-memory.ts';
+import { loadObjective } from './objective.ts';
+import type { Objective } from './objective.ts';
+import { optimizerOf } from './optimizer.ts';
+import { trainLoaded, trainNetwork } from './training.ts';
+import type { TrainingOptions, TrainingResult } from './training.ts';
+
+/** Trains from `weights`, which are left alone. The shard must not be empty; the quadratic model has none. */
+export function trainLocally(model: Model, weights: Float32Array, shard: Dataset | null, options: TrainingOptions): TrainingResult {
+  if (model.name === 'bowl') return optimizeQuadratic(weights, options);
+  const data = present(shard, `the shard of model ${model.name}`);
+  if (!('tensors' in model)) return trainNetwork(networkOf(model), weights, data, options);
+  return trainLoaded(loadObjective(objectiveOf(model, data), weights), tensorsOf(model), weights, data, options);
+}
+
+/** Accuracy and mean loss of `weights`. The data must not be empty. */
+export function evaluateLocally(model: DataModel, weights: Float32Array, data: Dataset): Evaluation {
+  if (!('tensors' in model)) return evaluateNetwork(networkOf(model), weights, data);
+  const objective = objectiveOf(model, data);
+  return evaluateBatches(data, (samples) => objective.evaluate(weights, samples));
+}
+
+/** One step by the full gradient an epoch. */
+function optimizeQuadratic(start: Float32Array, options: TrainingOptions): TrainingResult {
+  const memory = new KernelMemory();
+  try {
+    const [parameters, gradients] = [memory.copyOf(start), memory.allocate(start.byteLength)];
+    const move = optimizerOf({ memory, parameters, gradients }, [], start, options);
+    const position = memory.floatsAt(parameters, start.length);
+    let loss = 0;
+    for (let epoch = 0; epoch < options.epochs; epoch += 1) {
+      loss = quadraticGradient(position, options, memory.floatsAt(gradients, start.length));
+      move();
+    }
+    const { accuracy } = evaluateQuadratic(position, options.seed);
+    return { weights: position.slice(), loss, lossRms: loss, accuracy, steps: options.epochs };
+  } finally {
+    memory.free();
+  }
+}
+
+function objectiveOf(model: FileModel | ProcessModel, _data: Dataset): Objective {
+  throw new TaskRefused(`this model is computed by a ${model.name} of its own, and there is none here`);
+}

@@ -1,0 +1,62 @@
+/**
+ * Local optimisers, as torch.optim has them: SGD with momentum, Adam (Kingma and Ba, ICLR 2015) and AdamW (Loshchilov and
+ * Hutter, ICLR 2019). Their state starts at 0 with every local training.
+ *
+ * They follow gradient + weightDecay · w + proximal · (w − w at the start) + correction. The third term is that of FedProx
+ * (Li et al., MLSys 2020), and the fourth that of SCAFFOLD (Karimireddy et al., ICML 2020).
+ */
+import { assert } from '../../kernel/assert.ts';
+import type { PlacedTensor } from '../models/models.ts';
+import type { LoadedModel } from './objective.ts';
+
+export const optimizerNames = ['sgd', 'adam', 'adamw'] as const;
+
+export interface OptimizerOptions {
+  readonly rate: number;
+  /** Of SGD only. */
+  readonly momentum: number;
+  readonly optimizer?: (typeof optimizerNames)[number] | undefined;
+  readonly weightDecay?: number | undefined;
+  /** FedProx's μ. */
+  readonly proximal?: number | undefined;
+  /** Added to every gradient; one number for each parameter. */
+  readonly correction?: Float32Array | undefined;
+}
+
+const [beta1, beta2, epsilon] = [0.9, 0.999, 1e-8];
+
+export function isPlainSgd({ optimizer = 'sgd', weightDecay = 0, proximal = 0, correction }: OptimizerOptions): boolean {
+  return optimizer === 'sgd' && weightDecay === 0 && proximal === 0 && correction === undefined;
+}
+
+/** Returns the function that moves the trainable parameters by the gradients that the model has just written. */
+export function optimizerOf(
+  loaded: Omit<LoadedModel, 'gradient'>, tensors: readonly PlacedTensor[], start: Float32Array, options: OptimizerOptions,
+): () => void {
+  const { memory, memory: { kernels }, parameters, gradients } = loaded;
+  const { optimizer = 'sgd', rate, momentum, weightDecay = 0, proximal = 0, correction } = options;
+  assert(correction === undefined || correction.length === start.length, 'a correction has one number for each parameter');
+  const bytes = start.byteLength;
+  const means = memory.allocate(bytes);
+  const squares = optimizer === 'sgd' ? 0 : memory.allocate(bytes);
+  const origin = proximal === 0 ? 0 : memory.copyOf(start);
+  const corrections = correction === undefined ? 0 : memory.copyOf(correction);
+  const fixed = tensors.filter(({ trainable }) => trainable === false);
+  let [power1, power2] = [1, 1];
+  return () => {
+    const weights = memory.floatsAt(parameters, start.length);
+    const kept = fixed.map(({ offset, length }) => weights.slice(offset, offset + length));
+    if (origin !== 0) kernels.addDistance(gradients, parameters, origin, bytes, proximal);
+    if (corrections !== 0) kernels.addScaled(gradients, corrections, bytes, 1);
+    if (weightDecay !== 0 && optimizer === 'adamw') kernels.addScaled(parameters, parameters, bytes, -rate * weightDecay);
+    else if (weightDecay !== 0) kernels.addScaled(gradients, parameters, bytes, weightDecay);
+    if (optimizer === 'sgd') {
+      kernels.stepSgd(parameters, gradients, means, bytes, rate, momentum);
+    } else {
+      [power1, power2] = [power1 * beta1, power2 * beta2];
+      const root = Math.sqrt(1 - power2);
+      kernels.stepAdam(parameters, gradients, means, squares, bytes, (rate * root) / (1 - power1), 1 - beta1, 1 - beta2, epsilon * root);
+    }
+    for (const [index, { offset }] of fixed.entries()) weights.set(kept[index]!, offset);
+  };
+}
