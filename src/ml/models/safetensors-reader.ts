@@ -56,12 +56,12 @@ export function readSafetensors(bytes: Uint8Array): SafetensorsFile {
   return { tensors, metadata: metadataOf(header.entries[metadataName]) };
 }
 
-interface Header {
+export interface Header {
   readonly bytes: number;
   readonly entries: Readonly<Record<string, unknown>>;
 }
 
-function headerOf(bytes: Uint8Array): Header {
+export function headerOf(bytes: Uint8Array): Header {
   if (bytes.length < lengthBytes) refuse(`${bytes.length} bytes are fewer than the length of a header`);
   const length = new DataView(bytes.buffer, bytes.byteOffset, lengthBytes).getBigUint64(0, true);
   if (length > BigInt(headerBytesMax)) refuse(`a header of ${length} bytes is longer than the ${headerBytesMax} of the format`);
