@@ -55,6 +55,20 @@ export interface ReportDefinition {
   readonly charts: readonly ReportChart[];
   /** Begins to read the observations of a run. */
   readonly read: () => ReportReader;
+  readonly nodeMetrics?: NodeMetricsDefinition;
+}
+
+/** Numbers that each node records in each round. They get a section of the report, and go into the exports `csv` and `tensorboard`. */
+export interface NodeMetricsDefinition {
+  /** What such a node is called; the plural adds an s. */
+  readonly noun: string;
+  /** The observation kind. Each of its numbers but the round is a metric. */
+  readonly kind: string;
+  readonly roundField: string;
+  /** The setting with which a run records them, as `--set` takes it. */
+  readonly setting: string;
+  /** The metrics that get charts. The first one that a run has orders its nodes. */
+  readonly shown: readonly { readonly field: string; readonly title: string; readonly better: 'higher' | 'lower' }[];
 }
 
 export interface ReportReader {

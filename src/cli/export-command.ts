@@ -3,6 +3,8 @@ import { InvalidArgumentError, Option } from 'commander';
 import type { Command } from 'commander';
 import type { ExportFlags, Surroundings } from './surroundings.ts';
 
+const formats = ['perfetto', 'shiviz', 'otel', 'jsonl', 'csv', 'tensorboard'];
+
 /** The latest date that all export formats can hold, in milliseconds since 1970: in the year 2262. */
 const dateMsMax = 9_223_372_036_854;
 
@@ -14,14 +16,15 @@ function parseDate(text: string): number {
 }
 
 const beginOption = (): Option =>
-  new Option('--begin <date>', 'of otel: the date that the run begins at').argParser(parseDate).default(Date.UTC(2_000, 0), '2000-01-01');
+  new Option('--begin <date>', 'of otel and tensorboard: the date that the run begins at')
+    .argParser(parseDate).default(Date.UTC(2_000, 0), '2000-01-01');
 
 export function addExport(program: Command, surroundings: Surroundings, end: (exitCode: number) => void): void {
   program
     .command('export')
     .description('write a finished run in a format of other tools')
     .argument('[run]', 'a run folder, or "latest"', 'latest')
-    .addOption(new Option('--format <name>', 'whose format').choices(['perfetto', 'shiviz', 'otel', 'jsonl']).default('perfetto'))
+    .addOption(new Option('--format <name>', 'whose format').choices(formats).default('perfetto'))
     .option('--out <file>', 'the file, or - for standard output (default: SCENARIO-SEED with the ending of the format)')
     .addOption(beginOption())
     .action(async (run: string, flags: ExportFlags) => {

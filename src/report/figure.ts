@@ -90,7 +90,7 @@ export function chartFigure({ name, title, caption, tables, span = 'whole', comp
   ` as VNode;
 }
 
-function csvLink(csv: string): string {
+export function csvLink(csv: string): string {
   return `data:text/csv;charset=utf-8,${encodeURIComponent(csv)}`;
 }
 

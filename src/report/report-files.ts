@@ -15,6 +15,7 @@ import type { Registry } from '../scenario/registry.ts';
 import { drawSvg } from './chart.ts';
 import { tableFileNames } from './figure.ts';
 import type { PageChart } from './figure.ts';
+import { nodeMetricsFile } from './node-metrics-words.ts';
 import { chartsOf, readRunMaterial, runReportOf } from './run-report.ts';
 import type { RunMaterial } from './run-report.ts';
 import { csvOf } from './table.ts';
@@ -47,7 +48,13 @@ export async function reportOnFolder({ folder, systems, out, svgFolder, csvFolde
   if (svgFolder === undefined && csvFolder === undefined) return written;
   const charts = Object.values(await chartsOf(material)).flat();
   if (svgFolder !== undefined) written.push(...(await writeDrawings(charts, svgFolder)));
-  if (csvFolder !== undefined) written.push(...writeNumbers(charts, csvFolder));
+  if (csvFolder === undefined) return written;
+  written.push(...writeNumbers(charts, csvFolder));
+  for (const metrics of material.tables.nodeMetrics) {
+    const path = join(csvFolder, nodeMetricsFile(metrics));
+    writeWhole(path, csvOf(metrics.latestTable()));
+    written.push(path);
+  }
   return written;
 }
 

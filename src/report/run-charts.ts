@@ -13,6 +13,7 @@ import { capitalized } from '../kernel/plain-words.ts';
 import type { PageChart } from './figure.ts';
 import { seconds } from './run-tables/reading.ts';
 import type { MeasuredTable } from './run-tables/measures.ts';
+import type { NodeMetrics } from './run-tables/node-metrics.ts';
 import type { RunTables } from './run-tables/run-tables.ts';
 import type { StoredScenario } from './run-tables/stored-scenario.ts';
 import { recordsOf } from './table.ts';
@@ -23,6 +24,7 @@ import type { Table } from '../kernel/table.ts';
 export interface RunCharts {
   readonly timeline: readonly PageChart[];
   readonly rounds: readonly PageChart[];
+  readonly nodeMetrics: readonly PageChart[];
   readonly network: readonly PageChart[];
   readonly nodes: readonly PageChart[];
   readonly observations: readonly PageChart[];
@@ -44,6 +46,7 @@ export async function runChartsOf(scenario: StoredScenario, tables: RunTables, c
   return {
     timeline: await read([timelinePlan(tables)]),
     rounds: await read(roundPlans(scenario, tables, clock)),
+    nodeMetrics: await read(tables.nodeMetrics.flatMap(nodeMetricsPlans)),
     network: await read(networkPlans(tables)),
     nodes: await read([livesPlan(tables)]),
     observations: await read([observationsPlan(tables)]),
@@ -91,6 +94,22 @@ function boundsOf({ expect }: StoredScenario, measure: string): Table {
   return tableOf(['bound', 'label', 'words'], bounds.map((one) => ({
     bound: one.bound, label: `${one.comparison} ${one.bound}`, words: measureWords(measure, one),
   })));
+}
+
+function nodeMetricsPlans(metrics: NodeMetrics): Plan[] {
+  const { shown, noun } = metrics.definition;
+  return shown.flatMap(({ field, title }): Plan[] => [
+    {
+      name: slugOf(`${noun} ${field} by round`), file: 'spread-by-round', title: `${title} by round`, span: 'half',
+      tables: { spread: metrics.spreadTable(field) },
+      caption: `The line is the median; the inner band holds 80 % of the honest ${noun}s, the outer one all.`,
+    },
+    {
+      name: slugOf(`${noun} ${field} at the end`), file: 'histogram', title: `${title} at the end`, span: 'half',
+      tables: { bins: metrics.histogramTable(field) },
+      caption: `How many honest ${noun}s had each value of ${field} in the last round that they took part in.`,
+    },
+  ]);
 }
 
 function networkPlans({ trafficByTime, trafficByKind, deliveryDelays, rejected }: RunTables): Plan[] {

@@ -7,6 +7,7 @@
 import { html } from 'htm/preact';
 import type { VNode } from 'preact';
 import { TraceRefused } from '../judge/trace-format.ts';
+import { capitalized } from '../kernel/plain-words.ts';
 import { FolderRefused } from '../platform/refused.ts';
 import { openRunFolder } from '../run/folder/open.ts';
 import type { OpenOptions, OpenRun } from '../run/folder/open.ts';
@@ -14,6 +15,8 @@ import type { VerdictFile } from '../run/folder/verdict-file.ts';
 import type { Registry } from '../scenario/registry.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import { clockOf } from './chart.ts';
+import { slugOf } from './figure.ts';
+import { nodeMetricsOf } from './node-metrics-words.ts';
 import { pageOf } from './page.ts';
 import type { PageSection } from './page.ts';
 import { runChartsOf } from './run-charts.ts';
@@ -90,6 +93,11 @@ function sectionsOf({ verdict, scenario, scenarioText, tables }: RunMaterial, ch
     ...(scenario.expect.length === 0 ? [] : [{ title: 'Promises', body: promisesOf(scenario, verdict) }]),
     ...(Object.keys(verdict.faultHits).length + tables.faults.length === 0 ? [] : [{ title: 'Faults', body: faultsOf(tables, verdict) }]),
     { title: 'Rounds', charts: charts.rounds },
+    ...tables.nodeMetrics.map((metrics) => {
+      const { noun } = metrics.definition;
+      const own = charts.nodeMetrics.filter(({ name }) => name.startsWith(`${slugOf(noun)}-`));
+      return { title: `${capitalized(noun)}s`, charts: own, body: nodeMetricsOf(metrics) };
+    }),
     {
       title: 'Network', charts: charts.network,
       ...(tables.rejected.rows.length === 0 ? { lead: 'Nothing was rejected.' } : {}),

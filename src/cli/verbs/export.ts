@@ -4,7 +4,8 @@
  * The result is the path of the file, or the export itself where the file is `-`. A folder without a run, or
  * a damaged one, is refused with exit code 2, and then nothing is written.
  */
-import { exportRun } from '../../report/export/export-run.ts';
+import { basename, join } from 'node:path';
+import { eventFileName, exportRun } from '../../report/export/export-run.ts';
 import { writeWholePieces } from '../../report/export/write-pieces.ts';
 import { namedRun } from '../../run/folder/named-run.ts';
 import { exitCodes } from '../exit-codes.ts';
@@ -27,7 +28,8 @@ export async function exportStoredRun(run: string, flags: ExportFlags, { termina
     return terminal.interrupted.aborted ? exitCodes.interrupted : exitCodes.pass;
   }
   // The run may come from an untrusted source, so its name must not lead to another folder.
-  const file = out ?? `${verdict.scenario.replaceAll(/[/\\]/gu, '-')}-${verdict.seed}.${ending}`;
+  const named = out ?? `${verdict.scenario.replaceAll(/[/\\]/gu, '-')}-${verdict.seed}.${ending}`;
+  const file = format === 'tensorboard' && !basename(named).includes('tfevents') ? join(named, eventFileName) : named;
   if (!(await writeWholePieces(file, bytes, terminal.interrupted))) return exitCodes.interrupted;
   terminal.result(file);
   return exitCodes.pass;

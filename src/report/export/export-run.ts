@@ -16,12 +16,19 @@ import type { VerdictFile } from '../../run/folder/verdict-file.ts';
 import { createRegistry, messagesByKind, vocabularyOfStored } from '../../scenario/registry.ts';
 import { sha256Node } from '../../platform/sha256.ts';
 import { keyFieldsOf } from '../../analysis/explain/step-words.ts';
+import { nodeMetricsReaders } from '../run-tables/node-metrics.ts';
+import { observationsIn } from '../run-tables/reading.ts';
 import { storedRunOf } from '../stored-run.ts';
-import type { RunAbout } from './run-about.ts';
+import type { StoredRun } from '../stored-run.ts';
+import type { RunAbout, RunNumbers } from './run-about.ts';
 import { writeSteps } from './traced-steps.ts';
 import type { FormatWriter } from './traced-steps.ts';
 
 type Writer = new (about: RunAbout) => FormatWriter;
+type NumbersWriter = (numbers: RunNumbers) => Iterable<Uint8Array>;
+
+/** TensorBoard takes a folder for a run, and reads the files in it that have `tfevents` in their names. */
+export const eventFileName = 'events.out.tfevents.orrery';
 
 /** The formats, each with the usual ending of its files; a writer is loaded when it is needed. */
 const formats = {
@@ -29,6 +36,11 @@ const formats = {
   shiviz: { ending: 'shiviz.log', writer: async (): Promise<Writer> => (await import('./shiviz.ts')).ShivizWriter },
   otel: { ending: 'otlp.jsonl', writer: async (): Promise<Writer> => (await import('./otlp-spans.ts')).OtlpWriter },
   jsonl: { ending: 'jsonl', writer: async (): Promise<Writer> => (await import('./json-lines.ts')).JsonLinesWriter },
+  csv: { ending: 'csv', numbers: async (): Promise<NumbersWriter> => (await import('./metrics-csv.ts')).metricsCsv },
+  tensorboard: {
+    ending: `tensorboard/${eventFileName}`,
+    numbers: async (): Promise<NumbersWriter> => (await import('./tensorboard.ts')).tensorboardEvents,
+  },
 } as const;
 
 export type ExportFormat = keyof typeof formats;
@@ -59,8 +71,8 @@ const liveStepsMax = 1_024;
 
 /** Opens a run for export. Throws `FolderRefused` for a folder without a run, or with a damaged one. */
 export async function exportRun({ folder, format, systems, beginUnixUs, onRead }: ExportRequest): Promise<Export> {
-  const { ending, writer } = formats[format];
-  const Format = await writer();
+  const chosen = formats[format];
+  const { ending } = chosen;
   const run = openRunFolder(folder, { sha256: sha256Node, acceptPartial: true, ...(onRead === undefined ? {} : { onRead }) });
   try {
     const stored = storedRunOf(run, folder, true);
@@ -75,6 +87,11 @@ export async function exportRun({ folder, format, systems, beginUnixUs, onRead }
       measures: [...vocabulary.measures.values()],
       keyFields: keyFieldsOf(vocabulary),
     };
+    if ('numbers' in chosen) {
+      const write = await chosen.numbers();
+      return { verdict, ending, bytes: closing(run, write(numbersOf(stored, about, { folder, format, systems }))) };
+    }
+    const Format = await chosen.writer();
     const definitions = messagesByKind(vocabulary);
     const openMax = verdict.world === 'sim' ? 1 : liveStepsMax;
     return { verdict, ending, bytes: closing(run, writeSteps({ ...stored, definitions, openMax }, new Format(about))) };
@@ -82,6 +99,20 @@ export async function exportRun({ folder, format, systems, beginUnixUs, onRead }
     run.close();
     throw refusalOf(error, folder);
   }
+}
+
+/** Reads the observations a first time. Throws `FolderRefused` where the export would be empty. */
+function numbersOf(
+  { observations }: StoredRun, about: RunAbout, { folder, format, systems }: Pick<ExportRequest, 'folder' | 'format' | 'systems'>,
+): RunNumbers {
+  const readers = nodeMetricsReaders(systems, about.liars);
+  for (const observation of observationsIn(observations)) for (const reader of readers) reader.observation(observation);
+  const metrics = readers.filter(({ fields }) => fields.length > 0);
+  if (metrics.length === 0 && (format === 'csv' || about.measures.length === 0)) {
+    const advice = readers.map(({ definition: { noun, setting } }) => `; a run with --set ${setting} records those of each ${noun}`);
+    throw new FolderRefused(`${folder} has no metrics of single nodes${advice.join('')}. Its measures are in measures.csv`, folder);
+  }
+  return { about, metrics, observations: observationsIn(observations) };
 }
 
 /** Closes the run after the last piece. */

@@ -123,6 +123,13 @@ export class Output {
   }
 
   /** Little-endian. */
+  float32(value: number): this {
+    const at = this.advance(4);
+    this.#numbers.setFloat32(at, value, true);
+    return this;
+  }
+
+  /** Little-endian. */
   float64(value: number): this {
     const at = this.advance(8);
     this.#numbers.setFloat64(at, value, true);

@@ -1,7 +1,7 @@
 /** Writes fields in the wire format of Protocol Buffers: a tag with the field's number and wire type, then the value. */
 import type { Literal, Output } from './output.ts';
 
-const wireTypes = { varint: 0, fixed64: 1, delimited: 2 } as const;
+const wireTypes = { varint: 0, fixed64: 1, delimited: 2, fixed32: 5 } as const;
 
 export class ProtobufWriter {
   readonly #output: Output;
@@ -38,6 +38,10 @@ export class ProtobufWriter {
 
   double(field: number, value: number): void {
     this.#tag(field, wireTypes.fixed64).float64(value);
+  }
+
+  float(field: number, value: number): void {
+    this.#tag(field, wireTypes.fixed32).float32(value);
   }
 
   literal(field: number, text: Literal): void {

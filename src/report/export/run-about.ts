@@ -1,9 +1,11 @@
 /** The data about a run that export formats need besides its events. */
+import type { SeenObservation } from '../../actors/system.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { Measure } from '../../protocols/define.ts';
 import type { VerdictFile } from '../../run/folder/verdict-file.ts';
 import type { StoredScenario } from '../run-tables/stored-scenario.ts';
+import type { NodeMetrics } from '../run-tables/node-metrics.ts';
 
 export interface RunAbout {
   readonly verdict: VerdictFile;
@@ -18,4 +20,12 @@ export interface RunAbout {
   readonly measures: readonly Measure[];
   /** Names of the fields that identify messages: round, term, attempt. */
   readonly keyFields: ReadonlySet<string>;
+}
+
+/** What the formats of numbers are written from. */
+export interface RunNumbers {
+  readonly about: RunAbout;
+  /** They have read the whole run, and found numbers in it. */
+  readonly metrics: readonly NodeMetrics[];
+  readonly observations: Iterable<SeenObservation>;
 }

@@ -30,10 +30,8 @@ export function readRun(
   { trace, observations }: { readonly trace: TraceReader; readonly observations: TraceReader },
   readers: readonly RunReader[],
 ): Pass {
-  for (const { at, node, value } of observations.records(true)) {
-    const [kind, data] = Array.isArray(value) ? (value as readonly Value[]) : [];
-    if (typeof kind !== 'string' || !isMap(data)) continue;
-    for (const reader of readers) reader.observation?.({ at, node, kind, data });
+  for (const observation of observationsIn(observations)) {
+    for (const reader of readers) reader.observation?.(observation);
   }
   let count = 0;
   for (const record of trace.records(true)) {
@@ -42,6 +40,13 @@ export function readRun(
     for (const reader of readers) reader.record?.(record);
   }
   return { traceReadUntilUs: undefined };
+}
+
+export function* observationsIn(chain: TraceReader): Generator<SeenObservation, void, undefined> {
+  for (const { at, node, value } of chain.records(true)) {
+    const [kind, data] = Array.isArray(value) ? (value as readonly Value[]) : [];
+    if (typeof kind === 'string' && isMap(data)) yield { at, node, kind, data };
+  }
 }
 
 /** Whether a value is a map of values. */

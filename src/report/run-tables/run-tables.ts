@@ -15,6 +15,8 @@ import { FrameLedger } from './frame-ledger.ts';
 import { Measures } from './measures.ts';
 import type { MeasuredTable } from './measures.ts';
 import { NodeLives, shownNodes } from './node-lives.ts';
+import { nodeMetricsReaders } from './node-metrics.ts';
+import type { NodeMetrics } from './node-metrics.ts';
 import { ObservationCounts } from './observation-counts.ts';
 import { readRun } from './reading.ts';
 import type { StoredScenario } from './stored-scenario.ts';
@@ -31,6 +33,8 @@ export interface RunTables {
   readonly quality: string;
   /** The charts of the known systems. */
   readonly ofSystems: readonly SystemChart[];
+  /** Of the systems whose nodes recorded any. */
+  readonly nodeMetrics: readonly NodeMetrics[];
   readonly trafficByTime: Table;
   readonly trafficByKind: Table;
   readonly deliveryDelays: Table;
@@ -74,7 +78,8 @@ export function runTablesOf({ verdict, scenario, trace, observations }: RunSourc
   const measures = new Measures(vocabulary.measures.values(), liars);
   const counts = new ObservationCounts(vocabulary.records, endUs);
   const ledger = new FrameLedger(messagesByKind(vocabulary), traffic);
-  const readers = [ledger, faultTimes, lives, ...reports.map(({ reader }) => reader), measures, counts];
+  const nodeMetrics = nodeMetricsReaders(systems, liars);
+  const readers = [ledger, faultTimes, lives, ...reports.map(({ reader }) => reader), measures, counts, ...nodeMetrics];
   const { traceReadUntilUs } = readRun({ trace, observations }, readers);
   const faults = faultTimes.inOrder();
   const spans = lives.spans(faults, faultTimes.lastingHits);
@@ -88,6 +93,7 @@ export function runTablesOf({ verdict, scenario, trace, observations }: RunSourc
       const tables = reader.tables();
       return charts.map((chart) => ({ chart, table: present(tables[chart.name], `the table of the chart ${chart.name}`) }));
     }),
+    nodeMetrics: nodeMetrics.filter(({ fields }) => fields.length > 0),
     trafficByTime: traffic.byTime(),
     trafficByKind: traffic.byKind(),
     deliveryDelays: traffic.delays(),
