@@ -55,6 +55,8 @@ export interface ReportDefinition {
   readonly charts: readonly ReportChart[];
   /** Begins to read the observations of a run. */
   readonly read: () => ReportReader;
+  /** Tables of the reader, by name, that are shown as text in sections of their own. */
+  readonly listings?: readonly { readonly name: string; readonly title: string }[];
   readonly nodeMetrics?: NodeMetricsDefinition;
 }
 

@@ -24,7 +24,7 @@ import type { RunCharts } from './run-charts.ts';
 import { runTablesOf } from './run-tables/run-tables.ts';
 import type { RunTables } from './run-tables/run-tables.ts';
 import type { StoredScenario } from './run-tables/stored-scenario.ts';
-import { faultsOf, findingsOf, headOf, observationsOf, promisesOf } from './run-words.ts';
+import { faultsOf, findingsOf, headOf, listingOf, observationsOf, promisesOf } from './run-words.ts';
 import { seconds } from './run-tables/reading.ts';
 import { storedRunOf } from './stored-run.ts';
 
@@ -92,6 +92,7 @@ function sectionsOf({ verdict, scenario, scenarioText, tables }: RunMaterial, ch
     { title: 'Timeline', charts: charts.timeline, ...(bounded === undefined ? {} : { lead: bounded }) },
     ...(scenario.expect.length === 0 ? [] : [{ title: 'Promises', body: promisesOf(scenario, verdict) }]),
     ...(Object.keys(verdict.faultHits).length + tables.faults.length === 0 ? [] : [{ title: 'Faults', body: faultsOf(tables, verdict) }]),
+    ...tables.listings.map(({ title, table }) => ({ title, body: listingOf(table) })),
     { title: 'Rounds', charts: charts.rounds },
     ...tables.nodeMetrics.map((metrics) => {
       const { noun } = metrics.definition;

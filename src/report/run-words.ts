@@ -157,6 +157,11 @@ export function observationsOf({ observationsByKind }: RunTables): VNode {
       <td class="number">${Number(row['first_s']).toFixed(3)} s</td><td class="number">${Number(row['last_s']).toFixed(3)} s</td></tr>`));
 }
 
+export function listingOf({ columns, rows }: RunTables['listings'][number]['table']): VNode {
+  return table(columns, rows.map((row) =>
+    html`<tr>${row.map((cell) => html`<td class=${typeof cell === 'number' ? 'number' : ''}>${cell}</td>`)}</tr>`));
+}
+
 const numberHeads: ReadonlySet<string> = new Set(['began', 'ended', 'hits', 'count', 'first', 'last']);
 
 function table(heads: readonly string[], rows: readonly unknown[]): VNode {

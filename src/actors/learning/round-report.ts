@@ -26,14 +26,27 @@ interface Round {
   suspected?: number;
 }
 
+/** The tasks that failed for one reason. */
+interface Failure {
+  readonly task: string;
+  readonly reason: string;
+  count: number;
+  readonly nodes: Set<string>;
+  readonly rounds: Set<number>;
+}
+
+const reasonsMax = 30;
+
 /** Observations after which a worker is no longer under suspicion. */
 const clearingKinds: ReadonlySet<string> = new Set(['worker-returned', 'worker-removed', 'worker-left']);
 
 class Rounds implements ReportReader {
   readonly #rounds = new Map<number, Round>();
   readonly #suspected = new Set<string>();
+  readonly #failures = new Map<string, Failure>();
 
-  observation({ at, kind, data }: SeenObservation): void {
+  observation({ at, node, kind, data }: SeenObservation): void {
+    if (kind === 'task-failed') this.#failed(node, data);
     const { worker } = data;
     if (kind === 'worker-suspected' && typeof worker === 'string') this.#suspected.add(worker);
     if (clearingKinds.has(kind) && typeof worker === 'string') this.#suspected.delete(worker);
@@ -46,6 +59,22 @@ class Rounds implements ReportReader {
       const round = this.#of(number);
       if (round.closedUs === undefined) round.lastUpdateUs = at;
     }
+  }
+
+  #failed(node: string, data: ValueMap): void {
+    let [task, reason] = [textIn(data, 'task'), textIn(data, 'reason')];
+    if (this.#failures.size >= reasonsMax && !this.#failures.has(`${task} ${reason}`)) [task, reason] = ['', 'other reasons'];
+    const failure = this.#failures.get(`${task} ${reason}`) ?? { task, reason, count: 0, nodes: new Set(), rounds: new Set() };
+    this.#failures.set(`${task} ${reason}`, failure);
+    failure.count += 1;
+    failure.nodes.add(node);
+    const round = numberIn(data, 'round');
+    if (round !== undefined) failure.rounds.add(round);
+  }
+
+  #failedTasks(): Table {
+    const rows = Array.from(this.#failures.values(), (one) => [one.task, one.reason, firstFew(one.nodes), firstFew(one.rounds), one.count]);
+    return { columns: ['task', 'reason', 'nodes', 'rounds', 'count'], rows };
   }
 
   #of(number: number): Round {
@@ -71,7 +100,7 @@ class Rounds implements ReportReader {
   }
 
   tables(): Readonly<Record<string, Table>> {
-    return { attendance: this.#attendance(), 'commit-delay': this.#commitDelays() };
+    return { attendance: this.#attendance(), 'commit-delay': this.#commitDelays(), 'failed-tasks': this.#failedTasks() };
   }
 
   /** Columns: round, closed_s, who (counted, admitted or suspected), workers. Three rows a closed round. */
@@ -115,6 +144,16 @@ const labelsMax = 30;
 
 const firstMember = 'the first member';
 
+function firstFew(items: ReadonlySet<string | number>): string {
+  const shown = [...items].slice(0, 5);
+  return `${shown.join(', ')}${items.size > shown.length ? ` and ${items.size - shown.length} more` : ''}`;
+}
+
+function textIn(data: ValueMap, field: string): string {
+  const value = data[field];
+  return typeof value === 'string' ? value : '';
+}
+
 function numberIn(data: ValueMap, field: string): number | undefined {
   const value = data[field];
   return typeof value === 'number' ? value : undefined;
@@ -138,6 +177,7 @@ export const roundReport: ReportDefinition = {
     },
   ],
   read: () => new Rounds(),
+  listings: [{ name: 'failed-tasks', title: 'Failed tasks' }],
   nodeMetrics: {
     noun: 'client', kind: 'client-trained', roundField: 'round', setting: 'training.clientMetrics=true',
     shown: [

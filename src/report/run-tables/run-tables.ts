@@ -33,6 +33,8 @@ export interface RunTables {
   readonly quality: string;
   /** The charts of the known systems. */
   readonly ofSystems: readonly SystemChart[];
+  /** The tables of the known systems that are shown as text, where they have rows. */
+  readonly listings: readonly { readonly title: string; readonly table: Table }[];
   /** Of the systems whose nodes recorded any. */
   readonly nodeMetrics: readonly NodeMetrics[];
   readonly trafficByTime: Table;
@@ -74,7 +76,7 @@ export function runTablesOf({ verdict, scenario, trace, observations }: RunSourc
   const { systems } = registry;
   const lives = new NodeLives({ nodes, liars, endUs, leaderships: systems.flatMap(({ leadership }) => leadership ?? []) });
   const reports = systems.flatMap(({ report }) =>
-    (report === undefined ? [] : [{ charts: report.charts, reader: report.read() }]));
+    (report === undefined ? [] : [{ ...report, reader: report.read() }]));
   const measures = new Measures(vocabulary.measures.values(), liars);
   const counts = new ObservationCounts(vocabulary.records, endUs);
   const ledger = new FrameLedger(messagesByKind(vocabulary), traffic);
@@ -83,16 +85,17 @@ export function runTablesOf({ verdict, scenario, trace, observations }: RunSourc
   const { traceReadUntilUs } = readRun({ trace, observations }, readers);
   const faults = faultTimes.inOrder();
   const spans = lives.spans(faults, faultTimes.lastingHits);
+  const read = reports.map((report) => ({ ...report, tables: report.reader.tables() }));
   return {
     endUs,
     timeline: timelineTable(faults, spans, reports.map(({ reader }) => reader.spans(endUs)), verdict.findings),
     measures: measures.tables(),
     quality: systems.find(({ progress }) => progress?.quality !== undefined)?.progress?.quality ?? 'quality',
     facts: systems.flatMap(({ report }) => factsIn(scenario, report?.facts)),
-    ofSystems: reports.flatMap(({ charts, reader }) => {
-      const tables = reader.tables();
-      return charts.map((chart) => ({ chart, table: present(tables[chart.name], `the table of the chart ${chart.name}`) }));
-    }),
+    ofSystems: read.flatMap(({ charts, tables }) =>
+      charts.map((chart) => ({ chart, table: present(tables[chart.name], `the table of the chart ${chart.name}`) }))),
+    listings: read.flatMap(({ listings = [], tables }) =>
+      listings.map(({ name, title }) => ({ title, table: present(tables[name], name) })).filter(({ table }) => table.rows.length > 0)),
     nodeMetrics: nodeMetrics.filter(({ fields }) => fields.length > 0),
     trafficByTime: traffic.byTime(),
     trafficByKind: traffic.byKind(),
