@@ -29,6 +29,7 @@ export const figures: readonly FigureSource[] = [
   { name: 'hunt-memory', take: huntMemory },
   { name: 'checker', take: checkerFigures },
   { name: 'simpy', byNameOnly: true, take: besideSimPy },
+  { name: 'flower', byNameOnly: true, take: async (repeat) => (await import('./flower.ts')).besideFlower(repeat) },
   { name: 'scale', byNameOnly: true, take: async (repeat) => (await import('./scale.ts')).scaleCurve(repeat) },
   { name: 'long-run', byNameOnly: true, take: longRun },
   // Loaded when it is wanted: libp2p would weigh on the memory of all others.
