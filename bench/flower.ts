@@ -34,6 +34,7 @@ function writeJob(folder: string, count: number, rounds: number): void {
   const { seed, hidden } = training;
   const { train, test } = findDataset('digits')!.load({ files: new Map(), gunzip: gunzipSync, seed });
   for (const [part, data] of Object.entries({ train, test })) {
+    if (!('pixels' in data)) throw new Error('the digits are no images');
     const table = normalisedPixels(data);
     writeFileSync(join(folder, part), new Float32Array(data.pixels).map((pixel) => table[pixel]!));
   }
@@ -47,8 +48,9 @@ function writeJob(folder: string, count: number, rounds: number): void {
     name, about: 'Every worker trains in every round.', draws: 2,
     nodes: { bootstrap: 3, aggregator: 5, worker: count, client: 2 },
     training: { dataset: 'digits', model: 'mlp', ...training, rounds, quorum: '100%' },
+    committee: { checkpointEvery: Math.ceil(rounds / 4) },
     network: { profile: 'wan' },
-    expect: [{ sometimes: 'a leader was elected' }, { eventually: 'training finished' }],
+    expect: [{ sometimes: 'the committee took a checkpoint' }, { eventually: 'training finished' }],
   }));
   copyFileSync(join(import.meta.dirname, 'flower', 'federation.py'), join(folder, 'federation.py'));
   // Ray asks the metadata services of clouds where it runs, even without telemetry, unless this file in its home says so.
@@ -70,7 +72,7 @@ function measure(folder: string, command: readonly string[]): Usage {
 }
 
 /** Orrery's usage, then Flower's. */
-export function measurePair(workers: number, rounds: number): readonly [Usage, Usage] {
+function measurePair(workers: number, rounds: number): readonly [Usage, Usage] {
   const folder = mkdtempSync(join(tmpdir(), 'flower-'));
   try {
     writeJob(folder, workers, rounds);
@@ -93,7 +95,7 @@ export async function besideFlower(repeat: number): Promise<readonly Figure[]> {
     return [];
   }
   process.stdout.write(`${name}: ${versions.stdout}`);
-  measurePair(2, 1); // Fills the caches of compiled code on both sides.
+  measurePair(2, 2); // Fills the caches of compiled code on both sides.
   const pairs = Array.from({ length: repeat }, () => measurePair(40, 20));
   for (const [ours, theirs] of pairs) {
     if (Math.abs(ours.accuracy - theirs.accuracy) <= accuracyTolerance) continue;

@@ -55,8 +55,8 @@ export interface ReportDefinition {
   readonly charts: readonly ReportChart[];
   /** Begins to read the observations of a run. */
   readonly read: () => ReportReader;
-  /** Tables of the reader, by name, that are shown as text in sections of their own. */
-  readonly listings?: readonly { readonly name: string; readonly title: string }[];
+  /** Sections that show the reader's table `data` as text, where it has rows. */
+  readonly listings?: readonly { readonly title: string; readonly lead: string; readonly data: string }[];
   readonly nodeMetrics?: NodeMetricsDefinition;
 }
 

@@ -92,7 +92,7 @@ function sectionsOf({ verdict, scenario, scenarioText, tables }: RunMaterial, ch
     { title: 'Timeline', charts: charts.timeline, ...(bounded === undefined ? {} : { lead: bounded }) },
     ...(scenario.expect.length === 0 ? [] : [{ title: 'Promises', body: promisesOf(scenario, verdict) }]),
     ...(Object.keys(verdict.faultHits).length + tables.faults.length === 0 ? [] : [{ title: 'Faults', body: faultsOf(tables, verdict) }]),
-    ...tables.listings.map(({ title, table }) => ({ title, body: listingOf(table) })),
+    ...tables.listings.map(({ title, lead, table }) => ({ title, lead, body: listingOf(table) })),
     { title: 'Rounds', charts: charts.rounds },
     ...tables.nodeMetrics.map((metrics) => {
       const { noun } = metrics.definition;

@@ -160,7 +160,7 @@ function numberIn(data: ValueMap, field: string): number | undefined {
 }
 
 export const roundReport: ReportDefinition = {
-  facts: { section: 'training', keys: ['dataset', 'model', 'rounds', 'aggregate'] },
+  facts: { section: 'training', keys: ['dataset', 'model', 'rounds', 'strategy', 'preAggregate', 'aggregate'] },
   charts: [
     {
       name: 'attendance', title: 'Attendance', data: 'attendance', measure: 'attendance',
@@ -177,7 +177,7 @@ export const roundReport: ReportDefinition = {
     },
   ],
   read: () => new Rounds(),
-  listings: [{ name: 'failed-tasks', title: 'Failed tasks' }],
+  listings: [{ title: 'Failed tasks', lead: 'Computations that gave no result, by their reason.', data: 'failed-tasks' }],
   nodeMetrics: {
     noun: 'client', kind: 'client-trained', roundField: 'round', setting: 'training.clientMetrics=true',
     shown: [

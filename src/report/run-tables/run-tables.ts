@@ -18,7 +18,7 @@ import { NodeLives, shownNodes } from './node-lives.ts';
 import { nodeMetricsReaders } from './node-metrics.ts';
 import type { NodeMetrics } from './node-metrics.ts';
 import { ObservationCounts } from './observation-counts.ts';
-import { readRun } from './reading.ts';
+import { isMap, readRun } from './reading.ts';
 import type { StoredScenario } from './stored-scenario.ts';
 import { timelineTable } from './timeline.ts';
 import { Traffic } from './traffic.ts';
@@ -34,7 +34,7 @@ export interface RunTables {
   /** The charts of the known systems. */
   readonly ofSystems: readonly SystemChart[];
   /** The tables of the known systems that are shown as text, where they have rows. */
-  readonly listings: readonly { readonly title: string; readonly table: Table }[];
+  readonly listings: readonly { readonly title: string; readonly lead: string; readonly table: Table }[];
   /** Of the systems whose nodes recorded any. */
   readonly nodeMetrics: readonly NodeMetrics[];
   readonly trafficByTime: Table;
@@ -95,7 +95,8 @@ export function runTablesOf({ verdict, scenario, trace, observations }: RunSourc
     ofSystems: read.flatMap(({ charts, tables }) =>
       charts.map((chart) => ({ chart, table: present(tables[chart.name], `the table of the chart ${chart.name}`) }))),
     listings: read.flatMap(({ listings = [], tables }) =>
-      listings.map(({ name, title }) => ({ title, table: present(tables[name], name) })).filter(({ table }) => table.rows.length > 0)),
+      listings.map(({ data, ...words }) => ({ ...words, table: present(tables[data], data) }))
+        .filter(({ table }) => table.rows.length > 0)),
     nodeMetrics: nodeMetrics.filter(({ fields }) => fields.length > 0),
     trafficByTime: traffic.byTime(),
     trafficByKind: traffic.byKind(),
@@ -113,8 +114,15 @@ export function runTablesOf({ verdict, scenario, trace, observations }: RunSourc
 function factsIn({ sections }: StoredScenario, facts: ReportDefinition['facts']): RunTables['facts'] {
   const section = facts === undefined ? undefined : sections[facts.section];
   if (facts === undefined || section === undefined) return [];
-  const shown = facts.keys.filter((key) => ['string', 'number'].includes(typeof section[key]));
-  return [{ name: facts.section, value: shown.map((key) => `${key} ${String(section[key])}`).join(', '), form: 'long' }];
+  const shown = facts.keys.filter((key) => factText(section[key]) !== '');
+  return [{ name: facts.section, value: shown.map((key) => `${key} ${factText(section[key])}`).join(', '), form: 'long' }];
+}
+
+/** A value with options is shown by its name. */
+function factText(value: unknown): string {
+  if (Array.isArray(value)) return value.map(factText).join(' + ');
+  if (isMap(value)) return factText(value['name']);
+  return typeof value === 'string' || typeof value === 'number' ? String(value) : '';
 }
 
 function rejectedTable({ rejected }: VerdictFile): Table {
