@@ -25,6 +25,10 @@ import {
 } from './worker/actions.ts';
 import { firstContext, shardKey, storedShardOf, workerSection } from './worker/context.ts';
 import type { WorkerContext, WorkerEvent } from './worker/context.ts';
+import {
+  evaluate, givesMore, hasModelToEvaluate, hasStateToSave, isEvaluation, isSaveOfRound, releaseUpdate, restoreTrained, saveTrained,
+  takeEvaluation, takeTrained,
+} from './worker/training.ts';
 
 const raiseHeld = raise<WorkerContext, WorkerEvent>(() => ({ type: 'ShardHeld' }));
 const raiseLeaving = raise<WorkerContext, WorkerEvent>(() => ({ type: 'Leaving' }));
@@ -54,7 +58,10 @@ const givenShare = [
 const joining = {
   restoring: {
     on: {
-      restored: [{ guard: 'hasShard', target: 'joining', actions: 'takeRecords' }, { target: 'seeking' }],
+      restored: [
+        { guard: 'hasShard', target: 'joining', actions: ['takeRecords', 'restoreTrained'] },
+        { target: 'seeking', actions: 'restoreTrained' },
+      ],
     },
   },
   seeking: {
@@ -124,7 +131,7 @@ const submittingAgain = [
 const working = {
   resting: {
     on: {
-      RoundOpened: openings,
+      RoundOpened: [{ guard: 'reopensSavedRound', target: 'submitting', actions: ['takeRound', 'releaseUpdate'] }, ...openings],
       JoinAccepted: acceptedAgain,
       Redirected: redirected,
       JoinInvited: invitedAgain,
@@ -134,7 +141,10 @@ const working = {
     entry: 'train',
     on: {
       ...whileInRound,
-      computed: { guard: 'isTrainingOfRound', target: 'submitting', actions: 'takeUpdate' },
+      computed: [
+        { guard: 'gaveMoreThanUpdate', target: 'trained', actions: 'takeTrained' },
+        { guard: 'isTrainingOfRound', target: 'submitting', actions: 'takeUpdate' },
+      ],
       computeFailed: [
         { guard: 'mayTrainAgain', target: 'recovering', actions: 'recordFailure' },
         { guard: 'isTrainingOfRound', target: 'resting', actions: ['recordFailure', 'giveUpRound'] },
@@ -143,6 +153,30 @@ const working = {
   },
   /** Its device failed, and not the training: the round may still need the update. */
   recovering: { on: whileInRound, after: { tryAgain: { target: 'training' } } },
+  trained: {
+    always: [
+      { guard: 'hasModelToEvaluate', target: 'evaluating' },
+      { guard: 'hasStateToSave', target: 'saving' },
+      { target: 'submitting', actions: 'releaseUpdate' },
+    ],
+  },
+  evaluating: {
+    entry: 'evaluate',
+    on: {
+      ...whileInRound,
+      computed: { guard: 'isEvaluation', target: 'trained', actions: 'takeEvaluation' },
+      computeFailed: { guard: 'isEvaluation', target: 'trained', actions: ['recordFailure', 'takeEvaluation'] },
+    },
+  },
+  saving: {
+    entry: 'saveTrained',
+    on: {
+      ...whileInRound,
+      saved: { guard: 'isSaveOfRound', target: 'submitting', actions: 'releaseUpdate' },
+      saveFailed: { guard: 'isSaveOfRound', target: 'savingDelayed' },
+    },
+  },
+  savingDelayed: { on: whileInRound, after: { tryAgain: { target: 'saving' } } },
   submitting: {
     entry: 'submit',
     on: {
@@ -163,6 +197,9 @@ const heartbeatsUnheardMax = 5;
 const isAggregator = rememberedByText(limits.nodesMax, (node: NodeId): boolean => parseNodeId(node)?.role === 'aggregator');
 
 type Step = { readonly context: WorkerContext; readonly event: WorkerEvent };
+
+/** 0 where no aggregator opens one. */
+const roundOpenedBy = ({ event }: Step): number => (event.type === 'RoundOpened' && isAggregator(event.from) ? event.message.round : 0);
 
 const repeatsRound = ({ context, event }: Step): boolean =>
   event.type === 'RoundOpened' && isAggregator(event.from) && event.message.round === context.round;
@@ -199,8 +236,9 @@ function workerSetup() {
       // Every fourth try asks the bootstraps again, in case the aggregator is another one by now.
       shouldLookElsewhere: ({ context }) => context.attempt % 4 === 0,
       isShard: ({ event }) => (event.type === 'saved' || event.type === 'saveFailed') && event.key === shardKey,
-      opensNewRound: ({ context, event }) =>
-        event.type === 'RoundOpened' && isAggregator(event.from) && event.message.round > context.round,
+      // After a restart only its disk knows which rounds it has trained in.
+      opensNewRound: (step) => roundOpenedBy(step) > Math.max(step.context.round, step.context.trained?.round ?? 0),
+      reopensSavedRound: (step) => step.context.round === 0 && roundOpenedBy(step) === step.context.trained?.round,
       repeatsRound,
       // Its aggregator may only not know yet that the update is on its way.
       repeatsAnswered: ({ context, event }) =>
@@ -208,6 +246,8 @@ function workerSetup() {
       isUnheard: ({ context }) => context.unheard >= heartbeatsUnheardMax,
       isWondering: ({ context }) => context.wondering,
       isTrainingOfRound,
+      gaveMoreThanUpdate: (step) => givesMore(step) && isTrainingOfRound(step),
+      hasModelToEvaluate, isEvaluation, hasStateToSave, isSaveOfRound,
       mayTrainAgain: ({ context, event }) =>
         isTrainingOfRound({ context, event }) && event.type === 'computeFailed' && event.reason === deviceFailed,
       isReceiptOfRound,
@@ -227,7 +267,7 @@ function workerSetup() {
     actions: {
       takeRecords, seek, chooseAggregator, askToJoin, takeShare, saveShard, confirm, confirmAgain, avoidAggregator, turnTo, tryAnew,
       askWhoServes, askAnother, beat, takeRound, takeServer, train, takeUpdate, recordFailure, giveUpRound, submit, noteLostUpdate,
-      noteReceipt, sayGoodbye, refuseStale,
+      noteReceipt, sayGoodbye, refuseStale, restoreTrained, takeTrained, evaluate, takeEvaluation, saveTrained, releaseUpdate,
     },
   });
 }

@@ -160,3 +160,9 @@ export function applySum(weights: Float32Array, { sums, samples }: PartialSum): 
   for (let index = 0; index < merged.length; index += 1) merged[index] = weights[index]! + sums[index]! / divisor;
   return merged;
 }
+
+/** The mean update of a sum of at least one update. */
+export function meanOf({ sums, samples }: PartialSum): Float64Array {
+  assert(samples > 0, 'a merge holds at least one update');
+  return sums.map((sum) => sum / (scale * samples));
+}

@@ -12,15 +12,20 @@ import { TaskRefused } from '../../kernel/tasks.ts';
 import type { TaskContext } from '../../kernel/tasks.ts';
 import { fingerprintOf } from '../merging/fingerprint.ts';
 import { bytesOfFloats } from '../floats.ts';
-import { addSums, applySum, faultOfDelta, requireMergeable, sumUpdates, UpdateRefused } from '../merging/merge.ts';
+import { addSums, applySum, faultOfDelta, meanOf, requireMergeable, sumUpdates, UpdateRefused } from '../merging/merge.ts';
 import type { DeltaFault, PartialSum, WeightedUpdate } from '../merging/merge.ts';
 import { parameterCount } from '../models/models.ts';
 import type { Model } from '../models/models.ts';
-import { aggregateUpdates, aggregationWork, refusalOf } from '../rules/aggregation-rule.ts';
+import { refusalOf } from '../rules/aggregation-rule.ts';
 import type { RobustRule } from '../rules/aggregation-rule.ts';
+import { trimmedMean } from '../rules/trimmed-mean.ts';
+import { aggregateByRule, workOfRule } from './rule-merging.ts';
+import { lastAggregateOf, stepServer } from './server-step.ts';
+import type { NextModel, StepInput } from './server-step.ts';
 import { readSum, readVector, writeSum } from './task-blobs.ts';
 import { defineLearningTask } from './task-definition.ts';
 import { ApplySumInput, MergeInput, MergeSumsInput, UpdatesInput } from './task-inputs.ts';
+import { readJoined } from './vector-blobs.ts';
 
 /** An update as it stands in an input. */
 interface NamedUpdate {
@@ -41,13 +46,26 @@ const operations = {
   fingerprint: 50,
   /** Divide and add. */
   apply: 2,
+  /** Renew and use one vector of a strategy's state. */
+  state: 5,
 } as const;
 
+type Shape = Pick<StepInput, 'model' | 'strategy'>;
+
+/** The numbers in an update, and in a sum of updates. */
+const lengthOf = ({ model, strategy }: Shape): number => parameterCount(model) * (strategy?.updateVectors ?? 1);
+
+/** A sum has no tensors: it is read as one flat vector. */
+const flat = (shape: Shape): Model => ({ name: 'bowl', dimensions: lengthOf(shape) });
+
+const workOfStep = ({ model, strategy }: Shape): number =>
+  parameterCount(model) * (operations.apply + operations.state * (strategy?.stateVectors ?? 0));
+
 /** The updates of an input, read, in id order. */
-function readUpdates(model: Model, updates: readonly NamedUpdate[], context: TaskContext): WeightedUpdate[] {
+function readUpdates({ model, strategy, updates }: Shape & { updates: readonly NamedUpdate[] }, context: TaskContext): WeightedUpdate[] {
   const ordered = [...updates].sort((a, b) => compareNodeIds(a.worker, b.worker));
   return ordered.map(({ update, samples, worker }) => {
-    return { worker, samples, delta: readVector(model, update, `update of ${worker}`, context) };
+    return { worker, samples, delta: readJoined(model, update, strategy?.updateVectors ?? 1, `update of ${worker}`, context) };
   });
 }
 
@@ -76,32 +94,48 @@ function sumOfFit(updates: WeightedUpdate[], dimensions: number): ReturnType<typ
   }
 }
 
-/** weights + aggregate of the updates, in float32. Throws `UpdateRefused` for an unfit one. */
-function applyRule(
-  rule: RobustRule, weights: Float32Array, updates: readonly WeightedUpdate[], before: Float32Array | undefined,
-): Float32Array {
-  for (const update of updates) requireMergeable(update);
-  const lastAggregate = before === undefined ? undefined : weights.map((weight, index) => weight - before[index]!);
-  const aggregate = aggregateUpdates(rule, updates.map(({ delta }) => delta), lastAggregate);
-  return weights.map((weight, index) => weight + aggregate[index]!);
+/** The model after the mean update of a sum. */
+function applyMean(input: StepInput, sum: PartialSum, context: TaskContext): NextModel {
+  if (input.strategy !== undefined) return stepServer(input.strategy, input, meanOf(sum), sum.samples, context);
+  return { weights: context.write(bytesOfFloats(applySum(readVector(input.model, input.weights, 'weights', context), sum))) };
+}
+
+/** The model after what a rule makes of the updates. Throws `UpdateRefused` for an unfit one. */
+function applyRule(rule: RobustRule, input: typeof MergeInput.Type, updates: readonly WeightedUpdate[], context: TaskContext): NextModel {
+  const { model, strategy } = input;
+  const weights = readVector(model, input.weights, 'weights', context);
+  if (strategy === undefined) {
+    const change = aggregateByRule(rule, input, updates, context);
+    return { weights: context.write(bytesOfFloats(weights.map((weight, index) => weight + change[index]!))) };
+  }
+  const aggregate = new Float64Array(lengthOf(input));
+  const changes = updates.map((update) => ({ ...update, delta: update.delta.subarray(0, weights.length) }));
+  const ruleInput = { ...input, before: null, lastAggregate: lastAggregateOf(strategy, input, context) };
+  aggregate.set(aggregateByRule(rule, ruleInput, changes, context));
+  if (strategy.updateVectors === 2) {
+    // A rule's radius or trusted update fits changes of weights only. The trimmed mean holds for vectors of any meaning.
+    for (const update of updates) requireMergeable(update);
+    const trimmed = Math.min(rule.byzantine, Math.floor((updates.length - 1) / 2));
+    aggregate.set(trimmedMean(updates.map(({ delta }) => delta.subarray(weights.length)), trimmed), weights.length);
+  }
+  return stepServer(strategy, input, aggregate, updates.reduce((sum, { samples }) => sum + samples, 0), context);
 }
 
 export const mergeTask = defineLearningTask({
   name: 'merge',
   version: 2,
   input: MergeInput,
-  work({ model, updates, rule }) {
-    const each = rule.name === 'mean' ? operations.add * updates.length : aggregationWork(rule, updates.length);
-    return parameterCount(model) * (each + operations.apply);
+  work(input) {
+    const { rule, updates: { length: count } } = input;
+    return workOfStep(input) + (rule.name === 'mean' ? lengthOf(input) * operations.add * count : workOfRule(rule, input, count));
   },
-  run({ model, weights, before, updates, rule }, context) {
-    const refusal = refusalOf(rule, updates.length);
+  run(input, context) {
+    const { rule } = input;
+    const refusal = refusalOf(rule, input.updates.length);
     if (refusal !== undefined) throw new TaskRefused(refusal);
-    const current = readVector(model, weights, 'weights', context);
-    const deltas = readUpdates(model, updates, context);
-    if (rule.name === 'mean') return { weights: context.write(bytesOfFloats(applySum(current, sumUpdates(deltas, current.length)))) };
-    const earlier = before === null ? undefined : readVector(model, before, 'weights before', context);
-    return { weights: context.write(bytesOfFloats(applyRule(rule, current, deltas, earlier))) };
+    const updates = readUpdates(input, context);
+    if (rule.name === 'mean') return applyMean(input, sumUpdates(updates, lengthOf(input)), context);
+    return applyRule(rule, input, updates, context);
   },
 });
 
@@ -109,15 +143,15 @@ export const sumUpdatesTask = defineLearningTask({
   name: 'sum-updates',
   version: 1,
   input: UpdatesInput,
-  work({ model, updates }) {
+  work(input) {
     const eachUpdate = operations.inspect + operations.add;
-    return parameterCount(model) * (eachUpdate * updates.length + operations.pack + operations.fingerprint);
+    return lengthOf(input) * (eachUpdate * input.updates.length + operations.pack + operations.fingerprint);
   },
-  run({ model, seed, round, updates }, context) {
-    const { fit, refused, sum } = sumOfFit(readUpdates(model, updates, context), parameterCount(model));
+  run(input, context) {
+    const { fit, refused, sum } = sumOfFit(readUpdates(input, context), lengthOf(input));
     const counted = fit.map(({ worker }) => worker);
     if (fit.length === 0) return { sum: null, samples: 0, fingerprint: 0, counted, refused };
-    const fingerprint = fingerprintOf(sum.sums, seed, round);
+    const fingerprint = fingerprintOf(sum.sums, input.seed, input.round);
     return { sum: writeSum(sum, context), samples: sum.samples, fingerprint, counted, refused };
   },
 });
@@ -126,9 +160,9 @@ export const inspectUpdatesTask = defineLearningTask({
   name: 'inspect-updates',
   version: 1,
   input: UpdatesInput,
-  work: ({ model, updates }) => operations.inspect * parameterCount(model) * updates.length,
-  run({ model, updates }, context) {
-    const { fit, refused } = inspectUpdates(readUpdates(model, updates, context));
+  work: (input) => operations.inspect * lengthOf(input) * input.updates.length,
+  run(input, context) {
+    const { fit, refused } = inspectUpdates(readUpdates(input, context));
     return { counted: fit.map(({ worker }) => worker), refused };
   },
 });
@@ -137,20 +171,19 @@ export const mergeSumsTask = defineLearningTask({
   name: 'merge-sums',
   version: 1,
   input: MergeSumsInput,
-  work({ model, parts }) {
-    const { pack, fingerprint, apply } = operations;
-    return parameterCount(model) * ((pack + 1) * parts.length + pack + fingerprint + apply); // 1 is an addition.
+  work(input) {
+    const { pack, fingerprint } = operations;
+    return lengthOf(input) * ((pack + 1) * input.parts.length + pack + fingerprint) + workOfStep(input); // 1 is an addition.
   },
-  run({ model, weights, seed, round, parts }, context) {
-    const before = readVector(model, weights, 'weights', context);
-    const total = parts
-      .map(({ member, sum, samples }) => readSum(model, sum, samples, `sum of ${member}`, context))
+  run(input, context) {
+    const total = input.parts
+      .map(({ member, sum, samples }) => readSum(flat(input), sum, samples, `sum of ${member}`, context))
       .reduce(addSums);
     return {
-      weights: context.write(bytesOfFloats(applySum(before, total))),
+      ...applyMean(input, total, context),
       total: writeSum(total, context),
       samples: total.samples,
-      fingerprint: fingerprintOf(total.sums, seed, round),
+      fingerprint: fingerprintOf(total.sums, input.seed, input.round),
     };
   },
 });
@@ -159,13 +192,12 @@ export const applySumTask = defineLearningTask({
   name: 'apply-sum',
   version: 1,
   input: ApplySumInput,
-  work: ({ model }) => parameterCount(model) * (operations.pack + operations.fingerprint + operations.apply),
-  run({ model, weights, seed, round, total, samples }, context) {
-    const before = readVector(model, weights, 'weights', context);
-    const sum = readSum(model, total, samples, 'total', context);
+  work: (input) => lengthOf(input) * (operations.pack + operations.fingerprint) + workOfStep(input),
+  run(input, context) {
+    const sum = readSum(flat(input), input.total, input.samples, 'total', context);
     return {
-      weights: context.write(bytesOfFloats(applySum(before, sum))),
-      fingerprint: fingerprintOf(sum.sums, seed, round),
+      ...applyMean(input, sum, context),
+      fingerprint: fingerprintOf(sum.sums, input.seed, input.round),
     };
   },
 });

@@ -11,6 +11,8 @@ import { limits } from '../../kernel/limits.ts';
 import { mergedSamplesMax } from '../merging/merge.ts';
 import { Model } from '../models/models.ts';
 import { AggregationRule } from '../rules/aggregation-rule.ts';
+import { Strategy } from '../strategies/strategy.ts';
+import { optimizerNames } from '../training/optimizer.ts';
 
 export const integer = (minimum: number, maximum: number) => Schema.Int.check(Schema.isBetween({ minimum, maximum }));
 const number = (minimum: number, maximum: number) => Schema.Finite.check(Schema.isBetween({ minimum, maximum }));
@@ -31,7 +33,7 @@ export const FirstWeightsInput = Schema.Struct({
   start: Schema.NullOr(Blob).pipe(Schema.withDecodingDefaultKey(Exit.succeed(null))),
 });
 
-/** `learning/train`: gives `{ update, samples, loss }`. */
+/** `learning/train`: gives a `TrainResult` (local-training.ts). */
 export const TrainInput = Schema.Struct({
   model: Model,
   weights: Blob,
@@ -46,7 +48,26 @@ export const TrainInput = Schema.Struct({
   momentum: number(0, 1),
   /** Flipped labels are an attack: see attacks/flipped-labels.ts. */
   labels: Schema.optionalKey(Schema.Literals(['given', 'flipped'])),
+  optimizer: Schema.optionalKey(Schema.Literals(optimizerNames)),
+  weightDecay: Schema.optionalKey(number(0, 1_000)),
+  strategy: Schema.optionalKey(Strategy),
+  /** What the strategy's server sent with the model. */
+  broadcast: Schema.optionalKey(Blob),
+  /** What this worker's last training gave under the same name. */
+  kept: Schema.optionalKey(Schema.Struct({ state: Schema.optionalKey(Blob), personal: Schema.optionalKey(Blob) })),
+  /** The share of the shard that is not trained on. */
+  heldOut: Schema.optionalKey(number(0, 1)),
+  /** Asks for the figures of the training, or also for the worker's own model. */
+  measure: Schema.optionalKey(Schema.Literals(['training', 'models'])),
 });
+
+/** With these, a task that makes a model takes the strategy's step, and also gives its `state` and `broadcast`, if it has them. */
+const serverFields = {
+  strategy: Schema.optionalKey(Strategy),
+  serverRate: Schema.optionalKey(Schema.Finite),
+  /** Null before the first step. */
+  state: Schema.optionalKey(Schema.NullOr(Blob)),
+} as const;
 
 /** Updates of one round, each of one worker; their order cannot matter. */
 const Updates = Schema.Array(
@@ -55,6 +76,7 @@ const Updates = Schema.Array(
 
 /** `learning/merge`: gives `{ weights }`. It is refused if any update is unfit, or if the rule cannot serve so few. */
 export const MergeInput = Schema.Struct({
+  ...serverFields,
   model: Model,
   weights: Blob,
   /** The model before `weights`, from which centered clipping learns the aggregate before; null in the first round. */
@@ -62,6 +84,7 @@ export const MergeInput = Schema.Struct({
   updates: Updates,
   /** Only the mean looks at samples. */
   rule: AggregationRule,
+  round: Schema.optionalKey(Round),
 });
 
 /**
@@ -69,10 +92,11 @@ export const MergeInput = Schema.Struct({
  * sum (see packed-sums.ts) of the counted updates, or null if there are none.
  * `learning/inspect-updates`: gives `{ counted, refused }`.
  */
-export const UpdatesInput = Schema.Struct({ model: Model, seed: Seed, round: Round, updates: Updates });
+export const UpdatesInput = Schema.Struct({ model: Model, seed: Seed, round: Round, updates: Updates, strategy: serverFields.strategy });
 
 /** `learning/merge-sums`: gives `{ weights, total, samples, fingerprint }`. The order of the parts cannot matter. */
 export const MergeSumsInput = Schema.Struct({
+  ...serverFields,
   model: Model,
   weights: Blob,
   seed: Seed,
@@ -84,6 +108,7 @@ export const MergeSumsInput = Schema.Struct({
 
 /** `learning/apply-sum`: gives `{ weights, fingerprint }`. */
 export const ApplySumInput = Schema.Struct({
+  ...serverFields,
   model: Model,
   weights: Blob,
   seed: Seed,

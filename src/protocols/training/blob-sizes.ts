@@ -7,8 +7,10 @@ import { packedSumBytesMax } from '../../ml/merging/packed-sums.ts';
 import { parameterCount } from '../../ml/models/models.ts';
 import type { LargestBlob } from '../define.ts';
 import type { LearningOptions } from './learning.ts';
+import { vectorsOfUpdate } from './strategy.ts';
+import type { StrategyOptions } from './strategy.ts';
 
-type Learned = Pick<LearningOptions, 'model' | 'train'>;
+type Learned = Pick<LearningOptions, 'model' | 'train'> & StrategyOptions;
 
 /** A role may speak of rounds without knowing of a training. */
 const boundBy = (bytesOf: (learned: Learned) => number): LargestBlob => (config: ValueMap) => {
@@ -16,11 +18,16 @@ const boundBy = (bytesOf: (learned: Learned) => number): LargestBlob => (config:
   return learned === undefined ? limits.blobBytesMax : Math.min(limits.blobBytesMax, bytesOf(learned));
 };
 
+const numbersOfUpdate = (learned: Learned): number => vectorsOfUpdate(learned) * parameterCount(learned.model);
+
 /** A model, or an update of one. */
-export const largestModel = boundBy(({ model }) => 4 * parameterCount(model));
+export const largestModel = boundBy((learned) => 4 * numbersOfUpdate(learned));
+
+/** What a strategy keeps beside the model, or the part of it that workers get. */
+export const largestState = boundBy(({ model, strategy }) => 4 * parameterCount(model) * (strategy?.stateVectors ?? 0));
 
 /** A share of the training set: all of it, where one worker has everything. */
 export const largestShard = boundBy(({ train }) => train?.bytes ?? 0);
 
 /** A sum of updates, which is longer than a model. */
-export const largestSum = boundBy(({ model }) => packedSumBytesMax(parameterCount(model)));
+export const largestSum = boundBy((learned) => packedSumBytesMax(numbersOfUpdate(learned)));

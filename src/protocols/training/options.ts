@@ -8,6 +8,7 @@
 import * as Schema from 'effect/Schema';
 import type { BlobRef } from '../../kernel/blobs.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
+import { decodeDataset } from '../../ml/data/dataset.ts';
 import type { AggregationRule } from '../../ml/rules/aggregation-rule.ts';
 import { SectionRefused } from '../define.ts';
 import type { PrepareInput, SectionDefinition } from '../define.ts';
@@ -17,6 +18,8 @@ import { aggregationAdvice, aggregationWords, refuseUnservable, ruleOf } from '.
 import { learningAdvice, learningFiles, learningWords, notesOnData, prepareLearning, tableAdvice } from './learning.ts';
 import type { LearningOptions } from './learning.ts';
 import { quorumOf } from './rules.ts';
+import { prepareStrategy, strategyAdvice, StrategyFiles, strategyModules, strategyWords } from './strategy.ts';
+import type { StrategyOptions } from './strategy.ts';
 
 const integer = (minimum: number, maximum: number) => Schema.Int.check(Schema.isBetween({ minimum, maximum }));
 const number = (minimum: number, maximum: number) => Schema.Finite.check(Schema.isBetween({ minimum, maximum }));
@@ -33,7 +36,7 @@ const TrainingWords = Schema.Struct({
   localEpochs: withDefault(integer(1, 1_000), 2).annotateKey(about('Passes over its shard that a worker makes a round.')),
   batch: withDefault(integer(1, 65_536), 32).annotateKey(about('Samples of one step.')),
   momentum: withDefault(number(0, 1), 0.9).annotateKey(about('Momentum, reset each round.')),
-  clientMetrics: Schema.optionalKey(Schema.Boolean).annotateKey(about('Whether each worker records its loss and accuracy of each round.')),
+  ...strategyWords,
   heartbeatEvery: withDefault(DurationUsOrOff, '1s').annotateKey(about('How often a worker says that it lives.')),
   suspectAt: withDefault(Schema.Union([number(0.1, 1_000), Off]), 8)
     .annotateKey(about('How unlikely a silence must be, as the power of ten φ, before a node is not waited for.')),
@@ -61,7 +64,7 @@ export type Resumed = {
 };
 
 /** `config.training` of every role that speaks the protocol. */
-export type TrainingOptions = Omit<Words, keyof LearningOptions | 'aggregate'> & LearningOptions & {
+export type TrainingOptions = Omit<Words, keyof LearningOptions | 'aggregate' | 'strategy'> & LearningOptions & StrategyOptions & {
   readonly aggregate: AggregationRule;
   readonly resumed?: Resumed;
   readonly selection?: { readonly by: 'random' | 'oort' };
@@ -106,7 +109,15 @@ function refuseWhatCannotWork(words: Words, counts: PrepareInput['counts']): voi
 function prepareTraining(section: ValueMap, input: PrepareInput): ValueMap {
   const words = section as unknown as Words;
   refuseWhatCannotWork(words, input.counts);
-  return { ...section, aggregate: ruleOf(words), ...prepareLearning(words, input) };
+  const written = new Map<string, Uint8Array>();
+  const write = (bytes: Uint8Array): BlobRef => {
+    const ref = input.write(bytes);
+    written.set(ref.blob, bytes);
+    return ref;
+  };
+  const learning = { aggregate: ruleOf(words), ...prepareLearning(words, { ...input, write }) };
+  const samplesIn = (data: BlobRef): number => decodeDataset(written.get(data.blob)!, 'training set').labels.length;
+  return { ...section, ...learning, ...prepareStrategy(words, learning, input, samplesIn) };
 }
 
 export const trainingSection: SectionDefinition = {
@@ -115,10 +126,12 @@ export const trainingSection: SectionDefinition = {
   schema: TrainingWords,
   sizes: ['rounds'],
   files: (section) => learningFiles(section as unknown as Words),
+  topLevel: { strategies: StrategyFiles },
+  modules: (section) => strategyModules(section as unknown as Words),
   notesOnFiles: (section, input) => notesOnData(section as unknown as Words, input),
   prepare: prepareTraining,
   advise: (section, counts) => {
     const words = section as unknown as Words;
-    return [...learningAdvice(words), ...tableAdvice(words), ...aggregationAdvice(words, counts['worker'] ?? 0)];
+    return [...learningAdvice(words), ...tableAdvice(words), ...strategyAdvice(words), ...aggregationAdvice(words, counts['worker'] ?? 0)];
   },
 };

@@ -10,6 +10,7 @@ import type { Effects, IssuedCommand } from '../../define.ts';
 import { askForPeers } from '../presence.ts';
 import { shardKey, storedShardOf } from './context.ts';
 import type { StoredShard, WorkerContext, WorkerEvent } from './context.ts';
+import { selectionMetrics, trainingInput } from './training.ts';
 
 export const trainTask = 'learning/train';
 
@@ -117,22 +118,18 @@ function tellFailure(context: WorkerContext): { context: WorkerContext; commands
 /** A new round: what was computed for an earlier one is of no use any more. The aggregator that opens it serves this worker. */
 export const takeRound = act<WorkerContext, WorkerEvent>(({ event }) => {
   if (event.type !== 'RoundOpened') return {};
-  const { round, weights, witness } = event.message;
+  const { round, weights, witness, broadcast } = event.message;
   const aggregator = event.from;
-  return { context: { aggregator, witness, round, weights, update: null, failure: null, submitted: null, attempt: 0, ...afterAnAnswer } };
+  const opened = { aggregator, witness, round, weights, update: null, failure: null, submitted: null, attempt: 0, ...afterAnAnswer };
+  return { context: broadcast === undefined ? opened : { ...opened, broadcast } };
 });
 
 /** The round is known; another aggregator may serve this worker by now. */
 export const takeServer = act<WorkerContext, WorkerEvent>(({ event }) =>
   event.type === 'RoundOpened' ? { context: { aggregator: event.from, witness: event.message.witness, ...afterAnAnswer } } : {});
 
-export const train = act<WorkerContext, WorkerEvent>(({ context }) => {
-  const { options, weights, round, held, presence } = context;
-  const { model, seed, localEpochs, batch, rate, momentum } = options;
-  const shard = present(held, 'the shard of a worker that trains').shard;
-  const input = { model, weights, shard, seed, worker: presence.self, round, epochs: localEpochs, batch, rate, momentum };
-  return { commands: [compute(trainTask, `round-${round}`, input)] };
-});
+export const train = act<WorkerContext, WorkerEvent>(({ context }) =>
+  ({ commands: [compute(trainTask, `round-${context.round}`, trainingInput(context))] }));
 
 export const takeUpdate = act<WorkerContext, WorkerEvent>(({ context, event }) => {
   if (event.type !== 'computed') return {};
@@ -158,7 +155,7 @@ export const submit = act<WorkerContext, WorkerEvent>(({ context, event }) => {
   const { round, samples, witness, submitted } = context;
   const to = toAggregator(context);
   const update = present(context.update, 'the update to be sent');
-  const message = { kind: 'UpdateSubmitted', round, update, samples } as const;
+  const message = { kind: 'UpdateSubmitted', round, update, samples, ...selectionMetrics(context) } as const;
   const commands: IssuedCommand[] = [send(to, message)];
   if (witness !== null) commands.push(send(witness, { kind: 'UpdateClaimed', round, digest: update.blob, samples }));
   const transfer = sentNow(submitted?.to === to ? submitted : null, update.bytes, stampOf(event).mono);

@@ -4,20 +4,35 @@ import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { StartInput } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
+import type { Kept } from '../../../ml/tasks/local-training.ts';
 import type { SectionDefinition } from '../../../protocols/define.ts';
 import type { MembershipMessage } from '../../../protocols/membership/messages.ts';
 import { CountOrOff, withDefault } from '../../../protocols/quantities.ts';
 import type { TrainingMessage } from '../../../protocols/training/messages.ts';
 import { trainingOptionsOf } from '../../../protocols/training/options.ts';
 import type { TrainingOptions } from '../../../protocols/training/options.ts';
+import { resumedStateOf } from '../../../protocols/training/resumed.ts';
 import type { Pace, Transfer } from '../../../protocols/training/transfers.ts';
 import type { RoleEvent } from '../../define.ts';
 import { firstPresence } from '../presence.ts';
 import type { Leaving, WithPresence } from '../presence.ts';
 
-/** The one record of a worker: its share of the data, and who gave it. */
+/** The first record of a worker: its share of the data, and who gave it. */
 export const shardKey = 'shard';
 export type StoredShard = { readonly aggregator: NodeId; readonly shard: BlobRef | null; readonly samples: number };
+
+/** The second record, of a worker that has state of its own: what came of the last round that it trained in. */
+export const trainedKey = 'trained';
+export type TrainedRound = {
+  readonly round: number;
+  readonly update: BlobRef;
+  readonly samples: number;
+  readonly kept: Kept | null;
+  /** What `client-trained` is to say. */
+  readonly figures: Readonly<Record<string, number>>;
+  /** Models whose figures are still missing; none in a record. */
+  readonly toEvaluate: readonly { readonly name: string; readonly weights: BlobRef; readonly test: BlobRef | null }[];
+};
 
 export interface WorkerContext extends WithPresence {
   readonly options: TrainingOptions;
@@ -37,6 +52,12 @@ export interface WorkerContext extends WithPresence {
   /** The newest round that it was told of, and its model. */
   readonly round: number;
   readonly weights: BlobRef | null;
+  /** What the strategy's server sent with that model. */
+  readonly broadcast?: BlobRef;
+  /** Its strategy's state and its personal layers, on which the next training builds. */
+  readonly kept?: Kept | null;
+  /** Its last training, where that gave more than an update. */
+  readonly trained?: TrainedRound;
   /** Its update of that round, once it is computed. */
   readonly update: BlobRef | null;
   readonly samples: number;
@@ -60,8 +81,10 @@ export type ShardHeld = { readonly type: 'ShardHeld' };
 
 export function firstContext(input: StartInput): WorkerContext {
   const { leaveAfterRound } = input.config[workerSection.key] as { leaveAfterRound: number | null };
+  const presence = firstPresence(input);
+  const kept = resumedStateOf(input.config, presence.self) as Kept | undefined;
   return {
-    presence: firstPresence(input),
+    presence,
     options: trainingOptionsOf(input.config),
     leaveAfterRound,
     aggregator: null,
@@ -81,6 +104,7 @@ export function firstContext(input: StartInput): WorkerContext {
     wondering: false,
     answered: 0,
     heartbeats: 0,
+    ...(kept && { kept }),
   };
 }
 

@@ -1,0 +1,113 @@
+/**
+ * From a worker's training to its update, where more lies between them: it evaluates models on its own data, and saves its own state.
+ *
+ * The state is saved together with the update, before the update is sent. A worker that restarts in that round sends the same
+ * update again and does not train, so a round advances its state once.
+ */
+import { present } from '../../../kernel/assert.ts';
+import type { ValueMap } from '../../../kernel/codec.ts';
+import { hyperparametersOf } from '../../../ml/strategies/schedules.ts';
+import type { TrainResult } from '../../../ml/tasks/local-training.ts';
+import { selectionNeedsMetrics } from '../../../protocols/training/options.ts';
+import { act, compute, record, save } from '../../define.ts';
+import type { Effects } from '../../define.ts';
+import { trainedKey } from './context.ts';
+import type { TrainedRound, WorkerContext, WorkerEvent } from './context.ts';
+
+type Step = { readonly context: WorkerContext; readonly event: WorkerEvent };
+
+const evaluateTask = 'learning/evaluate';
+
+/** The input of `learning/train` for the present round. */
+export function trainingInput({ options, weights, round, held, presence, kept, broadcast }: WorkerContext): ValueMap {
+  const { model, seed, strategy, clientTest } = options;
+  const shard = present(held, 'the shard of a worker that trains').shard;
+  const measure = options.clientMetrics === true ? 'models' : selectionNeedsMetrics(options) && 'training';
+  return {
+    model, weights, shard, seed, worker: presence.self, round,
+    ...hyperparametersOf(options, round),
+    ...(strategy && { strategy, ...(kept && { kept }), ...(broadcast && { broadcast }) }),
+    ...(clientTest !== undefined && { heldOut: clientTest }),
+    ...(measure && { measure }),
+  };
+}
+
+/** Whether a training gave more than an update. */
+export function givesMore({ event }: Step): boolean {
+  const { kept, metrics } = (event.type === 'computed' ? event.result : {}) as Partial<TrainResult>;
+  return kept !== undefined || metrics !== undefined;
+}
+
+const finite = (figures: Readonly<Record<string, number>>): Record<string, number> =>
+  Object.fromEntries(Object.entries(figures).filter(([, figure]) => Number.isFinite(figure)));
+
+const trainedOf = ({ trained }: WorkerContext): TrainedRound => present(trained, 'the result of a training');
+
+export const takeTrained = act<WorkerContext, WorkerEvent>(({ context: { options, round, weights }, event }) => {
+  if (event.type !== 'computed') return {};
+  const { update, samples, loss, kept = null, metrics, own } = event.result as unknown as TrainResult;
+  const shared = present(weights, 'the model of the round');
+  const toEvaluate = own === undefined ? [] : [{ name: 'shared', weights: shared, test: own.test }, { name: 'personal', ...own }];
+  const figures = finite({ rate: hyperparametersOf(options, round).rate, loss, ...metrics });
+  return { context: { trained: { round, update, samples: options.samplesEach ?? samples, kept, figures, toEvaluate } } };
+});
+
+// Evaluating.
+
+const evaluationKey = ({ round, toEvaluate }: TrainedRound): string => `${toEvaluate[0]?.name}-${round}`;
+
+export const hasModelToEvaluate = ({ context }: Step): boolean => trainedOf(context).toEvaluate.length > 0;
+
+export const isEvaluation = ({ context, event }: Step): boolean =>
+  (event.type === 'computed' || event.type === 'computeFailed') && event.key === evaluationKey(trainedOf(context));
+
+export const evaluate = act<WorkerContext, WorkerEvent>(({ context }) => {
+  const { model, seed } = context.options;
+  const { weights, test } = trainedOf(context).toEvaluate[0]!;
+  return { commands: [compute(evaluateTask, evaluationKey(trainedOf(context)), { model, weights, test, seed })] };
+});
+
+/** An evaluation that failed leaves its figures out: the round needs the update, and not them. */
+export const takeEvaluation = act<WorkerContext, WorkerEvent>(({ context, event }) => {
+  const trained = trainedOf(context);
+  const [evaluated, ...toEvaluate] = trained.toEvaluate;
+  if (event.type !== 'computed') return { context: { trained: { ...trained, toEvaluate } } };
+  const { loss, accuracy } = event.result as { readonly loss: number; readonly accuracy: number };
+  const figures = finite({ ...trained.figures, [`${evaluated!.name}Loss`]: loss, [`${evaluated!.name}Accuracy`]: accuracy });
+  return { context: { trained: { ...trained, toEvaluate, figures } } };
+});
+
+// Saving.
+
+export const hasStateToSave = ({ context }: Step): boolean => trainedOf(context).kept !== null;
+
+/** The disk may still be answering the save of an earlier round. */
+export const isSaveOfRound = ({ context, event }: Step): boolean =>
+  (event.type === 'saved' || event.type === 'saveFailed') && event.key === trainedKey && event.ticket === `round-${context.round}`;
+
+export const saveTrained = act<WorkerContext, WorkerEvent>(({ context }) =>
+  ({ commands: [save(trainedKey, trainedOf(context), `round-${context.round}`)] }));
+
+export const restoreTrained = act<WorkerContext, WorkerEvent>(({ event }) => {
+  const trained = event.type === 'restored' ? (event.records[trainedKey] as unknown as TrainedRound | undefined) : undefined;
+  return trained === undefined ? {} : { context: { trained, kept: trained.kept } };
+});
+
+/** The update may be sent, and the next training builds on the state that goes with it. */
+export const releaseUpdate = act<WorkerContext, WorkerEvent>(({ context }): Effects<WorkerContext> => {
+  const { round, update, samples, kept, figures } = trainedOf(context);
+  return {
+    context: { update, samples, kept, submitted: null, attempt: 0, redirects: 0 },
+    commands: [
+      ...(kept === null ? [] : [record('worker-state-kept', { round, kept })]),
+      ...(context.options.clientMetrics === true ? [record('client-trained', { round, samples, ...figures })] : []),
+      record('update-sent', { round, update: update.blob }),
+    ],
+  };
+});
+
+/** What goes with an update for the selection of workers. */
+export function selectionMetrics({ options, trained }: WorkerContext): { readonly metrics?: { readonly lossRms: number } } {
+  const lossRms = trained?.figures['lossRms'];
+  return lossRms !== undefined && selectionNeedsMetrics(options) ? { metrics: { lossRms } } : {};
+}

@@ -1,0 +1,102 @@
+/**
+ * What a strategy is: pure functions that run before and after a worker's training, and at the server's step.
+ *
+ * Every vector has one number for each parameter of the model. A function gets copies, which it may change. The built-in
+ * strategies (built-in.ts) and those of a user's file have this one form; docs/strategies.md is its manual.
+ */
+import type { optimizerNames } from '../training/optimizer.ts';
+
+export type Vector = Float32Array | Float64Array | readonly number[];
+
+/** A tensor of the model, with the place of its values in every vector. */
+export interface StrategyTensor {
+  readonly name: string;
+  readonly shape: readonly number[];
+  readonly offset: number;
+  readonly length: number;
+  /** Whether it belongs to a normalisation layer. */
+  readonly normalisation: boolean;
+  /** False for what has no gradient, such as running statistics. */
+  readonly trainable: boolean;
+}
+
+/** What every function of a strategy is told. */
+export interface StrategyInput<Option extends string = string, State extends string = string> {
+  /** From 1. */
+  readonly round: number;
+  readonly options: Readonly<Record<Option, number>>;
+  readonly tensors: readonly StrategyTensor[];
+  /** The model that the round began with; at a worker, with its personal layers. */
+  readonly weights: Float32Array;
+  /** The vectors that this side keeps from round to round; zeros at first. */
+  readonly state: Readonly<Record<State, Float32Array>>;
+  /** The learning rate of this side in this round, after its schedule. */
+  readonly rate: number;
+}
+
+export interface BeforeTraining<Option extends string = string, State extends string = string> extends StrategyInput<Option, State> {
+  readonly worker: string;
+  /** The vector of the server's state that the strategy broadcasts; zeros at first. */
+  readonly broadcast: Float32Array;
+}
+
+export interface AfterTraining<Option extends string = string, State extends string = string> extends BeforeTraining<Option, State> {
+  /** The trained weights minus `weights`. */
+  readonly update: Float32Array;
+  readonly steps: number;
+  readonly momentum: number;
+  readonly samples: number;
+  readonly loss: number;
+}
+
+export interface ServerStep<Option extends string = string, State extends string = string> extends StrategyInput<Option, State> {
+  /** What the aggregation rule made of the updates. */
+  readonly update: Float64Array;
+  /** The mean of the workers' reports; zeros where the strategy has none. */
+  readonly report: Float64Array;
+  /** The share of all training samples that the merged updates stand for, up to 1. */
+  readonly share: number;
+}
+
+/** Changes to the objective of a worker. */
+export interface LocalObjective {
+  /** μ of a term μ/2 · ‖w − weights‖² in the loss. */
+  readonly proximal?: number;
+  /** Added to every gradient. */
+  readonly correction?: Vector;
+}
+
+type NewState<State extends string> = { readonly state?: Readonly<Partial<Record<NoInfer<State>, Vector>>> };
+
+/** A number that a scenario may set: its default, alone or with bounds. */
+export type StrategyOption = number | { readonly default: number; readonly min?: number; readonly max?: number };
+
+/** Every part is optional: `{}` is FedAvg. */
+export interface StrategyDefinition<Option extends string = string, Server extends string = string, Worker extends string = string> {
+  readonly options?: Readonly<Record<Option, StrategyOption>>;
+  /** The default of `training.serverRate`; 1 where it is left out. */
+  readonly serverRate?: number;
+  /** Names of the vectors that the committee keeps with the model. */
+  readonly serverState?: readonly Server[];
+  /** The one of them that workers get with the model. */
+  readonly broadcast?: NoInfer<Server>;
+  /** Names of the vectors that each worker keeps on its disk. */
+  readonly workerState?: readonly Worker[];
+  /** Whether `afterTraining` gives a second vector, `report`, which travels with the update. */
+  readonly reports?: boolean;
+  /** The workers' optimiser, where the strategy works with only one. */
+  readonly optimizer?: (typeof optimizerNames)[number];
+  /** Whether each worker keeps this tensor to itself. */
+  personal?(tensor: StrategyTensor): boolean;
+  beforeTraining?(input: BeforeTraining<Option, Worker>): LocalObjective;
+  afterTraining?(input: AfterTraining<Option, Worker>): NewState<Worker> & { readonly update?: Vector; readonly report?: Vector };
+  /** Where it is left out, the next model is weights + rate · update. */
+  serverStep?(input: ServerStep<Option, Server>): NewState<Server> & { readonly weights: Vector };
+}
+
+/** Gives the functions of a strategy the types of its options and states. */
+export function defineStrategy<Option extends string = never, const Server extends string = never, const Worker extends string = never>(
+  definition: StrategyDefinition<Option, Server, Worker>,
+): StrategyDefinition<Option, Server, Worker> {
+  return definition;
+}

@@ -1,0 +1,59 @@
+/** The strategy of one training as data, as configurations and the inputs of tasks hold it. */
+import * as Schema from 'effect/Schema';
+import { moduleOf } from '../../kernel/modules.ts';
+import { TaskRefused } from '../../kernel/tasks.ts';
+import { tensorsOf } from '../models/models.ts';
+import type { Model } from '../models/models.ts';
+import { builtInStrategies } from './built-in.ts';
+import { definitionIn, stateVectorsMax } from './checks.ts';
+import type { StrategyDefinition, StrategyTensor } from './definition.ts';
+
+export const Strategy = Schema.Struct({
+  name: Schema.String,
+  /** The user's file that defines it; absent for a built-in one. */
+  module: Schema.optionalKey(Schema.String),
+  options: Schema.Record(Schema.String, Schema.Finite),
+  /** Vectors in an update: the change of the weights, and perhaps a report. */
+  updateVectors: Schema.Literals([1, 2]),
+  /** Vectors in the server's state: those of the definition and, under a robust rule, the last aggregate. */
+  stateVectors: Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: stateVectorsMax + 1 })),
+  /** Names of the tensors of which each worker has its own values. */
+  personal: Schema.Array(Schema.String),
+  /** Whether the shared model holds their average all the same. */
+  averagePersonal: Schema.Boolean,
+  /** The training samples of all workers. */
+  samples: Schema.Int.check(Schema.isGreaterThanOrEqualTo(1)),
+});
+export type Strategy = typeof Strategy.Type;
+
+export function definitionOf({ name, module }: Strategy): StrategyDefinition {
+  const definition = module === undefined ? builtInStrategies.get(name) : definitionIn(name, moduleOf(module));
+  if (definition === undefined) throw new TaskRefused(`there is no strategy ${name}`);
+  return definition;
+}
+
+/** The tensors of a model as a strategy sees them. */
+export function strategyTensorsOf(model: Model): readonly StrategyTensor[] {
+  return tensorsOf(model).map(({ name, shape, offset, length, normalisation = false, trainable = true }) =>
+    ({ name, shape: [...shape], offset, length, normalisation, trainable }));
+}
+
+export function personalTensorsOf({ personal }: Strategy, model: Model): readonly StrategyTensor[] {
+  return strategyTensorsOf(model).filter(({ name }) => personal.includes(name));
+}
+
+/** The tensors that a strategy does not steer: personal ones, and those without a gradient. */
+export function exemptTensorsOf({ personal }: Strategy, model: Model): readonly StrategyTensor[] {
+  return strategyTensorsOf(model).filter(({ name, trainable }) => !trainable || personal.includes(name));
+}
+
+/** Sets the values of some tensors to 0, in place. */
+export function clearTensors<Values extends Float32Array | Float64Array>(vector: Values, tensors: readonly StrategyTensor[]): Values {
+  for (const { offset, length } of tensors) vector.fill(0, offset, offset + length);
+  return vector;
+}
+
+/** Copies of the vectors of a state under their names. */
+export function namedState(names: readonly string[], vectors: readonly Float32Array[]): Record<string, Float32Array> {
+  return Object.fromEntries(names.map((name, place) => [name, vectors[place]!.slice()]));
+}

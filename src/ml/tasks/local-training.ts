@@ -1,0 +1,194 @@
+/**
+ * What `learning/train` does before and after the gradient steps: the worker's side of a strategy, personal layers, held-out data.
+ *
+ * Both halves are pure, and know nothing of what trains between them. So every strategy works with a trainer process too.
+ */
+import type { BlobRef } from '../../kernel/blobs.ts';
+import { childKey, seedKey } from '../../kernel/draws.ts';
+import { TaskRefused } from '../../kernel/tasks.ts';
+import type { TaskContext } from '../../kernel/tasks.ts';
+import { flipLabels } from '../attacks/flipped-labels.ts';
+import { encodeDataset, selectSamples } from '../data/dataset.ts';
+import type { Dataset } from '../data/dataset.ts';
+import { bytesOfFloats, floatsOfBytes } from '../floats.ts';
+import { coordinateMax, isMergeable } from '../merging/merge.ts';
+import { quadraticSamplesPerWorker } from '../models/quadratic.ts';
+import { Answer } from '../strategies/checks.ts';
+import type { BeforeTraining } from '../strategies/definition.ts';
+import type { Hyperparameters } from '../strategies/schedules.ts';
+import { clearTensors, definitionOf, exemptTensorsOf, namedState, personalTensorsOf, strategyTensorsOf } from '../strategies/strategy.ts';
+import type { Strategy } from '../strategies/strategy.ts';
+import { permutation, streamOf } from '../streams.ts';
+import type { TrainingResult } from '../training/training.ts';
+import { readDataset, readVector } from './task-blobs.ts';
+import type { TrainInput } from './task-inputs.ts';
+import { readVectors, writeVectors } from './vector-blobs.ts';
+
+type Input = typeof TrainInput.Type;
+type Objective = { readonly proximal?: number; readonly correction?: Float32Array };
+
+export interface BegunTraining {
+  /** Where training starts; they must not be changed. */
+  readonly weights: Float32Array;
+  /** What is trained on; null for the quadratic model. */
+  readonly data: Dataset | null;
+  readonly heldOut: Dataset | null;
+  /** What the update weighs: the whole shard. */
+  readonly samples: number;
+  readonly options: Hyperparameters & Objective & Pick<Input, 'seed' | 'worker' | 'round'>;
+}
+
+/** What a worker carries from one of its rounds to the next: the vectors of its strategy, and the values of its personal tensors. */
+export type Kept = NonNullable<Input['kept']>;
+
+/** The result of `learning/train`. */
+export type TrainResult = {
+  readonly update: BlobRef;
+  readonly samples: number;
+  readonly loss: number;
+  readonly kept?: Kept;
+  /** Where the input has `measure`. */
+  readonly metrics?: { readonly steps: number; readonly lossRms: number; readonly accuracy: number };
+  /** With `measure: 'models'`: the worker's own model, and the data to evaluate it on. */
+  readonly own?: { readonly weights: BlobRef; readonly test: BlobRef | null };
+};
+
+export function beginTraining(input: Input, context: TaskContext): BegunTraining {
+  const { model, strategy, seed, worker, round, epochs, batch, rate, momentum, optimizer, weightDecay } = input;
+  const shared = readVector(model, input.weights, 'weights', context);
+  const weights = strategy === undefined ? shared : personalised(strategy, input, shared, context);
+  const options = {
+    seed, worker, round, epochs, batch, rate, momentum,
+    ...(optimizer && { optimizer }),
+    ...(weightDecay !== undefined && { weightDecay }),
+    ...(strategy && objectiveOf(strategy, input, weights, context)),
+  };
+  return { weights, options, ...dataOf(input, context) };
+}
+
+function dataOf(input: Input, context: TaskContext): Pick<BegunTraining, 'data' | 'heldOut' | 'samples'> {
+  const { model, labels } = input;
+  if (model.name === 'bowl') {
+    if (labels === 'flipped') throw new TaskRefused('labels: the bowl has none that could be flipped');
+    return { data: null, heldOut: null, samples: quadraticSamplesPerWorker };
+  }
+  const given = readDataset(model, input.shard, 'shard', context);
+  const data = labels === 'flipped' ? flipLabels(given) : given;
+  const samples = data.labels.length;
+  const tested = input.heldOut ? Math.min(samples - 1, Math.max(1, Math.round(input.heldOut * samples))) : 0;
+  if (tested === 0) return { data, heldOut: null, samples };
+  const order = [...permutation(samples, streamOf(childKey(seedKey(input.seed, 0), 'held out')))];
+  return { data: selectSamples(data, order.slice(tested)), heldOut: selectSamples(data, order.slice(0, tested)), samples };
+}
+
+/** The shared model with the personal tensors that the worker kept. */
+function personalised(strategy: Strategy, { model, kept }: Input, shared: Float32Array, context: TaskContext): Float32Array {
+  if (kept?.personal === undefined || strategy.personal.length === 0) return shared;
+  const tensors = personalTensorsOf(strategy, model);
+  const expected = tensors.reduce((sum, { length }) => sum + 4 * length, 0);
+  if (kept.personal.bytes !== expected) {
+    throw new TaskRefused(`personal layers: ${kept.personal.bytes} bytes were kept, but ${strategy.personal.join(', ')} have ${expected}`);
+  }
+  const [weights, values] = [shared.slice(), floatsOfBytes(context.read(kept.personal))];
+  let first = 0;
+  for (const { offset, length } of tensors) {
+    weights.set(values.subarray(first, first + length), offset);
+    first += length;
+  }
+  return weights;
+}
+
+/** Copies of all that both functions of a worker are told. */
+function workerView(
+  strategy: Strategy, names: readonly string[], input: Input, weights: Float32Array, context: TaskContext,
+): BeforeTraining {
+  const { model, round, rate, worker, kept, broadcast = null } = input;
+  const state = names.length === 0 ? [] : readVectors(model, kept?.state ?? null, names.length, 'state of the worker', context);
+  return {
+    round, rate, worker,
+    options: { ...strategy.options },
+    tensors: strategyTensorsOf(model),
+    weights: weights.slice(),
+    state: namedState(names, state),
+    broadcast: readVectors(model, broadcast, 1, 'broadcast', context)[0]!.slice(),
+  };
+}
+
+function objectiveOf(strategy: Strategy, input: Input, weights: Float32Array, context: TaskContext): Objective {
+  const definition = definitionOf(strategy);
+  if (definition.beforeTraining === undefined) return {};
+  const view = workerView(strategy, definition.workerState ?? [], input, weights, context);
+  const answer = new Answer(`strategy ${strategy.name}: beforeTraining`, strategyTensorsOf(input.model), ['proximal', 'correction'], () =>
+    definition.beforeTraining!(view));
+  return {
+    ...(answer.has('proximal') && { proximal: answer.numberFromZero('proximal') }),
+    ...(answer.has('correction') && { correction: clearTensors(answer.vector('correction'), exemptTensorsOf(strategy, input.model)) }),
+  };
+}
+
+export function finishTraining(input: Input, begun: BegunTraining, trained: TrainingResult, context: TaskContext): TrainResult {
+  const { strategy, measure } = input;
+  const { loss, steps, accuracy, lossRms } = trained;
+  const sent = strategy === undefined
+    ? { update: context.write(bytesOfFloats(changeSince(begun.weights, trained.weights))) }
+    : updateByStrategy(strategy, input, begun, trained, context);
+  const result = { samples: begun.samples, loss, ...sent };
+  if (measure === undefined) return result;
+  const metrics = { steps, lossRms, accuracy };
+  // A shard of one sample has none to hold out, and training data must not pass for test data.
+  if (measure === 'training' || (input.heldOut && begun.heldOut === null)) return { ...result, metrics };
+  const test = begun.heldOut === null ? input.shard : context.write(encodeDataset(begun.heldOut));
+  return { ...result, metrics, own: { weights: writeVectors([trained.weights], context), test } };
+}
+
+/** after − before, in float32; refused where a merge would refuse it. */
+function changeSince(before: Float32Array, after: Float32Array): Float32Array {
+  const update = new Float32Array(after.length);
+  for (let index = 0; index < after.length; index += 1) {
+    const change = Math.fround(after[index]! - before[index]!);
+    if (!isMergeable(change)) {
+      throw new TaskRefused(`training diverged: coordinate ${index} of the update is ${change}; lower the learning rate`);
+    }
+    update[index] = change;
+  }
+  return update;
+}
+
+function updateByStrategy(
+  strategy: Strategy, input: Input, begun: BegunTraining, trained: TrainingResult, context: TaskContext,
+): Pick<TrainResult, 'update' | 'kept'> {
+  const personal = personalTensorsOf(strategy, input.model);
+  // The server adds the update to the shared values, from which a worker's personal ones have moved away.
+  const shared = readVector(input.model, input.weights, 'weights', context);
+  const after = trained.weights.slice();
+  if (!strategy.averagePersonal) for (const { offset, length } of personal) after.set(shared.subarray(offset, offset + length), offset);
+  const { sent, state } = afterTraining(strategy, input, begun, { ...trained, change: changeSince(shared, after) }, context);
+  const own = personal.map(({ offset, length }) => trained.weights.subarray(offset, offset + length));
+  if (!own.every((values) => values.every(Number.isFinite))) {
+    throw new TaskRefused('training diverged: personal layers hold numbers that are not finite; lower the learning rate');
+  }
+  const kept = {
+    ...(state.length > 0 && { state: writeVectors(state, context) }),
+    ...(own.length > 0 && { personal: writeVectors(own, context) }),
+  };
+  return { update: writeVectors(sent, context), ...(state.length + own.length > 0 && { kept }) };
+}
+
+function afterTraining(
+  strategy: Strategy, input: Input, begun: BegunTraining, { change, steps, loss }: TrainingResult & { change: Float32Array },
+  context: TaskContext,
+): { sent: Float32Array[]; state: Float32Array[] } {
+  const definition = definitionOf(strategy);
+  if (definition.afterTraining === undefined) return { sent: [change], state: [] };
+  const { workerState: names = [], reports = false } = definition;
+  const exempt = exemptTensorsOf(strategy, input.model);
+  const view = workerView(strategy, names, input, begun.weights, context);
+  const given = clearTensors(change.slice(), exempt);
+  const keys = reports ? ['update', 'report', 'state'] : ['update', 'state'];
+  const answer = new Answer(`strategy ${strategy.name}: afterTraining`, strategyTensorsOf(input.model), keys, () =>
+    definition.afterTraining!({ ...view, update: given, steps, loss, momentum: input.momentum, samples: begun.samples }));
+  const update = answer.vector('update', given, coordinateMax);
+  for (const { offset, length } of exempt) update.set(change.subarray(offset, offset + length), offset);
+  const sent = reports ? [update, clearTensors(answer.vector('report', undefined, coordinateMax), exempt)] : [update];
+  return { sent, state: answer.state(names, view.state) };
+}

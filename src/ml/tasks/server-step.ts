@@ -1,0 +1,72 @@
+/** The server's side of a strategy: from the aggregate of a round to the next model, state and broadcast. */
+import type { BlobRef } from '../../kernel/blobs.ts';
+import { TaskRefused } from '../../kernel/tasks.ts';
+import type { TaskContext } from '../../kernel/tasks.ts';
+import { bytesOfFloats } from '../floats.ts';
+import type { Model } from '../models/models.ts';
+import { Answer } from '../strategies/checks.ts';
+import type { ServerStep } from '../strategies/definition.ts';
+import { clearTensors, definitionOf, exemptTensorsOf, namedState, strategyTensorsOf } from '../strategies/strategy.ts';
+import type { Strategy } from '../strategies/strategy.ts';
+import { readVector } from './task-blobs.ts';
+import { readVectors, writeVectors } from './vector-blobs.ts';
+
+/** The fields of a merging task's input that the step reads. */
+export interface StepInput {
+  readonly model: Model;
+  readonly weights: BlobRef;
+  readonly strategy?: Strategy;
+  readonly round?: number;
+  readonly serverRate?: number;
+  readonly state?: BlobRef | null;
+}
+
+export type NextModel = { readonly weights: BlobRef; readonly state?: BlobRef; readonly broadcast?: BlobRef };
+
+const plainStep = ({ weights, update, rate }: ServerStep): { weights: Float32Array } =>
+  ({ weights: weights.map((weight, index) => weight + rate * update[index]!) });
+
+const readState = (strategy: Strategy, { model, state = null }: StepInput, context: TaskContext): Float32Array[] =>
+  readVectors(model, state, strategy.stateVectors, `state of strategy ${strategy.name}`, context);
+
+/** What a robust rule gave in the round before. Under a server optimiser the difference of two models does not tell. */
+export function lastAggregateOf(strategy: Strategy, input: StepInput, context: TaskContext): Float32Array | undefined {
+  return input.state ? readState(strategy, input, context).at(-1) : undefined;
+}
+
+/** `aggregate` is the merged update of so many samples, followed by the merged report if there is one. */
+export function stepServer(
+  strategy: Strategy, input: StepInput, aggregate: Float64Array, samples: number, context: TaskContext,
+): NextModel {
+  const { model, round = 1, serverRate: rate = 1 } = input;
+  const definition = definitionOf(strategy);
+  const { serverState: names = [], broadcast } = definition;
+  if (strategy.stateVectors < names.length) throw new TaskRefused(`strategy ${strategy.name} keeps ${names.length} vectors`);
+  const before = readVector(model, input.weights, 'weights', context);
+  const exempt = exemptTensorsOf(strategy, model);
+  const state = namedState(names, readState(strategy, input, context));
+  const step: ServerStep = {
+    round, rate, state,
+    options: { ...strategy.options },
+    tensors: strategyTensorsOf(model),
+    weights: before.slice(),
+    update: clearTensors(aggregate.slice(0, before.length), exempt),
+    report: strategy.updateVectors === 1 ? new Float64Array(before.length) : clearTensors(aggregate.slice(before.length), exempt),
+    share: Math.min(1, samples / strategy.samples),
+  };
+  const answer = new Answer(`strategy ${strategy.name}: serverStep`, strategyTensorsOf(model), ['weights', 'state'], () =>
+    (definition.serverStep ?? plainStep).call(definition, step));
+  const weights = answer.vector('weights');
+  // These are averaged or left alone: momentum on a running variance could make it negative.
+  for (const { name, offset, length } of exempt) {
+    const isAveraged = strategy.averagePersonal || !strategy.personal.includes(name);
+    for (let index = offset; index < offset + length; index += 1) weights[index] = before[index]! + (isAveraged ? aggregate[index]! : 0);
+  }
+  const kept = answer.state(names, state);
+  if (strategy.stateVectors > names.length) kept.push(new Float32Array(aggregate.subarray(0, before.length)));
+  return {
+    weights: context.write(bytesOfFloats(weights)),
+    ...(kept.length > 0 && { state: writeVectors(kept, context) }),
+    ...(broadcast !== undefined && { broadcast: context.write(bytesOfFloats(kept[names.indexOf(broadcast)]!)) }),
+  };
+}
