@@ -20,7 +20,8 @@ import { openNodeFolder } from '../../src/node/storage/open-node-folder.ts';
 import { orreryHere } from '../support/orrery-here.ts';
 import { storedProject } from '../support/stored-project.ts';
 
-const runs = ['runs/counting/1', 'runs/forgetting/1', 'runs/training/1', 'runs/live/1', 'runs/recreated'];
+/** `format-3` is a run with `draws: 2`, written by commit 9fa601f. */
+const runs = ['runs/counting/1', 'runs/forgetting/1', 'runs/training/1', 'runs/live/1', 'runs/recreated', 'format-3'];
 
 const verdictOf = (folder: string, run: string): VerdictFile =>
   JSON.parse(readFileSync(join(folder, run, 'verdict.json'), 'utf8')) as VerdictFile;

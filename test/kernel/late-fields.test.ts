@@ -26,6 +26,10 @@ describe('a late field', () => {
     expect(one!.bb).toBe(2);
   });
 
+  it('can be added anew to an object that had one', () => {
+    expect(addLate(addLate({}, ['a'], () => 1), ['a'], () => 2).a).toBe(2);
+  });
+
   it('may encode something itself while it is encoded', () => {
     const digits = () => [...encode({ inner: 'value' })].join(' ');
     const around = (late: { readonly digits: string }) => encode({ before: 1, late, behind: 'after' });

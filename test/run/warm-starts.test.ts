@@ -13,6 +13,7 @@ import { toYaml } from '../../src/scenario/write.ts';
 import { Chance } from '../../src/simulator/chance.ts';
 import { SimWorld } from '../../src/simulator/world.ts';
 import { problemsOf, resolved } from '../scenario/reading.ts';
+import { survivors } from '../support/garbage.ts';
 import { seedsFrom } from '../support/shipped-scenarios.ts';
 
 const registry = createRegistry(systems);
@@ -92,6 +93,16 @@ describe('a restored start', () => {
       for (const seed of others) expect(await run(of(seed))).toEqual(await hunter()(of(seed)));
       expect(load).toHaveBeenCalledTimes(others.length);
     }), { numRuns: 2 });
+  });
+
+  test('does not keep the world that made it', async () => {
+    const [run, begin] = [hunter(), vi.spyOn(SimWorld.prototype, 'begin')];
+    for (const seed of [1, 2, 3, 4]) await run(scenarioOf(seed, 'warm.cold=0%'));
+    const worlds = begin.mock.contexts.map((world) => new WeakRef(world as object));
+    begin.mockClear();
+    expect([worlds.length, await survivors(worlds) < 4]).toEqual([4, true]);
+    await run(scenarioOf(5, 'warm.cold=0%'));
+    expect(begin).not.toHaveBeenCalled();
   });
 
   test('is not given to a run that would begin otherwise, and the cache is bounded', () => {

@@ -6,6 +6,7 @@ import { act } from '../../../src/actors/define.ts';
 import { reasonForReference } from '../../../src/host/step.ts';
 import { limits } from '../../../src/kernel/limits.ts';
 import { builtinRoles } from '../../../src/actors/registry.ts';
+import { survivors } from '../../support/garbage.ts';
 import { factsOf, ListenedStepper } from '../../support/listened-stepper.ts';
 import { lineOf, pinnedLines } from '../../support/pinned-traces.ts';
 import { roleOf } from '../../support/planted-role.ts';
@@ -38,8 +39,8 @@ describe('a chart is left to the reference', () => {
   });
 });
 
-test('a chart with more combinations of states than are remembered is stepped all the same', () => {
-  const regions = Array.from({ length: 9 }, (_, index) => index);
+test('a chart with more combinations of states than are remembered is stepped all the same, and lets the old ones go', async () => {
+  const regions = Array.from({ length: 13 }, (_, index) => index);
   const region = (index: number) => ({
     initial: 'off', states: { off: { on: { [`turn${index}`]: 'on' } }, on: { on: { [`turn${index}`]: 'off' } } },
   });
@@ -49,12 +50,16 @@ test('a chart with more combinations of states than are remembered is stepped al
   const [reference, compiled] = [ListenedStepper.reference(machine), ListenedStepper.compiled(machine)];
   let one = reference.start({}).snapshot!;
   let other = compiled.start({}).snapshot!;
-  for (let step = 0; step < limits.chartConfigurationsMax + 500; step += 1) {
-    const type = `turn${(step * step + Math.floor(step / 7)) % regions.length}`;
+  const [first, early] = [other, [] as WeakRef<object>[]];
+  for (let step = 1; step < limits.chartConfigurationsMax + 500; step += 1) {
+    const type = `turn${Math.log2(step & -step)}`; // A Gray code: no combination comes twice.
     one = reference.step(one, type).snapshot!;
     other = compiled.step(other, type).snapshot!;
+    if (step <= 100) early.push(new WeakRef(other._nodes));
   }
   expect(factsOf(other)).toEqual(factsOf(one));
+  expect(await survivors(early)).toBeLessThan(10);
+  expect(compiled.step(first, 'turn0').snapshot!.value).toMatchObject({ region0: 'on', region1: 'off' });
 });
 
 // The compiled stepper's traces are those of test/scenarios.test.ts; pinned-traces.long.test.ts takes every scenario.
