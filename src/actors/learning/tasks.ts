@@ -2,10 +2,12 @@
 import type { TaskDefinition } from '../../kernel/tasks.ts';
 import { learningTasks } from '../../ml/tasks/tasks.ts';
 import { acceptanceOf } from '../../protocols/acceptance.ts';
-import { admittedLists, countedLists } from '../../protocols/round-commit/worker-lists.ts';
+import { noteTrialsTask, selectTask } from '../../protocols/round-commit/selection-tasks.ts';
+import { admittedLists, countedLists, selectedLists } from '../../protocols/round-commit/worker-lists.ts';
 
 export const roleTasks: readonly TaskDefinition[] = learningTasks.map((task) => task.checkedBy(acceptanceOf));
 
 export const aggregatorTasks: readonly TaskDefinition[] = [
   ...roleTasks, countedLists.write, countedLists.read, admittedLists.write, admittedLists.read,
+  selectedLists.read, selectTask, noteTrialsTask,
 ];

@@ -13,12 +13,14 @@ import type { HeldEntry as RaftEntry, Outcome as RaftOutcome, RaftState } from '
 import { raftOf } from '../raft/raft.ts';
 import { firstUnverified } from '../raft/rules.ts';
 import { change, note } from '../raft/turn.ts';
+import { defined, serverStateOf } from './carried.ts';
+import type { ServerState } from './carried.ts';
 import { firstLedger, rowsOf, workersIn } from './ledger.ts';
 import { namesModel, roundCommitMessages } from './messages.ts';
 import type { Bulletin, CheckpointState, Decree, EntriesAppended, Entry, Evidence } from './messages.ts';
 
-/** An entry of the log as one member holds it. */
-export type HeldEntry = RaftEntry & Entry & {
+/** An entry of the log as one member holds it; the strategy's state comes with the model. */
+export type HeldEntry = RaftEntry & Entry & ServerState & {
   /** What came with it to recompute it from; null when nothing is needed or nothing came. */
   readonly evidence: Evidence | null;
   /** The model that the entry names, once this member holds it; null for entries that name none. */
@@ -30,17 +32,18 @@ export type HeldEntry = RaftEntry & Entry & {
 export type RoundCommitState = RaftState<HeldEntry, CheckpointState> & { readonly bulletin: Bulletin };
 export type Outcome = RaftOutcome<RoundCommitState>;
 
-const fieldsOf = (decree: Decree, evidence: Evidence | null, model: BlobRef | null): FieldsOf<HeldEntry> =>
-  ({ decree, evidence, model, disputed: false });
+const fieldsOf = (decree: Decree, evidence: Evidence | null, model: BlobRef | null, server: ServerState = {}): FieldsOf<HeldEntry> =>
+  ({ decree, evidence, model, disputed: false, ...serverStateOf(server) });
 
 /**
  * What goes with an entry: its evidence, or the model itself where there is none any more. What is
  * decided needs no more recomputing, and with models alone a member that lags far behind is sent
  * frames that stay small.
  */
-function evidenceOf({ index, decree, evidence, model }: HeldEntry, commitIndex: number): EntriesAppended['evidence'] {
+function evidenceOf(entry: HeldEntry, commitIndex: number): EntriesAppended['evidence'] {
+  const { index, decree, evidence, model } = entry;
   if (evidence !== null && (index > commitIndex || model === null)) return [{ index, evidence: asSent(evidence) }];
-  return namesModel(decree) && model !== null ? [{ index, evidence: { kind: 'model', model } }] : [];
+  return namesModel(decree) && model !== null ? [{ index, evidence: { kind: 'model', model, ...serverStateOf(entry) } }] : [];
 }
 
 /** Evidence without the rows that its lists hold. */
@@ -52,23 +55,21 @@ function asSent(evidence: Evidence): Evidence {
   return { kind: 'sums', total, samples, parts, counted: [], lists };
 }
 
-const naming = (list: BlobRef | undefined): Pick<CheckpointState, 'list'> => (list === undefined ? {} : { list });
-
 export const committeeLog: LogContents<RoundCommitState> = {
   beside: { bulletin: { version: 0, serving: [] } },
   first: firstLedger(),
   nothing: fieldsOf({ kind: 'termBegun' }, null, null),
 
   sent: ({ decree }) => ({ decree }),
-  saved: ({ decree, model }) => ({ decree, model }),
+  saved: (entry) => ({ decree: entry.decree, model: entry.model, ...serverStateOf(entry) }),
   received(entry, frame, held) {
     const { index, decree } = entry as Entry;
     const brought = (frame as EntriesAppended).evidence.find((one) => one.index === index)?.evidence ?? null;
     return held === undefined ? fieldsOf(decree, brought, null) : { evidence: held.evidence ?? brought };
   },
   restored(record) {
-    const { decree, model } = record as unknown as HeldEntry;
-    return fieldsOf(decree, null, model);
+    const entry = record as unknown as HeldEntry;
+    return fieldsOf(entry.decree, null, entry.model, entry);
   },
   mustVerify: ({ decree }) => namesModel(decree),
 
@@ -88,12 +89,12 @@ export const committeeLog: LogContents<RoundCommitState> = {
   }),
   describeCheckpoint: ({ round }) => ({ round }),
 
-  split({ round, model, modelBefore, stopReason, workers, list }) {
-    return { header: { round, model, modelBefore, stopReason, ...naming(list) }, rows: rowsOf(workers) };
+  split({ round, model, modelBefore, stopReason, workers, list, carried, selection, earlyEnd }) {
+    return { header: { round, model, modelBefore, stopReason, ...defined({ list, carried, selection, earlyEnd }) }, rows: rowsOf(workers) };
   },
   joined(place, { header, rows }) {
-    const { round, model, modelBefore, stopReason, list } = header as unknown as CheckpointState;
-    return { ...place, round, model, modelBefore, workers: workersIn(rows), stopReason, ...naming(list) };
+    const { round, model, modelBefore, stopReason, list, carried, selection, earlyEnd } = header as unknown as CheckpointState;
+    return { ...place, round, model, modelBefore, workers: workersIn(rows), stopReason, ...defined({ list, carried, selection, earlyEnd }) };
   },
 };
 
@@ -109,8 +110,10 @@ export function isRoundCommitKind(kind: string): boolean {
 }
 
 /** Proposes a decree, while this member leads. `model` is the blob of the model that it names. */
-export function propose(state: RoundCommitState, decree: Decree, evidence: Evidence | null, model: BlobRef | null): Outcome {
-  return proposeFields(state, fieldsOf(decree, evidence, model));
+export function propose(
+  state: RoundCommitState, decree: Decree, evidence: Evidence | null, model: BlobRef | null, server: ServerState = {},
+): Outcome {
+  return proposeFields(state, fieldsOf(decree, evidence, model, server));
 }
 
 /** Gives an entry the evidence that it is sent with; a new leader holds models that others proposed. */
@@ -137,11 +140,11 @@ export function toVerify(state: RoundCommitState): HeldEntry | undefined {
  * The application recomputed an entry and holds `model`, which is what the entry names. An entry that
  * was replaced in the meantime is left as it is.
  */
-export function verify(state: RoundCommitState, index: number, term: number, model: BlobRef | null): Outcome {
+export function verify(state: RoundCommitState, index: number, term: number, model: BlobRef | null, server: ServerState = {}): Outcome {
   return turnOf(state, (turn) => {
     const entry = toVerify(state);
     if (entry === undefined || entry.index !== index || entry.term !== term) return;
-    accept(turn, { ...entry, model } as HeldEntry);
+    accept(turn, { ...entry, model, ...serverStateOf(server) } as HeldEntry);
     acceptPlain(turn);
     advanceCommit(turn);
   });

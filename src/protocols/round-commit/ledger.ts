@@ -6,6 +6,8 @@
  */
 import type { Value } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
+import { defined } from './carried.ts';
+import type { Selection } from './carried.ts';
 import type { HeldEntry } from './committee.ts';
 import type { AdmittedWorker, CheckpointState } from './messages.ts';
 import { workersMax } from './sizes.ts';
@@ -15,25 +17,44 @@ export function firstLedger(): CheckpointState {
 }
 
 /** The state after one more decided entry, which follows directly after those that `ledger` counts. */
-export function applyEntry(ledger: CheckpointState, { index, term, decree, model }: HeldEntry): CheckpointState {
+export function applyEntry(ledger: CheckpointState, { index, term, decree, model, state, broadcast }: HeldEntry): CheckpointState {
   const next = { ...ledger, index, term };
   if (ledger.stopReason !== null) return next;
   switch (decree.kind) {
     case 'termBegun':
       return next;
     case 'trainingBegun':
-      return ledger.model === null ? { ...next, model } : next;
+      return ledger.model === null ? { ...next, model, ...decree.resumed } : next;
     case 'workersAdmitted':
       return { ...next, workers: admit(ledger.workers, decree.workers, decree.among) };
     case 'workerRemoved':
       return { ...next, workers: remove(ledger.workers, decree.worker, decree.reason) };
-    case 'roundClosed':
+    case 'workersSelected': {
+      const { selection } = decree;
+      const isNext = selection.round === ledger.round + 1 && selection.draw === (openSelection(ledger)?.draw ?? 0) + 1;
+      return isNext ? { ...next, selection } : next;
+    }
+    case 'roundClosed': {
       if (ledger.model === null || decree.round !== ledger.round + 1) return next;
-      return { ...next, round: decree.round, model, modelBefore: ledger.model };
-    case 'trainingStopped':
-      return { ...next, stopReason: decree.reason };
+      const { round, history, best, earlyEnd } = decree;
+      const handedOn = defined({ state, broadcast, history, best });
+      const carried = ledger.carried === undefined && Object.keys(handedOn).length === 0 ? undefined : handedOn;
+      return { ...next, round, model, modelBefore: ledger.model, ...defined({ carried, earlyEnd }) };
+    }
+    case 'trainingStopped': {
+      // No round follows, and the header of a checkpoint has room for these or for the reason.
+      const { carried: _carried, selection: _selection, ...rest } = next;
+      return { ...rest, stopReason: decree.reason };
+    }
   }
 }
+
+/** The selection of the open round; undefined until one is decided, and where all workers train in every round. */
+export const openSelection = ({ selection, round }: CheckpointState): Selection | undefined =>
+  (selection?.round === round + 1 ? selection : undefined);
+
+/** The number of workers of which the open round's quorum is a share. */
+export const quorumBaseOf = (ledger: CheckpointState): number => Math.min(countTakingPart(ledger), openSelection(ledger)?.size ?? Infinity);
 
 type Workers = readonly AdmittedWorker[];
 

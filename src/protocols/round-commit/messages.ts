@@ -12,7 +12,11 @@ import { BlobRefSchema, CountSchema, DigestSchema, NodeIdSchema } from '../defin
 import type { Checkpoint, Entry as RaftEntry } from '../raft/member.ts';
 import { entriesPerFrameMax, membersMax, raftMessages } from '../raft/messages.ts';
 import type { CheckpointSent as RaftCheckpointSent, EntriesAppended as RaftEntriesAppended, RaftMessage } from '../raft/messages.ts';
-import { largestModel, largestSum } from '../training/blob-sizes.ts';
+import { largestModel, largestState, largestSum } from '../training/blob-sizes.ts';
+import { BestSchema, EarlyEndSchema, EvaluationSchema } from '../training/early-stopping.ts';
+import type { Best, EarlyEnd, Evaluation } from '../training/early-stopping.ts';
+import { CarriedSchema, SelectionSchema, serverStateFields } from './carried.ts';
+import type { Carried, Selection, ServerState } from './carried.ts';
 import { orList, workersPerCheckpointMax, workersPerFrameMax } from './sizes.ts';
 
 export { workersPerCheckpointMax, workersPerFrameMax };
@@ -23,19 +27,33 @@ export const workersPerDecreeMax = 32;
 /** The name of a model: SHA-256 of its bytes in lower-case hexadecimal, and its length. */
 export type ModelName = { readonly digest: string; readonly bytes: number };
 
+/** Where a training continues an earlier one. */
+export type Continuation = { readonly round: number; readonly modelBefore: BlobRef | null; readonly carried: Carried };
+
+/** What a round gave beside its model. Members recompute `state` and `broadcast`, which are digests, and take the rest from the leader. */
+export type RoundFindings = {
+  readonly state?: string;
+  readonly broadcast?: string;
+  readonly history?: BlobRef;
+  readonly evaluation?: Evaluation;
+  readonly best?: Best;
+  readonly earlyEnd?: EarlyEnd;
+};
+
 export type Decree =
   /** Decides nothing: a new leader commits one to learn what earlier terms committed (Raft §8). */
   | { readonly kind: 'termBegun' }
-  /** The training begins with this model, as round 0. */
-  | { readonly kind: 'trainingBegun'; readonly model: ModelName }
+  /** The training begins with this model, as round 0 unless it is resumed. */
+  | { readonly kind: 'trainingBegun'; readonly model: ModelName; readonly resumed?: Continuation }
   /**
    * These workers take part. Data are divided among the first `among` workers ever admitted, in the
    * order of admission; who was admitted before keeps its share.
    */
   | { readonly kind: 'workersAdmitted'; readonly workers: readonly NodeId[]; readonly among: number }
   | { readonly kind: 'workerRemoved'; readonly worker: NodeId; readonly reason: RemovalReason }
+  | { readonly kind: 'workersSelected'; readonly selection: Selection }
   /** The one model of a round, learned from the updates of `attendance` of `admitted` workers. */
-  | {
+  | RoundFindings & {
       readonly kind: 'roundClosed';
       readonly round: number;
       readonly model: ModelName;
@@ -70,7 +88,7 @@ export type WeightedUpdate = { readonly worker: NodeId; readonly update: BlobRef
  * What a member recomputes the model of an entry from before it acknowledges the entry:
  * - `sums`: the sum of all parts, which added to the model before gives the model of the round;
  * - `updates`: all updates by name, for rules that are no sums; their bytes travel apart;
- * - `model`: the model itself, for a member that comes late: others have recomputed it.
+ * - `model`: the model itself with the strategy's state, for a member that comes late: others have recomputed it.
  */
 export type Evidence =
   | Listed & {
@@ -81,7 +99,7 @@ export type Evidence =
       readonly counted: readonly CountedUpdate[];
     }
   | Listed & { readonly kind: 'updates'; readonly updates: readonly CountedUpdate[] }
-  | { readonly kind: 'model'; readonly model: BlobRef };
+  | ServerState & { readonly kind: 'model'; readonly model: BlobRef };
 
 /** Where lists are blobs (sizes.ts), evidence travels with no rows and names the list of each part. */
 type Listed = {
@@ -104,6 +122,10 @@ export type CheckpointState = Checkpoint & {
   /** Where lists are blobs, Raft's checkpoint has no rows and names this list. A ledger always has its rows. */
   readonly list?: BlobRef;
   readonly stopReason: string | null;
+  readonly carried?: Carried;
+  /** The newest selection, which may be of a round that is closed. */
+  readonly selection?: Selection;
+  readonly earlyEnd?: EarlyEnd;
 };
 /** `among`: see workersAdmitted; `removed` is empty while the worker takes part. */
 export type AdmittedWorker = { readonly worker: NodeId; readonly among: number; readonly removed: string };
@@ -125,7 +147,12 @@ const ModelNameSchema = Schema.Struct({
 
 export const DecreeSchema = Schema.Union([
   Schema.Struct({ kind: Schema.Literal('termBegun') }),
-  Schema.Struct({ kind: Schema.Literal('trainingBegun'), model: ModelNameSchema }),
+  Schema.Struct({
+    kind: Schema.Literal('trainingBegun'),
+    model: ModelNameSchema,
+    resumed: Schema.optionalKey(Schema.Struct({ round: CountSchema, modelBefore: Schema.NullOr(BlobRefSchema), carried: CarriedSchema })),
+  }),
+  Schema.Struct({ kind: Schema.Literal('workersSelected'), selection: SelectionSchema }),
   Schema.Struct({
     kind: Schema.Literal('workersAdmitted'),
     workers: Schema.Array(NodeIdSchema).check(Schema.isMinLength(1), Schema.isMaxLength(workersPerDecreeMax)),
@@ -142,6 +169,12 @@ export const DecreeSchema = Schema.Union([
     model: ModelNameSchema,
     attendance: CountSchema,
     admitted: CountSchema,
+    state: Schema.optionalKey(DigestSchema),
+    broadcast: Schema.optionalKey(DigestSchema),
+    history: Schema.optionalKey(BlobRefSchema),
+    evaluation: Schema.optionalKey(EvaluationSchema),
+    best: Schema.optionalKey(BestSchema),
+    earlyEnd: Schema.optionalKey(EarlyEndSchema),
   }),
   Schema.Struct({ kind: Schema.Literal('trainingStopped'), reason: Schema.String.check(Schema.isMaxLength(512)) }),
 ]);
@@ -170,7 +203,7 @@ export const EvidenceSchema = Schema.Union([
     updates: listOf(CountedUpdateSchema, workersPerFrameMax),
     lists,
   }),
-  Schema.Struct({ kind: Schema.Literal('model'), model: BlobRefSchema }),
+  Schema.Struct({ kind: Schema.Literal('model'), model: BlobRefSchema, ...serverStateFields }),
 ]);
 
 export const roundCommitMessages = raftMessages({
@@ -182,8 +215,11 @@ export const roundCommitMessages = raftMessages({
     workers: listOf(AdmittedWorkerSchema, workersPerCheckpointMax),
     list: Schema.optionalKey(BlobRefSchema),
     stopReason: Schema.NullOr(Schema.String.check(Schema.isMaxLength(512))),
+    carried: Schema.optionalKey(CarriedSchema),
+    selection: Schema.optionalKey(SelectionSchema),
+    earlyEnd: Schema.optionalKey(EarlyEndSchema),
   },
   announced: { bulletin: Schema.Struct({ version: CountSchema, serving: listOf(NodeIdSchema, membersMax) }) },
   sentWith: { evidence: listOf(Schema.Struct({ index: CountSchema, evidence: EvidenceSchema }), entriesPerFrameMax) },
-  largestBlob: { ofEntries: orList(largestSum), ofCheckpoint: orList(largestModel) },
+  largestBlob: { ofEntries: orList(largestSum, largestState), ofCheckpoint: orList(largestModel, largestState) },
 });

@@ -34,6 +34,8 @@ export const versionBySize = {
 /** A row with the longest id, a digest and a count has 126 bytes. */
 export const listBytesMax = 128 * workersMax;
 
+const selects = (config: ValueMap): boolean => (config['training'] as ValueMap | undefined)?.['selection'] !== undefined;
+
 /** The bound on the blobs of a message that may name a list of workers as well. */
-export const orList = (largest: LargestBlob): LargestBlob => (config) =>
-  Math.max(largest(config), listsAreBlobs(countOf(config, 'worker')) ? listBytesMax : 0);
+export const orList = (...bounds: readonly LargestBlob[]): LargestBlob => (config) =>
+  Math.max(...bounds.map((largest) => largest(config)), listsAreBlobs(countOf(config, 'worker')) || selects(config) ? listBytesMax : 0);

@@ -2,9 +2,10 @@
  * Lists of workers as blobs, and the tasks that write and read them: an actor never touches the bytes of a blob.
  *
  * A list is the canonical encoding of an array of rows: `[worker, digest, samples]` for the updates that a part counts,
- * `[worker, among, removed]` for the workers of a checkpoint. One that is read is checked like a message.
+ * `[worker, among, removed]` for the workers of a checkpoint, `[worker]` for those selected for a round.
+ * One that is read is checked like a message.
  */
-import type * as Schema from 'effect/Schema';
+import * as Schema from 'effect/Schema';
 import type { BlobRef } from '../../kernel/blobs.ts';
 import { decode, encode } from '../../kernel/codec.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
@@ -12,6 +13,7 @@ import type { NodeId } from '../../kernel/ids.ts';
 import { TaskRefused } from '../../kernel/tasks.ts';
 import type { TaskContext, TaskDefinition } from '../../kernel/tasks.ts';
 import { acceptanceOf } from '../acceptance.ts';
+import { NodeIdSchema } from '../define.ts';
 import { rememberedByIdentity } from '../remembered.ts';
 import { AdmittedWorkerSchema, CountedUpdateSchema } from './messages.ts';
 import { listBytesMax, workersMax } from './sizes.ts';
@@ -79,3 +81,4 @@ function listTasks(name: string, schema: Schema.Struct<Schema.Struct.Fields>, co
 
 export const countedLists = listTasks('counted', CountedUpdateSchema, ['worker', 'digest', 'samples'], false);
 export const admittedLists = listTasks('admitted', AdmittedWorkerSchema, ['worker', 'among', 'removed'], true);
+export const selectedLists = listTasks('selected', Schema.Struct({ worker: NodeIdSchema }), ['worker'], false);

@@ -4,20 +4,28 @@
  * They fold over what roles record. Rounds stand under keys with a letter, so that no object is
  * indexed by integer-like keys, and what belongs to past rounds is forgotten where it may be.
  */
+import type { BlobRef } from '../../kernel/blobs.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { Property } from '../../kernel/properties.ts';
 import { factOf, irrelevant, satisfied, unmet, violated } from '../../kernel/properties.ts';
 
 type Committed = { rounds: { [round: string]: { weights: string; node: string; sequence: number; at: number } } };
 
-/** A round has the same model however often it is closed and by which aggregator. */
+/** The model of a closed round, with the strategy's state where there is one. */
+function modelOf(data: ValueMap): string {
+  const { state, broadcast } = (data['carried'] ?? {}) as { state?: BlobRef; broadcast?: BlobRef };
+  return `${String(data['weights'])}${state ? `, state ${state.blob}` : ''}${broadcast ? `, broadcast ${broadcast.blob}` : ''}`;
+}
+
+/** A round has the same model and state however often it is closed and by which aggregator. */
 export const oneModelPerRound: Property<Committed> = {
   name: 'one model per round',
   kind: 'always',
   watches: ['round-closed'],
   start: () => ({ rounds: {} }),
   observe(state, observation) {
-    const { round, weights } = observation.data as { round: number; weights: string };
+    const round = Number(observation.data['round']);
+    const weights = modelOf(observation.data);
     const { node, sequence, at } = observation;
     const first = (state.rounds[`r${round}`] ??= { weights, node, sequence, at });
     if (first.weights === weights) return satisfied;
@@ -61,7 +69,7 @@ export const closedWithoutFullAttendance: Property<null> = {
   kind: 'sometimes',
   watches: ['round-closed'],
   start: () => null,
-  observe: (_, { data }) => (Number(data['attendance']) < Number(data['admitted']) ? satisfied : unmet),
+  observe: (_, { data }) => (Number(data['attendance']) < Number(data['selected'] ?? data['admitted']) ? satisfied : unmet),
 };
 
 /** What an observation `training-stopped` says. */
@@ -83,6 +91,14 @@ export const trainingFinished: Property<null> = {
     const because = round === undefined ? 'the training started' : `the training came to round ${String(round)}`;
     return { ...unmet, because, facts: [factOf(observation, because)] };
   },
+};
+
+export const finishedEarly: Property<null> = {
+  name: 'training finished early',
+  kind: 'sometimes',
+  watches: ['training-finished'],
+  start: () => null,
+  observe: (_, { data }) => (data['reason'] === undefined ? unmet : satisfied),
 };
 
 export const workerSuspected = sometimes('a worker was suspected', 'worker-suspected');

@@ -15,8 +15,13 @@ import type { PrepareInput, SectionDefinition } from '../define.ts';
 import { DurationUs, DurationUsOrOff, Off, Share, withDefault } from '../quantities.ts';
 import { workersMax } from '../round-commit/sizes.ts';
 import { aggregationAdvice, aggregationWords, refuseUnservable, ruleOf } from './aggregation.ts';
+import { earlyStoppingWords, refuseEndless } from './early-stopping.ts';
 import { learningAdvice, learningFiles, learningWords, notesOnData, prepareLearning, tableAdvice } from './learning.ts';
 import type { LearningOptions } from './learning.ts';
+import { participationFiles, participationWords, prepareParticipation, workersPerRound } from './participation.ts';
+import type { ParticipationOptions } from './participation.ts';
+import { withoutResumedWorkers } from './resumed.ts';
+import type { ResumeOptions } from './resumed.ts';
 import { quorumOf } from './rules.ts';
 import { prepareStrategy, strategyAdvice, StrategyFiles, strategyModules, strategyWords } from './strategy.ts';
 import type { StrategyOptions } from './strategy.ts';
@@ -29,9 +34,11 @@ const TrainingWords = Schema.Struct({
   ...learningWords,
   seed: withDefault(integer(0, Number.MAX_SAFE_INTEGER), 1).annotateKey(about('Seed of data, first weights and batches.')),
   rounds: withDefault(integer(1, 1_000_000), 20).annotateKey(about('How many rounds are committed.')),
-  quorum: withDefault(Share, '70%').annotateKey(about('Share of the admitted workers without which no round closes.')),
+  quorum: withDefault(Share, '70%').annotateKey(about('Share of the admitted, or selected, workers without which no round closes.')),
   roundTimeout: withDefault(DurationUsOrOff, '4s').annotateKey(about('When a round closes although some are missing.')),
   joinTimeout: withDefault(DurationUsOrOff, '10s').annotateKey(about('How long the first round waits for all workers.')),
+  ...participationWords,
+  ...earlyStoppingWords,
   ...aggregationWords,
   localEpochs: withDefault(integer(1, 1_000), 2).annotateKey(about('Passes over its shard that a worker makes a round.')),
   batch: withDefault(integer(1, 65_536), 32).annotateKey(about('Samples of one step.')),
@@ -49,33 +56,16 @@ const TrainingWords = Schema.Struct({
 
 type Words = typeof TrainingWords.Type;
 
-/** Where a training continues that begins with the model `start`: what the observation `round-closed` of that model names. */
-export type Resumed = {
-  /** The round of that model. The next one is the first to be trained, and `rounds` is still the number of the last. */
-  readonly round: number;
-  /** The model of the round before, which centered clipping looks at. */
-  readonly before?: BlobRef;
-  readonly state?: BlobRef;
-  readonly broadcast?: BlobRef;
-  /** What selection by utility has learned of the workers. */
-  readonly history?: BlobRef;
-  /** The best evaluation so far, for early stopping. */
-  readonly best?: { readonly round: number; readonly score: number };
-};
-
 /** `config.training` of every role that speaks the protocol. */
-export type TrainingOptions = Omit<Words, keyof LearningOptions | 'aggregate' | 'strategy'> & LearningOptions & StrategyOptions & {
-  readonly aggregate: AggregationRule;
-  readonly resumed?: Resumed;
-  readonly selection?: { readonly by: 'random' | 'oort' };
-};
+export type TrainingOptions = Omit<Words, keyof LearningOptions | 'aggregate' | 'strategy' | 'selection'>
+  & LearningOptions & StrategyOptions & ParticipationOptions & ResumeOptions & { readonly aggregate: AggregationRule };
 
 /** Whether workers send `metrics` with their updates. */
 export const selectionNeedsMetrics = ({ selection }: TrainingOptions): boolean => selection?.by === 'oort';
 
 /** The options of a node's configuration. */
 export function trainingOptionsOf(config: ValueMap): TrainingOptions {
-  return config['training'] as unknown as TrainingOptions;
+  return withoutResumedWorkers(config['training'] as ValueMap) as unknown as TrainingOptions;
 }
 
 /** How many nodes of a role the scenario has. */
@@ -99,7 +89,8 @@ function refuseWhatCannotWork(words: Words, counts: PrepareInput['counts']): voi
   if (workers > workersMax) {
     throw new SectionRefused(`a committee serves at most ${workersMax} workers, and the scenario has ${workers}`, []);
   }
-  refuseUnservable(words, workers);
+  refuseUnservable(words, workersPerRound(words, workers));
+  if (words.earlyStopping !== undefined) refuseEndless(words.earlyStopping);
   if (words.heartbeatEvery === null && words.suspectAt !== null) {
     throw new SectionRefused('without heartbeats every worker would be suspected: set suspectAt: off too', ['heartbeatEvery']);
   }
@@ -117,7 +108,7 @@ function prepareTraining(section: ValueMap, input: PrepareInput): ValueMap {
   };
   const learning = { aggregate: ruleOf(words), ...prepareLearning(words, { ...input, write }) };
   const samplesIn = (data: BlobRef): number => decodeDataset(written.get(data.blob)!, 'training set').labels.length;
-  return { ...section, ...learning, ...prepareStrategy(words, learning, input, samplesIn) };
+  return { ...section, ...learning, ...prepareStrategy(words, learning, input, samplesIn), ...prepareParticipation(words, input) };
 }
 
 export const trainingSection: SectionDefinition = {
@@ -125,13 +116,14 @@ export const trainingSection: SectionDefinition = {
   about: 'What is trained, by whom, and in how many rounds.',
   schema: TrainingWords,
   sizes: ['rounds'],
-  files: (section) => learningFiles(section as unknown as Words),
+  files: (section) => [...learningFiles(section as unknown as Words), ...participationFiles(section as unknown as Words)],
   topLevel: { strategies: StrategyFiles },
   modules: (section) => strategyModules(section as unknown as Words),
   notesOnFiles: (section, input) => notesOnData(section as unknown as Words, input),
   prepare: prepareTraining,
   advise: (section, counts) => {
     const words = section as unknown as Words;
-    return [...learningAdvice(words), ...tableAdvice(words), ...strategyAdvice(words), ...aggregationAdvice(words, counts['worker'] ?? 0)];
+    const perRound = workersPerRound(words, counts['worker'] ?? 0);
+    return [...learningAdvice(words), ...tableAdvice(words), ...strategyAdvice(words), ...aggregationAdvice(words, perRound)];
   },
 };

@@ -5,6 +5,7 @@ import { defineProtocol } from '../define.ts';
 import {
   closedWithoutFullAttendance,
   committedRoundsOnlyGrow,
+  finishedEarly,
   oneModelPerRound,
   stoppedWords,
   trainingFinished,
@@ -29,7 +30,7 @@ export const trainingProtocol = defineProtocol({
   messages: trainingMessages,
   records: {
     'training-started': 'the first client asked, and the aggregator saved that it began',
-    'training-finished': 'the last round was committed and evaluated',
+    'training-finished': 'the last round was committed and evaluated; with a reason where early stopping made it the last',
     'training-stopped': 'the training ended before its last round, and why',
     'worker-admitted': 'a member learned that a worker was decided to take part',
     'worker-removed': 'a member learned that a worker was decided to take part no longer, and why',
@@ -41,6 +42,7 @@ export const trainingProtocol = defineProtocol({
     'shard-stored': 'a worker has its shard on disk',
     'round-opened': 'an aggregator sent a model out to be trained',
     'client-trained': 'with clientMetrics: samples, loss and accuracy of a worker on its own data in a round',
+    'worker-state-kept': 'what a worker keeps for its next round, such as personal layers',
     'update-sent': 'a worker sent its update of a round for the first time',
     'round-closed': 'a member learned the one model of a round: attendance of so many admitted',
     'round-evaluated': 'accuracy and loss of the model of a round on the test set',
@@ -53,6 +55,7 @@ export const trainingProtocol = defineProtocol({
   phrases: [
     closedWithoutFullAttendance,
     trainingFinished,
+    finishedEarly,
     trainingStopped,
     workerSuspected,
     workerReturned,

@@ -8,8 +8,25 @@ import type { Observation, Property } from '../../kernel/properties.ts';
 import { factOf, irrelevant, satisfied, unmet, violated } from '../../kernel/properties.ts';
 import { sometimes } from '../training/invariants.ts';
 
+type Cohort = { readonly round: number; readonly draw: number; readonly workers: readonly string[] };
+/** The newest draws, where workers are selected. */
+type Cohorts = { cohorts?: readonly Cohort[] };
+
+/** A leader that was cut off may propose a round that the others closed a while ago. */
+const cohortsKept = 16;
+
+/** The workers of the draw that an observation names. */
+const cohortOf = ({ cohorts }: Cohorts, { data }: Observation): readonly string[] | undefined =>
+  cohorts?.find(({ round, draw }) => round === data['round'] && draw === data['draw'])?.workers;
+
+function noteCohort(state: Cohorts, observation: Observation): typeof irrelevant {
+  if (cohortOf(state, observation) !== undefined) return irrelevant;
+  state.cohorts = [...(state.cohorts ?? []), observation.data as Cohort].slice(-cohortsKept);
+  return irrelevant;
+}
+
 type Sent = { round: number; update: string };
-type Counted = {
+type Counted = Cohorts & {
   /** Byzantine nodes: their observations do not count, since such a node may record another update than it sent. */
   liars: { [node: string]: boolean };
   admitted: { [worker: string]: boolean };
@@ -27,9 +44,12 @@ function checkCounted(state: Counted, observation: Observation) {
   const { round, updates } = proposalOf(observation);
   const { node } = observation;
   const seen = new Set<string>();
+  const cohort = cohortOf(state, observation);
+  const selected = cohort === undefined ? undefined : new Set(cohort);
   for (const { worker, update } of updates) {
     const fact = factOf(observation, `${node} counted ${update} of ${worker} in round ${round}`);
     if (state.admitted[worker] !== true) return violated(`${node} counted an update of ${worker}, which was not admitted`, fact);
+    if (selected?.has(worker) === false) return violated(`${node} counted an update of ${worker}, which was not selected`, fact);
     if (seen.has(worker)) return violated(`${node} counted two updates of ${worker} in round ${round}`, fact);
     seen.add(worker);
     if (state.liars[worker] === true) continue;
@@ -42,10 +62,11 @@ function checkCounted(state: Counted, observation: Observation) {
 export const countedUpdatesWereSent: Property<Counted> = {
   name: 'every counted update was sent for that round by an admitted worker, once',
   kind: 'always',
-  watches: ['world-adversary-started', 'worker-admitted', 'update-sent', 'round-proposed'],
+  watches: ['world-adversary-started', 'worker-admitted', 'workers-selected', 'update-sent', 'round-proposed'],
   start: () => ({ liars: {}, admitted: {}, sent: {} }),
   observe(state, observation) {
     const { node, data } = observation;
+    if (observation.kind === 'workers-selected') return noteCohort(state, observation);
     if (observation.kind === 'world-adversary-started') {
       state.liars[node] = true;
       return irrelevant;
@@ -63,7 +84,7 @@ export const countedUpdatesWereSent: Property<Counted> = {
   },
 };
 
-type Awaited = {
+type Awaited = Cohorts & {
   /**
    * The newest round that may be open anywhere: the round before it is decided, as the first member that learned so says. Not
    * only what `round-opened` names, because a member that serves no worker opens a round without an
@@ -92,7 +113,8 @@ function noteWorker(state: Awaited, { kind, data }: Observation): void {
 
 /**
  * A round that closes before its time-out waits for no worker: every worker that takes part and is
- * not suspected is in it, whichever aggregator served it and whichever took it over.
+ * not suspected is in it, whichever aggregator served it and whichever took it over. Where workers are selected, this
+ * is promised of the selected ones.
  *
  * Promised of a worker from the round after the one in whose course it was admitted, came back or had an
  * update refused: parts that are offered already hold, so that no worker can keep a round open by coming late.
@@ -101,10 +123,11 @@ function noteWorker(state: Awaited, { kind, data }: Observation): void {
 export const completeRoundsCountAll: Property<Awaited> = {
   name: 'a round that closes before its time counts every worker that is not suspected',
   kind: 'always',
-  watches: ['round-opened', 'round-closed', 'worker-admitted', ...returns, ...excuses, ...departures, 'round-proposed'],
+  watches: ['round-opened', 'round-closed', 'worker-admitted', 'workers-selected', ...returns, ...excuses, ...departures, 'round-proposed'],
   start: () => ({ round: 0, awaitedFrom: {} }),
   observe(state, observation) {
     const { kind, data } = observation;
+    if (kind === 'workers-selected') return noteCohort(state, observation);
     if (kind === 'round-opened') state.round = Math.max(state.round, Number(data['round']));
     else if (kind === 'round-closed') state.round = Math.max(state.round, Number(data['round']) + 1);
     else if (kind !== 'round-proposed') noteWorker(state, observation);
@@ -113,7 +136,8 @@ export const completeRoundsCountAll: Property<Awaited> = {
     if (!complete) return irrelevant;
     const counted = new Set(updates.map((update) => update.worker));
     const isMissing = (worker: string) => state.awaitedFrom[worker]! > 0 && state.awaitedFrom[worker]! <= round && !counted.has(worker);
-    const missing = Object.keys(state.awaitedFrom).sort().find(isMissing);
+    const asked = data['draw'] === undefined ? Object.keys(state.awaitedFrom).sort() : cohortOf(state, observation);
+    const missing = asked?.find(isMissing);
     if (missing === undefined) return satisfied;
     return violated(
       `${observation.node} closed round ${round} as complete, and ${missing} is not in it`,
@@ -127,6 +151,16 @@ export const equivocationProved = sometimes('an equivocation was proved', 'equiv
 export const aggregatorSuspected = sometimes('an aggregator was suspected', 'aggregator-suspected');
 export const aggregatorReturned = sometimes('an aggregator returned', 'aggregator-returned');
 export const roundOverdue = sometimes('a round was overdue', 'round-overdue');
+
+export const workersSelected = sometimes('workers were selected', 'workers-selected');
+
+export const replacementsSelected: Property<null> = {
+  name: 'missing workers were replaced',
+  kind: 'sometimes',
+  watches: ['workers-selected'],
+  start: () => null,
+  observe: (_, { data }) => (Number(data['draw']) > 1 ? satisfied : unmet),
+};
 
 type Liars = { liars: { [node: string]: boolean } };
 

@@ -40,6 +40,11 @@ export type PartOffered = {
   list?: BlobRef;
   /** How many of its workers have said that they cannot deliver, and why most of them; in a frame of its own, as theirs. */
   failed?: FailedWorkers;
+  /** Where workers are selected: the draw of the round by which the part is complete or not. */
+  draw?: number;
+  /** For selection by utility, in the order of the counted updates: what each was worth, and how long it took to come. */
+  utilities?: readonly number[];
+  tookUs?: readonly number[];
 };
 export type FailedWorkers = { readonly workers: number; readonly reason: string };
 /** Leader to member: offer what you have now, complete or not. */
@@ -65,6 +70,11 @@ const listOf = <S extends Schema.Constraint>(item: S, max: number) => Schema.Arr
 /** Updates that one answer may bring. */
 export const updatesPerAnswerMax = 64;
 
+/** Updates whose utilities and durations fit into the frame of one part. */
+export const trialsPerPartMax = 3_000;
+/** Larger claims count as this, so that sums of them stay finite. */
+export const utilityMax = 1e30;
+
 export const workSharingMessages = [
   defineMessage(
     'PartOffered',
@@ -81,6 +91,9 @@ export const workSharingMessages = [
       counted: listOf(CountedUpdateSchema, workersPerFrameMax),
       list: Schema.optionalKey(BlobRefSchema),
       failed: Schema.optionalKey(Schema.Struct({ workers: CountSchema, reason: WordsSchema })),
+      draw: Schema.optionalKey(CountSchema),
+      utilities: Schema.optionalKey(listOf(Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: utilityMax })), trialsPerPartMax)),
+      tookUs: Schema.optionalKey(listOf(CountSchema, trialsPerPartMax)),
     },
     ['term', 'version', 'round', 'attempt'],
     { largestBlob: orList(largestSum) },

@@ -3,7 +3,7 @@ import { defineProtocol } from '../define.ts';
 import { versionBySize } from '../round-commit/sizes.ts';
 import {
   aggregatorReturned, aggregatorSuspected, completeRoundsCountAll, countedUpdatesWereSent, equivocationProved, lieCounted, roundOverdue,
-  workersTakenOver,
+  replacementsSelected, workersSelected, workersTakenOver,
 } from './invariants.ts';
 import { workSharingMessages } from './messages.ts';
 
@@ -21,6 +21,8 @@ export const workSharingProtocol = defineProtocol({
     'workers-taken-over': 'an aggregator serves workers that another one served before',
     'aggregator-suspected': 'the leader has not heard of a member for too long, and its workers go to others',
     'aggregator-returned': 'the leader heard of a suspected member again',
+    'workers-selected': 'a member learned which workers train in a round; each later draw adds to them',
+    'selection-delayed': 'the leader found too few workers to select, and tries again',
     'update-counted': 'an aggregator took an update of the open round, for its next part',
     'update-refused': 'an update was left out of a part, and why',
     'equivocation-proved': 'two signed frames of a worker contradict each other',
@@ -29,6 +31,9 @@ export const workSharingProtocol = defineProtocol({
     'round-proposed': 'the leader has computed a model, and proposes it with the updates that are in it',
   },
   invariants: [countedUpdatesWereSent, completeRoundsCountAll],
-  phrases: [lieCounted, workersTakenOver, equivocationProved, aggregatorSuspected, aggregatorReturned, roundOverdue],
+  phrases: [
+    lieCounted, workersTakenOver, equivocationProved, aggregatorSuspected, aggregatorReturned, roundOverdue,
+    workersSelected, replacementsSelected,
+  ],
   measures: [],
 });

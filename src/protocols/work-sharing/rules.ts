@@ -23,6 +23,9 @@ export type TakenUpdate = {
   readonly update: BlobRef;
   readonly samples: number;
   readonly frame: SignedFrame;
+  /** Only for selection by utility. */
+  readonly utility?: number;
+  readonly tookUs?: number;
 };
 
 /** A round with its model, on the way to a worker. */
@@ -59,6 +62,8 @@ export type ServedWorker = {
   readonly previous: SignedFrame | null;
   /** Why it is to take part no longer, until the committee has decided so; null while it is to stay. */
   readonly leaving: 'left' | 'emptyShare' | 'equivocation' | null;
+  /** Only where workers are selected: whether the open round goes on without it. */
+  readonly resting?: boolean;
 };
 
 /**
@@ -104,8 +109,8 @@ export function workersOf(member: NodeId, workers: readonly NodeId[], serving: r
 }
 
 /** Whether the open round waits for this worker. */
-export function isAwaited({ suspected, update, leaving }: ServedWorker): boolean {
-  return !suspected && update === null && leaving === null;
+export function isAwaited({ suspected, update, leaving, resting }: ServedWorker): boolean {
+  return !suspected && update === null && leaving === null && resting !== true;
 }
 
 /** Why an update is not counted as it stands. `overweightUpdate` is counted, with the assigned weight. */
@@ -113,6 +118,7 @@ export type UpdateFault =
   | 'foreignUpdate'
   | 'lateUpdate'
   | 'futureUpdate'
+  | 'unselectedUpdate'
   | 'duplicateUpdate'
   | 'conflictingUpdate'
   | 'unknownShare'
@@ -131,6 +137,7 @@ export function faultOfUpdate(
   if (worker === undefined || worker.leaving !== null) return 'foreignUpdate';
   if (message.round < openRound) return 'lateUpdate';
   if (message.round > openRound) return 'futureUpdate';
+  if (worker.resting === true) return 'unselectedUpdate';
   if (worker.update === 'refused') return 'duplicateUpdate';
   if (worker.update !== null) return isRepeated(worker.update, message) ? 'duplicateUpdate' : 'conflictingUpdate';
   if (worker.cut !== 'known') return 'unknownShare';

@@ -6,6 +6,8 @@
  * step: the ledger moves on, rounds open, checkpoints are taken.
  */
 import { buggify } from '../../../kernel/buggify.ts';
+import { defined, serverStateOf } from '../../../protocols/round-commit/carried.ts';
+import type { ServerState } from '../../../protocols/round-commit/carried.ts';
 import {
   askStandings, electionTimedOut, giveUpLead, heartbeatDue, isRoundCommitKind, offerEvidence, propose, receive, restoreMember, saveAgain,
   saveCheckpoint, takeSaved, takeSaveFailed,
@@ -17,12 +19,13 @@ import type { CheckpointState, Decree, Evidence, RoundCommitMessage } from '../.
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import { workersPerCheckpointMax } from '../../../protocols/round-commit/sizes.ts';
 import { record } from '../../define.ts';
+import { reportEvaluation } from './assessing.ts';
 import { adopt, isLarge, leads, patch, seat, step } from './context.ts';
 import type { AggregatorContext, Draft, Step } from './context.ts';
 import { openNextRound, redivide } from './dividing.ts';
 import { fetchUpdates, letGoOfUpdates } from './exchanging.ts';
 import { beginLeading, endLeading, hearMember, leadOn } from './leadership.ts';
-import { ledgerLags, placeList, readCheckpoint, writeCheckpoint } from './listing.ts';
+import { ledgerLags, placeList, readCheckpoint, readCohort, writeCheckpoint } from './listing.ts';
 
 /** Takes a step of the protocol and does what follows from it. */
 export function settle(draft: Draft, outcome: Outcome): void {
@@ -35,6 +38,7 @@ export function settle(draft: Draft, outcome: Outcome): void {
 /** Brings the ledger up to what is decided, and the work up to the ledger. */
 function followDecided(draft: Draft, before: AggregatorContext): void {
   applyDecided(draft);
+  readCohort(draft);
   redivide(draft, before);
   // Without news this only sends again what is overdue, which a large training leaves to heartbeats and to `lookAround`.
   const { ledger, workers } = draft.context;
@@ -52,8 +56,9 @@ function followLeadership(draft: Draft, before: AggregatorContext): void {
   if (!now || (led && sameTerm)) return;
   // This member can send others every model that it holds, also those that other members proposed.
   let { agreement } = draft.context;
-  for (const { index, model, evidence } of agreement.log) {
-    if (model !== null && evidence === null) agreement = offerEvidence(agreement, index, { kind: 'model', model });
+  for (const entry of agreement.log) {
+    const { index, model, evidence } = entry;
+    if (model !== null && evidence === null) agreement = offerEvidence(agreement, index, { kind: 'model', model, ...serverStateOf(entry) });
   }
   patch(draft, { agreement });
   beginLeading(draft);
@@ -75,13 +80,17 @@ function applyOne(draft: Draft, entry: HeldEntry): void {
   patch(draft, { ledger });
   recordDecided(draft, entry, before);
   recordWorkers(draft, before);
-  if (ledger.round > before.round) closeRound(draft);
+  if (entry.decree.kind === 'roundClosed' && ledger.round > before.round) closeRound(draft);
 }
 
-function recordDecided({ commands }: Draft, { decree }: HeldEntry, before: CheckpointState): void {
+function recordDecided(draft: Draft, { decree }: HeldEntry, before: CheckpointState): void {
   if (decree.kind !== 'roundClosed' || decree.round !== before.round + 1) return;
-  const { round, attendance, admitted, model } = decree;
-  commands.push(record('round-closed', { round, attendance, admitted, weights: model.digest }));
+  const { round, attendance, admitted, model, evaluation } = decree;
+  const beside = defined({ selected: before.selection?.count, carried: draft.context.ledger.carried });
+  draft.commands.push(record('round-closed', { round, attendance, admitted, weights: model.digest, ...beside }));
+  if (evaluation === undefined || !leads(draft.context)) return;
+  patch(draft, { evaluated: round });
+  reportEvaluation(draft, round, evaluation);
 }
 
 /** Records who takes part now and did not before, and the other way round. */
@@ -106,8 +115,10 @@ function closeRound(draft: Draft): void {
 }
 
 /** Proposes a decree, while this member leads. */
-export function proposeDecree(draft: Draft, decree: Decree, evidence: Evidence | null = null, model: BlobRef | null = null): void {
-  settle(draft, propose(draft.context.agreement, decree, evidence, model));
+export function proposeDecree(
+  draft: Draft, decree: Decree, evidence: Evidence | null = null, model: BlobRef | null = null, server: ServerState = {},
+): void {
+  settle(draft, propose(draft.context.agreement, decree, evidence, model, server));
 }
 
 /** Whether a decree that matches is in the log and not applied yet. */

@@ -16,8 +16,9 @@ import {
   askWhereAllStand, beatAsLeader, hearCommittee, isCommitteeSave, noteFailedSave, restartsElectionWait, restoreSeat,
   standForElection, stands, takeList, takeSave, tryToSaveAgain,
 } from './agreement.ts';
+import { assess, assessmentIsDue } from './assessing.ts';
 import { giveUpPart, isPart, makePart, nothingIsMade, noteRequest, partIsDue, takePart, takeUpdate } from './collecting.ts';
-import { firstContext, isOver, leads } from './context.ts';
+import { firstContext, hasAllRounds, isOver, leads } from './context.ts';
 import type { AggregatorContext, AggregatorEvent } from './context.ts';
 import { noteLostLink } from './dividing.ts';
 import { giveUpdates, takeUpdates } from './exchanging.ts';
@@ -36,6 +37,9 @@ import {
   evaluate, evaluationIsDue, isEvaluation, lastIsEvaluated, noteFailure, noteFollower, noteStop, noteWrongMerge, reportRound,
   sendToLeader, tellAllFinished, tellAllStopped, tellFinished, tellStarted, tellStopped, welcomeFollower,
 } from './reporting.ts';
+import {
+  drawFoundWorkers, hasSelection, isDraw, noteFruitlessDraw, proposeSelection, replacementsAreDue, select, selectionIsDue,
+} from './selecting.ts';
 import { beginVerifying, failVerification, isVerification, hasEntryToVerify, nothingIsVerified, takeVerification } from './verifying.ts';
 import { lookAround, watchEveryUs } from './watching.ts';
 
@@ -50,6 +54,7 @@ export function aggregatorSetup() {
       everybodyApplied, enoughApplied, somebodyTakesPart, isFirstWeights, isSettled, hasBegun, isStopped, isFinished,
       roundIsComplete, requestIsAnswered, isMerge, mergeAddsUp, nothingIsProposed, stopIsAsked,
       isEvaluation, evaluationIsDue, lastIsEvaluated,
+      selectionIsDue, replacementsAreDue, hasSelection, isDraw, drawFoundWorkers, assessmentIsDue,
     },
     delays: {
       ...presenceDelays,
@@ -57,8 +62,9 @@ export function aggregatorSetup() {
       joinTimeout: ({ context }) => periodMs(context.options.joinTimeout),
       // Shares are handed out in the first round, too.
       roundTimeout: ({ context, event }) => {
-        const { joinTimeout, roundTimeout } = context.options;
-        return perhapsSooner(periodMs(context.ledger.round === 0 ? joinTimeout : roundTimeout), event.dice, 'round overdue early');
+        const { joinTimeout, roundTimeout, resumed } = context.options;
+        const isFirst = context.ledger.round === (resumed?.round ?? 0);
+        return perhapsSooner(periodMs(isFirst ? joinTimeout : roundTimeout), event.dice, 'round overdue early');
       },
       watchEvery: ({ context }) => watchEveryUs(context) / 1_000,
       requestAgain: ({ context, event }) =>
@@ -74,6 +80,7 @@ export function aggregatorSetup() {
       computeFirstWeights, proposeBeginning, takeOffer, requestParts, merge, noteAbandoned, proposeRound, proposeStop,
       noteFollower, welcomeFollower, sendToLeader, tellStarted, evaluate, reportRound, tellAllFinished, tellFinished,
       tellAllStopped, tellStopped, noteStop, noteFailure, noteWrongMerge,
+      select, proposeSelection, noteFruitlessDraw, assess,
     },
   });
 }
@@ -183,7 +190,11 @@ const leading = {
   admitting: { entry: 'admitApplicants', on: welcome, always: { guard: 'somebodyTakesPart', target: 'collecting' } },
   collecting: {
     on: welcome,
-    always: [{ guard: 'stopIsAsked', target: 'stopping' }, { guard: 'roundIsComplete', target: 'merging' }],
+    always: [
+      { guard: 'stopIsAsked', target: 'stopping' },
+      { guard: 'roundIsComplete', target: 'merging' },
+      { guard: 'selectionIsDue', target: 'selecting' },
+    ],
     after: { roundTimeout: { target: 'overdue' } },
   },
   overdue: {
@@ -193,14 +204,33 @@ const leading = {
       { guard: 'stopIsAsked', target: 'stopping' },
       { guard: 'roundIsComplete', target: 'merging' },
       { guard: 'requestIsAnswered', target: 'merging' },
+      { guard: 'replacementsAreDue', target: 'selecting' },
     ],
     after: { requestAgain: { target: 'overdue', reenter: true } },
+  },
+  selecting: {
+    entry: 'select',
+    on: {
+      ...welcome,
+      computed: [
+        { guard: 'drawFoundWorkers', target: 'replicating', actions: 'proposeSelection' },
+        { guard: 'isDraw', target: 'lackingWorkers', actions: 'noteFruitlessDraw' },
+      ],
+      computeFailed: { guard: 'isDraw', target: 'givingUp', actions: 'noteFailure' },
+    },
+  },
+  /** No more workers can be selected now: some may become available, or missing ones may still deliver. */
+  lackingWorkers: {
+    on: welcome,
+    always: [{ guard: 'stopIsAsked', target: 'stopping' }, { guard: 'roundIsComplete', target: 'merging' }],
+    after: { watchEvery: [{ guard: 'hasSelection', target: 'overdue' }, { target: 'selecting' }] },
   },
   merging: {
     entry: 'merge',
     on: {
       ...welcome,
       computed: [
+        { guard: 'assessmentIsDue', actions: 'assess' },
         { guard: 'mergeAddsUp', target: 'replicating', actions: 'proposeRound' },
         { guard: 'isMerge', target: 'stopping', actions: 'noteWrongMerge' },
       ],
@@ -295,12 +325,13 @@ interface Regions {
 /** States of a leader whose training has its first model. */
 const onceBegun: ReadonlySet<string> = new Set([
   'gathering', 'shorthanded', 'admitting', 'collecting', 'overdue', 'merging', 'replicating', 'evaluatingLast', 'finished',
+  'selecting', 'lackingWorkers',
 ]);
 /** States of a leader before its training has one. */
 const untilBegun: ReadonlySet<string> = new Set(['dormant', 'initializing', 'beginning']);
 
 /** States of a leader that waits for others, and stops at once when that is asked. */
-const waiting: ReadonlySet<string> = new Set(['gathering', 'shorthanded', 'collecting', 'overdue']);
+const waiting: ReadonlySet<string> = new Set(['gathering', 'shorthanded', 'collecting', 'overdue', 'lackingWorkers']);
 
 const agreement = (name: string, holds: (regions: Regions, context: AggregatorContext) => boolean): ChartAgreement =>
   ({ name, holds: holds as unknown as ChartAgreement['holds'] });
@@ -326,13 +357,13 @@ export const aggregatorAgreements: readonly ChartAgreement[] = [
     (stateOfLead(regions) === 'merging') === (merging !== null)),
   agreement('a leader is as far as the training that was decided', (regions, context) => {
     const state = stateOfLead(regions);
-    const { ledger, options } = context;
+    const { ledger } = context;
     if (state === undefined || state === 'settling') return true;
     if (state === 'givingUp') return false; // left in the very step that enters it
     if (state === 'stopped') return ledger.stopReason !== null;
     if (state === 'stopping') return context.stopReason !== null;
     if (waiting.has(state) && context.stopReason !== null) return false;
-    if (state === 'finished' || state === 'evaluatingLast') return ledger.round >= options.rounds;
+    if (state === 'finished' || state === 'evaluatingLast') return hasAllRounds(context);
     if (untilBegun.has(state)) return ledger.model === null;
     return !onceBegun.has(state) || (ledger.model !== null && !isOver(context));
   }),

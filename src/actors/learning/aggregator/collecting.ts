@@ -11,15 +11,20 @@ import { assert, present } from '../../../kernel/assert.ts';
 import { deviceFailed } from '../../../kernel/tasks.ts';
 import type { CountedUpdate } from '../../../protocols/round-commit/messages.ts';
 import { countedLists } from '../../../protocols/round-commit/worker-lists.ts';
+import type { UpdateSubmitted } from '../../../protocols/training/messages.ts';
+import { selectionNeedsMetrics } from '../../../protocols/training/options.ts';
 import { weightOf } from '../../../protocols/training/rules.ts';
+import { updateFields } from '../../../protocols/training/strategy.ts';
+import { trialsPerPartMax, utilityMax } from '../../../protocols/work-sharing/messages.ts';
 import type { PartOffered } from '../../../protocols/work-sharing/messages.ts';
 import { failedAmong, faultOfUpdate, isAcknowledged, isTaken } from '../../../protocols/work-sharing/rules.ts';
-import type { ServedWorker } from '../../../protocols/work-sharing/rules.ts';
+import type { ServedWorker, TakenUpdate } from '../../../protocols/work-sharing/rules.ts';
 import type { SignedFrame } from '../../../protocols/signed-frames.ts';
 import { compute, record, reject, send } from '../../define.ts';
 import { rowOf, withRow } from '../roster.ts';
 import { awaitsAny, countsAllTaken, hasUpdate } from './attendance.ts';
-import { isLarge, isOver, leads, patch, step } from './context.ts';
+import { knowsCohort, waitedUsOf } from './cohort.ts';
+import { isLarge, isOver, leads, patch, step, updateBytesOf } from './context.ts';
 import type { AggregatorContext, Draft, Step, Summed } from './context.ts';
 import { knowing } from './dividing.ts';
 import { hold } from './exchanging.ts';
@@ -37,13 +42,13 @@ export const takeUpdate = step((draft, event) => {
   if (event.type !== 'UpdateSubmitted') return;
   const { from, message } = event;
   const row = rowOf(draft.context.workers, from);
-  const fault = faultOfUpdate(message, row, awaitedRound(draft.context), draft.context.ledger.model?.bytes ?? 0);
+  const fault = faultOfUpdate(message, row, awaitedRound(draft.context), updateBytesOf(draft.context));
   if (fault !== undefined) draft.commands.push(reject(fault, { from, round: message.round }));
   if (row === undefined) redirect(draft, from);
   if (isAcknowledged(fault)) draft.commands.push(send(from, { kind: 'UpdateReceived', round: message.round }));
   const frame = present(event.signed, 'the signed frame of an update');
   if (row !== undefined && isTaken(fault)) {
-    takeInto(draft, knowing(row, message.round, draft.nowUs), message.update, message.samples, frame);
+    takeInto(draft, knowing(row, message.round, draft.nowUs), message, frame);
   }
   compareStatements(draft, from, frame);
 });
@@ -54,9 +59,18 @@ function awaitedRound(context: AggregatorContext): number {
   return context.openRound === 0 ? context.ledger.round + 1 : context.openRound;
 }
 
-function takeInto(draft: Draft, row: ServedWorker, sent: BlobRef, claimed: number, frame: SignedFrame): void {
+/** What an update is worth to selection by utility, and how long it took since the model was sent. */
+function withUtility(draft: Draft, { opened }: ServedWorker, taken: TakenUpdate, lossRms = 0): TakenUpdate {
+  const tookUs = opened?.round === draft.context.openRound ? Math.round(draft.nowUs - opened.firstUs) : waitedUsOf(draft);
+  return { ...taken, utility: Math.min(utilityMax, taken.samples * lossRms), tookUs };
+}
+
+function takeInto(draft: Draft, row: ServedWorker, message: UpdateSubmitted, frame: SignedFrame): void {
+  const { update: sent, samples: claimed, metrics } = message;
   const samples = weightOf(claimed, row.samples);
-  update(draft, { ...row, update: { update: sent, samples, frame } });
+  const taken = { update: sent, samples, frame };
+  const isRated = selectionNeedsMetrics(draft.context.options);
+  update(draft, { ...row, update: isRated ? withUtility(draft, row, taken, metrics?.lossRms) : taken });
   if (draft.context.options.aggregate.name !== 'mean') hold(draft, draft.context.openRound, sent);
   draft.commands.push(record('update-counted', { round: draft.context.openRound, worker: row.node, samples, update: sent.blob }));
 }
@@ -67,7 +81,7 @@ function takeInto(draft: Draft, row: ServedWorker, sent: BlobRef, claimed: numbe
 function isCurrent(context: AggregatorContext): boolean {
   const { offered, agreement, openRound, requested } = context;
   if (offered === null || offered.term !== agreement.term || offered.version !== agreement.bulletin.version) return false;
-  if (offered.round !== openRound) return false;
+  if (offered.round !== openRound || offered.draw !== context.cohort?.draw) return false;
   const isAsked = requested.term === agreement.term && requested.round === openRound && requested.attempt > offered.attempt;
   return !isAsked && ((offered.complete && countsAllTaken(context.workers, offered.counted)) || !isComplete(context));
 }
@@ -84,7 +98,7 @@ function isRequested({ requested, agreement, openRound }: AggregatorContext): bo
 /** Whether a part is to be made now: all are in, or the leader wants what there is. */
 export const partIsDue = ({ context }: Step): boolean => {
   const { agreement, openRound, dividedBy } = context;
-  if (openRound === 0 || isOver(context) || agreement.leader === null) return false;
+  if (openRound === 0 || isOver(context) || agreement.leader === null || !knowsCohort(context)) return false;
   if (!agreement.bulletin.serving.includes(agreement.self)) return false;
   if (dividedBy.term !== agreement.term || dividedBy.version !== agreement.bulletin.version) return false;
   return (isComplete(context) || isRequested(context)) && !isCurrent(context);
@@ -104,7 +118,7 @@ export const makePart = step((draft) => {
     .map(({ node, update: taken }) => ({ worker: node, update: taken.update, samples: taken.samples }));
   if (updates.length === 0) return offer(draft, { sum: null, samples: 0, fingerprint: 0, counted: [], refused: [] });
   const task = options.aggregate.name === 'mean' ? sumTask : inspectTask;
-  draft.commands.push(compute(task, making.key, { model: options.model, seed: options.seed, round, updates }));
+  draft.commands.push(compute(task, making.key, { model: options.model, seed: options.seed, round, updates, ...updateFields(options) }));
 });
 
 export const isPart = ({ context, event }: Step): boolean =>
@@ -145,6 +159,16 @@ export const giveUpPart = step((draft, event) => {
   for (const { node, update: taken } of workers.rows) if (taken !== null && taken !== 'refused') refuse(draft, node, 'uncountableUpdate');
 });
 
+/** What a part says for the sake of selection. */
+function selectionFields(
+  { cohort, options, workers }: AggregatorContext, counted: readonly CountedUpdate[],
+): Pick<PartOffered, 'draw' | 'utilities' | 'tookUs'> {
+  if (cohort === undefined) return {};
+  if (!selectionNeedsMetrics(options)) return { draw: cohort.draw };
+  const taken = counted.slice(0, trialsPerPartMax).map(({ worker }) => rowOf(workers, worker)!.update as TakenUpdate);
+  return { draw: cohort.draw, utilities: taken.map(({ utility = 0 }) => utility), tookUs: taken.map(({ tookUs = 0 }) => tookUs) };
+}
+
 /** Offers what was made to the leader, unless it belongs to another time by now. */
 function offer(draft: Draft, { sum = null, samples = 0, fingerprint = 0, counted, refused }: Summed, list?: BlobRef): void {
   const making = present(draft.context.making, 'what a part is made for');
@@ -161,6 +185,7 @@ function offer(draft: Draft, { sum = null, samples = 0, fingerprint = 0, counted
     kind: 'PartOffered', term, version: making.version, round: making.round, attempt: making.attempt, life: agreement.life,
     complete, samples, sum, fingerprint,
     ...(list === undefined ? { counted: taken } : { counted: [], list }),
+    ...selectionFields(draft.context, taken),
   };
   const offered = { node: agreement.self, ...part, counted: taken };
   const offers = draft.context.offers.filter(({ round }) => round === making.round);

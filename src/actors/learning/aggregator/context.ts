@@ -13,6 +13,7 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { MembershipMessage } from '../../../protocols/membership/messages.ts';
 import type { Pulse } from '../../../protocols/membership/suspicion.ts';
+import type { ServerState } from '../../../protocols/round-commit/carried.ts';
 import type { Outcome, RoundCommitState } from '../../../protocols/round-commit/committee.ts';
 import { firstMember } from '../../../protocols/round-commit/committee.ts';
 import { firstLedger } from '../../../protocols/round-commit/ledger.ts';
@@ -24,6 +25,7 @@ import type { SignedFrame } from '../../../protocols/signed-frames.ts';
 import type { TrainingMessage } from '../../../protocols/training/messages.ts';
 import { declaredCount, trainingOptionsOf } from '../../../protocols/training/options.ts';
 import type { TrainingOptions } from '../../../protocols/training/options.ts';
+import { vectorsOfUpdate } from '../../../protocols/training/strategy.ts';
 import type { PartOffered, WorkSharingMessage } from '../../../protocols/work-sharing/messages.ts';
 import type { ServedWorker } from '../../../protocols/work-sharing/rules.ts';
 import type { IssuedCommand, RoleEvent } from '../../define.ts';
@@ -50,6 +52,25 @@ export type Summed = {
   readonly fingerprint?: number;
   readonly counted: readonly NodeId[];
   readonly refused: readonly { readonly worker: NodeId; readonly reason: string }[];
+};
+/** What the leader's tasks made of a round: the merge, and those of assessing.ts. */
+export type Merged = ServerState & {
+  readonly weights: BlobRef;
+  readonly total?: BlobRef;
+  readonly samples?: number;
+  readonly fingerprint?: number;
+  readonly accuracy?: number;
+  readonly loss?: number;
+  readonly history?: BlobRef;
+};
+export type DrawOfRound = { readonly round: number; readonly draw: number };
+/** A draw that a leader began, and how often it had requested parts of that round by then. */
+export type Drawing = {
+  readonly key: string;
+  readonly term: number;
+  readonly round: number;
+  readonly atUs: Micros;
+  readonly requests: number;
 };
 /** A checkpoint without its rows, and the key of the task that writes or reads them. */
 export type ListedCheckpoint = { readonly key: string; readonly checkpoint: CheckpointState };
@@ -115,8 +136,14 @@ export interface AggregatorContext extends WithPresence {
   /** Only there, too, in the place of `claims` and `applicants`, which users' code reads as rosters. */
   readonly manyClaims?: RosterTree<Claim>;
   readonly manyApplicants?: RosterTree<Applicant>;
+  /** Only where workers are selected: the draw that was read last, since when its round is known, and the one being read. */
+  readonly cohort?: DrawOfRound & { readonly workers: readonly NodeId[]; readonly sinceUs: Micros };
+  readonly readingCohort?: (DrawOfRound & { readonly key: string }) | null;
+  /** When the first selection of the training was made, on this node's monotonic clock. */
+  readonly firstSelectionUs?: Micros;
 
   // As the leader.
+  readonly drawing?: Drawing;
   readonly applicants: Roster<Applicant>;
   readonly watched: Roster<WatchedMember>;
   readonly parts: Roster<OfferedPart>;
@@ -124,7 +151,7 @@ export interface AggregatorContext extends WithPresence {
   readonly requests: number;
   readonly overdue: boolean;
   /** The parts whose merge is under way; null while none is. */
-  readonly merging: { readonly key: string; readonly parts: readonly OfferedPart[] } | null;
+  readonly merging: { readonly key: string; readonly parts: readonly OfferedPart[]; readonly merged?: Merged } | null;
   /** Clients that want to hear of rounds and of the end. */
   readonly followers: readonly NodeId[];
   readonly evaluating: number;
@@ -145,11 +172,12 @@ export type Step = { readonly context: AggregatorContext; readonly event: Aggreg
 
 export function firstContext(input: StartInput): AggregatorContext {
   const { self, incarnation, config } = input;
+  const options = trainingOptionsOf(config);
   const committee = committeeOptionsOf(config);
   const { aggregator = [] } = config['known'] as { readonly [role: string]: readonly NodeId[] };
   return {
     presence: firstPresence(input),
-    options: trainingOptionsOf(config),
+    options,
     committee,
     publicKeys: config['publicKeys'] as { readonly [node: NodeId]: string },
     declaredWorkers: declaredCount(config, 'worker'),
@@ -178,7 +206,7 @@ export function firstContext(input: StartInput): AggregatorContext {
     merging: null,
     followers: [],
     evaluating: 0,
-    evaluated: 0,
+    evaluated: options.resumed?.round ?? 0,
     failedSaves: 0,
     checkedUs: null,
     stopReason: null,
@@ -192,9 +220,13 @@ export const seat = seatGuards<AggregatorContext>(({ agreement }) => agreement);
 export const leads = ({ agreement }: AggregatorContext): boolean => agreement.standing === 'leader';
 /** Whether the training has more workers than a frame can name. */
 export const isLarge = ({ declaredWorkers }: AggregatorContext): boolean => listsAreBlobs(declaredWorkers);
+/** Whether the last round is decided. */
+export const hasAllRounds = ({ ledger, options }: AggregatorContext): boolean =>
+  ledger.round >= options.rounds || ledger.earlyEnd !== undefined;
+/** The length of a well-formed update; 0 before the training has begun. */
+export const updateBytesOf = ({ ledger, options }: AggregatorContext): number => (ledger.model?.bytes ?? 0) * vectorsOfUpdate(options);
 /** Whether the training has been decided to be over. */
-export const isOver = ({ ledger, options }: AggregatorContext): boolean =>
-  ledger.stopReason !== null || ledger.round >= options.rounds;
+export const isOver = (context: AggregatorContext): boolean => context.ledger.stopReason !== null || hasAllRounds(context);
 
 /**
  * An action in the making: the context and the commands so far.

@@ -17,6 +17,7 @@ import type { ServedWorker } from '../../../protocols/work-sharing/rules.ts';
 import { compute, record, send } from '../../define.ts';
 import { mapRows, rosterOf, rowOf } from '../roster.ts';
 import { awaitsAny, withWorker } from './attendance.ts';
+import { markedByCohort } from './cohort.ts';
 import { isLarge, isOver, leads, patch, step } from './context.ts';
 import type { AggregatorContext, Draft } from './context.ts';
 
@@ -48,6 +49,8 @@ export function redivide(draft: Draft, before: AggregatorContext): void {
   const taken = rows.filter(({ node }) => rowOf(draft.context.workers, node) === undefined && takesPart(before.ledger, node));
   patch(draft, { workers: rosterOf(rows), dividedBy: given });
   if (taken.length > 0) draft.commands.push(record('workers-taken-over', { workers: taken.map(({ node }) => node) }));
+  // No round may open for these for a long time, and their heartbeats would go elsewhere until they are suspected here.
+  for (const { node, resting } of taken) if (resting === true) draft.commands.push(send(node, { kind: 'Redirected', to: agreement.self }));
   cutShares(draft);
 }
 
@@ -65,11 +68,11 @@ function followChanges(draft: Draft, changed: CheckpointState['workers']): void 
 /** `fresh`: it has just been admitted, so that it has yet to be told of its share. */
 function newlyServed({ context, nowUs }: Draft, node: NodeId, fresh: boolean): ServedWorker {
   const among = present(admissionOf(context.ledger, node), 'the admission of a worker').among;
-  return {
+  return markedByCohort(context, {
     node, among, cut: 'wanted', shard: null, samples: 0, asked: fresh ? { attempt: 0, holding: null } : null, holds: !fresh,
     pulse: firstPulse(nowUs, context.options.heartbeatEvery ?? 1), suspected: false,
     given: null, opened: null, knownRound: 0, pace: null, update: null, failure: null, previous: null, leaving: null,
-  };
+  });
 }
 
 /** Begins to cut the shares that are wanted, as many as may be under way. */
@@ -124,7 +127,7 @@ export function openNextRound(draft: Draft): void {
   }
   if (ledger.model === null || countTakingPart(ledger) === 0) return;
   if (openRound !== round) {
-    const opened = mapRows(workers, (row) => ({ ...row, previous: frameOf(row), update: null, failure: null }));
+    const opened = mapRows(workers, (row) => markedByCohort(context, { ...row, previous: frameOf(row), update: null, failure: null }));
     patch(draft, { openRound: round, workers: opened, offered: null });
     if (opened.rows.length > 0 || leads(context)) draft.commands.push(record('round-opened', { round }));
   }
@@ -155,7 +158,7 @@ export function openFor(draft: Draft, worker: NodeId, isForgotten = false): void
  */
 function opening(draft: Draft, row: ServedWorker, isForgotten: boolean): ServedWorker | undefined {
   const { openRound, ledger, options } = draft.context;
-  if (openRound === 0 || ledger.model === null) return undefined;
+  if (openRound === 0 || ledger.model === null || row.resting === true) return undefined;
   if (row.cut !== 'known' || !row.holds || row.suspected || row.update !== null || row.leaving !== null) return undefined;
   const { opened, knownRound, pace } = row;
   if (knownRound >= openRound && !isForgotten) return undefined;
@@ -163,8 +166,10 @@ function opening(draft: Draft, row: ServedWorker, isForgotten: boolean): ServedW
   const fillsLine = opened !== null && opened.bytes > 0 && opened.round > knownRound;
   if ((isSame || fillsLine) && isUnderWay(opened, pace, isSame ? options.resendAfter : 0, draft.nowUs)) return undefined;
   const witness = serverOf(draft.context, row.node)?.witness ?? null;
-  draft.commands.push(send(row.node, { kind: 'RoundOpened', round: openRound, weights: ledger.model, witness }));
-  const transfer = sentNow(isSame ? opened : null, ledger.model.bytes, draft.nowUs);
+  const message = { kind: 'RoundOpened', round: openRound, weights: ledger.model, witness } as const;
+  const broadcast = ledger.carried?.broadcast;
+  draft.commands.push(send(row.node, broadcast === undefined ? message : { ...message, broadcast }));
+  const transfer = sentNow(isSame ? opened : null, ledger.model.bytes + (broadcast?.bytes ?? 0), draft.nowUs);
   return { ...row, opened: { round: openRound, ...transfer } };
 }
 

@@ -16,7 +16,7 @@ import { updatesPerAnswerMax } from '../../../protocols/work-sharing/messages.ts
 import { partsNow } from '../../../protocols/work-sharing/rules.ts';
 import { reject, send } from '../../define.ts';
 import { rowOf, withoutRow, withRow } from '../roster.ts';
-import { leads, patch, step } from './context.ts';
+import { leads, patch, step, updateBytesOf } from './context.ts';
 import type { AggregatorContext, Draft, Fetch } from './context.ts';
 import { serverOf } from './dividing.ts';
 
@@ -73,9 +73,9 @@ function wantedUpdates(context: AggregatorContext): readonly Wanted[] {
 }
 
 /** How many updates are asked for at once: as many as fit an answer, and one at least. */
-function updatesPerRequest({ context: { ledger }, dice }: Draft): number {
+function updatesPerRequest({ context, dice }: Draft): number {
   if (buggify(dice, 'one update a request')) return 1;
-  const fitting = Math.floor(bytesPerAnswerMax / Math.max(1, ledger.model?.bytes ?? 1));
+  const fitting = Math.floor(bytesPerAnswerMax / Math.max(1, updateBytesOf(context)));
   return Math.min(updatesPerAnswerMax, Math.max(1, fitting));
 }
 
@@ -121,9 +121,9 @@ export const takeUpdates = step((draft, event) => {
   const row = rowOf(draft.context.fetches, from);
   if (row === undefined || row.attempt !== message.attempt) return void draft.commands.push(reject('unaskedUpdates', { from }));
   patch(draft, { fetches: withoutRow(draft.context.fetches, from) });
-  const modelBytes = draft.context.ledger.model?.bytes ?? 0;
+  const updateBytes = updateBytesOf(draft.context);
   for (const update of message.updates) {
-    if (row.digests.includes(update.blob) && update.bytes === modelBytes) hold(draft, row.round, update);
+    if (row.digests.includes(update.blob) && update.bytes === updateBytes) hold(draft, row.round, update);
   }
   noteLacking(draft, row);
   fetchUpdates(draft);

@@ -30,17 +30,24 @@ export function refuse(draft: Draft, worker: NodeId, reason: string, failure = w
 
 /** A worker says that it has no update of the open round and never will: the round does not wait for one. */
 export function takeFailure(draft: Draft, row: ServedWorker, round: number, failure: string): void {
-  if (round !== draft.context.openRound || row.update !== null) return;
+  if (round !== draft.context.openRound || row.update !== null || row.resting === true) return;
   refuse(draft, row.node, 'failedTraining', failure);
 }
 
 /** Stops the training where so many workers cannot deliver that no round closes any more. */
 export function noteFailedWorkers(draft: Draft): void {
-  const { ledger, options, stopReason } = draft.context;
+  const { ledger, options } = draft.context;
+  // Selected workers that fail are replaced for as long as there are others (selecting.ts).
+  if (options.selection === undefined) stopIfTooManyFailed(draft, countTakingPart(ledger), options.quorum);
+}
+
+/** The same, where a round needs this share of so many workers. */
+export function stopIfTooManyFailed(draft: Draft, admitted: number, share: number): void {
+  const { options, stopReason } = draft.context;
   const failed = offeredParts(draft.context).map((part) => part.failed).filter((workers) => workers !== undefined);
   if (failed.length === 0 || stopReason !== null) return;
   const reason = whyNoQuorum(failed, {
-    admitted: countTakingPart(ledger), share: options.quorum, byzantine: options.byzantine,
+    admitted, share, byzantine: options.byzantine,
     canServe: (updates) => refusalOf(options.aggregate, updates) === undefined,
   });
   if (reason !== undefined) patch(draft, { stopReason: reason });

@@ -85,5 +85,6 @@ function silentMembers({ watched, options }: AggregatorContext, nowUs: Micros): 
 export const timeOf = ({ agreement, ledger }: AggregatorContext) =>
   ({ term: agreement.term, version: agreement.bulletin.version, round: ledger.round + 1, serving: agreement.bulletin.serving });
 
-/** The parts that count now. */
-export const offeredParts = (context: AggregatorContext) => partsNow(context.parts.rows, timeOf(context));
+/** The parts that count now; one of an earlier draw says nothing of the workers that were added since. */
+export const offeredParts = (context: AggregatorContext): readonly OfferedPart[] =>
+  partsNow(context.parts.rows, timeOf(context)).filter(({ draw }) => draw === context.ledger.selection?.draw);

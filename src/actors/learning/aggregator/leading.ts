@@ -9,14 +9,17 @@ import { present } from '../../../kernel/assert.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { combineFingerprints } from '../../../ml/merging/fingerprint.ts';
 import { refusalOf } from '../../../ml/rules/aggregation-rule.ts';
-import { countTakingPart } from '../../../protocols/round-commit/ledger.ts';
-import type { Evidence, WeightedUpdate } from '../../../protocols/round-commit/messages.ts';
+import { defined } from '../../../protocols/round-commit/carried.ts';
+import { countTakingPart, quorumBaseOf } from '../../../protocols/round-commit/ledger.ts';
+import type { Continuation, Evidence, WeightedUpdate } from '../../../protocols/round-commit/messages.ts';
+import { mergeFields } from '../../../protocols/training/strategy.ts';
 import { hasQuorum, partsNow } from '../../../protocols/work-sharing/rules.ts';
 import { compute, record, reject, send } from '../../define.ts';
 import { withRow } from '../roster.ts';
 import { isProposed, proposeDecree } from './agreement.ts';
-import { isOver, leads, patch, seat, step } from './context.ts';
-import type { AggregatorContext, OfferedPart, Step } from './context.ts';
+import { findingsOf, mergedWith } from './assessing.ts';
+import { hasAllRounds, isOver, leads, patch, seat, step } from './context.ts';
+import type { AggregatorContext, Merged, OfferedPart, Step } from './context.ts';
 import { fetchUpdates, heldUpdates } from './exchanging.ts';
 import { noteFailedWorkers } from './failures.ts';
 import { enoughApplied } from './joining.ts';
@@ -45,7 +48,9 @@ export const isFirstWeights = ({ event }: Step): boolean =>
 export const proposeBeginning = step((draft, event) => {
   if (event.type !== 'computed') return;
   const { weights } = event.result as unknown as { weights: BlobRef };
-  proposeDecree(draft, { kind: 'trainingBegun', model: { digest: weights.blob, bytes: weights.bytes } }, null, weights);
+  const model = { digest: weights.blob, bytes: weights.bytes };
+  const resumed = draft.context.options.resumed as Continuation | undefined;
+  proposeDecree(draft, { kind: 'trainingBegun', model, ...defined({ resumed }) }, null, weights);
 });
 
 /** Whether everything in this leader's log is decided, so that it knows all that was decided before it. */
@@ -57,7 +62,7 @@ export const isSettled = ({ context }: Step): boolean => {
 
 export const hasBegun = ({ context }: Step): boolean => context.ledger.model !== null;
 export const isStopped = ({ context }: Step): boolean => context.ledger.stopReason !== null;
-export const isFinished = ({ context }: Step): boolean => context.ledger.round >= context.options.rounds;
+export const isFinished = ({ context }: Step): boolean => hasAllRounds(context);
 export const { leadsNow, leadsNoMore } = seat;
 
 // Collecting.
@@ -85,12 +90,12 @@ export const takeOffer = step((draft, event) => {
 const updatesIn = ({ counted }: OfferedPart): readonly { readonly worker: NodeId; readonly update: string }[] =>
   counted.map(({ worker, digest }) => ({ worker, update: digest }));
 
-const countedIn = (parts: readonly OfferedPart[]): number => parts.reduce((sum, part) => sum + part.counted.length, 0);
+export const countedIn = (parts: readonly OfferedPart[]): number => parts.reduce((sum, part) => sum + part.counted.length, 0);
 
-/** Whether the parts that are in close the round among those who take part, and the rule can serve so few. */
-function makeQuorum({ ledger, options }: AggregatorContext, parts: readonly OfferedPart[]): boolean {
+/** Whether the parts that are in close the round among the workers that were asked, and the rule can serve so few. */
+export function makeQuorum({ ledger, options }: AggregatorContext, parts: readonly OfferedPart[]): boolean {
   const counted = countedIn(parts);
-  return hasQuorum(counted, countTakingPart(ledger), options.quorum) && refusalOf(options.aggregate, counted) === undefined;
+  return hasQuorum(counted, quorumBaseOf(ledger), options.quorum) && refusalOf(options.aggregate, counted) === undefined;
 }
 
 /** The updates of parts, for a rule that is no sum; undefined while one is on its way. */
@@ -114,20 +119,21 @@ export const roundIsComplete = ({ context }: Step): boolean => {
 };
 
 /** Requests after which a round is closed without a member that lives and offers nothing. */
-const requestsAwaitedMax = 3;
+export const requestsAwaitedMax = 3;
+
+export const allHaveAnswered = ({ requests, agreement }: AggregatorContext, parts: readonly OfferedPart[]): boolean =>
+  parts.filter(({ complete, attempt }) => complete || attempt >= requests).length === agreement.bulletin.serving.length;
 
 /** Whether all members that can answer the newest request have done so, and their parts together are enough. */
 export const requestIsAnswered = ({ context }: Step): boolean => {
   const parts = offeredParts(context);
-  const answered = parts.filter(({ complete, attempt }) => complete || attempt >= context.requests);
-  const all = answered.length === context.agreement.bulletin.serving.length;
-  return (all || context.requests > requestsAwaitedMax) && canMerge(context, parts);
+  return (allHaveAnswered(context, parts) || context.requests > requestsAwaitedMax) && canMerge(context, parts);
 };
 
 const noData = 'no worker was given data to learn from';
 
 /** Why those who take part are too few for any round; undefined while they are not. */
-function tooFewLeft({ ledger, options }: AggregatorContext): string | undefined {
+export function tooFewLeft({ ledger, options }: AggregatorContext): string | undefined {
   const hadNoData = ledger.workers.length > 0 && ledger.workers.every(({ removed }) => removed === 'emptyShare');
   return hadNoData ? noData : refusalOf(options.aggregate, countTakingPart(ledger));
 }
@@ -157,7 +163,8 @@ export const merge = step((draft) => {
   const parts = offeredParts(context);
   const round = ledger.round + 1;
   const attempts = context.attempts + 1;
-  const common = { model: options.model, weights: present(ledger.model, 'the model before a merge') };
+  const weights = present(ledger.model, 'the model before a merge');
+  const common = { model: options.model, weights, ...mergeFields(options, round, ledger.carried?.state ?? null) };
   const key = mergeKey(round, attempts);
   patch(draft, { attempts, merging: { key, parts } });
   draft.commands.push(record('round-merging', { round, parts: parts.length }));
@@ -175,25 +182,26 @@ const mergeKey = (round: number, attempts: number): string => `round-${round}-${
 export const isMerge = ({ context, event }: Step): boolean =>
   (event.type === 'computed' || event.type === 'computeFailed') && event.key === context.merging?.key;
 
-type Merged = { readonly weights: BlobRef; readonly total?: BlobRef; readonly samples?: number; readonly fingerprint?: number };
-
 /** The model is computed: propose it. */
 export const proposeRound = step((draft, event) => {
   if (event.type !== 'computed') return;
   const { parts } = present(draft.context.merging, 'what was merged');
-  const { weights, ...rest } = event.result as unknown as Merged;
+  const merged = mergedWith(draft.context, event.result);
+  const { weights } = merged;
   const round = draft.context.ledger.round + 1;
-  const evidence = evidenceOf(parts, rest);
+  const evidence = evidenceOf(parts, merged);
   const updates = parts.flatMap(updatesIn);
-  draft.commands.push(record('round-proposed', { round, complete: !draft.context.overdue, updates }));
+  const draw = draft.context.ledger.selection?.draw;
+  draft.commands.push(record('round-proposed', { round, complete: !draft.context.overdue, updates, ...defined({ draw }) }));
   const model = { digest: weights.blob, bytes: weights.bytes };
   const admitted = countTakingPart(draft.context.ledger);
   patch(draft, { merging: null });
   compareClaims(draft, round, evidence);
-  proposeDecree(draft, { kind: 'roundClosed', round, model, attendance: updates.length, admitted }, evidence, weights);
+  const findings = findingsOf(draft.context, merged);
+  proposeDecree(draft, { kind: 'roundClosed', round, model, attendance: updates.length, admitted, ...findings }, evidence, weights, merged);
 });
 
-function evidenceOf(parts: readonly OfferedPart[], { total, samples = 0 }: Omit<Merged, 'weights'>): Evidence {
+function evidenceOf(parts: readonly OfferedPart[], { total, samples = 0 }: Merged): Evidence {
   const lists = parts.map(({ list }) => list).filter((list) => list !== undefined);
   const listed = lists.length === 0 ? {} : { lists, isRead: true as const };
   if (total === undefined) return { kind: 'updates', updates: parts.flatMap(({ counted }) => counted), ...listed };
@@ -210,14 +218,15 @@ function evidenceOf(parts: readonly OfferedPart[], { total, samples = 0 }: Omit<
 /** Whether the total that was computed is the sum of the parts that were offered. */
 export const mergeAddsUp = ({ context, event }: Step): boolean => {
   if (event.type !== 'computed' || context.merging === null || event.key !== context.merging.key) return false;
-  const { fingerprint } = event.result as unknown as Merged;
+  const { fingerprint } = mergedWith(context, event.result);
   const parts = context.merging.parts.filter(({ sum }) => sum !== null);
   return fingerprint === undefined || fingerprint === combineFingerprints(parts.map((part) => part.fingerprint));
 };
 
-/** Whether the round that was proposed is decided. */
+/** Whether the round or selection that was proposed is decided. */
 export const nothingIsProposed = ({ context }: Step): boolean =>
-  !isProposed(context, ({ kind }) => kind === 'roundClosed' || kind === 'trainingStopped' || kind === 'trainingBegun');
+  !isProposed(context, ({ kind }) =>
+    kind === 'roundClosed' || kind === 'trainingStopped' || kind === 'trainingBegun' || kind === 'workersSelected');
 
 // The end.
 

@@ -1,5 +1,6 @@
 /**
  * How an aggregator of a large training writes and reads the lists of checkpoints, and reads those of offered parts.
+ * The list of a round's selected workers is read in the same way, in a training of any size.
  *
  * Each takes a task, and nothing waits inside Raft for it. Until its checkpoint is read a member's ledger lags, as that of a
  * slow member does; until a part is read the leader does not merge. What a failing device left undone is begun again when
@@ -7,13 +8,15 @@
  */
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { Value } from '../../../kernel/codec.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/tasks.ts';
 import type { TaskDefinition } from '../../../kernel/tasks.ts';
 import { saveCheckpoint } from '../../../protocols/round-commit/committee.ts';
 import type { AdmittedWorker, CountedUpdate } from '../../../protocols/round-commit/messages.ts';
-import { admittedLists, countedLists } from '../../../protocols/round-commit/worker-lists.ts';
+import { admittedLists, countedLists, selectedLists } from '../../../protocols/round-commit/worker-lists.ts';
 import { compute, record } from '../../define.ts';
 import { withoutRow, withRow } from '../roster.ts';
+import { isNewestDraw, takeCohort } from './cohort.ts';
 import { adopt, patch, step } from './context.ts';
 import type { AggregatorContext, Draft, OfferedPart, Step } from './context.ts';
 
@@ -49,6 +52,18 @@ export function readCheckpoint(draft: Draft): void {
   patch(draft, { reading: { key, checkpoint } });
 }
 
+/** Sets the clock of availability traces by the newest selection, and begins to read its list if the open round needs it. */
+export function readCohort(draft: Draft): void {
+  const { context, nowUs } = draft;
+  const { ledger: { selection }, cohort, readingCohort, firstSelectionUs = Infinity } = context;
+  if (selection === undefined) return;
+  const { round, draw, list, atUs } = selection;
+  if (nowUs - atUs < firstSelectionUs) patch(draft, { firstSelectionUs: nowUs - atUs });
+  if (!isNewestDraw(context, selection) || isNewestDraw(context, cohort) || isNewestDraw(context, readingCohort)) return;
+  const key = begin(draft, selectedLists.read, { lists: [list], only: null });
+  patch(draft, { readingCohort: { key, round, draw } });
+}
+
 /** A part that counts no update names no list. */
 export const isUnread = (part: OfferedPart): part is OfferedPart & { readonly list: BlobRef } =>
   part.list !== undefined && part.counted.length === 0;
@@ -66,11 +81,14 @@ export const isListing = ({ event }: Step): boolean =>
 
 /** Puts the result of a task where it is awaited; a newer part or checkpoint may have taken that place. */
 export function placeList(draft: Draft, key: string, result: Value): void {
-  const { writing, reading, parts, agreement, ledger } = draft.context;
+  const { writing, reading, readingCohort, parts, agreement, ledger } = draft.context;
   const part = parts.rows.find((one) => one.reading === key);
   if (part !== undefined) {
     const { rows } = result as { readonly rows: readonly CountedUpdate[] };
     patch(draft, { parts: withRow(parts, { ...part, counted: rows }) });
+  } else if (readingCohort?.key === key) {
+    const { rows } = result as { readonly rows: readonly { readonly worker: NodeId }[] };
+    takeCohort(draft, readingCohort, rows.map(({ worker }) => worker));
   } else if (writing?.key === key) {
     const checkpoint = { ...writing.checkpoint, list: (result as { readonly list: BlobRef }).list };
     patch(draft, { writing: null });
@@ -85,11 +103,12 @@ export function placeList(draft: Draft, key: string, result: Value): void {
 export const noteUnlisted = step((draft, event) => {
   if (event.type !== 'computeFailed') return;
   const { task, key, reason } = event;
-  const { writing, reading, parts } = draft.context;
+  const { writing, reading, readingCohort, parts } = draft.context;
   const mayTryAgain = reason === deviceFailed;
   draft.commands.push(record('task-failed', { task, reason }));
   const part = parts.rows.find((one) => one.reading === key);
   if (part !== undefined) patch(draft, { parts: mayTryAgain ? withRow(parts, { ...part, reading: null }) : withoutRow(parts, part.node) });
   else if (writing?.key === key) patch(draft, { writing: null });
   else if (reading?.key === key && mayTryAgain) patch(draft, { reading: null });
+  else if (readingCohort?.key === key && mayTryAgain) patch(draft, { readingCohort: null });
 });

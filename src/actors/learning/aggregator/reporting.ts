@@ -9,14 +9,17 @@ import { inIdOrder, parseNodeId } from '../../../kernel/ids.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/tasks.ts';
 import { giveUpLead } from '../../../protocols/round-commit/committee.ts';
+import { earlyEndWords } from '../../../protocols/training/early-stopping.ts';
+import type { Evaluation } from '../../../protocols/training/early-stopping.ts';
 import { wordsOf } from '../../../protocols/training/messages.ts';
 import { compute, record, reject, send } from '../../define.ts';
 import { settle } from './agreement.ts';
+import { evaluateTask, reportEvaluation } from './assessing.ts';
 import { leads, patch, step } from './context.ts';
 import type { AggregatorContext, Draft, Step } from './context.ts';
 import { firstWeightsTask } from './verifying.ts';
 
-export const evaluateTask = 'learning/evaluate';
+export { evaluateTask };
 
 function follow(draft: Draft, node: NodeId): void {
   const { followers } = draft.context;
@@ -67,7 +70,7 @@ export const evaluate = step((draft) => {
 });
 
 export const isEvaluation = ({ event }: Step): boolean =>
-  (event.type === 'computed' || event.type === 'computeFailed') && event.task === evaluateTask;
+  (event.type === 'computed' || event.type === 'computeFailed') && event.task === evaluateTask && event.key.startsWith('evaluate-');
 
 /** A model was evaluated, or could not be; where the device alone failed, the newest model is evaluated after a while. */
 export const reportRound = step((draft, event) => {
@@ -75,13 +78,11 @@ export const reportRound = step((draft, event) => {
   assert(event.task === evaluateTask, 'another task ended than an evaluation');
   const { evaluating: round, evaluated } = draft.context;
   const mayTryAgain = event.type === 'computeFailed' && event.reason === deviceFailed;
-  patch(draft, { evaluating: 0, evaluated: mayTryAgain ? evaluated : round });
+  patch(draft, { evaluating: 0, evaluated: mayTryAgain ? evaluated : Math.max(evaluated, round) });
   if (event.type === 'computeFailed') {
     return void draft.commands.push(record('task-failed', { task: event.task, round, reason: event.reason }));
   }
-  const { accuracy, loss } = event.result as { accuracy: number; loss: number };
-  draft.commands.push(record('round-evaluated', { round, accuracy, loss }));
-  tellAll(draft, { kind: 'RoundReported', round, accuracy });
+  reportEvaluation(draft, round, event.result as Evaluation);
 });
 
 export const lastIsEvaluated = ({ context }: Step): boolean => context.evaluated >= context.ledger.round;
@@ -96,7 +97,9 @@ const stoppedMessage = ({ ledger }: AggregatorContext) =>
 
 export const tellAllFinished = step((draft) => {
   const message = finishedMessage(draft.context);
-  draft.commands.push(record('training-finished', { rounds: message.rounds, weights: message.model.blob }));
+  const { ledger: { earlyEnd }, options } = draft.context;
+  const early = earlyEnd === undefined ? {} : { reason: earlyEndWords(earlyEnd, options.earlyStopping) };
+  draft.commands.push(record('training-finished', { rounds: message.rounds, weights: message.model.blob, ...early }));
   tellAll(draft, message);
 });
 
@@ -130,8 +133,9 @@ export const noteStop = step((draft, event) => {
 export const noteFailure = step((draft, event) => {
   if (event.type !== 'computeFailed') return;
   const { task, key, reason } = event;
-  const { merging, agreement } = draft.context;
-  assert(merging === null ? task === firstWeightsTask : key === merging.key, 'another task failed than the leader waits for');
+  const { merging, drawing, agreement } = draft.context;
+  const isAwaited = merging === null ? task === firstWeightsTask || key === drawing?.key : key === merging.key;
+  assert(isAwaited, 'another task failed than the leader waits for');
   if (reason === deviceFailed) {
     draft.commands.push(record('task-failed', { task, reason }));
     return settle(draft, giveUpLead(agreement, deviceFailed));

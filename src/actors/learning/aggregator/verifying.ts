@@ -10,16 +10,18 @@ import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/tasks.ts';
 import { combineFingerprints } from '../../../ml/merging/fingerprint.ts';
-import type { CountedUpdate, ModelName } from '../../../protocols/round-commit/messages.ts';
+import type { ServerState } from '../../../protocols/round-commit/carried.ts';
+import type { CountedUpdate, Decree, ModelName } from '../../../protocols/round-commit/messages.ts';
 import type { HeldEntry } from '../../../protocols/round-commit/committee.ts';
 import { dispute, offerEvidence, toVerify, verify } from '../../../protocols/round-commit/committee.ts';
 import { takingPart } from '../../../protocols/round-commit/ledger.ts';
 import { countedLists } from '../../../protocols/round-commit/worker-lists.ts';
+import { mergeFields } from '../../../protocols/training/strategy.ts';
 import { membersFor } from '../../../protocols/work-sharing/rules.ts';
 import { compute, record } from '../../define.ts';
 import { rowsIn } from '../roster-tree.ts';
 import { settle } from './agreement.ts';
-import type { AggregatorContext, Draft, Step } from './context.ts';
+import type { AggregatorContext, Draft, Merged, Step } from './context.ts';
 import { claimsOf, patch, step } from './context.ts';
 import { fetchUpdates, heldUpdates } from './exchanging.ts';
 import { compareClaims } from './removing.ts';
@@ -39,16 +41,19 @@ function nextEntry(context: AggregatorContext): HeldEntry | undefined {
 
 export const hasEntryToVerify = ({ context }: Step): boolean => nextEntry(context) !== undefined;
 
-/** The model that an entry builds on, that of the newest entry before it that names one, and the model before that. */
-function modelsBefore({ agreement }: AggregatorContext, index: number): { weights: BlobRef | null; before: BlobRef | null } {
+/** What an entry builds on: model and state of the newest entry before it that names a model, and the model before that. */
+function modelsBefore({ agreement }: AggregatorContext, index: number): Record<'weights' | 'before' | 'state', BlobRef | null> {
   const { checkpoint, log } = agreement;
   let { model: weights, modelBefore: before } = checkpoint;
+  let state = checkpoint.carried?.state;
   for (const entry of log) {
     if (entry.index >= index || entry.model === null) continue;
-    before = weights;
+    const resumed = entry.decree.kind === 'trainingBegun' ? entry.decree.resumed : undefined;
+    before = resumed?.modelBefore ?? weights;
+    state = resumed?.carried.state ?? entry.state;
     weights = entry.model;
   }
-  return { weights, before };
+  return { weights, before, state: state ?? null };
 }
 
 /** Begins to recompute the next entry; one that brings its model only needs to be compared. */
@@ -61,7 +66,7 @@ export const beginVerifying = step((draft) => {
   const key = `verify-${index}-${attempts}`;
   patch(draft, { attempts, verifying: { index, term, key } });
   const { model, seed, start } = context.options;
-  if (evidence?.kind === 'model') return conclude(draft, evidence.model, null);
+  if (evidence?.kind === 'model') return conclude(draft, evidence.model, null, evidence);
   if (decree.kind === 'trainingBegun') return void draft.commands.push(compute(firstWeightsTask, key, { model, seed, start }));
   if (decree.kind !== 'roundClosed' || evidence === null) return;
   if (evidence.lists !== undefined && evidence.isRead !== true) {
@@ -69,15 +74,16 @@ export const beginVerifying = step((draft) => {
     const only = evidence.kind === 'sums' ? witnessedBy(context) : null;
     return void draft.commands.push(compute(countedLists.read.name, key, { lists: evidence.lists, only }));
   }
-  const { weights, before } = modelsBefore(context, index);
+  const { weights, before, state } = modelsBefore(context, index);
+  const ofStrategy = mergeFields(context.options, decree.round, state);
   compareClaims(draft, decree.round, evidence);
   if (evidence.kind === 'updates') {
     const updates = present(heldUpdates(context, evidence.updates), 'the updates of an entry that is recomputed');
-    const input = { model, weights, before, updates, rule: context.options.aggregate };
+    const input = { model, weights, before, updates, rule: context.options.aggregate, ...ofStrategy };
     return void draft.commands.push(compute(mergeTask, key, input));
   }
   const { total, samples } = evidence;
-  draft.commands.push(compute(applySumTask, key, { model, weights, seed, round: decree.round, total, samples }));
+  draft.commands.push(compute(applySumTask, key, { model, weights, seed, round: decree.round, total, samples, ...ofStrategy }));
 });
 
 /** The workers whose claims this member has, or may still get. */
@@ -105,8 +111,8 @@ export const nothingIsVerified = ({ context }: Step): boolean => context.verifyi
 export const takeVerification = step((draft, event) => {
   if (event.type !== 'computed') return;
   if (event.task === countedLists.read.name) return takeRows(draft, (event.result as { readonly rows: readonly CountedUpdate[] }).rows);
-  const { weights, fingerprint } = event.result as unknown as { weights: BlobRef; fingerprint?: number };
-  conclude(draft, weights, fingerprint ?? null);
+  const merged = event.result as Merged;
+  conclude(draft, merged.weights, merged.fingerprint ?? null, merged);
 });
 
 /** An entry could not be recomputed: it is disputed, unless the device alone failed, and another try may do it. */
@@ -121,21 +127,30 @@ export const failVerification = step((draft, event) => {
 });
 
 /** The model is known: keep the entry, or say what is wrong with it. */
-function conclude(draft: Draft, model: BlobRef, fingerprint: number | null): void {
+function conclude(draft: Draft, model: BlobRef, fingerprint: number | null, server: ServerState): void {
   const { agreement, verifying } = draft.context;
   patch(draft, { verifying: null });
   const entry = agreement.log.find(({ index, term }) => index === verifying?.index && term === verifying.term);
   if (verifying === null || entry === undefined || entry.verified) return;
   const { index, term, decree } = entry;
   if (decree.kind !== 'roundClosed' && decree.kind !== 'trainingBegun') return;
-  const reason = differenceOf(draft.context, decree.model, model) ?? wrongParts(draft.context, entry, fingerprint);
-  if (reason === undefined) settle(draft, verify(agreement, index, term, model));
+  const reason =
+    differenceOf(draft.context, decree.model, model) ?? wrongState(decree, server) ?? wrongParts(draft.context, entry, fingerprint);
+  if (reason === undefined) settle(draft, verify(agreement, index, term, model, server));
   else settle(draft, dispute(agreement, index, term, reason));
 }
 
 function differenceOf({ agreement }: AggregatorContext, said: ModelName, found: BlobRef): string | undefined {
   if (said.digest === found.blob && said.bytes === found.bytes) return undefined;
   return `${agreement.leader ?? 'the leader'} says ${said.digest.slice(0, 12)}, and it is ${found.blob.slice(0, 12)}`;
+}
+
+function wrongState(decree: Decree, found: ServerState): string | undefined {
+  if (decree.kind !== 'roundClosed') return undefined;
+  const part = (['state', 'broadcast'] as const).find((name) => decree[name] !== found[name]?.blob);
+  if (part === undefined) return undefined;
+  const [said, is] = [decree[part], found[part]?.blob].map((digest) => digest?.slice(0, 12) ?? 'none');
+  return `the leader says that the strategy's ${part} is ${said}, and it is ${is}`;
 }
 
 /** What is wrong with the parts of a mean; undefined when nothing is. */

@@ -15,7 +15,7 @@ import { cutShares, openNextRound, redivide } from './dividing.ts';
 import { fetchAgain, heldUpdates } from './exchanging.ts';
 import { admitLate } from './joining.ts';
 import { watchMembers } from './leadership.ts';
-import { readCheckpoint, readParts, writeCheckpoint } from './listing.ts';
+import { readCheckpoint, readCohort, readParts, writeCheckpoint } from './listing.ts';
 import { askAgainForRemovals } from './removing.ts';
 
 function isSilent({ options }: AggregatorContext, { suspected, pulse, leaving }: ServedWorker, nowUs: Micros): boolean {
@@ -67,6 +67,7 @@ export const lookAround = step((draft) => {
   openNextRound(draft);
   askAgainForRemovals(draft);
   cutShares(draft);
+  readCohort(draft);
   skipDecided(draft);
   fetchAgain(draft);
   if (isLarge(draft.context)) tendLargeTraining(draft);

@@ -1,0 +1,63 @@
+/**
+ * What a leader finds out between merging a round and proposing it: the model's evaluation for early stopping, and the workers'
+ * utilities for selection. Both are decided with the model, so a change of leader loses neither.
+ */
+import { present } from '../../../kernel/assert.ts';
+import type { Value } from '../../../kernel/codec.ts';
+import type { Trial } from '../../../ml/selection/oort.ts';
+import { defined } from '../../../protocols/round-commit/carried.ts';
+import type { RoundFindings } from '../../../protocols/round-commit/messages.ts';
+import { noteTrialsTask } from '../../../protocols/round-commit/selection-tasks.ts';
+import type { NoteTrialsInput } from '../../../protocols/round-commit/selection-tasks.ts';
+import { progressAfter } from '../../../protocols/training/early-stopping.ts';
+import type { Evaluation } from '../../../protocols/training/early-stopping.ts';
+import { selectionNeedsMetrics } from '../../../protocols/training/options.ts';
+import { compute, record, send } from '../../define.ts';
+import { waitedUsOf } from './cohort.ts';
+import { patch, step } from './context.ts';
+import type { AggregatorContext, Draft, Merged, Step } from './context.ts';
+
+export const evaluateTask = 'learning/evaluate';
+
+/** The results of the tasks of a merge, with one more. */
+export const mergedWith = ({ merging }: AggregatorContext, result: Value): Merged => ({ ...merging?.merged, ...(result as Merged) });
+
+const lacksEvaluation = ({ options }: AggregatorContext, { loss }: Merged): boolean =>
+  options.earlyStopping !== undefined && loss === undefined;
+
+export const assessmentIsDue = ({ context, event }: Step): boolean => {
+  if (event.type !== 'computed' || event.key !== context.merging?.key) return false;
+  const merged = mergedWith(context, event.result);
+  return lacksEvaluation(context, merged) || (selectionNeedsMetrics(context.options) && merged.history === undefined);
+};
+
+/** Begins the next task, under the key of the merge. */
+export const assess = step((draft, event) => {
+  if (event.type !== 'computed') return;
+  const { ledger, options: { model, test, seed } } = draft.context;
+  const { key, parts } = present(draft.context.merging, 'the merge that is assessed');
+  const merged = mergedWith(draft.context, event.result);
+  patch(draft, { merging: { key, parts, merged } });
+  if (lacksEvaluation(draft.context, merged)) {
+    return void draft.commands.push(compute(evaluateTask, key, { model, weights: merged.weights, test, seed }));
+  }
+  const { round, list } = present(ledger.selection, 'the selection of a merged round');
+  const trials = parts.flatMap(({ counted, utilities = [], tookUs = [] }) =>
+    counted.map(({ worker }, place): Trial => [worker, round, utilities[place] ?? 0, tookUs[place] ?? 0]));
+  const input: NoteTrialsInput = { history: ledger.carried?.history ?? null, round, selected: list, trials, waitedUs: waitedUsOf(draft) };
+  draft.commands.push(compute(noteTrialsTask.name, key, input));
+});
+
+/** What the decree of a round says beside its model. */
+export function findingsOf({ options, ledger }: AggregatorContext, { state, broadcast, history, accuracy, loss }: Merged): RoundFindings {
+  const named = defined({ state: state?.blob, broadcast: broadcast?.blob, history });
+  if (options.earlyStopping === undefined || accuracy === undefined || loss === undefined) return named;
+  const evaluation = { accuracy, loss };
+  return { ...named, evaluation, ...progressAfter(options.earlyStopping, ledger.carried?.best, ledger.round + 1, evaluation) };
+}
+
+/** Records the evaluation of a decided round, and tells the clients. */
+export function reportEvaluation(draft: Draft, round: number, { accuracy, loss }: Evaluation): void {
+  draft.commands.push(record('round-evaluated', { round, accuracy, loss }));
+  for (const client of draft.context.followers) draft.commands.push(send(client, { kind: 'RoundReported', round, accuracy }));
+}

@@ -1,0 +1,44 @@
+/**
+ * How a member learns the cohort of a round: the workers that were selected for it.
+ *
+ * The committee decides on a list (selecting.ts), which each member reads by a task. Until it has, all its workers rest and it offers
+ * no part. A cohort only grows within its round, so an update that was counted stays valid.
+ */
+import type { NodeId } from '../../../kernel/ids.ts';
+import { rememberedByIdentity } from '../../../protocols/remembered.ts';
+import { openSelection } from '../../../protocols/round-commit/ledger.ts';
+import type { ServedWorker } from '../../../protocols/work-sharing/rules.ts';
+import { record } from '../../define.ts';
+import { mapRows } from '../roster.ts';
+import { patch } from './context.ts';
+import type { AggregatorContext, Draft, DrawOfRound } from './context.ts';
+
+const setOf = rememberedByIdentity((workers: readonly NodeId[]) => new Set(workers));
+
+/** Whether this is the newest draw of the open round. */
+export function isNewestDraw({ ledger }: AggregatorContext, known: DrawOfRound | null | undefined): boolean {
+  const selection = openSelection(ledger);
+  return selection !== undefined && known?.round === selection.round && known.draw === selection.draw;
+}
+
+/** Whether this member knows which workers the open round waits for. */
+export const knowsCohort = (context: AggregatorContext): boolean =>
+  context.options.selection === undefined || isNewestDraw(context, context.cohort);
+
+/** The row of a worker, marked as resting unless it is known to be selected for the open round. */
+export function markedByCohort({ options, cohort, ledger }: AggregatorContext, row: ServedWorker): ServedWorker {
+  if (options.selection === undefined) return row;
+  const resting = cohort?.round !== ledger.round + 1 || !setOf(cohort.workers).has(row.node);
+  return row.resting === resting ? row : { ...row, resting };
+}
+
+/** The list of a draw was read. */
+export function takeCohort(draft: Draft, { round, draw }: DrawOfRound, workers: readonly NodeId[]): void {
+  const { cohort } = draft.context;
+  patch(draft, { readingCohort: null, cohort: { round, draw, workers, sinceUs: cohort?.round === round ? cohort.sinceUs : draft.nowUs } });
+  patch(draft, { workers: mapRows(draft.context.workers, (row) => markedByCohort(draft.context, row)) });
+  draft.commands.push(record('workers-selected', { round, draw, workers }));
+}
+
+/** How long this member has waited for the cohort. */
+export const waitedUsOf = ({ context, nowUs }: Draft): number => Math.round(nowUs - (context.cohort?.sinceUs ?? nowUs));

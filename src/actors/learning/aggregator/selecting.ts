@@ -1,0 +1,95 @@
+/**
+ * How a leader selects the workers of a round, and more of them when those are too few for a quorum.
+ *
+ * A selection is an entry of the log, so the next leader goes on with the same workers.
+ */
+import { present } from '../../../kernel/assert.ts';
+import { leastUpdates, refusalOf } from '../../../ml/rules/aggregation-rule.ts';
+import { countTakingPart, openSelection, quorumBaseOf, takingPart } from '../../../protocols/round-commit/ledger.ts';
+import { selectTask } from '../../../protocols/round-commit/selection-tasks.ts';
+import type { Drawn, SelectInput } from '../../../protocols/round-commit/selection-tasks.ts';
+import { workersPerRound } from '../../../protocols/training/participation.ts';
+import { quorumOf } from '../../../protocols/training/rules.ts';
+import { compute, record } from '../../define.ts';
+import { isProposed, proposeDecree } from './agreement.ts';
+import { patch, step } from './context.ts';
+import type { Step } from './context.ts';
+import { stopIfTooManyFailed } from './failures.ts';
+import { offeredParts } from './leadership.ts';
+import { allHaveAnswered, countedIn, makeQuorum, requestsAwaitedMax, tooFewLeft } from './leading.ts';
+import { isUnread } from './listing.ts';
+
+export const hasSelection = ({ context }: Step): boolean => openSelection(context.ledger) !== undefined;
+
+/** Whether the open round has no workers yet, or waits for none of them and lacks a quorum. */
+export const selectionIsDue = ({ context }: Step): boolean => {
+  const { options, ledger, agreement } = context;
+  if (options.selection === undefined) return false;
+  // The first workers are admitted by many entries, and all of them are to have a chance.
+  if (ledger.selection === undefined) return !isProposed(context, ({ kind }) => kind === 'workersAdmitted');
+  if (openSelection(ledger) === undefined) return true;
+  const parts = offeredParts(context);
+  const allAreIn = parts.length === agreement.bulletin.serving.length && parts.every((part) => part.complete && !isUnread(part));
+  return allAreIn && !makeQuorum(context, parts);
+};
+
+/** The same once the round's time is over: what the members have is no quorum. */
+export const replacementsAreDue = (now: Step): boolean => {
+  const { context } = now;
+  if (!hasSelection(now)) return selectionIsDue(now);
+  const { requests, drawing, ledger, agreement } = context;
+  const parts = offeredParts(context);
+  const earlierRequests = drawing?.term === agreement.term && drawing.round === ledger.round + 1 ? drawing.requests : 0;
+  const hasWaited = allHaveAnswered(context, parts) || requests - earlierRequests > requestsAwaitedMax;
+  return hasWaited && !parts.some(isUnread) && !makeQuorum(context, parts);
+};
+
+export const select = step((draft) => {
+  const { context, nowUs } = draft;
+  const { options, ledger, requests, agreement: { term }, firstSelectionUs = nowUs } = context;
+  const earlier = openSelection(ledger);
+  const round = ledger.round + 1;
+  const attempts = context.attempts + 1;
+  const key = `select-${round}-${attempts}`;
+  const atUs = Math.round(nowUs - firstSelectionUs);
+  patch(draft, { attempts, firstSelectionUs, drawing: { key, term, round, atUs, requests } });
+  const size = earlier?.size ?? Math.max(workersPerRound(options, countTakingPart(ledger)), leastUpdates(options.aggregate));
+  const input: SelectInput = {
+    options: present(options.selection, 'the options of a selection'), seed: options.seed, round, atUs, admitted: takingPart(ledger),
+    earlier: earlier?.list ?? null, wanted: Math.max(1, size - countedIn(offeredParts(context))), history: ledger.carried?.history ?? null,
+  };
+  draft.commands.push(compute(selectTask.name, key, input));
+});
+
+export const isDraw = ({ context, event }: Step): boolean =>
+  (event.type === 'computed' || event.type === 'computeFailed') && event.key === context.drawing?.key;
+
+/** Whether a draw found workers, and enough of them for the rule of merging. */
+export const drawFoundWorkers = ({ context, event }: Step): boolean => {
+  if (event.type !== 'computed' || !isDraw({ context, event })) return false;
+  const { added, count } = event.result as Drawn;
+  return added > 0 && count >= leastUpdates(context.options.aggregate);
+};
+
+export const proposeSelection = step((draft, event) => {
+  if (event.type !== 'computed') return;
+  const { list, count } = event.result as Drawn;
+  const { round, atUs } = present(draft.context.drawing, 'the draw that ended');
+  const { draw, size } = openSelection(draft.context.ledger) ?? { draw: 0, size: count };
+  proposeDecree(draft, { kind: 'workersSelected', selection: { round, draw: draw + 1, size, count, list, atUs } });
+});
+
+/** A draw found too few. The round waits, unless waiting cannot help. */
+export const noteFruitlessDraw = step((draft, event) => {
+  if (event.type !== 'computed') return;
+  const { count, added, away } = event.result as Drawn;
+  const { ledger, options, stopReason } = draft.context;
+  draft.commands.push(record('selection-delayed', { round: ledger.round + 1, available: added, away }));
+  const possible = count + away;
+  // A worker that joins late may be one that the traces make available.
+  const allCame = ledger.workers.length >= draft.context.declaredWorkers;
+  const tooFew = allCame && possible < leastUpdates(options.aggregate) ? refusalOf(options.aggregate, possible) : undefined;
+  const reason = stopReason ?? tooFewLeft(draft.context) ?? (tooFew && `too few workers are ever available: ${tooFew}`);
+  if (reason !== undefined) patch(draft, { stopReason: reason });
+  else if (possible > 0) stopIfTooManyFailed(draft, possible, quorumOf(options.quorum, quorumBaseOf(ledger)) / possible);
+});

@@ -1,0 +1,83 @@
+/**
+ * Selection by utility (Lai, Zhu, Madhyastha and Chowdhury, "Oort: Efficient Federated Learning via Guided Participant
+ * Selection", OSDI 2021): prefer workers whose data the model fits badly and that answer in time, and keep trying new ones.
+ */
+import { log, pow } from '../../kernel/arithmetic.ts';
+import type { DrawKey } from '../../kernel/draws.ts';
+import { compareNodeIds } from '../../kernel/ids.ts';
+import type { NodeId } from '../../kernel/ids.ts';
+import { sampleWorkers } from './sampling.ts';
+
+/** The last round in which a worker was selected. Its utility is samples × the root mean square of their losses. */
+export type Trial = readonly [worker: NodeId, round: number, utility: number, tookUs: number];
+
+export type OortHistory = {
+  /** In id order. */
+  readonly trials: readonly Trial[];
+  /** The percentile of all durations beyond which a worker is a straggler. The pacer moves it. */
+  readonly percentile: number;
+  /** Sums of the rounds' mean utilities, in the pacer's present window and in the one before. */
+  readonly gained: number;
+  readonly gainedBefore: number;
+};
+
+export const firstHistory: OortHistory = { trials: [], percentile: 30, gained: 0, gainedBefore: 0 };
+
+/** The share of a selection that goes to untried workers. */
+const exploration = { first: 0.9, decay: 0.98, least: 0.3 } as const;
+/** Every so many rounds the percentile rises by a step if utility changed by at most `flat`, and falls if by at least `sharp`. */
+const pacer = { rounds: 20, step: 5, flat: 0.1, sharp: 5 } as const;
+const clippingPercentile = 90;
+const stalenessWeight = 0.1;
+/** Workers within this share of the lowest score that would be taken have a chance, too. */
+const cutOff = 0.95;
+/** Keeps weights and divisors positive. */
+const tiny = 1e-12;
+
+function percentileOf(values: readonly number[], percentile: number): number {
+  return Float64Array.from(values).sort()[Math.floor(((values.length - 1) * percentile) / 100)] ?? 0;
+}
+
+/** The score of each tried worker. Utilities are scaled after clipping, so that one huge claim cannot flatten the others. */
+export function oortScores({ trials, percentile }: OortHistory, round: number, penalty: number): ReadonlyMap<NodeId, number> {
+  const utilities = trials.map(([, , utility]) => utility).filter((utility) => utility > 0);
+  const [lowest, highest] = [percentileOf(utilities, 0), percentileOf(utilities, clippingPercentile)];
+  const preferredUs = Math.max(1, percentileOf(trials.map(([, , , tookUs]) => tookUs), percentile));
+  return new Map(trials.map(([worker, last, utility, tookUs]) => {
+    const statistical = Math.max(0, Math.min(utility, highest) - lowest) / Math.max(tiny, highest - lowest);
+    const staleness = Math.sqrt((stalenessWeight * log(round)) / last);
+    const speed = tookUs > preferredUs ? pow(preferredUs / tookUs, penalty) : 1;
+    return [worker, Math.max(tiny, (statistical + staleness) * speed)];
+  }));
+}
+
+/** Up to `count` of the candidates. `penalty` is the paper's α. */
+export function selectByUtility(
+  candidates: readonly NodeId[], count: number, key: DrawKey, history: OortHistory, round: number, penalty: number,
+): NodeId[] {
+  const scores = oortScores(history, round, penalty);
+  const scoreOf = (worker: NodeId): number => scores.get(worker)!;
+  const tried = candidates.filter((worker) => scores.has(worker));
+  const share = Math.max(exploration.least, exploration.first * pow(exploration.decay, round));
+  const untried = candidates.filter((worker) => !scores.has(worker));
+  const explored = sampleWorkers(untried, Math.max(Math.ceil(share * count), count - tried.length), key);
+  const places = count - explored.length;
+  const threshold = cutOff * (tried.map(scoreOf).sort((a, b) => b - a)[places] ?? 0);
+  return [...explored, ...sampleWorkers(tried.filter((worker) => scoreOf(worker) >= threshold), places, key, scoreOf)];
+}
+
+/** The history after a round with these trials. */
+export function historyAfter(history: OortHistory, round: number, fresh: readonly Trial[]): OortHistory {
+  const newest = new Map([...history.trials, ...fresh].map((trial) => [trial[0], trial]));
+  const trials = [...newest.values()].sort(([a], [b]) => compareNodeIds(a, b));
+  const gained = history.gained + fresh.reduce((sum, [, , utility]) => sum + utility, 0) / Math.max(1, fresh.length);
+  if (round % pacer.rounds !== 0) return { ...history, trials, gained };
+  return { trials, percentile: paced(history, gained), gained: 0, gainedBefore: gained };
+}
+
+function paced({ percentile, gainedBefore }: OortHistory, gained: number): number {
+  if (gainedBefore === 0) return percentile;
+  const change = Math.abs(gained - gainedBefore) / gainedBefore;
+  if (change <= pacer.flat) return Math.min(100, percentile + pacer.step);
+  return change >= pacer.sharp ? Math.max(pacer.step, percentile - pacer.step) : percentile;
+}
