@@ -94,7 +94,8 @@ export const committeeLog: LogContents<RoundCommitState> = {
   },
   joined(place, { header, rows }) {
     const { round, model, modelBefore, stopReason, list, carried, selection, earlyEnd } = header as unknown as CheckpointState;
-    return { ...place, round, model, modelBefore, workers: workersIn(rows), stopReason, ...defined({ list, carried, selection, earlyEnd }) };
+    const optional = defined({ list, carried, selection, earlyEnd });
+    return { ...place, round, model, modelBefore, workers: workersIn(rows), stopReason, ...optional };
   },
 };
 
