@@ -97,7 +97,7 @@ function multiplyWide(weights: usize, width: usize, panel: usize, into: usize, l
 }
 
 /** Adds `count` products to eight columns of every row. */
-function multiplyColumns(
+export function multiplyColumns(
   left: usize, leftRow: usize, leftStep: usize, right: usize, rightLine: usize, into: usize, line: usize, rows: i32, count: i32,
 ): void {
   let row = 0;

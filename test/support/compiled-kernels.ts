@@ -18,6 +18,7 @@ export const assemblyModules: readonly AssemblyModule[] = [
   { source: 'dense-network.ts', file: pathOf('src/ml/training/dense-kernels.ts'), constant: 'denseKernels' },
   { source: 'convolution.ts', file: pathOf('src/ml/training/convolution-kernels.ts'), constant: 'convolutionKernels' },
   { source: 'optimizers.ts', file: pathOf('src/ml/training/optimizer-kernels.ts'), constant: 'optimizerKernels' },
+  { source: 'layers.ts', file: pathOf('src/ml/training/layer-kernels.ts'), constant: 'layerKernels' },
   { source: 'philox.ts', file: pathOf('src/kernel/philox-code.ts'), constant: 'philoxCode' },
   { source: 'murmur.ts', file: pathOf('src/kernel/murmur-code.ts'), constant: 'murmurCode' },
 ];
@@ -29,7 +30,7 @@ const lineLength = 128;
 export async function compiledText({ source, constant }: AssemblyModule): Promise<string> {
   let bytes: Uint8Array | undefined;
   const { error, stderr } = await main([source, '--outFile', 'kernels.wasm', ...flags], {
-    readFile: (name) => (name === source ? readFileSync(pathOf(`assembly/${source}`), 'utf8') : null),
+    readFile: (name) => (assemblyModules.some((one) => one.source === name) ? readFileSync(pathOf(`assembly/${name}`), 'utf8') : null),
     writeFile: (_name, contents) => void (bytes = contents as Uint8Array),
   });
   if (error !== null || bytes === undefined) throw new Error(`assembly/${source} does not compile: ${stderr.toString()}`);

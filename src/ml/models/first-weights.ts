@@ -1,24 +1,33 @@
 /**
  * First weights, keyed by the training seed: uniform in ±1/sqrt(fan-in), as PyTorch's `nn.Linear`
  * begins (Kaiming uniform with a = sqrt(5) comes to this bound, and biases use it as well).
+ * Embeddings begin standard normal and normalisations as the identity, also as in PyTorch.
  *
  * Each tensor draws from a stream of its own name, so adding a layer changes no other layer.
  */
+import { inverseNormal } from '../../kernel/arithmetic.ts';
 import { childKey, seedKey } from '../../kernel/draws.ts';
 import { firstPosition } from './quadratic.ts';
 import { parameterCount, tensorsOf } from './models.ts';
 import type { Model } from './models.ts';
+import { ownFirstWeights } from './own-model.ts';
 import { between, streamOf } from '../streams.ts';
+
+/** Half the distance between the uniforms of a stream; added, it keeps them off 0. */
+const halfStep = 0.5 / 0x1_0000_0000;
 
 /** The parameter vector that training starts from. */
 export function firstWeights(model: Model, seed: number): Float32Array {
   if (model.name === 'bowl') return firstPosition(model.dimensions, seed);
+  if (model.name === 'file') return ownFirstWeights(model, seed);
   const key = childKey(seedKey(seed, 0), 'first-weights');
   const parameters = new Float32Array(parameterCount(model));
-  for (const { name, offset, length, fanIn } of tensorsOf(model)) {
+  for (const { name, offset, length, fanIn, first } of tensorsOf(model)) {
     const stream = streamOf(childKey(key, name));
     const bound = 1 / Math.sqrt(fanIn);
-    for (let index = offset; index < offset + length; index += 1) parameters[index] = between(stream, -bound, bound);
+    for (let index = offset; index < offset + length; index += 1) {
+      parameters[index] = first === 'normal' ? inverseNormal(stream() + halfStep) : (first ?? between(stream, -bound, bound));
+    }
   }
   return parameters;
 }

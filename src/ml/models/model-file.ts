@@ -5,6 +5,7 @@
  * read may have its tensors in any order; names and shapes must be exactly the model's, which are those
  * of a PyTorch state dictionary (models.ts).
  */
+import { present } from '../../kernel/assert.ts';
 import { floatsOfBytes } from '../floats.ts';
 import { parameterCount, tensorsOf } from './models.ts';
 import type { Model } from './models.ts';
@@ -35,11 +36,10 @@ export function parametersOfFile(model: Model, file: Uint8Array): Float32Array {
   const format = Number(metadata['orrery'] ?? modelFormat);
   if (format > modelFormat) throw new SafetensorsRefused(`it has format ${format} of Orrery, and this version reads format ${modelFormat}`);
   const found = new Map(tensors.map((tensor) => [tensor.name, tensor]));
+  requireSameNames([...found.keys()], tensorsOf(model).map(({ name }) => name));
   const parameters = new Float32Array(parameterCount(model));
   for (const { name, shape, offset } of tensorsOf(model)) {
-    const tensor = found.get(name);
-    if (tensor === undefined) throw new SafetensorsRefused(`model ${model.name} has a tensor "${name}", and it is not there`);
-    found.delete(name);
+    const tensor = present(found.get(name), `the tensor ${name}`);
     if (tensor.shape.length !== shape.length || tensor.shape.some((side, index) => side !== shape[index])) {
       const shapes = `[${tensor.shape.join(', ')}], but model ${model.name} has [${shape.join(', ')}]`;
       throw new SafetensorsRefused(`tensor "${name}" has the shape ${shapes}`);
@@ -48,7 +48,23 @@ export function parametersOfFile(model: Model, file: Uint8Array): Float32Array {
     if (odd >= 0) throw new SafetensorsRefused(`value ${odd} of tensor "${name}" is ${tensor.values[odd]}`);
     parameters.set(tensor.values, offset);
   }
-  const [extra] = found.keys();
-  if (extra !== undefined) throw new SafetensorsRefused(`it has a tensor ${quotedName(extra)}, and model ${model.name} has none`);
   return parameters;
+}
+
+const listedNamesMax = 12;
+
+/** Lists the names of both sides; those that the other side lacks come first. */
+function requireSameNames(inFile: readonly string[], inModel: readonly string[]): void {
+  const wanted = new Set(inModel);
+  const common = new Set(inFile.filter((name) => wanted.has(name)));
+  if (common.size === inFile.length && common.size === inModel.length) return;
+  const list = (names: readonly string[]): string => {
+    const ordered = [...names.filter((name) => !common.has(name)), ...common];
+    const more = names.length > listedNamesMax ? ` and ${names.length - listedNamesMax} more` : '';
+    return `${ordered.slice(0, listedNamesMax).map(quotedName).join(', ') || 'none'}${more}`;
+  };
+  const advice = inModel.every((name) => /^\d+\./u.test(name))
+    ? 'a name begins with the index of its layer, where activations and flatten count too'
+    : 'rename them, or choose the model that they belong to';
+  throw new SafetensorsRefused(`its tensors are ${list(inFile)}, but those of the model are ${list(inModel)}; ${advice}`);
 }

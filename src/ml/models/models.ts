@@ -7,7 +7,9 @@
  */
 import * as Schema from 'effect/Schema';
 import { compareText } from '../../kernel/ids.ts';
+import type { Dataset } from '../data/dataset.ts';
 import { convolutionProducts, filterCounts, filterSide, imageSideMax, imageSideMin, stageShapes, valuesOf } from './convolution-shape.ts';
+import { layersOf, sizeOf, tensorsOfLayers } from './layers.ts';
 
 const size = (max: number) => Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: max }));
 const imageSide = Schema.Int.check(Schema.isBetween({ minimum: imageSideMin, maximum: imageSideMax }));
@@ -39,6 +41,33 @@ export const CnnModel = Schema.Struct({
 /** The surrogate: a quadratic model that replaces training when only the protocol is under test. */
 export const BowlModel = Schema.Struct({ name: Schema.Literal('bowl'), dimensions: size(1_000_000) });
 
+/** What a user's model knows of its data. Where numbers are predicted, `classes` counts them. */
+const Fitted = Schema.Struct({
+  shape: Schema.Array(size(1_000_000)).check(Schema.isMinLength(1), Schema.isMaxLength(3)),
+  inputs: size(1_000_000),
+  classes: size(256),
+  vocabulary: Schema.optionalKey(size(100_000_000)),
+});
+
+/** A sample of one row is a sequence, and with one channel a vector. */
+export function fittedTo(data: Dataset): typeof Fitted.Type {
+  const { channels, height, width, classes } = data;
+  const inputs = valuesOf(data);
+  const flat = channels === 1 || width === 1 ? [inputs] : [channels, width];
+  const tokens = 'values' in data && data.vocabulary !== undefined ? { vocabulary: data.vocabulary } : {};
+  return { shape: height === 1 ? flat : [channels, height, width], inputs, classes, ...tokens };
+}
+
+/** Layers as a scenario writes them; layers.ts reads them. */
+export const LayersModel = Schema.Struct({
+  name: Schema.Literal('layers'),
+  layers: Schema.Array(Schema.String.annotate({ expected: 'a layer such as "dense 128"' }).check(Schema.isMaxLength(200)))
+    .check(Schema.isMinLength(1), Schema.isMaxLength(256)),
+  loss: Schema.Literals(['cross-entropy', 'mse', 'mae', 'huber']),
+  ...Fitted.fields,
+});
+export type LayersModel = typeof LayersModel.Type;
+
 /** A tensor of a model that Orrery does not compute itself. */
 export const ListedTensor = Schema.Struct({
   name: Schema.String.check(Schema.isMinLength(1), Schema.isMaxLength(256)),
@@ -58,15 +87,15 @@ const listed = {
   operations: Schema.optionalKey(size(Number.MAX_SAFE_INTEGER)),
 } as const;
 
-/** A model in a user's TypeScript file. `module` is the id that `TaskContext` knows the file by. */
-export const FileModel = Schema.Struct({ name: Schema.Literal('file'), module: Schema.String, ...listed });
+/** A model in a user's TypeScript file. `module` is its id in kernel/modules. */
+export const FileModel = Schema.Struct({ name: Schema.Literal('file'), module: Schema.String, tensors: listed.tensors, ...Fitted.fields });
 export type FileModel = typeof FileModel.Type;
 
 /** A model that a trainer process computes. `trainer` identifies that trainer. */
 export const ProcessModel = Schema.Struct({ name: Schema.Literal('process'), trainer: Schema.optionalKey(Schema.String), ...listed });
 export type ProcessModel = typeof ProcessModel.Type;
 
-export const Model = Schema.Union([MlpModel, SoftmaxModel, CnnModel, BowlModel, FileModel, ProcessModel]);
+export const Model = Schema.Union([MlpModel, SoftmaxModel, CnnModel, BowlModel, LayersModel, FileModel, ProcessModel]);
 export type Model = typeof Model.Type;
 /** The built-in networks. */
 export type NetworkModel = typeof MlpModel.Type | typeof SoftmaxModel.Type | typeof CnnModel.Type;
@@ -76,6 +105,8 @@ export type DataModel = Exclude<Model, typeof BowlModel.Type>;
 /** One tensor of a model. `fanIn` is how many inputs feed one of its outputs. */
 export interface TensorDefinition extends ListedTensor {
   readonly fanIn: number;
+  /** Its first values where they are not uniform: a constant, or standard normal. */
+  readonly first?: number | 'normal';
 }
 
 /** A tensor with the place of its values in the parameter vector. */
@@ -114,9 +145,11 @@ function definitionsOf(model: Model): TensorDefinition[] {
         ...convolutionTensors('conv2', filterCounts[0], filterCounts[1]),
         ...denseTensors('fc', valuesOf(stageShapes(model).flattened), model.classes),
       ];
+    case 'layers':
+      return tensorsOfLayers(model);
     case 'file':
     case 'process':
-      return model.tensors.map((tensor) => ({ ...tensor, fanIn: tensor.shape.slice(1).reduce((product, side) => product * side, 1) }));
+      return model.tensors.map((tensor) => ({ ...tensor, fanIn: sizeOf(tensor.shape.slice(1)) }));
     case 'bowl':
       return [{ name: 'position', shape: [model.dimensions], fanIn: 1 }];
   }
@@ -128,7 +161,7 @@ export function tensorsOf(model: Model): readonly PlacedTensor[] {
   return definitionsOf(model)
     .sort((a, b) => compareText(a.name, b.name))
     .map((definition) => {
-      const length = definition.shape.reduce((product, side) => product * side, 1);
+      const length = sizeOf(definition.shape);
       const placed = { ...definition, offset, length };
       offset += length;
       return placed;
@@ -148,6 +181,7 @@ export function inputsOf(model: DataModel): number {
 
 /** Floating-point operations of one sample's forward pass: two a product. The backward pass takes twice as many. */
 export function forwardOperations(model: Model): number {
+  if (model.name === 'layers') return layersOf(model).reduce((sum, { operations }) => sum + operations, 0);
   if ('operations' in model && model.operations !== undefined) return model.operations;
   if (model.name !== 'cnn') return 2 * parameterCount(model);
   return 2 * (convolutionProducts(model) + valuesOf(stageShapes(model).flattened) * model.classes);

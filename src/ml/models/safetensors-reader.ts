@@ -5,6 +5,7 @@
  * The file may come from anywhere, so nothing is taken on trust: names are unique, tensors fill the
  * data section without holes or overlaps, shapes have as many values as bytes say, and what is not
  * float32 is refused rather than converted, because a conversion would make other weights of a model.
+ * Only the integer `num_batches_tracked` of PyTorch's batch normalisation is passed over: no result depends on it.
  */
 import { compareText } from '../../kernel/ids.ts';
 import { floatsOfBytes } from '../floats.ts';
@@ -51,7 +52,9 @@ export function readSafetensors(bytes: Uint8Array): SafetensorsFile {
     .filter(([name]) => name !== metadataName)
     .map(([name, entry]) => placedTensor(name, entry));
   requireNoHoles(placed, data.length);
-  const tensors = placed.map(({ name, shape, begin, end }) => ({ name, shape, values: floatsOfBytes(data.subarray(begin, end)) }));
+  const tensors = placed
+    .filter(({ isCounter }) => !isCounter)
+    .map(({ name, shape, begin, end }) => ({ name, shape, values: floatsOfBytes(data.subarray(begin, end)) }));
   tensors.sort((a, b) => compareText(a.name, b.name));
   return { tensors, metadata: metadataOf(header.entries[metadataName]) };
 }
@@ -61,7 +64,17 @@ export interface Header {
   readonly entries: Readonly<Record<string, unknown>>;
 }
 
+/** `torch.save` writes a zip archive, or formerly a pickle. A header's length may begin with the same bytes, but "{" follows it. */
+function refusePickled(bytes: Uint8Array): void {
+  const isZip = [0x50, 0x4b, 3, 4].every((byte, at) => bytes[at] === byte);
+  const isPickle = bytes[0] === 0x80 && [2, 3, 4, 5].includes(bytes[1] ?? 0);
+  if (bytes[lengthBytes] === 0x7b || !(isZip || isPickle)) return;
+  const convert = 'safetensors.torch.save_file(torch.load("model.pt", weights_only=True), "model.safetensors")';
+  refuse(`this is ${isZip ? 'a zip archive' : 'a pickle'}, as torch.save writes (.pt), and no safetensors file; convert it: ${convert}`);
+}
+
 export function headerOf(bytes: Uint8Array): Header {
+  refusePickled(bytes);
   if (bytes.length < lengthBytes) refuse(`${bytes.length} bytes are fewer than the length of a header`);
   const length = new DataView(bytes.buffer, bytes.byteOffset, lengthBytes).getBigUint64(0, true);
   if (length > BigInt(headerBytesMax)) refuse(`a header of ${length} bytes is longer than the ${headerBytesMax} of the format`);
@@ -145,6 +158,7 @@ interface PlacedTensor {
   /** Place in the data section, in bytes. */
   readonly begin: number;
   readonly end: number;
+  readonly isCounter: boolean;
 }
 
 const isCount = (value: unknown): value is number => Number.isSafeInteger(value) && (value as number) >= 0;
@@ -155,17 +169,18 @@ function placedTensor(name: string, entry: unknown): PlacedTensor {
   const { dtype, shape, data_offsets: offsets, ...others } = entry as Readonly<Record<string, unknown>>;
   const [unknown] = Object.keys(others);
   if (unknown !== undefined) refuse(`${called} has an unknown field ${quotedName(unknown)}`);
-  if (otherTypes.has(dtype)) refuse(`${called} holds ${String(dtype)}; only F32 is read, so convert it first`);
+  const isCounter = dtype === 'I64' && name.endsWith('.num_batches_tracked');
+  if (!isCounter && otherTypes.has(dtype)) refuse(`${called} holds ${String(dtype)}; only F32 is read, so convert it first`);
   if (typeof dtype !== 'string') refuse(`${called} has no type`);
-  if (dtype !== 'F32') refuse(`${called} has an unknown type ${quotedName(dtype)}`);
+  if (!isCounter && dtype !== 'F32') refuse(`${called} has an unknown type ${quotedName(dtype)}`);
   if (!Array.isArray(shape) || !shape.every(isCount)) refuse(`${called} has no shape of whole numbers`);
   if (!Array.isArray(offsets) || offsets.length !== 2 || !offsets.every(isCount)) refuse(`${called} has no pair of offsets`);
   const [begin, end] = offsets as [number, number];
-  const count = (shape as number[]).reduce((product, side) => product * side, 1);
-  if (end - begin !== 4 * count) {
-    refuse(`${called} has the shape [${shape.join(', ')}], which is ${4 * count} bytes, and offsets ${begin} to ${end}`);
+  const bytes = (shape as number[]).reduce((product, side) => product * side, isCounter ? 8 : 4);
+  if (end - begin !== bytes) {
+    refuse(`${called} has the shape [${shape.join(', ')}], which is ${bytes} bytes, and offsets ${begin} to ${end}`);
   }
-  return { name, shape: shape as number[], begin, end };
+  return { name, shape: shape as number[], begin, end, isCounter };
 }
 
 function requireNoHoles(tensors: readonly PlacedTensor[], dataBytes: number): void {

@@ -11,6 +11,7 @@ import { TaskRefused } from '../../kernel/tasks.ts';
 import type { TaskContext, TaskDefinition } from '../../kernel/tasks.ts';
 import { DatasetRefused } from '../data/dataset.ts';
 import { UpdateRefused } from '../merging/merge.ts';
+import { ModelRefused } from '../models/model-refused.ts';
 import type { Model } from '../models/models.ts';
 
 type InputSchema = Schema.Struct<Schema.Struct.Fields>;
@@ -60,7 +61,12 @@ function definitionOf<Input extends { readonly model: Model }>(
     version: task.version,
     work(value) {
       const decoded = decode(value);
-      return Result.isSuccess(decoded) ? task.work(decoded.success) : 0; // Refusing costs nothing.
+      try {
+        return Result.isSuccess(decoded) ? task.work(decoded.success) : 0; // Refusing costs nothing.
+      } catch (error) {
+        if (error instanceof ModelRefused) return 0;
+        throw error;
+      }
     },
     small(value) {
       return (value as { model?: { name?: unknown } } | null)?.model?.name === 'bowl';
@@ -71,7 +77,9 @@ function definitionOf<Input extends { readonly model: Model }>(
       try {
         return task.run(decoded.success, context);
       } catch (error) {
-        if (error instanceof DatasetRefused || error instanceof UpdateRefused) throw new TaskRefused(error.message);
+        if (error instanceof DatasetRefused || error instanceof UpdateRefused || error instanceof ModelRefused) {
+          throw new TaskRefused(error.message);
+        }
         throw error;
       }
     },

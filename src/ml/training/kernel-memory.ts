@@ -8,10 +8,37 @@
 import { assert } from '../../kernel/assert.ts';
 import { convolutionKernels } from './convolution-kernels.ts';
 import { denseKernels } from './dense-kernels.ts';
+import { layerKernels } from './layer-kernels.ts';
 import { optimizerKernels } from './optimizer-kernels.ts';
 
+/** What each place of a convolution or a pooling sees of its input. */
+export type Windows = [channels: number, plane: number, windows: number, places: number, area: number, line: number];
+type Filtering = [input: number, ...Windows, weights: number, filters: number, patch: number, slice: number];
+type Activation = (input: number, output: number, slopes: number, bytes: number) => void;
+
+/** The functions of assembly/layers.ts. */
+interface LayerKernels extends Record<'elu' | 'gelu' | 'silu' | 'sigmoid' | 'tanh', Activation> {
+  sumRows(matrix: number, rows: number, line: number, into: number): void;
+  multiplyEach(left: number, right: number, into: number, bytes: number): void;
+  filter(...given: [...Filtering, output: number]): void;
+  filterBack(...given: [...Filtering, gradient: number, turned: number, sums: number, inputGradient: number]): void;
+  pool(...given: [input: number, ...Windows, winners: number, output: number]): void;
+  poolBack(...given: [into: number, ...Windows, winners: number, gradient: number]): void;
+  rectify(input: number, values: number, into: number, bytes: number, leak: number): void;
+  drawMask(into: number, bytes: number, seed: number, share: number): void;
+  measure(input: number, rows: number, line: number, pooled: number, moments: number): void;
+  standardise(input: number, rows: number, line: number, moments: number, into: number): void;
+  standardiseBack(
+    gradient: number, standard: number, rows: number, line: number, pooled: number, measured: boolean, moments: number, sums: number,
+  ): void;
+  rescale(input: number, bytes: number, span: number, count: number, weights: number, biases: number, output: number): void;
+  rescaleBack(
+    input: number, bytes: number, span: number, count: number, weights: number, gradient: number, byWeights: number, byBiases: number,
+  ): void;
+}
+
 /** The functions of the folder assembly; places and lengths are in bytes, the other numbers count. */
-export interface Kernels {
+export interface Kernels extends LayerKernels {
   multiply(left: number, leftRow: number, leftStep: number, right: number, into: number, rows: number, inner: number, line: number): void;
   multiplyRows(weights: number, samples: number, panel: number, into: number, outputs: number, inputs: number, line: number): void;
   activate(matrix: number, additions: number, rows: number, line: number, least: number): void;
@@ -70,7 +97,8 @@ function start(): NonNullable<typeof instance> {
     const module = new WebAssembly.Module(decode(code));
     return new WebAssembly.Instance(module, { env: { memory } }).exports;
   };
-  return { kernels: Object.assign({}, ...[denseKernels, convolutionKernels, optimizerKernels].map(exportsOf)) as Kernels, memory };
+  const parts = [denseKernels, convolutionKernels, optimizerKernels, layerKernels].map(exportsOf);
+  return { kernels: Object.assign({}, ...parts) as Kernels, memory };
 }
 
 export class KernelMemory {
@@ -99,6 +127,10 @@ export class KernelMemory {
     const at = this.allocate(values.byteLength);
     this.bytesAt(at, values.byteLength).set(new Uint8Array(values.buffer, values.byteOffset, values.byteLength));
     return at;
+  }
+
+  copy(from: number, into: number, bytes: number): void {
+    new Uint8Array(this.#memory.buffer).copyWithin(into, from, from + bytes);
   }
 
   #grow(pages: number): void {

@@ -21,7 +21,7 @@ export interface DenseLayer {
 const columnsAtOnce = 8;
 export const columnsFor = (samples: number): number => Math.ceil(samples / columnsAtOnce) * columnsAtOnce;
 /** So many samples `multiplyRows` turns at once. */
-const panelColumns = 16;
+export const panelColumns = 16;
 
 export class KernelNetwork {
   readonly memory = new KernelMemory();

@@ -5,10 +5,12 @@ import type { Dataset } from '../data/dataset.ts';
 import { tensorsOf } from '../models/models.ts';
 import type { DataModel, FileModel, Model, ProcessModel } from '../models/models.ts';
 import { networkOf } from '../models/network.ts';
+import { ownObjective } from '../models/own-model.ts';
 import { evaluateQuadratic, quadraticGradient } from '../models/quadratic.ts';
 import { evaluateBatches, evaluateNetwork } from './evaluation.ts';
 import type { Evaluation } from './evaluation.ts';
 import { KernelMemory } from './kernel-memory.ts';
+import { evaluationBatch, loadLayers } from './layer-network.ts';
 import { loadObjective } from './objective.ts';
 import type { Objective } from './objective.ts';
 import { optimizerOf } from './optimizer.ts';
@@ -19,15 +21,27 @@ import type { TrainingOptions, TrainingResult } from './training.ts';
 export function trainLocally(model: Model, weights: Float32Array, shard: Dataset | null, options: TrainingOptions): TrainingResult {
   if (model.name === 'bowl') return optimizeQuadratic(weights, options);
   const data = present(shard, `the shard of model ${model.name}`);
+  if (model.name === 'layers') {
+    return trainLoaded(loadLayers(model, weights, data, options.batch), tensorsOf(model), weights, data, options);
+  }
   if (!('tensors' in model)) return trainNetwork(networkOf(model), weights, data, options);
   return trainLoaded(loadObjective(objectiveOf(model, data), weights), tensorsOf(model), weights, data, options);
 }
 
 /** Accuracy and mean loss of `weights`. The data must not be empty. */
 export function evaluateLocally(model: DataModel, weights: Float32Array, data: Dataset): Evaluation {
+  if (model.name === 'layers') {
+    const { memory, evaluate } = loadLayers(model, weights, data, evaluationBatch);
+    try {
+      return evaluateBatches(data, evaluate, evaluationBatch);
+    } finally {
+      memory.free();
+    }
+  }
   if (!('tensors' in model)) return evaluateNetwork(networkOf(model), weights, data);
   const objective = objectiveOf(model, data);
-  return evaluateBatches(data, (samples) => objective.evaluate(weights, samples));
+  const copy = weights.slice(); // The user's code must not reach the bytes of a blob.
+  return evaluateBatches(data, (samples) => objective.evaluate(copy, samples));
 }
 
 /** One step by the full gradient an epoch. */
@@ -49,6 +63,7 @@ function optimizeQuadratic(start: Float32Array, options: TrainingOptions): Train
   }
 }
 
-function objectiveOf(model: FileModel | ProcessModel, _data: Dataset): Objective {
-  throw new TaskRefused(`this model is computed by a ${model.name} of its own, and there is none here`);
+function objectiveOf(model: FileModel | ProcessModel, data: Dataset): Objective {
+  if (model.name === 'file') return ownObjective(model, data);
+  throw new TaskRefused('this model is computed by a trainer process, and there is none here');
 }

@@ -1,11 +1,11 @@
 /** The losses of networks, as PyTorch's CrossEntropyLoss, MSELoss, L1Loss and HuberLoss with their defaults. */
 import { present } from '../../kernel/assert.ts';
 import type { Dataset } from '../data/dataset.ts';
+import type { LayersModel } from '../models/models.ts';
 import { crossEntropy } from './cross-entropy.ts';
 import type { BatchLoss } from './objective.ts';
 
-export const lossNames = ['cross-entropy', 'mse', 'mae', 'huber'] as const;
-export type LossName = (typeof lossNames)[number];
+type LossName = LayersModel['loss'];
 
 type OfError = (error: number) => number;
 

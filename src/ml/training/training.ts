@@ -13,6 +13,7 @@ import { childKey, numberedKey, seedKey } from '../../kernel/draws.ts';
 import type { DescentOptions } from './descent.ts';
 import { KernelDescent } from './kernel-descent.ts';
 import type { Dataset } from '../data/dataset.ts';
+import { coordinateMax } from '../merging/merge.ts';
 import type { Network } from '../models/network.ts';
 import type { PlacedTensor } from '../models/models.ts';
 import { passOver } from './evaluation.ts';
@@ -67,9 +68,21 @@ export function trainLoaded(
       move();
       return loss;
     });
-    return { ...result, weights: loaded.memory.floatsAt(loaded.parameters, start.length).slice() };
+    const weights = loaded.memory.floatsAt(loaded.parameters, start.length).slice();
+    limitStatistics(tensors, start, weights);
+    return { ...result, weights };
   } finally {
     loaded.memory.free();
+  }
+}
+
+/** A running variance may rightly move further than a merge accepts. It then takes several rounds to get there. */
+export function limitStatistics(tensors: readonly PlacedTensor[], start: Float32Array, weights: Float32Array): void {
+  const reach = coordinateMax - 1;
+  for (const { offset, length } of tensors.filter(({ trainable }) => trainable === false)) {
+    for (let at = offset; at < offset + length; at += 1) {
+      weights[at] = Math.max(start[at]! - reach, Math.min(start[at]! + reach, weights[at]!));
+    }
   }
 }
 

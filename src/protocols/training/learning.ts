@@ -7,13 +7,10 @@
 import * as Schema from 'effect/Schema';
 import { present } from '../../kernel/assert.ts';
 import type { BlobRef } from '../../kernel/blobs.ts';
-import { unfitForConvolution } from '../../ml/models/convolution-shape.ts';
-import { featuresPerSample } from '../../ml/data/dataset.ts';
-import type { Dataset } from '../../ml/data/dataset.ts';
 import { bytesOfFloats } from '../../ml/floats.ts';
 import { mergedSamplesMax } from '../../ml/merging/merge.ts';
 import { parametersOfFile } from '../../ml/models/model-file.ts';
-import type { Model, NetworkModel } from '../../ml/models/models.ts';
+import type { Model } from '../../ml/models/models.ts';
 import { quadraticSamplesPerWorker } from '../../ml/models/quadratic.ts';
 import { SafetensorsRefused } from '../../ml/models/safetensors-reader.ts';
 import { SectionRefused } from '../define.ts';
@@ -21,6 +18,7 @@ import type { PrepareInput } from '../define.ts';
 import { withDefault } from '../quantities.ts';
 import { dataFiles, dataWords, filePath, prepareData } from './data.ts';
 import type { DataOptions } from './data.ts';
+import { modelFor, ModelWord } from './model.ts';
 
 export { notesOnData, tableAdvice } from './data.ts';
 
@@ -36,14 +34,14 @@ const Start = Schema.String.annotate({ expected: startForm, description: startFo
 /** The part of the section `training` that is about what is learned. */
 export const learningWords = {
   ...dataWords,
-  model: withDefault(Schema.Literals(['mlp', 'softmax', 'cnn', 'bowl']), 'mlp')
-    .annotateKey(about('What learns: two layers, one layer, two small convolutions, or a surrogate without data.')),
+  model: withDefault(ModelWord, 'mlp')
+    .annotateKey(about('What learns: two layers, one layer, two small convolutions, a surrogate without data, your own layers or file.')),
   hidden: withDefault(integer(1, 10_000), 100).annotateKey(about('Width of the hidden layer of the mlp.')),
   dimensions: withDefault(integer(1, 1_000_000), 1_000).annotateKey(about('Dimensions of the bowl.')),
   start: withDefault(Start, 'drawn')
     .annotateKey(about('The first weights: drawn from the training seed, or those of a .safetensors file.')),
   rate: withDefault(Schema.Union([Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 1_000 })), Schema.Literal('auto')]), 'auto')
-    .annotateKey(about('Learning rate; auto is 0.03 for the cnn and 0.1 for every other model.')),
+    .annotateKey(about('Learning rate; auto is 0.001 with Adam, else 0.03 for the cnn and for layers, and 0.1 for the others.')),
 } as const;
 
 const LearningWords = Schema.Struct({ ...learningWords, seed: Schema.Int, momentum: Schema.Finite });
@@ -65,17 +63,20 @@ export function learningFiles(words: Pick<LearningWords, 'dataset' | 'model' | '
   return start === 'drawn' ? ofDataset : [...ofDataset, start];
 }
 
+type RateWords = Pick<LearningWords, 'model' | 'rate' | 'momentum'> & { readonly optimizer?: string };
+
 /** rate / (1 − momentum) beyond which federated training of the cnn on `digits` was measured to jump and fall back. */
 const cnnStepMax = 0.6;
 
-/** A cnn's gradients add up over all places of an image, so that its steps are shorter. */
-function rateOf({ model, rate }: Pick<LearningWords, 'model' | 'rate'>): number {
+/** A cnn's gradients add up over all places of an image, so that its steps are shorter; layers may be as deep. */
+function rateOf({ model, rate, optimizer = 'sgd' }: RateWords): number {
   if (rate !== 'auto') return rate;
-  return model === 'cnn' ? 0.03 : 0.1;
+  if (optimizer !== 'sgd') return 0.001;
+  return model === 'cnn' || typeof model !== 'string' ? 0.03 : 0.1;
 }
 
 /** What is allowed and seldom meant, a sentence each. */
-export function learningAdvice(words: Pick<LearningWords, 'model' | 'rate' | 'momentum'>): readonly string[] {
+export function learningAdvice(words: RateWords): readonly string[] {
   const { model, momentum } = words;
   const rate = rateOf(words);
   if (model !== 'cnn' || rate <= cnnStepMax * (1 - momentum)) return [];
@@ -85,7 +86,7 @@ export function learningAdvice(words: Pick<LearningWords, 'model' | 'rate' | 'mo
 /** Loads what is learned, as blobs. Throws `SectionRefused` in words. */
 export function prepareLearning(words: LearningWords, input: PrepareInput): LearningOptions {
   const { options, train } = prepareData(words, input);
-  const model: Model = train === undefined ? { name: 'bowl', dimensions: words.dimensions } : modelFor(words, train);
+  const model: Model = train === undefined ? { name: 'bowl', dimensions: words.dimensions } : modelFor(words, train, input);
   const weight = train === undefined ? quadraticWeight(input) : {};
   return { ...options, model, rate: rateOf(words), start: startOf(words, model, input), ...weight };
 }
@@ -94,17 +95,6 @@ export function prepareLearning(words: LearningWords, input: PrepareInput): Lear
 function quadraticWeight({ counts }: PrepareInput): Pick<LearningOptions, 'samplesEach'> {
   const samplesEach = Math.floor((mergedSamplesMax - 1) / (counts['worker'] ?? 1));
   return samplesEach < quadraticSamplesPerWorker ? { samplesEach } : {};
-}
-
-/** The model of a name, with the inputs and classes of the data. */
-function modelFor({ model, hidden }: LearningWords, data: Dataset): NetworkModel {
-  const { channels, height, width, classes } = data;
-  const inputs = featuresPerSample(data);
-  if (model === 'softmax') return { name: 'softmax', inputs, classes };
-  if (model !== 'cnn') return { name: 'mlp', inputs, hidden, classes };
-  const unfit = unfitForConvolution(data);
-  if (unfit !== undefined) throw new SectionRefused(unfit, ['model']);
-  return { name: 'cnn', channels, height, width, classes };
 }
 
 function startOf({ start }: LearningWords, model: Model, { files, write }: PrepareInput): BlobRef | null {

@@ -22,6 +22,7 @@ import { participationFiles, participationWords, prepareParticipation, workersPe
 import type { ParticipationOptions } from './participation.ts';
 import { withoutResumedWorkers } from './resumed.ts';
 import type { ResumeOptions } from './resumed.ts';
+import { modelModules } from './model.ts';
 import { quorumOf } from './rules.ts';
 import { prepareStrategy, strategyAdvice, StrategyFiles, strategyModules, strategyWords } from './strategy.ts';
 import type { StrategyOptions } from './strategy.ts';
@@ -118,7 +119,7 @@ export const trainingSection: SectionDefinition = {
   sizes: ['rounds'],
   files: (section) => [...learningFiles(section as unknown as Words), ...participationFiles(section as unknown as Words)],
   topLevel: { strategies: StrategyFiles },
-  modules: (section) => strategyModules(section as unknown as Words),
+  modules: (section) => [...modelModules(section as unknown as Words), ...strategyModules(section as unknown as Words)],
   notesOnFiles: (section, input) => notesOnData(section as unknown as Words, input),
   prepare: prepareTraining,
   advise: (section, counts) => {

@@ -163,8 +163,8 @@ describe('a model file', () => {
 
   test.each([
     ['a wider layer', { ...model, hidden: 6 }, /"layer1.bias" has the shape \[5\], but model mlp has \[6\]/u],
-    ['more layers than it has', { name: 'softmax', inputs: 12, classes: 5 }, /has a tensor "layer2.bias", and model softmax has none/u],
-    ['another model', { name: 'bowl', dimensions: 83 }, /model bowl has a tensor "position", and it is not there/u],
+    ['more layers than it has', { name: 'softmax', inputs: 12, classes: 5 }, /are "layer2.bias", .* model are "layer1.bias"/u],
+    ['another model', { name: 'bowl', dimensions: 83 }, /are "layer1.bias", .*, but those of the model are "position"/u],
   ] as const)('is refused for %s', (_what, other, words) => {
     expect(() => parametersOfFile(other, file)).toThrow(SafetensorsRefused);
     expect(() => parametersOfFile(other, file)).toThrow(words);

@@ -1,0 +1,11 @@
+/** A user's model that cannot be used, and why, in words. `path` is the key under `model` that is wrong. */
+export class ModelRefused extends Error {
+  static override readonly name = 'ModelRefused';
+  override readonly name = 'ModelRefused';
+  readonly path: readonly string[];
+
+  constructor(message: string, path: readonly string[] = []) {
+    super(message);
+    this.path = path;
+  }
+}

@@ -1,0 +1,200 @@
+/**
+ * A model in a user's TypeScript file: what the file exports, and how Orrery calls it.
+ *
+ * Every answer is checked, and a wrong one or an exception becomes `ModelRefused` with the names of the file and the function.
+ */
+import * as Schema from 'effect/Schema';
+import { childKey, seedKey } from '../../kernel/draws.ts';
+import { moduleOf, pathOfModule } from '../../kernel/modules.ts';
+import { grouped, printable } from '../../kernel/plain-words.ts';
+import { normalisedPixels } from '../data/dataset.ts';
+import type { Dataset } from '../data/dataset.ts';
+import { streamOf } from '../streams.ts';
+import type { BatchLoss, Objective } from '../training/objective.ts';
+import { parametersMax, sizeOf } from './layers.ts';
+import { ModelRefused } from './model-refused.ts';
+import { FileModel, ListedTensor, parameterCount, tensorsOf } from './models.ts';
+
+/** What a model is told of the data. */
+export interface DataShape {
+  /** Of one sample: [values], [channels, length] or [channels, height, width]. */
+  readonly shape: readonly number[];
+  /** Values of one sample. */
+  readonly inputs: number;
+  /** Classes, or numbers to predict. */
+  readonly outputs: number;
+  /** Where the inputs are token ids: how many tokens there are. */
+  readonly vocabulary?: number | undefined;
+}
+
+export interface Batch extends DataShape {
+  /** How many samples it has. */
+  readonly size: number;
+  /** size × inputs values, sample after sample. */
+  readonly x: Float32Array;
+  /** The class of each sample, or size × outputs numbers to predict. */
+  readonly y: Float32Array;
+}
+
+export interface FirstTensor extends Omit<ListedTensor, 'name'> {
+  /** Row-major. */
+  readonly values: ArrayLike<number>;
+}
+
+export type Weights<Name extends string = string> = Readonly<Record<Name, Float32Array>>;
+
+export interface Prediction {
+  /** The mean over the batch. */
+  readonly loss: number;
+  /** size × outputs scores of classes, or predicted numbers. */
+  readonly predictions: ArrayLike<number>;
+}
+
+export interface Gradients<Name extends string = string> extends Prediction {
+  /** The gradient of `loss` by each trainable tensor. */
+  readonly gradients: Readonly<Partial<Record<Name, ArrayLike<number>>>>;
+  /** New values of tensors that are not trainable. */
+  readonly statistics?: Readonly<Partial<Record<Name, ArrayLike<number>>>>;
+}
+
+/** Three pure functions. `random` gives seeded uniforms in [0, 1). */
+export interface Trainable<Name extends string = string> {
+  firstWeights(data: DataShape, random: () => number): Readonly<Record<Name, FirstTensor>>;
+  gradients(weights: Weights<Name>, batch: Batch, random: () => number): Gradients<NoInfer<Name>>;
+  evaluate(weights: Weights<Name>, batch: Batch): Prediction;
+}
+
+/** Gives the default export of a model's file its types. */
+export function defineTrainable<Name extends string>(model: Trainable<Name>): Trainable<Name> {
+  return model;
+}
+
+/** A model before its file has said which tensors it has. */
+type Source = Omit<FileModel, 'tensors'>;
+type Fields = Readonly<Record<string, unknown>>;
+
+export function refuseFile({ module }: Source, reason: string): never {
+  throw new ModelRefused(printable(`${pathOfModule(module)}: ${reason}`));
+}
+
+const fieldsOf = (value: unknown): Fields => (typeof value === 'object' && value !== null ? (value as Fields) : {});
+const dataShapeOf = ({ shape, inputs, classes, vocabulary }: Source): DataShape =>
+  ({ shape: [...shape], inputs, outputs: classes, vocabulary });
+
+function call<Name extends keyof Trainable>(model: Source, name: Name, ...given: Parameters<Trainable[Name]>): Fields {
+  const exported = moduleOf(model.module);
+  const owner = fieldsOf(exported['default'] ?? exported);
+  const own = owner[name];
+  if (typeof own !== 'function') {
+    refuseFile(model, `it exports no function ${name}; write export default defineTrainable({ firstWeights, gradients, evaluate })`);
+  }
+  let answer: unknown;
+  try {
+    answer = own.apply(owner, given);
+  } catch (error) {
+    refuseFile(model, `${name} throws ${String(error).slice(0, 500)}`);
+  }
+  const onRejection = fieldsOf(answer)['catch'];
+  if (typeof onRejection === 'function') {
+    onRejection.call(answer, () => undefined); // Its rejection would end the process before the message is shown.
+    refuseFile(model, `${name} returns a promise; it must not be async`);
+  }
+  return fieldsOf(answer);
+}
+
+function numbersOf(model: Source, value: unknown, length: number, what: string): ArrayLike<number> {
+  if (!Array.isArray(value) && !ArrayBuffer.isView(value)) {
+    refuseFile(model, `${what} must be an array of ${length} numbers, and there is none`);
+  }
+  const numbers = value as ArrayLike<number>;
+  if (numbers.length !== length) refuseFile(model, `${what} must be ${length} numbers in one flat array, and there are ${numbers.length}`);
+  for (let at = 0; at < length; at += 1) {
+    if (!Number.isFinite(numbers[at])) {
+      refuseFile(model, `${what} must be finite numbers, and that at index ${at} is ${String(numbers[at])}`);
+    }
+  }
+  return numbers;
+}
+
+function firstTensors(model: Source, seed: number): Fields {
+  return call(model, 'firstWeights', dataShapeOf(model), streamOf(childKey(seedKey(seed, 0), 'first-weights')));
+}
+
+/** Asks a file which tensors it has for these data. */
+export function fileModelOf(source: Source, seed: number): FileModel {
+  const form = 'such as { weight: { shape: [10, 784], values } }';
+  const tensors = Object.entries(firstTensors(source, seed)).map(([name, given]) => {
+    const { shape, trainable = true, normalisation = false } = fieldsOf(given);
+    const tensor: unknown = { name, shape, trainable, normalisation };
+    return Schema.is(ListedTensor)(tensor) ? tensor : refuseFile(source, `firstWeights must return tensors, ${form}; "${name}" is none`);
+  });
+  if (!Schema.is(FileModel.fields.tensors)(tensors)) refuseFile(source, `firstWeights must return 1 to 4,096 tensors, ${form}`);
+  const parameters = tensors.reduce((sum, { shape }) => sum + sizeOf(shape), 0);
+  if (parameters > parametersMax) {
+    refuseFile(source, `it has ${grouped(parameters)} parameters; at most ${grouped(parametersMax)} are possible`);
+  }
+  return { ...source, tensors };
+}
+
+export function ownFirstWeights(model: FileModel, seed: number): Float32Array {
+  const [given, weights] = [firstTensors(model, seed), new Float32Array(parameterCount(model))];
+  for (const { name, offset, length } of tensorsOf(model)) {
+    weights.set(numbersOf(model, fieldsOf(given[name])['values'], length, `firstWeights: the values of "${name}"`), offset);
+  }
+  return weights;
+}
+
+function batchOf(model: FileModel, data: Dataset, samples: Uint32Array): Batch {
+  const { inputs } = model;
+  const width = data.targets === undefined ? 1 : model.classes;
+  const [x, y] = [new Float32Array(samples.length * inputs), new Float32Array(samples.length * width)];
+  for (const [row, sample] of samples.entries()) {
+    x.set(('values' in data ? data.values : data.pixels).subarray(sample * inputs, (sample + 1) * inputs), row * inputs);
+    y.set((data.targets ?? data.labels).subarray(sample * width, (sample + 1) * width), row * width);
+  }
+  if ('pixels' in data) {
+    const seen = normalisedPixels(data);
+    for (let at = 0; at < x.length; at += 1) x[at] = seen[x[at]!]!;
+  }
+  return { ...dataShapeOf(model), size: samples.length, x, y };
+}
+
+function lossOf(model: FileModel, name: string, answer: Fields, { labels, targets, classes }: Dataset, samples: Uint32Array): BatchLoss {
+  const { loss } = answer;
+  if (typeof loss !== 'number' || !Number.isFinite(loss)) {
+    refuseFile(model, `${name}: the loss must be a finite number, and is ${String(loss)}`);
+  }
+  const predictions = numbersOf(model, answer['predictions'], samples.length * classes, `${name}: the predictions`);
+  let [correct, squaredError] = [0, 0];
+  for (const [row, sample] of samples.entries()) {
+    let best = 0;
+    for (let output = 0; output < classes; output += 1) {
+      const predicted = predictions[row * classes + output]!;
+      const error = predicted - (targets?.[sample * classes + output] ?? 0);
+      squaredError += error * error;
+      if (predicted > predictions[row * classes + best]!) best = output;
+    }
+    if (best === labels[sample]) correct += 1;
+  }
+  return { lossSum: loss * samples.length, ...(targets === undefined ? { correct } : { correct: 0, squaredError }) };
+}
+
+export function ownObjective(model: FileModel, data: Dataset): Objective {
+  const tensors = tensorsOf(model);
+  const named = (weights: Float32Array): Weights =>
+    Object.fromEntries(tensors.map(({ name, offset, length }) => [name, weights.subarray(offset, offset + length)]));
+  return {
+    evaluate: (weights, samples) =>
+      lossOf(model, 'evaluate', call(model, 'evaluate', named(weights), batchOf(model, data, samples)), data, samples),
+    gradient(weights, samples, into, random) {
+      const answer = call(model, 'gradients', named(weights), batchOf(model, data, samples), random);
+      const loss = lossOf(model, 'gradients', answer, data, samples);
+      const [gradients, statistics] = [fieldsOf(answer['gradients']), fieldsOf(answer['statistics'])];
+      for (const { name, offset, length, trainable } of tensors) {
+        if (trainable !== false) into.set(numbersOf(model, gradients[name], length, `the gradients of "${name}"`), offset);
+        else if (name in statistics) weights.set(numbersOf(model, statistics[name], length, `the statistics of "${name}"`), offset);
+      }
+      return loss;
+    },
+  };
+}

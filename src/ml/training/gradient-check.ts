@@ -1,0 +1,127 @@
+/**
+ * Checks a user's model before it is trained: its functions must be pure, and its gradients those of its loss.
+ *
+ * Gradients are compared with central differences. A kink, such as that of a ReLU, spoils long steps, and rounding spoils short
+ * ones. So a direction passes if any step agrees, and a tensor is wrong only if it fails at each of three points.
+ */
+import { childKey, seedKey } from '../../kernel/draws.ts';
+import type { Dataset } from '../data/dataset.ts';
+import { tensorsOf } from '../models/models.ts';
+import type { FileModel, PlacedTensor } from '../models/models.ts';
+import { ownFirstWeights, ownObjective, refuseFile } from '../models/own-model.ts';
+import { between, streamOf } from '../streams.ts';
+import type { Stream } from '../streams.ts';
+import type { Objective } from './objective.ts';
+
+const steps = [1e-3, 1e-2, 1e-4, 1e-5];
+const [points, batchSize, drawnCoordinates] = [3, 5, 6];
+const relativeTolerance = 0.02;
+/** What float32 rounding of a loss of 1 makes of a difference quotient at the longest step. */
+const roundingTolerance = 1e-5;
+
+const streamFor = (purpose: string): Stream => streamOf(childKey(childKey(seedKey(0, 0), 'gradient-check'), purpose));
+const drawBatch = (count: number, random: Stream): Uint32Array => Uint32Array.from({ length: batchSize }, () => random() * count);
+const areEqual = (one: Float32Array, other: Float32Array): boolean => one.every((value, at) => value === other[at]);
+
+interface Point {
+  readonly weights: Float32Array;
+  readonly loss: number;
+  readonly gradient: Float32Array;
+  lossAt(weights: Float32Array): number;
+}
+
+/** A point near `start`. First weights themselves are often 0, where many a wrong gradient is right. */
+function pointNear(
+  objective: Pick<Objective, 'gradient'>, trained: readonly PlacedTensor[], start: Float32Array, count: number, random: Stream,
+): Point {
+  const [samples, weights] = [drawBatch(count, random), start.slice()];
+  for (const { offset, length } of trained) {
+    for (let at = offset; at < offset + length; at += 1) weights[at]! += between(random, -0.02, 0.02);
+  }
+  const lossAt = (moved: Float32Array, into: Float32Array = new Float32Array(start.length)): number =>
+    objective.gradient(moved.slice(), samples, into, streamFor('dropout')).lossSum / batchSize;
+  const gradient = new Float32Array(start.length);
+  return { weights, loss: lossAt(weights, gradient), gradient, lossAt };
+}
+
+/** Compares the slopes along a unit vector that begins at `offset`; returns both in words where they differ. */
+function disagreement({ weights, loss, gradient, lossAt }: Point, offset: number, direction: Float32Array): string | undefined {
+  const claimed = direction.reduce((sum, part, at) => sum + part * gradient[offset + at]!, 0);
+  const lossAfter = (step: number): number => {
+    const moved = weights.slice();
+    for (let at = 0; at < direction.length; at += 1) moved[offset + at]! += step * direction[at]!;
+    return lossAt(moved);
+  };
+  let first: number | undefined;
+  for (const step of steps) {
+    const measured = (lossAfter(step) - lossAfter(-step)) / (2 * step);
+    // A short step that changes nothing was lost in rounding, and confirms no gradient of 0.
+    if (measured === 0 && step < steps[0]!) break;
+    if (Math.abs(measured - claimed) <= relativeTolerance * Math.abs(claimed) + roundingTolerance * Math.abs(loss)) return undefined;
+    first ??= measured;
+  }
+  return `it is ${claimed.toPrecision(4)}, and finite differences of the loss give ${first!.toPrecision(4)}`;
+}
+
+function wrongAt(point: Point, { name, offset, length }: PlacedTensor, random: Stream): string | undefined {
+  const own = point.gradient.subarray(offset, offset + length);
+  const steepest = own.reduce((best, value, at) => (Math.abs(value) > Math.abs(own[best]!) ? at : best), 0);
+  const drawn = Array.from({ length: drawnCoordinates }, () => Math.floor(random() * length));
+  for (const at of new Set([steepest, 0, length - 1, ...drawn])) {
+    const found = disagreement(point, offset + at, Float32Array.of(1));
+    if (found !== undefined) return `the gradient of "${name}" is wrong: at index ${at} ${found}`;
+  }
+  const found = disagreement(point, offset, own.map(() => (random() < 0.5 ? -1 : 1) / Math.sqrt(length)));
+  return found === undefined ? undefined : `the gradient of "${name}" is wrong: along a random direction ${found}`;
+}
+
+/** Which gradients are not those of the loss over `count` samples, in words; undefined when all are. */
+export function wrongGradient(
+  objective: Pick<Objective, 'gradient'>, tensors: readonly PlacedTensor[], start: Float32Array, count: number,
+): string | undefined {
+  const random = streamFor('points');
+  const trained = tensors.filter(({ trainable }) => trainable !== false);
+  const suspects = new Map(trained.map((tensor) => [tensor, '']));
+  for (let tried = 0; tried < points; tried += 1) {
+    const point = pointNear(objective, trained, start, count, random);
+    for (const tensor of suspects.keys()) {
+      const found = wrongAt(point, tensor, random);
+      if (found === undefined) suspects.delete(tensor);
+      else suspects.set(tensor, found);
+    }
+    if (suspects.size === 0) return undefined;
+  }
+  const others = [...suspects.keys()].slice(1, 9).map(({ name }) => `"${name}"`);
+  return `${suspects.values().next().value!}${others.length === 0 ? '' : ` (also wrong: ${others.join(', ')})`}`;
+}
+
+/** Models that passed in this process: a hunt prepares the same one for every seed. */
+const passed = new Set<string>();
+
+/** Throws `ModelRefused` unless the file is fit to be trained on these data. */
+export function checkOwnModel(model: FileModel, data: Dataset, seed: number): void {
+  const key = JSON.stringify([model, data.targets === undefined]);
+  if (passed.has(key)) return;
+  const impure = (name: string): never =>
+    refuseFile(model, `${name} gives two answers to the same arguments; keep no state, and draw only from the argument random`);
+  const [start, objective, tensors] = [ownFirstWeights(model, seed), ownObjective(model, data), tensorsOf(model)];
+  if (!areEqual(start, ownFirstWeights(model, seed))) impure('firstWeights');
+  const samples = drawBatch(data.labels.length, streamFor('purity'));
+  for (const name of ['gradients', 'evaluate']) {
+    const answer = (): { readonly loss: string; readonly gradient: Float32Array } => {
+      const [weights, gradient] = [start.slice(), new Float32Array(start.length)];
+      const loss = name === 'evaluate'
+        ? objective.evaluate(weights, samples)
+        : objective.gradient(weights, samples, gradient, streamFor(name));
+      const changed = tensors.find(({ offset, length, trainable }) =>
+        (trainable !== false || name === 'evaluate') && !areEqual(weights.subarray(offset, offset + length), start.subarray(offset)));
+      if (changed !== undefined) refuseFile(model, `${name} changes the weights "${changed.name}"; only the optimiser may move them`);
+      return { loss: JSON.stringify(loss), gradient };
+    };
+    const [one, other] = [answer(), answer()];
+    if (one.loss !== other.loss || !areEqual(one.gradient, other.gradient)) impure(name);
+  }
+  const wrong = wrongGradient(objective, tensors, start, data.labels.length);
+  if (wrong !== undefined) refuseFile(model, `${wrong}; return the gradient of the batch's mean loss`);
+  passed.add(key);
+}
