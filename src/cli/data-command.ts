@@ -7,9 +7,11 @@ import type { Command } from 'commander';
 import type { DataFetchFlags, DataShowFlags, Surroundings } from './surroundings.ts';
 
 const partitionOption = (): Option =>
-  new Option('--partition <name>', 'how they are divided').choices(['iid', 'dirichlet', 'similarity', 'sorted']).default('iid');
+  new Option('--partition <name>', 'how they are divided')
+    .choices(['iid', 'dirichlet', 'similarity', 'sorted', 'column', 'files'])
+    .default('iid');
 
-const collected = (value: string, earlier: readonly string[]): readonly string[] => [...earlier, value];
+const collected = (value: string, earlier: readonly string[] = []): readonly string[] => [...earlier, value];
 
 /** Declares `orrery data` with its parts. */
 export function addData(program: Command, surroundings: Surroundings, end: (exitCode: number) => void): void {
@@ -24,17 +26,27 @@ export function addData(program: Command, surroundings: Surroundings, end: (exit
   data
     .command('show')
     .description('show what was understood of a data set, and how its samples are divided among workers')
-    .argument('<name>', 'a data set, csv:FILE among them')
-    .option('--workers <n>', 'how many workers', '10')
+    .argument('<name>', 'a data set, a file or folder, or csv:FILE, numpy:FILE, safetensors:FILE, images:FOLDER')
+    .option('--workers <n>', 'how many workers (default: 10, or one for each client that the data name)')
     .addOption(partitionOption())
     .option('--alpha <number>', 'concentration of dirichlet', '0.5')
     .option('--gamma <number>', 'share that similarity divides at random', '0.5')
     .option('--seed <n>', 'the training seed', '1')
-    .option('--label <column>', 'of a CSV file: the column that is learned')
-    .option('--ignore <column>', 'of a CSV file: a column that nothing is learned from; may be given again', collected, [])
+    .option('--label <column>', 'the column, array or .npy file that is learned; may be given again for numbers', collected)
+    .option('--ignore <column>', 'a column that nothing is learned from; may be given again', collected, [])
     .option('--categories <column>', 'of a CSV file: a column whose values are names; may be given again', collected, [])
     .addOption(new Option('--decimal <mark>', 'of a CSV file: what marks decimals').choices(['point', 'comma']))
-    .addOption(new Option('--missing <way>', 'of a CSV file: what becomes of rows without a value').choices(['skip', 'refuse']))
+    .addOption(new Option('--missing <way>', 'what becomes of incomplete samples and damaged images').choices(['skip', 'refuse']))
+    .addOption(new Option('--predict <what>', 'what the labels are').choices(['classes', 'numbers']))
+    .addOption(new Option('--targets <way>', 'how numbers to predict are scaled').choices(['standardised', 'raw']))
+    .addOption(new Option('--features <way>', 'how features are scaled').choices(['standardised', 'raw', 'tokens']))
+    .option('--partition-by <column>', 'the column, array or .npy file that names the client of each sample')
+    .option('--test-data <path>', 'a file or folder of test data')
+    .option('--test-label <array>', 'of arrays: the array or .npy file with the labels of the test data')
+    .option('--inputs <array>', 'of arrays: the one that holds the samples')
+    .addOption(new Option('--channels <place>', 'of arrays: where the channels of an image stand').choices(['first', 'last']))
+    .option('--image-size <size>', 'of images: the side, or HEIGHTxWIDTH, that all are scaled to')
+    .addOption(new Option('--colour <mode>', 'of images: one channel or three').choices(['grey', 'rgb']))
     .addOption(new Option('--json', 'print all of it as one line of JSON'))
     .action(async (name: string, flags: DataShowFlags) => {
       const { showData } = await import('./verbs/data-show.ts');

@@ -134,7 +134,7 @@ describe('data show', () => {
     [['digits', '--workers', '0'], 'orrery: --workers is a whole number from 1 to 100000, not 0'],
     [['digits', '--partition', 'dirichlet', '--alpha', '0'], 'orrery: --alpha is a number from 0.001 to 1000000, not 0'],
     [['digits', '--partition', 'similarity', '--gamma', 'x'], 'orrery: --gamma is a number from 0 to 1, not x'],
-    [['digits', '--partition', 'shards'], 'Allowed choices are iid, dirichlet, similarity, sorted.'],
+    [['digits', '--partition', 'shards'], 'Allowed choices are iid, dirichlet, similarity, sorted, column, files.'],
   ])('%j is one message and exit code 2', async (argv, message) => {
     const ended = await orrery(['data', 'show', ...argv]);
     expect(ended).toMatchObject({ exitCode: 2, results: [], words: [expect.stringContaining(message)] });

@@ -114,6 +114,7 @@ export const libraryRules: readonly LibraryRule[] = [
     allowedIn: ['src/ml/', 'src/report/table.ts'],
     instead: 'read data sets through src/ml/data/csv-file.ts, and write tables through src/report/table.ts',
   },
+  { pattern: /^@jsquash\//u, allowedIn: ['src/scenario/data/image-decoding.ts'], instead: 'decode there, so that it is loaded late' },
   { pattern: /^@tensorflow\//u, allowedIn: ['test/ml/reference/'], instead: 'ask for a task of src/ml by `compute`' },
   {
     // Its Schema, and the small data types in which Schema gives its answers.

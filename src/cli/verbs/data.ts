@@ -6,7 +6,8 @@
  */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { csvPrefix, datasets } from '../../ml/data/datasets.ts';
+import { datasets } from '../../ml/data/datasets.ts';
+import { ownName } from '../../ml/data/own-options.ts';
 import type { DatasetDefinition } from '../../ml/data/datasets.ts';
 import { isPublished, knownDataFile } from '../../scenario/data/data-catalogue.ts';
 import type { KnownDataFile } from '../../scenario/data/data-catalogue.ts';
@@ -82,7 +83,7 @@ export async function fetchData(names: readonly string[], flags: DataFetchFlags,
 
 /** The files of a data set that can be fetched. */
 function filesOf(name: string): readonly KnownDataFile[] {
-  if (name.startsWith(csvPrefix)) throw new CommandRefused(`${name} is a file of your own: put it into a data folder`);
+  if (ownName(name) !== undefined) throw new CommandRefused(`${name} is a file of your own: put it into a data folder`);
   const dataset = datasetNamed(name);
   if (dataset.files.length === 0) throw new CommandRefused(`${name} is drawn by Orrery itself, so there is nothing to fetch`);
   return dataset.files.flatMap((file) => knownDataFile(file) ?? []);

@@ -6,103 +6,90 @@
  * takes 8 bytes a cell, 4 more in columns of texts, and some MB.
  */
 import { compareText } from '../../kernel/ids.ts';
-import { DatasetRefused } from './dataset.ts';
+import { classesMax, DatasetRefused } from './dataset.ts';
 import type { NamedFile } from './dataset.ts';
+import type { Gunzip } from './datasets.ts';
+import type { OwnOptions } from './own-options.ts';
+import type { DataFile, OwnSamples } from './own-samples.ts';
 import type { LabelledTable } from './standardised-features.ts';
-import { otherText, TableCells } from './table/cells.ts';
-import { columnsNamed, columnsOf, gapsOf } from './table/columns.ts';
+import { otherText } from './table/cells.ts';
+import type { TableCells } from './table/cells.ts';
+import { columnsOf, gapsOf } from './table/columns.ts';
 import type { Columns } from './table/columns.ts';
-import { layoutOf } from './table/layout.ts';
 import type { Layout } from './table/layout.ts';
 import type { TableOptions, TableReading } from './table/reading.ts';
-import { rowsOf } from './table/rows.ts';
-import { openText } from './table/text.ts';
-import type { TableText } from './table/text.ts';
-import { decimalShownBy, quoted } from './table/values.ts';
-import type { Decimal } from './table/values.ts';
+import { readTable } from './table/table-files.ts';
+import type { ReadTable } from './table/table-files.ts';
+import { isWeaklyMissing, quoted } from './table/values.ts';
 
-const classesMax = 256;
-
-export interface CsvTable extends LabelledTable {
+export interface CsvTable extends OwnSamples {
   readonly reading: TableReading;
 }
 
 /** The table of a file. Throws `DatasetRefused`. */
-export function parseCsv(file: NamedFile, options: TableOptions, gunzip: (bytes: Uint8Array) => Uint8Array): CsvTable {
-  const { name } = file;
-  const text = openText(file, gunzip);
-  const layout = layoutOf(name, text.pieces, options.label);
-  const decimal = options.decimal ?? decimalOf(name, text, layout, options);
-  const cells = cellsOf(name, text, layout, decimal, options);
-  if (cells.rows === 0) throw new DatasetRefused(name, 'there are no rows; at least 2 classes are needed');
-  const columns = columnsOf(cells, layout, options);
-  const kept = keptRows(cells, layout, columns, options);
-  const classes = classesOf(cells, layout, kept.rows);
+export function parseCsv(file: NamedFile, options: TableOptions, gunzip: Gunzip): CsvTable {
+  return parseCsvFiles(file.name, [{ ...file, isTest: false }], options, gunzip);
+}
+
+/** The rows of several files as one table, so that classes and categories are numbered alike in all. Throws `DatasetRefused`. */
+export function parseCsvFiles(name: string, files: readonly DataFile[], options: OwnOptions, gunzip: Gunzip): CsvTable {
+  const table = readTable(name, files, options, gunzip);
+  const { cells, layout, encoding, decimal, outputs, client, trainingRows } = table;
+  const hasTargets = options.predict === 'numbers';
+  const columns = columnsOf(cells, layout, options, client === undefined ? outputs : [...outputs, client]);
+  if (hasTargets) requireNumbers(cells, outputs, 'training.predict is numbers');
+  if (options.features === 'tokens') requireNumbers(cells, columns.features.map(({ at }) => at), 'training.features is tokens');
+  const kept = keptRows(table, columns, options);
+  const classes = hasTargets ? { names: [], counts: [], labels: new Uint8Array(kept.rows.length) } : classesOf(cells, layout, kept.rows);
+  const learned = outputs.map((column) => layout.columns[column]!);
+  const trained = kept.rows.filter((row) => row < trainingRows);
   const { separator, headerLine } = layout;
   const reading: TableReading = {
     file: name,
-    encoding: text.encoding,
+    encoding,
     separator,
     decimal,
     headerLine,
-    label: layout.columns[layout.label]!,
+    label: learned.join(', '),
     classes: classes.names.map((one, index) => ({ name: one, rows: classes.counts[index]! })),
     features: columns.features.map(({ column, kind, texts }) => ({ column, kind, texts })),
     columnsLeftOut: columns.leftOut,
     rowsLeftOut: { rows: cells.rows - kept.rows.length, columns: kept.gaps },
-    notes: notesOf(cells, text, layout, columns, kept, classes),
+    notes: notesOf(table, columns, kept, classes),
   };
+  const byColumn = client !== undefined && options.given !== 'files';
+  const clientOf = (row: number): string => (byColumn ? clientIn(cells, client, row) : cells.fileAt(cells.lineOf(row)).name);
   return {
     name,
+    kind: options.features === 'tokens' ? 'tokens' : 'columns',
     shape: { channels: 1, height: 1, width: columns.width },
-    classes: classes.names.length,
+    classes: hasTargets ? learned.length : classes.names.length,
+    outputs: hasTargets ? learned : classes.names,
     labels: classes.labels,
     readRow: rowReader(cells, columns, kept.rows),
+    readTargets: hasTargets ? (row, into) => into.set(outputs.map((column) => cells.numberAt(kept.rows[row]!, column))) : undefined,
     featureName: (feature) => `column ${quoted(columns.features.findLast(({ slot }) => slot <= feature)!.column)}`,
+    firstTested: trainingRows < cells.rows ? trained.length : undefined,
+    clients: byColumn || files[1]?.isTest === false ? Array.from(trained, clientOf) : undefined,
+    notes: reading.notes,
     reading,
   };
 }
 
-/**
- * Whether a comma or a point marks decimals: what the first number shows that can be read in one way only. Numbers such as 1.234
- * alone leave it open, but for points between commas, which do not group digits there.
- */
-function decimalOf(name: string, text: TableText, layout: Layout, { ignore = [], categories = [] }: TableOptions): Decimal {
-  const { separator, firstLine, label } = layout;
-  const mayTell = (piece: string): boolean => (separator === 'comma' ? piece.includes('"') : /\d[.,]/u.test(piece));
-  if (!hasPiece(text, mayTell)) return 'point';
-  const withoutNumbers = new Set([label, ...columnsNamed(name, layout.columns, [...ignore, ...categories])]);
-  let unclear: DatasetRefused | undefined;
-  for (const { line, fields } of rowsOf(name, text.pieces(), separator)) {
-    if (line < firstLine) continue;
-    for (const [column, cell] of fields.entries()) {
-      const shown = withoutNumbers.has(column) ? undefined : decimalShownBy(cell);
-      if (shown === undefined) continue;
-      if (shown !== 'either') return shown;
-      if (separator === 'comma' && !cell.includes(',')) continue;
-      const [asPoint, asComma] = cell.includes('.') ? ['a fraction', 'thousands'] : ['thousands', 'a fraction'];
-      unclear ??= new DatasetRefused(
-        `${name}:${line}`,
-        `${quoted(cell.trim())} could be ${asPoint} or ${asComma}, and no other number tells: say training.decimal: point, or comma`,
-      );
-    }
+function requireNumbers(cells: TableCells, columns: readonly number[], why: string): void {
+  for (const column of columns) {
+    const { texts = [], lines = [] } = cells.texts[column] ?? {};
+    const odd = texts.findIndex((text) => !isWeaklyMissing(text));
+    if (odd < 0) continue;
+    const found = `column ${quoted(cells.columns[column]!)} holds ${quoted(texts[odd]!)}`;
+    throw new DatasetRefused(cells.placeOf(lines[odd]!), `${found}, which is not read as a number, and ${why}`);
   }
-  if (unclear !== undefined) throw unclear;
-  return 'point';
 }
 
-/** Whether a piece of the text is such a one; one piece is held at a time. */
-function hasPiece({ pieces }: TableText, isSuch: (piece: string) => boolean): boolean {
-  for (const piece of pieces()) if (isSuch(piece)) return true;
-  return false;
-}
-
-function cellsOf(name: string, text: TableText, layout: Layout, decimal: Decimal, options: TableOptions): TableCells {
-  const names = columnsNamed(name, layout.columns, options.categories);
-  const isText = layout.columns.map((_, column) => column === layout.label || names.has(column));
-  const cells = new TableCells(name, layout, decimal, isText);
-  for (const row of rowsOf(name, text.pieces(), layout.separator)) if (row.line >= layout.firstLine) cells.add(row);
-  return cells;
+function clientIn(cells: TableCells, column: number, row: number): string {
+  const texts = cells.texts[column]!;
+  if (texts.at(row) !== otherText) return texts.texts[texts.at(row) - 1]!;
+  throw new DatasetRefused(cells.name, `column ${quoted(cells.columns[column]!)} names more than ${texts.texts.length} clients`);
 }
 
 interface KeptRows {
@@ -113,19 +100,22 @@ interface KeptRows {
 }
 
 /** The rows that have all values that are needed. Throws `DatasetRefused` where the others are too many to be left out in silence. */
-function keptRows(cells: TableCells, { label }: Layout, { features }: Columns, { missing }: TableOptions): KeptRows {
-  const needed = [{ at: label, gaps: gapsOf(cells.texts[label], false) }, ...features].filter(({ at }) => cells.texts[at] !== undefined);
+function keptRows(table: ReadTable, { features }: Columns, { missing, predict }: TableOptions): KeptRows {
+  const { cells, layout: { label }, outputs, client, trainingRows } = table;
+  const learned = outputs.map((at) => ({ at, gaps: gapsOf(cells.texts[at], predict === 'numbers') }));
+  const inTests = [...learned, ...features].filter(({ at }) => cells.texts[at] !== undefined);
+  const needed = client === undefined ? inTests : [...inTests, { at: client, gaps: gapsOf(cells.texts[client], false) }];
   const rows: number[] = [];
   const gaps = new Map<string, number>();
   let firstGapLine = 0;
   for (let row = 0; row < cells.rows; row += 1) {
-    const lacking = needed.filter((one) => one.gaps.has(cells.texts[one.at]!.at(row)));
+    const lacking = (row < trainingRows ? needed : inTests).filter((one) => one.gaps.has(cells.texts[one.at]!.at(row)));
     if (lacking.length === 0) rows.push(row);
     else if (firstGapLine === 0) firstGapLine = cells.lineOf(row);
     for (const { at } of lacking) gaps.set(cells.columns[at]!, (gaps.get(cells.columns[at]!) ?? 0) + 1);
   }
   const [worst, count] = [...gaps].reduce((most, one) => (one[1] > most[1] ? one : most), ['', 0]);
-  const where = `${cells.name}:${firstGapLine}`;
+  const where = cells.placeOf(firstGapLine);
   if (gaps.get(cells.columns[label]!) === cells.rows)
     throw new DatasetRefused(cells.name, `the column ${quoted(cells.columns[label]!)}, which is to be learned, is empty`);
   if (count > 0 && missing === 'refuse') {
@@ -160,7 +150,7 @@ function classesOf(cells: TableCells, { label }: Layout, rows: Uint32Array): Cla
   }
   if (counts.size > classesMax || counts.has(otherText)) {
     const many = counts.has(otherText) ? `more than ${texts.length}` : String(counts.size);
-    const hint = texts.every((text) => !Number.isNaN(Number(text))) ? ': a measured quantity has to be cut into ranges first' : '';
+    const hint = texts.every((text) => !Number.isNaN(Number(text))) ? ': a measured quantity needs training.predict: numbers' : '';
     throw new DatasetRefused(
       cells.name,
       `there are ${many} different labels in column ${column}; at most ${classesMax} are possible${hint}`,
@@ -202,9 +192,7 @@ const amountClassesMin = 10;
 
 /** What the user should know of a table that is read. */
 function notesOf(
-  cells: TableCells,
-  { encoding }: TableText,
-  { label, columns }: Layout,
+  { cells, encoding, layout: { label, columns }, outputs, trainingRows }: ReadTable,
   { features, leftOut }: Columns,
   kept: KeptRows,
   classes: Classes,
@@ -212,20 +200,20 @@ function notesOf(
   const notes: string[] = [];
   const lost = cells.rows - kept.rows.length;
   if (encoding === 'Windows-1252') notes.push('It is no UTF-8 text and was read as Windows-1252.');
-  if (!/^(?:label|labels|class|target)$/iu.test(columns[label]!)) notes.push(`The column ${quoted(columns[label]!)} is what is learned.`);
+  const isObvious = outputs.length > 1 || /^(?:label|labels|class|target)$/iu.test(columns[label]!);
+  if (!isObvious) notes.push(`The column ${quoted(columns[label]!)} is what is learned.`);
   if (lost > 0) {
     const where = Object.entries(kept.gaps)
       .map(([column, count]) => `${quoted(column)} (${count})`)
       .slice(0, 5)
       .join(', ');
-    notes.push(
-      `${lost} of ${cells.rows} rows are left out, because values are missing in ${where}; the first is in line ${kept.firstGapLine}.`,
-    );
+    const first = cells.lineInWords(kept.firstGapLine);
+    notes.push(`${lost} of ${cells.rows} rows are left out, because values are missing in ${where}; the first is in ${first}.`);
   }
   const { remarks } = cells;
   if (remarks !== undefined)
     notes.push(
-      `Lines that are no rows are left out: ${remarks.count}, the first of them line ${remarks.firstLine}.`,
+      `Lines that are no rows are left out: ${remarks.count}, the first of them ${cells.lineInWords(remarks.firstLine)}.`,
     );
   for (const { column, why } of leftOut) if (why !== 'as asked') notes.push(`${quoted(column)} is left out: ${why}.`);
   const single = classes.names.filter((_, index) => classes.counts[index] === 1);
@@ -233,10 +221,10 @@ function notesOf(
   if (areNumbers && single.length > amountClassesMin && 2 * single.length > classes.names.length) {
     notes.push(
       `${quoted(columns[label]!)} holds ${classes.names.length} different numbers, and each is a class of its own: ` +
-        'amounts are not learned, so put them into a few classes, or name another column by training.label.',
+        'training.predict: numbers learns amounts, and training.label names another column.',
     );
   }
-  if (single.length > 0) {
+  if (single.length > 0 && trainingRows === cells.rows) {
     notes.push(`The test set lacks the classes that have one row alone: ${single.slice(0, 10).map(quoted).join(', ')}.`);
   }
   for (const texts of [classes.names, ...features.map((feature) => feature.texts)]) {

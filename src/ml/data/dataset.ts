@@ -55,6 +55,14 @@ export type Labels = Pick<Dataset, 'labels' | 'classes' | 'targets' | 'owners'>;
 export interface DatasetSplit<Kind extends Dataset = Dataset> {
   readonly train: Kind;
   readonly test: Kind;
+  /** Of data of one's own: how they were scaled; undefined for what is as in the files. */
+  readonly scales?: { readonly features: Scale | undefined; readonly targets: Scale | undefined };
+}
+
+/** A model sees (value − mean) / deviation, and 0 where the deviation is 0. One pair for each feature, or one for all pixels. */
+export interface Scale {
+  readonly means: Float64Array;
+  readonly deviations: Float64Array;
 }
 
 /** A file with its name, for what has to be said about it. */
@@ -73,6 +81,13 @@ export class DatasetRefused extends Error {
     super(`${file}: ${reason}`);
     this.file = file;
   }
+}
+
+/** One of the files that a dataset asked for. Throws `DatasetRefused`. */
+export function fileOf({ files }: { readonly files: ReadonlyMap<string, Uint8Array> }, name: string): NamedFile {
+  const bytes = files.get(name);
+  if (bytes === undefined) throw new DatasetRefused(name, 'the file is missing from the data folder');
+  return { name, bytes };
 }
 
 const magic = [0x4f, 0x52, 0x44, 0x53]; // "ORDS"

@@ -5,15 +5,16 @@
  * that unpacks gzip. Adding a dataset is one entry in the table below. Sources and checksums of the
  * files are in scenario/data/data-catalogue.ts.
  */
-import { parseCsv } from './csv-file.ts';
-import type { CsvTable } from './csv-file.ts';
-import { DatasetRefused } from './dataset.ts';
+import { DatasetRefused, fileOf } from './dataset.ts';
 import type { DatasetSplit, NamedFile, PixelDataset } from './dataset.ts';
 import { drawDigits } from './digits.ts';
 import { parseIdx, splitAsPublished, splitEveryFifth } from './mnist.ts';
-import { everyFifth, stratified } from './splits.ts';
+import { ownDataset } from './own-dataset.ts';
+import { ownName } from './own-options.ts';
+import type { OwnOptions } from './own-options.ts';
+import type { OwnSamples } from './own-samples.ts';
+import { everyFifth } from './splits.ts';
 import { standardisedSplit } from './standardised-features.ts';
-import type { TableOptions, TableReading } from './table/reading.ts';
 import { parseXy } from './xy-file.ts';
 import type { ExpectedTable } from './xy-file.ts';
 
@@ -26,8 +27,6 @@ export interface DatasetInput {
   readonly gunzip: Gunzip;
   /** Seed of datasets that are drawn, and of the split of a table; the others do not look at it. */
   readonly seed: number;
-  /** What is said about a table of one's own; the others do not look at it. */
-  readonly table?: TableOptions;
 }
 
 export interface DatasetDefinition {
@@ -37,8 +36,8 @@ export interface DatasetDefinition {
   readonly files: readonly string[];
   /** What the classes are called; left out where their numbers are their names, or a table has them. */
   readonly classNames?: readonly string[];
-  /** What was understood of a table; left out for datasets of a fixed form. Throws as `load` does. */
-  readonly reading?: (input: Omit<DatasetInput, 'seed'>) => TableReading;
+  /** What was understood of data of one's own; left out for datasets of a fixed form. Throws as `load` does. */
+  readonly samples?: (input: Omit<DatasetInput, 'seed'>) => OwnSamples;
   /** Makes both sets. Throws `DatasetRefused` with the name of the file at fault. */
   load(input: DatasetInput): DatasetSplit;
 }
@@ -82,39 +81,10 @@ export const datasets: readonly DatasetDefinition[] = [
   },
 ];
 
-/** What stands before the path of a CSV file in a dataset's name. */
-export const csvPrefix = 'csv:';
-
-/** The dataset of a name, `csv:FILE` among them; undefined when there is none. */
-export function findDataset(name: string): DatasetDefinition | undefined {
-  return name.startsWith(csvPrefix) ? csvDataset(name) : datasets.find((dataset) => dataset.name === name);
-}
-
-function csvDataset(name: string): DatasetDefinition {
-  const file = name.slice(csvPrefix.length);
-  return {
-    name,
-    about: 'a table of your own; a fifth of each class is for testing',
-    files: [file],
-    reading: (input) => tableOf(input, file).reading,
-    load: (input) => {
-      const table = tableOf(input, file);
-      return standardisedSplit(table, (labels) => stratified(labels, table.classes, input.seed));
-    },
-  };
-}
-
-/** The tables of files that are still in use: many runs of one process read the same one. */
-const tables = new WeakMap<Uint8Array, { readonly options: string; readonly table: CsvTable }>();
-
-function tableOf(input: Omit<DatasetInput, 'seed'>, name: string): CsvTable {
-  const file = fileOf(input, name);
-  const options = JSON.stringify([name, input.table]);
-  const known = tables.get(file.bytes);
-  if (known?.options === options) return known.table;
-  const table = parseCsv(file, input.table ?? {}, input.gunzip);
-  tables.set(file.bytes, { options, table });
-  return table;
+/** The dataset of a name, `csv:FILE` and its kin among them, which alone heed the options; undefined when there is none. */
+export function findDataset(name: string, options: OwnOptions = {}): DatasetDefinition | undefined {
+  const own = ownName(name);
+  return own === undefined ? datasets.find((dataset) => dataset.name === name) : ownDataset(own.format, own.path, options);
 }
 
 function xySplit(input: DatasetInput, name: string, expected: ExpectedTable): DatasetSplit {
@@ -135,12 +105,6 @@ function publishedSplit(name: string, about: string, folder: string): DatasetDef
 
 function idxOf(input: DatasetInput, images: string, labels: string): PixelDataset {
   return parseIdx(unpackedFile(input, images), unpackedFile(input, labels));
-}
-
-function fileOf({ files }: Pick<DatasetInput, 'files'>, name: string): NamedFile {
-  const bytes = files.get(name);
-  if (bytes === undefined) throw new DatasetRefused(name, 'the file is missing from the data folder');
-  return { name, bytes };
 }
 
 /** A file of the input, unpacked when it begins with the two bytes of gzip (RFC 1952 §2.3.1). */

@@ -11,13 +11,16 @@
  * When a worker leaves, its own samples move, under `iid` also a few others (sharding.ts), and under
  * `dirichlet` those of workers that would otherwise have none. Ranges of sorted data have borders, which
  * move for all when the number of workers changes; that is in the nature of `sorted` and `similarity`.
+ *
+ * `given` is no rule: the data name the client of each sample, and a sample never moves to another worker.
  */
 import * as Schema from 'effect/Schema';
 import { assert } from '../../kernel/assert.ts';
 import { childKey, drawWord, purposes, seedKey } from '../../kernel/draws.ts';
 import type { DrawKey } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { inIdOrder } from '../../kernel/ids.ts';
+import { inIdOrder, parseNodeId } from '../../kernel/ids.ts';
+import { DatasetRefused } from './dataset.ts';
 import type { Labels } from './dataset.ts';
 import { ownersByDirichlet } from './dirichlet-partition.ts';
 import { ownersByHash, rankWords } from './sharding.ts';
@@ -36,6 +39,8 @@ export const Partition = Schema.Union([
   Schema.Struct({ name: Schema.Literal('similarity'), gamma: Gamma }),
   /** `alpha` is the concentration: the smaller, the more unlike the workers. */
   Schema.Struct({ name: Schema.Literal('dirichlet'), alpha: Alpha }),
+  /** Client c of the data belongs to the worker with the number c mod `workers`. */
+  Schema.Struct({ name: Schema.Literal('given'), workers: Schema.Int.check(Schema.isGreaterThanOrEqualTo(1)) }),
 ]);
 export type Partition = typeof Partition.Type;
 
@@ -62,7 +67,7 @@ export function samplesOfShares(division: Division, data: Labels): Shares {
   const held = workers.map((): number[] => []);
   const shares = new Map(workers.map((worker, place) => [worker, held[place]!]));
   assert(shares.size === workers.length, 'each worker is named once');
-  ownersOf({ ...division, workers }, data).forEach((owner, sample) => held[owner]!.push(sample));
+  ownersOf({ ...division, workers }, withClasses(data)).forEach((owner, sample) => held[owner]?.push(sample));
   latest = { name, shares };
   return shares;
 }
@@ -73,7 +78,7 @@ export function samplesOfShare(division: Division, data: Labels, worker: NodeId)
   return samplesOfShares(division, data).get(worker)!;
 }
 
-/** The owner of each sample, as an index into the workers, which stand in id order. */
+/** The owner of each sample, as an index into the workers, which stand in id order; beyond them where its worker is absent. */
 function ownersOf({ partition, seed, workers }: Division, data: Labels): Uint32Array {
   switch (partition.name) {
     case 'iid':
@@ -84,7 +89,23 @@ function ownersOf({ partition, seed, workers }: Division, data: Labels): Uint32A
       return ownersBySimilarity(seed, workers, data, partition.gamma);
     case 'dirichlet':
       return ownersByDirichlet(seed, workers, data, partition.alpha);
+    case 'given': {
+      if (data.owners === undefined) throw new DatasetRefused('training set', 'the partition is given, and the samples name no clients');
+      const places = new Map(workers.map((worker, place) => [parseNodeId(worker)?.index, place]));
+      return data.owners.map((client) => places.get(client % partition.workers) ?? workers.length);
+    }
   }
+}
+
+/** Numbers to predict have no classes, so the partitions by label take the deciles of the first target. */
+function withClasses(data: Labels): Labels {
+  const { targets, classes: outputs } = data;
+  if (targets === undefined) return data;
+  const classes = 10;
+  const labels = new Uint8Array(data.labels.length);
+  const ranked = [...labels.keys()].sort((a, b) => targets[a * outputs]! - targets[b * outputs]! || a - b);
+  for (const [rank, sample] of ranked.entries()) labels[sample] = Math.floor((rank * classes) / labels.length);
+  return { ...data, labels, classes };
 }
 
 /**

@@ -5,7 +5,7 @@
  * known in training. A feature that never changes in training is 0 in both sets.
  */
 import { DatasetRefused } from './dataset.ts';
-import type { DatasetSplit, NumberDataset } from './dataset.ts';
+import type { DatasetSplit, NumberDataset, Scale } from './dataset.ts';
 import type { Split } from './splits.ts';
 
 /** A table as it was read. */
@@ -27,29 +27,42 @@ const rowsMin = 5;
 
 /** Splits a table and standardises it. Throws `DatasetRefused`. */
 export function standardisedSplit(table: LabelledTable, split: (labels: Uint8Array) => Split): DatasetSplit<NumberDataset> {
-  const { name, shape, classes, labels, readRow } = table;
+  const { shape, classes, labels } = table;
+  const { train, test } = checkedSplit(table, split);
+  const scale = statisticsOf(table, train);
+  const part = (rows: readonly number[]): NumberDataset =>
+    ({ ...shape, classes, labels: Uint8Array.from(rows, (index) => labels[index]!), values: scaledRows(table, rows, scale) });
+  return { train: part(train), test: part(test) };
+}
+
+/** A split that leaves something to test with. Throws `DatasetRefused`. */
+export function checkedSplit({ name, labels }: LabelledTable, split: (labels: Uint8Array) => Split): Split {
   if (labels.length < rowsMin) {
     throw new DatasetRefused(name, `${labels.length} rows are too few: a fifth is for testing, so ${rowsMin} are needed`);
   }
-  const { train, test } = split(labels);
-  if (test.length === 0) throw new DatasetRefused(name, 'every class has one row alone, so that none can be tested');
-  const features = shape.channels * shape.height * shape.width;
-  const { means, deviations } = statisticsOf(table, train, features);
+  const parts = split(labels);
+  if (parts.test.length === 0) throw new DatasetRefused(name, 'every class has one row alone, so that none can be tested');
+  return parts;
+}
+
+const featuresOf = ({ shape }: LabelledTable): number => shape.channels * shape.height * shape.width;
+
+/** The features of some rows on a scale, or without one as they are. Throws `DatasetRefused`. */
+export function scaledRows(table: LabelledTable, rows: readonly number[], scale: Scale | undefined): Float32Array {
+  const features = featuresOf(table);
   const row = new Float64Array(features);
-  const part = (rows: readonly number[]): NumberDataset => {
-    const values = new Float32Array(rows.length * features);
-    for (const [position, index] of rows.entries()) {
-      readRow(index, row);
-      const begin = position * features;
-      for (let feature = 0; feature < features; feature += 1) {
-        if (deviations[feature] !== 0) values[begin + feature] = (row[feature]! - means[feature]!) / deviations[feature]!;
-      }
+  const { means, deviations } = scale ?? { means: row.slice(), deviations: row.slice().fill(1) };
+  const values = new Float32Array(rows.length * features);
+  for (const [position, index] of rows.entries()) {
+    table.readRow(index, row);
+    const begin = position * features;
+    for (let feature = 0; feature < features; feature += 1) {
+      if (deviations[feature] !== 0) values[begin + feature] = (row[feature]! - means[feature]!) / deviations[feature]!;
     }
-    const odd = values.findIndex((value) => !Number.isFinite(value));
-    if (odd >= 0) throw unscalable(table, odd % features);
-    return { ...shape, classes, labels: Uint8Array.from(rows, (index) => labels[index]!), values };
-  };
-  return { train: part(train), test: part(test) };
+  }
+  const odd = values.findIndex((value) => !Number.isFinite(value));
+  if (odd >= 0) throw unscalable(table, odd % features);
+  return values;
 }
 
 function unscalable({ name, featureName }: LabelledTable, feature: number): DatasetRefused {
@@ -57,7 +70,8 @@ function unscalable({ name, featureName }: LabelledTable, feature: number): Data
 }
 
 /** Mean and deviation of each feature over some rows; a deviation of 0 stands for a feature that never changes there. */
-function statisticsOf(table: LabelledTable, rows: readonly number[], features: number): { means: Float64Array; deviations: Float64Array } {
+export function statisticsOf(table: LabelledTable, rows: readonly number[]): Scale {
+  const features = featuresOf(table);
   const [first, row, means, deviations] = Array.from({ length: 4 }, () => new Float64Array(features)) as [
     Float64Array,
     Float64Array,

@@ -2,12 +2,14 @@
 import * as Schema from 'effect/Schema';
 import { present } from '../../kernel/assert.ts';
 import type { BlobRef } from '../../kernel/blobs.ts';
-import { DatasetRefused, encodeDataset, sampleSideMax } from '../../ml/data/dataset.ts';
+import { printable } from '../../kernel/plain-words.ts';
+import { classesMax, DatasetRefused, encodeDataset, sampleSideMax } from '../../ml/data/dataset.ts';
 import type { Dataset, DatasetSplit } from '../../ml/data/dataset.ts';
-import { csvPrefix, datasets, findDataset } from '../../ml/data/datasets.ts';
+import { datasets, findDataset } from '../../ml/data/datasets.ts';
+import { ownFormats, ownName } from '../../ml/data/own-options.ts';
+import type { OwnFormat, OwnOptions } from '../../ml/data/own-options.ts';
 import { alphaBounds } from '../../ml/data/partitions.ts';
 import type { Partition } from '../../ml/data/partitions.ts';
-import type { TableOptions } from '../../ml/data/table/reading.ts';
 import { mergedSamplesMax } from '../../ml/merging/merge.ts';
 import { SectionRefused } from '../define.ts';
 import type { PrepareInput } from '../define.ts';
@@ -18,32 +20,60 @@ const about = (text: string) => ({ description: text });
 
 /** A path below a folder: names of any script, with "/" between them, and no ".." that would lead out of it. */
 export const filePath = String.raw`(?!\/)(?!(?:.*\/)?\.\.(?:\/|$))[^\s\p{Cc}](?:[^\p{Cc}]*[^\s\p{Cc}])?`;
-const csvForm = 'csv:FILE with a path under the folder of the scenario or of the data';
+const pathForm = 'a path under the folder of the scenario or of the data';
+const ownForm = `csv:FILE, numpy:FILE, safetensors:FILE or images:FOLDER with ${pathForm}`;
 
-const CsvDataset = Schema.String.annotate({ expected: csvForm, description: csvForm }).check(
-  Schema.isPattern(new RegExp(`^${csvPrefix}${filePath}$`, 'u'), { expected: csvForm }),
-);
+const matching = (pattern: string, form: string): Schema.String =>
+  Schema.String.annotate({ expected: form, description: form }).check(Schema.isPattern(new RegExp(pattern, 'u'), { expected: form }));
+const OwnDataset = matching(`^(?:${ownFormats.join('|')}):${filePath}$`, ownForm);
+export const imageSideMax = 1_024;
+const Side = integer(1, imageSideMax);
 /** A column by its name, or by its number from 1 where the columns have none. */
 const Column = Schema.Union([Schema.String, integer(1, sampleSideMax)]);
+const Columns = Schema.Array(Column).check(Schema.isMinLength(1), Schema.isMaxLength(classesMax));
 
-/** What may be said about a table of one's own; what is left out is found out. */
-const tableWords = {
-  label: Schema.optionalKey(Column).annotateKey(about('Of a CSV file: the column that is learned.')),
-  ignore: Schema.optionalKey(Schema.Array(Column)).annotateKey(about('Of a CSV file: columns that nothing is learned from.')),
+/** What may be said about data of one's own; what is left out is found out. */
+const ownWords = {
+  label: Schema.optionalKey(Schema.Union([...Column.members, Columns]))
+    .annotateKey(about('What is learned: a column, an array or a .npy file; several where numbers are predicted.')),
+  ignore: Schema.optionalKey(Schema.Array(Column)).annotateKey(about('Columns that nothing is learned from.')),
   categories: Schema.optionalKey(Schema.Array(Column))
     .annotateKey(about('Of a CSV file: columns whose values are names, although some look like numbers.')),
   decimal: Schema.optionalKey(Schema.Literals(['point', 'comma'])).annotateKey(about('Of a CSV file: what marks decimals.')),
   missing: Schema.optionalKey(Schema.Literals(['skip', 'refuse']))
-    .annotateKey(about('Of a CSV file: whether rows without a value are left out, or the file is refused.')),
+    .annotateKey(about('Whether samples without a value and damaged images are left out, or the data are refused.')),
+  predict: Schema.optionalKey(Schema.Literals(['classes', 'numbers'])).annotateKey(about('What the labels are; numbers is regression.')),
+  targets: Schema.optionalKey(Schema.Literals(['standardised', 'raw']))
+    .annotateKey(about('Whether numbers to predict are brought to mean 0 and deviation 1.')),
+  features: Schema.optionalKey(Schema.Literals(['standardised', 'raw', 'tokens']))
+    .annotateKey(about('Whether features are brought to mean 0 and deviation 1, stay as they are, or are token ids for an embedding.')),
+  testData: Schema.optionalKey(matching(`^${filePath}$`, pathForm))
+    .annotateKey(about('A file or folder of test data in the format of the data set; without it a fifth of the samples is for testing.')),
+  testLabel: Schema.optionalKey(Column).annotateKey(about('Of arrays: the array or .npy file with the labels of the test data.')),
+  inputs: Schema.optionalKey(Schema.String).annotateKey(about('Of arrays: the one that holds the samples.')),
+  channels: Schema.optionalKey(Schema.Literals(['first', 'last'])).annotateKey(about('Of arrays: where the channels of an image stand.')),
+  imageSize: Schema.optionalKey(Schema.Union([Side, Schema.Tuple([Side, Side])]))
+    .annotateKey(about('Of images in folders: the side, or [height, width], that all are scaled to.')),
+  colour: Schema.optionalKey(Schema.Literals(['grey', 'rgb'])).annotateKey(about('Of images in folders: one channel or three.')),
+  partitionBy: Schema.optionalKey(Column).annotateKey(about('The column, array or .npy file that names the client of each sample.')),
 } as const;
+
+/** Which formats heed which words. */
+const wordsOfFormats: readonly { what: string; formats: readonly OwnFormat[]; words: readonly (keyof typeof ownWords)[] }[] = [
+  { what: 'a CSV file', formats: ['csv'], words: ['categories', 'decimal'] },
+  { what: 'a table or arrays', formats: ['csv', 'numpy', 'safetensors'], words: ['label', 'ignore', 'predict', 'targets', 'partitionBy'] },
+  { what: 'arrays', formats: ['numpy', 'safetensors'], words: ['inputs', 'testLabel', 'channels'] },
+  { what: 'images in folders', formats: ['images'], words: ['imageSize', 'colour'] },
+  { what: 'data of your own', formats: ownFormats, words: ['missing', 'features', 'testData'] },
+];
 
 /** The part of the section `training` that is about data. */
 export const dataWords = {
-  dataset: withDefault(Schema.Union([Schema.Literals(datasets.map(({ name }) => name)), CsvDataset]), 'digits')
+  dataset: withDefault(Schema.Union([Schema.Literals(datasets.map(({ name }) => name)), OwnDataset]), 'digits')
     .annotateKey(about('What is learned; the bowl needs none.')),
-  ...tableWords,
-  partition: withDefault(Schema.Literals(['iid', 'dirichlet', 'similarity', 'sorted']), 'iid')
-    .annotateKey(about('How samples are divided among workers: at random, or by label.')),
+  ...ownWords,
+  partition: withDefault(Schema.Literals(['iid', 'dirichlet', 'similarity', 'sorted', 'column', 'files']), 'iid')
+    .annotateKey(about('How samples are divided among workers: at random, by label, by the column partitionBy, or one file a worker.')),
   alpha: withDefault(Schema.Finite.check(Schema.isBetween(alphaBounds)), 0.5)
     .annotateKey(about('Concentration of the dirichlet partition: the smaller, the more unlike the workers.')),
   gamma: withDefault(Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 1 })), 0.5)
@@ -51,7 +81,8 @@ export const dataWords = {
 } as const;
 
 type DataWords = Schema.Struct<typeof dataWords>['Type'] & { readonly seed: number; readonly model: unknown };
-type TableWords = Pick<DataWords, keyof typeof tableWords>;
+/** The words that decide how data are read. */
+export type ReadingWords = Pick<DataWords, 'dataset'> & Partial<Pick<DataWords, keyof typeof ownWords | 'partition'>>;
 
 /** What a prepared section has in the place of these words. */
 export interface DataOptions {
@@ -62,46 +93,81 @@ export interface DataOptions {
 }
 
 /** Names of the files of the data set. */
-export const dataFiles = ({ dataset, model }: Pick<DataWords, 'dataset' | 'model'>): readonly string[] =>
-  model === 'bowl' ? [] : (findDataset(dataset)?.files ?? []);
+export const dataFiles = (words: ReadingWords & Pick<DataWords, 'model'>): readonly string[] =>
+  words.model === 'bowl' ? [] : (findDataset(words.dataset, ownOptionsOf(words))?.files ?? []);
 
 /** Loads the data and writes them as blobs. The quadratic model has none. Throws `SectionRefused` in words. */
 export function prepareData(words: DataWords, input: PrepareInput): { readonly options: DataOptions; readonly train?: Dataset } {
-  const partition = partitionOf(words);
+  const partition = partitionOf(words, input.counts['worker'] ?? 1);
   if (words.model === 'bowl') return { options: { partition, train: null, test: null } };
   const { train, test } = loadParts(words, input);
   return { options: { partition, train: input.write(encodeDataset(train)), test: input.write(encodeDataset(test)) }, train };
 }
 
-/** What is said about a table. */
-function tableOptionsOf({ label, ignore, categories, decimal, missing }: TableWords): TableOptions {
-  const column = label === undefined ? undefined : String(label);
-  return { label: column, ignore: ignore?.map(String), categories: categories?.map(String), decimal, missing };
+/** What is said about data of one's own. */
+export function ownOptionsOf(words: ReadingWords): OwnOptions {
+  const { label, imageSize, partition, decimal, missing, predict, targets, features, testData, inputs, channels, colour } = words;
+  const sides = typeof imageSize === 'number' ? ([imageSize, imageSize] as const) : imageSize;
+  return {
+    decimal, missing, predict, targets, features, testData, inputs, channels, colour,
+    label: typeof label === 'object' ? label.map(String) : label?.toString(),
+    ignore: words.ignore?.map(String),
+    categories: words.categories?.map(String),
+    testLabel: words.testLabel?.toString(),
+    partitionBy: words.partitionBy?.toString(),
+    given: partition === 'column' || partition === 'files' ? partition : undefined,
+    imageSize: sides && { height: sides[0], width: sides[1] },
+  };
 }
 
-/** What was understood of a table, and what of it is left out; nothing where it cannot be read, which `prepareLearning` says. */
+/** Throws `SectionRefused` for words that do not fit together. */
+export function requireFittingWords({ dataset, partition, partitionBy, label, predict, testData = '' }: ReadingWords): void {
+  const format = ownName(dataset)?.format;
+  if (format === undefined && (partition === 'column' || partition === 'files')) {
+    throw new SectionRefused(`the partition "${partition}" needs data of your own, and ${dataset} names no clients`, ['partition']);
+  }
+  if (format === undefined) return;
+  if (partition === 'column' && partitionBy === undefined) {
+    throw new SectionRefused('the partition "column" needs training.partitionBy: the column or array that names clients', ['partition']);
+  }
+  if (typeof label === 'object' && label.length > 1 && predict !== 'numbers') {
+    throw new SectionRefused('a sample has one class: name one label, or say training.predict: numbers', ['label']);
+  }
+  if ((ownName(testData)?.format ?? format) !== format) {
+    throw new SectionRefused(`test data have the format of the training data, which is ${format}`, ['testData']);
+  }
+}
+
+/** What was understood of the data, and what is left out; nothing where they cannot be read, which `prepareData` says. */
 export function notesOnData(words: DataWords, { files, gunzip }: Pick<PrepareInput, 'files' | 'gunzip'>): readonly string[] {
   if (words.model === 'bowl') return [];
   try {
-    const reading = findDataset(words.dataset)?.reading?.({ files, gunzip, table: tableOptionsOf(words) });
-    return reading?.notes.map((note) => `${reading.file}: ${note}`) ?? [];
+    const samples = findDataset(words.dataset, ownOptionsOf(words))?.samples?.({ files, gunzip });
+    return samples?.notes.map((note) => printable(`${samples.name}: ${note}`)) ?? [];
   } catch (error) {
     if (error instanceof DatasetRefused) return [];
     throw error;
   }
 }
 
-/** Words about a table that mean nothing for another data set. */
-export function tableAdvice(words: DataWords): readonly string[] {
-  const idle = Object.keys(tableWords).filter((word) => words[word as keyof TableWords] !== undefined);
-  if (words.dataset.startsWith(csvPrefix) || idle.length === 0) return [];
-  return [`training.${idle[0]} speaks of a CSV file, and training.dataset is ${words.dataset}: it changes nothing.`];
+/** Words that mean nothing for this data set or partition. */
+export function tableAdvice(said: ReadingWords): readonly string[] {
+  const { dataset, partition, partitionBy } = said;
+  for (const { what, formats, words } of wordsOfFormats) {
+    const idle = words.find((word) => said[word] !== undefined);
+    if (idle === undefined || formats.some((format) => format === ownName(dataset)?.format)) continue;
+    return [`training.${idle} speaks of ${what}, and training.dataset is ${dataset}: it changes nothing.`];
+  }
+  if (partitionBy === undefined || partition === 'column') return [];
+  return [`training.partition is ${partition}, so ${partitionBy} does not divide the samples: training.partition: column does that.`];
 }
 
-function loadParts(words: DataWords, { files, gunzip }: PrepareInput): DatasetSplit {
-  const definition = present(findDataset(words.dataset), `dataset ${words.dataset}`);
+/** The training and the test set. Throws `SectionRefused`. */
+export function loadParts(words: DataWords, { files, gunzip }: Pick<PrepareInput, 'files' | 'gunzip'>): DatasetSplit {
+  requireFittingWords(words);
+  const definition = present(findDataset(words.dataset, ownOptionsOf(words)), `dataset ${words.dataset}`);
   try {
-    const parts = definition.load({ files, gunzip, seed: words.seed, table: tableOptionsOf(words) });
+    const parts = definition.load({ files, gunzip, seed: words.seed });
     refuseTooMany(parts.train.labels.length);
     return parts;
   } catch (error) {
@@ -116,8 +182,11 @@ function refuseTooMany(samples: number): void {
   throw new SectionRefused(`${samples} training samples are more than the ${mergedSamplesMax - 1} that a round can weigh`, ['dataset']);
 }
 
-function partitionOf({ partition, alpha, gamma }: DataWords): Partition {
+function partitionOf({ partition, alpha, gamma }: DataWords, workers: number): Partition {
   switch (partition) {
+    case 'column':
+    case 'files':
+      return { name: 'given', workers: Math.max(1, workers) };
     case 'dirichlet':
       return { name: partition, alpha };
     case 'similarity':

@@ -15,6 +15,7 @@ import { open, readFile } from 'node:fs/promises';
 import { dirname, isAbsolute, join, resolve } from 'node:path';
 import { equalBytes } from '../../kernel/bytes.ts';
 import { datasets } from '../../ml/data/datasets.ts';
+import { folderRequestOf } from '../../ml/data/packed-folder.ts';
 import { decodeRecording, recordingName } from '../../simulator/recording.ts';
 import { isPublished, knownDataFile } from './data-catalogue.ts';
 import { splitFolders } from './data-folders.ts';
@@ -55,7 +56,7 @@ export async function readDataFiles(
   const said: string[] = [];
   for (const [key, section] of Object.entries(scenario.sections)) {
     const definition = registry.sections.get(key);
-    const read = await readNamedFiles(definition?.files?.(section) ?? [], places);
+    const read = await readNamedFiles(definition?.files?.(section) ?? [], places, definition?.optionalFiles?.(section));
     for (const [name, bytes] of read.files) files.set(name, bytes);
     said.push(...read.notes);
     problems.push(...read.problems.map((message) => ({ ...place([key]), message: `needs the data file ${message}` })));
@@ -93,31 +94,36 @@ export interface DataPlaces {
   readonly beside: string;
 }
 
-interface FoundFile {
+export interface FoundFile {
   readonly bytes: Uint8Array;
-  /** What the user should know of where it was found. */
-  readonly note?: string;
+  /** What the user should know of where it was found, and of what is left out of a folder. */
+  readonly notes: readonly string[];
 }
 
-/** The files of some names, and of each that cannot be read why, in words that begin with its name. */
+/** The files of some names, and of each that cannot be read why, in words that begin with its name. `optional` ones may be missing. */
 export async function readNamedFiles(
   names: readonly string[],
   places: DataPlaces,
+  optional: readonly string[] = [],
 ): Promise<{ readonly files: ReadonlyMap<string, Uint8Array>; readonly problems: readonly string[]; readonly notes: readonly string[] }> {
   const files = new Map<string, Uint8Array>();
   const problems: string[] = [];
   const notes: string[] = [];
   for (const name of names) {
-    const read = await readDataFile(name, places, fetchAdvice(name, names));
+    const read = await readDataFile(name, places, fetchAdvice(name, names), optional.includes(name));
+    if (read === undefined) continue;
     if (typeof read === 'string') {
-      problems.push(`${name}, ${read}`);
+      problems.push(`${shownName(name)}, ${read}`);
       continue;
     }
     files.set(name, read.bytes);
-    if (read.note !== undefined) notes.push(read.note);
+    notes.push(...read.notes);
   }
   return { files, problems, notes };
 }
+
+/** A file or folder as the scenario names it. */
+const shownName = (name: string): string => folderRequestOf(name)?.path ?? name;
 
 function notesOf(files: ReadonlyMap<string, Uint8Array>): string[] {
   return [...files].flatMap(([name, bytes]) => {
@@ -127,27 +133,42 @@ function notesOf(files: ReadonlyMap<string, Uint8Array>): string[] {
   });
 }
 
-/** A file, or why there is none, in words that go on from its name. */
-async function readDataFile(name: string, { named, folders, beside }: DataPlaces, advice: string): Promise<FoundFile | string> {
-  if (isAbsolute(name) || name.split('/').some((part) => part === '' || part === '..')) {
+/** A file, or why there is none, in words that go on from its name; undefined for an optional one that is nowhere. */
+async function readDataFile(
+  name: string, { named, folders, beside }: DataPlaces, advice: string, isOptional: boolean,
+): Promise<FoundFile | string | undefined> {
+  if (isAbsolute(name) || shownName(name).split('/').some((part) => part === '' || part === '..')) {
     return 'which is no path under a data folder';
   }
   const dataFolders = splitFolders(folders);
   const isOwn = knownDataFile(name) === undefined;
   const [first, last] = [isOwn && named !== undefined ? [named] : [], isOwn ? [beside] : []];
   for (const folder of [...first, ...dataFolders, ...last]) {
-    const read = await readRegularFile(join(folder, name));
+    const read = await readUnder(folder, name);
     if (typeof read === 'string') return read;
     if (read === undefined) continue;
-    const other = isOwn && dataFolders.includes(folder) ? await readRegularFile(join(beside, name)) : undefined;
-    if (other === undefined || typeof other === 'string' || equalBytes(other, read)) return { bytes: read };
-    return { bytes: read, note: `${name} is read from ${folder}. Another one stands beside the scenario, which "dataFolder: ." takes.` };
+    const mayHide = isOwn && dataFolders.includes(folder) && resolve(folder) !== resolve(beside);
+    const other = mayHide ? await readUnder(beside, name) : undefined;
+    if (other === undefined || typeof other === 'string' || equalBytes(other.bytes, read.bytes)) return read;
+    const note = `${shownName(name)} is read from ${folder}. Another one stands beside the scenario, which "dataFolder: ." takes.`;
+    return { ...read, notes: [note, ...read.notes] };
   }
+  if (isOptional) return undefined;
   const own = new Set([...first, ...last].map((folder) => resolve(folder)));
   const nor = isOwn ? `; nor is it in ${[...own].join(' or ')}` : '';
   if (dataFolders.length === 0) return `and no data folder is set: ORRERY_DATA=FOLDER names it${advice}${nor}`;
   const which = dataFolders.length === 1 ? 'not in the data folder' : 'in none of the data folders';
   return `which is ${which} ${dataFolders.join(', ')}${advice}${nor}`;
+}
+
+/** The file of a name in one folder. A packed folder is a file in a stored run, and is made from the folder anywhere else. */
+async function readUnder(folder: string, name: string): Promise<FoundFile | string | undefined> {
+  const bytes = await readRegularFile(join(folder, name));
+  if (bytes !== undefined) return typeof bytes === 'string' ? bytes : { bytes, notes: [] };
+  const request = folderRequestOf(name);
+  if (request === undefined) return undefined;
+  const { readFolder } = await import('./folder-reading.ts');
+  return readFolder(folder, request);
 }
 
 /** Larger files are refused before they fill the memory. */
@@ -159,7 +180,7 @@ async function readRegularFile(path: string): Promise<Uint8Array | string | unde
     const file = await open(path, constants.O_RDONLY | constants.O_NONBLOCK);
     try {
       const stats = await file.stat();
-      if (!stats.isFile()) return `which is no file: ${path}`;
+      if (!stats.isFile()) return `which is no file: ${path}${stats.isDirectory() ? ' (a folder of data is written with a final /)' : ''}`;
       if (stats.size > fileBytesMax) return `which is larger than 1 GiB: ${path}`;
       return await file.readFile();
     } finally {

@@ -2,13 +2,13 @@
  * The cells of a table, read once and kept in typed arrays: 8 bytes a cell, 4 more in columns that hold texts.
  *
  * What the columns mean is known only when all rows were read; until then a cell is a number, one of the texts of its
- * column, or missing.
+ * column, or missing. Lines are counted on through all files of a table; `placeOf` gives the file and its own line.
  */
+import { limits } from '../../../kernel/limits.ts';
 import { DatasetRefused } from '../dataset.ts';
-import type { Layout } from './layout.ts';
 import { isBlank } from './rows.ts';
 import type { Row, Separator } from './rows.ts';
-import { categoryText, isMissing, quoted, visibleText, writtenNumber } from './values.ts';
+import { categoryText, isMissing, visibleText, writtenNumber } from './values.ts';
 import type { Decimal } from './values.ts';
 
 /** Different texts of one column that are told apart; a column with more is no use as a feature or label. */
@@ -32,6 +32,11 @@ export class ColumnTexts {
   others = 0;
   readonly #codes = new Map<string, number>();
   #ofRows = new Int32Array(0);
+  readonly #most: number;
+
+  constructor(most: number) {
+    this.#most = most;
+  }
 
   /** Whether a cell was seen before, as it is written. */
   knows(cell: string): boolean {
@@ -55,10 +60,10 @@ export class ColumnTexts {
     }
     const same = this.#codes.get(text);
     if (same !== undefined && same > 0) {
-      if (this.#codes.size < 2 * textsMax) this.#codes.set(cell, same);
+      if (this.#codes.size < 2 * this.#most) this.#codes.set(cell, same);
       return same;
     }
-    if (this.texts.length >= textsMax) return otherText;
+    if (this.texts.length >= this.#most) return otherText;
     this.texts.push(text);
     this.counts.push(0);
     this.lines.push(line);
@@ -88,10 +93,21 @@ export interface Remarks {
   readonly firstLine: number;
 }
 
+/** How the rows of one file are read. */
+export interface CellsFile {
+  readonly name: string;
+  readonly separator: Separator;
+  readonly decimal: Decimal;
+  /** The fields of a row, and which of them each column of the table is; −1 for none. */
+  readonly width: number;
+  readonly order: readonly number[];
+}
+
+type BegunFile = CellsFile & { readonly linesBefore: number };
+
 export class TableCells {
   readonly name: string;
   readonly columns: readonly string[];
-  readonly decimal: Decimal;
   /** Texts and gaps by column; undefined where there is none. */
   readonly texts: (ColumnTexts | undefined)[];
   /** Numbers in each column. */
@@ -99,18 +115,19 @@ export class TableCells {
   /** Lines left out because they are no rows: remarks and comments. */
   remarks: Remarks | undefined;
   rows = 0;
-  readonly #separator: Separator;
+  readonly #files: BegunFile[] = [];
+  #lastLine = 0;
+  readonly #client: number | undefined;
   readonly #isText: readonly boolean[];
   readonly #blocks: Float64Array[] = [];
   readonly #rowsPerBlock: number;
   #lines = new Uint32Array(1_024);
 
-  /** `isText` says of which columns all cells are texts, also those that look like numbers. */
-  constructor(name: string, { columns, separator }: Pick<Layout, 'columns' | 'separator'>, decimal: Decimal, isText: readonly boolean[]) {
+  /** `isText` says of which columns all cells are texts, also those that look like numbers. The column `client` names clients. */
+  constructor(name: string, columns: readonly string[], isText: readonly boolean[], client: number | undefined) {
     this.name = name;
     this.columns = columns;
-    this.#separator = separator;
-    this.decimal = decimal;
+    this.#client = client;
     this.texts = columns.map(() => undefined);
     this.numbers = new Uint32Array(columns.length);
     this.#isText = isText;
@@ -132,21 +149,28 @@ export class TableCells {
     return this.#lines[row]!;
   }
 
+  /** The rows that are added next are of this file. */
+  beginFile(file: CellsFile): void {
+    this.#files.push({ ...file, linesBefore: this.#lastLine });
+  }
+
   /** Takes a row in, unless nothing stands in it or it is no row of the table. Throws `DatasetRefused`. */
-  add({ line, fields }: Row): void {
-    const { columns, decimal } = this;
-    const width = columns.length;
+  add({ line: ownLine, fields }: Row): void {
+    const { decimal, order, linesBefore, width: expected } = this.#files.at(-1)!;
+    const line = linesBefore + ownLine;
+    this.#lastLine = line;
+    const width = this.columns.length;
     const mark = decimal === 'comma' ? 0x2c : 0x2e;
-    if (fields.length !== width && !this.#fits(line, fields)) return;
+    if (fields.length !== expected && !this.#fits(line, fields)) return;
     const first = fields[0]!;
     if (first.trim() === '' && isBlank(fields)) return;
-    if (first.startsWith('#') && this.numbers[0]! > 0) return this.#remark(line);
+    if (first.startsWith('#') && (this.numbers[order.indexOf(0)] ?? 0) > 0) return this.#remark(line);
     const block = this.#blockForRow(line);
     const begin = (this.rows % this.#rowsPerBlock) * width;
     for (let column = 0; column < width; column += 1) {
-      const cell = fields[column]!;
+      const cell = fields[order[column]!] ?? '';
       let value = this.#isText[column] === true ? Number.NaN : quickNumber(cell, mark);
-      if (Number.isNaN(value)) value = this.#addOdd(cell, column, line);
+      if (Number.isNaN(value)) value = this.#addOdd(cell, column, line, decimal);
       else this.numbers[column]! += 1;
       block[begin + column] = value;
     }
@@ -155,31 +179,31 @@ export class TableCells {
   }
 
   /** Takes a cell in that is no plain number, and gives its number if it has one. */
-  #addOdd(cell: string, column: number, line: number): number {
-    const texts = (this.texts[column] ??= new ColumnTexts());
+  #addOdd(cell: string, column: number, line: number, decimal: Decimal): number {
+    const texts = (this.texts[column] ??= new ColumnTexts(column === this.#client ? limits.nodesMax : textsMax));
     const isText = this.#isText[column] === true;
-    const value = isText || texts.knows(cell) ? Number.NaN : writtenNumber(cell, this.decimal);
+    const value = isText || texts.knows(cell) ? Number.NaN : writtenNumber(cell, decimal);
     if (!Number.isNaN(value)) {
       this.numbers[column]! += 1;
       return value;
     }
-    texts.set(this.rows, texts.codeOf(cell, isText ? (one) => categoryText(one, this.decimal) : visibleText, line));
+    texts.set(this.rows, texts.codeOf(cell, isText ? (one) => categoryText(one, decimal) : visibleText, line));
     return Number.NaN;
   }
 
   /** Whether a row with more or fewer fields than columns is one. Separators at the end may be too many. */
   #fits(line: number, fields: readonly string[]): boolean {
-    const { length } = this.columns;
+    const { width: length, decimal, separator } = this.#files.at(-1)!;
     if (fields.length > length && isBlank(fields.slice(length))) return true;
     const filled = fields.filter((field) => field.trim() !== '');
     if (filled.length === 0) return false;
     // A single text in a table of several columns is a remark, as exports write them below their rows.
-    if (fields[0]!.startsWith('#') || (filled.length === 1 && length > 1 && Number.isNaN(writtenNumber(filled[0]!, this.decimal)))) {
+    if (fields[0]!.startsWith('#') || (filled.length === 1 && length > 1 && Number.isNaN(writtenNumber(filled[0]!, decimal)))) {
       this.#remark(line);
       return false;
     }
-    const fix = this.#separator === 'comma' && fields.length > length && fields.some(isSplitNumber) ? `: ${splitNumberFix}` : '';
-    throw new DatasetRefused(`${this.name}:${line}`, `${fields.length} fields, but the table has ${length} columns${fix}`);
+    const fix = separator === 'comma' && fields.length > length && fields.some(isSplitNumber) ? `: ${splitNumberFix}` : '';
+    throw new DatasetRefused(this.placeOf(line), `${fields.length} fields, but the table has ${length} columns${fix}`);
   }
 
   #remark(line: number): void {
@@ -190,7 +214,7 @@ export class TableCells {
   #blockForRow(line: number): Float64Array {
     const { length } = this.columns;
     if (this.rows * length >= cellsMax) {
-      throw new DatasetRefused(`${this.name}:${line}`, `the table has more than ${cellsMax} values: take fewer rows or columns`);
+      throw new DatasetRefused(this.placeOf(line), `the table has more than ${cellsMax} values: take fewer rows or columns`);
     }
     if (this.rows % this.#rowsPerBlock === 0) this.#blocks.push(new Float64Array(this.#rowsPerBlock * length));
     if (this.rows >= this.#lines.length) {
@@ -201,10 +225,25 @@ export class TableCells {
     return this.#blocks.at(-1)!;
   }
 
-  /** Where a column holds a text, in words. */
-  placeOf(column: number, text: number): string {
-    const { texts, lines } = this.texts[column]!;
-    return `${this.name}:${lines[text]!}: column ${quoted(this.columns[column]!)} holds ${quoted(texts[text]!)}`;
+  /** The file that a line is in. */
+  fileAt(line: number): BegunFile {
+    let [low, high] = [0, this.#files.length - 1];
+    while (low < high) {
+      const middle = Math.ceil((low + high) / 2);
+      if (this.#files[middle]!.linesBefore < line) low = middle;
+      else high = middle - 1;
+    }
+    return this.#files[low]!;
+  }
+
+  /** A line as FILE:LINE. */
+  placeOf(line: number): string {
+    const { name, linesBefore } = this.fileAt(line);
+    return `${name}:${line - linesBefore}`;
+  }
+
+  lineInWords(line: number): string {
+    return this.#files.length === 1 ? `line ${line}` : this.placeOf(line);
   }
 }
 

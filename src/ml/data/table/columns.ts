@@ -55,15 +55,15 @@ export function gapsOf(texts: ColumnTexts | undefined, isNumeric: boolean): Read
   return gaps;
 }
 
-/** Decides about every column. Throws `DatasetRefused`. */
-export function columnsOf(cells: TableCells, { label, index }: Layout, options: TableOptions): Columns {
+/** Decides about every column but those that are `taken` for labels and clients. Throws `DatasetRefused`. */
+export function columnsOf(cells: TableCells, { index }: Layout, options: TableOptions, taken: readonly number[]): Columns {
   const ignored = columnsNamed(cells.name, cells.columns, options.ignore);
   const asked = columnsNamed(cells.name, cells.columns, options.categories);
   const leftOut: { column: string; why: string }[] = [];
   const features: Feature[] = [];
   let width = 0;
   for (const [at, column] of cells.columns.entries()) {
-    if (at === label) continue;
+    if (taken.includes(at)) continue;
     const reading = ignored.has(at)
       ? 'as asked'
       : index.has(at)
@@ -101,7 +101,7 @@ function readingOf(cells: TableCells, at: number, asked: boolean): Omit<Feature,
   if (inWords === 0) return { column, kind: 'number', texts: [], at, width: 1, gaps: gapsOf(texts, true), places: new Map() };
   const isDated = texts!.texts.filter(isDate).length * 2 > texts!.texts.length;
   if (isDated) return 'it holds dates or times';
-  const otherMark = cells.decimal === 'comma' ? 'point' : 'comma';
+  const otherMark = cells.fileAt(texts!.lines[words[0]!] ?? 0).decimal === 'comma' ? 'point' : 'comma';
   const isOfOtherMark = !asked && words.every((index) => !Number.isNaN(writtenNumber(texts!.texts[index]!, otherMark)));
   if (isOfOtherMark) throw mixedColumn(cells, at, words[0]!);
   const reading = numbers > inWords ? undefined : textsOf(cells, at, texts!);
@@ -114,9 +114,10 @@ function mixedColumn(cells: TableCells, at: number, text: number): DatasetRefuse
   const { texts, lines } = cells.texts[at]!;
   const names = `take all of its values as names (training.categories: [${name}])`;
   const fix = `correct it, leave the column out (training.ignore: [${name}]), or ${names}`;
-  const mark = /\d[.,]\d/u.test(texts[text]!) ? `, where a ${cells.decimal} marks decimals (training.decimal says otherwise)` : '';
+  const { decimal } = cells.fileAt(lines[text]!);
+  const mark = /\d[.,]\d/u.test(texts[text]!) ? `, where a ${decimal} marks decimals (training.decimal says otherwise)` : '';
   return new DatasetRefused(
-    `${cells.name}:${lines[text]}`,
+    cells.placeOf(lines[text]!),
     `column ${name} holds ${quoted(texts[text]!)}, which is no number that fits${mark}: ${fix}`,
   );
 }

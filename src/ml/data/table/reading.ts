@@ -32,8 +32,12 @@ export interface TableReading {
 
 /** What a scenario may say about a table; everything else is found out. */
 export interface TableOptions {
-  /** The column that holds the classes. */
-  readonly label?: string | undefined;
+  /** The column that holds the classes, or those that hold the numbers to predict. */
+  readonly label?: string | readonly string[] | undefined;
+  readonly predict?: 'classes' | 'numbers' | undefined;
+  readonly features?: 'standardised' | 'raw' | 'tokens' | undefined;
+  /** The column that names the client of each row; nothing is learned from it. */
+  readonly partitionBy?: string | undefined;
   /** Columns that nothing is learned from. */
   readonly ignore?: readonly string[] | undefined;
   /** Columns whose values are names, although some look like numbers. */

@@ -1,0 +1,121 @@
+/** Which arrays of a file are the samples, their labels and their clients: what the scenario names, or else the usual names. */
+import { DatasetRefused, fileOf, samplesMax } from '../dataset.ts';
+import type { DatasetInput } from '../datasets.ts';
+import { isArrayFile } from '../own-options.ts';
+import type { OwnOptions } from '../own-options.ts';
+import { fewOf } from '../own-samples.ts';
+import type { DataFile } from '../own-samples.ts';
+import { quoted } from '../table/values.ts';
+import { npyArray } from './array-files.ts';
+import { valuesIn } from './stored-array.ts';
+import type { StoredArray, StoredArrays } from './stored-array.ts';
+
+/** Arrays with one row for each of some samples. */
+export interface ArrayPart {
+  readonly file: string;
+  readonly isTest: boolean;
+  readonly inputs: StoredArray;
+  /** Whether the inputs have a name that token ids have. */
+  readonly namesTokens: boolean;
+  /** Columns of the inputs, from 0, that are no features. */
+  readonly taken: ReadonlySet<number>;
+  readonly labels: readonly StoredArray[];
+  readonly clients: StoredArray | undefined;
+}
+
+const tokenNames = ['input_ids', 'tokens'];
+const usualNames = {
+  inputs: ['x', 'inputs', 'features', 'images', 'pixel_values', 'data', ...tokenNames, 'arr_0'],
+  label: ['y', 'labels', 'label', 'targets', 'target', 'arr_1'],
+} as const;
+
+type Use = 'train' | 'test';
+const folded = (name: string): string => name.toLowerCase().replaceAll(/[^\p{L}\d]/gu, '');
+const stemOf = (name: string): string => folded(name).replace(/^(?:train|test)|(?:train|test)$/u, '');
+
+/** The array that is called like `x_test` or `testX`, for a name like `x` or `x_train`. */
+function markedName(arrays: StoredArrays, name: string, use: Use): string | undefined {
+  return [...arrays.keys()].find((key) => [stemOf(name) + use, use + stemOf(name)].includes(folded(key)));
+}
+
+function nameIn(arrays: StoredArrays, name: string, use: Use): string | undefined {
+  if (use === 'train' && arrays.has(name)) return name;
+  return markedName(arrays, name, use) ?? (arrays.has(name) ? name : [...arrays.keys()].find((key) => folded(key) === folded(name)));
+}
+
+export const described = ({ place, type, shape }: StoredArray): string => `${place} (${type} [${shape.join(', ')}])`;
+
+/** The part of a file, and after it the test data that the file holds too, as those of Keras do. Throws `DatasetRefused`. */
+export function partsOf(file: DataFile, arrays: StoredArrays, options: OwnOptions, input: Pick<DatasetInput, 'files'>): ArrayPart[] {
+  const find = (word: string, names: readonly string[], use: Use): string => {
+    const found = names.map((name) => nameIn(arrays, name, use)).find((name) => name !== undefined);
+    if (found !== undefined) return found;
+    const keys = [...arrays.keys()];
+    const has = keys.length === 0 ? 'none' : keys.join() === 'arr_0' ? 'one array without a name' : fewOf(keys);
+    const forms = word === 'inputs' ? 'the array of the samples' : 'an array, a .npy file, or a column by its number from 1';
+    throw new DatasetRefused(file.name, `there is no array ${quoted(names[0]!)}; it has ${has}: training.${word} names ${forms}`);
+  };
+  const inputsFor = (use: Use): string => find('inputs', options.inputs === undefined ? usualNames.inputs : [options.inputs], use);
+  const part = (use: Use): ArrayPart => {
+    const name = inputsFor(use);
+    const inputs = checkedInputs(arrays.get(name)!());
+    const taken = new Set(options.ignore?.map((column) => columnIn(inputs, column)));
+    const beside = (word: string, asked: string | undefined): StoredArray => {
+      if (asked !== undefined && /^\d+$/u.test(asked) && !arrays.has(asked)) {
+        taken.add(columnIn(inputs, asked));
+        return columnOf(inputs, columnIn(inputs, asked));
+      }
+      const names = asked === undefined ? usualNames.label : [asked];
+      const key = isArrayFile(asked) ? undefined : find(word, names, use);
+      const isOfTraining = key === undefined || (!file.isTest && key === find(word, names, 'train'));
+      if (use === 'test' && options.testLabel === undefined && isOfTraining) {
+        throw new DatasetRefused(inputs.place, 'these test data have no labels of their own: training.testLabel names them');
+      }
+      return withRowsOf(inputs, key === undefined ? npyArray(fileOf(input, asked!)) : arrays.get(key)!());
+    };
+    const { label, testLabel, partitionBy } = options;
+    const isTest = use === 'test';
+    const labels = [isTest ? (testLabel ?? label) : label].flat().map((asked) => beside(isTest ? 'testLabel' : 'label', asked));
+    const clients = partitionBy === undefined || (isTest && !/^\d+$/u.test(partitionBy)) ? undefined : beside('partitionBy', partitionBy);
+    return { file: file.name, isTest, inputs, namesTokens: tokenNames.map(folded).includes(stemOf(name)), taken, labels, clients };
+  };
+  if (file.isTest) return [part('test')];
+  const [trained, tested] = [inputsFor('train'), markedName(arrays, inputsFor('train'), 'test')];
+  return options.testData !== undefined || tested === undefined || tested === trained ? [part('train')] : [part('train'), part('test')];
+}
+
+function checkedInputs(inputs: StoredArray): StoredArray {
+  const { place, type, shape } = inputs;
+  if (type === 'text') throw new DatasetRefused(place, 'the samples are texts: turn them into numbers or token ids first');
+  if (shape.length < 1 || shape.length > 4 || valuesIn(shape) === 0 || shape[0]! > samplesMax) {
+    const expected = `1 to ${samplesMax} samples along the first axis were expected, each of up to 3 dimensions`;
+    throw new DatasetRefused(place, `the shape is [${shape.join(', ')}]; ${expected}`);
+  }
+  return inputs;
+}
+
+function withRowsOf(inputs: StoredArray, array: StoredArray): StoredArray {
+  const { place, shape } = array;
+  if (shape[0] === inputs.shape[0] && shape.length <= 2 && shape[1] !== 0) return array;
+  const expected = `a value or a row was expected for each of the ${inputs.shape[0]} samples of ${described(inputs)}`;
+  throw new DatasetRefused(place, `the shape is [${shape.join(', ')}], and ${expected}`);
+}
+
+function columnIn({ place, shape }: StoredArray, column: string): number {
+  if (/^[1-9]\d*$/u.test(column) && shape.length === 2 && Number(column) <= shape[1]!) return Number(column) - 1;
+  const rule = 'an array of two dimensions has columns, which are numbered from 1';
+  throw new DatasetRefused(place, `there is no column ${quoted(column)} in the shape [${shape.join(', ')}]: ${rule}`);
+}
+
+/** A column of an array of two dimensions as an array of one. */
+export function columnOf(array: StoredArray, column: number): StoredArray {
+  const offset = column * array.strides[1]!;
+  return {
+    place: `${array.place}, column ${column + 1}`,
+    type: array.type,
+    shape: array.shape.slice(0, 1),
+    strides: array.strides.slice(0, 1),
+    numberAt: (position) => array.numberAt(position + offset),
+    textAt: (position) => array.textAt(position + offset),
+  };
+}

@@ -1,0 +1,189 @@
+/** The samples of NumPy and safetensors files: their shape, their classes or targets, and which of them are whole. */
+import { compareText } from '../../../kernel/ids.ts';
+import { limits } from '../../../kernel/limits.ts';
+import { classesMax, DatasetRefused, samplesMax } from '../dataset.ts';
+import type { DatasetInput } from '../datasets.ts';
+import type { OwnOptions } from '../own-options.ts';
+import { fewOf } from '../own-samples.ts';
+import type { DataFile, OwnSamples } from '../own-samples.ts';
+import { arraysOf } from './array-files.ts';
+import { columnOf, described, partsOf } from './array-parts.ts';
+import type { ArrayPart } from './array-parts.ts';
+import { valuesIn } from './stored-array.ts';
+import type { StoredArray } from './stored-array.ts';
+
+/** A part with the place of everything in its rows. */
+interface Part extends ArrayPart {
+  readonly shape: OwnSamples['shape'];
+  /** The position of each feature, in [channels, height, width] order, from the beginning of its sample. */
+  readonly offsets: Uint32Array;
+  /** Each column of the labels. */
+  readonly outputs: readonly StoredArray[];
+}
+
+interface Row {
+  readonly part: Part;
+  readonly index: number;
+}
+
+/** Values of one sample: a colour image of 2,048 × 2,048 fits. */
+const featuresMax = 16 * 1024 * 1024;
+/** What all archives of a data set may unpack to. */
+const unpackedBytesMax = 4 * limits.blobBytesMax;
+
+const numberIn = (array: StoredArray, row: number): number => array.numberAt(row * array.strides[0]!);
+const textIn = (array: StoredArray, row: number): string => array.textAt(row * array.strides[0]!);
+
+/** Throws `DatasetRefused`. */
+export function arraySamples(
+  name: string, format: 'numpy' | 'safetensors', files: readonly DataFile[], options: OwnOptions, input: Omit<DatasetInput, 'seed'>,
+): OwnSamples {
+  let [unpacked, samples] = [0, 0];
+  const gunzip = (packed: Uint8Array): Uint8Array => {
+    const bytes = input.gunzip(packed);
+    unpacked += bytes.length;
+    return bytes;
+  };
+  const parts = files.flatMap((file) => {
+    const found = partsOf(file, arraysOf(file, format, gunzip), options, input);
+    for (const { inputs } of found) samples += inputs.shape[0]!;
+    if (unpacked <= unpackedBytesMax && samples <= samplesMax) return found.map((part) => placed(part, options));
+    throw new DatasetRefused(name, `its arrays have more than 1 GiB or ${samplesMax} samples: take fewer`);
+  }).sort((a, b) => Number(a.isTest) - Number(b.isTest));
+  const first = parts[0]!;
+  for (const part of parts) requireAlike(first, part, options);
+  const rows = parts.flatMap((part) => wholeRows(part, options));
+  const trained = rows.filter(({ part }) => !part.isTest);
+  const tested = parts.find(({ isTest }) => isTest);
+  const { notes, ...outputs } = options.predict === 'numbers' ? targetsOf(first, rows) : classesOf(first, rows);
+  const byColumn = first.clients !== undefined && options.given !== 'files';
+  const hasClients = byColumn || parts[1]?.isTest === false;
+  return {
+    name,
+    shape: first.shape,
+    kind: kindOf(first, options),
+    ...outputs,
+    classes: outputs.outputs.length,
+    readRow: (row, into) => {
+      const { part: { inputs, offsets }, index } = rows[row]!;
+      const begin = index * inputs.strides[0]!;
+      for (let feature = 0; feature < offsets.length; feature += 1) into[feature] = inputs.numberAt(begin + offsets[feature]!);
+    },
+    featureName: (feature) => `feature ${feature}`,
+    firstTested: tested === undefined ? undefined : trained.length,
+    clients: hasClients ? trained.map(({ part, index }) => (byColumn ? textIn(part.clients!, index) : part.file)) : undefined,
+    notes: [
+      `The samples are ${described(first.inputs)}, and ${first.labels.map(described).join(' and ')} is learned.`,
+      ...(tested === undefined ? [] : [`The test data are ${described(tested.inputs)}.`]),
+      ...(rows.length === samples ? [] : [`${samples - rows.length} of ${samples} samples are left out, because values are not finite.`]),
+      ...notes,
+    ],
+  };
+}
+
+function kindOf({ inputs: { shape, type }, namesTokens }: Part, { features }: OwnOptions): OwnSamples['kind'] {
+  if (features === 'tokens' || (features === undefined && namesTokens)) return 'tokens';
+  if (shape.length <= 2) return 'columns';
+  return type === 'uint8' ? 'pixels' : 'planes';
+}
+
+/** The axes of channels, height and width; −1 for one that the array lacks. */
+function axesOf({ place, shape }: StoredArray, { channels }: OwnOptions): readonly number[] {
+  if (shape.length < 4) return [-1, -1, -1, 1, 2].slice(shape.length - 1, shape.length + 2);
+  const [mayBeFirst, mayBeLast] = [shape[1]! <= 4, shape[3]! <= 4];
+  if (channels === undefined && mayBeFirst === mayBeLast) {
+    throw new DatasetRefused(place, `the shape [${shape.join(', ')}] leaves open where channels are: say training.channels: first or last`);
+  }
+  return (channels === undefined ? mayBeFirst : channels === 'first') ? [1, 2, 3] : [3, 1, 2];
+}
+
+function placed(part: ArrayPart, options: OwnOptions): Part {
+  const { inputs, taken, labels, clients } = part;
+  const features = valuesIn(inputs.shape.slice(1)) - taken.size;
+  if (features < 1 || features > featuresMax) {
+    throw new DatasetRefused(inputs.place, `a sample has ${features} features; 1 to ${featuresMax} are possible`);
+  }
+  const columns = labels.reduce((sum, { shape }) => sum + (shape[1] ?? 1), 0);
+  if (columns > classesMax) throw new DatasetRefused(labels[0]!.place, `${columns} outputs are more than the ${classesMax} possible`);
+  if ((clients?.shape[1] ?? 1) > 1) throw new DatasetRefused(clients!.place, 'training.partitionBy needs one value for each sample');
+  const axes = axesOf(inputs, options);
+  const [channels, height, width] = axes.map((axis) => inputs.shape[axis] ?? 1) as [number, number, number];
+  const [deep, down, across] = axes.map((axis) => inputs.strides[axis] ?? 0) as [number, number, number];
+  const offsets = new Uint32Array(channels * height * width)
+    .map((_, at) => Math.floor(at / (height * width)) * deep + (Math.floor(at / width) % height) * down + (at % width) * across)
+    .filter((_, at) => !taken.has(at));
+  const outputs = labels.flatMap((array) =>
+    ((array.shape[1] ?? 1) === 1 ? [array] : Array.from({ length: array.shape[1]! }, (_, column) => columnOf(array, column))));
+  const text = options.predict === 'numbers' ? outputs.find(({ type }) => type === 'text') : undefined;
+  if (text !== undefined) throw new DatasetRefused(text.place, 'it holds texts, and training.predict is numbers');
+  return { ...part, shape: { channels, height, width: width - taken.size }, offsets, outputs };
+}
+
+function requireAlike(first: Part, part: Part, options: OwnOptions): void {
+  const unlike = (one: StoredArray, other: StoredArray): DatasetRefused =>
+    new DatasetRefused(part.file, `${described(one)} does not fit ${described(other)}: save both in the same form`);
+  const formOf = (one: Part): string => JSON.stringify([one.shape, kindOf(one, options)]);
+  if (formOf(part) !== formOf(first)) throw unlike(part.inputs, first.inputs);
+  if (part.outputs.length !== first.outputs.length) throw unlike(part.labels[0]!, first.labels[0]!);
+}
+
+/** The rows whose values are all finite. Another one is refused, unless the scenario says that it is skipped. */
+function wholeRows(part: Part, { missing }: OwnOptions): Row[] {
+  const { inputs, offsets, outputs, clients, isTest } = part;
+  const floats = [inputs, ...outputs, ...(clients === undefined || isTest ? [] : [clients])].filter(({ type }) => type.includes('float'));
+  const rows: Row[] = [];
+  for (let index = 0; index < inputs.shape[0]!; index += 1) {
+    const begin = index * inputs.strides[0]!;
+    const odd = floats.find((array) =>
+      (array === inputs ? offsets.some((at) => !Number.isFinite(array.numberAt(begin + at))) : !Number.isFinite(numberIn(array, index))));
+    if (odd === undefined) rows.push({ part, index });
+    else if (missing !== 'skip') {
+      throw new DatasetRefused(odd.place, `sample ${index} holds NaN or an infinity; training.missing: skip leaves such samples out`);
+    }
+  }
+  return rows;
+}
+
+type Outputs = Pick<OwnSamples, 'outputs' | 'labels' | 'readTargets' | 'notes'>;
+
+function targetsOf(first: Part, rows: readonly Row[]): Outputs {
+  return {
+    outputs: first.outputs.map(({ place }) => place),
+    labels: new Uint8Array(rows.length),
+    readTargets: (row, into) => into.set(rows[row]!.part.outputs.map((array) => numberIn(array, rows[row]!.index))),
+    notes: [],
+  };
+}
+
+const regressionHint = 'training.predict: numbers learns amounts';
+
+/** What the class of a row is called: its label, or the place of the 1 in a one-hot row. */
+function classOf({ part: { outputs, labels }, index }: Row): string {
+  const only = outputs[0]!;
+  if (outputs.length === 1) {
+    if (only.type === 'text' || Number.isInteger(numberIn(only, index))) return textIn(only, index);
+    throw new DatasetRefused(only.place, `the label of sample ${index} is ${textIn(only, index)}, which is no class: ${regressionHint}`);
+  }
+  const values = outputs.map((array) => numberIn(array, index));
+  const hot = values.indexOf(1);
+  if (hot >= 0 && values.every((value, at) => value === 0 || at === hot)) return String(hot);
+  throw new DatasetRefused(labels[0]!.place, `the ${values.length} labels of sample ${index} are not one-hot: ${regressionHint}`);
+}
+
+/** Labels from 0 to 255 are the numbers of their classes, as in PyTorch; any others are numbered in their order. */
+function classesOf(first: Part, rows: readonly Row[]): Outputs {
+  const ofRows = rows.map(classOf);
+  const found = [...new Set(ofRows)];
+  if (found.length < 2 || found.length > classesMax) {
+    const hint = found.length < 2 ? '' : `; ${regressionHint}`;
+    throw new DatasetRefused(first.labels[0]!.place, `2 to ${classesMax} different labels are possible, and it has ${found.length}${hint}`);
+  }
+  const areWhole = found.every((name) => /^(?:0|-?[1-9]\d*)$/u.test(name));
+  found.sort((a, b) => (areWhole ? Number(a) - Number(b) : 0) || compareText(a, b));
+  const count = Math.max(Number(found.at(-1)) + 1, first.outputs.length);
+  const outputs = areWhole && Number(found[0]) >= 0 && count <= classesMax ? Array.from({ length: count }, (_, at) => String(at)) : found;
+  const places = new Map(outputs.map((name, place) => [name, place]));
+  const empty = outputs.filter((name) => !found.includes(name));
+  const notes = empty.length === 0 ? [] : [`Labels are the numbers of classes from 0, and these have no sample: ${fewOf(empty)}.`];
+  return { outputs, labels: Uint8Array.from(ofRows, (name) => places.get(name)!), readTargets: undefined, notes };
+}

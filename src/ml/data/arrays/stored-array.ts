@@ -1,0 +1,80 @@
+/** An array of any number of dimensions as it lies in a file, read value by value without a copy. */
+export interface StoredArray {
+  /** File and name, for messages. */
+  readonly place: string;
+  /** As NumPy calls it, such as `float32`; `text` for strings. */
+  readonly type: string;
+  readonly shape: readonly number[];
+  /** For each dimension, how many values lie between neighbours. */
+  readonly strides: readonly number[];
+  /** The value at a position in the order of the file; NaN for a text. */
+  readonly numberAt: (position: number) => number;
+  /** The same as a name, with every digit of a 64-bit integer. */
+  readonly textAt: (position: number) => string;
+}
+
+/** The arrays of a file by name. One is unpacked and checked when it is asked for, so that the others may be of any type. */
+export type StoredArrays = ReadonlyMap<string, () => StoredArray>;
+
+type Read = (view: DataView, at: number, littleEndian: boolean) => number | bigint;
+
+const scratch = new DataView(new ArrayBuffer(4));
+
+/** The upper half of a float32. */
+function bfloat16(bits: number): number {
+  scratch.setUint32(0, bits << 16);
+  return scratch.getFloat32(0);
+}
+
+/** IEEE 754 binary16, which not every engine reads. */
+function float16(bits: number): number {
+  const [sign, exponent, fraction] = [bits >> 15 === 0 ? 1 : -1, (bits >> 10) & 31, bits & 1023];
+  if (exponent === 31) return fraction === 0 ? sign * Infinity : Number.NaN;
+  return (sign * (exponent === 0 ? fraction : (1024 + fraction) * (1 << (exponent - 1)))) / 0x100_0000;
+}
+
+export interface NumberType {
+  readonly name: string;
+  readonly bytes: number;
+  /** What each format calls it. */
+  readonly numpy?: string;
+  readonly safetensors: string;
+  readonly read: Read;
+}
+
+export const numberTypes: readonly NumberType[] = [
+  { name: 'bool', bytes: 1, numpy: 'b1', safetensors: 'BOOL', read: (view, at) => Math.min(1, view.getUint8(at)) },
+  { name: 'uint8', bytes: 1, numpy: 'u1', safetensors: 'U8', read: (view, at) => view.getUint8(at) },
+  { name: 'int8', bytes: 1, numpy: 'i1', safetensors: 'I8', read: (view, at) => view.getInt8(at) },
+  { name: 'uint16', bytes: 2, numpy: 'u2', safetensors: 'U16', read: (view, at, little) => view.getUint16(at, little) },
+  { name: 'int16', bytes: 2, numpy: 'i2', safetensors: 'I16', read: (view, at, little) => view.getInt16(at, little) },
+  { name: 'uint32', bytes: 4, numpy: 'u4', safetensors: 'U32', read: (view, at, little) => view.getUint32(at, little) },
+  { name: 'int32', bytes: 4, numpy: 'i4', safetensors: 'I32', read: (view, at, little) => view.getInt32(at, little) },
+  { name: 'uint64', bytes: 8, numpy: 'u8', safetensors: 'U64', read: (view, at, little) => view.getBigUint64(at, little) },
+  { name: 'int64', bytes: 8, numpy: 'i8', safetensors: 'I64', read: (view, at, little) => view.getBigInt64(at, little) },
+  { name: 'float16', bytes: 2, numpy: 'f2', safetensors: 'F16', read: (view, at, little) => float16(view.getUint16(at, little)) },
+  { name: 'bfloat16', bytes: 2, safetensors: 'BF16', read: (view, at, little) => bfloat16(view.getUint16(at, little)) },
+  { name: 'float32', bytes: 4, numpy: 'f4', safetensors: 'F32', read: (view, at, little) => view.getFloat32(at, little) },
+  { name: 'float64', bytes: 8, numpy: 'f8', safetensors: 'F64', read: (view, at, little) => view.getFloat64(at, little) },
+];
+
+export const viewOf = (bytes: Uint8Array): DataView => new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+export const valuesIn = (shape: readonly number[]): number => shape.reduce((product, side) => product * side, 1);
+/** NumPy's own bound. */
+export const dimensionsMax = 64;
+
+/** In the order of C the last index runs fastest, in that of Fortran the first. */
+export function stridesOf(shape: readonly number[], order: 'C' | 'Fortran'): readonly number[] {
+  return shape.map((_, axis) => valuesIn(order === 'C' ? shape.slice(axis + 1) : shape.slice(0, axis)));
+}
+
+export type StoredValues = Pick<StoredArray, 'type' | 'numberAt' | 'textAt'>;
+
+export function storedNumbers(data: Uint8Array, { name, bytes, read }: NumberType, littleEndian: boolean): StoredValues {
+  const view = viewOf(data);
+  return {
+    type: name,
+    numberAt: (position) => Number(read(view, position * bytes, littleEndian)),
+    textAt: (position) => String(read(view, position * bytes, littleEndian)),
+  };
+}

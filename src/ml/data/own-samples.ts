@@ -1,0 +1,189 @@
+/**
+ * The samples of a data set of one's own, as every format gives them, and how they become a training and a test set.
+ *
+ * Everything that scales a value is measured on the training samples alone.
+ */
+import { compareText } from '../../kernel/ids.ts';
+import { limits } from '../../kernel/limits.ts';
+import { DatasetRefused, datasetHeaderBytes, pixelStatistics, sampleSideMax, vocabularyMax } from './dataset.ts';
+import type { Dataset, DatasetSplit, NamedFile, Scale } from './dataset.ts';
+import type { OwnOptions } from './own-options.ts';
+import { stratified } from './splits.ts';
+import type { Split } from './splits.ts';
+import { checkedSplit, scaledRows, statisticsOf } from './standardised-features.ts';
+import type { LabelledTable } from './standardised-features.ts';
+import type { TableReading } from './table/reading.ts';
+import { quoted } from './table/values.ts';
+
+/** One of the files of a data set. Those for training stand first. */
+export interface DataFile extends NamedFile {
+  readonly isTest: boolean;
+}
+
+export interface OwnSamples extends LabelledTable {
+  /** Columns are scaled each by itself and planes by channel; pixels are kept as bytes and scaled as a whole. */
+  readonly kind: 'columns' | 'planes' | 'pixels' | 'tokens';
+  /** What the classes are called, or the numbers to predict. */
+  readonly outputs: readonly string[];
+  /** Writes the numbers to predict of a row; undefined where classes are learned. */
+  readonly readTargets: LabelledTable['readRow'] | undefined;
+  /** The first row of the test data, which stand last; undefined where none are given. */
+  readonly firstTested: number | undefined;
+  /** The client of each row before `firstTested`; undefined where the data name none. */
+  readonly clients: readonly string[] | undefined;
+  /** What the user should know although the data are read, a sentence each. */
+  readonly notes: readonly string[];
+  readonly reading?: TableReading;
+}
+
+/** The different names, with the numbers in them in their order: site-2 before site-10. */
+export function inNaturalOrder(names: Iterable<string>): string[] {
+  const keyed = [...new Set(names)].map((name) => ({ name, key: name.replaceAll(/\d+/gu, (digits) => digits.padStart(20, '0')) }));
+  return keyed.sort((a, b) => compareText(a.key, b.key) || compareText(a.name, b.name)).map(({ name }) => name);
+}
+
+/** The first few of some names, for a message. */
+export function fewOf(names: readonly string[]): string {
+  return names.slice(0, 6).map(quoted).join(', ') + (names.length > 6 ? ` and ${names.length - 6} more` : '');
+}
+
+/** Names of the classes that only the test data have. */
+export function untrainedClasses({ labels, firstTested, outputs }: OwnSamples): readonly string[] {
+  if (firstTested === undefined) return [];
+  const trained = new Set(labels.subarray(0, firstTested));
+  return [...new Set(labels.subarray(firstTested))].filter((label) => !trained.has(label)).map((label) => outputs[label]!);
+}
+
+/** Both sets. Throws `DatasetRefused`. */
+export function splitOwnSamples(samples: OwnSamples, options: OwnOptions, seed: number): DatasetSplit {
+  const { shape, classes, labels, readTargets } = samples;
+  const split = samples.firstTested === undefined ? drawnSplit(samples, seed) : givenSplit(samples, samples.firstTested);
+  refuseTooLarge(samples, Math.max(split.train.length, split.test.length));
+  const features = samples.kind === 'pixels' ? pixelsOf(samples, split, options) : numbersOf(samples, split, options);
+  const outputs: LabelledTable | undefined = readTargets && {
+    ...samples, shape: { channels: 1, height: 1, width: classes }, readRow: readTargets, featureName: (at) => quoted(samples.outputs[at]!),
+  };
+  const targets = outputs === undefined || options.targets === 'raw' ? undefined : statisticsOf(outputs, split.train);
+  const constant = targets?.deviations.indexOf(0) ?? -1;
+  if (constant >= 0) {
+    throw new DatasetRefused(samples.name, `${outputs!.featureName(constant)}, which is to be learned, is equal in all training samples`);
+  }
+  const part = (which: keyof Split): Dataset => ({
+    ...shape,
+    classes,
+    labels: Uint8Array.from(split[which], (row) => labels[row]!),
+    ...features[which],
+    ...(outputs && { targets: scaledRows(outputs, split[which], targets) }),
+  });
+  const owners = options.given === undefined ? {} : { owners: ownersOf(samples, split.train) };
+  return { train: { ...part('train'), ...owners }, test: part('test'), scales: { features: features.scale, targets } };
+}
+
+/** A fifth of each class is for testing, but no client is left without a sample. */
+function drawnSplit(samples: OwnSamples, seed: number): Split {
+  return checkedSplit(samples, (labels) => {
+    const split = stratified(labels, samples.classes, seed);
+    const { clients } = samples;
+    if (clients === undefined) return split;
+    const [train, test] = [[...split.train], [] as number[]];
+    const served = new Set(train.map((row) => clients[row]));
+    for (const row of split.test) {
+      (served.has(clients[row]) ? test : train).push(row);
+      served.add(clients[row]);
+    }
+    if (test.length > 0) return { train: train.sort((a, b) => a - b), test };
+    throw new DatasetRefused(samples.name, 'no client can spare a sample for testing: give training.testData');
+  });
+}
+
+function givenSplit(samples: OwnSamples, firstTested: number): Split {
+  const { name, labels, outputs } = samples;
+  if (firstTested === 0) throw new DatasetRefused(name, 'there is no sample for training');
+  if (firstTested === labels.length) throw new DatasetRefused(name, 'its test data have no sample with all values');
+  const untrained = untrainedClasses(samples);
+  if (untrained.length === new Set(labels.subarray(firstTested)).size) {
+    const trained = fewOf(outputs.filter((one) => !untrained.includes(one)));
+    throw new DatasetRefused(name, `its classes are ${trained}, and those of the test data ${fewOf(untrained)}: name them alike`);
+  }
+  const rows = [...labels.keys()];
+  return { train: rows.slice(0, firstTested), test: rows.slice(firstTested) };
+}
+
+function refuseTooLarge({ name, shape: { channels, height, width }, kind, classes, readTargets }: OwnSamples, rows: number): void {
+  const sides = `${channels} × ${height} × ${width}`;
+  if (Math.max(channels, height, width) > sampleSideMax) {
+    throw new DatasetRefused(name, `a sample of ${sides} has a side above ${sampleSideMax}: reshape it, or take fewer features`);
+  }
+  const labelAndOwner = 5;
+  const each = channels * height * width * (kind === 'pixels' ? 1 : 4) + (readTargets === undefined ? 0 : 4 * classes) + labelAndOwner;
+  const most = Math.floor((limits.blobBytesMax - 2 * datasetHeaderBytes) / each);
+  if (rows > most) throw new DatasetRefused(name, `${rows} samples of ${sides} are more than the ${most} that fit: take fewer or smaller`);
+}
+
+type Features<Part> = Readonly<Record<keyof Split, Part>> & { readonly scale: Scale | undefined };
+
+function pixelsOf(
+  { shape, readRow }: OwnSamples, split: Split, { features }: OwnOptions,
+): Features<{ pixels: Uint8Array; mean: number; deviation: number }> {
+  const row = new Float64Array(shape.channels * shape.height * shape.width);
+  const read = (rows: readonly number[]): Uint8Array => {
+    const pixels = new Uint8Array(rows.length * row.length);
+    for (const [position, index] of rows.entries()) {
+      readRow(index, row);
+      pixels.set(row, position * row.length);
+    }
+    return pixels;
+  };
+  const pixels = read(split.train);
+  const { mean, deviation } = features === 'raw' ? { mean: 0, deviation: 1 } : pixelStatistics(pixels);
+  const scale = { means: Float64Array.of(255 * mean), deviations: Float64Array.of(255 * deviation) };
+  return { train: { pixels, mean, deviation }, test: { pixels: read(split.test), mean, deviation }, scale };
+}
+
+function numbersOf(samples: OwnSamples, split: Split, { features }: OwnOptions): Features<{ values: Float32Array; vocabulary?: number }> {
+  const { kind, shape } = samples;
+  const tokens = kind === 'tokens' ? { vocabulary: vocabularyOf(samples) } : {};
+  const ofEach = kind === 'tokens' || features === 'raw' ? undefined : statisticsOf(samples, split.train);
+  const scale = ofEach !== undefined && kind === 'planes' ? pooled(ofEach, shape.height * shape.width) : ofEach;
+  return {
+    train: { values: scaledRows(samples, split.train, scale), ...tokens },
+    test: { values: scaledRows(samples, split.test, scale), ...tokens },
+    scale,
+  };
+}
+
+/** One scale for all features of a plane, by the law of total variance: a convolution needs all places on the same one. */
+function pooled({ means, deviations }: Scale, plane: number): Scale {
+  const scale = { means: means.slice(), deviations: deviations.slice() };
+  for (let begin = 0; begin < means.length; begin += plane) {
+    const [centres, spreads] = [means.subarray(begin, begin + plane), deviations.subarray(begin, begin + plane)];
+    // Counted from the first, so that a constant plane has exactly its value as the mean, and the deviation 0.
+    const mean = centres[0]! + centres.reduce((sum, one) => sum + (one - centres[0]!), 0) / plane;
+    const variance = centres.reduce((sum, one, at) => sum + (one - mean) * (one - mean) + spreads[at]! * spreads[at]!, 0) / plane;
+    scale.means.fill(mean, begin, begin + plane);
+    scale.deviations.fill(Math.sqrt(variance), begin, begin + plane);
+  }
+  return scale;
+}
+
+function vocabularyOf({ name, shape, labels, readRow, featureName }: OwnSamples): number {
+  const row = new Float64Array(shape.channels * shape.height * shape.width);
+  let largest = 0;
+  for (let index = 0; index < labels.length; index += 1) {
+    readRow(index, row);
+    for (let at = 0; at < row.length; at += 1) {
+      const id = row[at]!;
+      largest = Math.max(largest, id);
+      if (Number.isInteger(id) && id >= 0 && id < vocabularyMax) continue;
+      const rule = `token ids (training.features: tokens) are whole numbers from 0 to ${vocabularyMax - 1}`;
+      throw new DatasetRefused(name, `${featureName(at)} of sample ${index} is ${id}, and ${rule}`);
+    }
+  }
+  return largest + 1;
+}
+
+function ownersOf({ name, clients }: OwnSamples, rows: readonly number[]): Uint32Array {
+  if (clients === undefined) throw new DatasetRefused(name, 'training.partition: files needs a folder with several files, one a worker');
+  const places = new Map(inNaturalOrder(clients).map((client, place) => [client, place]));
+  return Uint32Array.from(rows, (row) => places.get(clients[row]!)!);
+}

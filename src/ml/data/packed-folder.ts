@@ -1,0 +1,74 @@
+/**
+ * A folder of data as one file, so that it has one digest and is stored, replayed and compared like any data file.
+ *
+ * The name says which folder is meant and how it is read: `pets.orrery-images-32x32`. Images stand in it as pixels, so a
+ * stored run does not depend on a decoder. Layout: "ORDF", u32 version, u32 length of the index, the index as JSON, the contents.
+ */
+import * as Schema from 'effect/Schema';
+import { DatasetRefused } from './dataset.ts';
+import type { NamedFile } from './dataset.ts';
+import type { ImageSize, OwnFormat } from './own-options.ts';
+
+export interface FolderRequest {
+  readonly path: string;
+  readonly format: OwnFormat;
+  /** The size that images are scaled to; undefined where the images decide. */
+  readonly size: ImageSize | undefined;
+}
+
+/** A file by its path in the folder. */
+export interface FolderEntry extends NamedFile {
+  /** Of an image, whose bytes are its pixels: one plane if it is grey, else three. */
+  readonly size?: ImageSize;
+  /** Why an image cannot be decoded. */
+  readonly problem?: string;
+}
+
+export function packedFolderName({ path, format, size }: FolderRequest): string {
+  return `${path}.orrery-${format}${size === undefined ? '' : `-${size.height}x${size.width}`}`;
+}
+
+/** What a name asks for; undefined for that of a plain file. */
+export function folderRequestOf(name: string): FolderRequest | undefined {
+  const match = /^(.+)\.orrery-(csv|numpy|safetensors|images)(?:-([1-9]\d{0,3})x([1-9]\d{0,3}))?$/u.exec(name);
+  if (match === null) return undefined;
+  const size = match[3] === undefined ? undefined : { height: Number(match[3]), width: Number(match[4]) };
+  return { path: match[1]!, format: match[2] as OwnFormat, size };
+}
+
+const mark = [0x4f, 0x52, 0x44, 0x46, 1, 0, 0, 0];
+const indexAt = mark.length + 4;
+
+export function packFolder(entries: readonly FolderEntry[]): Uint8Array {
+  const index = new TextEncoder().encode(JSON.stringify(entries.map((entry) => ({ ...entry, bytes: entry.bytes.length }))));
+  const parts = [index, ...entries.map(({ bytes }) => bytes)];
+  const packed = new Uint8Array(parts.reduce((sum, { length }) => sum + length, indexAt));
+  packed.set(mark);
+  new DataView(packed.buffer).setUint32(mark.length, index.length, true);
+  let at = indexAt;
+  for (const part of parts) {
+    packed.set(part, at);
+    at += part.length;
+  }
+  return packed;
+}
+
+/** The entries, without copying them. Throws `DatasetRefused`. */
+export function unpackFolder({ name, bytes }: NamedFile): readonly FolderEntry[] {
+  const damaged = new DatasetRefused(name, 'this stored copy of a folder is damaged, or of a later version of Orrery');
+  if (bytes.length < indexAt || mark.some((byte, index) => bytes[index] !== byte)) throw damaged;
+  let at = indexAt + new DataView(bytes.buffer, bytes.byteOffset).getUint32(mark.length, true);
+  const Count = Schema.Int.check(Schema.isGreaterThanOrEqualTo(0));
+  const size = Schema.optionalKey(Schema.Struct({ height: Count, width: Count }));
+  const Entry = Schema.Struct({ name: Schema.String, bytes: Count, size, problem: Schema.optionalKey(Schema.String) });
+  let index: readonly (typeof Entry.Type)[];
+  try {
+    index = Schema.decodeUnknownSync(Schema.Array(Entry))(JSON.parse(new TextDecoder().decode(bytes.subarray(indexAt, at))));
+  } catch {
+    throw damaged;
+  }
+  const entries = index.map((entry) => ({ ...entry, bytes: bytes.subarray(at, (at += entry.bytes)) }));
+  const isWhole = index.every((one) => one.size === undefined || [1, 3].includes(one.bytes / (one.size.height * one.size.width)));
+  if (at !== bytes.length || !isWhole) throw damaged;
+  return entries;
+}

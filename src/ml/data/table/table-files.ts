@@ -1,0 +1,108 @@
+/** Reads the files of a table into one set of cells. Each file has its own layout; its columns are matched with the first's by name. */
+import { DatasetRefused } from '../dataset.ts';
+import type { Gunzip } from '../datasets.ts';
+import type { DataFile } from '../own-samples.ts';
+import { TableCells } from './cells.ts';
+import { columnsNamed } from './columns.ts';
+import { columnNamed, layoutOf } from './layout.ts';
+import type { Layout } from './layout.ts';
+import type { TableOptions } from './reading.ts';
+import { rowsOf } from './rows.ts';
+import { openText } from './text.ts';
+import type { Encoding, TableText } from './text.ts';
+import { decimalShownBy, quoted } from './values.ts';
+import type { Decimal } from './values.ts';
+
+export interface ReadTable {
+  readonly cells: TableCells;
+  /** These three are of the first file. */
+  readonly layout: Layout;
+  readonly encoding: Encoding;
+  readonly decimal: Decimal;
+  /** The columns that are learned, and the one that names clients. */
+  readonly outputs: readonly number[];
+  readonly client: number | undefined;
+  /** The rows of the training files, which stand first. */
+  readonly trainingRows: number;
+}
+
+/** Throws `DatasetRefused`. */
+export function readTable(name: string, files: readonly DataFile[], options: TableOptions, gunzip: Gunzip): ReadTable {
+  const first = files[0]!;
+  const [label, ...further] = [options.label ?? []].flat();
+  const text = openText(first, gunzip);
+  const layout = layoutOf(first.name, text.pieces, label);
+  const named = (names: readonly string[] | undefined): number[] => [...columnsNamed(first.name, layout.columns, names)];
+  const outputs = [...new Set([layout.label, ...named(further)])];
+  const clients = named([options.partitionBy ?? []].flat());
+  const [client] = clients;
+  if (options.predict === 'numbers' && outputs.some((column) => column === client)) {
+    throw new DatasetRefused(first.name, 'training.partitionBy names a column of the numbers to predict: name that of the clients');
+  }
+  const ignored = named(options.ignore).filter((column) => !outputs.includes(column) && column !== client);
+  const texts = [...(options.predict === 'numbers' ? [] : outputs), ...clients, ...named(options.categories)];
+  const cells = new TableCells(name, layout.columns, layout.columns.map((_, column) => texts.includes(column)), client);
+  const decimals: Decimal[] = [];
+  let trainingRows = 0;
+  for (const file of files) {
+    const ownText = file === first ? text : openText(file, gunzip);
+    const own = file === first ? layout : layoutOf(file.name, ownText.pieces, layout.columns[layout.label]);
+    const optional = [...ignored, ...layout.index, ...(file.isTest ? clients : [])];
+    const order = file === first ? [...layout.columns.keys()] : matched([first.name, layout], [file.name, own], optional);
+    const withoutNumbers = new Set([...texts, ...ignored].map((column) => order[column]!));
+    decimals.push(options.decimal ?? decimalOf(file.name, ownText, own, withoutNumbers));
+    const before = cells.rows;
+    cells.beginFile({ name: file.name, separator: own.separator, width: own.columns.length, decimal: decimals.at(-1)!, order });
+    for (const row of rowsOf(file.name, ownText.pieces(), own.separator)) if (row.line >= own.firstLine) cells.add(row);
+    const needed = files.length === 1 && options.predict !== 'numbers' ? '; at least 2 classes are needed' : '';
+    if (cells.rows === before) throw new DatasetRefused(file.name, `there are no rows${needed}`);
+    if (!file.isTest) trainingRows = cells.rows;
+  }
+  return { cells, layout, encoding: text.encoding, decimal: decimals[0]!, outputs, client, trainingRows };
+}
+
+/** For each column of the first file its place in another one; −1 for an `optional` one that it lacks. */
+function matched([firstName, first]: [string, Layout], [name, own]: [string, Layout], optional: readonly number[]): readonly number[] {
+  const order = first.columns.map((column) => columnNamed(name, own.columns, column));
+  const lacking = first.columns.find((_, at) => order[at]! < 0 && !optional.includes(at));
+  if (lacking !== undefined) {
+    throw new DatasetRefused(name, `there is no column ${quoted(lacking)}, which ${firstName} has: add it, or name it in training.ignore`);
+  }
+  const found = new Set([...order, ...own.index]);
+  const more = own.columns.find((_, at) => !found.has(at));
+  if (more !== undefined) throw new DatasetRefused(name, `${firstName} lacks its column ${quoted(more)}: give all files the same columns`);
+  return order;
+}
+
+/**
+ * Whether a comma or a point marks decimals: what the first number shows that can be read in one way only. Numbers such as 1.234
+ * alone leave it open, but for points between commas, which do not group digits there.
+ */
+function decimalOf(name: string, text: TableText, layout: Layout, withoutNumbers: ReadonlySet<number>): Decimal {
+  const { separator, firstLine } = layout;
+  const mayTell = (piece: string): boolean => (separator === 'comma' ? piece.includes('"') : /\d[.,]/u.test(piece));
+  if (!hasPiece(text, mayTell)) return 'point';
+  let unclear: DatasetRefused | undefined;
+  for (const { line, fields } of rowsOf(name, text.pieces(), separator)) {
+    if (line < firstLine) continue;
+    for (const [column, cell] of fields.entries()) {
+      const shown = withoutNumbers.has(column) ? undefined : decimalShownBy(cell);
+      if (shown === undefined) continue;
+      if (shown !== 'either') return shown;
+      if (separator === 'comma' && !cell.includes(',')) continue;
+      const [asPoint, asComma] = cell.includes('.') ? ['a fraction', 'thousands'] : ['thousands', 'a fraction'];
+      unclear ??= new DatasetRefused(
+        `${name}:${line}`,
+        `${quoted(cell.trim())} could be ${asPoint} or ${asComma}, and no other number tells: say training.decimal: point, or comma`,
+      );
+    }
+  }
+  if (unclear !== undefined) throw unclear;
+  return 'point';
+}
+
+/** Whether a piece of the text is such a one; one piece is held at a time. */
+function hasPiece({ pieces }: TableText, isSuch: (piece: string) => boolean): boolean {
+  for (const piece of pieces()) if (isSuch(piece)) return true;
+  return false;
+}
