@@ -51,10 +51,11 @@ export function ruleFigures(repeat: number): Promise<readonly Figure[]> {
   const weights = new Float32Array(dimensions);
   const weighted = updates.map((delta, row) => ({ worker: `worker-${row}`, samples: 200, delta }));
   const merge = (): Float32Array => applySum(weights, sumUpdates(weighted, dimensions));
+  const aids = { stream: streamOf({ low: 0, high: 2 }), root: updates[0] };
   const taken: Figure[] = [];
   for (const name of aggregationRuleNames) {
     const rule = aggregationRuleOf(name, settings);
-    const work = rule.name === 'mean' ? merge : () => aggregateUpdates(rule, updates, undefined);
+    const work = rule.name === 'mean' ? merge : () => aggregateUpdates(rule, updates, undefined, aids);
     const times: number[] = [];
     const ratios: number[] = [];
     for (let repetition = 0; repetition <= Math.max(repeat, repetitionsLeast); repetition += 1) {

@@ -8,6 +8,7 @@
 import { join } from 'node:path';
 import type { SystemDefinition } from '../actors/system.ts';
 import { firstDifference } from '../judge/first-difference.ts';
+import { lacksOnlyNotes } from '../judge/notes.ts';
 import { verdictOf, inOrderOfWeight } from '../judge/verdict.ts';
 import type { Finding } from '../judge/verdict.ts';
 import { findingOfDifference } from './difference.ts';
@@ -69,7 +70,8 @@ function compare(stored: OpenRun, again: string): Finding | undefined {
       const right = replayed[chain];
       if (left === null || right === null) continue;
       const difference = firstDifference(left.reader, right.reader);
-      if (difference !== undefined) return findingOfDifference(difference, ['stored', 'replayed']);
+      if (difference === undefined || (chain === 'observations' && lacksOnlyNotes(left.reader, right.reader))) continue;
+      return findingOfDifference(difference, ['stored', 'replayed']);
     }
     const line = firstJournalDifference(stored.journalPath, replayed.journalPath);
     if (line !== undefined) return journalFinding(line);

@@ -85,6 +85,9 @@ class EntryResolver {
     this.#checkSides();
     const options = this.#options(adversary);
     const nodes = this.#nodes(taken);
+    const wrapped = { options, liars: nodes.length, nodes: this.#context.nodes.get(this.#role)?.length ?? 0 };
+    const refusal = adversary.refuses?.(this.#context.sections, wrapped);
+    if (refusal !== undefined) this.#report(['as'], refusal);
     for (const node of nodes) {
       if (taken.has(node)) this.#report([], `${node} is wrapped twice`);
       taken.add(node);
@@ -96,12 +99,10 @@ class EntryResolver {
     this.#context.report([...this.#path, ...keys], message);
   }
 
-  #checkRole({ name, roles, refuses }: AdversaryDefinition): void {
+  #checkRole({ name, roles }: AdversaryDefinition): void {
     if (roles !== null && !roles.includes(this.#role)) {
       this.#report(['as'], `${name} wraps nodes of role ${roles.join(', ')}, not of role ${this.#role}`);
     }
-    const refusal = refuses?.(this.#context.sections);
-    if (refusal !== undefined) this.#report(['as'], refusal);
   }
 
   /** Every member of a side must be a node of the scenario, of any role. */

@@ -14,6 +14,7 @@ import type { CanonicalWriter, EncodedText } from '../kernel/canonical-writer.ts
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { Input } from '../kernel/contract.ts';
 import type { NodeId } from '../kernel/ids.ts';
+import { withoutNotes } from '../kernel/notes.ts';
 import { NameTable } from '../kernel/name-table.ts';
 import type { Observation } from '../kernel/properties.ts';
 import type { ShortHash } from '../kernel/short-hash.ts';
@@ -153,7 +154,8 @@ export class Recorder {
   }
 
   /** An input as it is given to its actor, with the bytes of a message and its frame where that is known. Returns its number. */
-  input({ id, index }: RecordedNode, input: Input, cause: number | null, bytes?: Uint8Array, frame?: Frame): number {
+  input({ id, index }: RecordedNode, given: Input, cause: number | null, bytes?: Uint8Array, frame?: Frame): number {
+    const input = bytes === undefined && given.event.type === 'computed' ? { ...given, event: withoutNotes(given.event) } : given;
     const trace = this.#trace;
     const { sequence } = trace;
     const { now } = this.#clock;

@@ -198,7 +198,7 @@ function forgeries(options: DescentOptions, truths: readonly Float32Array[], lia
   const mean = Float32Array.from(meanOf(truths));
   const forgeryOf = ({ id }: DescendingWorker): Float32Array => forgeUpdate(attack, {
     dimensions, own: mean, honest: truths, workers: honest + liars.length, liars: liars.length, seed, worker: id, round,
-  });
+  }).update;
   // Liars without chance of their own send the same.
   if (attack.name === 'gaussian') return liars.map(forgeryOf);
   const shared = forgeryOf(liars[0]!);

@@ -65,6 +65,13 @@ export interface Overheard {
   readonly message: Message;
 }
 
+/** One entry of `wrap`: its options, how many nodes it wraps, and how many the role has. */
+export interface Wrapped {
+  readonly options: OptionValues;
+  readonly liars: number;
+  readonly nodes: number;
+}
+
 export interface AdversaryDefinition<Memory extends Value = Value> {
   readonly name: string;
   readonly about: string;
@@ -77,7 +84,7 @@ export interface AdversaryDefinition<Memory extends Value = Value> {
   /** Options of `wrap` that it reads, with their defaults. */
   readonly reads: { readonly [name in OptionName]?: OptionValues[name] };
   /** Why it cannot work in a scenario with these sections; undefined where it can. */
-  refuses?(sections: Readonly<Record<string, ValueMap>>): string | undefined;
+  refuses?(sections: Readonly<Record<string, ValueMap>>, wrapped?: Wrapped): string | undefined;
   start(input: AdversaryStart): Memory;
   /** What happens to itself: overheard frames, its own timers (by event type) and tasks (by key). */
   notice?(memory: Memory, event: InputEvent, stamp: Stamp): Turn<Memory>;

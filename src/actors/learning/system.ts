@@ -5,6 +5,7 @@ import { forgeries } from './adversaries/forgeries.ts';
 import { labelFlip } from './adversaries/label-flip.ts';
 import { silence } from './adversaries/silence.ts';
 import { staleReplay } from './adversaries/stale-replay.ts';
+import { withWeakenedAttacks } from './adversaries/weakened.ts';
 import { aggregator } from './aggregator.ts';
 import { bootstrap } from './bootstrap.ts';
 import { client } from './client.ts';
@@ -19,7 +20,7 @@ export const learning: SystemDefinition = {
   adversaries: [...forgeries, staleReplay, labelFlip, equivocation, silence],
   progress: { opened: 'round-opened', closed: 'round-closed', field: 'round', count: 'rounds', quality: 'accuracy' },
   leadership: { begun: 'leader-elected', ended: 'leader-stepped-down', term: 'term' },
-  report: roundReport,
+  report: withWeakenedAttacks(roundReport),
   work: trainingWork,
   duties: { entrance: 'bootstrap', committee: 'aggregator', front: 'client' },
 };

@@ -22,9 +22,20 @@ export const attackFields = {
   tau: number(0, 1e6),
   /** How many deviations a coordinate is from the mean; null for the most that stays hidden among n workers of which f are Byzantine. */
   z: Schema.NullOr(number(-100, 100)),
+  /** Against which vector the honest mean is moved: the honest deviations, the mean itself, or its signs. */
+  perturbation: Schema.Literals(['std', 'unit', 'sign']),
+  /** The place of the honest update that is copied; null for the one farthest along the direction of most variance. */
+  victim: Schema.NullOr(Schema.Int.check(Schema.isGreaterThanOrEqualTo(0))),
+  /** The rule that Fang's attack is made for. */
+  against: Schema.Literals(['krum', 'trimmed-mean']),
+  /** How often the line search runs the rule. */
+  evaluations: Schema.Int.check(Schema.isBetween({ minimum: 2, maximum: 100 })),
+  /** Whether it sends what ByzFL's line search finds, or a small factor where that does more harm. */
+  search: Schema.Literals(['line', 'wide']),
 } as const;
 
-const { factor, mean, deviation, share, tau, z } = attackFields;
+const { factor, mean, deviation, share, tau, z, perturbation, victim, against, evaluations, search } = attackFields;
+export type Perturbation = typeof perturbation.Type;
 
 /** What `learning/forge` can make. */
 export const Attack = Schema.Union([
@@ -35,6 +46,12 @@ export const Attack = Schema.Union([
   Schema.Struct({ name: Schema.Literal('non-finite'), share }),
   Schema.Struct({ name: Schema.Literal('ipm'), tau }),
   Schema.Struct({ name: Schema.Literal('alie'), z }),
+  Schema.Struct({ name: Schema.Literal('min-max'), perturbation }),
+  Schema.Struct({ name: Schema.Literal('min-sum'), perturbation }),
+  Schema.Struct({ name: Schema.Literal('mimic'), victim }),
+  Schema.Struct({ name: Schema.Literal('fang'), against }),
+  Schema.Struct({ name: Schema.Literal('optimal-alie'), evaluations, search }),
+  Schema.Struct({ name: Schema.Literal('optimal-ipm'), evaluations, search }),
 ]);
 export type Attack = typeof Attack.Type;
 
@@ -46,7 +63,7 @@ export interface AttackDefinition {
   readonly needs: {
     /** The update that the adversary would send if it were honest. */
     readonly own: boolean;
-    /** Updates of honest workers: of one at least, of two for `alie`. */
+    /** Updates of honest workers: of one at least, of two where their spread matters. */
     readonly honest: boolean;
     /** What `learning/train` is asked for. */
     readonly labels: 'given' | 'flipped';
@@ -78,6 +95,30 @@ export const attacks: readonly AttackDefinition[] = [
   {
     name: 'alie', about: 'the mean of the honest updates, moved as far as their deviation hides it',
     usual: { name: 'alie', z: null }, needs: { ...nothing, honest: true },
+  },
+  {
+    name: 'min-max', about: 'the mean of the honest updates, moved as far as their largest distance hides it',
+    usual: { name: 'min-max', perturbation: 'std' }, needs: { ...nothing, honest: true },
+  },
+  {
+    name: 'min-sum', about: 'the mean of the honest updates, moved as far as their sums of squared distances hide it',
+    usual: { name: 'min-sum', perturbation: 'std' }, needs: { ...nothing, honest: true },
+  },
+  {
+    name: 'mimic', about: 'the update of one honest worker',
+    usual: { name: 'mimic', victim: null }, needs: { ...nothing, honest: true },
+  },
+  {
+    name: 'fang', about: 'an update against the signs of the honest mean',
+    usual: { name: 'fang', against: 'trimmed-mean' }, needs: { ...nothing, honest: true },
+  },
+  {
+    name: 'optimal-alie', about: 'alie with the factor that harms the rule most',
+    usual: { name: 'optimal-alie', evaluations: 20, search: 'line' }, needs: { ...nothing, honest: true },
+  },
+  {
+    name: 'optimal-ipm', about: 'ipm with the factor that harms the rule most',
+    usual: { name: 'optimal-ipm', evaluations: 20, search: 'line' }, needs: { ...nothing, honest: true },
   },
   {
     name: 'label-flip', about: 'what it learns from wrong labels: y becomes classes − 1 − y',

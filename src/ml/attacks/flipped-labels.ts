@@ -6,7 +6,8 @@
  */
 import type { Dataset } from '../data/dataset.ts';
 
-/** The dataset with its labels flipped; samples and their order stay. */
+/** The dataset with its labels flipped, or the numbers to predict negated; samples and their order stay. */
 export function flipLabels(dataset: Dataset): Dataset {
+  if (dataset.targets !== undefined) return { ...dataset, targets: dataset.targets.map((target) => -target) };
   return { ...dataset, labels: dataset.labels.map((label) => dataset.classes - 1 - label) };
 }

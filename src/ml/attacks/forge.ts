@@ -2,20 +2,25 @@
  * Makes the update that an adversary sends, from its parameters and what it knows.
  *
  * An adversary whose update is to be counted stays within what a merge accepts. So the results of
- * all attacks are clamped, except the one that tests these limits. What is missing for an attack is
+ * all attacks are clamped, except the one that tests these limits, and the result says so. What is missing for an attack is
  * `TaskRefused`, in words.
  */
 import { childKey, numberedKey, seedKey } from '../../kernel/draws.ts';
 import { TaskRefused } from '../../kernel/tasks.ts';
 import { coordinateMax, requireMergeable } from '../merging/merge.ts';
+import { outlierScores, ranked } from '../rules/geometry.ts';
 import { streamOf } from '../streams.ts';
 import type { Stream } from '../streams.ts';
 import type { Attack } from './attack.ts';
+import { fangAgainstKrum, fangAgainstTrimming, lambdaMin } from './fang.ts';
 import { gaussian } from './gaussian.ts';
 import { innerProductManipulation } from './inner-product-manipulation.ts';
 import { largestHiddenZ, littleIsEnough } from './little-is-enough.ts';
 import { nonFinite } from './non-finite.ts';
+import { optimised } from './optimised.ts';
+import type { Rehearsal } from './optimised.ts';
 import { scaling, signFlip } from './own-update.ts';
+import { withinDistances } from './within-distances.ts';
 
 /** What an adversary knows. */
 export interface Knowledge {
@@ -31,18 +36,80 @@ export interface Knowledge {
   readonly seed: number;
   readonly worker: string;
   readonly round: number;
+  /** The committee's rule, for attacks that try it out. */
+  readonly rehearse?: Rehearsal | undefined;
+}
+
+/** One way in which an attack fell short of its definition. */
+export type Weakening = {
+  readonly cause: 'clamped' | 'not selected' | 'missed optimum' | 'partial knowledge' | 'not forged' | 'late';
+  readonly detail: string;
+};
+
+export interface Forged {
+  /** One number for each of the dimensions. */
+  readonly update: Float32Array;
+  readonly weakenings: readonly Weakening[];
+  /** The place of the honest update that mimic copied. */
+  readonly victim?: number;
 }
 
 /** The largest float32 number below coordinateMax: float32 numbers from 32 on are 2^-18 apart. */
 const largestCoordinate = coordinateMax - 1 / 262_144;
 
-/** The update that is sent: one number for each of the dimensions. Throws `TaskRefused` or `UpdateRefused`. */
-export function forgeUpdate(attack: Attack, knowledge: Knowledge): Float32Array {
-  if (attack.name === 'non-finite') return nonFinite(ownOf(attack, knowledge), attack.share, streamFor(attack, knowledge));
-  return clamped(lieOf(attack, knowledge));
+/** The update that is sent. Throws `TaskRefused` or `UpdateRefused`. */
+export function forgeUpdate(attack: Attack, knowledge: Knowledge): Forged {
+  switch (attack.name) {
+    case 'non-finite':
+      return { update: nonFinite(ownOf(attack, knowledge), attack.share, streamFor(attack, knowledge)), weakenings: [] };
+    case 'mimic':
+      return mimic(honestOf(attack, knowledge, 1), attack.victim, streamFor(attack, knowledge));
+    case 'fang': {
+      if (attack.against !== 'krum') return sendable(fangAgainstTrimming(honestOf(attack, knowledge, 1), streamFor(attack, knowledge)));
+      const { update, isSelected } = fangAgainstKrum(honestOf(attack, knowledge, 2), knowledge.liars);
+      return sendable(update, isSelected ? [] : [{ cause: 'not selected', detail: `Krum selects it for no λ down to ${lambdaMin}` }]);
+    }
+    case 'optimal-alie':
+    case 'optimal-ipm':
+      return searched(attack, knowledge);
+    default:
+      return sendable(lieOf(attack, knowledge));
+  }
 }
 
-function lieOf(attack: Exclude<Attack, { name: 'non-finite' }>, knowledge: Knowledge): Float32Array {
+/** S. P. Karimireddy, L. He, M. Jaggi, "Byzantine-Robust Learning on Heterogeneous Datasets via Bucketing", ICLR 2022. */
+function mimic(honest: readonly Float32Array[], named: number | null, stream: Stream): Forged {
+  const victim = named ?? ranked(outlierScores(honest, stream)).at(-1)!;
+  const update = honest[victim];
+  if (update === undefined) throw new TaskRefused(`mimic: victim ${victim} is none of the honest workers 0 to ${honest.length - 1}`);
+  return { update: update.slice(), weakenings: [], victim };
+}
+
+type Searching = Extract<Attack, { evaluations: number }>;
+
+function searched(attack: Searching, knowledge: Knowledge): Forged {
+  const { rehearse } = knowledge;
+  if (rehearse === undefined) throw new TaskRefused(`${attack.name} needs the rule of the committee, and does not know it`);
+  const honest = honestOf(attack, knowledge, attack.name === 'optimal-alie' ? 2 : 1);
+  const { line, wide } = optimised(attack.name, honest, attack.evaluations, (forged) => rehearse(clamped(forged)));
+  if (attack.search === 'wide' || wide === line) return sendable(wide.forged);
+  const [found, better] = [line, wide].map(({ tau, harm }) => `τ = ${tau.toPrecision(3)} by ${Math.sqrt(harm).toPrecision(3)}`);
+  return sendable(line.forged, [{ cause: 'missed optimum', detail: `the result moves at ${found}, but at ${better}; set search: wide` }]);
+}
+
+function sendable(lie: Float32Array, weakenings: readonly Weakening[] = []): Forged {
+  let [beyond, largest] = [0, 0];
+  for (let index = 0; index < lie.length; index += 1) {
+    const size = Math.abs(lie[index]!);
+    if (size > largestCoordinate) beyond += 1;
+    if (size > largest) largest = size;
+  }
+  if (beyond === 0) return { update: lie, weakenings };
+  const detail = `${beyond} of ${lie.length} coordinates were cut to ±${coordinateMax}; the largest was ${Math.round(largest)}`;
+  return { update: clamped(lie), weakenings: [...weakenings, { cause: 'clamped', detail }] };
+}
+
+function lieOf(attack: Exclude<Attack, { name: 'non-finite' | 'mimic' | 'fang' } | Searching>, knowledge: Knowledge): Float32Array {
   switch (attack.name) {
     case 'sign-flip':
       return signFlip(ownOf(attack, knowledge), attack.factor);
@@ -57,6 +124,9 @@ function lieOf(attack: Exclude<Attack, { name: 'non-finite' }>, knowledge: Knowl
       return innerProductManipulation(honestOf(attack, knowledge, 1), attack.tau);
     case 'alie':
       return littleIsEnough(honestOf(attack, knowledge, 2), attack.z ?? hiddenZOf(knowledge));
+    case 'min-max':
+    case 'min-sum':
+      return withinDistances(attack.name, honestOf(attack, knowledge, 2), attack.perturbation);
   }
 }
 

@@ -6,11 +6,24 @@
  * since a Byzantine sender could state any weight.
  */
 import * as Schema from 'effect/Schema';
+import { present } from '../../kernel/assert.ts';
 import { limits } from '../../kernel/limits.ts';
+import { counted } from '../../kernel/plain-words.ts';
+import type { Stream } from '../streams.ts';
+import { bulyan } from './bulyan.ts';
 import { centeredClipping } from './centered-clipping.ts';
 import { coordinateMedian } from './coordinate-median.ts';
+import { divideAndConquer, droppedBy } from './divide-and-conquer.ts';
+import { flTrust } from './fltrust.ts';
 import { geometricMedian } from './geometric-median.ts';
+import { meanAt } from './geometry.ts';
 import { krum, multiKrum } from './krum.ts';
+import { meanAroundMedian } from './meamed.ts';
+import { leastDiameterSubset } from './minimum-diameter.ts';
+import { monna } from './monna.ts';
+import { bucketMeans, clipAdaptively, mixNeighbours } from './pre-aggregation.ts';
+import { RootTraining } from './root-training.ts';
+import { signGuard } from './sign-guard.ts';
 import { trimmedMean } from './trimmed-mean.ts';
 
 const integer = (minimum: number, maximum: number) => Schema.Int.check(Schema.isBetween({ minimum, maximum }));
@@ -28,28 +41,67 @@ export const aggregationFields = {
   smoothing: number(1e-12, 1e3),
   /** Steps of the geometric median. */
   smoothingIterations: integer(1, 1_000),
+  /** c, b and the iterations of DnC. */
+  dncFilter: number(0, 100),
+  dncCoordinates: integer(1, 1e9),
+  dncIterations: integer(1, 100),
+  /** s of bucketing. */
+  bucketSize: integer(1, limits.nodesMax),
+  /** What a user's rule is told. */
+  options: Schema.Record(Schema.String, Schema.Union([Schema.Finite, Schema.String, Schema.Boolean])),
 } as const;
 
 const { byzantine, clippingRadius, clippingIterations, smoothing, smoothingIterations } = aggregationFields;
+const { dncFilter, dncCoordinates, dncIterations, bucketSize, options } = aggregationFields;
+
+export const preAggregationNames = ['nnm', 'bucketing', 'arc'] as const;
+export const preAggregationsMax: number = 4;
+
+const PreAggregation = Schema.Union([
+  Schema.Struct({ name: Schema.Literal('nnm') }),
+  Schema.Struct({ name: Schema.Literal('arc') }),
+  Schema.Struct({ name: Schema.Literal('bucketing'), size: bucketSize }),
+]);
+export type PreAggregation = typeof PreAggregation.Type;
+
+const common = {
+  byzantine,
+  preAggregate: Schema.optionalKey(Schema.Array(PreAggregation).check(Schema.isMaxLength(preAggregationsMax))),
+  /** The training seed, where the rule or a step before it draws. */
+  seed: Schema.optionalKey(integer(0, Number.MAX_SAFE_INTEGER)),
+} as const;
 
 const RobustRule = Schema.Union([
-  Schema.Struct({ name: Schema.Literal('median'), byzantine }),
-  Schema.Struct({ name: Schema.Literal('trimmed-mean'), byzantine }),
-  Schema.Struct({ name: Schema.Literal('krum'), byzantine }),
-  Schema.Struct({ name: Schema.Literal('multi-krum'), byzantine }),
-  Schema.Struct({ name: Schema.Literal('geometric-median'), byzantine, smoothing, smoothingIterations }),
-  Schema.Struct({ name: Schema.Literal('centered-clipping'), byzantine, clippingRadius, clippingIterations }),
+  Schema.Struct({ name: Schema.Literal('median'), ...common }),
+  Schema.Struct({ name: Schema.Literal('trimmed-mean'), ...common }),
+  Schema.Struct({ name: Schema.Literal('krum'), ...common }),
+  Schema.Struct({ name: Schema.Literal('multi-krum'), ...common }),
+  Schema.Struct({ name: Schema.Literal('geometric-median'), ...common, smoothing, smoothingIterations }),
+  Schema.Struct({ name: Schema.Literal('centered-clipping'), ...common, clippingRadius, clippingIterations }),
+  Schema.Struct({ name: Schema.Literal('bulyan'), ...common }),
+  Schema.Struct({ name: Schema.Literal('mda'), ...common }),
+  Schema.Struct({ name: Schema.Literal('monna'), ...common, trustedWorker: Schema.optionalKey(Schema.String) }),
+  Schema.Struct({ name: Schema.Literal('meamed'), ...common }),
+  Schema.Struct({ name: Schema.Literal('dnc'), ...common, dncFilter, dncCoordinates, dncIterations }),
+  Schema.Struct({ name: Schema.Literal('fltrust'), ...common, root: Schema.optionalKey(RootTraining) }),
+  Schema.Struct({ name: Schema.Literal('signguard'), ...common }),
+  // The mean in which each update counts once.
+  Schema.Struct({ name: Schema.Literal('average'), ...common }),
+  Schema.Struct({
+    name: Schema.Literal('file'), ...common, file: Schema.String, module: Schema.String, options, least: integer(1, limits.nodesMax),
+  }),
 ]);
 /** A rule that needs all updates in one place and weighs them alike. */
 export type RobustRule = typeof RobustRule.Type;
 
 export const AggregationRule = Schema.Union([Schema.Struct({ name: Schema.Literal('mean') }), ...RobustRule.members]);
 export type AggregationRule = typeof AggregationRule.Type;
-export type AggregationRuleName = AggregationRule['name'];
+export type AggregationRuleName = Exclude<AggregationRule['name'], 'file'>;
 
 /** All names, in the order in which they are listed to people. */
 export const aggregationRuleNames = [
   'mean', 'median', 'trimmed-mean', 'krum', 'multi-krum', 'geometric-median', 'centered-clipping',
+  'bulyan', 'mda', 'monna', 'meamed', 'dnc', 'fltrust', 'signguard', 'average',
 ] as const satisfies readonly AggregationRuleName[];
 
 /** Every field that some rule is told. */
@@ -59,6 +111,10 @@ export interface AggregationSettings {
   readonly clippingIterations: number;
   readonly smoothing: number;
   readonly smoothingIterations: number;
+  readonly dncFilter?: number;
+  readonly dncCoordinates?: number;
+  readonly dncIterations?: number;
+  readonly trustedWorker?: string;
 }
 
 /** The rule of a name, with those settings that it is told. */
@@ -66,11 +122,6 @@ export function aggregationRuleOf(name: AggregationRuleName, settings: Aggregati
   switch (name) {
     case 'mean':
       return { name };
-    case 'median':
-    case 'trimmed-mean':
-    case 'krum':
-    case 'multi-krum':
-      return { name, byzantine: settings.byzantine };
     case 'geometric-median': {
       const { byzantine: liars, smoothing: floor, smoothingIterations: steps } = settings;
       return { name, byzantine: liars, smoothing: floor, smoothingIterations: steps };
@@ -79,23 +130,68 @@ export function aggregationRuleOf(name: AggregationRuleName, settings: Aggregati
       const { byzantine: liars, clippingRadius: radius, clippingIterations: steps } = settings;
       return { name, byzantine: liars, clippingRadius: radius, clippingIterations: steps };
     }
+    case 'dnc': {
+      const { byzantine: liars, dncFilter: filter = 1, dncCoordinates: coordinates = 10_000, dncIterations: steps = 1 } = settings;
+      return { name, byzantine: liars, dncFilter: filter, dncCoordinates: coordinates, dncIterations: steps };
+    }
+    case 'monna': {
+      const { byzantine: liars, trustedWorker } = settings;
+      return { name, byzantine: liars, ...(trustedWorker === undefined ? {} : { trustedWorker }) };
+    }
+    default:
+      return { name, byzantine: settings.byzantine };
   }
 }
 
-/**
- * The fewest updates that a rule can serve: Krum's condition is 2f + 2 < n (Blanchard et al. 2017);
- * the others hold their guarantee while fewer than half are Byzantine.
- */
-export function leastUpdates(rule: AggregationRule): number {
+/** A least number of updates, and how it comes about. */
+interface Need {
+  readonly least: number;
+  readonly arithmetic: string;
+}
+
+const atLeast = (least: number): Need => ({ least, arithmetic: `at least ${least}` });
+const larger = (a: Need, b: Need): Need => (b.least > a.least ? b : a);
+
+function linear(factor: number, liars: number, more: number): Need {
+  const least = factor * liars + more;
+  return { least, arithmetic: `${factor} · ${liars} + ${more} = ${least}` };
+}
+
+/** Krum and Bulyan have the conditions of their papers, FLTrust has none, and most others need an honest majority. */
+function needOfLastStep(rule: RobustRule): Need {
   switch (rule.name) {
-    case 'mean':
-      return 1;
+    case 'average':
+    case 'fltrust':
+      return atLeast(1);
+    case 'file':
+      return atLeast(rule.least);
     case 'krum':
     case 'multi-krum':
-      return 2 * rule.byzantine + 3;
+      return linear(2, rule.byzantine, 3);
+    case 'bulyan':
+      return linear(4, rule.byzantine, 3);
+    case 'dnc': {
+      const least = droppedBy(rule) + 1;
+      return larger(linear(2, rule.byzantine, 1), { least, arithmetic: `⌊${rule.dncFilter} · ${rule.byzantine}⌋ + 1 = ${least}` });
+    }
     default:
-      return 2 * rule.byzantine + 1;
+      return linear(2, rule.byzantine, 1);
   }
+}
+
+/** Each liar may spoil a bucket of its own, so bucketing lowers n and leaves f. */
+function needOf(rule: AggregationRule): Need {
+  if (rule.name === 'mean') return atLeast(1);
+  return (rule.preAggregate ?? []).reduceRight((need: Need, step): Need => {
+    if (step.name !== 'bucketing') return larger(need, linear(2, rule.byzantine, 1));
+    const { least, arithmetic } = linear(step.size, need.least - 1, 1);
+    return { least, arithmetic: `${need.arithmetic} buckets of ${step.size}, hence ${arithmetic}` };
+  }, needOfLastStep(rule));
+}
+
+/** The fewest updates that a rule can serve. */
+export function leastUpdates(rule: AggregationRule): number {
+  return needOf(rule).least;
 }
 
 const titles: Readonly<Record<AggregationRuleName, string>> = {
@@ -106,44 +202,41 @@ const titles: Readonly<Record<AggregationRuleName, string>> = {
   'multi-krum': 'Multi-Krum',
   'geometric-median': 'the geometric median',
   'centered-clipping': 'centered clipping',
+  bulyan: 'Bulyan',
+  mda: 'MDA',
+  monna: 'MoNNA',
+  meamed: 'Meamed',
+  dnc: 'DnC',
+  fltrust: 'FLTrust',
+  signguard: 'SignGuard',
+  average: 'the average',
 };
 
-const counted = (count: number, one: string, many: string): string => `${count} ${count === 1 ? one : many}`;
+/** The name of a rule in a sentence. */
+export function titleOf(rule: AggregationRule): string {
+  const title = rule.name === 'file' ? `the rule of ${rule.file}` : titles[rule.name];
+  if (rule.name === 'mean' || rule.preAggregate === undefined) return title;
+  return `${title} after ${rule.preAggregate.map(({ name }) => name).join(' and ')}`;
+}
 
 /** Why a rule cannot serve that many updates, in words with the arithmetic; undefined when it can. */
 export function refusalOf(rule: AggregationRule, updates: number): string | undefined {
-  const needed = leastUpdates(rule);
-  if (updates >= needed) return undefined;
-  const title = titles[rule.name];
-  const among = counted(updates, 'update', 'updates');
-  if (rule.name === 'mean') return `${title} of ${among}: it needs at least ${needed}`;
-  const liars = rule.byzantine;
-  const arithmetic = `2 · ${liars} + ${needed - 2 * liars} = ${needed}`;
-  return `${title} with ${counted(liars, 'liar', 'liars')} among ${among}: it needs ${arithmetic}`;
+  const { least, arithmetic } = needOf(rule);
+  if (updates >= least) return undefined;
+  const among = rule.name === 'mean' ? 'of' : `with ${counted(rule.byzantine, 'liar')} among`;
+  return `${titleOf(rule)} ${among} ${counted(updates, 'update')}: it needs ${arithmetic}`;
 }
 
-/** Comparisons to sort a column of that many numbers: n · ⌈log2(n + 1)⌉. */
-function sortingWork(count: number): number {
-  return count * (32 - Math.clz32(count));
-}
-
-/** Estimated floating-point operations that a rule spends on each coordinate of `count` updates. */
-export function aggregationWork(rule: RobustRule, count: number): number {
-  const pairs = (count * (count - 1)) / 2;
-  switch (rule.name) {
-    case 'median':
-      return sortingWork(count);
-    case 'trimmed-mean':
-      return sortingWork(count) + Math.max(0, count - 2 * rule.byzantine);
-    case 'krum':
-      return 3 * pairs; // Subtract, multiply, add.
-    case 'multi-krum':
-      return 3 * pairs + Math.max(0, count - rule.byzantine);
-    case 'geometric-median':
-      return sortingWork(count) + 5 * count * rule.smoothingIterations; // Three for a distance, two for a weighted sum.
-    case 'centered-clipping':
-      return 5 * count * rule.clippingIterations;
-  }
+/** What some rules need beside the updates; tasks/rule-merging.ts provides it. */
+export interface RuleAids {
+  /** For bucketing, DnC and SignGuard. */
+  readonly stream?: Stream | undefined;
+  /** For FLTrust: the update learned from the root data set. */
+  readonly root?: Float32Array | undefined;
+  /** For MoNNA: the place of the trusted update. */
+  readonly trusted?: number | undefined;
+  /** A user's rule. */
+  readonly own?: ((updates: readonly Float32Array[]) => Float32Array) | undefined;
 }
 
 /**
@@ -152,8 +245,14 @@ export function aggregationWork(rule: RobustRule, count: number): number {
  * begins at 0 where there is none. The mean is not here: see `sumUpdates` and `applySum` of merge.ts.
  */
 export function aggregateUpdates(
-  rule: RobustRule, updates: readonly Float32Array[], lastAggregate: Float32Array | undefined,
+  rule: RobustRule, given: readonly Float32Array[], lastAggregate: Float32Array | undefined, aids: RuleAids = {},
 ): Float32Array {
+  const stream = (): Stream => present(aids.stream, 'the stream of a rule that draws');
+  let updates = given;
+  for (const step of rule.preAggregate ?? []) {
+    if (step.name === 'bucketing') updates = bucketMeans(updates, step.size, stream());
+    else updates = step.name === 'nnm' ? mixNeighbours(updates, rule.byzantine) : clipAdaptively(updates, rule.byzantine);
+  }
   switch (rule.name) {
     case 'median':
       return coordinateMedian(updates);
@@ -167,10 +266,32 @@ export function aggregateUpdates(
       return geometricMedian(updates, rule, coordinateMedian(updates));
     case 'centered-clipping':
       return centeredClipping(updates, rule, lastAggregate);
+    case 'bulyan':
+      return bulyan(updates, rule.byzantine);
+    case 'mda':
+      return meanAt(updates, leastDiameterSubset(updates, rule.byzantine));
+    case 'monna':
+      return monna(updates, rule.byzantine, aids.trusted);
+    case 'meamed':
+      return meanAroundMedian(updates, updates.length - rule.byzantine);
+    case 'dnc':
+      return divideAndConquer(updates, rule, stream());
+    case 'fltrust':
+      return flTrust(updates, present(aids.root, 'the root update of FLTrust'));
+    case 'signguard':
+      return signGuard(updates, stream());
+    case 'average':
+      return meanAt(updates, [...updates.keys()]);
+    case 'file':
+      return present(aids.own, 'the function of a rule from a file')(updates);
   }
 }
 
 /** Whether the input of a merge must name the round: a rule with a seed draws anew in each. */
 export function readsRound(rule: AggregationRule): boolean {
   return 'seed' in rule;
+}
+
+export function hasBuckets({ preAggregate = [] }: RobustRule): boolean {
+  return preAggregate.some(({ name }) => name === 'bucketing');
 }

@@ -17,7 +17,7 @@ export function coordinateMedian(updates: readonly Float32Array[]): Float32Array
 }
 
 /** The middle of numbers in order. Adding 0 makes 0 of −0. */
-function middleOf(ordered: Float32Array): number {
+export function middleOf(ordered: Float32Array | Float64Array): number {
   const upper = ordered.length >>> 1;
   if (ordered.length % 2 === 1) return ordered[upper]! + 0;
   return (ordered[upper - 1]! + ordered[upper]!) / 2 + 0;

@@ -7,7 +7,8 @@
  * independent of its samples: a Byzantine sender could state any number of them.
  */
 import { assert } from '../../kernel/assert.ts';
-import { dimensionsOf, pairwiseSquaredDistances, weightedSum } from '../vector-arithmetic.ts';
+import { pairwiseSquaredDistances } from '../vector-arithmetic.ts';
+import { lowestScores, meanAt } from './geometry.ts';
 
 /**
  * The score of each of n ≥ 2 · byzantine + 3 updates. The summands are added from the smallest on, so a
@@ -29,14 +30,6 @@ export function krumScores(updates: readonly Float32Array[], byzantine: number):
   });
 }
 
-/** The places of the `chosen` lowest scores, in ascending order; of equal scores the first place counts as lower. */
-function lowestScores(scores: Float64Array, chosen: number): number[] {
-  return Array.from(scores, (_, place) => place)
-    .sort((a, b) => scores[a]! - scores[b]! || a - b)
-    .slice(0, chosen)
-    .sort((a, b) => a - b);
-}
-
 /** A copy of the update with the lowest score; of equal ones the first, hence the lowest id in id order. */
 export function krum(updates: readonly Float32Array[], byzantine: number): Float32Array {
   const [best] = lowestScores(krumScores(updates, byzantine), 1);
@@ -51,9 +44,5 @@ export function multiKrum(
   updates: readonly Float32Array[], byzantine: number, chosen = updates.length - byzantine,
 ): Float32Array {
   assert(chosen >= 1 && chosen <= updates.length, () => `${chosen} of ${updates.length} updates cannot be chosen`);
-  const places = lowestScores(krumScores(updates, byzantine), chosen);
-  const sum = weightedSum(places.map((place) => updates[place]!), new Float64Array(chosen).fill(1));
-  const mean = new Float32Array(dimensionsOf(updates));
-  for (let index = 0; index < mean.length; index += 1) mean[index] = sum[index]! / chosen;
-  return mean;
+  return meanAt(updates, lowestScores(krumScores(updates, byzantine), chosen));
 }

@@ -5,16 +5,26 @@
  * its own work and virtual time. Label flipping is no forgery: `learning/train` does it.
  */
 import * as Schema from 'effect/Schema';
+import { compareNodeIds } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
+import { notesKey } from '../../kernel/notes.ts';
+import { TaskRefused } from '../../kernel/tasks.ts';
+import type { TaskContext } from '../../kernel/tasks.ts';
 import { Attack } from '../attacks/attack.ts';
 import { forgeUpdate } from '../attacks/forge.ts';
-import { bytesOfFloats } from '../floats.ts';
+import type { Forged } from '../attacks/forge.ts';
+import { smallFactors } from '../attacks/optimised.ts';
+import type { Rehearsal } from '../attacks/optimised.ts';
 import { Model, parameterCount } from '../models/models.ts';
-import { readVector } from './task-blobs.ts';
+import { AggregationRule, refusalOf } from '../rules/aggregation-rule.ts';
+import type { RobustRule } from '../rules/aggregation-rule.ts';
+import { excessOf } from '../rules/rule-work.ts';
+import { ruleOfRound } from './rule-merging.ts';
 import { defineLearningTask } from './task-definition.ts';
 import { Blob, integer, Round, Seed } from './task-inputs.ts';
+import { readVectors, writeVectors } from './vector-blobs.ts';
 
-/** `learning/forge`: gives `{ update }`. What an attack needs stands in attacks/attack.ts; the rest it does not look at. */
+/** `learning/forge`: gives `{ update }`, mimic's `victim`, and weakenings as notes. What an attack needs stands in attacks/attack.ts. */
 const ForgeInput = Schema.Struct({
   model: Model,
   seed: Seed,
@@ -29,9 +39,20 @@ const ForgeInput = Schema.Struct({
   workers: integer(1, limits.nodesMax),
   /** How many of them are Byzantine. */
   liars: integer(1, limits.nodesMax),
+  /** For attacks that try the rule out. `senders` are those of `honest`, and then the liars. */
+  defence: Schema.optionalKey(Schema.Struct({
+    rule: AggregationRule,
+    weights: Blob,
+    before: Schema.NullOr(Blob),
+    senders: Schema.Array(Schema.String).check(Schema.isMaxLength(limits.nodesMax)),
+  })),
 });
+type ForgeInput = typeof ForgeInput.Type;
 
-/** Estimated floating-point operations for each coordinate, of `honest` updates that are seen. */
+/**
+ * Estimated floating-point operations for each coordinate, of `honest` updates that are seen. Searches take no virtual time: the
+ * adversary of the papers has unbounded computing power, and does not miss a round.
+ */
 function operationsOf({ name }: Attack, honest: number): number {
   switch (name) {
     case 'gaussian':
@@ -39,6 +60,11 @@ function operationsOf({ name }: Attack, honest: number): number {
     case 'ipm':
       return 2 * honest + 2;
     case 'alie':
+    case 'min-max':
+    case 'min-sum':
+    case 'fang':
+    case 'optimal-alie':
+    case 'optimal-ipm':
       return 5 * honest + 4; // Two for the mean, three for the deviation.
     default:
       return 2;
@@ -47,16 +73,44 @@ function operationsOf({ name }: Attack, honest: number): number {
 
 export const forgeTask = defineLearningTask({
   name: 'forge',
-  version: 1,
+  version: 2,
   input: ForgeInput,
   work: ({ model, attack, honest }) => parameterCount(model) * operationsOf(attack, honest.length),
-  run({ model, attack, own, honest, ...rest }, context) {
-    const knowledge = {
-      ...rest,
-      dimensions: parameterCount(model),
-      own: own === null ? null : readVector(model, own, 'own update', context),
-      honest: honest.map((update, place) => readVector(model, update, `honest update ${place + 1}`, context)),
+  run(input, context) {
+    const { model, own, honest } = input;
+    const dimensions = parameterCount(model);
+    // Under a strategy such as SCAFFOLD an update has a second vector, which is forged in the same way.
+    const vectors = (own ?? honest[0])?.bytes === 8 * dimensions ? 2 : 1;
+    const ownParts = own === null ? [] : readVectors(model, own, vectors, 'own update', context);
+    const honestParts = honest.map((update, place) => readVectors(model, update, vectors, `honest update ${place + 1}`, context));
+    const parts: Forged[] = [];
+    for (let part = 0; part < vectors; part += 1) {
+      const seen = honestParts.map((update) => update[part]!);
+      const attack: Attack = parts[0]?.victim === undefined ? input.attack : { name: 'mimic', victim: parts[0].victim };
+      const rehearse = rehearsalOf(input, seen, context);
+      parts.push(forgeUpdate(attack, { ...input, dimensions, own: ownParts[part] ?? null, honest: seen, rehearse }));
+    }
+    const { victim } = parts[0]!;
+    const notes = parts.flatMap(({ weakenings }) => weakenings)
+      .filter((note, place, all) => all.findIndex(({ cause }) => cause === note.cause) === place);
+    return {
+      update: writeVectors(parts.map(({ update }) => update), context),
+      ...(victim !== undefined && { victim }),
+      ...(notes.length > 0 && { [notesKey]: notes }),
     };
-    return { update: context.write(bytesOfFloats(forgeUpdate(attack, knowledge))) };
   },
 });
+
+function rehearsalOf(input: ForgeInput, honest: readonly Float32Array[], context: TaskContext): Rehearsal | undefined {
+  const { model, round, attack, defence } = input;
+  if (defence === undefined || !('evaluations' in attack)) return undefined;
+  const { senders } = defence;
+  const rule: RobustRule = defence.rule.name === 'mean' ? { name: 'average', byzantine: 0 } : defence.rule;
+  const times = attack.evaluations + smallFactors.length;
+  const refusal = refusalOf(rule, senders.length) ?? excessOf(rule, senders.length, parameterCount(model), times);
+  if (refusal !== undefined) throw new TaskRefused(`${attack.name} cannot try the rule out: ${refusal}`);
+  const aggregate = ruleOfRound(rule, { ...defence, model, round }, context, 'adversary');
+  return (forged) => aggregate(senders
+    .map((worker, place) => ({ worker, samples: 1, delta: honest[place] ?? forged }))
+    .sort((a, b) => compareNodeIds(a.worker, b.worker)));
+}

@@ -1,13 +1,23 @@
 /** The part of `learning/merge` that a robust rule does: it reads what the rule needs beside the updates, and runs the rule. */
 import type { BlobRef } from '../../kernel/blobs.ts';
+import { childKey, numberedKey, seedKey } from '../../kernel/draws.ts';
+import { moduleOf } from '../../kernel/modules.ts';
+import { TaskRefused } from '../../kernel/tasks.ts';
 import type { TaskContext } from '../../kernel/tasks.ts';
-import { requireMergeable } from '../merging/merge.ts';
+import { faultOfDelta, requireMergeable } from '../merging/merge.ts';
 import type { WeightedUpdate } from '../merging/merge.ts';
-import { parameterCount } from '../models/models.ts';
+import { forwardOperations, parameterCount } from '../models/models.ts';
 import type { Model } from '../models/models.ts';
-import { aggregateUpdates, aggregationWork } from '../rules/aggregation-rule.ts';
-import type { RobustRule } from '../rules/aggregation-rule.ts';
-import { readVector } from './task-blobs.ts';
+import { aggregateUpdates, hasBuckets } from '../rules/aggregation-rule.ts';
+import type { RobustRule, RuleAids } from '../rules/aggregation-rule.ts';
+import { runOwnRule } from '../rules/own-rule.ts';
+import { aggregationWork } from '../rules/rule-work.ts';
+import { hyperparametersOf } from '../strategies/schedules.ts';
+import { clearTensors, personalTensorsOf } from '../strategies/strategy.ts';
+import type { Strategy } from '../strategies/strategy.ts';
+import { streamOf } from '../streams.ts';
+import { trainLocally } from '../training/local-training.ts';
+import { readDataset, readVector } from './task-blobs.ts';
 
 /** The fields of a task's input that rules read. */
 export interface RuleInput {
@@ -17,11 +27,16 @@ export interface RuleInput {
   readonly before: BlobRef | null;
   /** Given where `readsRound` says so. */
   readonly round?: number;
+  readonly strategy?: Strategy;
+  /** Given where a strategy moves the model by something else than the aggregate. */
+  readonly lastAggregate?: Float32Array | undefined;
 }
 
 /** Estimated floating-point operations of `aggregateByRule` for `count` updates, over all coordinates. */
 export function workOfRule(rule: RobustRule, { model }: Pick<RuleInput, 'model'>, count: number): number {
-  return parameterCount(model) * aggregationWork(rule, count);
+  const root = rule.name === 'fltrust' ? rule.root : undefined;
+  const training = root === undefined ? 0 : 3 * forwardOperations(model) * root.samples * root.localEpochs;
+  return aggregationWork(rule, count, parameterCount(model)) + training;
 }
 
 /** The one update that a rule makes of updates in id order, as many as it can serve. Throws `UpdateRefused` or `TaskRefused`. */
@@ -29,11 +44,39 @@ export function aggregateByRule(
   rule: RobustRule, input: RuleInput, updates: readonly WeightedUpdate[], context: TaskContext,
 ): Float32Array {
   for (const update of updates) requireMergeable(update);
-  return aggregateUpdates(rule, updates.map(({ delta }) => delta), lastStepOf(input, context));
+  return ruleOfRound(rule, input, context, 'committee')(updates);
 }
 
-function lastStepOf({ model, weights, before }: RuleInput, context: TaskContext): Float32Array | undefined {
-  if (before === null) return undefined;
-  const earlier = readVector(model, before, 'weights before', context);
-  return readVector(model, weights, 'weights', context).map((weight, index) => weight - earlier[index]!);
+/** A rule with all that it needs in one round. An adversary that tries it out does not know the committee's draws, and has its own. */
+export function ruleOfRound(
+  rule: RobustRule, input: RuleInput, context: TaskContext, user: 'committee' | 'adversary',
+): (updates: readonly WeightedUpdate[]) => Float32Array {
+  const { model, round = 1 } = input;
+  const weights = readVector(model, input.weights, 'weights', context);
+  const before = input.before === null ? undefined : readVector(model, input.before, 'weights before', context);
+  const lastAggregate = input.lastAggregate ?? before?.map((earlier, index) => weights[index]! - earlier);
+  const root = rule.name === 'fltrust' ? rootUpdateOf(rule, input, weights, context) : undefined;
+  const key = numberedKey(childKey(childKey(seedKey(rule.seed ?? 0, 0), 'aggregate'), user), round);
+  return (updates) => {
+    const stream = streamOf(key);
+    const trusted = rule.name === 'monna' ? updates.findIndex(({ worker }) => worker === rule.trustedWorker) : -1;
+    const own: RuleAids['own'] = rule.name !== 'file' ? undefined : (vectors) => runOwnRule(rule.file, moduleOf(rule.module), vectors, {
+      round, weights, lastAggregate, byzantine: rule.byzantine, options: rule.options, random: stream,
+      senders: hasBuckets(rule) ? [] : updates.map(({ worker, samples }) => ({ worker, samples })),
+    });
+    const aids = { stream, root, own, trusted: trusted < 0 ? undefined : trusted };
+    return aggregateUpdates(rule, updates.map(({ delta }) => delta), lastAggregate, aids);
+  };
+}
+
+function rootUpdateOf(
+  { root, seed = 0 }: Extract<RobustRule, { name: 'fltrust' }>, input: RuleInput, weights: Float32Array, context: TaskContext,
+): Float32Array {
+  if (root === undefined) throw new TaskRefused('FLTrust needs a root data set, and has none');
+  const { model, strategy, round = 1 } = input;
+  const data = model.name === 'bowl' ? null : readDataset(model, root.data, 'root data set', context);
+  const trained = trainLocally(model, weights, data, { ...hyperparametersOf(root, round), seed, round, worker: 'root' });
+  const update = trained.weights.map((weight, index) => weight - weights[index]!);
+  if (faultOfDelta(update) !== undefined) throw new TaskRefused('FLTrust: training on the root data set diverged; lower the learning rate');
+  return strategy === undefined || strategy.averagePersonal ? update : clearTensors(update, personalTensorsOf(strategy, model));
 }

@@ -14,7 +14,7 @@ import { SectionRefused } from '../define.ts';
 import type { PrepareInput, SectionDefinition } from '../define.ts';
 import { DurationUs, DurationUsOrOff, Off, Share, withDefault } from '../quantities.ts';
 import { workersMax } from '../round-commit/sizes.ts';
-import { aggregationAdvice, aggregationWords, refuseUnservable, ruleOf } from './aggregation.ts';
+import { aggregationAdvice, aggregationModules, aggregationWords, prepareAggregation, refuseUnservable, ruleOf } from './aggregation.ts';
 import { earlyStoppingWords, refuseEndless } from './early-stopping.ts';
 import { learningAdvice, learningFiles, learningWords, notesOnData, prepareLearning, tableAdvice } from './learning.ts';
 import type { LearningOptions } from './learning.ts';
@@ -109,6 +109,9 @@ function prepareTraining(section: ValueMap, input: PrepareInput): ValueMap {
   };
   const learning = { aggregate: ruleOf(words), ...prepareLearning(words, { ...input, write }) };
   const samplesIn = (data: BlobRef): number => decodeDataset(written.get(data.blob)!, 'training set').labels.length;
+  const read = ({ blob }: BlobRef): Uint8Array => written.get(blob)!;
+  const updates = workersPerRound(words, input.counts['worker'] ?? 0);
+  learning.aggregate = prepareAggregation(words, { ...words, ...learning }, updates, { ...input, read });
   return { ...section, ...learning, ...prepareStrategy(words, learning, input, samplesIn), ...prepareParticipation(words, input) };
 }
 
@@ -119,7 +122,7 @@ export const trainingSection: SectionDefinition = {
   sizes: ['rounds'],
   files: (section) => [...learningFiles(section as unknown as Words), ...participationFiles(section as unknown as Words)],
   topLevel: { strategies: StrategyFiles },
-  modules: (section) => [...modelModules(section as unknown as Words), ...strategyModules(section as unknown as Words)],
+  modules: (section) => [modelModules, strategyModules, aggregationModules].flatMap((modulesOf) => modulesOf(section as unknown as Words)),
   notesOnFiles: (section, input) => notesOnData(section as unknown as Words, input),
   prepare: prepareTraining,
   advise: (section, counts) => {

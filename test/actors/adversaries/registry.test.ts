@@ -19,6 +19,7 @@ const schemaOf = (name: string) => optionSchemas[name as OptionName] as unknown 
 /** A value of each option, as a scenario file would say it. */
 const words: Readonly<Record<OptionName, unknown>> = {
   factor: 2.5, deviation: 0.5, deviations: 1.2, share: 0.25, lag: 4, patience: '250ms',
+  perturbation: 'sign', victim: 1, against: 'krum', evaluations: 5, search: 'wide',
   sides: [['worker-00'], ['worker-01', 'aggregator-00']],
 };
 
@@ -65,7 +66,7 @@ it.each([
 
 it('what a forger asks for is what the task of forging takes', () => {
   const forgers = adversaries.filter(({ name }) => attacks.some((attack) => attack.name === name && attack.usual !== null));
-  expect(forgers).toHaveLength(7);
+  expect(forgers).toHaveLength(13);
   for (const { name } of forgers) {
     const liar = new SteppedLiar(name);
     liar.says(training(1));

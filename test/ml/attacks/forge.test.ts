@@ -12,7 +12,8 @@ const own = Float32Array.of(1, -2, 0.5);
 const everything: Knowledge = {
   dimensions: 3, own, honest: honestFive, workers: 50, liars: 10, seed: 1, worker: 'worker-03', round: 4,
 };
-const forge = (attack: Attack, change: Partial<Knowledge> = {}): Float32Array => forgeUpdate(attack, { ...everything, ...change });
+const forge = (attack: Attack, change: Partial<Knowledge> = {}): Float32Array =>
+  forgeUpdate(attack, { ...everything, rehearse: (forged) => forged, ...change }).update;
 
 describe('of its own update', () => {
   test('a liar sends the opposite, or many times as much', () => {

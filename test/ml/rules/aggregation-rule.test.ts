@@ -2,13 +2,14 @@ import * as Result from 'effect/Result';
 import * as Schema from 'effect/Schema';
 import { describe, expect, test } from 'vitest';
 import {
-  aggregateUpdates, AggregationRule, aggregationRuleNames, aggregationRuleOf, aggregationWork, leastUpdates, refusalOf,
+  aggregateUpdates, AggregationRule, aggregationRuleNames, aggregationRuleOf, leastUpdates, refusalOf,
 } from '../../../src/ml/rules/aggregation-rule.ts';
 import type { AggregationRuleName, RobustRule } from '../../../src/ml/rules/aggregation-rule.ts';
 import { centeredClipping } from '../../../src/ml/rules/centered-clipping.ts';
 import { coordinateMedian } from '../../../src/ml/rules/coordinate-median.ts';
 import { geometricMedian } from '../../../src/ml/rules/geometric-median.ts';
 import { krum, multiKrum } from '../../../src/ml/rules/krum.ts';
+import { aggregationWork } from '../../../src/ml/rules/rule-work.ts';
 import { trimmedMean } from '../../../src/ml/rules/trimmed-mean.ts';
 import { fiveAndTwoLiars } from './known-vectors.ts';
 
@@ -17,12 +18,13 @@ const ruleOf = (name: AggregationRuleName, byzantine = settings.byzantine): Aggr
   aggregationRuleOf(name, { ...settings, byzantine });
 const robustOf = (name: Exclude<AggregationRuleName, 'mean'>, byzantine?: number) => ruleOf(name, byzantine) as RobustRule;
 const robustNames = aggregationRuleNames.filter((name) => name !== 'mean');
+const aidsFor = ([root]: readonly Float32Array[]) => ({ root, stream: () => 0.25 });
 const decode = Schema.decodeUnknownResult(AggregationRule);
 
 describe('a rule as data', () => {
   test('has a name of the list, and every name of the list is a rule that a schema takes as it is', () => {
     const inSchema = AggregationRule.members.map(({ fields }) => fields.name.literal);
-    expect(inSchema.toSorted()).toEqual([...aggregationRuleNames].sort());
+    expect(inSchema.toSorted()).toEqual([...aggregationRuleNames, 'file'].sort());
     for (const name of aggregationRuleNames) {
       const rule = ruleOf(name);
       expect(rule.name).toBe(name);
@@ -65,7 +67,7 @@ describe('what a rule can serve', () => {
     for (const byzantine of [0, 1, 2]) {
       const rule = robustOf(name, byzantine);
       const updates = Array.from({ length: leastUpdates(rule) }, (_, index) => Float32Array.of(index, -index));
-      const result = aggregateUpdates(rule, updates, undefined);
+      const result = aggregateUpdates(rule, updates, undefined, aidsFor(updates));
       expect(result.length).toBe(2);
       expect(result.every(Number.isFinite)).toBe(true);
     }
@@ -75,7 +77,7 @@ describe('what a rule can serve', () => {
 describe('aggregating', () => {
   const last = Float32Array.of(1, 2, 3);
   const updates = fiveAndTwoLiars;
-  const cases: readonly (readonly [RobustRule['name'], Float32Array])[] = [
+  const cases: readonly (readonly [Exclude<AggregationRuleName, 'mean'>, Float32Array])[] = [
     ['median', coordinateMedian(updates)],
     ['trimmed-mean', trimmedMean(updates, 2)],
     ['krum', krum(updates, 2)],
@@ -90,7 +92,7 @@ describe('aggregating', () => {
 
   test('only centered clipping looks at the last aggregate', () => {
     const looking = robustNames.filter((name) => {
-      const [without, withLast] = [undefined, last].map((start) => aggregateUpdates(robustOf(name), updates, start));
+      const [without, withLast] = [undefined, last].map((start) => aggregateUpdates(robustOf(name, 1), updates, start, aidsFor(updates)));
       return without!.some((value, index) => value !== withLast![index]);
     });
     expect(looking).toEqual(['centered-clipping']);
@@ -98,8 +100,8 @@ describe('aggregating', () => {
 
   test('costs more with more updates, whatever the rule', () => {
     for (const name of robustNames) {
-      expect(aggregationWork(robustOf(name), 7)).toBeGreaterThan(0);
-      expect(aggregationWork(robustOf(name), 50)).toBeGreaterThan(aggregationWork(robustOf(name), 7));
+      expect(aggregationWork(robustOf(name), 7, 1)).toBeGreaterThan(0);
+      expect(aggregationWork(robustOf(name), 50, 1)).toBeGreaterThan(aggregationWork(robustOf(name), 7, 1));
     }
   });
 });

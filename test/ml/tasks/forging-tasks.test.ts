@@ -17,6 +17,7 @@ const bowl = { name: 'bowl', dimensions: 3 };
 const known = {
   model: bowl, seed: 1, worker: 'worker-02', round: 5, own: blobOf(1, 2, 3), honest: [blobOf(1, 1, 1), blobOf(3, 3, 3)],
   workers: 50, liars: 10,
+  defence: { rule: { name: 'mean' }, weights: blobOf(0, 0, 0), before: null, senders: ['worker-00', 'worker-01', 'worker-02'] },
 };
 const forgeInput = (change: ValueMap): ValueMap => ({ ...known, attack: { name: 'sign-flip', factor: 1 }, ...change });
 const forge = (change: ValueMap): Float32Array =>

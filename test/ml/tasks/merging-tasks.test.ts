@@ -137,7 +137,7 @@ describe('merging by the median', () => {
 describe('merging by a robust rule', () => {
   const before = store.put(bytesOfFloats(Float32Array.of(0.5, -0.5, 0, 0.1, 39)));
   const settings = { byzantine: 2, clippingRadius: 1, clippingIterations: 3, smoothing: 1e-6, smoothingIterations: 8 };
-  const robust = aggregationRuleNames.filter((name) => name !== 'mean');
+  const robust = aggregationRuleNames.filter((name) => !['mean', 'bulyan', 'dnc', 'fltrust', 'signguard'].includes(name));
   const ruleOf = (name: AggregationRuleName): ValueMap => ({ ...aggregationRuleOf(name, settings) });
   const updates = Array.from({ length: 7 }, (_, index) => {
     const value = index < 2 ? 60 : index / 10;

@@ -1,7 +1,11 @@
 /** What a scenario may say of the rule by which updates become one: which settings reach it, and what is refused or advised. */
+import * as Schema from 'effect/Schema';
 import { describe, expect, it } from 'vitest';
 import { aggregationRuleNames } from '../../../src/ml/rules/aggregation-rule.ts';
 import { BlobStore } from '../../../src/kernel/blobs.ts';
+import type { ValueMap } from '../../../src/kernel/codec.ts';
+import { registerModule } from '../../../src/kernel/modules.ts';
+import type { ModuleExports } from '../../../src/kernel/modules.ts';
 import { SectionRefused } from '../../../src/protocols/define.ts';
 import { trainingSection } from '../../../src/protocols/training/options.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
@@ -44,7 +48,7 @@ describe('the rule of a section', () => {
   it('is the mean unless another is named, and every rule that there is can be', () => {
     expect(prepare({})['aggregate']).toEqual({ name: 'mean' });
     for (const aggregate of aggregationRuleNames) expect(prepare({ aggregate })['aggregate']).toMatchObject({ name: aggregate });
-    expect(() => prepare({ aggregate: 'bulyan' })).toThrow(/aggregate/u);
+    expect(() => prepare({ aggregate: 'mode' })).toThrow(/aggregate/u);
   });
 
   it.each([
@@ -91,4 +95,58 @@ describe('advice', () => {
       expect(adviceFor({ aggregate, byzantine })).toEqual(least > 28 ? [advice] : []);
     },
   );
+});
+
+it.each([
+  [{ aggregate: 'bulyan', byzantine: 10 }, 40, 'Bulyan with 10 liars among 40 updates: it needs 4 · 10 + 3 = 43'],
+  [{ aggregate: 'median', preAggregate: 'bucketing', byzantine: 10 }, 40, '2 · 10 + 1 = 21 buckets of 2, hence 2 · 20 + 1 = 41'],
+  [{ preAggregate: 'nnm', byzantine: 20 }, 40, 'the average after nnm with 20 liars among 40 updates: it needs 2 · 20 + 1 = 41'],
+  [{ aggregate: 'dnc', dncFilter: 4, byzantine: 10 }, 40, '⌊4 · 10⌋ + 1 = 41'],
+  [{ aggregate: 'mda', byzantine: 30 }, 100, 'searches 2^30 subsets'],
+  [{ preAggregate: 'nnm' }, 3_000, 'distances, and the limit is'],
+  [{ aggregate: 'bulyan', dimensions: 1_000_000 }, 1_000, '1.5e+12 operations a round'],
+  [{ aggregate: 'monna', trustedWorker: 'worker-40' }, 40, 'worker-00 to worker-39'],
+  [{ aggregate: 'monna', trustedWorker: 'worker-01', preAggregate: 'bucketing' }, 40, 'bucketing mixes the update of worker-01'],
+])('%j of %i workers is refused', (words, workers, message) => {
+  expect(refusalOf(words, workers)?.message).toContain(message);
+});
+
+it('a word that the rule does not read is pointed out', () => {
+  expect(adviceFor({ aggregate: 'fltrust', rootSamples: 5, bucketSize: 3 }))
+    .toEqual(['training.bucketSize changes nothing: only bucketing reads it.']);
+});
+
+it('FLTrust gets a root data set, and as many steps as a worker', () => {
+  expect(prepare({ aggregate: 'fltrust', model: 'softmax' })['aggregate']).toMatchObject({ root: { samples: 100, localEpochs: 4 } });
+});
+
+describe('a rule from a file', () => {
+  const words = { model: 'bowl', dimensions: 2, aggregate: './mine.ts', byzantine: 3 };
+  const section = Schema.decodeUnknownSync(trainingSection.schema)(words) as ValueMap;
+  const load = (exports: ModuleExports) => trainingSection.prepare!(section, {
+    files: new Map(), counts: counts(10), gunzip: (bytes) => bytes, write: (bytes) => new BlobStore(sha256Node).put(bytes),
+    module: (path) => registerModule(path, 'a', exports),
+  });
+  let calls = 0;
+
+  it('is named by its digest, with the updates that it needs', () => {
+    expect(trainingSection.modules!(section)).toEqual(['./mine.ts']);
+    expect(load({ default: () => [0, 0], leastUpdates: (f: number) => 3 * f })['aggregate'])
+      .toMatchObject({ module: './mine.ts#a', least: 9 });
+  });
+
+  it.each([
+    ['exports merge: expected "export function aggregate', { merge: () => [0, 0] }],
+    ['returned undefined', { aggregate: () => {} }],
+    ['returned 3 values: expected an array of 2', { aggregate: () => [0, 0, 0] }],
+    ['returned NaN at coordinate 1', { aggregate: () => [0, NaN] }],
+    ['remove "async"', { aggregate: async () => [0, 0] }],
+    ['threw SyntaxError', { aggregate: () => JSON.parse('') }],
+    ['two results for the same updates', { aggregate: () => [0, (calls += 1)] }],
+    ['it needs at least 11', { leastUpdates: () => 11 }],
+    ['leastUpdates(3) of ./mine.ts gave 0.5', { leastUpdates: () => 0.5 }],
+  ])('is refused: %s', (message, exports) => {
+    expect(() => load(exports)).toThrow(SectionRefused);
+    expect(() => load(exports)).toThrow(message);
+  });
 });

@@ -1,6 +1,16 @@
 /** Workers that forge their updates. The arithmetic of each attack is src/ml/attacks. */
-import type { AdversaryDefinition } from '../../adversaries/define.ts';
+import type { AdversaryDefinition, Wrapped } from '../../adversaries/define.ts';
 import { forging } from './forging.ts';
+
+const krumFamily: ReadonlySet<string> = new Set(['krum', 'multi-krum', 'bulyan']);
+
+function lacking(needed: number, wrapped: Wrapped | undefined, reason: string): string | undefined {
+  if (wrapped === undefined || wrapped.liars === 0 || wrapped.nodes - wrapped.liars >= needed) return undefined;
+  const { nodes, liars } = wrapped;
+  return `${reason}, so ${needed} must stay honest, and ${nodes} workers − ${liars} liars = ${nodes - liars}`;
+}
+
+const withoutSpread: AdversaryDefinition['refuses'] = (_, wrapped) => lacking(2, wrapped, 'the attack compares honest updates');
 
 export const forgeries: readonly AdversaryDefinition[] = [
   forging({
@@ -51,5 +61,56 @@ export const forgeries: readonly AdversaryDefinition[] = [
     readsHonest: true,
     reads: { deviations: null },
     attack: ({ deviations }) => ({ name: 'alie', z: deviations ?? null }),
+  }),
+  forging({
+    name: 'min-max',
+    about: 'Sends the honest mean, moved as far as the largest distance among honest updates hides it.',
+    readsHonest: true,
+    reads: { perturbation: 'std' },
+    refuses: withoutSpread,
+    attack: ({ perturbation }) => ({ name: 'min-max', perturbation: perturbation! }),
+  }),
+  forging({
+    name: 'min-sum',
+    about: 'Sends the honest mean, moved as far as the largest sum of squared distances among honest updates hides it.',
+    readsHonest: true,
+    reads: { perturbation: 'std' },
+    refuses: withoutSpread,
+    attack: ({ perturbation }) => ({ name: 'min-sum', perturbation: perturbation! }),
+  }),
+  forging({
+    name: 'mimic',
+    about: 'Sends a copy of the update of one honest worker, whose data then weigh too much.',
+    readsHonest: true,
+    reads: { victim: null },
+    refuses(_, wrapped) {
+      const victim = wrapped?.options.victim ?? 0;
+      return lacking(victim + 1, wrapped, `mimic copies honest worker ${victim}, counted from 0`);
+    },
+    attack: ({ victim }) => ({ name: 'mimic', victim: victim ?? null }),
+  }),
+  forging({
+    name: 'fang',
+    about: 'Sends an update against the signs of the honest mean, made to pass Krum or to move a trimmed mean.',
+    readsHonest: true,
+    reads: { against: null },
+    refuses: withoutSpread,
+    attack: ({ against }, rule) => ({ name: 'fang', against: against ?? (krumFamily.has(rule.name) ? 'krum' : 'trimmed-mean') }),
+  }),
+  forging({
+    name: 'optimal-alie',
+    about: 'Like alie, with the factor that moves the result of the rule farthest in each round.',
+    readsHonest: true,
+    reads: { evaluations: 20, search: 'line' },
+    refuses: withoutSpread,
+    attack: ({ evaluations, search }) => ({ name: 'optimal-alie', evaluations: evaluations!, search: search! }),
+  }),
+  forging({
+    name: 'optimal-ipm',
+    about: 'Like ipm, with the factor that moves the result of the rule farthest in each round.',
+    readsHonest: true,
+    reads: { evaluations: 20, search: 'line' },
+    refuses: (_, wrapped) => lacking(1, wrapped, 'the attack is made of honest updates'),
+    attack: ({ evaluations, search }) => ({ name: 'optimal-ipm', evaluations: evaluations!, search: search! }),
   }),
 ];

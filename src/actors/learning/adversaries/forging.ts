@@ -11,11 +11,18 @@ import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { InputEvent, Message } from '../../../kernel/contract.ts';
 import { inIdOrder } from '../../../kernel/ids.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
+import { notesKey } from '../../../kernel/notes.ts';
 import type { Micros } from '../../../kernel/time.ts';
+import type { Weakening } from '../../../ml/attacks/forge.ts';
+import type { AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
+import type { TrainingOptions } from '../../../protocols/training/options.ts';
+import { workersPerRound } from '../../../protocols/training/participation.ts';
 import { defineAdversary, ownPrefix } from '../../adversaries/define.ts';
 import type { AdversaryCommand, AdversaryDefinition, AdversaryStart, Turn } from '../../adversaries/define.ts';
+import { record } from '../../define.ts';
 import { isTrained, trainingOf, updateOf, withUpdate } from './lying.ts';
 import type { Training } from './lying.ts';
+import { weakenedKind } from './weakened.ts';
 
 export const forgeTask = 'learning/forge';
 const patienceTimer = `${ownPrefix}patience`;
@@ -26,16 +33,25 @@ export interface Forgery {
   readonly about: string;
   /** Whether it is made of the honest updates of the round. */
   readonly readsHonest: boolean;
+  readonly refuses?: AdversaryDefinition['refuses'];
   readonly reads: AdversaryDefinition['reads'];
   /** The attack as src/ml/attacks knows it, from the options of the scenario. */
-  readonly attack: (options: AdversaryStart['options']) => ValueMap;
+  readonly attack: (options: AdversaryStart['options'], rule: AggregationRule) => ValueMap;
 }
 
 type Memory = {
   readonly attack: ValueMap;
   readonly patienceUs: Micros;
   readonly honest: readonly NodeId[];
-  readonly liars: number;
+  readonly liars: readonly NodeId[];
+  /** Whether only some workers train in a round. */
+  readonly isSampled: boolean;
+  /** How many do then; null where that depends on their availability. */
+  readonly roundSize: number | null;
+  /** The rule, and the models of this round and the one before; null unless the attack tries the rule out. */
+  readonly defence: { readonly rule: Value; readonly weights: Value; readonly before: Value } | null;
+  /** The honest workers that the forgery under way is made of. */
+  readonly sources: readonly NodeId[];
   /** The training that its worker asked for last; null before the first. */
   readonly training: Training | null;
   /** What the worker has computed, until it may learn of it in the forged form. */
@@ -47,7 +63,8 @@ type Memory = {
 };
 
 /** The adversary that sends this forgery. */
-export function forging({ name, about, readsHonest, reads, attack }: Forgery): AdversaryDefinition {
+export function forging(forgery: Forgery): AdversaryDefinition {
+  const { name, about, readsHonest, reads, refuses } = forgery;
   return defineAdversary<Memory>({
     name,
     about,
@@ -56,19 +73,18 @@ export function forging({ name, about, readsHonest, reads, attack }: Forgery): A
     overhears: readsHonest ? ['UpdateSubmitted'] : [],
     copies: 1,
     reads: readsHonest ? { ...reads, patience: 1_000_000 } : reads,
-    start: ({ options, honest, liars }) => ({
-      attack: attack(options),
-      patienceUs: options.patience ?? 0,
-      honest: readsHonest ? honest : [],
-      liars: liars.length,
-      training: null,
-      trained: null,
-      isForging: false,
-      overheard: { round: 0, updates: [] },
-    }),
+    ...(refuses && { refuses }),
+    start: (start) => firstMemory(forgery, start),
     speak(memory, command) {
       const training = trainingOf(command);
-      return training === undefined ? undefined : { memory: { ...memory, training, trained: null, isForging: false } };
+      if (training === undefined || command.type !== 'compute') return undefined;
+      const isNewRound = training.round !== memory.training?.round;
+      const defence = memory.defence === null || !isNewRound
+        ? memory.defence
+        : { ...memory.defence, weights: (command.input as ValueMap)['weights']!, before: memory.defence.weights };
+      const next = { ...memory, training, defence, trained: null, isForging: false };
+      if (memory.trained === null || !isNewRound) return { memory: next };
+      return { memory: next, say: [command, note(memory, { cause: 'late', detail: 'the round closed before the forgery was ready' })] };
     },
     hear(memory, { event }) {
       return isTrained(event, memory.training) ? forgeOrWait({ ...memory, trained: event, isForging: false }) : undefined;
@@ -79,6 +95,29 @@ export function forging({ name, about, readsHonest, reads, attack }: Forgery): A
       return finish(memory, event);
     },
   });
+}
+
+function firstMemory(forgery: Forgery, { options, honest, liars, config }: AdversaryStart): Memory {
+  const { aggregate: rule = { name: 'mean' }, selection } = (config['training'] ?? {}) as Partial<TrainingOptions>;
+  const attack = forgery.attack(options, rule);
+  return {
+    attack,
+    patienceUs: options.patience ?? 0,
+    honest: forgery.readsHonest ? honest : [],
+    liars,
+    isSampled: selection !== undefined,
+    roundSize: selection && !selection.availability ? workersPerRound({ selection }, honest.length + liars.length) : null,
+    defence: 'evaluations' in attack ? { rule, weights: null, before: null } : null,
+    sources: [],
+    training: null,
+    trained: null,
+    isForging: false,
+    overheard: { round: 0, updates: [] },
+  };
+}
+
+function note({ attack, training }: Memory, weakening: Weakening): AdversaryCommand {
+  return record(weakenedKind, { attack: attack['name']!, round: training!.round, ...weakening });
 }
 
 function honestOfRound({ training, overheard }: Memory): readonly { worker: NodeId; update: BlobRef }[] {
@@ -100,21 +139,40 @@ function keyOf({ round }: Training): string {
   return `${ownPrefix}round-${round}`;
 }
 
+/** Colluders ask for these costly forgeries with one input, so that the cache of tasks computes each once. */
+function isShared({ name, against }: ValueMap): boolean {
+  return against === 'krum' || ['min-max', 'min-sum', 'mimic', 'optimal-alie', 'optimal-ipm'].includes(name as string);
+}
+
+/** Mimic's memory has its victim's place among all honest workers; the task wants that among those that were overheard. */
+function attackOn({ attack, honest }: Memory, sources: readonly NodeId[]): ValueMap {
+  const victim = typeof attack['victim'] === 'number' ? honest[attack['victim']] : undefined;
+  return victim === undefined ? attack : { ...attack, victim: sources.includes(victim) ? sources.indexOf(victim) : null };
+}
+
+/** n and f of the round. Where workers are sampled, liars fill the rest of it, or else train in the same share as the honest. */
+function countsOf({ honest, liars, isSampled, roundSize }: Memory, heard: number): { workers: number; liars: number } {
+  if (!isSampled || heard === 0) return { workers: honest.length + liars.length, liars: liars.length };
+  const estimate = roundSize === null ? Math.round((liars.length * heard) / honest.length) : roundSize - heard;
+  const sampled = Math.min(liars.length, Math.max(1, estimate));
+  return { workers: heard + sampled, liars: sampled };
+}
+
 function forge(memory: Memory): Turn<Memory> {
   const training = memory.training!;
   const { round, model, seed, worker } = training;
-  const honest = inIdOrder(honestOfRound(memory).map((one) => one.worker))
-    .map((node) => honestOfRound(memory).find((one) => one.worker === node)!.update);
+  const sources = inIdOrder(honestOfRound(memory).map((one) => one.worker));
+  const honest = sources.map((node) => honestOfRound(memory).find((one) => one.worker === node)!.update);
+  const counts = countsOf(memory, sources.length);
   const input = {
-    model, seed, worker, round, honest,
-    attack: memory.attack,
-    own: updateOf(memory.trained!),
-    workers: memory.honest.length + memory.liars,
-    liars: memory.liars,
+    model, seed, round, honest, ...counts,
+    attack: attackOn(memory, sources),
+    ...(isShared(memory.attack) ? { worker: memory.liars[0], own: null } : { worker, own: updateOf(memory.trained!) }),
+    ...(memory.defence && { defence: { ...memory.defence, senders: [...sources, ...memory.liars.slice(0, counts.liars)] } }),
   };
   const task: AdversaryCommand = { type: 'compute', task: forgeTask, key: keyOf(training), input: input as unknown as Value };
   const say: AdversaryCommand[] = memory.honest.length === 0 ? [task] : [task, { type: 'cancel', id: patienceTimer }];
-  return { memory: { ...memory, isForging: true }, say };
+  return { memory: { ...memory, sources, isForging: true }, say };
 }
 
 function noteOverheard(memory: Memory, event: InputEvent): Turn<Memory> {
@@ -135,10 +193,19 @@ function finish(memory: Memory, event: InputEvent): Turn<Memory> {
   const { trained, training } = memory;
   if (trained === null || training === null || event['key'] !== keyOf(training)) return {};
   const next = { ...memory, trained: null, isForging: false };
-  if (event.type !== 'computed') return { memory: next, give: [{ copy: 0, event: trained }] };
+  if (event.type !== 'computed') {
+    const detail = `it sent its honest update: ${String(event['reason'])}`;
+    return { memory: next, give: [{ copy: 0, event: trained }], say: [note(memory, { cause: 'not forged', detail })] };
+  }
+  const { attack, honest, sources, isSampled } = memory;
+  const { victim, [notesKey]: notes = [] } = event['result'] as { victim?: number; [notesKey]?: readonly Weakening[] };
+  const partial: Weakening[] = isSampled || sources.length === honest.length ? []
+    : [{ cause: 'partial knowledge', detail: `its patience ended with ${sources.length} of ${honest.length} honest updates overheard` }];
+  // Mimic stays with the victim that it found first.
+  const found = attack['victim'] === null && victim !== undefined && { attack: { ...attack, victim: honest.indexOf(sources[victim]!) } };
   return {
-    memory: next,
+    memory: { ...next, ...found },
     give: [{ copy: 0, event: withUpdate(trained, updateOf(event)) }],
-    say: [{ type: 'act', what: 'sent a forged update' }],
+    say: [{ type: 'act', what: 'sent a forged update' }, ...[...notes, ...partial].map((weakening) => note(memory, weakening))],
   };
 }

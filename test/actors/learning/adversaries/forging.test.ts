@@ -57,7 +57,8 @@ describe('a forger that reads nobody', () => {
     const liar = asked('sign-flip');
     liar.hears(trained(1, own));
     const refusal = { type: 'computeFailed', task: 'learning/forge', key: 'adversary/round-1', reason: 'not finite' };
-    expect(liar.notices(refusal)).toEqual(given(trained(1, own)));
+    const data = { attack: 'sign-flip', round: 1, cause: 'not forged', detail: 'it sent its honest update: not finite' };
+    expect(liar.notices(refusal)).toMatchObject({ ...given(trained(1, own)), say: [{ type: 'record', data }] });
     expect(liar.notices(forged(1))).toEqual({ give: [], say: [] });
   });
 
@@ -157,4 +158,34 @@ it('waits as long as its options say', () => {
   liar.says(training(1));
   expect(liar.hears(trained(1, own)).say).toMatchObject([{ type: 'arm', delayUs: 250_000 }]);
   expect(tasksIn(liar.notices(patience).say)[0]!.input).toMatchObject({ attack: { name: 'ipm', tau: 3 } });
+});
+
+it('a forger notes that it knew only some updates, or came too late', () => {
+  const liar = asked('min-max');
+  liar.hears(trained(1, own));
+  liar.notices(overheard('worker-02', 1, updateOf('worker-02')));
+  liar.notices(patience);
+  expect(liar.notices(forged(1)).say).toMatchObject([{ type: 'act' }, { data: { round: 1, cause: 'partial knowledge' } }]);
+  liar.says(training(2));
+  liar.hears(trained(2, own));
+  expect(liar.says(training(3))).toMatchObject([training(3), { data: { round: 2, cause: 'late' } }]);
+});
+
+it('mimic stays with its first victim when other workers are missing', () => {
+  const liar = asked('mimic');
+  for (const worker of honest) liar.notices(overheard(worker, 1, updateOf(worker)));
+  liar.hears(trained(1, own));
+  liar.notices({ ...forged(1), result: { update: lie, victim: 2 } });
+  liar.says(training(2));
+  liar.hears(trained(2, own));
+  for (const worker of honest.slice(1)) liar.notices(overheard(worker, 2, updateOf(worker)));
+  expect(tasksIn(liar.notices(patience).say)[0]!.input).toMatchObject({ attack: { victim: 1 } });
+});
+
+it('where workers are sampled, a forger counts those of the round', () => {
+  const liar = new SteppedLiar('alie', { honest, liars, config: { training: { selection: { workers: 3 } } } });
+  liar.says(training(1));
+  liar.hears(trained(1, own));
+  for (const worker of honest.slice(1)) liar.notices(overheard(worker, 1, updateOf(worker)));
+  expect(tasksIn(liar.notices(patience).say)[0]!.input).toMatchObject({ workers: 3, liars: 1 });
 });

@@ -1,0 +1,60 @@
+/** Where attacks fell short of their definitions: the note that a forger records, and the table that a report makes of these notes. */
+import { notePrefix } from '../../../kernel/notes.ts';
+import { tableOf } from '../../../kernel/table.ts';
+import type { Table } from '../../../kernel/table.ts';
+import type { ReportDefinition, ReportReader, SeenObservation } from '../../system.ts';
+
+/** Its data: `attack`, `round`, and the `cause` and `detail` of a `Weakening`. */
+export const weakenedKind: string = `${notePrefix}attack-weakened`;
+
+const rangesShownMax = 20;
+
+interface Row {
+  readonly attack: string;
+  readonly cause: string;
+  readonly example: string;
+  readonly rounds: Set<number>;
+  readonly workers: Set<string>;
+  updates: number;
+}
+
+/** As in "1–3, 7". */
+function rangesOf(rounds: ReadonlySet<number>): string {
+  const ordered = [...rounds].sort((a, b) => a - b);
+  const ends = ordered.filter((round) => !rounds.has(round + 1));
+  const ranges = ordered.filter((round) => !rounds.has(round - 1))
+    .map((first, place) => (first === ends[place] ? `${first}` : `${first}–${ends[place]}`));
+  return ranges.slice(0, rangesShownMax).join(', ') + (ranges.length > rangesShownMax ? ` … (${rounds.size} rounds)` : '');
+}
+
+function readAlso(reader: ReportReader): ReportReader {
+  const rows = new Map<string, Row>();
+  const count = ({ node, data }: SeenObservation): void => {
+    const [attack, cause, round] = [String(data['attack']), String(data['cause']), Number(data['round'])];
+    const example = `round ${round}, ${node}: ${String(data['detail'])}`;
+    const row: Row = rows.get(`${attack} ${cause}`) ?? { attack, cause, example, rounds: new Set(), workers: new Set(), updates: 0 };
+    rows.set(`${attack} ${cause}`, row);
+    row.rounds.add(round);
+    row.workers.add(node);
+    row.updates += 1;
+  };
+  const table = (): Table => tableOf(
+    ['attack', 'cause', 'rounds', 'workers', 'updates', 'example'],
+    Array.from(rows.values(), (row) => ({ ...row, rounds: rangesOf(row.rounds), workers: row.workers.size })),
+  );
+  return {
+    observation: (observation) => (observation.kind === weakenedKind ? count(observation) : reader.observation(observation)),
+    tables: () => ({ ...reader.tables(), ...(rows.size > 0 && { weakened: table() }) }),
+    spans: (endUs) => reader.spans(endUs),
+  };
+}
+
+/** The same report with a section on weakened attacks. */
+export function withWeakenedAttacks(report: ReportDefinition): ReportDefinition {
+  const lead = 'In these rounds an attack was weaker than its definition, so the rule may look stronger than it is.';
+  return {
+    ...report,
+    listings: [...(report.listings ?? []), { title: 'Weakened attacks', lead, data: 'weakened' }],
+    read: () => readAlso(report.read()),
+  };
+}

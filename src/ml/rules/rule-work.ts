@@ -1,0 +1,85 @@
+/** What the rules cost: estimates of their operations, which decide virtual time, and the settings that would take too long. */
+import { grouped } from '../../kernel/plain-words.ts';
+import { titleOf } from './aggregation-rule.ts';
+import type { RobustRule } from './aggregation-rule.ts';
+import { powerStepsMax } from './geometry.ts';
+import { shiftsMax } from './sign-guard.ts';
+
+/** A processor does about 10⁹ of these operations a second, so this is a quarter of an hour for one round. */
+const operationsMax = 1e12;
+/** A table of the distances of so many updates has 32 MB. */
+const comparedMax = 2_000;
+const mdaLiarsMax = 25;
+
+/** Comparisons to sort a column of that many numbers: n · ⌈log2(n + 1)⌉. */
+const sorting = (count: number): number => count * (32 - Math.clz32(count));
+/** Subtract, multiply and add, for each pair. */
+const distances = (count: number): number => (3 * count * (count - 1)) / 2;
+
+/** Estimated floating-point operations that a rule, with its pre-aggregation, spends on `updates` vectors. */
+export function aggregationWork(rule: RobustRule, updates: number, dimensions: number): number {
+  let [count, work] = [updates, 0];
+  for (const step of rule.preAggregate ?? []) {
+    work += dimensions * (step.name === 'nnm' ? distances(count) + count * count : 3 * count);
+    if (step.name === 'bucketing') count = Math.ceil(count / step.size);
+  }
+  return work + workOfLastStep(rule, count, dimensions);
+}
+
+function workOfLastStep(rule: RobustRule, count: number, dimensions: number): number {
+  switch (rule.name) {
+    case 'average':
+      return dimensions * count;
+    case 'median':
+    case 'file': // Its cost is unknown.
+      return dimensions * sorting(count);
+    case 'trimmed-mean':
+      return dimensions * (sorting(count) + Math.max(0, count - 2 * rule.byzantine));
+    case 'krum':
+      return dimensions * distances(count);
+    case 'multi-krum':
+      return dimensions * (distances(count) + Math.max(0, count - rule.byzantine));
+    case 'geometric-median':
+      return dimensions * (sorting(count) + 5 * count * rule.smoothingIterations); // Three for a distance, two for a weighted sum.
+    case 'centered-clipping':
+      return dimensions * 5 * count * rule.clippingIterations;
+    case 'bulyan':
+      return dimensions * (distances(count) + sorting(count)) + count * count * count;
+    case 'mda':
+      return dimensions * (distances(count) + count) + (1 << Math.min(rule.byzantine, mdaLiarsMax)) * count;
+    case 'monna':
+      return dimensions * (sorting(count) + 7 * count);
+    case 'meamed':
+      return dimensions * (sorting(count) + count);
+    case 'dnc': {
+      const iteration = Math.min(dimensions, rule.dncCoordinates) * distances(count) + powerStepsMax * count * count;
+      return dimensions * count + rule.dncIterations * iteration;
+    }
+    case 'fltrust':
+      return dimensions * 8 * count;
+    case 'signguard':
+      return dimensions * 4 * count + 9 * shiftsMax * count * count;
+  }
+}
+
+/** Why running a rule so many `times` a round would take too long, with the arithmetic; undefined if it would not. */
+export function excessOf(rule: RobustRule, updates: number, dimensions: number, times: number = 1): string | undefined {
+  const { name, byzantine, preAggregate = [] } = rule;
+  if (name === 'mda' && byzantine > mdaLiarsMax) {
+    return `MDA with ${byzantine} liars searches 2^${byzantine} subsets a round, and the limit is 2^${mdaLiarsMax}: ` +
+      'lower byzantine, or take multi-krum';
+  }
+  const remedy = 'take fewer workers a round, or put bucketing first';
+  let count = updates;
+  for (const step of [...preAggregate, rule]) {
+    if (step.name === 'bucketing') count = Math.ceil(count / step.size);
+    if (count <= comparedMax || !['nnm', 'krum', 'multi-krum', 'bulyan', 'mda', 'dnc', 'signguard'].includes(step.name)) continue;
+    const table = `${grouped(count)}² = ${grouped(count * count)} distances`;
+    return `${step.name} of ${grouped(count)} updates keeps ${table}, and the limit is ${grouped(comparedMax)}²: ${remedy}`;
+  }
+  const work = aggregationWork(rule, updates, dimensions);
+  if (times * work <= operationsMax) return undefined;
+  const operations = `${times === 1 ? '' : `${times} · `}${work.toExponential(1)} operations a round`;
+  return `${titleOf(rule)} of ${grouped(updates)} updates × ${grouped(dimensions)} weights takes ${operations}, ` +
+    `and the limit is ${operationsMax.toExponential(0)}: ${remedy}`;
+}
