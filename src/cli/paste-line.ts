@@ -10,6 +10,8 @@ export interface PastedRun {
   readonly world: string;
   /** The live run that it reproduces. */
   readonly fromJournal?: string;
+  /** The run that it continues. */
+  readonly resume?: string | undefined;
 }
 
 /** The arguments of a study on the command line. */
@@ -21,11 +23,12 @@ export interface PastedStudy {
 }
 
 /** `npx orrery run scenarios/a.yaml --seed 7 --set network.loss=1%` */
-export function pasteLine({ verb, scenario, seed, overrides, world, fromJournal }: PastedRun): string {
+export function pasteLine({ verb, scenario, seed, overrides, world, fromJournal, resume }: PastedRun): string {
   const sets = overrides.flatMap((override) => ['--set', override]);
   const worlds = world === 'sim' ? [] : ['--world', world];
   const journal = fromJournal === undefined ? [] : ['--from-journal', fromJournal];
-  return ['npx', 'orrery', verb, scenario, '--seed', String(seed), ...worlds, ...sets, ...journal].map(shellWord).join(' ');
+  const earlier = resume === undefined ? [] : ['--resume', resume];
+  return ['npx', 'orrery', verb, scenario, '--seed', String(seed), ...worlds, ...sets, ...journal, ...earlier].map(shellWord).join(' ');
 }
 
 /** `npx orrery study sims/a.yaml --grid small`, with the flags that affect the results. */

@@ -9,8 +9,12 @@ export const checkpointsFolder = 'checkpoints';
 /** The bytes of a blob by its name; undefined where they are gone. */
 export type BlobsByName = (name: string) => Uint8Array | undefined;
 
-/** Begins to follow a run. `section` is the protocol's own, prepared. */
-export type CheckpointDefinition = (section: ValueMap, blobs: BlobsByName) => CheckpointWatch;
+export interface CheckpointDefinition {
+  /** The key of the protocol's section that names the folder to continue from. */
+  readonly key: string;
+  /** Begins to follow a run. `section` is the protocol's own, prepared. */
+  readonly watch: (section: ValueMap, blobs: BlobsByName) => CheckpointWatch;
+}
 
 export interface CheckpointWatch {
   /** Whether this observation completes a checkpoint that is to be kept beside the newest one. */
@@ -23,4 +27,6 @@ export interface StoredCheckpoint {
   readonly round: number;
   /** The content of the file, in pieces. */
   readonly pieces: readonly Uint8Array[];
+  /** The model of that round, as a file that other tools read. */
+  readonly modelFile: Uint8Array;
 }

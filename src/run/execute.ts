@@ -135,6 +135,7 @@ class RunningScenario {
     this.#judged = new JudgedRun(scenario, registry, this.#prepared, {
       sha256,
       digest,
+      blobs: this.#blobs,
       ...(recorder === undefined ? {} : { recorder }),
       ...(witness === undefined ? {} : { witness }),
       onObservation: (one) => {

@@ -13,6 +13,8 @@ import type { MeasureSource } from '../judge/measures.ts';
 import type { TraceHashes, TraceSegment } from '../judge/trace.ts';
 import type { ChainName } from '../judge/trace-format.ts';
 import { BatchFile } from '../platform/batch-file.ts';
+import type { StoredCheckpoint } from '../protocols/checkpoints.ts';
+import { writeCheckpointFiles } from './folder/checkpoint-files.ts';
 import { EventWriter } from './folder/event-writer.ts';
 import { JournalWriter } from './folder/journal.ts';
 import { MeasuresTable } from './folder/measures-table.ts';
@@ -146,6 +148,10 @@ export class RunFolder implements RunRecorder {
 
   writeModel(bytes: Uint8Array): void {
     this.#write(runFiles.model, bytes);
+  }
+
+  writeCheckpoint(checkpoint: StoredCheckpoint, stays: boolean): void {
+    writeCheckpointFiles(this.writtenPath, checkpoint, stays);
   }
 
   #write(name: string, content: string | Uint8Array): void {

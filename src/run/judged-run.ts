@@ -17,6 +17,7 @@ import type { Value } from '../kernel/codec.ts';
 import { inIdOrder } from '../kernel/ids.ts';
 import type { Observation } from '../kernel/properties.ts';
 import type { Micros } from '../kernel/time.ts';
+import type { CheckpointWatch } from '../protocols/checkpoints.ts';
 import type { Recreation } from '../simulator/playback.ts';
 import type { Watcher, Witness } from '../simulator/recorder.ts';
 import { bothWitnesses } from './both-witnesses.ts';
@@ -36,6 +37,8 @@ export interface JudgedRunPorts {
   readonly digest?: TraceWriterOptions['digest'];
   /** Keeps what is judged, as a folder. */
   readonly recorder?: RunRecorder;
+  /** The blobs of the run, from which the recorder gets checkpoints. */
+  readonly blobs?: BlobStore;
   readonly witness?: Witness;
   readonly onObservation?: (observation: Observation) => void;
 }
@@ -90,10 +93,11 @@ export class JudgedRun {
   readonly #evaluation: Evaluation;
   readonly #causes = new CauseRing();
   readonly #outcome: OutcomeWatch;
+  readonly #checkpoints: CheckpointWatch | undefined;
   readonly #kinds: RecordedKinds;
 
   constructor(scenario: ResolvedScenario, registry: Registry, prepared: Prepared, ports: JudgedRunPorts) {
-    const { recorder, sha256 } = ports;
+    const { recorder, sha256, blobs } = ports;
     this.#ports = ports;
     this.#writer = new TraceWriter({
       header: headerOf(scenario, prepared),
@@ -105,6 +109,7 @@ export class JudgedRun {
     recorder?.openTrace(this.#writer);
     this.#evaluation = new Evaluation(evaluationOptions(scenario, registry));
     this.#outcome = new OutcomeWatch(scenario, registry, prepared.sections);
+    if (blobs !== undefined && recorder?.writeCheckpoint !== undefined) this.#checkpoints = this.#outcome.watchCheckpoints(blobs);
     this.#kinds = new RecordedKinds(vocabularyOf(registry, Object.keys(scenario.nodes)), scenario.roles);
     this.watcher = this.#makeWatcher();
   }
@@ -143,6 +148,17 @@ export class JudgedRun {
     this.#outcome.observe(observation);
     this.#ports.recorder?.observe(observation);
     this.#ports.onObservation?.(observation);
+    if (this.#checkpoints?.observe(observation) === true) this.#writeCheckpoint(true);
+  }
+
+  #writeCheckpoint(stays: boolean): void {
+    const checkpoint = this.#checkpoints?.latest();
+    if (checkpoint !== undefined) this.#ports.recorder?.writeCheckpoint?.(checkpoint, stays);
+  }
+
+  /** Whether the blobs at hand are too few for a checkpoint of the latest round. */
+  get lacksCheckpoint(): boolean {
+    return this.#checkpoints !== undefined && this.#checkpoints.latest() === undefined;
   }
 
   /** `observations` are all that the run has made. */
@@ -171,6 +187,7 @@ export class JudgedRun {
     const { stopped } = this.#outcome;
     const judged = this.#evaluation.finish({ sequence: this.lastSequence, ...end, ...(stopped === undefined ? {} : { stopped }) });
     const summary = { ...judged, findings: [...this.#kinds.findings, ...judged.findings] };
+    this.#writeCheckpoint(false);
     const hashes = this.#writer.finish();
     return {
       summary,

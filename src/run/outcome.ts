@@ -4,6 +4,7 @@ import type { BlobStore } from '../kernel/blobs.ts';
 import type { ValueMap } from '../kernel/codec.ts';
 import { factOf } from '../kernel/properties.ts';
 import type { Fact, Observation } from '../kernel/properties.ts';
+import type { CheckpointWatch } from '../protocols/checkpoints.ts';
 import type { Measure, ProtocolDefinition } from '../protocols/define.ts';
 import { vocabularyOf } from '../scenario/registry.ts';
 import type { Registry } from '../scenario/registry.ts';
@@ -83,6 +84,11 @@ export class OutcomeWatch {
   /** What ended the rounds before the last one, where something did. */
   get stopped(): Fact | undefined {
     return this.#stopped;
+  }
+
+  /** Begins to follow the run for checkpoints, where its protocol has them. */
+  watchCheckpoints(blobs: BlobStore): CheckpointWatch | undefined {
+    return this.#protocol?.outcome?.checkpoints?.watch(this.#section, (name) => blobs.named(name));
   }
 
   progress(): Pick<RunProgress, 'round' | 'rounds' | 'measures'> {

@@ -11,6 +11,7 @@ import type { Observation } from '../kernel/properties.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { TraceHashes, TraceSegment } from '../judge/trace.ts';
 import type { ChainName } from '../judge/trace-format.ts';
+import type { StoredCheckpoint } from '../protocols/checkpoints.ts';
 import type { Counters, Witness } from '../simulator/recorder.ts';
 import type { VerdictFile } from './folder/verdict-file.ts';
 
@@ -46,6 +47,8 @@ export interface RunRecorder {
   writeScenario(text: string): void;
   /** Keeps the model's safetensors bytes. */
   writeModel(bytes: Uint8Array): void;
+  /** Keeps the newest checkpoint; one that `stays` is kept when the next one comes. Without this method none is made. */
+  writeCheckpoint?(checkpoint: StoredCheckpoint, stays: boolean): void;
   /** Ends the recording; `hashes` are those of the finished TraceWriter, null where no trace was opened. */
   finish(verdict: VerdictFile, hashes: TraceHashes | null): void;
   /** Gives the run up and leaves nothing. Does nothing after `finish`. */

@@ -2,6 +2,7 @@
 import { modelFileOf } from '../../ml/models/model-file.ts';
 import type { Model } from '../../ml/models/models.ts';
 import { defineProtocol } from '../define.ts';
+import { trainingCheckpoints } from './checkpoints.ts';
 import {
   closedWithoutFullAttendance,
   committedRoundsOnlyGrow,
@@ -79,6 +80,7 @@ export const trainingProtocol = defineProtocol({
     kind: 'round-closed',
     roundField: 'round',
     modelField: 'weights',
+    checkpoints: trainingCheckpoints,
     stopped: { kind: 'training-stopped', words: stoppedWords },
     modelFile: (section, weights) => modelFileOf(section['model'] as unknown as Model, weights),
   },

@@ -18,6 +18,7 @@ import { replaceVerdict } from './replace-verdict.ts';
 import { fateOf, isRepeatablePart, leadsToLiveRun, livePaths, mayGiveWay, placeBeside, storedVerdict } from './succession.ts';
 import type { Fate, StoredVerdict } from './succession.ts';
 import { traceFileNames } from './trace-files.ts';
+import { checkpointFile, checkpointsFolder } from '../../protocols/checkpoints.ts';
 import { FolderRefused, orRefuse } from '../../platform/refused.ts';
 
 /** The files of a run folder; anything else in a folder means that it is not ours. */
@@ -50,6 +51,8 @@ export const dataFolder = 'data';
 
 const ownNames = new Set<string>([
   ...Object.values(runFiles),
+  checkpointFile,
+  checkpointsFolder,
   nodesFolder,
   rolesFolder,
   dataFolder,
@@ -64,7 +67,7 @@ const tellingNames = new Set<string>([
 ]);
 
 /** Folders of that name are ours beside a scenario, or while a run is written: nothing looks at what is in them. */
-const folderNames = new Set<string>([rolesFolder, dataFolder]);
+const folderNames = new Set<string>([checkpointsFolder, rolesFolder, dataFolder]);
 
 /** Where a run is written, and which links are to name it. */
 export interface RunPaths {

@@ -171,7 +171,7 @@ class LiveRun {
     const cast = castOf(this.#network);
     const data = Object.fromEntries([...this.#options.files].map(([name, bytes]) => [name, toHex(sha256Node(bytes))]));
     const prepared = { specifications: [...cast.values()], sections, data, pinned: [] };
-    const judged = new JudgedRun(scenario, registry, prepared, { sha256: sha256Node, recorder: this.#folder });
+    const judged = new JudgedRun(scenario, registry, prepared, { sha256: sha256Node, recorder: this.#folder, blobs: shared });
     const told = new ToldRun(judged.watcher, cast);
     told.tell(mergedJournals(place), this.#events);
     const { now, counters } = told;
@@ -179,7 +179,7 @@ class LiveRun {
     const event = (end.kind === 'crashed' ? told.lastInputOf(end.node) : undefined) ?? judged.lastSequence;
     const finding = findingOf(end, injector.unfinished(), { at: now, event });
     const complete = end.kind === 'concluded' || end.kind === 'time';
-    bringModel(judged.model, place, cast.keys(), shared);
+    bringModel(judged, place, cast.keys(), shared);
     return {
       ...judged.finish(shared, { at: now, complete, because: endWords[end.kind] }),
       findings: finding === undefined ? [] : [finding],
@@ -212,10 +212,10 @@ function findingOf(end: LiveEnd, unfinished: readonly NodeId[], { at, event }: {
   return { ...base, class: 'stalled', node: unfinished[0]!, message };
 }
 
-/** Looks for a model among what nodes kept on their disks, and puts it into the store. */
-function bringModel(model: string | null, place: string, nodes: Iterable<NodeId>, blobs: BlobStore): void {
+/** Looks for the last model and its checkpoint among what nodes kept on their disks, and puts them into the store. */
+function bringModel(judged: JudgedRun, place: string, nodes: Iterable<NodeId>, blobs: BlobStore): void {
   for (const node of nodes) {
-    if (model === null || blobs.named(model) !== undefined) return;
+    if (judged.model === null || (blobs.named(judged.model) !== undefined && !judged.lacksCheckpoint)) return;
     const folder = openNodeFolder(join(place, node));
     folder.records.restore((bytes) => void blobs.put(bytes));
     folder.close();

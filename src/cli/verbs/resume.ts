@@ -1,0 +1,32 @@
+/** `orrery run --resume RUN`: gives a scenario the folder of an earlier run, which may be anywhere, under a fixed name. */
+import { existsSync, realpathSync } from 'node:fs';
+import { join, relative } from 'node:path';
+import type { SystemDefinition } from '../../actors/system.ts';
+import { checkpointFile } from '../../protocols/checkpoints.ts';
+import { namedRun } from '../../run/folder/named-run.ts';
+import { runFiles } from '../../run/folder/place.ts';
+import { CommandRefused } from '../command-refused.ts';
+
+/** No path of the machine gets into the scenario, so the trace does not depend on where the folder is. */
+const name = 'earlier-run';
+
+export interface EarlierRun {
+  readonly name: string;
+  /** Without links, since `latest` will name the new run. */
+  readonly folder: string;
+  /** What makes the scenario continue from it, as `--set` takes it. */
+  readonly override: string;
+}
+
+/** Throws `CommandRefused`. */
+export function earlierRun(run: string, systems: readonly SystemDefinition[]): EarlierRun {
+  const [key] = systems.flatMap(({ roles }) => roles).flatMap(({ protocols }) => protocols).flatMap(({ section, outcome }) =>
+    (section === undefined || outcome?.checkpoints === undefined ? [] : [`${section.key}.${outcome.checkpoints.key}`]));
+  if (key === undefined) throw new CommandRefused('--resume needs a protocol that writes checkpoints, and there is none');
+  const folder = namedRun(run);
+  if (![checkpointFile, runFiles.model].some((file) => existsSync(join(folder, file)))) {
+    throw new CommandRefused(`${folder} has no ${checkpointFile} and no ${runFiles.model}: ` +
+      '--resume takes the folder of a run that finished a round');
+  }
+  return { name, folder: relative('.', realpathSync(folder)) || '.', override: `${key}=${name}` };
+}

@@ -1,0 +1,86 @@
+/** Makes the checkpoints of a training from what its nodes record, so that no node spends time or messages on them. */
+import type { Value, ValueMap } from '../../kernel/codec.ts';
+import type { NodeId } from '../../kernel/ids.ts';
+import type { Observation } from '../../kernel/properties.ts';
+import { modelFileOf } from '../../ml/models/model-file.ts';
+import type { BlobsByName, CheckpointDefinition, CheckpointWatch, StoredCheckpoint } from '../checkpoints.ts';
+import { blobsIn, writeCheckpoint } from './checkpoint-file.ts';
+import type { TrainingOptions } from './options.ts';
+import { strategyWordsOf } from './resume.ts';
+
+/** What a node recorded of a round, with the bytes of its blobs: the store frees those once the node has moved on. */
+interface Held {
+  readonly round: number;
+  readonly value: ValueMap;
+  readonly blobs: readonly (readonly [name: string, bytes: Uint8Array | undefined])[];
+}
+
+type ClosedRound = Held & { readonly weights: string };
+
+class TrainingCheckpoints implements CheckpointWatch {
+  readonly #options: TrainingOptions;
+  readonly #named: BlobsByName;
+  readonly #workers = new Map<NodeId, Held>();
+  /** States of workers from a round that is not closed yet. */
+  readonly #ahead = new Map<NodeId, Held>();
+  #closed: ClosedRound | undefined;
+  #before: ClosedRound | undefined;
+
+  constructor(section: ValueMap, named: BlobsByName) {
+    this.#options = section as unknown as TrainingOptions;
+    this.#named = named;
+    const { resumed, start } = this.#options;
+    if (resumed === undefined || start === null) return;
+    const { round, carried, modelBefore } = resumed;
+    this.#closed = this.#holdRound(round, carried, start.blob);
+    if (modelBefore !== null) this.#before = this.#holdRound(round - 1, {}, modelBefore.blob);
+    for (const [worker, kept] of Object.entries(section['resumedWorkers'] ?? {})) this.#workers.set(worker, this.#hold(round, kept));
+  }
+
+  #hold(round: number, value: Value | undefined, ...more: readonly string[]): Held {
+    const names = [...blobsIn(value ?? {}).map(({ blob }) => blob), ...more];
+    return { round, value: (value ?? {}) as ValueMap, blobs: names.map((name) => [name, this.#named(name)]) };
+  }
+
+  #holdRound(round: number, carried: Value | undefined, weights: string): ClosedRound {
+    return { ...this.#hold(round, carried, weights), weights };
+  }
+
+  observe({ kind, node, data, honest }: Observation): boolean {
+    if (kind !== 'worker-state-kept' && kind !== 'round-closed') return false;
+    const { round, weights } = data;
+    if (typeof round !== 'number') return false;
+    const isAhead = round > (this.#closed?.round ?? 0);
+    if (kind === 'worker-state-kept') (isAhead ? this.#ahead : this.#workers).set(node, this.#hold(round, data['kept']));
+    if (kind !== 'round-closed' || !honest || !isAhead || typeof weights !== 'string') return false;
+    this.#before = this.#closed?.round === round - 1 ? this.#closed : undefined;
+    this.#closed = this.#holdRound(round, data['carried'], weights);
+    for (const [worker, held] of this.#ahead) {
+      if (held.round <= round && this.#ahead.delete(worker)) this.#workers.set(worker, held);
+    }
+    const { saveEvery } = this.#options;
+    return saveEvery !== undefined && round % saveEvery === 0;
+  }
+
+  latest(): StoredCheckpoint | undefined {
+    if (this.#closed === undefined) return undefined;
+    const { round, weights, value: carried } = this.#closed;
+    const held = new Map([this.#before, this.#closed, ...this.#workers.values()].flatMap((one) => one?.blobs ?? []));
+    // The blobs of a live run come from the disks of its nodes, after all observations.
+    const named: BlobsByName = (name) => held.get(name) ?? this.#named(name);
+    const model = named(weights);
+    if (model === undefined) return undefined;
+    const before = this.#before?.weights;
+    const modelBefore = before === undefined || named(before) === undefined ? null : { blob: before, bytes: model.length };
+    const workers = Object.fromEntries(Array.from(this.#workers, ([worker, { value }]) => [worker, value]));
+    const modelFile = modelFileOf(this.#options.model, model);
+    const checkpoint = { round, weights, modelBefore, carried, workers, strategy: strategyWordsOf(this.#options) };
+    const pieces = writeCheckpoint(checkpoint, modelFile, named);
+    return pieces === undefined ? undefined : { round, pieces, modelFile };
+  }
+}
+
+export const trainingCheckpoints: CheckpointDefinition = {
+  key: 'resume',
+  watch: (section, blobs) => new TrainingCheckpoints(section, blobs),
+};

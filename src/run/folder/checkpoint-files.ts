@@ -1,0 +1,34 @@
+/** Writes checkpoints into the folder of a run. Each takes its name when it is whole, so a killed run leaves no half of one. */
+import { mkdirSync, readdirSync, renameSync, rmdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { BatchFile } from '../../platform/batch-file.ts';
+import { orRefuse } from '../../platform/refused.ts';
+import { checkpointFile, checkpointsFolder } from '../../protocols/checkpoints.ts';
+import type { StoredCheckpoint } from '../../protocols/checkpoints.ts';
+import { runFiles } from './place.ts';
+
+/** Replaces the newest checkpoint. One that `stays` also gets a folder of its round, with the model. Throws `FolderRefused`. */
+export function writeCheckpointFiles(run: string, { round, pieces, modelFile }: StoredCheckpoint, stays: boolean): void {
+  const all = join(run, checkpointsFolder);
+  const [ofRound, next] = [join(all, String(round)), join(all, 'next')];
+  orRefuse('write', all, () => {
+    mkdirSync(stays ? ofRound : all, { recursive: true });
+    for (const folder of stays ? [run, ofRound] : [run]) {
+      writePieces(next, pieces);
+      renameSync(next, join(folder, checkpointFile));
+    }
+    if (stays) writeFileSync(join(ofRound, runFiles.model), modelFile);
+    else if (readdirSync(all).length === 0) rmdirSync(all);
+  });
+}
+
+function writePieces(path: string, pieces: readonly Uint8Array[]): void {
+  // It holds the states of single nodes, so it is as private as the journal.
+  const file = new BatchFile(path, 0o600);
+  try {
+    for (const piece of pieces) file.append(piece);
+    file.close();
+  } finally {
+    file.abandon();
+  }
+}
