@@ -1,7 +1,7 @@
 /** The table of a report with the last numbers of each node. Of many nodes it shows both ends, and links to all. */
 import { html } from 'htm/preact';
 import type { VNode } from 'preact';
-import { grouped, printable } from '../kernel/plain-words.ts';
+import { grouped } from '../kernel/plain-words.ts';
 import { csvLink, slugOf } from './figure.ts';
 import type { LatestOfNode, NodeMetrics } from './run-tables/node-metrics.ts';
 import { numberIn } from './run-tables/reading.ts';
@@ -11,6 +11,9 @@ const rowsMax = 50;
 const [worstShown, bestShown] = [15, 5];
 
 export const nodeMetricsFile = ({ definition }: NodeMetrics): string => `${slugOf(definition.noun)}s.csv`;
+
+/** `sharedLoss` as "shared loss". */
+export const fieldWords = (field: string): string => field.replaceAll(/[A-Z]/gu, (letter) => ` ${letter.toLowerCase()}`);
 
 export function nodeMetricsOf(metrics: NodeMetrics): VNode {
   const { fields, liars, definition: { noun, shown } } = metrics;
@@ -23,16 +26,16 @@ export function nodeMetricsOf(metrics: NodeMetrics): VNode {
   const counts = new Set(fields.filter((field) => all.every(({ data }) => Number.isInteger(data[field] ?? 0))));
   const row = ({ node, rounds, round, data }: LatestOfNode): unknown => html`
     <tr>
-      <td>${printable(node)}${liars.has(node) ? ' (Byzantine)' : ''}</td><td class="number">${rounds}</td><td class="number">${round}</td>
+      <td>${node}${liars.has(node) ? ' (Byzantine)' : ''}</td><td class="number">${rounds}</td><td class="number">${round}</td>
       ${fields.map((field) => html`<td class="number">${numberText(numberIn(data, field), counts.has(field))}</td>`)}
     </tr>`;
   const gap = html`<tr><td colspan=${fields.length + 3}>… ${grouped(all.length - worstShown - bestShown)} more …</td></tr>`;
   const rows = all.length <= rowsMax ? all.map(row) : [...all.slice(0, worstShown).map(row), gap, ...all.slice(-bestShown).map(row)];
-  const heads = ['rounds', 'last round', ...fields].map((name) => html`<th class="number">${printable(name)}</th>`);
+  const heads = ['rounds', 'last round', ...fields].map((name) => html`<th class="number">${fieldWords(name)}</th>`);
   const file = nodeMetricsFile(metrics);
   return html`
-    <div>
-      <p>The last round of each ${noun}${order === undefined ? '' : `, the worst ${order.field} first`}.</p>
+    <div class="metrics">
+      <p>The last round of each ${noun}${order === undefined ? '' : `, the worst ${fieldWords(order.field)} first`}.</p>
       <div class="table"><table><thead><tr><th>${noun}</th>${heads}</tr></thead><tbody>${rows}</tbody></table></div>
       <p class="numbers">
         All ${grouped(all.length)}: <a download=${file} href=${csvLink(csvOf(metrics.latestTable()))}>${file}</a>.${' '}

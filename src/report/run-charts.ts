@@ -11,6 +11,7 @@ import type { Clock } from './chart.ts';
 import { slugOf } from './figure.ts';
 import { capitalized } from '../kernel/plain-words.ts';
 import type { PageChart } from './figure.ts';
+import { fieldWords } from './node-metrics-words.ts';
 import { seconds } from './run-tables/reading.ts';
 import type { MeasuredTable } from './run-tables/measures.ts';
 import type { NodeMetrics } from './run-tables/node-metrics.ts';
@@ -100,14 +101,14 @@ function nodeMetricsPlans(metrics: NodeMetrics): Plan[] {
   const { shown, noun } = metrics.definition;
   return shown.flatMap(({ field, title }): Plan[] => [
     {
-      name: slugOf(`${noun} ${field} by round`), file: 'spread-by-round', title: `${title} by round`, span: 'half',
+      name: slugOf(`${noun} ${fieldWords(field)} by round`), file: 'spread-by-round', title: `${title} by round`, span: 'half',
       tables: { spread: metrics.spreadTable(field) },
       caption: `The line is the median; the inner band holds 80 % of the honest ${noun}s, the outer one all.`,
     },
     {
-      name: slugOf(`${noun} ${field} at the end`), file: 'histogram', title: `${title} at the end`, span: 'half',
+      name: slugOf(`${noun} ${fieldWords(field)} at the end`), file: 'histogram', title: `${title} at the end`, span: 'half',
       tables: { bins: metrics.histogramTable(field) },
-      caption: `How many honest ${noun}s had each value of ${field} in the last round that they took part in.`,
+      caption: `How many honest ${noun}s had each value in the last round that they took part in.`,
     },
   ]);
 }

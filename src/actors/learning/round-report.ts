@@ -181,10 +181,10 @@ export const roundReport: ReportDefinition = {
   nodeMetrics: {
     noun: 'client', kind: 'client-trained', roundField: 'round', setting: 'training.clientMetrics=true',
     shown: [
-      { field: 'personalAccuracy', title: 'Accuracy of the personal model', better: 'higher' },
-      { field: 'personalLoss', title: 'Loss of the personal model', better: 'lower' },
       { field: 'sharedAccuracy', title: 'Accuracy of the shared model', better: 'higher' },
       { field: 'sharedLoss', title: 'Loss of the shared model', better: 'lower' },
+      { field: 'personalAccuracy', title: 'Accuracy of the personal model', better: 'higher' },
+      { field: 'personalLoss', title: 'Loss of the personal model', better: 'lower' },
       { field: 'loss', title: 'Loss during local training', better: 'lower' },
     ],
   },
