@@ -10,6 +10,7 @@ import { present } from '../kernel/assert.ts';
 import { BlobStore } from '../kernel/blobs.ts';
 import { BackendUnavailable } from '../ml/backend.ts';
 import { runTask } from './inline-runner.ts';
+import { buffersToMove, copyForThread } from './thread-messages.ts';
 import type { FromThread, ThreadSetup, ToThread } from './thread-messages.ts';
 import { startBackendOnNode } from '../platform/backend.ts';
 import { createRegistry } from '../scenario/registry.ts';
@@ -41,8 +42,7 @@ async function serve({ number, task: name, input, blobs }: ToThread): Promise<Fr
   const answer = runTask(task, input, {
     get: (ref) => present(given.get(ref.blob) ?? store.find(ref), `the blob ${ref.blob.slice(0, 12)}`),
     put: (bytes) => {
-      const kept = new Uint8Array(new SharedArrayBuffer(bytes.length));
-      kept.set(bytes);
+      const kept = copyForThread(bytes);
       made.push(kept);
       return store.put(kept);
     },
@@ -52,7 +52,7 @@ async function serve({ number, task: name, input, blobs }: ToThread): Promise<Fr
 
 port.on('message', (message: ToThread) => {
   serve(message).then(
-    (answer) => port.postMessage(answer),
+    (answer) => port.postMessage(answer, buffersToMove(answer.kind === 'answered' ? answer.blobs : [])),
     (error: unknown) => {
       const words = `the task ${message.task} threw: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}`;
       port.postMessage({ kind: 'threw', number: message.number, words } satisfies FromThread);

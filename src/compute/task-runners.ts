@@ -14,6 +14,9 @@ import { sha256Node } from '../platform/sha256.ts';
 /** Maximum size of the task cache of one process, in bytes. */
 const cacheBytesMax = 512 * 1024 * 1024;
 
+/** The same for a single run, which repeats only recent tasks, as when several nodes verify one result. */
+const singleRunBytesMax = 32 * 1024 * 1024;
+
 /** Threads that know the tasks of the built-in roles and of the given role files. */
 export function computeThreads(size: number, roleFiles: readonly OwnRole[]): ThreadPool {
   // The thread's module has the same ending as this one: .ts in a checkout, .js in a package.
@@ -52,12 +55,12 @@ export function borrowThreads(size: number, roleFiles: readonly OwnRole[]): Borr
 }
 
 /** The cache of task answers for one run, or for several in sequence. */
-export function taskMemory(): TaskCache {
-  return new TaskCache({ sha256: sha256Node, numerics, bytesMax: cacheBytesMax });
+export function taskMemory(bytesMax: number = cacheBytesMax): TaskCache {
+  return new TaskCache({ sha256: sha256Node, numerics, bytesMax });
 }
 
 /** Makes runners that put results into the blob store of their caller. All of them share one cache of results. */
-export function cachedRunners(pool: ThreadPool, cache = taskMemory()): (blobs: BlobStore) => TaskRunner {
+export function cachedRunners(pool: ThreadPool, cache = taskMemory(singleRunBytesMax)): (blobs: BlobStore) => TaskRunner {
   return (blobs) => {
     const inline = new InlineRunner(blobs);
     const cached = cache.over(pool.runner(blobs), blobs);

@@ -39,3 +39,21 @@ export class ThreadFailure extends Error {
     this.kind = kind;
   }
 }
+
+/**
+ * Smaller blobs are copied between threads. V8 does not count shared memory when it decides to collect garbage, so
+ * hundreds of megabytes of small shared blobs stay long after their last use.
+ */
+export const sharedBytesMin = 4 * 1024 * 1024;
+
+/** A copy for another thread: in shared memory where it is large, else in a buffer that `buffersToMove` hands over. */
+export function copyForThread(bytes: Uint8Array): Uint8Array {
+  if (bytes.length < sharedBytesMin) return new Uint8Array(bytes);
+  const copy = new Uint8Array(new SharedArrayBuffer(bytes.length));
+  copy.set(bytes);
+  return copy;
+}
+
+export function buffersToMove(copies: readonly Uint8Array[]): ArrayBuffer[] {
+  return copies.map(({ buffer }) => buffer).filter((buffer) => buffer instanceof ArrayBuffer);
+}

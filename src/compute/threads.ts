@@ -2,7 +2,7 @@
  * A pool of worker threads that compute tasks while the event loop goes on.
  *
  * The results do not depend on which thread computes a task, or when: an answer is a pure function of the
- * task and its input. Blobs are in shared memory, so that reading them needs no copy. When a thread dies,
+ * task and its input. Large blobs are in shared memory, so that reading them needs no copy. When a thread dies,
  * every waiting job is rejected and the run ends as `crash` instead of hanging.
  */
 import { Worker } from 'node:worker_threads';
@@ -11,7 +11,7 @@ import type { BlobRef, BlobStore } from '../kernel/blobs.ts';
 import { forEachBlobRef } from '../kernel/blobs.ts';
 import type { Value } from '../kernel/codec.ts';
 import type { TaskDefinition } from '../kernel/tasks.ts';
-import { ThreadFailure } from './thread-messages.ts';
+import { buffersToMove, copyForThread, sharedBytesMin, ThreadFailure } from './thread-messages.ts';
 import type { FromThread, ThreadSetup, ToThread } from './thread-messages.ts';
 
 interface Waiting {
@@ -34,14 +34,6 @@ interface Waiting {
 
 /** Tasks that one thread gets in advance, so that it never waits for the event loop. */
 const aheadPerThread = 2;
-
-/** The bytes in shared memory, copied there once. */
-function shared(bytes: Uint8Array): Uint8Array {
-  if (bytes.buffer instanceof SharedArrayBuffer) return bytes;
-  const copy = new Uint8Array(new SharedArrayBuffer(bytes.length));
-  copy.set(bytes);
-  return copy;
-}
 
 export class ThreadPool {
   readonly #setup: ThreadSetup;
@@ -98,13 +90,15 @@ export class ThreadPool {
       const { number, task, input } = waiting;
       const blobs = waiting.inputBlobs.map(([ref, bytes]) => [ref, this.#share(bytes)] as const);
       const message: ToThread = { number, task, input, blobs };
-      thread.postMessage(message, []);
+      thread.postMessage(message, buffersToMove(blobs.map(([, bytes]) => bytes)));
     }
   }
 
   #share(bytes: Uint8Array): Uint8Array {
+    if (bytes.buffer instanceof SharedArrayBuffer) return bytes;
+    if (bytes.length < sharedBytesMin) return copyForThread(bytes);
     let found = this.#sharedOf.get(bytes);
-    if (found === undefined) this.#sharedOf.set(bytes, (found = shared(bytes)));
+    if (found === undefined) this.#sharedOf.set(bytes, (found = copyForThread(bytes)));
     return found;
   }
 
