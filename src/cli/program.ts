@@ -120,6 +120,7 @@ function addRun(program: Command, surroundings: Surroundings, end: (exitCode: nu
     .addOption(new Option('--stepper <name>', 'what takes the steps of charts (default: compiled)').choices(['compiled', 'reference']))
     .addOption(new Option('--threads <n>', 'compute threads (default: one a processor)').argParser(parseThreads))
     .addOption(new Option('--pack <n>', 'nodes in one process of the world tcp, at most (default: 1)').argParser(parsePack))
+    .option('--resume <run>', 'continue from the checkpoint in the folder of an earlier run, or "latest"')
     .option('--from-journal <run>', 're-create a live run in the simulator: its order, clocks, dice and deaths')
     .option('--path <numbers>', 'of a model: the path to walk instead of a drawn one, such as 0/3/1')
     .addOption(new Option('--steps <n>', 'of a model: the most steps of a drawn path (default: 50)').argParser(parseSteps))

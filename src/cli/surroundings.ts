@@ -26,6 +26,8 @@ export interface RunFlags {
   readonly pack?: number;
   /** The folder of a live run to reproduce in the simulator. */
   readonly fromJournal?: string;
+  /** The folder of a run to continue from. */
+  readonly resume?: string;
   /** False when no report should be written. */
   readonly report?: boolean;
   /** For a model: the path to follow, as `0/3/1`. */

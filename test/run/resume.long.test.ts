@@ -28,9 +28,10 @@ it('runs the commands of the manual, and replays without the earlier folder', as
 
 it.each([
   `${bowl}, strategy: fedadam`,
-  `${bowl}, strategy: scaffold, select: 50%`,
-  `${bowl}, aggregate: centered-clipping`,
-  'model: mlp, hidden: 4, localEpochs: 1, personal: [fc2]',
+  `${bowl}, strategy: scaffold, selection: { fraction: 50% }`,
+  `${bowl}, selection: { workers: 2, by: oort, stragglerPenalty: 0 }`,
+  `${bowl}, aggregate: centered-clipping, byzantine: 1, clippingRadius: 0.01`,
+  'model: mlp, hidden: 4, localEpochs: 1, personal: [layer2]',
 ])('3 + 3 rounds give the model of 6, which the model alone does not: %s', async (words) => {
   const place = temporaryFolder();
   const { modelHash } = await passed(place, 'whole', `${words}, rounds: 6`);

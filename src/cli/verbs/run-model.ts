@@ -37,8 +37,8 @@ export async function runModel(file: string, flags: RunFlags, { terminal }: Surr
   return exitCodes[summary.verdict];
 }
 
-function refuseFlagsOfScenarios({ world, out, twice, pure, wire, stepper, threads }: RunFlags): void {
-  const given = Object.entries({ world, out, twice, pure, wire, stepper, threads }).find(([, value]) => value !== undefined);
+function refuseFlagsOfScenarios({ world, out, twice, pure, wire, stepper, threads, resume }: RunFlags): void {
+  const given = Object.entries({ world, out, twice, pure, wire, stepper, threads, resume }).find(([, value]) => value !== undefined);
   if (given !== undefined) throw new CommandRefused(`--${given[0]} belongs to scenarios: a model runs without a world`);
 }
 

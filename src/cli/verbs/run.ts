@@ -21,6 +21,7 @@ import type { RunFlags, Surroundings } from '../surroundings.ts';
 import type { LiveRun } from './from-journal.ts';
 import { endInvalid, endRun } from './end-run.ts';
 import type { RunRequest } from './end-run.ts';
+import { earlierRun } from './resume.ts';
 
 type LoadedScenario = Extract<Loaded, { kind: 'loaded' }>;
 
@@ -29,14 +30,15 @@ export async function runScenario(file: string, flags: RunFlags, { terminal, eng
   const ofModel = flags.path === undefined ? flags.steps === undefined ? undefined : 'steps' : 'path';
   if (ofModel !== undefined) throw new CommandRefused(`--${ofModel} belongs to models (.ts): a scenario has no paths to choose from`);
   const { systems, ...rest } = await engine();
-  const request: RunRequest = { file, flags, terminal };
+  const earlier = flags.resume === undefined ? undefined : earlierRun(flags.resume, systems);
+  const request: RunRequest = { file, flags: earlier === undefined ? flags : { ...flags, resume: earlier.folder }, terminal };
   const live = await liveRunOf(request, systems);
   if (typeof live === 'string') return endInvalid(request, undefined, [live]);
   const seed = flags.seed ?? live?.source.scenario.seed;
   const world = live === undefined ? flags.world : 'sim';
   const loaded = await loadScenario({
     file,
-    overrides: flags.set,
+    overrides: earlier === undefined ? flags.set : [...flags.set, earlier.override],
     systems,
     recreates: live !== undefined,
     ...(seed === undefined ? {} : { seed }),
@@ -45,7 +47,8 @@ export async function runScenario(file: string, flags: RunFlags, { terminal, eng
   if (loaded.kind === 'refused') return endInvalid(request, undefined, loaded.problems.map(problemText));
   for (const note of loaded.notes) terminal.words(note);
   refuseForeignFlags(loaded.scenario.world, flags);
-  const data = await readDataFiles(loaded.scenario, loaded.registry, loaded.place, dataFoldersOf(terminal.environment));
+  const folders = dataFoldersOf(terminal.environment);
+  const data = await readDataFiles(loaded.scenario, loaded.registry, loaded.place, folders, { mounted: earlier });
   if (data.kind === 'refused') return endInvalid(request, loaded.scenario, data.problems.map(problemText));
   try {
     const ready = live?.into(loaded, data) ?? { loaded, data };
@@ -111,13 +114,15 @@ function execute(
     ...(flags.threads === undefined ? {} : { threads: flags.threads }),
     ...(flags.pack === undefined ? {} : { pack: flags.pack }),
     // Only the default folder has a link to its newest run, not a folder that the user names. The folder of a
-    // reproduced live run is not replaced.
+    // reproduced or continued run is not replaced.
     ...(flags.out === undefined
-      ? defaultPlace('.', scenario, flags.fromJournal === undefined ? '' : '-recreated')
+      ? defaultPlace('.', scenario, flags.fromJournal !== undefined ? '-recreated' : flags.resume !== undefined ? '-resumed' : '')
       : { folder: flags.out }),
     ...(writeReport === undefined || flags.report === false ? {} : { writeReport }),
     onReportFailed: (words) => progress.words(`The report could not be written: ${words}`),
-    replayLine: pasteLine({ verb: 'run', scenario: file, seed: scenario.seed, overrides: flags.set, world: scenario.world, ...journal }),
+    replayLine: pasteLine({
+      verb: 'run', scenario: file, seed: scenario.seed, overrides: flags.set, world: scenario.world, ...journal, resume: flags.resume,
+    }),
   });
   return running.finally(() => progress.end());
 }

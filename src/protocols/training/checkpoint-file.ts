@@ -13,8 +13,10 @@ import { decode, encode } from '../../kernel/codec.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
+import { acceptanceOf } from '../acceptance.ts';
 import type { BlobsByName } from '../checkpoints.ts';
 import { BlobRefSchema } from '../define.ts';
+import { CarriedSchema } from '../round-commit/carried.ts';
 import type { Resumed } from './resumed.ts';
 
 const format = 1;
@@ -74,7 +76,7 @@ export function readCheckpoint(file: Uint8Array): ReadCheckpoint | string {
   const take = (count: number): Uint8Array => file.subarray(at, (at += count));
   const bytes = take(new DataView(file.buffer, file.byteOffset).getUint32(mark.length, true));
   const header: unknown = equalBytes(sha256Pure(bytes), file.subarray(digestStart, headerStart)) ? decode(bytes) : undefined;
-  if (!Schema.is(Header)(header)) return 'is damaged: its header cannot be read';
+  if (!Schema.is(Header)(header) || !acceptanceOf(CarriedSchema)(header.checkpoint.carried)) return 'is damaged: its header cannot be read';
   const checkpoint = header.checkpoint as Checkpoint;
   const refs = blobsIn(checkpoint);
   if (refs.some((ref) => !Number.isInteger(ref.bytes) || ref.bytes < 0 || ref.bytes > limits.blobBytesMax)) {

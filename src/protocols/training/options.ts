@@ -20,6 +20,7 @@ import { learningAdvice, learningFiles, learningWords, notesOnData, prepareLearn
 import type { LearningOptions } from './learning.ts';
 import { participationFiles, participationWords, prepareParticipation, workersPerRound } from './participation.ts';
 import type { ParticipationOptions } from './participation.ts';
+import { notesOnResume, resumeFiles, resumeWords, withResumed } from './resume.ts';
 import { withoutResumedWorkers } from './resumed.ts';
 import type { ResumeOptions } from './resumed.ts';
 import { modelModules } from './model.ts';
@@ -40,6 +41,7 @@ const TrainingWords = Schema.Struct({
   joinTimeout: withDefault(DurationUsOrOff, '10s').annotateKey(about('How long the first round waits for all workers.')),
   ...participationWords,
   ...earlyStoppingWords,
+  ...resumeWords,
   ...aggregationWords,
   localEpochs: withDefault(integer(1, 1_000), 2).annotateKey(about('Passes over its shard that a worker makes a round.')),
   batch: withDefault(integer(1, 65_536), 32).annotateKey(about('Samples of one step.')),
@@ -120,11 +122,12 @@ export const trainingSection: SectionDefinition = {
   about: 'What is trained, by whom, and in how many rounds.',
   schema: TrainingWords,
   sizes: ['rounds'],
-  files: (section) => [...learningFiles(section as unknown as Words), ...participationFiles(section as unknown as Words)],
+  files: (section) => [learningFiles, participationFiles, resumeFiles].flatMap((filesOf) => filesOf(section as unknown as Words)),
+  optionalFiles: resumeFiles,
   topLevel: { strategies: StrategyFiles },
   modules: (section) => [modelModules, strategyModules, aggregationModules].flatMap((modulesOf) => modulesOf(section as unknown as Words)),
-  notesOnFiles: (section, input) => notesOnData(section as unknown as Words, input),
-  prepare: prepareTraining,
+  notesOnFiles: (section, input) => [...notesOnData(section as unknown as Words, input), ...notesOnResume(section, input)],
+  prepare: (section, input) => withResumed(prepareTraining(section, input), input),
   advise: (section, counts) => {
     const words = section as unknown as Words;
     const perRound = workersPerRound(words, counts['worker'] ?? 0);

@@ -48,11 +48,13 @@ export async function readDataFiles(
   registry: Registry,
   place: (path: KeyPath) => Pick<Problem, 'at' | 'path'>,
   folders: string | undefined,
+  { mounted }: Pick<DataPlaces, 'mounted'> = {},
 ): Promise<DataFiles> {
   const files = new Map<string, Uint8Array>();
   const problems: Problem[] = [];
   const own = dirname(place([]).at.file);
-  const places = { named: scenario.dataFolder === undefined ? undefined : resolve(own, scenario.dataFolder), folders, beside: own };
+  const named = scenario.dataFolder === undefined ? undefined : resolve(own, scenario.dataFolder);
+  const places = { named, folders, beside: own, mounted };
   const said: string[] = [];
   for (const [key, section] of Object.entries(scenario.sections)) {
     const definition = registry.sections.get(key);
@@ -86,6 +88,8 @@ async function readRecordingFile(path: string): Promise<Uint8Array | string> {
 
 /** Where files are looked for, first to last. */
 export interface DataPlaces {
+  /** A folder that the command line names: files under `name/` are read from it alone. */
+  readonly mounted?: { readonly name: string; readonly folder: string } | undefined;
   /** The folder that a scenario names for files of one's own. */
   readonly named?: string | undefined;
   /** Data folders, separated as in PATH; undefined when none is set. */
@@ -135,10 +139,14 @@ function notesOf(files: ReadonlyMap<string, Uint8Array>): string[] {
 
 /** A file, or why there is none, in words that go on from its name; undefined for an optional one that is nowhere. */
 async function readDataFile(
-  name: string, { named, folders, beside }: DataPlaces, advice: string, isOptional: boolean,
+  name: string, { mounted, named, folders, beside }: DataPlaces, advice: string, isOptional: boolean,
 ): Promise<FoundFile | string | undefined> {
   if (isAbsolute(name) || shownName(name).split('/').some((part) => part === '' || part === '..')) {
     return 'which is no path under a data folder';
+  }
+  if (mounted !== undefined && name.startsWith(`${mounted.name}/`)) {
+    const read = await readUnder(mounted.folder, name.slice(mounted.name.length + 1));
+    return read ?? (isOptional ? undefined : `which is not in ${mounted.folder}`);
   }
   const dataFolders = splitFolders(folders);
   const isOwn = knownDataFile(name) === undefined;
