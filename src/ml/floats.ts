@@ -24,5 +24,5 @@ export function floatsOfBytes(bytes: Uint8Array): Float32Array {
   assertLittleEndian();
   assert(bytes.byteLength % 4 === 0, () => `${bytes.byteLength} bytes are no whole number of float32`);
   if (bytes.byteOffset % 4 === 0) return new Float32Array(bytes.buffer, bytes.byteOffset, bytes.byteLength / 4);
-  return new Float32Array(bytes.slice().buffer);
+  return new Float32Array(new Uint8Array(bytes).buffer); // Not `slice`, which does not copy a Buffer.
 }
