@@ -21,7 +21,7 @@ it.each([
   ['orrery export --format ', ['perfetto', 'shiviz', 'otel', 'jsonl', 'csv', 'tensorboard']],
   ['orrery run a.yaml --world ', ['sim', 'memory', 'tcp']],
   ['orrery data f', ['fetch']],
-  ['orrery data show digits --part', ['--partition']],
+  ['orrery data show digits --part', ['--partition', '--partition-by']],
   ['orrery completion ', ['bash', 'zsh', 'fish', '--help']],
   ['orrery run scen', ['']],
 ])('bash completes "%s"', async (line, words) => {
