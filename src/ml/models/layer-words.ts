@@ -53,6 +53,7 @@ export class LayerWords {
   readonly #given = new Map<string, string>();
 
   constructor(text: string) {
+    if (/[:,([{]/u.test(text)) throw new ModelRefused('expected a layer such as "dense 128": words with spaces, and no other marks');
     const [first = '', ...words] = text.trim().split(/\s+/u);
     this.kind = kindOf(first);
     const names = forms[this.kind].at(0)?.split(' ') ?? [];
