@@ -95,7 +95,7 @@ export function runTablesOf({ verdict, scenario, trace, observations }: RunSourc
     ofSystems: read.flatMap(({ charts, tables }) =>
       charts.map((chart) => ({ chart, table: present(tables[chart.name], `the table of the chart ${chart.name}`) }))),
     listings: read.flatMap(({ listings = [], tables }) =>
-      listings.map(({ data, ...words }) => ({ ...words, table: present(tables[data], data) }))
+      listings.map(({ data, ...words }) => ({ ...words, table: tables[data] ?? tableOf([], []) }))
         .filter(({ table }) => table.rows.length > 0)),
     nodeMetrics: nodeMetrics.filter(({ fields }) => fields.length > 0),
     trafficByTime: traffic.byTime(),
