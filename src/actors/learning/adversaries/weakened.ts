@@ -44,7 +44,7 @@ function readAlso(reader: ReportReader): ReportReader {
   );
   return {
     observation: (observation) => (observation.kind === weakenedKind ? count(observation) : reader.observation(observation)),
-    tables: () => ({ ...reader.tables(), ...(rows.size > 0 && { weakened: table() }) }),
+    tables: () => ({ ...reader.tables(), weakened: table() }),
     spans: (endUs) => reader.spans(endUs),
   };
 }
