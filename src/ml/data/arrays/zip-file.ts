@@ -4,7 +4,7 @@
  * Only the directory is read here. A member has the stream, CRC-32 and length that a gzip file has (RFC 1952), so it is framed as
  * one, and the port that unpacks gzip inflates it, bounds its size and checks it.
  */
-import { concatBytes } from '../../../kernel/bytes.ts';
+import { concatBytes, equalBytes } from '../../../kernel/bytes.ts';
 import { DatasetRefused } from '../dataset.ts';
 import type { NamedFile } from '../dataset.ts';
 import type { Gunzip } from '../datasets.ts';
@@ -34,7 +34,6 @@ export function zipMembers({ name, bytes }: NamedFile, gunzip: Gunzip): Readonly
     if ((u16(entry + 8) & 1) !== 0 || (method !== methods.stored && method !== methods.deflated)) {
       throw new DatasetRefused(name, `${quoted(member)} is encrypted or packed in another way than numpy.savez_compressed does`);
     }
-    if (!is('member', header)) throw damaged();
     const begin = header + fixedBytes.member + u16(header + 26) + u16(header + 28);
     const data = bytes.subarray(begin, begin + u32(entry + 20));
     const [checksum, length] = [bytes.subarray(entry + 16, entry + 20), bytes.subarray(entry + 24, entry + 28)];
@@ -48,7 +47,11 @@ export function zipMembers({ name, bytes }: NamedFile, gunzip: Gunzip): Readonly
   for (let left = u16(end + 10), at = u32(end + 16); left > 0; left -= 1) {
     if (!is('entry', at)) throw damaged();
     const [entry, nameAt] = [at, at + fixedBytes.entry];
-    const member = new TextDecoder().decode(bytes.subarray(nameAt, nameAt + u16(entry + 28)));
+    const [written, header] = [bytes.subarray(nameAt, nameAt + u16(entry + 28)), u32(entry + 42)];
+    // No checksum covers a name, but it stands twice.
+    const again = is('member', header) ? bytes.subarray(header + fixedBytes.member).subarray(0, u16(header + 26)) : undefined;
+    if (again === undefined || !equalBytes(written, again)) throw damaged();
+    const member = new TextDecoder().decode(written);
     members.set(member, () => unpack(member, entry));
     at = nameAt + u16(entry + 28) + u16(entry + 30) + u16(entry + 32);
   }
