@@ -10,6 +10,7 @@ import { classesMax, DatasetRefused } from './dataset.ts';
 import type { NamedFile } from './dataset.ts';
 import type { Gunzip } from './datasets.ts';
 import type { OwnOptions } from './own-options.ts';
+import { fewOf } from './own-samples.ts';
 import type { DataFile, OwnSamples } from './own-samples.ts';
 import type { LabelledTable } from './standardised-features.ts';
 import { otherText } from './table/cells.ts';
@@ -37,6 +38,11 @@ export function parseCsvFiles(name: string, files: readonly DataFile[], options:
   const { cells, layout, encoding, decimal, outputs, client, trainingRows } = table;
   const hasTargets = options.predict === 'numbers';
   const columns = columnsOf(cells, layout, options, client === undefined ? outputs : [...outputs, client]);
+  for (const [at, file] of table.lacking) {
+    const column = layout.columns[at]!;
+    if (columns.leftOut.some((one) => one.column === column)) continue;
+    throw new DatasetRefused(file, `there is no column ${quoted(column)}, which ${files[0]!.name} has: add it, or use training.ignore`);
+  }
   if (hasTargets) requireNumbers(cells, outputs, 'training.predict is numbers');
   if (options.features === 'tokens') requireNumbers(cells, columns.features.map(({ at }) => at), 'training.features is tokens');
   const kept = keptRows(table, columns, options);
@@ -192,7 +198,7 @@ const amountClassesMin = 10;
 
 /** What the user should know of a table that is read. */
 function notesOf(
-  { cells, encoding, layout: { label, columns }, outputs, trainingRows }: ReadTable,
+  { cells, encoding, layout: { label, columns }, outputs, client, trainingRows, surplus }: ReadTable,
   { features, leftOut }: Columns,
   kept: KeptRows,
   classes: Classes,
@@ -216,6 +222,7 @@ function notesOf(
       `Lines that are no rows are left out: ${remarks.count}, the first of them ${cells.lineInWords(remarks.firstLine)}.`,
     );
   for (const { column, why } of leftOut) if (why !== 'as asked') notes.push(`${quoted(column)} is left out: ${why}.`);
+  if (surplus.length > 0) notes.push(`Columns that the first file lacks are left out: ${fewOf(surplus)}.`);
   const single = classes.names.filter((_, index) => classes.counts[index] === 1);
   const areNumbers = classes.names.every((name) => !Number.isNaN(Number(name)));
   if (areNumbers && single.length > amountClassesMin && 2 * single.length > classes.names.length) {
@@ -227,7 +234,8 @@ function notesOf(
   if (single.length > 0 && trainingRows === cells.rows) {
     notes.push(`The test set lacks the classes that have one row alone: ${single.slice(0, 10).map(quoted).join(', ')}.`);
   }
-  for (const texts of [classes.names, ...features.map((feature) => feature.texts)]) {
+  const clients = client === undefined ? [] : (cells.texts[client]?.texts ?? []);
+  for (const texts of [classes.names, clients, ...features.map((feature) => feature.texts)]) {
     for (const names of nearlyEqual(texts))
       notes.push(`${names.map(quoted).join(' and ')} are taken for different things: write them alike if they are the same.`);
   }

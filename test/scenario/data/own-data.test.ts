@@ -139,6 +139,13 @@ describe('tables', () => {
     expect(notes).toContain('the first is in b.csv:3');
   });
 
+  it('files may differ in columns that nothing is learned from, and clients that look alike are pointed out', async () => {
+    const folder = folderWith({ 'a.csv': 'size,note,site,price\n1,,Bonn,1\n3,,bonn,3\n', 'b.csv': 'age,size,price\n9,4,2\n' });
+    const { test, notes } = await read(words, folder);
+    expect(valuesOf(test)).toEqual([2]);
+    expect(notes).toMatch(/lacks are left out: "age".*"Bonn" and "bonn"/u);
+  });
+
   it('several columns are predicted', async () => {
     const { train } = await tested(homes, { label: ['price', 'size'], targets: 'raw' });
     expect([train.width, ...train.targets!]).toEqual([1, 100, 1, 300, 3, 100, 1, 300, 3]);
@@ -176,7 +183,6 @@ describe('tables', () => {
 
   it.each<[string, Words, string]>([
     ['size,price\n1,2\n', {}, 'b.csv: there is no column "roof", which a.csv has'],
-    ['size,roof,age,price\n1,flat,3,2\n', {}, 'b.csv: a.csv lacks its column "age"'],
     ['size,roof,price\n1,flat,2\n1,flat,dear\n', {}, 'b.csv:3: column "price" holds "dear"'],
     ['size,roof,price\nbig,flat,2\n', {}, 'b.csv:2: column "size" holds "big"'],
     ['size,roof,price\n1,flat,2\n', { predict: 'classes' }, 'its classes are "100", "300", and those of the test data "2"'],
@@ -194,7 +200,8 @@ describe('images that Pillow wrote', () => {
 
   it.each(['rgb', 'grey'] as const)('have the pixels of Pillow as %s, within 1 of 255 after scaling', async (colour) => {
     const names = Object.keys(pillow).sort();
-    const folder = folderWith(Object.fromEntries(names.flatMap((name) => ['p', 'q'].map((top) => [`${top}/${name}/1.png`, fixture(name)]))));
+    const files = names.flatMap((name) => ['p', 'q'].map((top) => [`${top}/${name}/1.png`, fixture(name)]));
+    const folder = folderWith(Object.fromEntries(files));
     const values = valuesOf((await read({ dataset, testData: 'q', imageSize: [3, 5], colour }, folder)).train);
     const expected = Buffer.from(names.map((name) => pillow[name]![colour]).join(''), 'hex');
     expect(values).toHaveLength(expected.length);

@@ -24,6 +24,10 @@ export interface ReadTable {
   readonly client: number | undefined;
   /** The rows of the training files, which stand first. */
   readonly trainingRows: number;
+  /** Columns of the first file that another one lacks, each with such a file. Test data need no clients. */
+  readonly lacking: ReadonlyMap<number, string>;
+  /** Columns that only later files have. */
+  readonly surplus: readonly string[];
 }
 
 /** Throws `DatasetRefused`. */
@@ -43,12 +47,18 @@ export function readTable(name: string, files: readonly DataFile[], options: Tab
   const texts = [...(options.predict === 'numbers' ? [] : outputs), ...clients, ...named(options.categories)];
   const cells = new TableCells(name, layout.columns, layout.columns.map((_, column) => texts.includes(column)), client);
   const decimals: Decimal[] = [];
+  const [lacking, surplus] = [new Map<number, string>(), new Set<string>()];
   let trainingRows = 0;
   for (const file of files) {
     const ownText = file === first ? text : openText(file, gunzip);
     const own = file === first ? layout : layoutOf(file.name, ownText.pieces, layout.columns[layout.label]);
-    const optional = [...ignored, ...layout.index, ...(file.isTest ? clients : [])];
-    const order = file === first ? [...layout.columns.keys()] : matched([first.name, layout], [file.name, own], optional);
+    const order = layout.columns.map((column, at) => (own.columns[at] === column ? at : columnNamed(file.name, own.columns, column)));
+    for (const [column, at] of order.entries()) if (at < 0 && !(file.isTest && column === client)) lacking.set(column, file.name);
+    const matched = new Set([...order, ...own.index]);
+    for (const [at, column] of own.columns.entries()) if (!matched.has(at)) surplus.add(column);
+    if (own.headerLine === null && own.columns.length !== order.length) {
+      throw new DatasetRefused(file.name, `${own.columns.length} columns without names do not match the ${order.length} of ${first.name}`);
+    }
     const withoutNumbers = new Set([...texts, ...ignored].map((column) => order[column]!));
     decimals.push(options.decimal ?? decimalOf(file.name, ownText, own, withoutNumbers));
     const before = cells.rows;
@@ -58,20 +68,7 @@ export function readTable(name: string, files: readonly DataFile[], options: Tab
     if (cells.rows === before) throw new DatasetRefused(file.name, `there are no rows${needed}`);
     if (!file.isTest) trainingRows = cells.rows;
   }
-  return { cells, layout, encoding: text.encoding, decimal: decimals[0]!, outputs, client, trainingRows };
-}
-
-/** For each column of the first file its place in another one; −1 for an `optional` one that it lacks. */
-function matched([firstName, first]: [string, Layout], [name, own]: [string, Layout], optional: readonly number[]): readonly number[] {
-  const order = first.columns.map((column) => columnNamed(name, own.columns, column));
-  const lacking = first.columns.find((_, at) => order[at]! < 0 && !optional.includes(at));
-  if (lacking !== undefined) {
-    throw new DatasetRefused(name, `there is no column ${quoted(lacking)}, which ${firstName} has: add it, or name it in training.ignore`);
-  }
-  const found = new Set([...order, ...own.index]);
-  const more = own.columns.find((_, at) => !found.has(at));
-  if (more !== undefined) throw new DatasetRefused(name, `${firstName} lacks its column ${quoted(more)}: give all files the same columns`);
-  return order;
+  return { cells, layout, encoding: text.encoding, decimal: decimals[0]!, outputs, client, trainingRows, lacking, surplus: [...surplus] };
 }
 
 /**
