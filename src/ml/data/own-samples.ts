@@ -98,8 +98,10 @@ function drawnSplit(samples: OwnSamples, seed: number): Split {
 
 function givenSplit(samples: OwnSamples, firstTested: number): Split {
   const { name, labels, outputs } = samples;
-  if (firstTested === 0) throw new DatasetRefused(name, 'there is no sample for training');
-  if (firstTested === labels.length) throw new DatasetRefused(name, 'its test data have no sample with all values');
+  if (firstTested === 0 || firstTested === labels.length) {
+    const use = firstTested === 0 ? 'training' : 'testing';
+    throw new DatasetRefused(name, `no sample for ${use} has all values. ${samples.notes.join(' ')}`);
+  }
   const untrained = untrainedClasses(samples);
   if (untrained.length === new Set(labels.subarray(firstTested)).size) {
     const trained = fewOf(outputs.filter((one) => !untrained.includes(one)));

@@ -47,7 +47,7 @@ it.each([
   'hunt own.yaml --seeds 1..2 --jobs 1',
   'run own.yaml --world memory',
 ])('folders of images are learned in: %s', async (line) => {
-  await project('images:photos', 'accuracy: ">= 1"').orrery(line);
+  expect(await project('images:photos', 'accuracy: ">= 1"').orrery(line)).toMatch(/hunt=clean|verdict=pass/u);
 });
 
 it('data show takes plain paths, and has a worker for each client', async () => {

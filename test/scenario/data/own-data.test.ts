@@ -186,6 +186,7 @@ describe('tables', () => {
     ['size,roof,price\n1,flat,2\n1,flat,dear\n', {}, 'b.csv:3: column "price" holds "dear"'],
     ['size,roof,price\nbig,flat,2\n', {}, 'b.csv:2: column "size" holds "big"'],
     ['size,roof,price\n1,flat,2\n', { predict: 'classes' }, 'its classes are "100", "300", and those of the test data "2"'],
+    ['size,roof,price\n1,,2\n', {}, 'values are missing in "roof" (1); the first is in b.csv:2'],
     [homes, { features: 'tokens' }, 'a.csv:2: column "roof" holds "flat"'],
   ])('test data %j with %j are refused', async (text, more, message) => {
     await expect(tested(text, more)).rejects.toThrow(message);
