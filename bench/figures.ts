@@ -29,6 +29,7 @@ export const figures: readonly FigureSource[] = [
   { name: 'hunt-memory', take: huntMemory },
   { name: 'checker', take: checkerFigures },
   { name: 'simpy', byNameOnly: true, take: besideSimPy },
+  { name: 'trainer', byNameOnly: true, take: async (repeat) => (await import('./trainer.ts')).trainerFigures(repeat) },
   { name: 'flower', byNameOnly: true, take: async (repeat) => (await import('./flower.ts')).besideFlower(repeat) },
   { name: 'scale', byNameOnly: true, take: async (repeat) => (await import('./scale.ts')).scaleCurve(repeat) },
   { name: 'long-run', byNameOnly: true, take: longRun },

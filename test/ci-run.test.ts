@@ -22,10 +22,13 @@ afterEach(() => {
 });
 
 /** Programs that some tests need, which .ci/run installs where they are missing. */
-const needed = { chromium: 'exit 0', initdb: 'exit 0', nft: 'exit 0' };
+const needed = {
+  chromium: 'exit 0', initdb: 'exit 0', nft: 'exit 0',
+  python3: 'if [[ $2 == venv ]]; then mkdir -p "$4/bin"; ln -s "$0" "$4/bin/python"; else echo "python $*"; fi',
+};
 
 /** Programs that .ci/run uses besides npm. */
-const tools = ['bash', 'dirname', 'env', 'grep', 'mktemp', 'rm', 'tail', 'tee'];
+const tools = ['bash', 'dirname', 'env', 'grep', 'ln', 'mkdir', 'mktemp', 'rm', 'tail', 'tee'];
 
 const allWell = { ci: ['added', 0], test: ['40 passed, 0 failed', 0], 'run test:long': ['2 passed, 0 failed', 0] } as const;
 
@@ -44,7 +47,7 @@ function runWith(
   write('npm', script);
   for (const [name, body] of Object.entries(programs)) write(name, `#!/usr/bin/env bash\n${body}\n`);
   for (const tool of tools) symlinkSync(onPath(tool), join(folder, 'bin', tool));
-  const { ORRERY_DATA: _, ORRERY_CHROMIUM: __, ...others } = process.env;
+  const { ORRERY_DATA: _, ORRERY_CHROMIUM: __, ORRERY_PYTHON: ___, ...others } = process.env;
   const env = { ...others, PATH: join(folder, 'bin'), ORRERY_POSTGRESQL: join(folder, 'no-postgresql') };
   const { status, stdout } = spawnSync(join(folder, 'clone', '.ci', 'run'), { encoding: 'utf8', env });
   return { status, stdout, lastLine: stdout.trimEnd().split('\n').at(-1) };
@@ -73,6 +76,16 @@ test('installs, tests, tests long, and sums both', () => {
   const asked = ['npm ci data=none', 'npm test data=none', 'npm run test:long data=none'];
   expect(stdout.match(/^npm .*$/gmu)).toEqual(asked);
   expect(stdout).toContain('tests that read real data are skipped');
+});
+
+test('installs NumPy into an environment of its own', () => {
+  expect(runWith(allWell).stdout).toMatch(/^python -m pip install .*numpy.*\npython: NumPy and TensorBoard were installed$/mu);
+});
+
+test('goes on without NumPy, and says so', () => {
+  const { status, stdout } = runWith(allWell, { ...needed, python3: 'exit 1' });
+  expect(status).toBe(0);
+  expect(stdout).toContain('tests of trainers in Python are skipped');
 });
 
 test('hands over the data that stands beside the clone', () => {

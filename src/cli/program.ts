@@ -115,6 +115,7 @@ function addRun(program: Command, surroundings: Surroundings, end: (exitCode: nu
     .option('--out <dir>', 'folder of the run (default: runs/<scenario>/<seed>)')
     .option('--twice', 'run a second time in a fresh process and compare')
     .option('--no-report', 'write no report.html into the folder')
+    .addOption(new Option('--kept-answers', 'for the second run of --twice: repeat what the trainer answered').hideHelp())
     .option('--pure', 'step each input twice and compare, to find state outside of snapshots')
     .addOption(new Option('--wire <form>', 'what receivers are given of a message (default: objects)').choices(['objects', 'bytes']))
     .addOption(new Option('--stepper <name>', 'what takes the steps of charts (default: compiled)').choices(['compiled', 'reference']))

@@ -20,6 +20,7 @@ export interface RunFlags {
   readonly out?: string;
   readonly twice?: boolean;
   readonly pure?: boolean;
+  readonly keptAnswers?: boolean;
   readonly wire?: WireForm;
   readonly stepper?: StepperName;
   readonly threads?: number;

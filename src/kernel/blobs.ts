@@ -98,6 +98,12 @@ export class BlobStore {
     return { blob, bytes: bytes.length };
   }
 
+  /** Keeps bytes whose SHA-256 the caller has computed itself. */
+  putHashed(ref: BlobRef, bytes: Uint8Array): void {
+    assert(bytes.length === ref.bytes && bytes.length <= limits.blobBytesMax, 'a blob has the size in its name, within the limit');
+    this.#keep(ref.blob, bytes);
+  }
+
   /** Keeps bytes that another node sent under a name, if they match the name; otherwise keeps nothing and returns false. */
   putNamed(ref: BlobRef, bytes: Uint8Array): boolean {
     if (bytes.length !== ref.bytes || bytes.length > limits.blobBytesMax || this.#nameOf(bytes) !== ref.blob) return false;

@@ -25,6 +25,8 @@ export interface TaskDefinition {
   work(input: Value): number;
   /** Whether the input is so small that another thread would cost more than it saves. */
   small(input: Value): boolean;
+  /** Whether it calls the scenario's program for this input (kernel/programs). */
+  asksProgram?(input: Value): boolean;
   /**
    * Computes the result. Throws `TaskRefused` for an input that cannot be served, which the actor
    * learns as `computeFailed`; any other error is a bug and ends the run as `crash`.

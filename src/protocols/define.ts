@@ -14,6 +14,7 @@ import type { OwnModule } from '../kernel/modules.ts';
 import type { Property } from '../kernel/properties.ts';
 import { acceptanceOf } from './acceptance.ts';
 import type { CheckpointDefinition } from './checkpoints.ts';
+import type { ProgramRequest } from '../kernel/programs.ts';
 
 const messageKindPattern = /^[A-Z][A-Za-z0-9]*$/u;
 
@@ -111,6 +112,8 @@ export interface SectionDefinition {
   readonly topLevel?: Readonly<Record<string, Schema.Codec<unknown, unknown>>>;
   /** Paths of the modules that the decoded section names. They are imported, stored and trusted as role files are. */
   readonly modules?: (section: ValueMap) => readonly string[];
+  /** The process that tasks call, where the decoded section names one. `prepare` finds its first reply among the files. */
+  readonly program?: (section: ValueMap) => ProgramDefinition | undefined;
   /** What the user should know of the files that `files` named, a sentence each. What is wrong with them, `prepare` says. */
   readonly notesOnFiles?: (section: ValueMap, input: Pick<PrepareInput, 'files' | 'gunzip'>) => readonly string[];
   /**
@@ -122,6 +125,18 @@ export interface SectionDefinition {
   readonly sizes?: readonly string[];
   /** What the user should know although nothing is wrong with the decoded section, a sentence each. */
   readonly advise?: (section: ValueMap, counts: PrepareInput['counts']) => readonly string[];
+}
+
+/** A user's process (kernel/programs). */
+export interface ProgramDefinition {
+  /** The key of the section that holds the command. */
+  readonly key: string;
+  readonly command: string;
+  /** Real time of one call, at most. */
+  readonly timeoutMs: number;
+  readonly processes: number;
+  /** The first request. Throws `SectionRefused`. */
+  opening(input: Pick<PrepareInput, 'files' | 'gunzip'>): ProgramRequest;
 }
 
 export interface PrepareInput {

@@ -202,7 +202,7 @@ export class JudgedRun {
 function headerOf(scenario: ResolvedScenario, { specifications, data }: Prepared): TraceHeader {
   // Paths differ between the scenario's own file and the resolved one; a role's name says enough, and a recording's digest.
   // How long a run may stand still decides nothing that happens in it.
-  const { world: _, recording: __, dataFolder: ___, stalledAfterUs: ____, roles, ...rest } = scenario;
+  const { world: _, recording: __, dataFolder: ___, stalledAfterUs: ____, programFolder: _____, roles, ...rest } = scenario;
   const named = { ...rest, roles: Object.keys(roles) } as unknown as Value;
   return { scenario: named, seed: scenario.seed, nodes: inIdOrder(specifications.map(({ id }) => id)), data };
 }

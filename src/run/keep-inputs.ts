@@ -11,6 +11,9 @@ import type { ResolvedScenario } from '../scenario/resolved.ts';
 import type { RunOptions } from './result.ts';
 import { toYaml } from '../scenario/write.ts';
 import { copiesOfRoles } from '../scenario/stored-roles.ts';
+import { programFileName } from '../kernel/programs.ts';
+import { AnswersInFolder, openingKey } from '../platform/programs/kept-answers.ts';
+import { programOf } from '../scenario/programs.ts';
 
 /** Writes all of it, and says in sentences what a replay elsewhere would lack. */
 export function keepInputs(
@@ -19,8 +22,14 @@ export function keepInputs(
   const roleFiles = Object.entries(scenario.roles).map(([name, path]) => [name, resolve(dirname(scenarioFile), path)] as const);
   const roles = copiesOfRoles(Object.fromEntries(roleFiles), folder.path, scenarioFile);
   for (const { name, bytes } of roles.files) folder.writeInput(name, bytes);
+  const opening = programOf(files)?.opening;
+  if (opening !== undefined) {
+    const answers = new AnswersInFolder(folder.writtenPath);
+    answers.set(openingKey, opening.reply);
+    answers.log(opening.output);
+  }
   // Published files can be had from where they are published.
-  const own = [...files].filter(([name]) => name !== recordingName && knownDataFile(name) === undefined);
+  const own = [...files].filter(([name]) => name !== recordingName && name !== programFileName && knownDataFile(name) === undefined);
   const isSmall = own.reduce((sum, [, bytes]) => sum + bytes.length, 0) <= limits.storedDataBytesMax;
   if (isSmall) for (const [name, bytes] of own) folder.writeInput(`${dataFolder}/${name}`, bytes);
   const names = own.map(([name]) => name).join(', ');

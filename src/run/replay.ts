@@ -15,7 +15,7 @@ import { findingOfDifference } from './difference.ts';
 import { firstJournalDifference } from './folder/journal.ts';
 import { openRunFolder } from './folder/open.ts';
 import type { OpenRun } from './folder/open.ts';
-import { temporaryPlace } from './guard.ts';
+import { temporaryPlace } from '../platform/guard.ts';
 import type { RunResult } from './result.ts';
 import { firstUnfoldedRecord } from './fold-trace.ts';
 import { endOfOtherCode, isMadeByOtherCode } from './other-code.ts';
@@ -35,7 +35,8 @@ export async function replayFolder(folder: string, systems: readonly SystemDefin
     const scenario = await loadAgain(stored, systems, request.dataFolder);
     if (stored.verdict.world !== 'sim') return await replayLive(stored, scenario, request, folder);
     const result = await executeAgain(scenario, request, again, folder);
-    if (result.verdict.partial === true) return { ...result, folder: null };
+    // A replay that could not go on, as without a kept answer, has shown no difference.
+    if (result.verdict.partial === true || result.verdict.verdict === 'invalid') return { ...result, folder: null };
     const difference = compare(stored, again) ?? foldAgain(stored, scenario);
     if (difference !== undefined && isMadeByOtherCode(stored, scenario)) return endOfOtherCode(stored, folder, difference);
     return withDifference(result, difference);

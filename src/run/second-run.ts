@@ -18,7 +18,7 @@ import type { OpenRun } from './folder/open.ts';
 import { runFiles } from './folder/place.ts';
 import { parseVerdictFile } from './folder/verdict-file.ts';
 import type { VerdictFile } from './folder/verdict-file.ts';
-import { guardProcess, temporaryPlace } from './guard.ts';
+import { guardProcess, temporaryPlace } from '../platform/guard.ts';
 import type { RunOptions } from './result.ts';
 
 const launcher = fileURLToPath(new URL('../../bin/orrery.mjs', import.meta.url));
@@ -37,7 +37,7 @@ export async function findingOfSecondRun(
     const second = join(place.path, 'run');
     const scenario = join(folder, runFiles.scenario);
     const flags = ['--pure', '--wire', 'bytes', '--stepper', stepper, '--threads', '1', '--json', '--quiet', '--no-report'];
-    const arguments_ = ['run', scenario, '--out', second, ...flags];
+    const arguments_ = ['run', scenario, '--out', second, '--kept-answers', ...flags];
     const verdict = await verdictOfProcess(arguments_, signal);
     // A terminal's Ctrl-C may end the second process before this one has heard of it.
     if (signal.aborted || (typeof verdict !== 'string' && verdict.partial === true)) return interrupted();

@@ -22,6 +22,9 @@ import { sha256Node } from '../platform/sha256.ts';
 import { borrowThreads, cachedRunners } from '../compute/task-runners.ts';
 import { installNodeTripwires } from '../platform/tripwires.ts';
 import { watched } from '../platform/watchdog.ts';
+import { ProgramRunner } from '../compute/program-runner.ts';
+import { AnswersInFolder, AnswersInMemory } from '../platform/programs/kept-answers.ts';
+import { programOf } from '../scenario/programs.ts';
 
 /** Executes a resolved scenario. Throws `FolderRefused` or `SectionRefused`, after which nothing is left. */
 export async function simulateScenario(scenario: ResolvedScenario, registry: Registry, options: RunOptions): Promise<RunResult> {
@@ -29,6 +32,8 @@ export async function simulateScenario(scenario: ResolvedScenario, registry: Reg
   useStepper(options.stepper ?? 'compiled');
   const folder = options.folder === undefined ? undefined : takeFolder(options.folder, registry, options);
   const { pool, giveBack } = borrowThreads(options.threads ?? availableParallelism(), ownRolesOf(scenario, options.scenarioFile));
+  const answers = folder === undefined ? new AnswersInMemory() : new AnswersInFolder(folder.writtenPath);
+  const program = new ProgramRunner(programOf(options.files), answers);
   try {
     const notes = folder === undefined ? [] : keepInputs(folder, scenario, registry, options);
     const execution = await execute(scenario, registry, {
@@ -36,7 +41,7 @@ export async function simulateScenario(scenario: ResolvedScenario, registry: Reg
       gunzip: gunzipData,
       sha256: sha256Node,
       signatures: ed25519Node,
-      runnerFor: cachedRunners(pool, options.taskMemory),
+      runnerFor: program.beside(cachedRunners(pool, options.taskMemory)),
       wallSeconds: () => performance.now() / 1_000,
       yieldTurn: () => new Promise((done) => setImmediate(done)),
       signal: options.signal,
@@ -51,8 +56,10 @@ export async function simulateScenario(scenario: ResolvedScenario, registry: Reg
       pure: options.pure ?? false,
       wire: options.wire,
     });
-    return await concludeRun(scenario, registry, execution, options, folder, notes);
+    await program.close();
+    return await concludeRun(scenario, registry, execution, options, folder, [...notes, ...program.notes]);
   } catch (error) {
+    await program.close();
     folder?.abandon();
     throw error;
   } finally {

@@ -27,6 +27,9 @@ import type { RunProgress } from './result.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import { watched } from '../platform/watchdog.ts';
 import { WarmStarts } from './warm-starts.ts';
+import { ProgramRunner } from '../compute/program-runner.ts';
+import { AnswersInMemory } from '../platform/programs/kept-answers.ts';
+import { programOf } from '../scenario/programs.ts';
 
 /**
  * A trial's progress is not shown, and each slice costs a thread for its watchdog, which waits for a processor
@@ -55,6 +58,7 @@ export interface TrialOptions {
 /** Executes scenarios with one memory of task results. */
 export class TrialRunner {
   readonly #cache = new TaskCache({ sha256: sha256Node, numerics, bytesMax: cacheBytesMax });
+  readonly #answers = new AnswersInMemory();
   /** By registry, of which each scenario of a hunt and each mutant has its own. */
   readonly #starts = new WeakMap<Registry, WarmStarts>();
 
@@ -62,12 +66,13 @@ export class TrialRunner {
   execute(scenario: ResolvedScenario, options: TrialOptions): Promise<Execution> {
     const { registry, files, watch, witness, recorder, signal, intent, quick = false, onProgress = () => {} } = options;
     const restores = quick && (watch ?? witness ?? recorder) === undefined;
+    const program = new ProgramRunner(programOf(files), this.#answers);
     return execute(scenario, registry, {
       files,
       gunzip: gunzipData,
       sha256: sha256Node,
       signatures: ed25519Node,
-      runnerFor: (blobs) => this.#runner(blobs),
+      runnerFor: program.beside((blobs) => this.#runner(blobs)),
       wallSeconds: () => performance.now() / 1_000,
       sliceSecondsMax,
       yieldTurn: () => new Promise((done) => setImmediate(done)),
@@ -81,7 +86,7 @@ export class TrialRunner {
       start: restores ? this.#startsOf(registry).slotOf(scenario, [files, intent]) : undefined,
       watched,
       pure: false,
-    });
+    }).finally(() => program.cancel());
   }
 
   #startsOf(registry: Registry): WarmStarts {

@@ -38,7 +38,7 @@ export function runId(scenario: ResolvedScenario, roleFiles: readonly string[], 
 
 /** The same from digests of the role files. */
 export function runIdOf(scenario: ResolvedScenario, own: readonly Uint8Array[], data: ValueMap): string {
-  const { world: _, recording: __, dataFolder: ___, roles, ...rest } = scenario;
+  const { world: _, recording: __, dataFolder: ___, programFolder: ____, roles, ...rest } = scenario;
   const whole = encode([digestOfCode(), rest as unknown as Value, Object.keys(roles), own, data]);
   return toHex(sha256Node(whole)).slice(0, 12);
 }
@@ -51,7 +51,7 @@ export function codeId(roleFiles: readonly string[] = []): string {
 
 /** Names everything about a run but its code: 64 hexadecimal digits. `roleFiles` are as in `runId`. */
 export function scenarioId(scenario: ResolvedScenario, roleFiles: readonly string[], data: ValueMap): string {
-  const { world: _, recording: __, dataFolder: ___, roles, ...rest } = scenario;
+  const { world: _, recording: __, dataFolder: ___, programFolder: ____, roles, ...rest } = scenario;
   const own = roleFiles.map(roleFileDigest);
   return toHex(sha256Node(encode([rest as unknown as Value, Object.keys(roles), own, data])));
 }

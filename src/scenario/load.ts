@@ -32,6 +32,7 @@ import { nodeAt, placeOf, plainValue, positionOf } from './source.ts';
 import type { SourceNode } from './source.ts';
 import { notesOnStoredRoles, storedRolesAt, unchangedOriginal } from './stored-roles.ts';
 import { recordingName } from '../simulator/recording.ts';
+import { programFileName } from '../kernel/programs.ts';
 
 export interface LoadRequest extends ResolveOptions {
   /** The path of the scenario file, as the user wrote it. */
@@ -291,13 +292,15 @@ export function withRolesSeenFrom(
     const stored = storedRolesAt(absolute);
     return (stored === undefined ? undefined : unchangedOriginal(absolute, stored)) ?? absolute;
   };
-  const { recording, dataFolder } = scenario;
-  const ownFiles = [...files.keys()].filter((name) => name !== recordingName && knownDataFile(name) === undefined);
+  const { recording, dataFolder, programFolder } = scenario;
+  const ownFiles = [...files.keys()]
+    .filter((name) => name !== recordingName && name !== programFileName && knownDataFile(name) === undefined);
   return {
     ...scenario,
     roles: Object.fromEntries(Object.entries(scenario.roles).map(([name, path]) => [name, seenFrom(originalOf(path))])),
     ...(recording === undefined ? {} : { recording: seenFrom(recording) }),
     ...(dataFolder === undefined && ownFiles.length === 0 ? {} : { dataFolder: seenFrom(dataFolder ?? '.') }),
+    ...(programFolder === undefined && !files.has(programFileName) ? {} : { programFolder: seenFrom(programFolder ?? '.') }),
   };
 }
 

@@ -87,7 +87,7 @@ export const houseKeys: ReadonlySet<string> = new Set([
 ]);
 
 /** Keys of every scenario that are younger than `houseKeys`, so that users' roles may have sections of these names. */
-export type YoungerKey = 'dataFolder' | 'draws' | 'warm';
+export type YoungerKey = 'dataFolder' | 'programFolder' | 'draws' | 'warm';
 
 /** How a scenario writes a younger key: a section of that name goes first, and the key is then `built-in-NAME`. */
 export const youngerKey = (name: YoungerKey, { sections }: Pick<Registry, 'sections'>): string =>
@@ -101,7 +101,7 @@ export const dataFolderKey = (registry: Pick<Registry, 'sections'>): string => y
  * means the same without it, and a live network keeps its id when the line is added.
  */
 export function wordsWithoutPaths(words: ValueMap, registry: Pick<Registry, 'sections'>): ValueMap {
-  const { roles: _, [dataFolderKey(registry)]: __, ...others } = words;
+  const { roles: _, [dataFolderKey(registry)]: __, [youngerKey('programFolder', registry)]: ___, ...others } = words;
   const { [youngerKey('draws', registry)]: draws, ...unversioned } = others;
   return draws === 1 ? unversioned : others;
 }

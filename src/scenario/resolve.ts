@@ -147,7 +147,7 @@ class Resolver {
       reseed: resolveReseed(words.reseed),
       ...this.#buggify(words),
       ...this.#recording(words),
-      ...this.#dataFolder(words),
+      ...this.#folders(words),
       expect,
       virtualTimeMaxUs,
       eventsMax: words.limits?.events ?? eventsDefault,
@@ -270,9 +270,10 @@ class Resolver {
     return us;
   }
 
-  #dataFolder(words: Readonly<Record<string, unknown>>): Pick<ResolvedScenario, 'dataFolder'> {
+  #folders(words: Readonly<Record<string, unknown>>): Pick<ResolvedScenario, 'dataFolder' | 'programFolder'> {
     const path = words[dataFolderKey(this.#registry)] as string | undefined;
-    return path === undefined ? {} : { dataFolder: path };
+    const programFolder = words[youngerKey('programFolder', this.#registry)] as string | undefined;
+    return { ...(path === undefined ? {} : { dataFolder: path }), ...(programFolder === undefined ? {} : { programFolder }) };
   }
 
   #stalledAfter({ limits: given }: ScenarioWords): Micros | null {

@@ -74,6 +74,8 @@ export interface ResolvedScenario {
   readonly recording?: string;
   /** Where data files are looked for besides the scenario's own folder, relative to it; left out where nothing is said. */
   readonly dataFolder?: string;
+  /** Where the command of its program is run, as seen from the scenario file. */
+  readonly programFolder?: string;
   readonly expect: readonly Expectation[];
   /** The run ends here even when its nodes have more to do. */
   readonly virtualTimeMaxUs: Micros;

@@ -90,6 +90,10 @@ export type ScenarioWords = House & {
   readonly expect?: readonly ExpectationWords[];
 };
 
+const programFolderWord = optional(
+  Schema.String.annotate({ description: 'Where a command such as a trainer is run: a path from the folder of this file.' }),
+);
+
 const dataFolderWord = optional(
   Schema.String.annotate({ description: 'Where data files of your own are looked for first: a path from the folder of this file.' }),
 );
@@ -121,6 +125,7 @@ function makeSchema(registry: Registry): LooseSchema {
   );
   const younger = {
     [dataFolderKey(registry)]: dataFolderWord,
+    [youngerKey('programFolder', registry)]: programFolderWord,
     [youngerKey('draws', registry)]: drawsWord,
     [youngerKey('warm', registry)]: optional(warmWords),
   };

@@ -75,6 +75,7 @@ export function scenarioWordsOf(scenario: ResolvedScenario, registry: Registry):
     reseed: scenario.reseed.map(({ atUs, salt }) => ({ at: atUs, salt })),
     ...(scenario.recording === undefined ? {} : { recording: scenario.recording }),
     ...(scenario.dataFolder === undefined ? {} : { [dataFolderKey(registry)]: scenario.dataFolder }),
+    ...(scenario.programFolder === undefined ? {} : { [youngerKey('programFolder', registry)]: scenario.programFolder }),
     expect: scenario.expect.map(expectationWordsOf),
     limits: { virtualTime: scenario.virtualTimeMaxUs, events: scenario.eventsMax, stalledAfter: scenario.stalledAfterUs },
   };

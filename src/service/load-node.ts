@@ -33,6 +33,8 @@ import type { NodeConfiguration } from './node-configuration.ts';
 import { readRoster } from './roster.ts';
 import { readNetworkKey } from './secret-file.ts';
 import { workOf } from './work.ts';
+import { programOf } from '../scenario/programs.ts';
+import type { Program } from '../scenario/programs.ts';
 
 export interface LoadedNode {
   readonly network: LiveNetwork;
@@ -43,6 +45,7 @@ export interface LoadedNode {
   readonly door: Pick<TransportOptions, 'listen'> & Partial<TransportOptions>;
   /** The scenario's own roles, for the threads that compute. */
   readonly ownRoles: readonly OwnRole[];
+  readonly program: Program | undefined;
   /** The id of the network, which is the same for all of its nodes, also where they run different code. */
   readonly run: string;
   /** The id of the code, including the scenario's own roles. */
@@ -72,7 +75,7 @@ export async function loadNode(configuration: NodeConfiguration, { systems, data
   const problems = refusalsOf(loaded, file);
   const read = await readRoster(roster, scenario.nodes);
   if (read.kind === 'refused') problems.push(...read.problems);
-  const data = await readDataFiles(scenario, registry, place, dataFolders);
+  const data = await readDataFiles(scenario, registry, place, dataFolders, { anew: true });
   if (data.kind === 'refused') problems.push(...data.problems);
   const { role: asker } = workOf(registry.systems).asker;
   if (configuration.start === 'demand' && (parseNodeId(id)?.role !== asker || registry.own.has(asker))) {
@@ -95,7 +98,8 @@ export async function loadNode(configuration: NodeConfiguration, { systems, data
     const notes = [...loaded.notes, ...data.notes, ...faultNotes(loaded)];
     const run = networkId(wordsWithoutPaths(loaded.words, registry), scenario.seed, read.peers);
     const code = codeId(roleFilesOf(scenario, file)).slice(0, 12);
-    return { kind: 'loaded', node: { network, specification, self, door, ownRoles: ownRolesOf(scenario, file), run, code, notes } };
+    const [ownRoles, program] = [ownRolesOf(scenario, file), programOf(data.files)];
+    return { kind: 'loaded', node: { network, specification, self, door, ownRoles, program, run, code, notes } };
   } catch (error) {
     if (error instanceof SectionRefused) return refused({ ...place(error.path), message: error.message });
     throw error;

@@ -23,6 +23,7 @@ import type { NodeConfiguration } from './node-configuration.ts';
 import type { NodeLog } from './node-log.ts';
 import { refusalOf } from './node-refused.ts';
 import type { ReachWatch } from './reach-watch.ts';
+import { ProgramRunner } from '../compute/program-runner.ts';
 
 export type LifeEnd = Pick<Extract<NodeReport, { kind: 'ended' }>, 'how' | 'words'>;
 
@@ -42,6 +43,7 @@ type Purpose = 'takePart' | 'stopWork';
 export class NodeService {
   readonly #parts: NodeServiceParts;
   readonly #pool;
+  readonly #program: ProgramRunner;
   readonly #runnerFor;
   #phase: NodeStatus['phase'] = 'starting';
   #states: readonly string[] = [];
@@ -56,7 +58,8 @@ export class NodeService {
     this.#parts = parts;
     // One thread: nodes that share a machine share its processors.
     this.#pool = computeThreads(1, parts.loaded.ownRoles);
-    this.#runnerFor = cachedRunners(this.#pool);
+    this.#program = new ProgramRunner(parts.loaded.program);
+    this.#runnerFor = this.#program.beside(cachedRunners(this.#pool));
   }
 
   get phase(): NodeStatus['phase'] {
@@ -205,7 +208,7 @@ export class NodeService {
   }
 
   close(): Promise<void> {
-    return this.#pool.close();
+    return this.#program.close().then(() => this.#pool.close());
   }
 }
 

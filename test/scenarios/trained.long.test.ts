@@ -5,7 +5,8 @@
 import { describe, expect, test } from 'vitest';
 import { faithfulScenarioFiles, verdictOf } from '../support/shipped-scenarios.ts';
 
-describe.each(faithfulScenarioFiles('scenarios/**/*.yaml'))('%s', (file) => {
+// Those with a trainer process need Python: test/compute/python-trainers.long.test.ts runs them.
+describe.each(faithfulScenarioFiles('scenarios/**/*.yaml').filter((file) => !file.includes('bring-your-own-trainer')))('%s', (file) => {
   test('passes with its own training', async () => {
     expect(await verdictOf(file, 1, 'trained')).toMatchObject({ findings: [], verdict: 'pass' });
   });

@@ -13,6 +13,7 @@ import { isDrawnForRepeat, repeatedSeeds } from './seeds.ts';
 import { isFailedRun } from './tally.ts';
 import { huntKey } from './work.ts';
 import type { HuntPlan, HuntWork, WorkSource } from './work.ts';
+import { programFileName } from '../../kernel/programs.ts';
 
 /** How far a hunt is. */
 export interface HuntProgress {
@@ -93,7 +94,9 @@ class Conduct {
     this.#progress();
     const phase = { repeats, isTimeUp: () => this.#isTimeUp() };
     await this.#make(this.#work(), (scenario, entry) => this.#ended(scenario, entry), { jobs, ...phase });
-    const again = this.#made.map((seeds, scenario) => [...this.#unrepeated[scenario]!, ...repeatedSeeds([...seeds])].toReversed());
+    // A user's program need not repeat itself in another process, so such runs are compared only where that is asked for.
+    const again = this.#made.map((seeds, scenario) => (programFileName in this.#plan.scenarios[scenario]!.data
+      ? [] : [...this.#unrepeated[scenario]!, ...repeatedSeeds([...seeds])].toReversed()));
     this.#repeats = again.flat().length;
     if (!signal.aborted && this.#repeats > 0) {
       const works = again.map((seeds, scenario) => ({ scenario, seeds })).toReversed();

@@ -29,8 +29,11 @@ import type { SourceNode } from '../../scenario/source.ts';
 import { sha256Node } from '../../platform/sha256.ts';
 import { plainChange } from '../study/settings.ts';
 import type { HuntPlan, HuntRoleFile, HuntScenario } from './work.ts';
+import { foreignCommand } from '../../scenario/foreign-command.ts';
 
 export interface HuntRequest extends Pick<LoadRequest, 'refuseModule'> {
+  /** Text and overrides came through a queue. */
+  readonly isForeign?: boolean;
   /** Scenario files, as the user wrote them. */
   readonly files: readonly string[];
   /** Values of the `--set` flags. */
@@ -96,6 +99,8 @@ export async function planScenario(file: string, request: Omit<HuntRequest, 'fil
     const message = 'a live run that is re-created has no other seeds: a hunt has nothing to look for in it';
     return { kind: 'refused', problems: [{ ...place(['recording']), message }] };
   }
+  const foreign = request.isForeign === true ? await foreignCommand(loaded, { file, systems }) : undefined;
+  if (foreign !== undefined) return { kind: 'refused', problems: [{ ...place([]), message: foreign }] };
   const data = await readDataFiles(scenario, registry, place, dataFolder);
   if (data.kind === 'refused') return data;
   const opened = openScenario(read.text, file, overrides);

@@ -24,6 +24,7 @@ import type { SourceNode } from '../../scenario/source.ts';
 import { sha256Node } from '../../platform/sha256.ts';
 import { refusedFigures } from './lost.ts';
 import type { RunFigures, ScenarioSource } from './process-messages.ts';
+import { programKey } from '../../scenario/programs.ts';
 
 export type ResolvedRun =
   | { readonly kind: 'resolved'; readonly scenario: ResolvedScenario }
@@ -86,12 +87,12 @@ export class PreparedSource {
 
   /** The data files of a scenario; the parent process has read them before, so they are there. */
   async filesOf(scenario: ResolvedScenario): Promise<ReadonlyMap<string, Uint8Array>> {
-    const wanted = dataFileNames(scenario, this.registry).join('\n');
+    const wanted = dataFileNames(scenario, this.registry).join('\n') + programKey(scenario, this.registry);
     const known = this.#filesRead.get(wanted);
     if (known !== undefined) return known;
     const place = () => ({ at: { file: this.#file }, path: '' });
     const data = await readDataFiles(scenario, this.registry, place, this.#dataFolder);
-    assert(data.kind === 'read', () => `a data file is gone: ${wanted}`);
+    assert(data.kind === 'read', () => (data.kind === 'read' ? '' : data.problems.map(problemText).join('; ')));
     this.#filesRead.set(wanted, data.files);
     return data.files;
   }

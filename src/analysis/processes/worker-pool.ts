@@ -12,8 +12,9 @@ import { getCompileCacheDir } from 'node:module';
 import { finished } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 import { assert } from '../../kernel/assert.ts';
-import { guardProcess } from '../../run/guard.ts';
+import { guardProcess } from '../../platform/guard.ts';
 import type { FromProcess, ProcessSetup, RunFigures, RunOrder, ToProcess } from './process-messages.ts';
+import { stopIdlePrograms } from '../../platform/programs/program-pool.ts';
 
 /** A run that was made. */
 export interface MadeRun {
@@ -51,6 +52,7 @@ export interface MakingOptions {
 
 /** Makes runs until the source has no more. Ends early when the signal says so; throws what the source or a teller throws. */
 export async function makeRuns(take: TakeRun, options: MakingOptions): Promise<void> {
+  void stopIdlePrograms(); // Planning may have started one; each worker process starts its own.
   const stop = new AbortController();
   const signal = AbortSignal.any([options.signal, stop.signal]);
   const lanes = Array.from({ length: options.jobs }, () => new Lane({ ...options, signal }));

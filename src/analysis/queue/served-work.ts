@@ -55,7 +55,8 @@ export async function serveWork(work: QueuedWork, seed: number, { folder, system
   const wrongRole = wrongWithRoles(work, file, folder);
   if (wrongRole !== undefined) return refused(wrongRole);
   const refuseModule = (written: string): string | undefined => wrongWithFile('module', written, work, file, folder);
-  const planned = await planScenario(file, { overrides: work.overrides, seeds: [seed], systems, dataFolder, refuseModule }, work.text);
+  const request = { overrides: work.overrides, seeds: [seed], systems, dataFolder, refuseModule, isForeign: true };
+  const planned = await planScenario(file, request, work.text);
   if (planned.kind === 'refused') return refused(`cannot be made here: ${planned.problems.map(problemText)[0] ?? ''}`);
   const { scenario } = planned;
   const otherData = Object.keys(work.data).find((name) => scenario.data[name] !== work.data[name]);

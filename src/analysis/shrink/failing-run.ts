@@ -19,6 +19,7 @@ import type { Registry } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { problemText } from '../../scenario/problems.ts';
 import { sha256Node } from '../../platform/sha256.ts';
+import { refusalOfVariants } from '../../scenario/programs.ts';
 
 export interface FailingRunRequest {
   /** A folder, a scenario file, or `latest`. */
@@ -88,6 +89,8 @@ async function openFile(
   if (scenario.world !== 'sim') return refused(`orrery: only runs of the simulator can be shrunk, and this one is of ${scenario.world}`);
   const data = await readDataFiles(scenario, registry, place, dataFolder);
   if (data.kind === 'refused') return refused(...data.problems.map(problemText));
+  const refusal = refusalOfVariants(data.files);
+  if (refusal !== undefined) return refused(`orrery: ${refusal}`);
   return {
     kind: 'opened', scenario, registry, files: data.files, file,
     folder: folder?.path ?? null,

@@ -21,6 +21,8 @@ import { openScenario, resolveScenario } from '../../scenario/resolve.ts';
 import { toYaml } from '../../scenario/write.ts';
 import { sha256Node } from '../../platform/sha256.ts';
 import { trialEnd, TrialRunner } from '../../run/trial.ts';
+import { programFileName } from '../../kernel/programs.ts';
+import { namedProgram } from '../../scenario/programs.ts';
 
 /** `refused` could not be run or said, `other` fails in another way than the one that is looked for. */
 export type Answer = 'same' | 'other' | 'pass' | 'refused';
@@ -89,6 +91,7 @@ export class Trials {
     this.#runs += 1;
     // A smaller scenario may ask for fewer files, and its trace names those that it was given.
     const names = new Set(dataFileNames(scenario, registry));
+    if (namedProgram(scenario, registry) !== undefined) names.add(programFileName);
     const execution = await this.#runner.execute(scenario, {
       registry,
       files: new Map([...files].filter(([name]) => names.has(name))),

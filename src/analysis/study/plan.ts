@@ -32,6 +32,7 @@ import type { Registry } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { decodeStrictly } from '../../scenario/schema-problems.ts';
 import { nodeAt, placeOf } from '../../scenario/source.ts';
+import { programKey } from '../../scenario/programs.ts';
 
 /** One run that a study asks for. */
 export interface PlannedRun {
@@ -169,7 +170,7 @@ class Planner {
 
   /** Files of data are read once, however many runs need them. */
   async #dataOf({ scenario, registry, place }: LoadedScenario): Promise<{ readonly data: DataFiles; readonly digests: ValueMap }> {
-    const wanted = dataFileNames(scenario, registry).join('\n');
+    const wanted = dataFileNames(scenario, registry).join('\n') + programKey(scenario, registry);
     const known = this.#data.get(wanted);
     if (known !== undefined) return known;
     const data = await readDataFiles(scenario, registry, place, this.#request.dataFolder);

@@ -48,7 +48,8 @@ export async function runScenario(file: string, flags: RunFlags, { terminal, eng
   for (const note of loaded.notes) terminal.words(note);
   refuseForeignFlags(loaded.scenario.world, flags);
   const folders = dataFoldersOf(terminal.environment);
-  const data = await readDataFiles(loaded.scenario, loaded.registry, loaded.place, folders, { mounted: earlier });
+  const reading = { mounted: earlier, anew: flags.keptAnswers !== true, signal: terminal.interrupted };
+  const data = await readDataFiles(loaded.scenario, loaded.registry, loaded.place, folders, reading);
   if (data.kind === 'refused') return endInvalid(request, loaded.scenario, data.problems.map(problemText));
   try {
     const ready = live?.into(loaded, data) ?? { loaded, data };

@@ -34,6 +34,7 @@ import { againLine } from '../../run/folder/open.ts';
 import { TrialRunner } from '../../run/trial.ts';
 import { wrapWords } from '../../run/verdict-of.ts';
 import { dataFoldersOf } from '../../scenario/data/data-folders.ts';
+import { refusalOfVariants } from '../../scenario/programs.ts';
 
 /** The values of the last line. */
 interface WhyEnd {
@@ -154,7 +155,7 @@ const intervalMs = 1_000;
 
 /** Estimates from which event on the failure was certain. */
 export async function askCertainty(
-  { scenario, file, roleFiles }: Subject,
+  { scenario, file, files, roleFiles }: Subject,
   explanation: Explanation,
   { moments, redraws, jobs = availableParallelism(), quiet }: WhyFlags,
   { terminal }: Surroundings,
@@ -163,6 +164,8 @@ export async function askCertainty(
   if (scenario.recording !== undefined) {
     throw new CommandRefused('--inevitable draws later chance anew, and a live run that is re-created has the dice that it had');
   }
+  const refusal = refusalOfVariants(files);
+  if (refusal !== undefined) throw new CommandRefused(`--inevitable: ${refusal}`);
   const { finding, shape } = explanation;
   if (quiet !== true) terminal.words(`Drawing later chance anew, ${redraws} times at each of ${moments} moments and then between them.`);
   let shownAtMs = terminal.nowMs();

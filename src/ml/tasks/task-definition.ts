@@ -35,6 +35,9 @@ interface LearningTask<Input extends { readonly model: Model }> {
   run(input: Input, context: TaskContext): Value;
 }
 
+/** The tasks that compute the model, which a trainer process may have. */
+const tasksOfTrainers: ReadonlySet<string> = new Set(['train', 'evaluate']);
+
 /** What a schema found wrong, on one line. */
 function wordsOf(error: Schema.SchemaError): string {
   return error.message.replaceAll(/\s*\n\s*/gu, ' ');
@@ -70,6 +73,9 @@ function definitionOf<Input extends { readonly model: Model }>(
     },
     small(value) {
       return (value as { model?: { name?: unknown } } | null)?.model?.name === 'bowl';
+    },
+    asksProgram(value) {
+      return tasksOfTrainers.has(task.name) && (value as { model?: { name?: unknown } } | null)?.model?.name === 'process';
     },
     run(value, context) {
       const decoded = decode(value);

@@ -1,9 +1,8 @@
 /** Trains and evaluates any model: it chooses how the model is computed. */
 import { present } from '../../kernel/assert.ts';
-import { TaskRefused } from '../../kernel/tasks.ts';
 import type { Dataset } from '../data/dataset.ts';
 import { tensorsOf } from '../models/models.ts';
-import type { DataModel, FileModel, Model, ProcessModel } from '../models/models.ts';
+import type { DataModel, Model } from '../models/models.ts';
 import { networkOf } from '../models/network.ts';
 import { ownObjective } from '../models/own-model.ts';
 import { evaluateQuadratic, quadraticGradient } from '../models/quadratic.ts';
@@ -12,24 +11,26 @@ import type { Evaluation } from './evaluation.ts';
 import { KernelMemory } from './kernel-memory.ts';
 import { evaluationBatch, loadLayers } from './layer-network.ts';
 import { loadObjective } from './objective.ts';
-import type { Objective } from './objective.ts';
 import { optimizerOf } from './optimizer.ts';
 import { trainLoaded, trainNetwork } from './training.ts';
 import type { TrainingOptions, TrainingResult } from './training.ts';
+import { evaluateByProcess, trainByProcess } from './trainer-calls.ts';
 
 /** Trains from `weights`, which are left alone. The shard must not be empty; the quadratic model has none. */
 export function trainLocally(model: Model, weights: Float32Array, shard: Dataset | null, options: TrainingOptions): TrainingResult {
   if (model.name === 'bowl') return optimizeQuadratic(weights, options);
   const data = present(shard, `the shard of model ${model.name}`);
+  if (model.name === 'process') return trainByProcess(model, weights, data, options);
   if (model.name === 'layers') {
     return trainLoaded(loadLayers(model, weights, data, options.batch), tensorsOf(model), weights, data, options);
   }
   if (!('tensors' in model)) return trainNetwork(networkOf(model), weights, data, options);
-  return trainLoaded(loadObjective(objectiveOf(model, data), weights), tensorsOf(model), weights, data, options);
+  return trainLoaded(loadObjective(ownObjective(model, data), weights), tensorsOf(model), weights, data, options);
 }
 
 /** Accuracy and mean loss of `weights`. The data must not be empty. */
 export function evaluateLocally(model: DataModel, weights: Float32Array, data: Dataset): Evaluation {
+  if (model.name === 'process') return evaluateByProcess(model, weights, data);
   if (model.name === 'layers') {
     const { memory, evaluate } = loadLayers(model, weights, data, evaluationBatch);
     try {
@@ -39,7 +40,7 @@ export function evaluateLocally(model: DataModel, weights: Float32Array, data: D
     }
   }
   if (!('tensors' in model)) return evaluateNetwork(networkOf(model), weights, data);
-  const objective = objectiveOf(model, data);
+  const objective = ownObjective(model, data);
   const copy = weights.slice(); // The user's code must not reach the bytes of a blob.
   return evaluateBatches(data, (samples) => objective.evaluate(copy, samples));
 }
@@ -61,9 +62,4 @@ function optimizeQuadratic(start: Float32Array, options: TrainingOptions): Train
   } finally {
     memory.free();
   }
-}
-
-function objectiveOf(model: FileModel | ProcessModel, data: Dataset): Objective {
-  if (model.name === 'file') return ownObjective(model, data);
-  throw new TaskRefused('this model is computed by a trainer process, and there is none here');
 }

@@ -19,6 +19,7 @@ import { withDefault } from '../quantities.ts';
 import { dataFiles, dataWords, filePath, prepareData } from './data.ts';
 import type { DataOptions } from './data.ts';
 import { modelFor, ModelWord } from './model.ts';
+import { modelOfTrainer } from './trainer.ts';
 
 export { notesOnData, tableAdvice } from './data.ts';
 
@@ -86,6 +87,10 @@ export function learningAdvice(words: RateWords): readonly string[] {
 /** Loads what is learned, as blobs. Throws `SectionRefused` in words. */
 export function prepareLearning(words: LearningWords, input: PrepareInput): LearningOptions {
   const { options, train } = prepareData(words, input);
+  if (train !== undefined && 'trainer' in words) {
+    const { model, weights } = modelOfTrainer(input, train);
+    return { ...options, model, rate: rateOf(words), start: startOf(words, model, input) ?? input.write(bytesOfFloats(weights)) };
+  }
   const model: Model = train === undefined ? { name: 'bowl', dimensions: words.dimensions } : modelFor(words, train, input);
   const weight = train === undefined ? quadraticWeight(input) : {};
   return { ...options, model, rate: rateOf(words), start: startOf(words, model, input), ...weight };

@@ -27,6 +27,7 @@ import { modelModules } from './model.ts';
 import { quorumOf } from './rules.ts';
 import { prepareStrategy, strategyAdvice, StrategyFiles, strategyModules, strategyWords } from './strategy.ts';
 import type { StrategyOptions } from './strategy.ts';
+import { trainerProgram, trainerWords } from './trainer.ts';
 
 const integer = (minimum: number, maximum: number) => Schema.Int.check(Schema.isBetween({ minimum, maximum }));
 const number = (minimum: number, maximum: number) => Schema.Finite.check(Schema.isBetween({ minimum, maximum }));
@@ -34,6 +35,7 @@ const about = (text: string) => ({ description: text });
 
 const TrainingWords = Schema.Struct({
   ...learningWords,
+  ...trainerWords,
   seed: withDefault(integer(0, Number.MAX_SAFE_INTEGER), 1).annotateKey(about('Seed of data, first weights and batches.')),
   rounds: withDefault(integer(1, 1_000_000), 20).annotateKey(about('How many rounds are committed.')),
   quorum: withDefault(Share, '70%').annotateKey(about('Share of the admitted, or selected, workers without which no round closes.')),
@@ -127,6 +129,7 @@ export const trainingSection: SectionDefinition = {
   topLevel: { strategies: StrategyFiles },
   modules: (section) => [modelModules, strategyModules, aggregationModules].flatMap((modulesOf) => modulesOf(section as unknown as Words)),
   notesOnFiles: (section, input) => [...notesOnData(section as unknown as Words, input), ...notesOnResume(section, input)],
+  program: (section) => trainerProgram(section as unknown as Words),
   prepare: (section, input) => withResumed(prepareTraining(section, input), input),
   advise: (section, counts) => {
     const words = section as unknown as Words;

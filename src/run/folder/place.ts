@@ -20,6 +20,7 @@ import type { Fate, StoredVerdict } from './succession.ts';
 import { traceFileNames } from './trace-files.ts';
 import { checkpointFile, checkpointsFolder } from '../../protocols/checkpoints.ts';
 import { FolderRefused, orRefuse } from '../../platform/refused.ts';
+import { answersFolder } from '../../platform/programs/kept-answers.ts';
 
 /** The files of a run folder; anything else in a folder means that it is not ours. */
 export const runFiles = Object.freeze({
@@ -55,6 +56,7 @@ const ownNames = new Set<string>([
   checkpointsFolder,
   nodesFolder,
   rolesFolder,
+  answersFolder,
   dataFolder,
   lockFileName,
   nextProgress,
@@ -67,7 +69,7 @@ const tellingNames = new Set<string>([
 ]);
 
 /** Folders of that name are ours beside a scenario, or while a run is written: nothing looks at what is in them. */
-const folderNames = new Set<string>([checkpointsFolder, rolesFolder, dataFolder]);
+const folderNames = new Set<string>([checkpointsFolder, answersFolder, rolesFolder, dataFolder]);
 
 /** Where a run is written, and which links are to name it. */
 export interface RunPaths {

@@ -4,7 +4,7 @@ import type { ChildProcess } from 'node:child_process';
 import { flushCompileCache, getCompileCacheDir } from 'node:module';
 import { dirname } from 'node:path';
 import type { NodeId } from '../../kernel/ids.ts';
-import { guardProcess } from '../guard.ts';
+import { guardProcess } from '../../platform/guard.ts';
 import { lastLinesMax, withLastLines } from '../../service/last-lines.ts';
 import { nodeEnvironment } from '../../service/node-environment.ts';
 import type { FromNodeProcess, ToNodeProcess } from './process-messages.ts';

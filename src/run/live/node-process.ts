@@ -14,6 +14,8 @@ import { LocalLauncher } from './local-launcher.ts';
 import { readNetwork } from '../../service/network-file.ts';
 import type { FromNodeProcess, ToNodeProcess } from './process-messages.ts';
 import { spareMemory } from '../../service/spare-memory.ts';
+import { ProgramRunner } from '../../compute/program-runner.ts';
+import { programOfNodes } from '../../scenario/programs.ts';
 
 let launcher: LocalLauncher | undefined;
 const secrets = new Map<NodeId, Uint8Array>();
@@ -26,10 +28,13 @@ async function host({ networkFile, folder, pack }: Extract<ToNodeProcess, { kind
   installNodeTripwires();
   const { network, scenarioFile } = await readNetwork(networkFile, systems);
   spareMemory();
+  const program = new ProgramRunner(programOfNodes(network.scenario, network.registry, scenarioFile));
+  // Several nodes must not wait for one that trains.
+  const runnerFor = pack === 1 ? ownThreadRunners() : cachedRunners(computeThreads(1, ownRolesOf(network.scenario, scenarioFile)));
   launcher = new LocalLauncher({
     network, folder, secrets,
-    // Several nodes must not wait for one that trains.
-    runnerFor: pack === 1 ? ownThreadRunners() : cachedRunners(computeThreads(1, ownRolesOf(network.scenario, scenarioFile))),
+    runnerFor: program.beside(runnerFor),
+    closed: () => program.close(),
     hear: (node, report) => say({ kind: 'report', node, report }),
   });
   say({ kind: 'ready' });

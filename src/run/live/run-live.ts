@@ -54,6 +54,9 @@ import { castOf, runClock } from '../../service/live-network.ts';
 import type { LiveNetwork } from '../../service/live-network.ts';
 import { writeNetwork } from '../../service/network-file.ts';
 import { nodeIdsOf, rosterText } from '../../service/roster.ts';
+import { ProgramRunner } from '../../compute/program-runner.ts';
+import { stopIdlePrograms } from '../../platform/programs/program-pool.ts';
+import { programOf } from '../../scenario/programs.ts';
 
 /** Executes a scenario live. Throws `FolderRefused` or `SectionRefused`, after which nothing is left. */
 export async function runLive(scenario: ResolvedScenario, registry: Registry, options: RunOptions): Promise<RunResult> {
@@ -291,6 +294,7 @@ export function launcherOf(request: LaunchRequest): Launcher {
 
 function processesOf({ network, originNs, runFolder, folder, secrets, options, hear }: LaunchRequest): Launcher {
   mkdirSync(folder, { recursive: true });
+  void stopIdlePrograms(); // Each process of nodes starts its own.
   const networkFile = join(folder, 'network.cbor');
   writeNetwork(networkFile, network, join(runFolder, runFiles.scenario), originNs);
   return new ProcessLauncher({ networkFile, folder, secrets, pack: options.pack ?? 1, faults: network.scenario.faults, hear });
@@ -298,7 +302,9 @@ function processesOf({ network, originNs, runFolder, folder, secrets, options, h
 
 function ownProcessOf({ network, folder, secrets, options, hear }: LaunchRequest): Launcher {
   const pool = computeThreads(options.threads ?? availableParallelism(), ownRolesOf(network.scenario, options.scenarioFile));
-  return new LocalLauncher({ network, folder, secrets, hear, runnerFor: cachedRunners(pool), closed: () => pool.close() });
+  const program = new ProgramRunner(programOf(options.files));
+  const closed = (): Promise<void> => program.close().then(() => pool.close());
+  return new LocalLauncher({ network, folder, secrets, hear, runnerFor: program.beside(cachedRunners(pool)), closed });
 }
 
 // Follows a live run by what its nodes report, to show its progress; the judge reads the journals later.

@@ -23,6 +23,8 @@ import { gunzipData } from '../../platform/gunzip.ts';
 import type { Registry } from '../registry.ts';
 import type { ResolvedScenario } from '../resolved.ts';
 import type { KeyPath, Problem } from '../problems.ts';
+import { openProgram } from '../programs.ts';
+import type { OpenOptions } from '../programs.ts';
 
 export type DataFiles =
   | {
@@ -48,7 +50,7 @@ export async function readDataFiles(
   registry: Registry,
   place: (path: KeyPath) => Pick<Problem, 'at' | 'path'>,
   folders: string | undefined,
-  { mounted }: Pick<DataPlaces, 'mounted'> = {},
+  { mounted, ...opening }: OpenOptions & Pick<DataPlaces, 'mounted'> = {},
 ): Promise<DataFiles> {
   const files = new Map<string, Uint8Array>();
   const problems: Problem[] = [];
@@ -65,6 +67,8 @@ export async function readDataFiles(
     if (read.problems.length === 0) said.push(...(definition?.notesOnFiles?.(section, { files: read.files, gunzip: gunzipData }) ?? []));
   }
   const notes = [...notesOf(files), ...said];
+  const unopened = problems.length > 0 ? undefined : await openProgram(scenario, registry, place([]).at.file, files, opening);
+  if (unopened !== undefined) problems.push({ ...place(unopened.path), message: unopened.message });
   if (scenario.recording !== undefined) {
     const where = place(['recording']);
     const bytes = await readRecordingFile(resolve(dirname(where.at.file), scenario.recording));

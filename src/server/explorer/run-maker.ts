@@ -25,6 +25,7 @@ import { observationFeed } from './observation-feed.ts';
 import type { OpenedRun, RunSupplies } from './opened-run.ts';
 import { RequestRefused } from './request-refused.ts';
 import type { RunShelf } from './run-shelf.ts';
+import { foreignCommand } from '../../scenario/foreign-command.ts';
 
 /** Executes runs, in any world. */
 export interface RunEngine extends RunSupplies {
@@ -71,6 +72,8 @@ export class RunMaker {
       file: path, overrides: set, systems, ...(seed === undefined ? {} : { seed }), ...(world === undefined ? {} : { world }),
     }));
     const { scenario, registry } = loaded;
+    const foreign = await foreignCommand(loaded, { file: path, systems });
+    if (foreign !== undefined) throw new RequestRefused(422, foreign);
     const data = await readDataFiles(scenario, registry, loaded.place, dataFolder);
     if (data.kind === 'refused') throw new RequestRefused(422, data.problems.map(problemText).join('\n'));
     const work: Work = (signal, report) => this.#execute({ file: path, scenario, registry, files: data.files }, signal, report, {

@@ -40,7 +40,7 @@ function beginShell(...words: readonly string[]): { readonly shell: ChildProcess
 /** One shell serves all processes that this one starts. */
 let killer: Socket | undefined;
 
-/** Has a process be killed when this one is gone, until what it returns is called; that is due when it has ended. */
+/** Kills a process (a group, by its negative id) when this one is gone. Call the result when that process has ended. */
 export function guardProcess(pid: number | undefined): () => void {
   if (pid === undefined) return () => {}; // It could not be started.
   killer ??= beginShell(killing).input;
@@ -55,8 +55,8 @@ export interface TemporaryPlace {
 }
 
 /** Makes a folder that is gone with this process at the latest. */
-export function temporaryPlace(purpose: string): TemporaryPlace {
-  const path = mkdtempSync(join(tmpdir(), `orrery-${purpose}-`));
+export function temporaryPlace(purpose: string, parent: string = tmpdir()): TemporaryPlace {
+  const path = mkdtempSync(join(parent, `orrery-${purpose}-`));
   const { shell, input } = beginShell(removing, path);
   return {
     path,

@@ -6,7 +6,7 @@ import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect, onTestFinished, test, vi } from 'vitest';
 
-const module = fileURLToPath(new URL('../../src/run/guard.ts', import.meta.url));
+const module = fileURLToPath(new URL('../../src/platform/guard.ts', import.meta.url));
 
 /** Guards the processes that its arguments name, lets the second one go, makes a folder, says where, and waits to be killed. */
 const program = `

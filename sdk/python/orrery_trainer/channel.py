@@ -1,0 +1,69 @@
+"""The framing of the protocol: a line of JSON, then a body on the pipe or in a shared file."""
+import json
+import os
+import sys
+
+VERSION = 1
+PIPED_BYTES_MAX = 1024 * 1024
+
+
+class Channel:
+    """Takes over descriptors 0 and 1. What Python, C libraries or child processes print then goes to standard error."""
+
+    def __init__(self, folder):
+        self._input = os.fdopen(os.dup(0), "rb")
+        self._output = os.fdopen(os.dup(1), "wb")
+        with open(os.devnull, "rb") as nothing:
+            os.dup2(nothing.fileno(), 0)
+        os.dup2(2, 1)
+        sys.stdout.flush()
+        sys.stdout = sys.stderr
+        self._request, self._reply = (os.path.join(folder, name) for name in ("request", "reply"))
+        # In a container or on another machine the files are out of reach.
+        self._shares = bool(folder) and os.access(self._request, os.R_OK)
+
+    def greet(self):
+        self._output.write(b"\n")  # Ends a line that earlier output may have begun.
+        self._write({"orrery": VERSION, "shared": self._shares})
+
+    def receive(self, allocate):
+        """The head and body of the next request, or None at the end. `allocate(size)` makes the body's buffer."""
+        line = self._input.readline()
+        if not line.endswith(b"\n"):
+            return None
+        head = json.loads(line)
+        body = allocate(head["bytes"])
+        if head["shared"]:
+            with open(self._request, "rb") as file:
+                size = file.readinto(body)
+        else:
+            size = self._input.readinto(body)
+        return (head, body) if size == head["bytes"] else None
+
+    def send(self, head, parts=()):
+        size = sum(part.nbytes for part in parts)
+        shared = self._shares and size > PIPED_BYTES_MAX and self._share(parts)
+        self._write({**head, "bytes": size, "shared": shared}, () if shared else parts)
+
+    def _share(self, parts):
+        try:
+            with open(self._reply, "r+b") as file:
+                file.writelines(parts)
+            return True
+        except OSError:  # Shared memory is full; the pipe has no limit.
+            return False
+
+    def _write(self, head, parts=()):
+        self._output.writelines([json.dumps(head).encode() + b"\n", *parts])
+        self._output.flush()
+
+
+# The variable is removed, so that child processes, such as those of a DataLoader, keep their own output.
+_folder = os.environ.pop("ORRERY_TRAINER_SHARED", None)
+_channel = None if _folder is None else Channel(_folder)
+
+
+def open_channel():
+    if _channel is None and sys.stdin.isatty():
+        sys.exit(f'Orrery starts this trainer. Name it in a scenario: training: {{ trainer: "python {sys.argv[0]}" }}')
+    return _channel or Channel("")

@@ -1,0 +1,106 @@
+"""One request as the user's functions see it."""
+import hashlib
+import json
+import math
+
+import numpy as np
+
+
+def split(vector, tensors):
+    """Views of a flat vector, by the name of each tensor."""
+    named, at = {}, 0
+    for tensor in tensors:
+        size = math.prod(tensor["shape"])
+        named[tensor["name"]] = vector[at:at + size].reshape(tensor["shape"])
+        at += size
+    return named
+
+
+class Job:
+    """The data and settings of one call.
+
+    Always: `shape` of a sample, its size `inputs`, `classes` (the outputs), `predict`, `vocabulary`, `seed`, `random`.
+    In training and evaluation: `x`, `y`.
+    In training: `worker`, `round`, `epochs`, `batch`, `rate`, `momentum`, `optimizer`, `weight_decay`, `proximal`, `correction`.
+    """
+
+    def __init__(self, head, arrays):
+        self._head, self._arrays = head, arrays
+        data = head["data"]
+        self.shape, self.inputs = tuple(data["shape"]), math.prod(data["shape"])
+        self.classes, self.predict, self.vocabulary = data["classes"], data["predict"], data.get("vocabulary")
+        self.worker, self.round = head.get("worker"), head.get("round")
+        self.epochs, self.batch = head.get("epochs", 1), head.get("batch", 256)
+        self.rate, self.momentum = head.get("rate"), head.get("momentum")
+        self.optimizer, self.weight_decay = head.get("optimizer"), head.get("weightDecay")
+        key = json.dumps([head.get("seed"), self.worker, self.round]).encode()
+        self.seed = int.from_bytes(hashlib.sha256(key).digest()[:4], "little")
+        self.random = np.random.default_rng(self.seed)
+        self.x, self.y = arrays.get("x"), arrays.get("y")
+        if self.x is not None and self.vocabulary is not None:
+            self.x = self.x.astype(np.int64)
+        if self.y is not None and self.predict == "classes":
+            self.y = self.y.astype(np.int64)
+        self.steps = 0
+        # The terms of the strategy that were read. Orrery refuses a training that has left one out.
+        self.applied = set()
+        self._start = split(arrays["weights"].copy(), head["tensors"]) if head.get("proximal") else None
+        self._correction = split(arrays["correction"], head["tensors"]) if "correction" in arrays else None
+        self._moments = {}
+
+    @property
+    def proximal(self):
+        """FedProx's mu, or 0: mu * (weights - weights at the start) belongs into every gradient."""
+        self.applied.add("proximal")
+        return self._head.get("proximal", 0)
+
+    @property
+    def correction(self):
+        """SCAFFOLD's arrays by name, or None: they belong into every gradient."""
+        self.applied.add("correction")
+        return self._correction
+
+    def batches(self):
+        """Yields (x, y) for all epochs, shuffled by seed, worker and round."""
+        for _ in range(self.epochs):
+            order = self.random.permutation(len(self.y))
+            for first in range(0, len(order), self.batch):
+                chosen = order[first:first + self.batch]
+                self.steps += 1
+                yield self.x[chosen], self.y[chosen]
+
+    def step(self, weights, gradients):
+        """Moves `weights` in place by the scenario's optimiser, as torch.optim defines it, with the terms of its strategy."""
+        for name, gradient in gradients.items():
+            weight = weights[name]
+            if np.shape(gradient) != weight.shape:
+                raise ValueError(f"the gradient of {name} has the shape {np.shape(gradient)}, and {name} has {weight.shape}")
+            if self.proximal:
+                gradient = gradient + self.proximal * (weight - self._start[name])
+            if self.correction is not None:
+                gradient = gradient + self.correction[name]
+            if self.optimizer == "adamw":
+                weight *= 1 - self.rate * self.weight_decay
+            elif self.weight_decay:
+                gradient = gradient + self.weight_decay * weight
+            weight -= self.rate * self._direction(name, gradient)
+
+    def _direction(self, name, gradient):
+        count, mean, square = self._moments.get(name, (1, 0, 0))
+        if self.optimizer == "sgd":
+            direction = mean = self.momentum * mean + gradient
+        else:
+            mean, square = 0.9 * mean + 0.1 * gradient, 0.999 * square + 0.001 * gradient * gradient
+            direction = mean / (1 - 0.9 ** count) / (np.sqrt(square / (1 - 0.999 ** count)) + 1e-8)
+        self._moments[name] = count + 1, mean, square
+        return direction
+
+    def adjust(self, model):
+        """Adds the terms of the strategy to the gradients of a PyTorch module. Call it between `backward()` and `step()`."""
+        if not self.proximal and self.correction is None:
+            return
+        for name, parameter in model.named_parameters():
+            if parameter.grad is not None and self.proximal:
+                parameter.grad.add_(parameter.detach() - parameter.new_tensor(self._start[name]), alpha=self.proximal)
+            if parameter.grad is not None and self.correction is not None:
+                parameter.grad.add_(parameter.new_tensor(self.correction[name]))

@@ -1,0 +1,107 @@
+"""A PyTorch module as a trainer. Its floating-point state dictionary is the federated model."""
+import math
+
+from .serving import serve
+
+
+def serve_torch(make_model, *, loss=None, train=None, evaluate=None, device="cpu", operations=None):
+    """Serves the module that `make_model(job)` returns.
+
+    loss(outputs, y) -> the mean loss of a batch; by default cross-entropy for classes and squared error for numbers
+    train(model, job) -> {"loss": ...} replaces the training loop; `job.x`, `job.y` and `job.batches()` give tensors
+    evaluate(model, job) -> {"loss": ..., "accuracy": ...} replaces the evaluation
+    """
+    import torch  # Only here, so that NumPy trainers need no PyTorch.
+
+    if isinstance(make_model, torch.nn.Module):
+        raise TypeError("serve_torch takes a function that makes the model, so that its weights are seeded: lambda job: Net()")
+    trainer = _Trainer(torch, make_model, loss, device)
+
+    def trained(weights, job):
+        model = trainer.load(weights, job).train()
+        metrics = (train or trainer.train)(model, job)
+        return _weights(model), metrics
+
+    def evaluated(weights, job):
+        model = trainer.load(weights, job).eval()
+        with torch.no_grad():
+            return (evaluate or trainer.evaluate)(model, job)
+
+    serve(trainer.initialize, trained, evaluated, normalisation=trainer.normalisation, fixed=trainer.fixed, operations=operations)
+
+
+def _weights(model):
+    return {name: value.float().cpu().numpy() for name, value in model.state_dict().items() if value.is_floating_point()}
+
+
+class _Trainer:
+    def __init__(self, torch, make_model, loss, device):
+        self.torch, self.make_model, self.loss, self.device = torch, make_model, loss, device
+        self.model, self.counters = None, {}
+        self.normalisation, self.fixed = set(), set()
+
+    def initialize(self, job):
+        self.torch.manual_seed(job.seed)
+        self.model = self.make_model(job).to(self.device)
+        state = self.model.state_dict(keep_vars=True)
+        # Integers, such as num_batches_tracked, are not averaged. Every call starts with these.
+        self.counters = {name: value.clone() for name, value in state.items() if not value.is_floating_point()}
+        weights = _weights(self.model)
+        modules = dict(self.model.named_modules(remove_duplicate=False))
+        self.normalisation.update(name for name in weights if "Norm" in type(modules.get(name.rpartition(".")[0])).__name__)
+        self.fixed.update(name for name in weights if not state[name].requires_grad)
+        return weights
+
+    def load(self, weights, job):
+        torch = self.torch
+        if self.model is None:
+            self.initialize(job)
+        self.model.load_state_dict({**self.counters, **{name: torch.from_numpy(array) for name, array in weights.items()}})
+        self.model.zero_grad()
+        # torch.manual_seed records a stack trace for every device that is not in use, at each call.
+        (torch.default_generator if self.device == "cpu" else torch).manual_seed(job.seed)
+        job.x, job.y = (torch.from_numpy(array).to(self.device) for array in (job.x, job.y))
+        return self.model
+
+    def train(self, model, job):
+        optim, settings = self.torch.optim, {"lr": job.rate, "weight_decay": job.weight_decay}
+        if job.optimizer == "sgd":
+            settings["momentum"] = job.momentum
+        optimizer = {"sgd": optim.SGD, "adam": optim.Adam, "adamw": optim.AdamW}[job.optimizer](model.parameters(), **settings)
+        norms = [module for module in model.modules() if "BatchNorm" in type(module).__name__ and module.training]
+        before_last_epoch, seen = (job.epochs - 1) * math.ceil(len(job.y) / job.batch), []
+        for x, y in job.batches():
+            for norm in norms:  # A shard may end with one sample, which has no variance.
+                norm.train(len(y) > 1)
+            optimizer.zero_grad()
+            outputs = model(x)
+            losses = self._losses(outputs, y, job)
+            losses.mean().backward()
+            job.adjust(model)
+            optimizer.step()
+            if job.steps > before_last_epoch:
+                seen.append((outputs.detach(), y, losses.detach()))
+        return self._metrics(seen, job)
+
+    def evaluate(self, model, job):
+        scored = ((model(x), y) for x, y in zip(job.x.split(job.batch), job.y.split(job.batch)))
+        return self._metrics([(outputs, y, self._losses(outputs, y, job)) for outputs, y in scored], job)
+
+    def _losses(self, outputs, y, job):
+        """One loss a sample."""
+        if outputs.shape != (len(y), job.classes):
+            raise ValueError(f"the model gives outputs of the shape {tuple(outputs.shape)}, and the data need {(len(y), job.classes)}")
+        if self.loss is not None:
+            return self.loss(outputs, y).expand(len(y))
+        if job.predict == "classes":
+            return self.torch.nn.functional.cross_entropy(outputs, y, reduction="none")
+        return (outputs - y).square().mean(1)
+
+    def _metrics(self, seen, job):
+        outputs, y, losses = (self.torch.cat(parts) for parts in zip(*seen))
+        if job.predict == "classes":
+            accuracy = (outputs.argmax(1) == y).sum().item() / len(y)
+        else:  # R², from 0 to 1.
+            error, spread = (outputs - y).square().sum().item(), (y - y.mean(0)).square().sum().item()
+            accuracy = 1 - error / spread if error < spread else float(error == 0)
+        return {"loss": losses.mean(), "accuracy": accuracy, "loss_rms": losses.square().mean().sqrt()}

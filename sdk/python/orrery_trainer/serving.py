@@ -1,0 +1,122 @@
+"""Answers Orrery's requests with three functions over NumPy arrays."""
+import math
+import os
+import random
+import sys
+import traceback
+from collections.abc import Mapping
+
+import numpy as np
+
+from .channel import open_channel
+from .job import Job, split
+
+DTYPES = {"float32": "<f4", "int32": "<i4"}
+METRICS = {"loss": "loss", "accuracy": "accuracy", "loss_rms": "lossRms", "steps": "steps"}
+
+
+def serve(initialize, train, evaluate, *, normalisation=(), fixed=(), operations=None):
+    """Serves until Orrery ends. Weights are a dict of arrays by name. An exception fails the one call.
+
+    initialize(job) -> weights
+    train(weights, job) -> weights, {"loss": ...}, optionally with "accuracy", "loss_rms" and "steps"
+    evaluate(weights, job) -> {"loss": ..., "accuracy": ...}
+
+    `normalisation` names the tensors that FedBN leaves with each worker, and `fixed` those that no optimiser moves.
+    `operations` counts the floating-point operations of one sample's forward pass, from which virtual time follows.
+    """
+    def answer(head, arrays):
+        job = Job(head, arrays)
+        random.seed(job.seed)
+        np.random.seed(job.seed)
+        if head["call"] == "initialize":
+            return _described(_dict(initialize(job), "initialize must return weights"), normalisation, fixed, operations)
+        weights = split(arrays["weights"], head["tensors"])
+        if head["call"] == "evaluate":
+            return _metrics(evaluate(weights, job), "evaluate"), []
+        return _trained(train(weights, job), head["tensors"], job)
+
+    channel = open_channel()
+    channel.greet()
+    while (request := channel.receive(lambda size: np.empty(size, np.uint8))) is not None:
+        head, body = request
+        try:
+            reply, parts = answer(head, _arrays(head, body))
+        except Exception as error:
+            traceback.print_exc()
+            reply, parts = {"error": _words(error)}, []
+        channel.send({"id": head["id"], **reply}, parts)
+
+
+def _arrays(head, body):
+    arrays, at = {}, 0
+    for array in head.get("arrays", ()):
+        size = 4 * math.prod(array["shape"])
+        arrays[array["name"]] = body[at:at + size].view(DTYPES[array["dtype"]]).reshape(array["shape"])
+        at += size
+    return arrays
+
+
+def _dict(value, rule):
+    if not isinstance(value, Mapping):
+        raise TypeError(f"{rule} as a dict by name, not as {type(value).__name__}")
+    return value
+
+
+def _floats(array):
+    return np.ascontiguousarray(array, "<f4").reshape(-1).data
+
+
+def _described(weights, normalisation, fixed, operations):
+    unknown = sorted({*normalisation, *fixed} - set(weights))
+    if unknown:
+        raise ValueError(f"{unknown} are marked as normalisation or fixed, and the model has {sorted(weights)}")
+    tensors = [{"name": name, "shape": np.shape(array), "normalisation": name in normalisation, "trainable": name not in fixed}
+               for name, array in weights.items()]
+    paths = [getattr(module, "__dict__", {}).get("__file__") for module in list(sys.modules.values())]
+    reply = {"tensors": tensors, "files": sorted({os.path.relpath(path) for path in paths if _is_own(path)})}
+    if operations is not None:
+        reply["operations"] = int(operations)
+    return reply, [_floats(array) for array in weights.values()]
+
+
+def _trained(result, tensors, job):
+    if not isinstance(result, tuple) or len(result) != 2:
+        raise TypeError('train must return a pair: weights, {"loss": ...}')
+    weights = _dict(result[0], "train must return weights")
+    shapes = {tensor["name"]: tuple(tensor["shape"]) for tensor in tensors}
+    if set(weights) != set(shapes):
+        raise ValueError(f"train returned the weights {sorted(weights)}, and the model has {sorted(shapes)}")
+    for name, shape in shapes.items():
+        if np.shape(weights[name]) != shape:
+            raise ValueError(f"train returned {name} in the shape {np.shape(weights[name])}, and the model has {shape}")
+    steps = {"steps": job.steps} if job.steps else {}
+    return {**steps, **_metrics(result[1], "train"), "applied": sorted(job.applied)}, [_floats(weights[name]) for name in shapes]
+
+
+def _metrics(given, function):
+    given = _dict(given, f"{function} must return its metrics")
+    metrics = {key: float(given[name]) for name, key in METRICS.items() if name in given}
+    for name, value in metrics.items():
+        if not math.isfinite(value):
+            raise ValueError(f"{function} returned the {name} {value}; if training diverged, lower the learning rate")
+    return metrics
+
+
+def _is_own(path):
+    """Whether a file is the user's: under the working folder, and neither of Python nor of an installed package."""
+    if not isinstance(path, str):
+        return False
+
+    def under(folder):
+        return os.path.abspath(path).startswith(os.path.join(folder, ""))
+
+    libraries = (os.path.dirname(__file__), os.path.dirname(os.__file__))
+    return under(os.getcwd()) and not any(map(under, libraries)) and "-packages" + os.sep not in path and os.path.isfile(path)
+
+
+def _words(error):
+    """One line: the exception, and the last line of the user's code that it passed."""
+    frames = [frame for frame in traceback.extract_tb(error.__traceback__) if _is_own(frame.filename)]
+    place = f" ({os.path.relpath(frames[-1].filename)}:{frames[-1].lineno})" if frames else ""
+    return f"{type(error).__name__}: {' '.join(str(error).split())[:10_000]}{place}"

@@ -1,0 +1,158 @@
+/**
+ * Runs the tasks that call a user's program, beside the runner of all other tasks.
+ *
+ * A program need not repeat itself, so each answer is kept under the digest of the task's input and of the program. An input
+ * that comes again, from a node that restarted or in a replay, gets the same answer; a fault is an answer too. The task's own
+ * arithmetic around the call is done on this thread.
+ */
+import type { Job, TaskAnswer, TaskRunner } from '../host/task-runner.ts';
+import { present } from '../kernel/assert.ts';
+import { forEachBlobRef } from '../kernel/blobs.ts';
+import type { BlobRef, BlobStore } from '../kernel/blobs.ts';
+import { toHex } from '../kernel/bytes.ts';
+import { encode } from '../kernel/codec.ts';
+import type { Value } from '../kernel/codec.ts';
+import { counted } from '../kernel/plain-words.ts';
+import { withProgram } from '../kernel/programs.ts';
+import type { ProgramAnswer, ProgramCall, ProgramRequest } from '../kernel/programs.ts';
+import { TaskRefused } from '../kernel/tasks.ts';
+import type { TaskDefinition } from '../kernel/tasks.ts';
+import { startBackendOnNode } from '../platform/backend.ts';
+import type { Answers } from '../platform/programs/kept-answers.ts';
+import { stopIdlePrograms } from '../platform/programs/program-pool.ts';
+import { FolderRefused } from '../platform/refused.ts';
+import { sha256Node } from '../platform/sha256.ts';
+import type { Program } from '../scenario/programs.ts';
+import { runTask } from './inline-runner.ts';
+import { ThreadFailure } from './thread-messages.ts';
+
+type RunnerFor = (blobs: BlobStore) => TaskRunner;
+
+interface Computed {
+  readonly answer: TaskAnswer;
+  readonly made: readonly (readonly [BlobRef, Uint8Array])[];
+}
+
+const faultsNamedMax = 5;
+
+/** For one run, or for the live nodes of one process. Without a program it does nothing. */
+export class ProgramRunner {
+  readonly #program: Program | undefined;
+  readonly #answers: Answers | undefined;
+  readonly #underWay = new Map<string, Promise<ProgramAnswer>>();
+  readonly #closing = new AbortController();
+  readonly #named: string[] = [];
+  #faults = 0;
+
+  /** Live nodes keep no `answers`: their journals have the results. */
+  constructor(program: Program | undefined, answers?: Answers) {
+    this.#program = program;
+    this.#answers = answers;
+  }
+
+  beside(runnerFor: RunnerFor): RunnerFor {
+    if (this.#program === undefined) return runnerFor;
+    return (blobs) => {
+      const others = runnerFor(blobs);
+      return { begin: (task, input) => (task.asksProgram?.(input) === true ? this.#begin(task, input, blobs) : others.begin(task, input)) };
+    };
+  }
+
+  /** The tasks that failed, a sentence each: a run may pass in spite of them. */
+  get notes(): readonly string[] {
+    const more = this.#faults - this.#named.length;
+    return [...this.#named.map((reason) => `A task failed: ${reason}`), ...(more > 0 ? [`${counted(more, 'more task')} failed.`] : [])];
+  }
+
+  /** Ends the calls that are under way. Idle processes stay for the next run. */
+  async cancel(): Promise<void> {
+    this.#closing.abort();
+    await Promise.allSettled(this.#underWay.values());
+  }
+
+  /** Ends the calls and the processes. */
+  async close(): Promise<void> {
+    if (this.#program === undefined) return;
+    await this.cancel();
+    await stopIdlePrograms();
+  }
+
+  #begin(task: TaskDefinition, input: Value, blobs: BlobStore): Job {
+    // The node may die, and the store drop these, before the task is computed.
+    const given = new Map<string, Uint8Array>();
+    forEachBlobRef(input, (ref) => given.set(ref.blob, blobs.get(ref)));
+    let computed: Computed | undefined;
+    let answer: TaskAnswer | undefined;
+    const done = this.#compute(task, input, given).then((result) => void (computed = result));
+    done.catch(() => {}); // Only a run that waits for the job fails: that of a dead node may have no kept answer.
+    return {
+      answer: () => (answer ??= computed && this.#deliver(computed, blobs)),
+      ready: () => done.catch((error: unknown) => {
+        if (!(error instanceof FolderRefused)) throw error;
+        throw new ThreadFailure('unavailable', error.message);
+      }),
+    };
+  }
+
+  /** Blobs enter the store at the job's due time, as those of threads do. */
+  #deliver({ answer, made }: Computed, blobs: BlobStore): TaskAnswer {
+    for (const [ref, bytes] of made) blobs.putHashed(ref, bytes);
+    if ('refused' in answer) {
+      this.#faults += 1;
+      if (this.#named.length < faultsNamedMax) this.#named.push(answer.refused);
+    }
+    return answer;
+  }
+
+  async #compute(task: TaskDefinition, input: Value, given: ReadonlyMap<string, Uint8Array>): Promise<Computed> {
+    await startBackendOnNode();
+    const answers: ProgramAnswer[] = [];
+    for (;;) {
+      const reached = attempt(task, input, given, answers);
+      if (typeof reached !== 'function') return reached;
+      const key = toHex(sha256Node(encode([this.#program!.digest, task.name, task.version, input, answers.length])));
+      const call = this.#underWay.get(key) ?? this.#answer(key, reached).finally(() => this.#underWay.delete(key));
+      this.#underWay.set(key, call);
+      answers.push(await call);
+    }
+  }
+
+  async #answer(key: string, request: () => ProgramRequest): Promise<ProgramAnswer> {
+    const known = this.#answers?.get(key);
+    if (known !== undefined) return known;
+    const [{ definition, pool, stored }, { signal }] = [this.#program!, this.#closing];
+    let answer = stored?.get(key);
+    if (answer === undefined) {
+      if (typeof pool === 'string') {
+        throw new FolderRefused(`this run needs an answer of the ${definition.key} that its folder does not have. ${pool}`, key);
+      }
+      answer = await pool.call(request, { timeoutMs: definition.timeoutMs, signal, log: (text) => this.#answers?.log?.(text) });
+    }
+    if (!signal.aborted) this.#answers?.set(key, answer);
+    return answer;
+  }
+}
+
+/** Runs a task with the answers so far: to its end, or to the request of its next call. */
+function attempt(
+  task: TaskDefinition, input: Value, given: ReadonlyMap<string, Uint8Array>, answers: readonly ProgramAnswer[],
+): Computed | (() => ProgramRequest) {
+  const [left, known] = [[...answers], new Map(given)];
+  const made: [BlobRef, Uint8Array][] = [];
+  let wanted: (() => ProgramRequest) | undefined;
+  const call: ProgramCall = (request) => {
+    if (left.length > 0) return left.shift()!;
+    wanted ??= request;
+    throw new TaskRefused('the task waits for its program');
+  };
+  const answer = withProgram(call, () => runTask(task, input, {
+    get: (ref) => present(known.get(ref.blob), `the blob ${ref.blob.slice(0, 12)}`),
+    put: (bytes) => {
+      const ref = { blob: toHex(sha256Node(bytes)), bytes: bytes.length };
+      known.set(ref.blob, bytes);
+      made.push([ref, bytes]);
+      return ref;
+    },
+  }));
+  return wanted ?? { answer, made };
+}

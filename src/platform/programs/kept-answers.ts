@@ -1,0 +1,101 @@
+/**
+ * The answers of a program, kept so that a run repeats although the program does not.
+ *
+ * In a run folder each answer is a file of `answers`, named by its key: a line of JSON, `{ format, fault }` or
+ * `{ format, reply, bytes, crc32 }`, and then the body. `opening` is the program's first reply.
+ */
+import { appendFileSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { crc32 } from 'node:zlib';
+import { limits } from '../../kernel/limits.ts';
+import { printable } from '../../kernel/plain-words.ts';
+import { headLine, parseReply } from '../../kernel/programs.ts';
+import type { ProgramAnswer, ProgramReply } from '../../kernel/programs.ts';
+import { FolderRefused, orRefuse } from '../refused.ts';
+
+export const answersFolder = 'answers';
+export const openingKey = 'opening';
+const answersFormat = 1;
+const outputBytesMax = 16 * 1024 * 1024;
+const memoryBytesMax = 256 * 1024 * 1024;
+
+export interface Answers {
+  get(key: string): ProgramAnswer | undefined;
+  set(key: string, answer: ProgramAnswer): void;
+  /** Keeps what the program printed. */
+  log?(text: string): void;
+}
+
+/** `get` and `set` throw `FolderRefused`. */
+export class AnswersInFolder implements Answers {
+  readonly #path: string;
+  #logged = 0;
+
+  constructor(runFolder: string) {
+    this.#path = join(runFolder, answersFolder);
+  }
+
+  get(key: string): ProgramAnswer | undefined {
+    const path = join(this.#path, key);
+    const stats = orRefuse('read', path, () => statSync(path, { throwIfNoEntry: false }));
+    if (stats === undefined) return undefined;
+    const isReadable = stats.isFile() && stats.size <= 2 * limits.blobBytesMax;
+    const kept = isReadable ? parseReply(orRefuse('read', path, () => readFileSync(path))) : undefined;
+    const { format, fault, reply, bytes, crc32: checksum } = kept?.head ?? {};
+    if (typeof format === 'number' && format > answersFormat) {
+      throw new FolderRefused(`${path} was written by a later Orrery, in format ${format}; this one reads format ${answersFormat}`, path);
+    }
+    if (kept !== undefined && format === answersFormat) {
+      if (typeof fault === 'string') return { fault: printable(fault) };
+      const isWhole = typeof reply === 'object' && reply !== null && bytes === kept.body.length && checksum === crc32(kept.body);
+      if (isWhole) return { head: reply as ProgramReply['head'], body: kept.body };
+    }
+    throw new FolderRefused(`the kept answer ${path} is damaged, so the run cannot be repeated`, path);
+  }
+
+  set(key: string, answer: ProgramAnswer): void {
+    const path = join(this.#path, key);
+    const head = 'fault' in answer ? answer : { reply: answer.head, bytes: answer.body.length, crc32: crc32(answer.body) };
+    orRefuse('write', path, () => {
+      mkdirSync(this.#path, { recursive: true });
+      writeFileSync(path, headLine({ format: answersFormat, ...head }), { mode: 0o600 });
+      if ('body' in answer) appendFileSync(path, answer.body);
+    });
+  }
+
+  log(text: string): void {
+    if (text === '' || this.#logged > outputBytesMax) return;
+    this.#logged += text.length;
+    const cut = this.#logged > outputBytesMax ? '\n[further output is left out]\n' : '';
+    try {
+      appendFileSync(join(this.#path, 'output.log'), text + cut, { mode: 0o600 });
+    } catch {
+      // The run does not need this file, and must not end because of it.
+    }
+  }
+}
+
+const sizeOf = (answer: ProgramAnswer): number => 512 + ('body' in answer ? answer.body.length : 0);
+
+/** For runs without a folder. The least recently used answers go first. */
+export class AnswersInMemory implements Answers {
+  readonly #answers = new Map<string, ProgramAnswer>();
+  #bytes = 0;
+
+  get(key: string): ProgramAnswer | undefined {
+    const answer = this.#answers.get(key);
+    if (this.#answers.delete(key)) this.#answers.set(key, answer!);
+    return answer;
+  }
+
+  set(key: string, answer: ProgramAnswer): void {
+    if (this.#answers.has(key)) return;
+    this.#answers.set(key, answer);
+    this.#bytes += sizeOf(answer);
+    for (const [oldest, dropped] of this.#answers) {
+      if (this.#bytes <= memoryBytesMax) return;
+      this.#answers.delete(oldest);
+      this.#bytes -= sizeOf(dropped);
+    }
+  }
+}

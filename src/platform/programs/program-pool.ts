@@ -1,0 +1,75 @@
+/**
+ * The processes of users' programs. A call takes an idle process or starts one; a process that failed is not used again.
+ *
+ * Every request says all that its answer depends on, so any process of a command serves any node and any run. Idle processes
+ * are therefore shared by the runs of a hunt or study, which spares each run a start of seconds.
+ */
+import type { ProgramAnswer, ProgramRequest } from '../../kernel/programs.ts';
+import { ProgramProcess } from './program-process.ts';
+import type { CallOptions } from './program-process.ts';
+
+export interface PoolOptions {
+  readonly command: string;
+  readonly folder: string;
+  /** Calls at one time, at most. */
+  readonly processes: number;
+}
+
+/** Those of one pool only: a study of many commands must not keep a process for each. */
+let idle: { readonly pool: ProgramPool; readonly processes: ProgramProcess[] } | undefined;
+const stopping = new Set<Promise<void>>();
+
+function retire(child: ProgramProcess): void {
+  const stopped = child.stop().then(() => void stopping.delete(stopped));
+  stopping.add(stopped);
+}
+
+/** Ends the processes without a call, and waits until they and their files are gone. A later call starts another. */
+export async function stopIdlePrograms(): Promise<void> {
+  for (const child of idle?.processes ?? []) retire(child);
+  idle = undefined;
+  await Promise.all(stopping);
+}
+
+export class ProgramPool {
+  readonly #options: PoolOptions;
+  readonly #queue: (() => void)[] = [];
+  #busy = 0;
+
+  constructor(options: PoolOptions) {
+    this.#options = options;
+  }
+
+  /** The time limit counts from when a process is free for the call. */
+  async call(request: () => ProgramRequest, options: CallOptions): Promise<ProgramAnswer> {
+    if (this.#busy < this.#options.processes) this.#busy += 1;
+    else await new Promise<void>((resolve) => this.#queue.push(resolve));
+    try {
+      if (options.signal?.aborted === true) return { fault: 'was interrupted' };
+      const [made, child] = [request(), this.#take()];
+      const answer = await child.call(made, options);
+      if (child.isUsable) this.#idle().push(child);
+      else retire(child);
+      return answer;
+    } finally {
+      const next = this.#queue.shift();
+      if (next === undefined) this.#busy -= 1;
+      else next();
+    }
+  }
+
+  #idle(): ProgramProcess[] {
+    if (idle?.pool !== this) void stopIdlePrograms();
+    idle ??= { pool: this, processes: [] };
+    return idle.processes;
+  }
+
+  #take(): ProgramProcess {
+    const processes = this.#idle();
+    for (let child = processes.pop(); child !== undefined; child = processes.pop()) {
+      if (child.isUsable) return child;
+      retire(child);
+    }
+    return new ProgramProcess(this.#options.command, this.#options.folder);
+  }
+}

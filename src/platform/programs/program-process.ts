@@ -1,0 +1,214 @@
+/**
+ * One process of a user's program, and the framing of its protocol (docs/trainers.md).
+ *
+ * The process leads a group of its own, so that its children end with it. Every way in which it fails becomes the answer of
+ * the call under way, and ends the process: after a broken frame nothing that it writes can be placed.
+ */
+import { spawn } from 'node:child_process';
+import type { ChildProcessWithoutNullStreams } from 'node:child_process';
+import type { Socket } from 'node:net';
+import { delimiter } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { limits } from '../../kernel/limits.ts';
+import { printable } from '../../kernel/plain-words.ts';
+import { headLine, lineEnd, parseHead } from '../../kernel/programs.ts';
+import type { ProgramAnswer, ProgramReply, ProgramRequest } from '../../kernel/programs.ts';
+import { guardProcess } from '../guard.ts';
+import { pipedBytesMax, SharedFiles } from './shared-files.ts';
+
+const protocolVersion = 1;
+const lineBytesMax = 1024 * 1024;
+const quotedMax = 300;
+const outputTailMax = 16_384;
+/** A start may take this long even where calls are to be short: importing PyTorch takes seconds. */
+const startMsMin = 60_000;
+/** How long a process may take to end by itself when its input has ended. */
+const graceMs = 2_000;
+
+/** Python finds the package that ships with Orrery, whether it is installed or not. */
+const pythonPackage = fileURLToPath(new URL('../../../sdk/python', import.meta.url));
+
+export interface CallOptions {
+  readonly timeoutMs: number;
+  /** Ends the process, and with it the call. */
+  readonly signal?: AbortSignal | undefined;
+  /** Receives what the process prints, from this call until the next one. */
+  readonly log?: ((text: string) => void) | undefined;
+}
+
+const quoted = (text: string): string => printable(text.trim().slice(0, quotedMax)).toWellFormed();
+
+export class ProgramProcess {
+  readonly #files: SharedFiles = new SharedFiles();
+  readonly #child: ChildProcessWithoutNullStreams;
+  readonly #ended: Promise<void>;
+  #hello: ProgramReply['head'] | undefined;
+  #fault: string | undefined;
+  #waiting: ((answer: ProgramAnswer) => void) | undefined;
+  #log: CallOptions['log'];
+  #calls = 0;
+  #output = '';
+  #line: Uint8Array = new Uint8Array();
+  #coming: { readonly reply: ProgramReply; filled: number } | undefined;
+  #hasExited = false;
+
+  constructor(command: string, folder: string) {
+    const PYTHONPATH = [process.env['PYTHONPATH'] ?? '', pythonPackage].filter((path) => path !== '').join(delimiter);
+    // As torchrun does: OpenMP's threads spin while they wait, which stalls a machine that runs several processes.
+    const env = { OMP_NUM_THREADS: '1', ...process.env, PYTHONPATH, ORRERY_TRAINER_SHARED: this.#files.folder };
+    const child = spawn(command, { shell: true, cwd: folder, env, detached: true });
+    this.#child = child;
+    const release = guardProcess(child.pid === undefined ? undefined : -child.pid);
+    child.stdin.on('error', () => {}); // The end of the process says more than a broken pipe.
+    child.stdout.on('data', (chunk: Uint8Array) => this.#receive(chunk));
+    child.stderr.setEncoding('utf8').on('data', (text: string) => this.#printed(text));
+    child.on('error', (error) => this.#fail(`could not be started in ${folder}: ${error.message}`));
+    child.on('exit', () => {
+      this.#kill();
+      this.#hasExited = true;
+      release();
+      // A descendant that has left the group may hold the pipes for ever.
+      setTimeout(() => child.stdio.forEach((pipe) => pipe?.destroy()), graceMs).unref();
+    });
+    this.#ended = new Promise((resolve) => child.on('close', (code, signal) => {
+      const last = quoted(this.#output.trimEnd().split('\n').at(-1)!);
+      this.#fail(`${signal === null ? `ended with code ${code}` : `was ended by ${signal}`}${last === '' ? '' : `: ${last}`}`);
+      this.#files.remove();
+      resolve();
+    }));
+    // An idle process does not keep this one alive; during a call its timer does.
+    for (const handle of [child, ...(child.stdio as unknown as Socket[])]) handle.unref();
+  }
+
+  get isUsable(): boolean {
+    return this.#fault === undefined && !this.#hasExited;
+  }
+
+  /** One call at a time; the first one follows the constructor at once. */
+  async call({ head, body }: ProgramRequest, options: CallOptions): Promise<ProgramAnswer> {
+    this.#log = options.log;
+    if (this.#hello === undefined) {
+      await this.#next({ ...options, timeoutMs: Math.max(startMsMin, options.timeoutMs) }, 'did not greet');
+    }
+    if (this.#fault !== undefined) return { fault: this.#fault };
+    this.#calls += 1;
+    this.#output = '';
+    const bytes = body.reduce((sum, part) => sum + part.length, 0);
+    const shared = bytes > pipedBytesMax && this.#hello?.['shared'] === true && this.#files.write(body, bytes);
+    const { stdin } = this.#child;
+    stdin.cork();
+    for (const part of [headLine({ ...head, id: this.#calls, bytes, shared }), ...(shared ? [] : body)]) stdin.write(part);
+    stdin.uncork();
+    const answer = await this.#next(options, 'gave no answer');
+    const error = 'head' in answer ? answer.head['error'] : undefined;
+    return typeof error === 'string' ? { fault: `failed: ${quoted(error)}` } : answer;
+  }
+
+  /** Ends the input of the process, and the process itself where that does not. */
+  async stop(): Promise<void> {
+    this.#fault ??= 'was stopped';
+    this.#child.stdin.end();
+    const timer = setInterval(() => this.#kill(), graceMs);
+    await this.#ended;
+    clearInterval(timer);
+  }
+
+  #next({ timeoutMs, signal }: CallOptions, silence: string): Promise<ProgramAnswer> {
+    return new Promise((resolve) => {
+      const interrupt = (): void => this.#fail('was interrupted');
+      // This thread may have been busy for the whole time, so the pipe is read for a moment longer.
+      let timer = setTimeout(() => {
+        timer = setTimeout(() => this.#fail(`${silence} within its time limit of ${timeoutMs / 1_000} s`), 100);
+      }, timeoutMs);
+      signal?.addEventListener('abort', interrupt);
+      this.#waiting = (answer) => {
+        this.#waiting = undefined;
+        clearTimeout(timer);
+        signal?.removeEventListener('abort', interrupt);
+        resolve(answer);
+      };
+      if (signal?.aborted === true) interrupt();
+    });
+  }
+
+  #receive(chunk: Uint8Array): void {
+    let rest = chunk;
+    while (rest.length > 0 && this.#fault === undefined) {
+      rest = rest.subarray(this.#coming === undefined ? this.#takeLine(rest) : this.#takeBody(rest));
+    }
+  }
+
+  #takeLine(bytes: Uint8Array): number {
+    const taken = bytes.indexOf(lineEnd) + 1 || bytes.length;
+    const line = Buffer.concat([this.#line, bytes.subarray(0, taken)]);
+    const isWhole = line.at(-1) === lineEnd;
+    this.#line = isWhole ? new Uint8Array() : line;
+    if (line.length > lineBytesMax) this.#fail(`wrote a line of more than ${lineBytesMax} bytes to standard output`);
+    else if (isWhole && this.#hello === undefined) this.#greeted(line);
+    else if (isWhole) this.#beginReply(line);
+    return taken;
+  }
+
+  #takeBody(bytes: Uint8Array): number {
+    const coming = this.#coming!;
+    const part = bytes.subarray(0, coming.reply.body.length - coming.filled);
+    coming.reply.body.set(part, coming.filled);
+    coming.filled += part.length;
+    if (coming.filled === coming.reply.body.length) {
+      this.#coming = undefined;
+      this.#waiting?.(coming.reply);
+    }
+    return part.length;
+  }
+
+  /** Launchers and imports may print before the greeting. */
+  #greeted(line: Buffer): void {
+    const head = parseHead(line);
+    if (typeof head?.['orrery'] !== 'number') return line.length > 1 ? this.#printed(line.toString()) : undefined;
+    if (head['orrery'] !== protocolVersion) {
+      return this.#fail(`speaks version ${head['orrery']} of the protocol, and this Orrery speaks version ${protocolVersion}`);
+    }
+    this.#hello = head;
+    this.#waiting?.({ head, body: new Uint8Array() });
+  }
+
+  #beginReply(line: Buffer): void {
+    const { id, bytes = 0, shared, ...head } = parseHead(line) ?? {};
+    if (id !== this.#calls || this.#waiting === undefined || !isShallow(head, 8)) {
+      const wanted = 'a line of JSON with the id of the request was due; other output belongs on standard error';
+      return this.#fail(`wrote "${quoted(line.toString('utf8', 0, 80))}" where ${wanted}`);
+    }
+    if (typeof bytes !== 'number' || !Number.isInteger(bytes) || bytes < 0 || bytes > limits.blobBytesMax) {
+      return this.#fail(`answered with "bytes" that is no whole number from 0 to ${limits.blobBytesMax}`);
+    }
+    const reply = { head, body: new Uint8Array(Buffer.allocUnsafeSlow(bytes).buffer) };
+    if (shared !== true && bytes > 0) this.#coming = { reply, filled: 0 };
+    else if (bytes === 0 || this.#files.read(reply.body)) this.#waiting(reply);
+    else this.#fail(`announced ${bytes} bytes in the shared file, which has fewer`);
+  }
+
+  #printed(text: string): void {
+    this.#output = (this.#output + text).slice(-outputTailMax);
+    this.#log?.(text);
+  }
+
+  #fail(fault: string): void {
+    this.#fault ??= fault;
+    this.#kill();
+    this.#waiting?.({ fault: this.#fault });
+  }
+
+  #kill(): void {
+    if (this.#child.pid === undefined || this.#hasExited) return;
+    try {
+      process.kill(-this.#child.pid, 'SIGKILL');
+    } catch {
+      // The group is empty already.
+    }
+  }
+}
+
+/** JSON of any depth can be parsed, but not be written again. */
+function isShallow(value: unknown, depth: number): boolean {
+  return typeof value !== 'object' || value === null || (depth > 0 && Object.values(value).every((part) => isShallow(part, depth - 1)));
+}

@@ -1,0 +1,46 @@
+/** The two files in shared memory through which large bodies go to and from one process: a pipe takes several times as long. */
+import { closeSync, openSync, readSync, writevSync } from 'node:fs';
+import { join } from 'node:path';
+import { temporaryPlace } from '../guard.ts';
+import type { TemporaryPlace } from '../guard.ts';
+
+/** Larger bodies go through the files. */
+export const pipedBytesMax: number = 1024 * 1024;
+
+function sharedPlace(): TemporaryPlace {
+  try {
+    return temporaryPlace('trainer', '/dev/shm');
+  } catch {
+    return temporaryPlace('trainer'); // Without /dev/shm, as on macOS, the page cache serves nearly as well.
+  }
+}
+
+export class SharedFiles {
+  readonly #place: TemporaryPlace = sharedPlace();
+  readonly #request: number = openSync(join(this.folder, 'request'), 'w', 0o600);
+  readonly #reply: number = openSync(join(this.folder, 'reply'), 'w+', 0o600);
+
+  get folder(): string {
+    return this.#place.path;
+  }
+
+  /** False where there is no room: containers have 64 MB of shared memory by default. */
+  write(body: readonly Uint8Array[], bytes: number): boolean {
+    try {
+      return writevSync(this.#request, [...body], 0) === bytes;
+    } catch {
+      return false;
+    }
+  }
+
+  /** False where the file is shorter than `body`. */
+  read(body: Uint8Array): boolean {
+    return readSync(this.#reply, body, 0, body.length, 0) === body.length;
+  }
+
+  remove(): void {
+    closeSync(this.#request);
+    closeSync(this.#reply);
+    this.#place.remove();
+  }
+}

@@ -1,0 +1,162 @@
+/**
+ * Opens the program that a section of a scenario names, and decides whether its command may be started.
+ *
+ * The program's first reply becomes one of the scenario's data files, with the digests of the program's own files. It thereby
+ * enters the run's id and reaches the section's `prepare`; and every holder of the files finds the program by `programOf`.
+ *
+ * A command in a run folder is another person's until the user says otherwise: such a run is served by its kept answers.
+ */
+import { readFileSync, statSync } from 'node:fs';
+import { basename, dirname, relative, resolve, sep } from 'node:path';
+import { concatBytes, toHex } from '../kernel/bytes.ts';
+import { limits } from '../kernel/limits.ts';
+import { printable } from '../kernel/plain-words.ts';
+import { headLine, programFileName } from '../kernel/programs.ts';
+import type { ProgramReply, ProgramRequest } from '../kernel/programs.ts';
+import { gunzipData } from '../platform/gunzip.ts';
+import { AnswersInFolder, answersFolder, openingKey } from '../platform/programs/kept-answers.ts';
+import { ProgramPool, stopIdlePrograms } from '../platform/programs/program-pool.ts';
+import { FolderRefused } from '../platform/refused.ts';
+import { sha256Node } from '../platform/sha256.ts';
+import { SectionRefused } from '../protocols/define.ts';
+import type { ProgramDefinition } from '../protocols/define.ts';
+import type { KeyPath } from './problems.ts';
+import type { Registry } from './registry.ts';
+import type { ResolvedScenario } from './resolved.ts';
+
+type Files = ReadonlyMap<string, Uint8Array>;
+type NamedProgram = ProgramDefinition & { readonly section: string };
+
+export interface Program {
+  readonly definition: ProgramDefinition;
+  /** Its processes, or why none may be started, as a sentence. */
+  readonly pool: ProgramPool | string;
+  /** Of the command, the program's files and its first reply; empty where no answer is kept. */
+  readonly digest: string;
+  readonly opening?: { readonly reply: ProgramReply; readonly output: string };
+  /** The answers of the stored run that is repeated. */
+  readonly stored?: AnswersInFolder;
+}
+
+export interface OpenOptions {
+  /** The user asked for a new run of this very file: the command is started even from a run folder, and no answer is read. */
+  readonly anew?: boolean;
+  readonly signal?: AbortSignal;
+}
+
+const trustVariable = 'ORRERY_TRUST_RUN';
+const opened = new WeakMap<Uint8Array, Program>();
+
+/** The program that a scenario names. It has one at most. */
+export function namedProgram({ sections }: ResolvedScenario, registry: Registry): NamedProgram | undefined {
+  for (const [section, words] of Object.entries(sections)) {
+    const definition = registry.sections.get(section)?.program?.(words);
+    if (definition !== undefined) return { ...definition, section };
+  }
+  return undefined;
+}
+
+/** The program that was opened when these data files were read. */
+export function programOf(files: Files): Program | undefined {
+  const bytes = files.get(programFileName);
+  return bytes === undefined ? undefined : opened.get(bytes);
+}
+
+/** Why variants of a stored run cannot be made: they need answers that its folder does not have. */
+export function refusalOfVariants(files: Files): string | undefined {
+  const program = programOf(files);
+  return typeof program?.pool === 'string' ? `variants of this run need its ${program.definition.key}. ${program.pool}` : undefined;
+}
+
+/** What the first reply of a scenario's program depends on, for callers that read equal data files once. */
+export function programKey(scenario: ResolvedScenario, registry: Registry): string {
+  const named = namedProgram(scenario, registry);
+  return named === undefined ? '' : JSON.stringify([scenario.programFolder, scenario.sections[named.section]]);
+}
+
+const folderOf = ({ programFolder = '.' }: ResolvedScenario, file: string): string => resolve(dirname(file), programFolder);
+
+/** The program for a process of a live run, whose parent has opened it. */
+export function programOfNodes(scenario: ResolvedScenario, registry: Registry, file: string): Program | undefined {
+  const definition = namedProgram(scenario, registry);
+  return definition && { definition, digest: '', pool: new ProgramPool({ ...definition, folder: folderOf(scenario, file) }) };
+}
+
+/** Adds the first reply of the scenario's program to `files`, or says what is wrong. */
+export async function openProgram(
+  scenario: ResolvedScenario, registry: Registry, file: string, files: Map<string, Uint8Array>, { anew = false, signal }: OpenOptions,
+): Promise<{ readonly path: KeyPath; readonly message: string } | undefined> {
+  const definition = namedProgram(scenario, registry);
+  if (definition === undefined) return undefined;
+  const folder = folderOf(scenario, file);
+  try {
+    const isStored = !anew && basename(file) === 'scenario.resolved.yaml';
+    const parts = isStored ? fromRunFolder(definition, folder, dirname(file))
+      : await started(definition, folder, definition.opening({ files, gunzip: gunzipData }), signal);
+    const bytes = concatBytes(headLine(parts.opening.reply.head), parts.opening.reply.body);
+    opened.set(bytes, { ...parts, definition, digest: toHex(sha256Node(bytes)) });
+    files.set(programFileName, bytes);
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof SectionRefused || error instanceof FolderRefused)) throw error;
+    return { path: [definition.section, ...(error instanceof SectionRefused ? error.path : [definition.key])], message: error.message };
+  }
+}
+
+type Parts = Pick<Program, 'pool' | 'stored'> & Required<Pick<Program, 'opening'>>;
+
+async function started(definition: ProgramDefinition, folder: string, request: ProgramRequest, signal?: AbortSignal): Promise<Parts> {
+  const { key, command, timeoutMs } = definition;
+  const pool = new ProgramPool({ ...definition, folder });
+  let output = '';
+  const answer = await pool.call(() => request, { timeoutMs, signal, log: (text) => (output = (output + text).slice(-65_536)) });
+  if ('fault' in answer) {
+    await stopIdlePrograms();
+    const lines = output.trimEnd().split('\n').slice(-12).map((line) => `\n  ${printable(line.slice(0, 200))}`);
+    const isSilent = answer.fault.startsWith('ended with code 0');
+    const advice = isSilent ? `. A ${key} stays and answers requests: docs/trainers.md shows how` : '';
+    throw new SectionRefused(`"${command}" ${answer.fault}${advice}${lines.length > 1 ? lines.join('') : ''}`, [key]);
+  }
+  const { files: named } = answer.head;
+  const words = Array.from(command.matchAll(/"([^"]*)"|'([^']*)'|([^\s"'=;&|<>]+)/gu), (match) => match[1] ?? match[2] ?? match[3]!);
+  // Files behind a redirection are written, not read.
+  const read = words.filter((word) => !command.includes(`>${word}`) && !command.includes(`> ${word}`));
+  const digests = digestsOf([...read, ...(Array.isArray(named) ? named.filter((name) => typeof name === 'string') : [])], folder);
+  return { pool, opening: { reply: { head: { ...answer.head, command, files: digests }, body: answer.body }, output } };
+}
+
+function fromRunFolder(definition: ProgramDefinition, folder: string, runFolder: string): Parts {
+  const { key, command } = definition;
+  const stored = new AnswersInFolder(runFolder);
+  const reply = stored.get(openingKey);
+  if (reply === undefined || 'fault' in reply) {
+    throw new SectionRefused(`${answersFolder}/${openingKey} is missing in the run folder, so the run cannot be repeated`, [key]);
+  }
+  const parts = { stored, opening: { reply, output: '' } };
+  if (process.env[trustVariable] !== '1') {
+    const allowed = printable(`${trustVariable}=1 allows "${command}" in ${folder}`);
+    return { ...parts, pool: `The command of a run folder is not started unasked: ${allowed}` };
+  }
+  const before = Object.entries(reply.head['files'] ?? {});
+  const now = digestsOf(before.map(([name]) => name), folder);
+  const changed = before.find(([name, digest]) => now[name] !== digest)?.[0];
+  if (changed === undefined) return { ...parts, pool: new ProgramPool({ ...definition, folder }) };
+  return { ...parts, pool: printable(`${resolve(folder, changed)} has changed or gone since the run, so the ${key} is not started`) };
+}
+
+/** SHA-256 by path, of the names that are files. Interpreters differ between machines: absolute and hidden paths are left out. */
+function digestsOf(names: readonly string[], folder: string): Record<string, string> {
+  const paths = names.slice(0, limits.storedRoleFilesMax).flatMap((name) => {
+    const path = relative(folder, resolve(folder, name)).split(sep).join('/');
+    return /(?:^|\/)\.[^.]/u.test(path) || (name.startsWith('/') && path.startsWith('..')) ? [] : [path];
+  });
+  return Object.fromEntries(paths.toSorted().flatMap((path) => {
+    try {
+      const stats = statSync(resolve(folder, path));
+      const isRead = stats.isFile() && stats.size <= limits.blobBytesMax;
+      return isRead ? [[path, toHex(sha256Node(readFileSync(resolve(folder, path))))]] : [];
+    } catch {
+      return []; // Most words of a command are no files.
+    }
+  }));
+}

@@ -1,0 +1,99 @@
+/** The Python package, with the Python that ORRERY_PYTHON names or else python3. */
+import { execFileSync, spawnSync } from 'node:child_process';
+import { cpSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import type { TestContext } from 'vitest';
+import { temporaryFolder } from '../support/temporary-folder.ts';
+import { TrainerProject } from '../support/trainer-project.ts';
+import { repositoryRoot } from '../tidy/sources.ts';
+
+const python = process.env['ORRERY_PYTHON'] ?? 'python3';
+const shipped = (path: string): string => readFileSync(join(repositoryRoot, path), 'utf8');
+const trainer = `"${python}" train.py`;
+const softmax = shipped('scenarios/trainers/numpy_softmax.py');
+
+function needs({ skip }: TestContext, name: string): void {
+  const { status } = spawnSync(python, ['-c', `import importlib.util as u; exit(u.find_spec("${name}") is None)`]);
+  skip(status !== 0, `${python} has no module ${name}; ORRERY_PYTHON names another Python`);
+}
+
+test.for([
+  ['bring-your-own-trainer', 'numpy', 'trainers/numpy_softmax.py'],
+  ['bring-your-own-trainer-pytorch', 'torch', 'trainers/pytorch_mlp.py'],
+] as const)('%s learns, by the 20 lines of the manual', async ([name, module, file], context) => {
+  expect(shipped(`scenarios/${file}`).trimEnd().split('\n').length).toBeLessThanOrEqual(20);
+  expect(shipped('docs/trainers.md')).toContain(shipped(`scenarios/${file}`));
+  expect(shipped(`scenarios/${name}.yaml`)).toContain(`trainer: python3 ${file},`);
+  needs(context, module);
+  const scenario = join(repositoryRoot, 'scenarios', `${name}.yaml`);
+  const run = await new TrainerProject().orrery('run', scenario, '--no-report', '--set', `training.trainer=${python} ${file}`);
+  expect(run.stdout, run.stderr).toContain('verdict=pass');
+  expect(run.stderr).not.toContain('A task failed');
+});
+
+function weightsOf({ folder }: TrainerProject): Float32Array {
+  const file = readFileSync(join(folder, 'run/model.safetensors'));
+  return new Float32Array(new Uint8Array(file.subarray(8 + file.readUInt32LE())).buffer);
+}
+
+const twins = {
+  numpy: softmax.replaceAll(/"(weight|bias)"/gu, '"layer1.$1"'),
+  torch: `from orrery_trainer import serve_torch
+import collections, torch
+serve_torch(lambda job: torch.nn.Sequential(collections.OrderedDict(layer1=torch.nn.Linear(job.inputs, job.classes))))`,
+};
+
+test.for([
+  ['numpy', { strategy: 'scaffold', momentum: 0, weightDecay: 0.1 }],
+  ['numpy', { strategy: 'fedprox', optimizer: 'adamw', weightDecay: 0.1 }],
+  ['torch', { strategy: 'scaffold', momentum: 0 }],
+  ['torch', { strategy: 'fedprox', weightDecay: 0.1 }],
+] as const)('%s comes to the weights of the built-in model with %j', async ([module, words], context) => {
+  needs(context, module);
+  // With whole batches the order of samples does not matter.
+  const training = { ...words, batch: 100, localEpochs: 5, rate: 0.2, partition: 'sorted', quorum: '100%', start: 'start.safetensors' };
+  const builtIn = new TrainerProject({ ...training, trainer: undefined, model: 'softmax' });
+  const own = new TrainerProject({ ...training, trainer });
+  own.write('train.py', twins[module]);
+  await builtIn.run('--set', 'training.start=drawn', '--set', 'training.rounds=1');
+  for (const project of [own, builtIn]) {
+    cpSync(join(builtIn.folder, 'run/model.safetensors'), join(project.folder, 'start.safetensors'));
+    expect(await project.run()).toMatchObject({ verdict: 'pass', findings: [] });
+  }
+  expect([...weightsOf(own)]).toEqual(Array.from(weightsOf(builtIn), (weight) => expect.closeTo(weight, 4)));
+});
+
+test('prints do no harm, mistakes are named, and imported files count as the trainer', async (context) => {
+  needs(context, 'numpy');
+  const project = new TrainerProject({ trainer: `"${python}" -m orrery_trainer train.py`, rounds: 3 });
+  project.write('size.py', 'SIZE = 300_000');
+  project.write('train.py', `import os, numpy, size
+print('{"orrery": 7}', flush=True)
+from orrery_trainer import serve
+def train(w, job):
+    os.write(1, b"from a library")
+    if job.worker == "worker-01" and job.round < 3:
+        return {"other": 1 / (job.round - 1)}, {"loss": 1}
+    return {"w": w["w"] + 0.25}, {"loss": 1}
+serve(lambda job: {"w": numpy.zeros(size.SIZE)}, train, lambda w, job: {"loss": 1, "accuracy": w["w"].min()})`);
+  const run = await project.run();
+  expect(run).toMatchObject({ verdict: 'pass', accuracy: 0.75 });
+  expect(run.stderr).toContain('in round 1 failed: ZeroDivisionError: division by zero (train.py:7)');
+  expect(run.stderr).toContain("train returned the weights ['other'], and the model has ['w']");
+  expect(project.read('run/answers/output.log')).toContain('from a library');
+  expect(Object.keys(JSON.parse(project.read('run/answers/opening').split('\n')[0]!).reply.files)).toEqual(['size.py', 'train.py']);
+});
+
+test.for(['path', 'git URL'])('pip installs the package by its %s', (way, context) => {
+  for (const name of ['numpy', 'pip', 'setuptools']) needs(context, name);
+  const [repository, target] = [temporaryFolder(), temporaryFolder()];
+  cpSync(join(repositoryRoot, 'sdk'), join(repository, 'sdk'), { recursive: true });
+  for (const words of ['init', 'add .', '-c user.name=test -c user.email=test@localhost commit -m all']) {
+    execFileSync('git', words.split(' '), { cwd: repository, stdio: 'pipe' });
+  }
+  const source = way === 'path' ? join(repository, 'sdk/python') : `git+file://${repository}#subdirectory=sdk/python`;
+  const offline = ['--no-index', '--no-deps', '--no-build-isolation', '--disable-pip-version-check'];
+  execFileSync(python, ['-m', 'pip', 'install', ...offline, '--target', target, source], { stdio: 'pipe' });
+  expect(JSON.parse(execFileSync(python, ['-c', softmax], { cwd: target, input: '', encoding: 'utf8' }))).toMatchObject({ orrery: 1 });
+});
