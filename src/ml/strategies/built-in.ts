@@ -71,7 +71,7 @@ function effectiveSteps(steps: number, momentum: number): number {
  * report also carries `repair` · (c_i − c). Over all workers this term is 0 while c is right, and pulls c back when it is not.
  */
 const scaffold = defineStrategy({
-  options: { repair: fraction(0.5) },
+  options: { repair: fraction(0.1) },
   optimizer: 'sgd',
   serverState: ['control'],
   broadcast: 'control',

@@ -1,0 +1,67 @@
+/** Strategies in whole runs: under faults, against adversaries, and as docs/strategies.md writes them. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { orreryHere } from '../../support/orrery-here.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
+import { at, decidedModels, expectPassing, fault, inRound, nodes, theLeader } from '../../support/training-stories.ts';
+
+const counts = { bootstrap: 1, aggregator: 3, worker: 5, client: 1 };
+
+it.each([
+  { strategy: 'scaffold' },
+  { strategy: 'scaffold', aggregate: 'median', byzantine: 1, clientMetrics: true },
+  { strategy: 'fedyogi', aggregate: 'centered-clipping' },
+  { personal: ['position'], averagePersonal: true },
+])('kills of workers and aggregators change no model of %o', (words) => {
+  const sections = { training: { quorum: '100%', ...words } };
+  const faults = [
+    fault(at('update-sent', { round: 2 }), { kind: 'kill', who: nodes('worker', 5), restartAfterUs: 300_000 }, 'workers'),
+    fault(at('round-proposed', { round: 3 }), { kind: 'kill', who: theLeader, restartAfterUs: 900_000 }, 'leader'),
+    fault(inRound(5, 60_000), { kind: 'kill', who: nodes('aggregator', 3), restartAfterUs: 500_000 }, 'committee'),
+    fault(inRound(5, 200_000), { kind: 'kill', who: nodes('worker', 5), restartAfterUs: 100_000 }, 'again'),
+  ];
+  const calm = decidedModels(expectPassing({ counts, sections }));
+  for (const seed of [1, 2, 3]) {
+    const run = expectPassing({ counts, sections, faults, seed });
+    expect(decidedModels(run)).toEqual(calm);
+    expect(run.of('update-sent').length).toBeGreaterThan(5 * 6);
+  }
+});
+
+const manual = readFileSync(new URL('../../../docs/strategies.md', import.meta.url), 'utf8');
+const blocks = (language: string): string[] => manual.split(`\`\`\`${language}\n`).slice(1).map((rest) => rest.split('```')[0]!);
+const source = new URL('../../../src/protocols/training/strategy.ts', import.meta.url).href;
+const example = blocks('ts')[0]!.replace('orrery/protocols/training/strategy', source);
+
+async function run(words: string, strategy: string, ...flags: string[]): Promise<{ exitCode: number | null; said: string }> {
+  const folder = temporaryFolder();
+  const promises = 'expect: [{ sometimes: { attendance: ">= 4" } }, { eventually: training finished }]';
+  writeFileSync(join(folder, 'own.yaml'), `name: own\nnodes: ${JSON.stringify(counts)}\n${words}\n${promises}\n`);
+  writeFileSync(join(folder, 'mine.ts'), strategy);
+  const small = ['training.rounds=3', 'training.hidden=8', 'training.localEpochs=1'].flatMap((word) => ['--set', word]);
+  const { exitCode, stdout, stderr } = await orreryHere(['run', 'own.yaml', ...small, ...flags], { folder });
+  return { exitCode, said: stdout + stderr };
+}
+
+it.each(blocks('yaml'))('example %# of the manual runs', async (words) => {
+  const { exitCode, said } = await run(words, example);
+  expect(exitCode, said).toBe(0);
+});
+
+it.each(['sign-flip', 'alie', 'stale-replay'])('SCAFFOLD with a robust rule runs alike twice against %s', async (attack) => {
+  const words = `training: { model: bowl, strategy: scaffold, aggregate: median, byzantine: 1 }\nwrap: { worker: { count: 1, as: ${attack} } }`;
+  const { exitCode, said } = await run(words, '', '--twice');
+  expect(exitCode, said).toBe(0);
+});
+
+it.each([
+  ['serverStep: ({ weights }) => ({ weights: weights.fill(NaN) })', 'serverStep returned NaN in weights[0] (position)'],
+  ['afterTraining: () => ({ update: [1] })', 'afterTraining returned a list of 1 as update; expected 1000 numbers'],
+  ['beforeTraining() { throw new Error("not yet"); }', 'beforeTraining threw Error: not yet'],
+])('%s ends the run with its message', async (part, message) => {
+  const words = 'strategies: { mine: ./mine.ts }\ntraining: { model: bowl, strategy: mine }';
+  const { exitCode, said } = await run(words, `export default { ${part} };`);
+  expect(said).toContain(`strategy mine: ${message}`);
+  expect(exitCode).toBe(1);
+});
