@@ -7,24 +7,38 @@ const pi = 3.141_592_653_589_793;
 
 const Rounds = Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 1_000_000 }));
 const Factor = Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 1 }));
-const warmup = Schema.optionalKey(Rounds).annotateKey({ description: 'Rounds in which the rate rises evenly before the schedule begins.' });
+const Name = Schema.Literals(['constant', 'exponential', 'step', 'inverse-sqrt', 'cosine', 'linear']);
 
-export const Schedule = Schema.Union([
-  Schema.Struct({ name: Schema.Literals(['constant', 'inverse-sqrt']), warmup }),
-  Schema.Struct({ name: Schema.Literal('exponential'), factor: Factor, warmup }),
-  Schema.Struct({ name: Schema.Literal('step'), factor: Factor, every: Rounds, warmup }),
-  Schema.Struct({
-    name: Schema.Literals(['cosine', 'linear']),
-    to: Schema.optionalKey(Factor).annotateKey({ description: 'The factor at the end; 0 where it is left out.' }),
-    rounds: Schema.optionalKey(Rounds).annotateKey({ description: 'Its length with the warm-up; by default that of the training.' }),
-    warmup,
-  }),
-]);
+const WithKeys = Schema.Struct({
+  name: Name,
+  warmup: Schema.optionalKey(Rounds).annotateKey({ description: 'Rounds in which the rate rises evenly before the schedule begins.' }),
+  factor: Schema.optionalKey(Factor).annotateKey({ description: 'Exponential and step: what the rate is multiplied by each time.' }),
+  every: Schema.optionalKey(Rounds).annotateKey({ description: 'Step: rounds between two changes.' }),
+  to: Schema.optionalKey(Factor).annotateKey({ description: 'Cosine and linear: the factor at the end; by default 0.' }),
+  rounds: Schema.optionalKey(Rounds).annotateKey({ description: 'Cosine and linear: the length with warm-up; by default all rounds.' }),
+});
+export const Schedule = Schema.Union([Name, WithKeys]);
 export type Schedule = typeof Schedule.Type;
 
+const withKeys = (schedule: Schedule): typeof WithKeys.Type => (typeof schedule === 'string' ? { name: schedule } : schedule);
+
+const neededKeys: Readonly<Record<string, readonly string[]>> = { exponential: ['factor'], step: ['factor', 'every'] };
+
+/** What a schedule lacks or has too much of, in words; undefined when it is right. */
+export function faultOfSchedule(schedule: Schedule): string | undefined {
+  const { name, ...given } = withKeys(schedule);
+  const needed = neededKeys[name] ?? [];
+  const known = [...(name === 'cosine' || name === 'linear' ? ['to', 'rounds'] : needed), 'warmup'];
+  const idle = Object.keys(given).find((key) => !known.includes(key));
+  if (idle !== undefined) return `the schedule ${name} has no key "${idle}": expected ${known.join(', ')}`;
+  if (needed.every((key) => key in given)) return undefined;
+  return `the schedule ${name} is incomplete: write { name: ${name}, ${needed.map((key) => `${key}: NUMBER`).join(', ')} }`;
+}
+
 /** What a rate is multiplied by in a round, counted from 1, of a training of `rounds`. */
-export function factorOf(schedule: Schedule | undefined, round: number, rounds: number): number {
-  if (schedule === undefined) return 1;
+export function factorOf(given: Schedule | undefined, round: number, rounds: number): number {
+  if (given === undefined) return 1;
+  const schedule = withKeys(given);
   const rising = schedule.warmup ?? 0;
   if (round <= rising) return round / rising;
   const past = round - rising - 1;
@@ -34,9 +48,8 @@ export function factorOf(schedule: Schedule | undefined, round: number, rounds: 
     case 'inverse-sqrt':
       return 1 / Math.sqrt(past + 1);
     case 'exponential':
-      return power(schedule.factor, past);
     case 'step':
-      return power(schedule.factor, Math.floor(past / schedule.every));
+      return power(schedule.factor ?? 1, Math.floor(past / (schedule.every ?? 1)));
     case 'cosine':
     case 'linear': {
       const progress = Math.min(1, past / Math.max(1, (schedule.rounds ?? rounds) - rising));

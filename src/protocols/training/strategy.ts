@@ -17,7 +17,7 @@ import type { AggregationRule } from '../../ml/rules/aggregation-rule.ts';
 import { builtInStrategies } from '../../ml/strategies/built-in.ts';
 import { definitionIn, guarded } from '../../ml/strategies/checks.ts';
 import type { StrategyDefinition } from '../../ml/strategies/definition.ts';
-import { factorOf, Schedule } from '../../ml/strategies/schedules.ts';
+import { factorOf, faultOfSchedule, Schedule } from '../../ml/strategies/schedules.ts';
 import { strategyTensorsOf } from '../../ml/strategies/strategy.ts';
 import type { Strategy } from '../../ml/strategies/strategy.ts';
 import { optimizerNames } from '../../ml/training/optimizer.ts';
@@ -73,6 +73,10 @@ export function prepareStrategy(
   samplesIn: (data: BlobRef) => number,
 ): StrategyOptions & { readonly serverRate?: number } {
   const { model, train, samplesEach = quadraticSamplesPerWorker } = learning;
+  for (const key of ['rateSchedule', 'serverRateSchedule'] as const) {
+    const fault = faultOfSchedule(words[key] ?? 'constant');
+    if (fault !== undefined) throw new SectionRefused(fault, [key]);
+  }
   if (words.clientTest === 1) throw new SectionRefused('holding out 100% leaves nothing to train on; 20% is usual', ['clientTest']);
   if (words.clientTest && model.name === 'bowl') throw new SectionRefused('the bowl has no data to hold out', ['clientTest']);
   if ((words.strategy ?? words.serverRate ?? words.serverRateSchedule ?? words.personal) === undefined) return {};

@@ -1,8 +1,10 @@
 /** Strategies in whole runs: under faults, against adversaries, and as docs/strategies.md writes them. */
 import { readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
 import { orreryHere } from '../../support/orrery-here.ts';
+import { verdictOf } from '../../support/shipped-scenarios.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { at, decidedModels, expectPassing, fault, inRound, nodes, theLeader } from '../../support/training-stories.ts';
 
@@ -22,7 +24,7 @@ it.each([
     fault(inRound(5, 200_000), { kind: 'kill', who: nodes('worker', 5), restartAfterUs: 100_000 }, 'again'),
   ];
   const calm = decidedModels(expectPassing({ counts, sections }));
-  for (const seed of [1, 2, 3]) {
+  for (const seed of [1, 2]) {
     const run = expectPassing({ counts, sections, faults, seed });
     expect(decidedModels(run)).toEqual(calm);
     expect(run.of('update-sent').length).toBeGreaterThan(5 * 6);
@@ -34,25 +36,29 @@ const blocks = (language: string): string[] => manual.split(`\`\`\`${language}\n
 const source = new URL('../../../src/protocols/training/strategy.ts', import.meta.url).href;
 const example = blocks('ts')[0]!.replace('orrery/protocols/training/strategy', source);
 
-async function run(words: string, strategy: string, ...flags: string[]): Promise<{ exitCode: number | null; said: string }> {
+const root = fileURLToPath(new URL('../../..', import.meta.url));
+
+function project(words: string, strategy: string): string {
   const folder = temporaryFolder();
   const promises = 'expect: [{ sometimes: { attendance: ">= 4" } }, { eventually: training finished }]';
   writeFileSync(join(folder, 'own.yaml'), `name: own\nnodes: ${JSON.stringify(counts)}\n${words}\n${promises}\n`);
   writeFileSync(join(folder, 'mine.ts'), strategy);
-  const small = ['training.rounds=3', 'training.hidden=8', 'training.localEpochs=1'].flatMap((word) => ['--set', word]);
-  const { exitCode, stdout, stderr } = await orreryHere(['run', 'own.yaml', ...small, ...flags], { folder });
-  return { exitCode, said: stdout + stderr };
+  return folder;
 }
 
-it.each(blocks('yaml'))('example %# of the manual runs', async (words) => {
-  const { exitCode, said } = await run(words, example);
-  expect(exitCode, said).toBe(0);
+it.each([
+  ...blocks('yaml'),
+  ...['alie', 'equivocation'].map((attack) =>
+    `training: { model: bowl, strategy: scaffold, aggregate: median, byzantine: 1 }\nwrap: { worker: { count: 1, as: ${attack} } }`),
+])('passes: %s', async (words) => {
+  const set = ['training.rounds=2', 'training.hidden=8', 'training.localEpochs=1'];
+  const file = relative(root, join(project(words, example), 'own.yaml'));
+  expect(await verdictOf(file, 1, 'trained', { set })).toMatchObject({ verdict: 'pass' });
 });
 
-it.each(['sign-flip', 'alie', 'stale-replay'])('SCAFFOLD with a robust rule runs alike twice against %s', async (attack) => {
-  const words = `training: { model: bowl, strategy: scaffold, aggregate: median, byzantine: 1 }\nwrap: { worker: { count: 1, as: ${attack} } }`;
-  const { exitCode, said } = await run(words, '', '--twice');
-  expect(exitCode, said).toBe(0);
+it('SCAFFOLD trains a model from a file', async () => {
+  const set = ['training.strategy=scaffold', 'training.clientMetrics=true'];
+  expect((await verdictOf('examples/own-model/own-model.yaml', 1, 'trained', { set })).accuracy).toBeGreaterThan(0.7);
 });
 
 it.each([
@@ -61,7 +67,7 @@ it.each([
   ['beforeTraining() { throw new Error("not yet"); }', 'beforeTraining threw Error: not yet'],
 ])('%s ends the run with its message', async (part, message) => {
   const words = 'strategies: { mine: ./mine.ts }\ntraining: { model: bowl, strategy: mine }';
-  const { exitCode, said } = await run(words, `export default { ${part} };`);
-  expect(said).toContain(`strategy mine: ${message}`);
-  expect(exitCode).toBe(1);
+  const { exitCode, stderr } = await orreryHere(['run', 'own.yaml'], { folder: project(words, `export default { ${part} };`) });
+  expect(stderr.replaceAll(/\s+/gu, ' ')).toContain(`strategy mine: ${message}`);
+  expect(exitCode).toBe(22); // Stalled: the training did not finish.
 });

@@ -73,9 +73,9 @@ export class Rounds {
   }
 
   merge(results: readonly Pick<TrainResult, 'update' | 'samples'>[]): this {
-    const { options, latest: { weights, state = null } } = this;
+    const { options, round, latest: { weights, state = null } } = this;
     const updates = results.map(({ update, samples }, place) => ({ update, samples, worker: `worker-0${place}` }));
-    this.latest = this.run('merge', { weights, updates, before: null, rule: options.aggregate, ...mergeFields(options, this.round, state) });
+    this.latest = this.run('merge', { weights, updates, before: null, rule: options.aggregate, ...mergeFields(options, round, state) });
     this.round += 1;
     return this;
   }

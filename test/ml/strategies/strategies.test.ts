@@ -34,15 +34,18 @@ describe('the server', () => {
 
   test('gives the same bits for fedavg, for fedprox without μ and for an empty strategy as without any', () => {
     const plain = new Rounds(onTable).play(3).latest;
-    for (const strategy of ['fedavg', { name: 'fedprox', mu: 0 }]) expect(new Rounds({ ...onTable, strategy }).play(3).latest).toEqual(plain);
+    for (const strategy of ['fedavg', { name: 'fedprox', mu: 0 }]) {
+      expect(new Rounds({ ...onTable, strategy }).play(3).latest).toEqual(plain);
+    }
     expect(new Rounds(onTable, {}).play(3).latest).toEqual(plain);
   });
 
   test.each(['fedyogi', 'scaffold'])('of %s makes the same of updates, of partial sums and of their total', (strategy) => {
     const rounds = new Rounds({ ...onTable, strategy }).play(1);
     const updates = everyWorker.map((worker) => ({ ...rounds.train(worker), worker: `worker-0${worker}` }));
+    const summing = { seed: 1, round: 2, ...updateFields(rounds.options) };
     const parts = [updates.slice(0, 1), updates.slice(1)].map((some, member) =>
-      ({ member: `${member}`, ...rounds.run<object>('sum-updates', { seed: 1, round: 2, updates: some, ...updateFields(rounds.options) }) }));
+      ({ member: `${member}`, ...rounds.run<object>('sum-updates', { ...summing, updates: some }) }));
     const common = { seed: 1, weights: rounds.latest.weights, ...mergeFields(rounds.options, 2, rounds.latest.state!) };
     const led = rounds.run<{ total: BlobRef }>('merge-sums', { ...common, parts });
     expect(led).toMatchObject(rounds.merge(updates).latest);
@@ -123,8 +126,8 @@ describe('personal layers', () => {
     const words = { ...onTable, strategy: 'scaffold', personal: ['layer2.bias'] };
     const rounds = new Rounds({ ...words, averagePersonal: true }).play(3);
     expect(rounds.kept).toEqual(new Rounds(words).play(3).kept);
-    const mean = [6, 10, 14, 18].reduce((sum, samples, worker) => sum + samples * rounds.read(rounds.kept.get(worker)!.personal)[0]!, 0) / 48;
-    expect(tensorIn(rounds, 'layer2.bias')[0]).toBeCloseTo(mean, 6);
+    const total = [6, 10, 14, 18].reduce((sum, samples, worker) => sum + samples * rounds.read(rounds.kept.get(worker)!.personal)[0]!, 0);
+    expect(tensorIn(rounds, 'layer2.bias')[0]).toBeCloseTo(total / 48, 6);
   });
 });
 

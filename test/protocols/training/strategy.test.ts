@@ -10,7 +10,7 @@ test('without its words, tasks are told of no strategy', () => {
 });
 
 test('a strategy gets its defaults, the samples of all workers, the rate of the round and room for its blobs', () => {
-  const { options } = new Rounds({ ...onTable, strategy: 'scaffold', serverRateSchedule: { name: 'linear' } });
+  const { options } = new Rounds({ ...onTable, strategy: 'scaffold', serverRateSchedule: 'linear' });
   expect(mergeFields(options, 11, null)).toMatchObject({ serverRate: 0.5, strategy: { samples: 48, options: { repair: 0.1 } } });
   const config = { training: options } as unknown as ValueMap;
   expect([largestModel(config), largestState(config)]).toEqual([2 * 27 * 4, 27 * 4]);
@@ -31,6 +31,8 @@ test.each<[object, string]>([
   [{ strategy: 'scaffold', optimizer: 'adam' }, 'works only with optimizer: sgd'],
   [{ ...onTable, strategy: 'fedbn' }, 'finds no layer to keep personal among layer1.bias'],
   [{ ...onTable, personal: ['head'] }, 'no layer or tensor "head": expected layer1, layer2'],
+  [{ rateSchedule: 'step' }, 'write { name: step, factor: NUMBER, every: NUMBER }'],
+  [{ serverRateSchedule: { name: 'cosine', every: 2 } }, 'has no key "every": expected to, rounds, warmup'],
   [{ clientTest: '100%' }, 'leaves nothing to train on'],
   [{ clientTest: '20%' }, 'the bowl has no data'],
 ])('%o is refused', (words, message) => {
