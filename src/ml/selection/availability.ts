@@ -75,6 +75,15 @@ function workerIndexOf(where: string, cell: string, workers: number): number {
   throw new DatasetRefused(where, `${quoted(cell)} is none of worker-0 to worker-${workers - 1}: ${fix}`);
 }
 
+/** The place of a device that is new to `known`, which holds the names of devices by their plain spelling. */
+function deviceIndexOf(where: string, name: string, known: Map<string, string>): number {
+  const plain = name.normalize('NFKC').toLowerCase().replace(/[.:]$/u, '');
+  if (/^(?:total|sum)$/u.test(plain)) throw new DatasetRefused(where, `${quoted(name)} looks like a row of sums: delete or rename it`);
+  const alike = known.get(plain);
+  if (alike === undefined) return known.set(plain, name).size - 1;
+  throw new DatasetRefused(where, `${quoted(name)} and ${quoted(alike)} may be one device: write them alike, or more differently`);
+}
+
 /** The traces of a file for so many workers. Throws `DatasetRefused`. */
 export function parseAvailability(file: NamedFile, workers: number, gunzip: (bytes: Uint8Array) => Uint8Array): Availability {
   const text = openText(file, gunzip);
@@ -84,6 +93,7 @@ export function parseAvailability(file: NamedFile, workers: number, gunzip: (byt
   const namesWorkers = names.includes('worker');
   const traces: Span[][] = Array.from({ length: namesWorkers ? workers : 0 }, () => []);
   const devices = new Map<string, number>();
+  const spellings = new Map<string, string>();
   let [periodUs, spans] = [0, 0];
   for (const { line, fields } of rowsOf(file.name, text.pieces(), separator)) {
     if (line <= header.line || isBlank(fields) || (fields[0]!.startsWith('#') && isBlank(fields.slice(1)))) continue;
@@ -92,7 +102,7 @@ export function parseAvailability(file: NamedFile, workers: number, gunzip: (byt
     const [who, from, to] = columns.map((column) => visibleText(fields[column] ?? ''));
     if (!who || !from || !to) throw new DatasetRefused(where, `a row needs all of ${columns.map((column) => names[column]).join(', ')}`);
     if (!isBlank(fields.slice(names.length))) throw new DatasetRefused(where, `the row has more fields than the header's ${names.length}`);
-    if (!devices.has(who)) devices.set(who, namesWorkers ? workerIndexOf(where, who, workers) : devices.size);
+    if (!devices.has(who)) devices.set(who, namesWorkers ? workerIndexOf(where, who, workers) : deviceIndexOf(where, who, spellings));
     const [fromUs, toUs] = [timeOf(where, from, separator), timeOf(where, to, separator)];
     if (toUs <= fromUs) throw new DatasetRefused(where, `the span ends at ${quoted(to)}, which is not after its start at ${quoted(from)}`);
     if ((spans += 1) > spansMax) throw new DatasetRefused(where, `a file has at most ${spansMax} spans`);

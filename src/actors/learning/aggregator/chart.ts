@@ -38,10 +38,13 @@ import {
   sendToLeader, tellAllFinished, tellAllStopped, tellFinished, tellStarted, tellStopped, welcomeFollower,
 } from './reporting.ts';
 import {
-  drawFoundWorkers, hasSelection, isDraw, noteFruitlessDraw, proposeSelection, replacementsAreDue, select, selectionIsDue,
+  drawFoundWorkers, isDraw, noteFruitlessDraw, proposeSelection, replacementsAreDue, select, selectionIsDue,
 } from './selecting.ts';
 import { beginVerifying, failVerification, isVerification, hasEntryToVerify, nothingIsVerified, takeVerification } from './verifying.ts';
 import { lookAround, watchEveryUs } from './watching.ts';
+
+/** The pause after a draw that found too few workers. */
+const selectAgainMs = 1_000;
 
 /** Names of everything that the chart refers to: its guards, delays and actions. */
 export function aggregatorSetup() {
@@ -54,7 +57,7 @@ export function aggregatorSetup() {
       everybodyApplied, enoughApplied, somebodyTakesPart, isFirstWeights, isSettled, hasBegun, isStopped, isFinished,
       roundIsComplete, requestIsAnswered, isMerge, mergeAddsUp, nothingIsProposed, stopIsAsked,
       isEvaluation, evaluationIsDue, lastIsEvaluated,
-      selectionIsDue, replacementsAreDue, hasSelection, isDraw, drawFoundWorkers, assessmentIsDue,
+      selectionIsDue, replacementsAreDue, isDraw, drawFoundWorkers, assessmentIsDue,
     },
     delays: {
       ...presenceDelays,
@@ -69,6 +72,7 @@ export function aggregatorSetup() {
       watchEvery: ({ context }) => watchEveryUs(context) / 1_000,
       requestAgain: ({ context, event }) =>
         perhapsSooner(retryDelayMs(context.options.retryAfter, context.requests, event.dice), event.dice, 'part requested again early'),
+      selectAgain: () => selectAgainMs,
       computeAgain: ({ context, event }) => retryDelayMs(context.options.retryAfter, 1, event.dice),
       saveAgain: ({ context, event }) => retryDelayMs(context.options.retryAfter, context.failedSaves, event.dice),
     },
@@ -220,11 +224,7 @@ const leading = {
     },
   },
   /** No more workers can be selected now: some may become available, or missing ones may still deliver. */
-  lackingWorkers: {
-    on: welcome,
-    always: [{ guard: 'stopIsAsked', target: 'stopping' }, { guard: 'roundIsComplete', target: 'merging' }],
-    after: { watchEvery: [{ guard: 'hasSelection', target: 'overdue' }, { target: 'selecting' }] },
-  },
+  lackingWorkers: { on: welcome, after: { selectAgain: 'collecting' } },
   merging: {
     entry: 'merge',
     on: {
@@ -331,7 +331,7 @@ const onceBegun: ReadonlySet<string> = new Set([
 const untilBegun: ReadonlySet<string> = new Set(['dormant', 'initializing', 'beginning']);
 
 /** States of a leader that waits for others, and stops at once when that is asked. */
-const waiting: ReadonlySet<string> = new Set(['gathering', 'shorthanded', 'collecting', 'overdue', 'lackingWorkers']);
+const waiting: ReadonlySet<string> = new Set(['gathering', 'shorthanded', 'collecting', 'overdue']);
 
 const agreement = (name: string, holds: (regions: Regions, context: AggregatorContext) => boolean): ChartAgreement =>
   ({ name, holds: holds as unknown as ChartAgreement['holds'] });

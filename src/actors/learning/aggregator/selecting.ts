@@ -19,8 +19,6 @@ import { offeredParts } from './leadership.ts';
 import { allHaveAnswered, countedIn, makeQuorum, requestsAwaitedMax, tooFewLeft } from './leading.ts';
 import { isUnread } from './listing.ts';
 
-export const hasSelection = ({ context }: Step): boolean => openSelection(context.ledger) !== undefined;
-
 /** Whether the open round has no workers yet, or waits for none of them and lacks a quorum. */
 export const selectionIsDue = ({ context }: Step): boolean => {
   const { options, ledger, agreement } = context;
@@ -36,7 +34,7 @@ export const selectionIsDue = ({ context }: Step): boolean => {
 /** The same once the round's time is over: what the members have is no quorum. */
 export const replacementsAreDue = (now: Step): boolean => {
   const { context } = now;
-  if (!hasSelection(now)) return selectionIsDue(now);
+  if (openSelection(context.ledger) === undefined) return selectionIsDue(now);
   const { requests, drawing, ledger, agreement } = context;
   const parts = offeredParts(context);
   const earlierRequests = drawing?.term === agreement.term && drawing.round === ledger.round + 1 ? drawing.requests : 0;
