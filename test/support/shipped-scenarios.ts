@@ -15,12 +15,15 @@ import { simulateScenario } from '../../src/run/simulate.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
+/** Too large to be run with many seeds and engines; test/scenarios/selection.long.test.ts runs it once. */
+export const largeScenario = 'scenarios/ten-thousand-clients.yaml';
+
 /**
  * Paths of the files that match, from the root of the project, in the order of their names. Failures that
  * were kept have a test of their own (test/scenarios/found.test.ts).
  */
 export function scenarioFiles(...patterns: readonly string[]): readonly string[] {
-  return globSync(patterns, { cwd: root }).filter((file) => !file.startsWith('scenarios/found/')).sort();
+  return globSync(patterns, { cwd: root }).filter((file) => !file.startsWith('scenarios/found/') && file !== largeScenario).sort();
 }
 
 const textOf = (file: string): string => readFileSync(join(root, file), 'utf8');
