@@ -39,6 +39,11 @@ export interface RunFlags {
   readonly quiet?: boolean;
 }
 
+/** Flags of `list`. */
+export interface ListFlags {
+  readonly json?: boolean;
+}
+
 /** Flags of `replay`. */
 export interface ReplayFlags extends Pick<RunFlags, 'seed' | 'set' | 'json' | 'quiet'> {
   /** The event at which the replay stops in the debugger. */

@@ -24,6 +24,8 @@ export interface Terminal {
   readonly words: (line: string) => void;
   /** Standard error, where it is a terminal whose lines can be updated. */
   readonly screen?: Screen;
+  /** The width of standard output, where it is a terminal. */
+  readonly resultColumns?: () => number;
   /** A monotonic clock in milliseconds. */
   readonly nowMs: () => number;
   readonly environment: Readonly<Record<string, string | undefined>>;
@@ -41,6 +43,7 @@ export function processTerminal(): Terminal {
     bytes: (pieces) => writePieces(pieces, interruption.signal),
     words: (line) => void process.stderr.write(printableLines(line) + EOL),
     ...screenOf(process.stderr, process.env),
+    ...(process.stdout.isTTY ? { resultColumns: () => process.stdout.columns || 80 } : {}),
     nowMs: () => performance.now(),
     environment: process.env,
     interrupted: interruption.signal,

@@ -1,0 +1,84 @@
+/** Resolves the scenario argument of a command: a path, a name, or nothing. */
+import { statSync } from 'node:fs';
+import { basename, join, relative, resolve } from 'node:path';
+import { printable } from '../kernel/plain-words.ts';
+import { findScenarios, shippedFolder } from '../scenario/find-scenarios.ts';
+import type { FoundScenario } from '../scenario/find-scenarios.ts';
+import { nearestWord } from '../scenario/nearest-word.ts';
+import { CommandRefused } from './command-refused.ts';
+import type { Terminal } from './terminal.ts';
+
+export interface KnownScenario extends FoundScenario {
+  readonly shipped: boolean;
+}
+
+/** A path relative to the working folder if it is inside of it, and absolute otherwise. */
+export function shownPath(path: string): string {
+  const near = relative('.', path);
+  return near.startsWith('..') ? resolve(path) : near;
+}
+
+const ownScenarios = async (): Promise<KnownScenario[]> => (await findScenarios('.')).map((found) => ({ ...found, shipped: false }));
+
+/** The scenarios of the working folder, then the shipped ones that are not among them. */
+export async function knownScenarios(): Promise<KnownScenario[]> {
+  const own = await ownScenarios();
+  const paths = new Set(own.map(({ file }) => resolve(file)));
+  const shipped = (await findScenarios(shippedFolder))
+    .filter(({ file }) => !file.includes('/') && !paths.has(join(shippedFolder, file)))
+    .map((found) => ({ ...found, file: shownPath(join(shippedFolder, found.file)), shipped: true }));
+  return [...own, ...shipped];
+}
+
+/** One aligned row for each scenario. The description is cut to fit `columns`; the name and the path never are. */
+export function scenarioRows(scenarios: readonly KnownScenario[], columns: number = Infinity): string[] {
+  const nameWidth = Math.max(...scenarios.map(({ name }) => name.length));
+  const fileWidth = Math.max(...scenarios.map(({ file }) => file.length));
+  return scenarios.map(({ name, file, about, problem, shipped }) => {
+    const start = `  ${name.padEnd(nameWidth)}  ${shipped ? '' : `${file.padEnd(fileWidth)}  `}`;
+    const text = (problem === null ? about : `invalid: ${problem}`).replaceAll(/\s+/gu, ' ');
+    const room = columns - 1 - start.length;
+    return printable(start + (text.length <= room ? text : room < 10 ? '' : `${text.slice(0, room - 1)}…`)).trimEnd();
+  });
+}
+
+/** Outputs of `shrink`, which must not make the scenario that they came from ambiguous. */
+function withoutShrunk(scenarios: readonly KnownScenario[]): readonly KnownScenario[] {
+  const written = scenarios.filter(({ file }) => !/(?:^|\/)scenarios\/found\/|\.shrunk\.ya?ml$/u.test(file));
+  return written.length > 0 ? written : scenarios;
+}
+
+/** The only scenario of the working folder. Throws `CommandRefused`, with a list if there are several. */
+export async function onlyScenario(verb: string, terminal: Terminal): Promise<string> {
+  const own = withoutShrunk(await ownScenarios());
+  if (own.length === 1) return own[0]!.file;
+  if (own.length === 0) {
+    throw new CommandRefused('this folder has no scenario: "npx orrery init" creates one, and "npx orrery list" shows the shipped ones');
+  }
+  const rows = scenarioRows(own, terminal.screen?.columns());
+  throw new CommandRefused([`this folder has ${own.length} scenarios:`, ...rows, `Choose one: npx orrery ${verb} NAME`].join('\n'));
+}
+
+/**
+ * The file that an argument means. A path stays as it is. A name is that of a file or of the scenario in it, first in the working
+ * folder and then among the shipped ones. Throws `CommandRefused` for an unknown or ambiguous name.
+ */
+export async function scenarioFile(argument: string): Promise<string> {
+  if (!/^[\w-][\w.-]{0,200}$/u.test(argument) || /\.(?:ya?ml|json|[cm]?[jt]s)$/u.test(argument)) return argument;
+  const there = statSync(argument, { throwIfNoEntry: false });
+  if (there?.isDirectory() === false) return argument;
+  const known = await knownScenarios();
+  for (const isShipped of [false, true]) {
+    const group = known.filter(({ shipped }) => shipped === isShipped);
+    const byFile = group.filter(({ file }) => basename(file).replace(/\.ya?ml$/u, '') === argument);
+    const matches = withoutShrunk(byFile.length > 0 ? byFile : group.filter(({ name }) => name === argument));
+    if (matches.length === 1) return matches[0]!.file;
+    if (matches.length === 0) continue;
+    const files = matches.map(({ file }) => file).join(', ');
+    throw new CommandRefused(`${matches.length} scenarios are named "${argument}"; give the path of one: ${files}`);
+  }
+  if (there !== undefined) return argument;
+  const nearest = nearestWord(argument, known.map(({ name }) => name));
+  const advice = nearest === undefined ? '"npx orrery list" shows the names' : `did you mean "${nearest}"?`;
+  throw new CommandRefused(`${argument} does not exist, and no scenario has that name; ${advice}`);
+}

@@ -1,0 +1,86 @@
+/** Finds the scenario files of a folder, and those that ship with Orrery. It runs none of their code. */
+import { readFile, readdir, stat } from 'node:fs/promises';
+import { basename, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { limits } from '../kernel/limits.ts';
+import { labelOf } from '../ml/data/table/text.ts';
+import { problemText } from './problems.ts';
+import { openScenario } from './resolve.ts';
+import { nodeAt } from './source.ts';
+
+export interface FoundScenario {
+  /** Relative to the searched folder, with `/` between its parts. */
+  readonly file: string;
+  /** The scenario's `name`, or else the name of the file without its extension. */
+  readonly name: string;
+  readonly about: string;
+  /** Why the file cannot be parsed; null if it can. Its keys are not validated. */
+  readonly problem: string | null;
+}
+
+/** The folder of the scenarios that ship with Orrery. */
+export const shippedFolder: string = fileURLToPath(new URL('../../scenarios', import.meta.url));
+
+/** Folders of dependencies, results and test fixtures. */
+const skipped = /^(?:\..*|node_modules|venv|__pycache__|dist|runs|hunts|studies|reports|tests?|bench|templates)$/u;
+
+/** Limits that keep a search of a home folder short. */
+const depthMax = 4;
+const foldersMax = 2_000;
+const filesMax = 1_000;
+
+/** The scenarios in and below `root`, sorted by path. Other YAML files, stored runs and links to folders are left out. */
+export async function findScenarios(root: string): Promise<FoundScenario[]> {
+  const found: FoundScenario[] = [];
+  for (const file of await yamlFilesIn(root)) {
+    const scenario = await scenarioIn(root, file);
+    if (scenario !== undefined) found.push(scenario);
+  }
+  return found;
+}
+
+/** Breadth first, so that the limits cut off the deepest files. */
+async function yamlFilesIn(root: string): Promise<string[]> {
+  const files: string[] = [];
+  const folders = [''];
+  for (const folder of folders) {
+    const entries = await readdir(join(root, folder), { withFileTypes: true }).catch(() => []);
+    if (entries.some(({ name }) => name === 'scenario.resolved.yaml')) continue;
+    const mayDescend = folder.split('/').length <= depthMax;
+    for (const entry of entries) {
+      if (skipped.test(entry.name)) continue;
+      if (entry.isDirectory()) {
+        if (mayDescend && folders.length < foldersMax) folders.push(`${folder}${entry.name}/`);
+      } else if (/\.ya?ml$/u.test(entry.name)) files.push(folder + entry.name);
+    }
+  }
+  return files.slice(0, filesMax).sort();
+}
+
+async function scenarioIn(root: string, file: string): Promise<FoundScenario | undefined> {
+  const text = await textOf(join(root, file)).catch((error: Error) => error);
+  const unread = { file, name: basename(file).replace(/\.ya?ml$/u, ''), about: '' };
+  // A broken file counts as a scenario if its folder or its text suggests one.
+  const isExpected = file.startsWith('scenarios/');
+  if (text instanceof Error) return isExpected ? { ...unread, problem: text.message } : undefined;
+  if (!isExpected && !text.includes('nodes')) return undefined;
+  const opened = openScenario(text, file);
+  if (opened.kind === 'refused') {
+    return isExpected || /^nodes:/mu.test(text) ? { ...unread, problem: opened.problems.map(problemText).join('\n') } : undefined;
+  }
+  if (nodeAt(opened.root, ['axes']) !== undefined || (!isExpected && nodeAt(opened.root, ['nodes'])?.kind !== 'map')) return undefined;
+  const textAt = (key: string): string | undefined => {
+    const node = nodeAt(opened.root, [key]);
+    return node?.kind === 'scalar' && typeof node.value === 'string' ? node.value : undefined;
+  };
+  return { file, name: textAt('name') ?? unread.name, about: textAt('about') ?? '', problem: null };
+}
+
+async function textOf(path: string): Promise<string> {
+  const stats = await stat(path);
+  if (!stats.isFile() || stats.size > limits.scenarioBytesMax) {
+    throw new Error(`${path} is not a file of at most ${limits.scenarioBytesMax} bytes`);
+  }
+  const bytes = await readFile(path);
+  return new TextDecoder(labelOf(bytes)).decode(bytes);
+}
