@@ -1,18 +1,17 @@
 /**
  * What a trainer process costs beyond its own work: a Python trainer returns the weights that it was given.
  *
- * `call` is the exchange with the process. `task` is a worker's whole training around it: the checks of the reply, the kept
- * answer in a run folder, and the update with its SHA-256, which every model pays. Both are the processor time of
- * the two processes together; the trainer reports its own in the place of a loss.
+ * `call` is the exchange with the process. `checked and kept` adds the checks of the reply and its file in a run folder. Left out
+ * is what every model pays: the update and its SHA-256. Both are the processor time of the two processes together; the trainer
+ * reports its own in the place of a loss.
  */
 import { InlineRunner } from '../src/compute/inline-runner.ts';
 import { ProgramRunner } from '../src/compute/program-runner.ts';
 import { assert } from '../src/kernel/assert.ts';
 import { BlobStore } from '../src/kernel/blobs.ts';
 import type { ProgramAnswer } from '../src/kernel/programs.ts';
-import { encodeDataset } from '../src/ml/data/dataset.ts';
 import { trainTask } from '../src/ml/tasks/training-tasks.ts';
-import { initializeRequest } from '../src/ml/training/trainer-calls.ts';
+import { initializeRequest, trainByProcess } from '../src/ml/training/trainer-calls.ts';
 import { temporaryPlace } from '../src/platform/guard.ts';
 import { AnswersInFolder } from '../src/platform/programs/kept-answers.ts';
 import { ProgramPool } from '../src/platform/programs/program-pool.ts';
@@ -42,28 +41,27 @@ class TimedPool extends ProgramPool {
   }
 }
 
-async function timesOf(count: number, calls: number): Promise<Record<'call' | 'task', readonly number[]>> {
+async function timesOf(count: number, calls: number): Promise<Record<string, readonly number[]>> {
   const command = `"\${ORRERY_PYTHON:-python3}" -c '${echo}'`;
   const definition = { key: 'trainer', command, processes: 1, timeoutMs: 60_000, opening: () => initializeRequest(data, 1) };
   const [place, blobs] = [temporaryPlace('bench'), new BlobStore(sha256Node)];
   const pool = new TimedPool({ ...definition, folder: place.path });
   const program = new ProgramRunner({ definition, pool, digest: '' }, new AnswersInFolder(place.path));
   const runner = program.beside(() => new InlineRunner(blobs))(blobs);
-  const input = {
-    model: { name: 'process', tensors: [{ name: 'w', shape: [count] }], inputs: data.width, classes: data.classes },
-    weights: blobs.put(new Uint8Array(4 * count).fill(0x3c)), shard: blobs.put(encodeDataset(data)),
-    seed: 1, worker: 'worker-00', epochs: 1, batch: 32, rate: 0.1, momentum: 0,
-  };
+  const model = { name: 'process', tensors: [{ name: 'w', shape: [count] }], inputs: data.width, classes: data.classes } as const;
+  const weights = new Float32Array(count).fill(0.5);
+  const options = { seed: 1, worker: 'worker-00', round: 1, epochs: 1, batch: 32, rate: 0.1, momentum: 0 };
+  const training = { ...trainTask, run: () => trainByProcess(model, weights, data, options).loss };
   const task: number[] = [];
   try {
     for (let round = 1; round <= warmUps + calls; round += 1) {
       const began = pool.usedMs();
-      const job = runner.begin(trainTask, { ...input, round });
+      const job = runner.begin(training, { model, round });
       await job.ready();
       assert('result' in job.answer()!, () => `${program.notes.join(' ')} (ORRERY_PYTHON names a Python with NumPy)`);
       task.push(pool.usedMs() - began);
     }
-    return { call: pool.times, task };
+    return { call: pool.times, 'checked and kept': task };
   } finally {
     await program.close();
     place.remove();

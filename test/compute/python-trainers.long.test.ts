@@ -71,10 +71,12 @@ test('prints do no harm, mistakes are named, and imported files count as the tra
   project.write('train.py', `import os, numpy, size
 print('{"orrery": 7}', flush=True)
 from orrery_trainer import serve
-def train(w, job):
+def train(w, job, kept=[]):
     os.write(1, b"from a library")
     if job.worker == "worker-01" and job.round < 3:
         return {"other": 1 / (job.round - 1)}, {"loss": 1}
+    kept.append((w["w"][-1:], float(w["w"][-1])))
+    assert all(view[0] == value for view, value in kept), "an array that was kept has changed"
     return {"w": w["w"] + 0.25}, {"loss": 1}
 serve(lambda job: {"w": numpy.zeros(size.SIZE)}, train, lambda w, job: {"loss": 1, "accuracy": w["w"].min()})`);
   const run = await project.run();

@@ -1,5 +1,5 @@
-/** A trainer process under every verb that runs a scenario. */
-import { cpSync } from 'node:fs';
+/** A trainer process under every verb that runs a scenario. It needs no Python, and never gives the same answer twice. */
+import { appendFileSync, cpSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { stopIdlePrograms } from '../../src/platform/programs/program-pool.ts';
@@ -11,11 +11,68 @@ import { planted, TrainerProject } from '../support/trainer-project.ts';
 const patiently = { timeout: 60_000 };
 const failing = { expect: [{ sometimes: { attendance: '>= 1' } }, { eventually: { accuracy: '>= 0.9' } }] };
 
+test('a replay repeats a run without its trainer, and a new run asks the trainer again', async () => {
+  const project = new TrainerProject();
+  const [first, second] = [await project.run(), await project.run()];
+  expect(second).toMatchObject({ verdict: 'pass', rounds: 2, id: first.id });
+  expect(second.modelHash).not.toBe(first.modelHash);
+  expect(project.read('run/answers/output.log')).toContain('a banner before the greeting');
+  appendFileSync(join(project.folder, 'trainer.mjs'), '// changed');
+  expect(JSON.parse((await project.orrery('replay', 'run', '--json')).stdout)).toMatchObject({ verdict: 'pass', trace: second.trace });
+  expect(project.starts()).toHaveLength(2);
+  expect((await project.run()).id).not.toBe(first.id);
+  expect(project.leftBehind()).toEqual([]);
+});
+
+test('death and nonsense are faults of one worker in one round, and are replayed', async () => {
+  const misdeeds = {
+    die: 'ended with code 3: out of memory', chatter: 'wrote "epoch 1 of 2" where a line of JSON', refuse: 'failed: no GPU',
+    short: 'answered with 12 bytes, and its 4 weights are 16', nan: 'answered with NaN in w', lossless: 'gave a wrong answer: Missing key',
+    huge: 'answered with "bytes" that is no whole number', unshared: 'announced 16 bytes in the shared file',
+  };
+  const project = new TrainerProject({ trainer: planted(`4 ${Object.keys(misdeeds).join(' ')}`), rounds: 9 });
+  const run = await project.run();
+  expect(run).toMatchObject({ verdict: 'pass', rounds: 9 });
+  expect(run.stderr).toMatch(/A task failed: the trainer of worker-01 in round 1 ended.*3 more tasks failed/su);
+  for (const [index, words] of Object.values(misdeeds).entries()) {
+    expect(project.read('run/observations')).toContain(`the trainer of worker-01 in round ${index + 1} ${words}`);
+  }
+  expect(await project.orrery('replay', 'run')).toMatchObject({ exitCode: 0 });
+  expect(project.starts()).toHaveLength(5);
+  expect(project.leftBehind()).toEqual([]);
+});
+
+test('a run folder with missing or damaged answers says so, and does not start its command', async () => {
+  const project = new TrainerProject({ rounds: 1 });
+  await project.run();
+  const answer = join('run/answers', readdirSync('run/answers').find((name) => name.length === 64)!);
+  const replayed = async (): Promise<string> => (await project.orrery('replay', 'run')).stderr.replaceAll(/\s+/gu, ' ');
+  appendFileSync(answer, 'x');
+  expect(await replayed()).toContain('is damaged');
+  project.write(answer, '{"format":2}\n');
+  expect(await replayed()).toContain('a later Orrery, in format 2');
+  rmSync(answer);
+  expect(await replayed()).toContain('is not started unasked: ORRERY_TRUST_RUN=1 allows');
+  rmSync('run/answers', { recursive: true });
+  expect(await replayed()).toContain('answers/opening is missing');
+  expect(project.starts()).toHaveLength(1);
+});
+
+test('a trainer that ignores a term of the strategy is refused', async () => {
+  expect((await new TrainerProject({ strategy: 'fedprox' }).run()).stderr).toContain('did not apply the strategy\'s term "proximal"');
+});
+
 test('a trainer that hangs is ended, and --twice repeats its time-out without it', async () => {
   const project = new TrainerProject({ trainer: planted('4 hang'), trainerTimeout: '3s', trainerProcesses: 2 });
   const run = await project.run('--twice');
   expect(run).toMatchObject({ verdict: 'pass', rounds: 2 });
   expect(run.stderr).toContain('the trainer of worker-01 in round 1 gave no answer within its time limit of 3 s');
+  expect(project.leftBehind()).toEqual([]);
+});
+
+test('large tensors go both ways through shared files', async () => {
+  const project = new TrainerProject({ trainer: planted('300000'), rounds: 1 });
+  expect(await project.run()).toMatchObject({ verdict: 'pass', accuracy: 1 });
   expect(project.leftBehind()).toEqual([]);
 });
 
@@ -40,7 +97,8 @@ test('why, report and the explorer need no trainer; shrink starts it when that i
   onTestFinished(() => client.close());
   cpSync(join(project.folder, 'run'), join(client.root, 'runs/small/1'), { recursive: true });
   await client.serve();
-  expect(await client.json('runs/small%2F1/events/60')).toMatchObject({ after: expect.anything(), stateRefusal: null });
+  const { event } = await client.json<{ event: number }>('runs/small%2F1/next?from=100&direction=forward&to=event&node=worker-01');
+  expect(await client.json(`runs/small%2F1/events/${event}`)).toMatchObject({ after: expect.anything(), stateRefusal: null });
   expect((await project.orrery('shrink', 'run')).stderr).toContain('ORRERY_TRUST_RUN=1 allows');
   expect(project.starts()).toHaveLength(1);
 

@@ -4,6 +4,7 @@ import os
 import random
 import sys
 import traceback
+import weakref
 from collections.abc import Mapping
 
 import numpy as np
@@ -38,7 +39,8 @@ def serve(initialize, train, evaluate, *, normalisation=(), fixed=(), operations
 
     channel = open_channel()
     channel.greet()
-    while (request := channel.receive(lambda size: np.empty(size, np.uint8))) is not None:
+    memory = _Memory()
+    while (request := channel.receive(memory.take)) is not None:
         head, body = request
         try:
             reply, parts = answer(head, _arrays(head, body))
@@ -46,6 +48,21 @@ def serve(initialize, train, evaluate, *, normalisation=(), fixed=(), operations
             traceback.print_exc()
             reply, parts = {"error": _words(error)}, []
         channel.send({"id": head["id"], **reply}, parts)
+        del request, body, parts
+
+
+class _Memory:
+    """The buffer of requests. Fresh pages cost more than the copy into them, so it is used again unless the user has kept a part."""
+
+    def __init__(self):
+        self._buffer, self._lent = bytearray(), lambda: None
+
+    def take(self, size):
+        if self._lent() is not None or len(self._buffer) <= size:
+            self._buffer = bytearray(size + 1)
+        body = np.frombuffer(self._buffer, np.uint8, size)
+        self._lent = weakref.ref(body)  # Every view keeps this array alive.
+        return body
 
 
 def _arrays(head, body):

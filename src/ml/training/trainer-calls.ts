@@ -46,6 +46,7 @@ export function initializedModel(reply: ProgramReply, data: Dataset): { readonly
   return { model, weights: finite(weights, model, who) };
 }
 
+/** The weights of the result may be those of the kept reply, and must not be changed. */
 export function trainByProcess(model: ProcessModel, weights: Float32Array, data: Dataset, options: TrainingOptions): TrainingResult {
   const { seed, worker, round, epochs, batch, rate, momentum, optimizer = 'sgd', weightDecay = 0, proximal = 0, correction } = options;
   const head = { call: 'train', seed, worker, round, epochs, batch, rate, momentum, optimizer, weightDecay, proximal };
@@ -57,8 +58,8 @@ export function trainByProcess(model: ProcessModel, weights: Float32Array, data:
   if (ignored !== undefined) {
     throw new TaskRefused(`${who} did not apply the strategy's term "${ignored}": in Python, job.step and job.adjust do`);
   }
-  // A copy, because the caller may change it and the reply is kept.
-  const trained = finite(weightsOf(reply, model, who), model, who).slice();
+  const given = finite(weightsOf(reply, model, who), model, who);
+  const trained = model.tensors.some(({ trainable }) => trainable === false) ? given.slice() : given;
   limitStatistics(tensorsOf(model), weights, trained);
   return { weights: trained, loss, accuracy, lossRms, steps: steps ?? epochs * Math.ceil(data.labels.length / batch) };
 }
