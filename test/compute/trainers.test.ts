@@ -1,8 +1,11 @@
 /** Trainers that are refused before a run begins. Whole runs are in trainers.long.test.ts. */
-import { expect, test } from 'vitest';
+import { join } from 'node:path';
+import { assert, expect, onTestFinished, test } from 'vitest';
 import { systems } from '../../src/actors/systems.ts';
-import { serveWork } from '../../src/analysis/queue/served-work.ts';
+import { queuedWork, serveWork } from '../../src/analysis/queue/served-work.ts';
 import { TrainerProject } from '../support/trainer-project.ts';
+import { planScenario } from '../../src/analysis/hunt/plan.ts';
+import { stopIdlePrograms } from '../../src/platform/programs/program-pool.ts';
 
 test.each([
   [{ trainer: 'no-such-python train.py' }, /training\.trainer.*ended with code 127.*not found/u],
@@ -15,11 +18,14 @@ test.each([
   expect(run.stderr).toMatch(message);
 });
 
-test('a worker of a queue starts no command that its own scenario file does not name', async () => {
-  const project = new TrainerProject();
-  const text = project.read('small.yaml').replace('trainer.mjs', 'trainer.mjs 5');
-  const work = { code: '', scenario: '', name: 'small', file: 'small.yaml', text, overrides: [], data: {}, roleFiles: [] };
-  const served = await serveWork(work, 1, { folder: project.folder, systems, dataFolder: undefined });
-  expect(served).toEqual({ kind: 'refused', why: expect.stringContaining('is started only where') });
-  expect(project.starts()).toEqual([]);
+test('a worker of a queue starts only the command that its own scenario file names', async () => {
+  onTestFinished(stopIdlePrograms);
+  const [sender, worker] = [new TrainerProject(), new TrainerProject()];
+  const planned = await planScenario(join(sender.folder, 'small.yaml'), { overrides: [], seeds: [1], systems, dataFolder: undefined });
+  assert(planned.kind === 'planned');
+  const [work, options] = [queuedWork('', planned.scenario, sender.folder), { folder: worker.folder, systems, dataFolder: undefined }];
+  const other = { ...work, text: work.text.replace('trainer.mjs', 'trainer.mjs 5') };
+  expect(await serveWork(other, 1, options)).toEqual({ kind: 'refused', why: expect.stringContaining('is started only where') });
+  expect(worker.starts()).toEqual([]);
+  expect(await serveWork(work, 1, options)).toMatchObject({ kind: 'served' });
 });
