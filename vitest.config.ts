@@ -7,6 +7,7 @@
  * harm another. test/run.mjs switches coverage on for the first project alone. Files named
  * *.long.test.ts take minutes and belong to vitest.long.config.ts.
  */
+import { fileURLToPath } from 'node:url';
 import { configDefaults, defineConfig } from 'vitest/config';
 import { CountingReporter } from './test/support/reporter.ts';
 
@@ -23,6 +24,7 @@ export default defineConfig({
       { extends: true, test: { name: 'pure rooms', include: [pureRooms], exclude } },
       { extends: true, test: { name: 'other rooms', include: ['test/**/*.test.ts'], exclude: [...exclude, pureRooms] } },
     ],
+    alias: [{ find: /^orrery$/u, replacement: fileURLToPath(new URL('src/index.ts', import.meta.url)) }],
     maxWorkers: 2,
     isolate: false,
     sequence: { shuffle: true },

@@ -77,7 +77,7 @@ test('every file of src is reached from the command line, and every file of the 
   const models = ['src/checker/linearizable-property.ts', 'src/checker/model-file.ts', ...formerPlaces];
   // What roles of others import, and lists of what ships.
   const roles = [
-    'src/actors/raft/replica.ts', 'src/actors/registry.ts', 'src/actors/adversaries/registry.ts', 'src/kernel/well-formed.ts',
+    'src/index.ts', 'src/actors/registry.ts', 'src/actors/adversaries/registry.ts', 'src/kernel/well-formed.ts',
   ];
   // What pages of others import, likewise.
   const pages = ['src/browser/simulator.ts', 'src/browser/worker.ts'];

@@ -202,7 +202,9 @@ function stampedLike(stamp: Stamp, event: { readonly type: string }): { readonly
 export const send = (to: NodeId, message: Message): SendCommand => ({ type: 'send', to, message });
 export const compute = (task: string, key: string, input: Value): ComputeCommand => ({ type: 'compute', task, key, input });
 export const save = (key: string, value: Value, ticket = ''): SaveCommand => ({ type: 'save', key, value, ticket });
-export const record = (kind: string, data: ValueMap): RecordCommand => ({ type: 'record', kind, data });
+export const observe = (kind: string, data: ValueMap): RecordCommand => ({ type: 'record', kind, data });
+/** The former name of `observe`. */
+export const record = observe;
 export const reject = (reason: string, data: ValueMap = {}): RejectCommand => ({ type: 'reject', reason, data });
 
 const roleNamePattern = /^[a-z][a-z0-9]*(?:-[a-z][a-z0-9]*)*$/u;

@@ -7,6 +7,7 @@ import { houseInvariants } from '../judge/house.ts';
 import { measureProperty } from '../judge/measures.ts';
 import { present } from '../kernel/assert.ts';
 import type { Property } from '../kernel/properties.ts';
+import { propertyOfPhrase } from './expectations.ts';
 import { vocabularyOf } from './registry.ts';
 import type { Registry } from './registry.ts';
 import type { Expectation, ResolvedScenario } from './resolved.ts';
@@ -48,7 +49,7 @@ function declaredFaults(scenario: ResolvedScenario): DeclaredFault[] {
 
 function judged(expectation: Expectation, vocabulary: Registry): JudgedExpectation {
   if ('phrase' in expectation) {
-    const { property } = present(vocabulary.properties.get(expectation.phrase), `the property "${expectation.phrase}"`);
+    const property = present(propertyOfPhrase(vocabulary, expectation.phrase, expectation.kind), `the property "${expectation.phrase}"`);
     return { property, breaks: expectation.kind === 'breaks' };
   }
   const measure = present(vocabulary.measures.get(expectation.measure), `the measure "${expectation.measure}"`);

@@ -6,7 +6,8 @@
  */
 import * as Schema from 'effect/Schema';
 import { assert } from '../kernel/assert.ts';
-import type { PropertyKind } from '../kernel/properties.ts';
+import { satisfied } from '../kernel/properties.ts';
+import type { Property, PropertyKind } from '../kernel/properties.ts';
 import { dimensions, readQuantity, writeQuantity } from '../kernel/units.ts';
 import type { Registry } from './registry.ts';
 import type { Comparison, Expectation } from './resolved.ts';
@@ -26,6 +27,16 @@ const textOfForm = (form: string, pattern: RegExp) =>
 /** The command that prints all phrases. */
 const listedBy = 'orrery doctor --properties';
 
+/** The names of properties, and every declared kind of observation. */
+const phrasesOf = ({ properties, records }: Registry): string[] => [...new Set([...properties.keys(), ...records.keys()])];
+
+/** The property of a name; without one, that an observation of this kind is made, `sometimes` or `eventually`. */
+export function propertyOfPhrase({ properties, records }: Registry, phrase: string, asked: PropertyKind | 'breaks'): Property | undefined {
+  if (properties.has(phrase) || !records.has(phrase)) return properties.get(phrase)?.property;
+  const kind = asked === 'eventually' ? asked : 'sometimes';
+  return { name: phrase, kind, watches: [phrase], start: () => null, observe: () => satisfied };
+}
+
 /** The schema of one line under `expect`, with the names of a registry. */
 export function expectationWords(registry: Registry) {
   const bound = Schema.optionalKey(textOfForm(boundForm, boundPattern));
@@ -37,7 +48,7 @@ export function expectationWords(registry: Registry) {
     title: 'measure',
     identifier: 'BoundedMeasure',
   });
-  const phrases = [...registry.properties.keys()];
+  const phrases = phrasesOf(registry);
   const Known = phrases.length === 0 ? Schema.Never : Schema.Literals(phrases);
   const Phrase = Known.annotate({ title: 'phrase', identifier: 'Phrase', listedBy });
   const Promised = Schema.optionalKey(Schema.Union([Phrase, Measured]).annotate({ title: 'phrase', listedBy }));
@@ -74,13 +85,13 @@ function resolveLine(line: ExpectationWords, path: KeyPath, context: ResolveCont
     assert(kind !== 'breaks', 'the schema lets only a phrase break');
     return resolveMeasure(kind, promised, [...path, kind], context);
   }
-  const registered = context.vocabulary.properties.get(promised);
-  if (registered === undefined) {
-    reportUnknown(context, [...path, kind], 'phrase', promised, context.vocabulary.properties.keys());
+  const property = propertyOfPhrase(context.vocabulary, promised, kind);
+  if (property === undefined) {
+    reportUnknown(context, [...path, kind], 'phrase', promised, phrasesOf(context.vocabulary));
     return [];
   }
   if (kind === 'breaks') return [{ kind, phrase: promised }];
-  const actual = registered.property.kind;
+  const actual = property.kind;
   if (actual !== kind) {
     context.report([...path, kind], `"${promised}" is promised ${actual}: write "${actual}: ${promised}"`);
   }

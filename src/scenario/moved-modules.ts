@@ -3,6 +3,7 @@
  *
  * Roles and models in a checkout import modules by path, such as `../src/protocols/define.ts`. The `exports` in package.json
  * keep the former name of every module that has moved, so an import of a missing file is resolved by its public name.
+ * `orrery` and `orrery/…` mean the Orrery that runs, so that they work in a checkout and in a folder without node_modules.
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { registerHooks } from 'node:module';
@@ -21,6 +22,8 @@ export function findMovedModules(): void {
 }
 
 const resolveHook: ResolveHook = (specifier, context, next) => {
+  const own = exportOfOrrery(specifier);
+  if (own !== undefined) return next(own, context);
   const { parentURL } = context;
   if (parentURL?.startsWith('file:') !== true || !/^(?:\.{0,2}\/|file:)/u.test(specifier)) return next(specifier, context);
   const path = fileURLToPath(new URL(specifier, parentURL));
@@ -40,7 +43,7 @@ export function orreryModule(path: string): string | undefined {
 
 /** The address of a public name such as `orrery/actors/define`, whether the running Orrery is built or not. */
 export function exportOfOrrery(specifier: string): string | undefined {
-  if (!specifier.startsWith('orrery/')) return undefined;
+  if (specifier !== 'orrery' && !specifier.startsWith('orrery/')) return undefined;
   const asked = `.${specifier.slice('orrery'.length)}`;
   const manifest = JSON.parse(readFileSync(join(dirname(sourceRoot), 'package.json'), 'utf8')) as {
     readonly exports: Readonly<Record<string, string>>;

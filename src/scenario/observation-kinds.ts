@@ -72,11 +72,11 @@ export function* unknownKindsOf(role: RoleDefinition, { declared, asked, texts }
 /** Where a text names kinds to look at, and not to record: lists of properties, and measures. */
 const lookedAtPattern = /\bwatches\s*:\s*\[[^\]]*\]|\bkind\s*:\s*(['"`])[^'"`\n]*\1\s*,\s*field\b/gu;
 
-/** Where a kind is recorded whose name the text does not have in one piece: `record(kindOf(round), …)`. */
-const workedOutPattern = /\brecord\(\s*(?!\s|(['"])[^'"\n]*\1|`[^`$]*`)/u;
+/** Where a kind is observed whose name is computed: `observe(kindOf(round), …)`. A property's method `observe(…) {` is no such call. */
+const workedOutPattern = /\b(?:record|observe(?!\([^()]*\)\s*(?::\s*\w+\s*)?\{))\(\s*(?!\s|(['"])[^'"\n]*\1|`[^`$]*`)/u;
 
 /** Where a kind is recorded by its name. */
-const recordedPattern = /\brecord\(\s*(['"`])(?<kind>[^'"`\n]*)\1/gu;
+const recordedPattern = /\b(?:record|observe)\(\s*(['"`])(?<kind>[^'"`\n]*)\1/gu;
 
 function mayBeRecorded(kind: string, declared: readonly string[], texts: readonly string[] | undefined): boolean {
   const isMisspelt = declared.some((right) => looksLike(kind, right));

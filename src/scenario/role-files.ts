@@ -159,7 +159,7 @@ export function roleFileDigest(path: string): Uint8Array {
 }
 
 /** What a module imports from a package that may have roles in it, too. */
-const packagePattern = /\b(?:from|import)\s*\(?\s*['"](?!\.{0,2}\/|file:|node:|orrery\/|(?:xstate|effect)\b)/u;
+const packagePattern = /\b(?:from|import)\s*\(?\s*['"](?!\.{0,2}\/|file:|node:|orrery['"/]|(?:xstate|effect)\b)/u;
 
 /** The texts of role files and of what they import by path; undefined where packages may have some of their code. */
 export function textsOfRoles(paths: readonly string[]): readonly string[] | undefined {

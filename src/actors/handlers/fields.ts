@@ -1,0 +1,11 @@
+/** Schemas for fields, with Effect's `Schema` itself, so that a project needs no other package. */
+import * as Schema from 'effect/Schema';
+import { NodeIdSchema } from '../../protocols/define.ts';
+
+export { Schema };
+export { CountSchema as Count } from '../../protocols/define.ts';
+export { DurationUs as Duration, Share, withDefault } from '../../protocols/quantities.ts';
+
+/** The name of a node, such as `worker-03`, as a schema and as a type. */
+export const NodeId = NodeIdSchema;
+export type NodeId = typeof NodeId.Type;

@@ -1,0 +1,200 @@
+/** What a handler can read and do. Its calls are collected as the context and the commands of one step, so the role stays a fold. */
+import type { Value, ValueMap } from '../../kernel/codec.ts';
+import type { ArmCommand, CancelCommand, Stamp } from '../../kernel/contract.ts';
+import { choose, uniform } from '../../kernel/draws.ts';
+import type { NodeId } from '../../kernel/ids.ts';
+import type { Micros } from '../../kernel/time.ts';
+import { dimensions, readQuantity } from '../../kernel/units.ts';
+import { compute, reject, save } from '../define.ts';
+import type { IssuedCommand } from '../define.ts';
+import { checkKeys, frozen, unknownName } from './mistakes.ts';
+import type { CheckedCommands, DataArgument, Kinds } from './protocol.ts';
+
+/** A value that cannot be changed at any depth. */
+export type Frozen<T> = T extends Uint8Array ? T : T extends object ? { readonly [Key in keyof T]: Frozen<T[Key]> } : T;
+
+type DurationText = `${number}${'us' | 'ms' | 's' | 'm' | 'h'}`;
+/** `'100ms'`, or computed microseconds, as a `Duration` option holds them. A literal number is refused: it shows no unit. */
+type Delay<Given> = DurationText | (number extends Given ? Given : never);
+
+/** The types of one role. */
+export interface RoleTypes {
+  readonly messages: Kinds;
+  readonly observations: Kinds;
+  readonly options: object;
+  readonly state: object;
+  readonly disk: object;
+  readonly known: string;
+  readonly timer: string;
+}
+
+export interface Speaker<Messages extends Kinds, Observations extends Kinds> {
+  /** Sends a message to one node or to each of a list. It may be lost. */
+  send<Kind extends keyof Messages & string>(to: NodeId | readonly NodeId[], kind: Kind, ...data: DataArgument<Messages[Kind]>): void;
+  /** Tells properties and the trace what has happened. */
+  observe<Kind extends keyof Observations & string>(kind: Kind, ...data: DataArgument<Observations[Kind]>): void;
+}
+
+/** What waits until a record is on the disk. It is dropped if the save fails or the node dies first. */
+export interface AfterSave<Messages extends Kinds, Observations extends Kinds> {
+  thenSend<Kind extends keyof Messages & string>(to: NodeId | readonly NodeId[], kind: Kind, ...data: DataArgument<Messages[Kind]>): this;
+  thenObserve<Kind extends keyof Observations & string>(kind: Kind, ...data: DataArgument<Observations[Kind]>): this;
+}
+
+export interface RoleNode<T extends RoleTypes> extends Speaker<T['messages'], T['observations']> {
+  readonly self: NodeId;
+  /** Rises with each restart. */
+  readonly incarnation: number;
+  /** The nodes of each role that `knows` names, in id order. */
+  readonly known: Readonly<Record<T['known'], readonly NodeId[]>>;
+  readonly options: T['options'];
+  readonly state: Frozen<T['state']>;
+  /** Replaces some fields of the state. */
+  set(changes: Partial<Frozen<T['state']>>): void;
+  /** Starts a timer, or starts it anew, to fire once. */
+  after<Given extends number | string>(delay: Delay<Given>, timer: T['timer']): void;
+  /** Starts a timer, or starts it anew, to fire until it is cancelled. */
+  every<Given extends number | string>(period: Delay<Given>, timer: T['timer']): void;
+  cancel(timer: T['timer']): void;
+  /** Writes a record, which `start` gets after a restart. Null removes it. */
+  save<Key extends keyof T['disk'] & string>(key: Key, value: Frozen<T['disk'][Key]>): AfterSave<T['messages'], T['observations']>;
+  /** Runs one of the role's `tasks`; `computed` or `computeFailed` follows, with the same key. */
+  compute(task: string, key: string, input: Value): void;
+  /** Counts an input as refused. */
+  reject(reason: string, data?: ValueMap): void;
+  /** One of the items, by the run's seed. The checker tries each. */
+  pick<Item>(items: readonly Item[]): Item;
+  /** A number in [0, 1), by the run's seed. */
+  random(): number;
+  /** The node's wall clock, with its skew and jumps. */
+  now(): Micros;
+  /** Ends the node's work. The role has to say `concludes: true`. */
+  finish(): void;
+}
+
+export interface PendingSave {
+  readonly value: Value;
+  readonly commands: IssuedCommand[];
+}
+
+export interface HandlerContext {
+  readonly self: NodeId;
+  readonly incarnation: number;
+  readonly known: Readonly<Record<string, readonly NodeId[]>>;
+  readonly options: ValueMap;
+  state: object;
+  /** Of the timers that repeat. */
+  periods: Readonly<Record<string, Micros>>;
+  /** By ticket. */
+  saving: Readonly<Record<string, PendingSave>>;
+  finished: boolean;
+}
+
+/** What all steps of a role share. */
+export interface RoleFacts {
+  /** `the role "NAME"`. */
+  readonly owner: string;
+  readonly checked: CheckedCommands;
+  /** By the name of each timer, the type of its event. */
+  readonly timers: ReadonlyMap<string, string>;
+  readonly disk: object;
+  readonly concludes: boolean;
+}
+
+/** A step under way. Its context is a copy of the one before. */
+export interface Draft {
+  readonly context: HandlerContext;
+  readonly commands: (IssuedCommand | CancelCommand | Omit<ArmCommand, 'generation'>)[];
+}
+
+export function without<Item>(table: Readonly<Record<string, Item>>, key: string): Record<string, Item> {
+  const { [key]: _, ...others } = table;
+  return others;
+}
+
+export function speakerInto(commands: Draft['commands'], checked: CheckedCommands): Speaker<Kinds, Kinds> {
+  return {
+    send(to, kind, data?: object) {
+      for (const one of Array.isArray(to) ? to : [to]) commands.push(checked.send(one, kind, data));
+    },
+    observe: (kind, data?: object) => void commands.push(checked.observe(kind, data)),
+  };
+}
+
+/** The functions are closures, so that a handler can take them out of the node. */
+export function nodeOf(role: RoleFacts, draft: Draft, event: Stamp & { readonly from?: NodeId }): RoleNode<RoleTypes> {
+  const { context, commands } = draft;
+  const { send, observe } = speakerInto(commands, role.checked);
+  let draws = 0;
+  // A context that was read from a checkpoint is not frozen yet.
+  const node: RoleNode<RoleTypes> & { readonly from: NodeId | undefined } = {
+    self: context.self, incarnation: context.incarnation, from: event.from, send, observe,
+    known: frozen(context.known, 'known'), options: frozen(context.options, 'options'),
+    get state() {
+      return frozen(context.state, 'state');
+    },
+    set(changes) {
+      if (typeof changes !== 'object') throw new Error('set takes the fields that change, as in set({ count: state.count + 1 })');
+      checkKeys(`the state of ${role.owner} has no field`, changes, Object.keys(context.state));
+      context.state = frozen({ ...context.state, ...changes }, 'state');
+    },
+    after: (delay, timer) => startTimer(role, draft, timer, delay, false),
+    every: (period, timer) => startTimer(role, draft, timer, period, true),
+    cancel: (timer) => void cancelTimer(role, draft, timer),
+    save: (key, value) => saveRecord(role, draft, key, value),
+    compute: (task, key, input) => void commands.push(compute(task, key, input)),
+    reject: (reason, data) => void commands.push(reject(reason, data)),
+    pick(items) {
+      if (!(items?.length > 0)) throw new Error('pick needs a list with at least one item');
+      return items[choose(event.dice, `pick ${draws += 1}`, items.length)]!;
+    },
+    random: () => uniform(event.dice, `random ${draws += 1}`),
+    now: () => event.at,
+    finish() {
+      if (!role.concludes) throw new Error(`${role.owner} calls finish(): add \`concludes: true\` to it`);
+      context.finished = true;
+    },
+  };
+  return node;
+}
+
+/** Gives the id of the timer. */
+export function cancelTimer({ owner, timers }: RoleFacts, { context, commands }: Draft, timer: string): string {
+  const id = timers.get(timer);
+  if (id === undefined) throw unknownName(`${owner} has no timer`, timer, [...timers.keys()]);
+  if (Object.hasOwn(context.periods, timer)) context.periods = without(context.periods, timer);
+  commands.push({ type: 'cancel', id });
+  return id;
+}
+
+function startTimer(role: RoleFacts, draft: Draft, timer: string, delay: string | number, repeats: boolean): void {
+  const delayUs = typeof delay === 'number' ? Math.round(delay) : readQuantity(String(delay), dimensions.duration);
+  if (delayUs === undefined || !Number.isSafeInteger(delayUs) || delayUs < (repeats ? 1 : 0)) {
+    throw new Error(`a timer cannot wait for "${delay}": write the duration and then the name, as in after('100ms', 'retry')`);
+  }
+  const id = cancelTimer(role, draft, timer);
+  if (repeats) draft.context.periods = { ...draft.context.periods, [timer]: delayUs };
+  draft.commands.push({ type: 'arm', id, delayUs, event: id });
+}
+
+function saveRecord({ owner, disk, checked }: RoleFacts, { context, commands }: Draft, key: string, value: Value): AfterSave<Kinds, Kinds> {
+  if (!Object.hasOwn(disk, key)) throw unknownName(`the \`disk\` of ${owner} has no record`, key, Object.keys(disk));
+  // The lowest free number: a counter would give the checker states without end.
+  let number = 1;
+  while (`save-${number}` in context.saving) number += 1;
+  const pending: PendingSave = { value: frozen(value, key), commands: [] };
+  context.saving = { ...context.saving, [`save-${number}`]: pending };
+  commands.push(save(key, value, `save-${number}`));
+  const later = speakerInto(pending.commands, checked);
+  const afterSave: AfterSave<Kinds, Kinds> = {
+    thenSend(to, kind, ...data) {
+      later.send(to, kind, ...data);
+      return afterSave;
+    },
+    thenObserve(kind, ...data) {
+      later.observe(kind, ...data);
+      return afterSave;
+    },
+  };
+  return afterSave;
+}

@@ -1,0 +1,108 @@
+/** The short form of a protocol: the fields of its messages, observations and options, from which handlers get their types. */
+import * as Schema from 'effect/Schema';
+import type { ValueMap } from '../../kernel/codec.ts';
+import type { RecordCommand, SendCommand } from '../../kernel/contract.ts';
+import type { NodeId } from '../../kernel/ids.ts';
+import { acceptanceOf } from '../../protocols/acceptance.ts';
+import { defineMessage, defineProtocol } from '../../protocols/define.ts';
+import type { Measure, ProtocolDefinition, SectionDefinition } from '../../protocols/define.ts';
+import { observe, send } from '../define.ts';
+import { checkCall, checkKeys, checkSchemas, unknownName, wrongFields } from './mistakes.ts';
+
+export type Fields = Schema.Struct.Fields;
+/** The fields of each kind of message or observation. */
+export type Kinds = Readonly<Record<string, Fields>>;
+export type None = Record<never, never>;
+export type DataOf<F extends Fields> = Schema.Struct<F>['Type'];
+/** The last argument of `send` and `observe`, which may be left out where no field is required. */
+export type DataArgument<F extends Fields> = None extends DataOf<F> ? [data?: DataOf<F>] : [data: DataOf<F>];
+
+export interface ProtocolParts<Messages extends Kinds, Observations extends Kinds, Options extends Fields>
+  extends Partial<Pick<ProtocolDefinition, 'about' | 'version' | 'transport' | 'tolerates'>> {
+  /** By kind, in PascalCase. */
+  readonly messages: Messages;
+  /** What nodes tell properties, by kind. A scenario can expect each kind: `sometimes: answered`. */
+  readonly observations?: Observations;
+  /** What a scenario may set under the protocol's name. */
+  readonly options?: Options;
+  /** Fields that identify one use of a message, such as its round. They let a fault name that use. */
+  readonly keys?: NoInfer<{ readonly [Kind in keyof Messages]?: readonly (keyof Messages[Kind] & string)[] }>;
+  readonly measures?: readonly Measure[];
+}
+
+export interface Protocol<Messages extends Kinds = Kinds, Observations extends Kinds = Kinds, Options extends Fields = Fields>
+  extends ProtocolDefinition {
+  readonly fields: { readonly messages: Messages; readonly observations: Observations; readonly options: Options };
+}
+
+/** The messages of a protocol as a union, for the events of a chart: `RoleEvent<MessageOf<typeof ping>>`. */
+export type MessageOf<P extends Protocol> = {
+  [Kind in keyof P['fields']['messages'] & string]: { readonly kind: Kind } & DataOf<P['fields']['messages'][Kind]>;
+}[keyof P['fields']['messages'] & string];
+
+const partNames = ['messages', 'observations', 'options', 'keys', 'measures', 'about', 'version', 'transport', 'tolerates'];
+
+/** Defines a protocol. Messages travel over streams unless `transport` says otherwise. */
+export function protocol<Messages extends Kinds, Observations extends Kinds = None, Options extends Fields = None>(
+  name: string,
+  parts: ProtocolParts<Messages, Observations, Options>,
+): Protocol<Messages, Observations, Options> {
+  checkCall('protocol', name, parts, partNames);
+  const { messages = {}, observations = {}, options, keys = {}, ...others } = parts as ProtocolParts<Kinds, Kinds, Fields>;
+  for (const [kind, fields] of Object.entries(messages)) {
+    checkSchemas(`the message ${kind}`, fields);
+    if ('kind' in fields) throw new Error(`the message ${kind} has a field "kind", which holds the name of every message: rename it`);
+  }
+  for (const [kind, fields] of Object.entries(observations)) checkSchemas(`the observation "${kind}"`, fields);
+  checkKeys(`the protocol "${name}" has no message`, keys, Object.keys(messages));
+  const aboutOf = (fields: Fields): string => `an observation of ${name}, with ${Object.keys(fields).join(', ') || 'no field'}`;
+  const definition: Protocol = {
+    name, about: `The protocol ${name}.`, version: 1, transport: 'stream', tolerates: { crash: 'not stated', byzantine: 'none' },
+    messages: Object.entries(messages).map(([kind, fields]) => defineMessage(kind, fields, keys[kind])),
+    records: Object.fromEntries(Object.entries(observations).map(([kind, fields]) => [kind, aboutOf(fields)])),
+    invariants: [], phrases: [], measures: [], ...sectionOf(name, options), ...others,
+    fields: { messages, observations, options: options ?? {} },
+  };
+  return defineProtocol(definition) as Protocol<Messages, Observations, Options>;
+}
+
+/** The section of a scenario that holds some options. */
+export function sectionOf(key: string, options: Fields | undefined): { readonly section?: SectionDefinition } {
+  if (options === undefined) return {};
+  checkSchemas(`the options of "${key}"`, options);
+  return { section: { key, about: `Options of ${key}.`, schema: Schema.Struct(options) as unknown as SectionDefinition['schema'] } };
+}
+
+export function checkProtocol(owner: string, given: Protocol | undefined): void {
+  if (given?.fields === undefined) throw new Error(`${owner} needs a \`protocol\` that comes from protocol('my-name', { messages })`);
+}
+
+/** Makes the commands of a protocol. A wrong kind or field throws in the sender, where the mistake is. */
+export interface CheckedCommands {
+  send(to: NodeId, kind: string, data?: object): SendCommand;
+  observe(kind: string, data?: object): RecordCommand;
+}
+
+export function commandsOf({ name, messages, fields }: Protocol): CheckedCommands {
+  const sent = new Map(messages.map(({ kind, accepts }) => [kind, accepts]));
+  const observed = new Map(Object.entries(fields.observations).map(([kind, own]) => [kind, acceptanceOf(Schema.Struct(own))]));
+  return {
+    send(to, kind, data) {
+      if (typeof to !== 'string' || typeof kind !== 'string') {
+        throw new Error(`send takes a node, a kind and fields, as in send(from, 'Pong', { n }), and got ${JSON.stringify([to, kind])}`);
+      }
+      const accepts = sent.get(kind);
+      if (accepts === undefined) throw unknownName(`the protocol "${name}" has no message`, kind, [...sent.keys()]);
+      const message = { ...data, kind };
+      if (!accepts(message)) throw wrongFields(`the message ${kind}`, fields.messages[kind]!, { ...data });
+      return send(to, message);
+    },
+    observe(kind, data) {
+      const accepts = observed.get(kind);
+      if (accepts === undefined) throw unknownName(`the protocol "${name}" has no observation`, kind, [...observed.keys()]);
+      const copy: ValueMap = { ...data };
+      if (!accepts(copy)) throw wrongFields(`the observation "${kind}"`, fields.observations[kind]!, copy);
+      return observe(kind, copy);
+    },
+  };
+}

@@ -1,0 +1,93 @@
+/** The short form of a role whose nodes replicate a state machine with Raft. The commands of the log are messages of clients. */
+import * as Schema from 'effect/Schema';
+import type { ValueMap } from '../../kernel/codec.ts';
+import type { Message } from '../../kernel/contract.ts';
+import type { Property } from '../../kernel/properties.ts';
+import { acceptanceOf } from '../../protocols/acceptance.ts';
+import { defineProtocol } from '../../protocols/define.ts';
+import { raftInvariants, raftObservations, raftPhrases } from '../../protocols/raft/invariants.ts';
+import { raftOptionFields } from '../../protocols/raft/options.ts';
+import { replicated } from '../../protocols/raft/state-machine.ts';
+import { defineRole } from '../define.ts';
+import type { IssuedCommand, RoleDefinition } from '../define.ts';
+import { replicaChart } from '../raft/replica.ts';
+import { seatPoints } from '../raft/seat.ts';
+import { checkCall, checkHandlers, checkKeys, checkSchemas, explained, frozen, wrongFields } from './mistakes.ts';
+import { speakerInto, without } from './node.ts';
+import type { Speaker } from './node.ts';
+import { byStanding } from './property.ts';
+import { checkProtocol, commandsOf, sectionOf } from './protocol.ts';
+import type { DataOf, Fields, Kinds, Protocol } from './protocol.ts';
+
+export interface ReplicaParts<Messages extends Kinds, Observations extends Kinds, State extends Fields> {
+  readonly about?: string;
+  /** What clients and replicas say to each other. A request names its client in a field, because a follower passes it on. */
+  readonly protocol: Protocol<Messages, Observations>;
+  /** The fields of the state, which travels in snapshots. */
+  readonly schema: State;
+  /** The state before the first request. */
+  readonly state: NoInfer<DataOf<State>>;
+  /** By kind of request, the state after it. A request that a client repeats may be applied twice. */
+  readonly apply: NoInfer<{ readonly [Kind in keyof Messages]?: (request: DataOf<Messages[Kind]>, state: DataOf<State>) => DataOf<State> }>;
+  /** What the leader does once a request is committed and applied. */
+  readonly answer?: NoInfer<{
+    readonly [Kind in keyof Messages]?:
+      (request: DataOf<Messages[Kind]>, leader: Speaker<Messages, Observations> & { readonly state: DataOf<State> }) => void | undefined;
+  }>;
+  readonly properties?: readonly Property[];
+}
+
+const raftSection = sectionOf('raft', raftOptionFields);
+
+/** Defines a role whose nodes form one Raft group. A scenario sets its timing under `raft`. */
+export function replica<Messages extends Kinds, Observations extends Kinds, State extends Fields>(
+  name: string,
+  parts: ReplicaParts<Messages, Observations, State>,
+): RoleDefinition {
+  checkCall('replica', name, parts, ['protocol', 'schema', 'state', 'apply', 'answer', 'properties', 'about']);
+  const { protocol, schema, state: first, apply = {}, answer = {} } = parts as unknown as ReplicaParts<Kinds, Kinds, Fields>;
+  const owner = `the role "${name}"`;
+  checkProtocol(owner, protocol);
+  checkSchemas(`the schema of ${owner}`, schema);
+  checkKeys(`the protocol "${protocol.name}" has no message`, apply, Object.keys(protocol.fields.messages));
+  checkKeys(`\`apply\` of ${owner} has no request`, answer, Object.keys(apply));
+  for (const handlers of [apply, answer]) checkHandlers(owner, handlers);
+  const accepts = acceptanceOf(Schema.Struct(schema));
+  const checkedState = (state: object, what: string): ValueMap => {
+    if (!accepts(state)) throw wrongFields(what, schema, { ...state });
+    return state as ValueMap;
+  };
+  const machine = replicated<Message, ValueMap>({
+    command: Schema.Union(protocol.messages.filter(({ kind }) => kind in apply).map((message) => message.schema)),
+    state: Schema.Struct(schema),
+    start: checkedState(first, `the state of ${owner}`),
+    apply(state, request) {
+      try {
+        const after = apply[request.kind]!(frozen(without(request, 'kind'), request.kind), frozen(state, 'state'));
+        return checkedState(after, `the state that apply.${request.kind} returns`);
+      } catch (error) {
+        throw explained(error, 'return a new state');
+      }
+    },
+  });
+  const raft = defineProtocol({
+    name: `${name}-raft`, about: `Raft among the nodes of ${name}.`, version: protocol.version, transport: 'stream',
+    tolerates: { crash: 'fewer than half of the replicas at one time', byzantine: 'none' },
+    messages: machine.messages, records: raftObservations, invariants: raftInvariants, phrases: raftPhrases, measures: [], ...raftSection,
+  });
+  const checked = commandsOf(protocol);
+  return defineRole({
+    name, about: parts.about ?? 'Replicates a state machine with Raft.', protocols: [protocol, raft], knows: [name], tasks: [],
+    ticks: true, buggifyPoints: seatPoints, ...byStanding(parts.properties),
+    machine: replicaChart<Message, ValueMap, Message>({
+      machine,
+      section: 'raft',
+      asks: Object.fromEntries(Object.keys(apply).map((kind) => [kind, (request: Message) => request])),
+      answer(request, state) {
+        const commands: IssuedCommand[] = [];
+        answer[request.kind]?.(without(request, 'kind'), { ...speakerInto(commands, checked), state: frozen(state, 'state') });
+        return commands;
+      },
+    }),
+  });
+}

@@ -1,0 +1,173 @@
+/**
+ * The short form of a role: handlers by kind of message, which become a chart.
+ *
+ * The chart is `starting → running → done`, and each handler is one transition of `running`. Handlers arm their timers by commands,
+ * under the event types that xstate gives to an `after`. Coverage, mutation and drawings therefore know them as timers, and the
+ * chart has no state or guard for them that its author did not write.
+ */
+import type { AnyStateMachine } from 'xstate';
+import type { ValueMap } from '../../kernel/codec.ts';
+import type { HostEvent, Stamp, StartInput } from '../../kernel/contract.ts';
+import type { NodeId } from '../../kernel/ids.ts';
+import type { Property } from '../../kernel/properties.ts';
+import { act, defineRole, roleSetup } from '../define.ts';
+import type { IssuedCommand, RoleDefinition } from '../define.ts';
+import { asyncHandler, checkCall, checkHandlers, checkKeys, explained, frozen } from './mistakes.ts';
+import { cancelTimer, nodeOf, without } from './node.ts';
+import type { Draft, Frozen, HandlerContext, RoleFacts, RoleNode, RoleTypes } from './node.ts';
+import { byStanding } from './property.ts';
+import { checkProtocol, commandsOf, sectionOf } from './protocol.ts';
+import type { DataOf, Fields, None, Protocol } from './protocol.ts';
+
+/** Unlike `void` alone, this refuses a promise and a returned state. An arrow function may end with a `save`. */
+type Nothing = void | { readonly thenSend: unknown };
+
+const hostEvents = ['computed', 'computeFailed', 'linkUp', 'linkDown', 'sendRefused'] as const;
+const diskEvents = ['saved', 'saveFailed'];
+
+type SavedRecord<Disk> = { [Key in keyof Disk]: { readonly key: Key; readonly value: Frozen<Disk[Key]> } }[keyof Disk];
+
+type Handlers<T extends RoleTypes> = {
+  readonly [Kind in keyof T['messages']]?: (message: DataOf<T['messages'][Kind]>, node: RoleNode<T> & { readonly from: NodeId }) => Nothing;
+} & {
+  readonly [Type in (typeof hostEvents)[number]]?: (event: Extract<HostEvent, { type: Type }>, node: RoleNode<T>) => Nothing;
+} & {
+  readonly saved?: (record: SavedRecord<T['disk']>, node: RoleNode<T>) => Nothing;
+  readonly saveFailed?: (record: SavedRecord<T['disk']> & { readonly reason: string }, node: RoleNode<T>) => Nothing;
+};
+
+export interface RoleParts<
+  P extends Protocol, State extends object, Disk extends object, Options extends Fields, Known extends string, Timer extends string,
+  T extends RoleTypes = {
+    messages: P['fields']['messages']; observations: P['fields']['observations']; options: DataOf<P['fields']['options']> & DataOf<Options>;
+    state: State; disk: Disk; known: Known; timer: Timer;
+  },
+> extends Partial<Pick<RoleDefinition, 'about' | 'concludes' | 'tasks' | 'ticks'>> {
+  readonly protocol: P;
+  /** Roles whose nodes it finds in `known`. */
+  readonly knows?: readonly Known[];
+  /** What a scenario may set under the role's name. Handlers find it in `options`, beside the options of the protocol. */
+  readonly options?: Options;
+  /** Plain values with which every start begins. A crash loses the state. */
+  readonly state?: State;
+  /** The records that it saves, each with the value that `start` gets while the disk has none. */
+  readonly disk?: Disk;
+  readonly properties?: readonly Property[];
+  /** Runs first, at every start and restart. `damaged` names the records that could not be read. */
+  readonly start?: NoInfer<(node: RoleNode<T>, disk: Frozen<Disk>, damaged: readonly string[]) => Nothing>;
+  /** A message without a handler is ignored. */
+  readonly on?: NoInfer<Handlers<T>>;
+  /** By name, what runs when a timer of `after` or `every` fires. */
+  readonly timers?: { readonly [Name in Timer]: NoInfer<(node: RoleNode<T>) => Nothing> };
+}
+
+type AnyParts = RoleParts<Protocol, object, object, Fields, string, string, RoleTypes>;
+type AnyEvent = Stamp & { readonly type: string } & ValueMap;
+type Handle = (node: RoleNode<RoleTypes>, event: AnyEvent, draft: Draft) => unknown;
+
+const partNames = [
+  'protocol', 'knows', 'options', 'state', 'disk', 'properties', 'start', 'on', 'timers', 'about', 'concludes', 'tasks', 'ticks',
+];
+
+/** Defines a role by its handlers. A role with states of its own writes a chart and calls `defineRole`. */
+export function role<
+  P extends Protocol, State extends object = None, Disk extends object = None, Options extends Fields = None,
+  Known extends string = never, Timer extends string = never,
+>(name: string, given: RoleParts<P, State, Disk, Options, Known, Timer>): RoleDefinition {
+  checkCall('role', name, given, partNames);
+  const parts = given as unknown as AnyParts;
+  checkParts(`the role "${name}"`, parts);
+  const { protocol, about = `The role ${name}.`, knows = [], tasks = [], concludes = false, ticks = false } = parts;
+  return defineRole({
+    name, about, protocols: [protocol], knows, tasks, concludes, ticks, machine: chartOf(name, parts),
+    ...sectionOf(name, parts.options), ...byStanding(parts.properties),
+  });
+}
+
+function checkParts(owner: string, { protocol, on, timers = {}, start, state = {}, disk = {}, options = {} }: AnyParts): void {
+  checkProtocol(owner, protocol);
+  const kinds = [...Object.keys(protocol.fields.messages), ...hostEvents, ...diskEvents];
+  checkKeys(`${owner} can receive no`, on ?? {}, kinds);
+  for (const handlers of [on ?? {}, timers, start === undefined ? {} : { start }]) checkHandlers(owner, handlers);
+  for (const [part, value] of Object.entries({ state, disk })) {
+    if (typeof value !== 'object' || Array.isArray(value)) throw new Error(`the ${part} of ${owner} has to be an object, such as { n: 0 }`);
+    frozen(value, part);
+  }
+  const twice = Object.keys(options).find((option) => Object.hasOwn(protocol.fields.options, option));
+  if (twice !== undefined) throw new Error(`${owner} and its protocol both have the option "${twice}": rename one`);
+}
+
+function chartOf(name: string, parts: AnyParts): AnyStateMachine {
+  const { protocol, disk = {}, timers = {}, concludes = false, start } = parts;
+  const events = new Map(Object.keys(timers).map((timer) => [timer, `xstate.after.${timer}.${name}.running`]));
+  const facts: RoleFacts = { owner: `the role "${name}"`, checked: commandsOf(protocol), timers: events, disk, concludes };
+  const restore: Handle = (node, { records, damaged }) =>
+    start?.(node, frozen({ ...disk, ...(records as ValueMap) }, 'disk'), damaged as readonly string[]);
+  const on = Object.fromEntries(Array.from(handlesOf(parts, events), ([type, handler, handle]) =>
+    [type, { actions: actionOf(facts, handler, handle) }]));
+  return roleSetup<HandlerContext, AnyEvent>()
+    .extend({ guards: { finished: ({ context }) => context.finished } })
+    .createMachine({
+      id: name,
+      context: ({ input }) => firstContext(name, parts, input),
+      initial: 'starting',
+      states: {
+        starting: { on: { restored: { target: 'running', actions: actionOf(facts, 'start', restore) } } },
+        running: concludes ? { on, always: { guard: 'finished', target: 'done' } } : { on },
+        ...(concludes ? { done: { type: 'final' } } : {}),
+      },
+    });
+}
+
+function firstContext(name: string, { protocol, options, state = {} }: AnyParts, input: StartInput): HandlerContext {
+  const { self, incarnation, config } = input;
+  const sections = [protocol.section && config[protocol.name], options && config[name]];
+  const known = (config['known'] ?? {}) as HandlerContext['known'];
+  return { self, incarnation, known, options: Object.assign({}, ...sections), state, periods: {}, saving: {}, finished: false };
+}
+
+/** What each event does in the state `running`. */
+function* handlesOf(parts: AnyParts, timers: RoleFacts['timers']): Generator<readonly [type: string, handler: string, handle: Handle]> {
+  const on = (parts.on ?? {}) as unknown as Readonly<Record<string, (given: object, node: RoleNode<RoleTypes>) => unknown>>;
+  for (const [type, handler] of Object.entries(on)) {
+    if (Object.hasOwn(parts.protocol.fields.messages, type)) {
+      // Without its kind, a message can be passed on as the fields of another one or of an observation.
+      yield [type, type, (node, { message }) => handler(frozen(without(message as ValueMap, 'kind'), type), node)];
+    } else if (!diskEvents.includes(type)) {
+      yield [type, type, (node, event) => handler(event, node)];
+    }
+  }
+  for (const type of parts.disk === undefined ? [] : diskEvents) {
+    yield [type, type, (node, { key, ticket, reason }, { context, commands }) => {
+      const pending = context.saving[ticket as string];
+      if (pending === undefined) return undefined;
+      context.saving = without(context.saving, ticket as string);
+      if (type === 'saved') commands.push(...pending.commands);
+      return on[type]?.({ key, value: pending.value, ...(reason === undefined ? {} : { reason }) }, node);
+    }];
+  }
+  for (const [timer, id] of timers) {
+    yield [id, timer, (node, _, { context: { periods }, commands }) => {
+      if (Object.hasOwn(periods, timer)) commands.push({ type: 'arm', id, delayUs: periods[timer]!, event: id });
+      return parts.timers![timer]!(node);
+    }];
+  }
+}
+
+function actionOf(facts: RoleFacts, handler: string, handle: Handle): ReturnType<typeof act<HandlerContext, AnyEvent>> {
+  return act<HandlerContext, AnyEvent>(({ context, event }) => {
+    const draft: Draft = { context: { ...context }, commands: [] };
+    let returned: unknown;
+    try {
+      returned = handle(nodeOf(facts, draft, event), event, draft);
+    } catch (error) {
+      throw explained(error, 'give new values to set({ … })');
+    }
+    if (typeof returned === 'object' && returned !== null && 'then' in returned) throw asyncHandler(handler, facts.owner);
+    if (typeof returned === 'object' && returned !== null && !Array.isArray(returned) && !('thenSend' in returned)) {
+      throw new Error(`the handler "${handler}" returns an object, which has no effect: call set, send or observe of its node`);
+    }
+    if (draft.context.finished) for (const timer of facts.timers.keys()) cancelTimer(facts, draft, timer);
+    return { wholeContext: draft.context, commands: draft.commands as IssuedCommand[] };
+  });
+}

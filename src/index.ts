@@ -1,0 +1,26 @@
+/** What `import { … } from 'orrery'` gives; docs/extending.md shows each in use. Helpers for tests are in `orrery/testing`. */
+
+// Protocols, roles and properties.
+export { protocol } from './actors/handlers/protocol.ts';
+export type { MessageOf, Protocol } from './actors/handlers/protocol.ts';
+export { role } from './actors/handlers/role.ts';
+export type { RoleNode } from './actors/handlers/node.ts';
+export { replica } from './actors/handlers/replica.ts';
+export { always, eventually, sometimes } from './actors/handlers/property.ts';
+export { irrelevant, violated } from './kernel/properties.ts';
+export type { Fact, Property } from './kernel/properties.ts';
+export type { TaskDefinition } from './kernel/tasks.ts';
+
+// Fields of messages, observations and options.
+export { Count, Duration, NodeId, Schema, Share, withDefault } from './actors/handlers/fields.ts';
+
+// Roles that write their own chart.
+export { act, compute, defineRole, observe, raise, reject, roleSetup, save, send } from './actors/define.ts';
+export type { RoleDefinition, RoleEvent } from './actors/define.ts';
+
+// Learning: models, strategies and aggregation rules, with arithmetic that is the same on every engine.
+export { defineTrainable } from './ml/models/own-model.ts';
+export type { Batch, Prediction, Trainable, Weights } from './ml/models/own-model.ts';
+export { defineStrategy } from './ml/strategies/definition.ts';
+export type { OwnRule, OwnRuleContext } from './ml/rules/own-rule.ts';
+export { exp, log } from './kernel/arithmetic.ts';
