@@ -21,6 +21,7 @@ export class ProgressWriter {
   #title: string | undefined;
   #shownAtMs: number | undefined;
   #latest: RunProgress | undefined;
+  #logged: RunProgress | undefined;
   #measuredFrom: RunProgress | undefined;
   #eventsPerSecond: number | undefined;
 
@@ -42,9 +43,14 @@ export class ProgressWriter {
     const isSoon = this.#shownAtMs !== undefined && now - this.#shownAtMs < (this.#block === undefined ? intervalMs : redrawMs);
     if (isSoon) return;
     this.#shownAtMs = now;
-    if (this.#block === undefined) this.#terminal.words(progressLine(progress));
+    if (this.#block === undefined) this.#log(progress);
     else this.#draw(progress);
   };
+
+  #log(progress: RunProgress): void {
+    this.#logged = progress;
+    this.#terminal.words(progressLine(progress));
+  }
 
   #draw(progress: RunProgress): void {
     this.#measureSpeed(progress);
@@ -65,9 +71,13 @@ export class ProgressWriter {
     this.#terminal.words(line);
   };
 
-  /** Leaves the last state of the lines on the terminal; later output follows them. */
+  /** Leaves the last round and measures on the terminal or in the log; later output follows them. */
   end(): void {
-    if (this.#block === undefined || this.#latest === undefined) return;
+    if (this.#latest === undefined) return;
+    if (this.#block === undefined) {
+      if (learningParts(this.#latest).join() !== learningParts(this.#logged!).join()) this.#log(this.#latest);
+      return;
+    }
     // After a run none of its nodes is up any more, so their number is omitted.
     const { standing: _, ...latest } = this.#latest;
     this.#draw(latest);

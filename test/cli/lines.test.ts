@@ -36,6 +36,16 @@ describe('progress', () => {
     expect(lines).toEqual(['checked 99 % of the run · 1.2 s', 'exported 25 % of the run · 2.3 s']);
   });
 
+  it('ends with the last round and its measures, however soon they came', () => {
+    const lines: string[] = [];
+    const terminal = { nowMs: () => 0, words: (line: string) => void lines.push(line) } as unknown as Terminal;
+    const writer = new ProgressWriter(terminal, false, 'Running.');
+    for (const round of [5, 6, 7]) writer.show({ ...progress, round });
+    writer.end();
+    writer.end();
+    expect(lines).toEqual(['Running.', progressLine(progress), progressLine({ ...progress, round: 7 })]);
+  });
+
   it('comes at once and then at most once a second, and never when quiet', () => {
     let now = 5_000;
     const lines: string[] = [];
