@@ -63,8 +63,17 @@ function requireSameNames(inFile: readonly string[], inModel: readonly string[])
     const more = names.length > listedNamesMax ? ` and ${names.length - listedNamesMax} more` : '';
     return `${ordered.slice(0, listedNamesMax).map(quotedName).join(', ') || 'none'}${more}`;
   };
-  const advice = inModel.every((name) => /^\d+\./u.test(name))
+  throw new SafetensorsRefused(`its tensors are ${list(inFile)}, but those of the model are ${list(inModel)}; ${advice(inFile, inModel)}`);
+}
+
+function advice(inFile: readonly string[], inModel: readonly string[]): string {
+  // DataParallel, torch.compile and Lightning put "module.", "_orig_mod." or "model." before every name.
+  const [given, wanted] = [inFile.toSorted(), inModel.toSorted()];
+  const prefix = given[0]?.slice(0, -(wanted[0] ?? '').length) ?? '';
+  if (given.length === wanted.length && prefix.endsWith('.') && given.every((name, at) => name === `${prefix}${wanted[at]}`)) {
+    return `remove ${quotedName(prefix)} from each name, or save the state_dict() of the inner module`;
+  }
+  return inModel.every((name) => /^\d+\./u.test(name))
     ? 'a name begins with the index of its layer, where activations and flatten count too'
     : 'rename them, or choose the model that they belong to';
-  throw new SafetensorsRefused(`its tensors are ${list(inFile)}, but those of the model are ${list(inModel)}; ${advice}`);
 }

@@ -4,6 +4,7 @@ import { registerModule } from '../../../src/kernel/modules.ts';
 import { bytesOfFloats } from '../../../src/ml/floats.ts';
 import { firstWeights } from '../../../src/ml/models/first-weights.ts';
 import { modelFileOf, parametersOfFile } from '../../../src/ml/models/model-file.ts';
+import { writeSafetensors } from '../../../src/ml/models/safetensors.ts';
 import { tensorsOf } from '../../../src/ml/models/models.ts';
 import type { DataModel } from '../../../src/ml/models/models.ts';
 import { evaluateLocally, trainLocally } from '../../../src/ml/training/local-training.ts';
@@ -69,6 +70,12 @@ test('weights with other names are refused with both lists, and a renamed .pt wi
   expect(() => parametersOfFile(other, modelFileOf(one, bytesOfFloats(firstWeights(one, 1)))))
     .toThrow('its tensors are "1.bias", "1.weight", but those of the model are "0.bias", "0.weight"; a name begins with the index');
   expect(() => parametersOfFile(one, Uint8Array.of(0x50, 0x4b, 3, 4, 0, 0, 8, 8, 0, 0))).toThrow(/torch\.save.*save_file/u);
+});
+
+test('weights of a wrapped module are refused with the prefix to remove', () => {
+  const file = writeSafetensors(['0.weight', '0.bias'].map((name) => ({ name: `module.${name}`, shape: [1], values: Float32Array.of(0) })));
+  expect(() => parametersOfFile(prepared({ layers: ['dense 3'] }), file)).toThrow('remove "module." from each name');
+  expect(() => parametersOfFile(prepared({ layers: ['flatten', 'dense 3'] }), file)).toThrow('a name begins with the index');
 });
 
 test('a file that predicts numbers is trained, keeps its statistics, and is measured by R²', () => {
