@@ -87,6 +87,44 @@ serve(lambda job: {"w": numpy.zeros(size.SIZE)}, train, lambda w, job: {"loss": 
   expect(Object.keys(JSON.parse(project.read('run/answers/opening').split('\n')[0]!).reply.files)).toEqual(['size.py', 'train.py']);
 });
 
+test('answers in the forms of Flower are refused with the form that is needed', async (context) => {
+  needs(context, 'numpy');
+  const project = new TrainerProject({ trainer, rounds: 4 });
+  project.write('train.py', `from orrery_trainer import serve
+def train(w, job):
+    wrong = [(w, 36, {}), (w, {"train_loss": 1}), (w, 0.5), (w, {"loss": 1, "accuracy": 85})]
+    return wrong[job.round - 1] if job.worker == "worker-01" else (w, {"loss": 1, "f1": 1})
+serve(lambda job: {"w": [0]}, train, lambda w, job: {"loss": 1, "accuracy": 1})`);
+  const { stderr } = await project.run();
+  expect(stderr).toMatch(/counts the samples itself.*returned the keys \['train_loss'\].*returned float.*accuracy 85, .*percentage/su);
+  expect(project.read('run/answers/output.log')).toContain("train returned ['f1'], which Orrery does not record");
+});
+
+test('a batch of one sample moves running statistics wherever it does in PyTorch', async (context) => {
+  needs(context, 'torch');
+  const project = new TrainerProject({ trainer, rounds: 1, batch: 1, rate: 0.001 });
+  project.write('train.py', `from orrery_trainer import serve_torch
+from torch import nn
+def evaluate(net, job):
+    return {"loss": 1, "accuracy": net[1].running_var.ne(1).all() and net[3].running_var.eq(1).all()}
+layers = nn.Unflatten(1, (1, 2)), nn.BatchNorm1d(1), nn.Flatten(), nn.BatchNorm1d(2)
+serve_torch(lambda job: nn.Sequential(*layers, nn.Linear(2, 3)), evaluate=evaluate)`);
+  expect(await project.run()).toMatchObject({ verdict: 'pass', accuracy: 1 });
+});
+
+test('the project of docs/from-flower.md learns, although its shards end with a batch of one sample', async (context) => {
+  needs(context, 'torch');
+  const [data, train, scenario] = [...shipped('docs/from-flower.md').matchAll(/```(?:python|yaml)\n([^`]*)```/gu)].map(([, text]) => text!);
+  const project = new TrainerProject();
+  execFileSync(python, ['-c', data!], { cwd: project.folder });
+  project.write('train.py', train!);
+  project.write('small.yaml', scenario!);
+  const run = await project.run('--set', `training.trainer=${python} train.py`);
+  expect(run.verdict, run.stderr).toBe('pass');
+  expect(run.stderr).toContain(`round 3 of 3 · accuracy ${run.accuracy!.toFixed(3)}`);
+  expect((await project.orrery('export', 'run', '--format', 'csv', '--out', '-')).stdout).toContain(',49,');
+});
+
 test.for(['path', 'git URL'])('pip installs the package by its %s', (way, context) => {
   for (const name of ['numpy', 'pip', 'setuptools']) needs(context, name);
   const [repository, target] = [temporaryFolder(), temporaryFolder()];

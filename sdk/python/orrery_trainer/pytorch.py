@@ -1,4 +1,5 @@
 """A PyTorch module as a trainer. Its floating-point state dictionary is the federated model."""
+import contextlib
 import math
 
 from .serving import serve
@@ -19,7 +20,8 @@ def serve_torch(make_model, *, loss=None, train=None, evaluate=None, device="cpu
 
     def trained(weights, job):
         model = trainer.load(weights, job).train()
-        metrics = (train or trainer.train)(model, job)
+        with _single_samples_allowed(torch, model):
+            metrics = (train or trainer.train)(model, job)
         return _weights(model), metrics
 
     def evaluated(weights, job):
@@ -28,6 +30,29 @@ def serve_torch(make_model, *, loss=None, train=None, evaluate=None, device="cpu
             return (evaluate or trainer.evaluate)(model, job)
 
     serve(trainer.initialize, trained, evaluated, normalisation=trainer.normalisation, fixed=trainer.fixed, operations=operations)
+
+
+@contextlib.contextmanager
+def _single_samples_allowed(torch, model):
+    """A shard may end with one sample. Where that is one value a channel, which has no variance, running statistics are used."""
+    paused = set()
+
+    def before(norm, inputs):
+        if norm.training and inputs and inputs[0].numel() == norm.num_features:
+            paused.add(norm)
+            norm.training = False
+
+    def after(norm, _inputs, _output):
+        if norm in paused:
+            paused.remove(norm)
+            norm.training = True
+
+    with contextlib.ExitStack() as hooks:
+        for module in model.modules():
+            if isinstance(module, torch.nn.modules.batchnorm._BatchNorm):
+                hooks.enter_context(module.register_forward_pre_hook(before))
+                hooks.enter_context(module.register_forward_hook(after))
+        yield
 
 
 def _weights(model):
@@ -42,7 +67,10 @@ class _Trainer:
 
     def initialize(self, job):
         self.torch.manual_seed(job.seed)
-        self.model = self.make_model(job).to(self.device)
+        model = self.make_model(job)
+        if not isinstance(model, self.torch.nn.Module):
+            raise TypeError(f"make_model must return a torch.nn.Module, and returned {type(model).__name__}")
+        self.model = model.to(self.device)
         state = self.model.state_dict(keep_vars=True)
         # Integers, such as num_batches_tracked, are not averaged. Every call starts with these.
         self.counters = {name: value.clone() for name, value in state.items() if not value.is_floating_point()}
@@ -68,11 +96,8 @@ class _Trainer:
         if job.optimizer == "sgd":
             settings["momentum"] = job.momentum
         optimizer = {"sgd": optim.SGD, "adam": optim.Adam, "adamw": optim.AdamW}[job.optimizer](model.parameters(), **settings)
-        norms = [module for module in model.modules() if "BatchNorm" in type(module).__name__ and module.training]
         before_last_epoch, seen = (job.epochs - 1) * math.ceil(len(job.y) / job.batch), []
         for x, y in job.batches():
-            for norm in norms:  # A shard may end with one sample, which has no variance.
-                norm.train(len(y) > 1)
             optimizer.zero_grad()
             outputs = model(x)
             losses = self._losses(outputs, y, job)

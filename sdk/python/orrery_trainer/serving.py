@@ -4,6 +4,7 @@ import os
 import random
 import sys
 import traceback
+import warnings
 import weakref
 from collections.abc import Mapping
 
@@ -99,7 +100,7 @@ def _described(weights, normalisation, fixed, operations):
 
 def _trained(result, tensors, job):
     if not isinstance(result, tuple) or len(result) != 2:
-        raise TypeError('train must return a pair: weights, {"loss": ...}')
+        raise TypeError('train must return a pair: weights by name, {"loss": ...}; Orrery counts the samples itself')
     weights = _dict(result[0], "train must return weights")
     shapes = {tensor["name"]: tuple(tensor["shape"]) for tensor in tensors}
     if set(weights) != set(shapes):
@@ -112,11 +113,20 @@ def _trained(result, tensors, job):
 
 
 def _metrics(given, function):
-    given = _dict(given, f"{function} must return its metrics")
+    needed = ("loss", "accuracy") if function == "evaluate" else ("loss",)
+    if not isinstance(given, Mapping) or any(name not in given for name in needed):
+        found = f"the keys {list(given)}" if isinstance(given, Mapping) else type(given).__name__
+        form = ", ".join(f'"{name}": ...' for name in needed)
+        raise TypeError(f"{function} must return its metrics as {{{form}}}, and returned {found}")
+    if others := [name for name in given if name not in METRICS]:
+        warnings.warn(f"{function} returned {others}, which Orrery does not record")
     metrics = {key: float(given[name]) for name, key in METRICS.items() if name in given}
     for name, value in metrics.items():
         if not math.isfinite(value):
             raise ValueError(f"{function} returned the {name} {value}; if training diverged, lower the learning rate")
+    if not 0 <= metrics.get("accuracy", 0) <= 1:
+        remedy = "divide a percentage by 100, or a count by len(job.y)" if metrics["accuracy"] > 1 else "return 0 for a negative score"
+        raise ValueError(f"{function} returned the accuracy {metrics['accuracy']:g}, which must be from 0 to 1: {remedy}")
     return metrics
 
 
