@@ -51,8 +51,9 @@ function keysKept<Item>(table: Readonly<Record<string, Item>>, kept: { has(key: 
   return Object.fromEntries(Object.entries(table).filter(([key]) => kept.has(key)));
 }
 
-function isSpoken(expectation: Expectation, { properties, measures }: Registry): boolean {
-  return 'phrase' in expectation ? properties.has(expectation.phrase) : measures.has(expectation.measure);
+function isSpoken(expectation: Expectation, { properties, records, measures }: Registry): boolean {
+  if ('phrase' in expectation) return properties.has(expectation.phrase) || records.has(expectation.phrase);
+  return measures.has(expectation.measure);
 }
 
 /** Sides name nodes too. */
