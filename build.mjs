@@ -6,16 +6,16 @@
  * with `--install-links`, are packed without `prepack`, so that they are built here. npm sets `npm_package_resolved` only while it packs.
  */
 import { spawnSync } from 'node:child_process';
-import { cpSync, existsSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { cpSync, existsSync, mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 
 const { npm_package_resolved: packedFrom, npm_command: command } = process.env;
 const isInstalled = packedFrom !== undefined && command !== 'pack' && command !== 'publish';
 
-if (isInstalled || !process.argv.includes('--when-installed')) process.exitCode = build();
+if (isInstalled || !process.argv.includes('--when-installed')) process.exitCode = await build();
 
 /** Gives the exit code. */
-function build() {
+async function build() {
   const compiler = join('node_modules', 'typescript', 'bin', 'tsc');
   if (!existsSync(compiler)) {
     const reason = 'because its development dependencies are missing: run "npm ci" there first.';
@@ -27,17 +27,26 @@ function build() {
     const { status } = spawnSync(process.execPath, step, { stdio: 'inherit' });
     if (status !== 0) return status ?? 1;
   }
-  buildExamples(join('dist', 'examples'));
+  await buildExamples(join('dist', 'examples'), join('dist', 'compiled-examples'));
   return 0;
 }
 
-/** Copies the examples and has them import the package by its name, so that they run wherever a user copies them. */
-function buildExamples(folder) {
+/**
+ * Copies the examples and has them import the package by its name, so that they run wherever a user copies them. Node reads no
+ * TypeScript inside node_modules, so an example that is run in place is loaded from `compiled` (src/scenario/moved-modules.ts).
+ */
+async function buildExamples(folder, compiled) {
+  const { transform } = await import('esbuild');
   cpSync('examples', folder, { recursive: true });
   for (const name of readdirSync(folder, { recursive: true })) {
     if (!name.endsWith('.ts')) continue;
-    const text = readFileSync(join(folder, name), 'utf8');
-    const imports = text.replaceAll(/'(?:\.\.\/)+src\/(?:testing\/(?=testing\.ts))?([^']+)\.ts'/gu, "'orrery/$1'");
-    writeFileSync(join(folder, name), imports);
+    const text = readFileSync(join(folder, name), 'utf8')
+      .replaceAll(/'(?:\.\.\/)+src\/index\.ts'/gu, "'orrery'")
+      .replaceAll(/'(?:\.\.\/)+src\/(?:testing\/(?=testing\.ts))?([^']+)\.ts'/gu, "'orrery/$1'");
+    writeFileSync(join(folder, name), text);
+    if (name.endsWith('.test.ts')) continue;
+    const { code } = await transform(text.replaceAll(/((?:from|import) '\.[^']+)\.ts'/gu, "$1.js'"), { loader: 'ts' });
+    mkdirSync(dirname(join(compiled, name)), { recursive: true });
+    writeFileSync(join(compiled, name.replace(/\.ts$/u, '.js')), code);
   }
 }

@@ -27,9 +27,19 @@ const resolveHook: ResolveHook = (specifier, context, next) => {
   const { parentURL } = context;
   if (parentURL?.startsWith('file:') !== true || !/^(?:\.{0,2}\/|file:)/u.test(specifier)) return next(specifier, context);
   const path = fileURLToPath(new URL(specifier, parentURL));
+  const compiled = compiledExample(path);
+  if (compiled !== undefined) return next(compiled, context);
   if (!isInside(sourceRoot, path) || existsSync(path)) return next(specifier, context);
   return next(orreryModule(relative(sourceRoot, path)) ?? specifier, context);
 };
+
+/** Node reads no TypeScript inside node_modules, so the package has a compiled copy of each example (build.mjs). */
+function compiledExample(path: string): string | undefined {
+  const examples = join(sourceRoot, 'examples');
+  if (!isInside(examples, path)) return undefined;
+  const file = join(sourceRoot, 'compiled-examples', relative(examples, path)).replace(/\.ts$/u, '.js');
+  return existsSync(file) ? pathToFileURL(file).href : undefined;
+}
 
 /**
  * The address of a module by its path below the sources. A path to a source may lead to a built file, and the other way
