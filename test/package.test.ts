@@ -90,7 +90,7 @@ describe('the packed package', () => {
   afterAll(() => rmSync(project, { recursive: true, force: true }));
 
   test('holds built code and no sources, tests or machine paths', () => {
-    const held = ['LICENSE', 'README.md', 'bin', 'dist', 'package.json', 'scenarios'];
+    const held = ['LICENSE', 'README.md', 'bin', 'dist', 'package.json', 'scenarios', 'templates'];
     expect(readdirSync(installed)).toEqual(expect.arrayContaining(held));
     expect(readdirSync(installed)).not.toContain('src');
     expect(readdirSync(installed)).not.toContain('test');
@@ -115,6 +115,13 @@ describe('the packed package', () => {
     expect(ring.stdout).toMatch(/^verdict=pass scenario=lossy-ring /u);
     const paths = run('check', 'examples/two-phase-commit.ts', '--quiet');
     expect(`${paths.stderr}${paths.status}`).toBe('0');
+  });
+
+  test('brings examples that run and replay where they are', () => {
+    const ring = run('run', 'node_modules/orrery/dist/examples/ring/lossy-ring.yaml', '--quiet', '--no-report');
+    expect(ring.stderr).toBe('');
+    expect(ring.stdout).toMatch(/^verdict=pass scenario=lossy-ring /u);
+    expect(run('replay', '--quiet').status).toBe(0);
   });
 
   test("brings the explorer's page built, since nobody has vite there", async () => {

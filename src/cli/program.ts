@@ -12,6 +12,7 @@ import { addDeploy } from './deploy-command.ts';
 import { addExport } from './export-command.ts';
 import { addHunt } from './hunt-command.ts';
 import { addHuntWorker } from './hunt-worker-command.ts';
+import { addInit } from './init-command.ts';
 import { addList } from './list-command.ts';
 import { addNode } from './node-command.ts';
 import { addReport } from './report-command.ts';
@@ -85,6 +86,7 @@ export function createProgram(surroundings: Surroundings, end: (exitCode: number
     .description('A clockwork testbed for decentralized machine-learning networks.')
     .helpCommand(false)
     .helpOption('--help', 'say what can be asked');
+  addInit(program, surroundings, end);
   addRun(program, surroundings, end);
   addList(program, surroundings, end);
   addReplay(program, surroundings, end);

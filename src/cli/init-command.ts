@@ -1,0 +1,27 @@
+/** Declares the verb `init` and its flags; verbs/init has the implementation, which is imported when it is needed. */
+import { Option } from 'commander';
+import type { Command } from 'commander';
+import { examples } from './examples.ts';
+import type { Surroundings } from './surroundings.ts';
+import type { InitFlags } from './verbs/init.ts';
+
+/** Folders of `templates`. */
+export const templateNames: readonly string[] = ['protocol', 'learning', 'raft'];
+
+/** Declares `orrery init`. */
+export function addInit(program: Command, surroundings: Surroundings, end: (exitCode: number) => void): void {
+  program
+    .command('init')
+    .description('write a project with two roles, a scenario and tests; overwrites nothing')
+    .argument('[dir]', 'the folder of the project', '.')
+    .addOption(new Option('--template <name>', 'what to start from').choices(templateNames).default('protocol'))
+    .option('--with-bug', 'plant a bug that a plain run misses and a hunt finds')
+    .addHelpText('after', examples(
+      ['start here, with a bug to find', 'orrery init --with-bug'],
+      ['start a replicated state machine in a new folder', 'orrery init bank --template raft'],
+    ))
+    .action(async (folder: string, flags: InitFlags) => {
+      const { init } = await import('./verbs/init.ts');
+      end(init(folder, flags, surroundings));
+    });
+}

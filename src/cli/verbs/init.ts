@@ -1,0 +1,91 @@
+/**
+ * `orrery init`: writes a project from `templates/common` and one other folder of `templates`.
+ *
+ * A file that exists is kept. Only package.json, which `npm install` has usually written before, gets the keys that it lacks.
+ */
+import { existsSync, lstatSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
+import { dirname, join, relative, resolve, sep } from 'node:path';
+import { assert } from '../../kernel/assert.ts';
+import { shellWord } from '../../kernel/plain-words.ts';
+import { CommandRefused } from '../command-refused.ts';
+import type { Surroundings } from '../surroundings.ts';
+import { installationFor, manifestFor, packageRoot } from './init-manifest.ts';
+
+export interface InitFlags {
+  readonly template: string;
+  readonly withBug?: boolean;
+}
+
+/** The file template.json of a template. */
+interface Template {
+  /** Replaces `__NAME__` in the common files. The template has `src/NAME.ts` and `scenarios/NAME.yaml`. */
+  readonly name: string;
+  /** Replaces `__ABOUT__`. */
+  readonly about: string;
+  /** Lines of `src/NAME.ts`, and the lines that `--with-bug` puts in their place. */
+  readonly bug: { readonly correct: readonly string[]; readonly planted: readonly string[] };
+}
+
+type Outcome = 'created' | 'extended' | 'kept';
+
+export function init(given: string, flags: InitFlags, { terminal }: Surroundings): number {
+  const folder = resolve(given);
+  const { name, files } = filesOf(flags);
+  const installation = installationFor(folder);
+  const manifest = manifestFor(folder, installation.specifier, `scenarios/${name}.yaml`);
+  if (installation.isCheckout) files.set('.npmrc', '; Build and copy the checkout of Orrery, instead of linking it.\ninstall-links=true\n');
+
+  const outcomes = new Map<string, Outcome>();
+  try {
+    for (const [path, text] of files) outcomes.set(path, create(join(folder, path), text));
+    const path = join(folder, 'package.json');
+    outcomes.set('package.json', manifest.text === undefined ? 'kept' : existsSync(path) ? 'extended' : 'created');
+    if (manifest.text !== undefined) writeFileSync(path, manifest.text);
+  } catch (error) {
+    throw new CommandRefused(`The project cannot be written to ${given} (${(error as Error).message}). Name a writable folder.`);
+  }
+
+  for (const [path, outcome] of outcomes) terminal.words(`  ${outcome.padEnd(8)} ${path}`);
+  for (const note of [...manifest.notes, ...installation.notes]) terminal.words(note);
+  const source = `src/${name}.ts`;
+  if (flags.withBug === true) {
+    terminal.words(outcomes.get(source) === 'kept' ? `No bug was planted, because ${source} exists.` : `There is a bug in ${source}.`);
+  }
+  terminal.words('Next:');
+  if (folder !== process.cwd()) terminal.words(`  cd ${shellWord(given)}`);
+  for (const line of ['npm install', 'npm test', `npx orrery hunt scenarios/${name}.yaml --seeds 1..100`]) terminal.words(`  ${line}`);
+  terminal.words('The guide is node_modules/orrery/docs/getting-started.md.');
+  const kept = [...outcomes.values()].filter((outcome) => outcome === 'kept').length;
+  terminal.result(`init=done template=${flags.template} written=${outcomes.size - kept} kept=${kept}`);
+  return 0;
+}
+
+function create(path: string, text: string): Outcome {
+  if (lstatSync(path, { throwIfNoEntry: false }) !== undefined) return 'kept';
+  mkdirSync(dirname(path), { recursive: true });
+  writeFileSync(path, text, { flag: 'wx' });
+  return 'created';
+}
+
+/** The texts of a project by their paths, without package.json. */
+function filesOf({ template, withBug }: InitFlags): { readonly name: string; readonly files: Map<string, string> } {
+  const files = readTemplate(template);
+  const { name, about, bug } = JSON.parse(files.get('template.json')!) as Template;
+  files.delete('template.json');
+  for (const [path, text] of readTemplate('common')) files.set(path, text.replaceAll('__NAME__', name).replaceAll('__ABOUT__', about));
+  if (withBug === true) {
+    const textOf = (lines: readonly string[]): string => lines.map((line) => `${line}\n`).join('');
+    const around = files.get(`src/${name}.ts`)!.split(textOf(bug.correct));
+    assert(around.length === 2, `the template ${template} must have the lines that its bug replaces exactly once`);
+    files.set(`src/${name}.ts`, around.join(textOf(bug.planted)));
+  }
+  return { name, files };
+}
+
+/** A leading `_` of a path stands for a dot, because npm does not pack `.gitignore`. */
+function readTemplate(name: string): Map<string, string> {
+  const folder = join(packageRoot, 'templates', name);
+  const entries = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
+  return new Map(entries.map((entry) => join(entry.parentPath, entry.name)).sort().map((path) =>
+    [relative(folder, path).replaceAll(sep, '/').replace(/^_/u, '.'), readFileSync(path, 'utf8').replaceAll('\r\n', '\n')]));
+}

@@ -1,0 +1,25 @@
+name: Orrery
+on: [push, pull_request]
+permissions:
+  contents: read
+jobs:
+  test:
+    runs-on: ubuntu-latest
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 24
+          cache: npm
+      - run: npm ci
+      - run: npm run check
+      - run: npm test
+      - run: npm run hunt -- --out hunts/ci
+      - uses: actions/upload-artifact@v6
+        if: failure()
+        with:
+          name: failures
+          path: |
+            hunts/ci
+            orrery-failures
