@@ -21,7 +21,8 @@ export class ProgressWriter {
   #title: string | undefined;
   #shownAtMs: number | undefined;
   #latest: RunProgress | undefined;
-  #logged: RunProgress | undefined;
+  /** Round and measures of the last line, as text, because a run changes its measures in place. */
+  #logged = '';
   #measuredFrom: RunProgress | undefined;
   #eventsPerSecond: number | undefined;
 
@@ -48,7 +49,7 @@ export class ProgressWriter {
   };
 
   #log(progress: RunProgress): void {
-    this.#logged = progress;
+    this.#logged = learningParts(progress).join();
     this.#terminal.words(progressLine(progress));
   }
 
@@ -75,7 +76,7 @@ export class ProgressWriter {
   end(): void {
     if (this.#latest === undefined) return;
     if (this.#block === undefined) {
-      if (learningParts(this.#latest).join() !== learningParts(this.#logged!).join()) this.#log(this.#latest);
+      if (learningParts(this.#latest).join() !== this.#logged) this.#log(this.#latest);
       return;
     }
     // After a run none of its nodes is up any more, so their number is omitted.

@@ -40,10 +40,13 @@ describe('progress', () => {
     const lines: string[] = [];
     const terminal = { nowMs: () => 0, words: (line: string) => void lines.push(line) } as unknown as Terminal;
     const writer = new ProgressWriter(terminal, false, 'Running.');
-    for (const round of [5, 6, 7]) writer.show({ ...progress, round });
+    const measures = { ...progress.measures };
+    writer.show({ ...progress, measures });
+    measures['accuracy'] = 0.9;
+    writer.show({ ...progress, measures });
     writer.end();
     writer.end();
-    expect(lines).toEqual(['Running.', progressLine(progress), progressLine({ ...progress, round: 7 })]);
+    expect(lines).toEqual(['Running.', progressLine(progress), progressLine({ ...progress, measures })]);
   });
 
   it('comes at once and then at most once a second, and never when quiet', () => {
