@@ -35,6 +35,8 @@ interface Refused {
 export function decodeSource(schema: LooseSchema, root: SourceNode): DecodedSource {
   const first = decodeStrictly(schema, plainValue(root));
   if (first.kind === 'decoded') return { ...first, root };
+  const bare = first.problems.reduce((tree, { path }) => withoutImplied(tree, path), root);
+  if (bare !== root) return decodeSource(schema, bare);
   const refused = first.problems.length > mendedMax ? [] : first.problems.flatMap((problem) => refusedValue(root, problem));
   const most = Math.max(0, ...refused.map(({ readings }) => readings.length));
   for (let turn = 0; turn < most; turn += 1) {
@@ -61,6 +63,16 @@ export function decodeSource(schema: LooseSchema, root: SourceNode): DecodedSour
 
 const isSame = (a: KeyPath, b: KeyPath): boolean => a.length === b.length && isWithin(a, b);
 const isWithin = (path: KeyPath, above: KeyPath): boolean => above.every((step, place) => String(step) === String(path[place]));
+
+/** The tree without the key at a path, if that is only implied (overrides.ts); otherwise the very same tree. */
+function withoutImplied(node: SourceNode, [step, ...rest]: KeyPath): SourceNode {
+  const key = String(step);
+  if (step === undefined || node.kind !== 'map' || !node.entries.has(key)) return node;
+  const entry = node.entries.get(key)!;
+  if (entry.isImplied === true) return { ...node, entries: new Map([...node.entries].filter(([other]) => other !== key)) };
+  const child = withoutImplied(entry.node, rest);
+  return child === entry.node ? node : { ...node, entries: new Map(node.entries).set(key, { ...entry, node: child }) };
+}
 
 function refusedValue(root: SourceNode, { path, isWord = false }: SchemaProblem): Refused[] {
   const node = nodeAt(root, path);

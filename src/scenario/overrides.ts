@@ -4,6 +4,9 @@
  * A path goes by keys, and through lists by the id of an item or, where items have none, by index
  * (`faults.massacre.kill.worker=10`). The value is a YAML scalar or flow value. What an override
  * brings carries the flag as its place, so that later errors name the flag and not a line.
+ *
+ * A key under a word of a section turns that word into `{ name: WORD, KEY: VALUE }`. Where the schema has no `name` there,
+ * decoding leaves it out, so that the keys replace the word.
  */
 import { nearestWord } from './nearest-word.ts';
 import type { Position, Problem } from './problems.ts';
@@ -78,15 +81,18 @@ function placedAt(node: SourceNode, at: Position): SourceNode {
   return { ...node, at, entries: new Map(entries) };
 }
 
-function put(node: SourceNode, path: readonly string[], value: SourceNode, at: Position): SourceNode {
+function put(node: SourceNode, path: readonly string[], value: SourceNode, at: Position, depth: number = 0): SourceNode {
   const [step, ...rest] = path;
   if (step === undefined) return value;
+  if (node.kind === 'scalar' && typeof node.value === 'string' && depth === 2) {
+    return put({ kind: 'map', at, entries: new Map([['name', { keyAt: at, node, isImplied: true }]]) }, path, value, at, depth);
+  }
   if (node.kind === 'scalar') throw new PathRefused(`there is nothing under a plain value to set "${step}" in`);
   if (node.kind === 'list') return putIntoList(node, step, rest, value, at);
   const entries = new Map(node.entries);
   const old = entries.get(step);
   const child: SourceNode = old?.node ?? { kind: 'map', at, entries: new Map() };
-  const replaced = put(child, rest, value, at);
+  const replaced = put(child, rest, value, at, depth + 1);
   entries.set(step, { keyAt: old === undefined || rest.length === 0 ? at : old.keyAt, node: replaced });
   return { ...node, entries };
 }
@@ -106,6 +112,6 @@ function putIntoList(
     throw new PathRefused(`no item of this list has the id "${step}"`, nearestWord(step, known));
   }
   const items = [...list.items];
-  items[index] = put(item, rest, value, at);
+  items[index] = put(item, rest, value, at, Infinity);
   return { ...list, items };
 }

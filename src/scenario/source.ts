@@ -26,6 +26,8 @@ export type SourceNode = (
 
 export interface SourceEntry {
   readonly keyAt: Position;
+  /** The word that stood in the place of this map before an override set a key under it. */
+  readonly isImplied?: true;
   readonly node: SourceNode;
 }
 

@@ -1,4 +1,7 @@
 import { describe, expect, it } from 'vitest';
+import { systems } from '../../src/actors/systems.ts';
+import { plainChange } from '../../src/analysis/study/settings.ts';
+import { loadScenario } from '../../src/scenario/load.ts';
 import { baseText, problemsOf, resolved } from './reading.ts';
 
 describe('--set', () => {
@@ -31,5 +34,27 @@ describe('--set', () => {
     ['faults.massacre.kill.worker=100', '--set faults.massacre.kill.worker=100: faults.massacre.kill.worker: asks for 100 nodes'],
   ])('%s names the flag', (override, message) => {
     expect(problemsOf(baseText, [override]).join('\n')).toContain(message);
+  });
+});
+
+describe('a key under a word', () => {
+  const text = `name: words
+nodes: { bootstrap: 1, aggregator: 1, worker: 2, client: 1 }
+training: { model: mlp, strategy: fedprox, rateSchedule: cosine }
+expect: [sometimes: a worker returned, eventually: training finished]`;
+
+  it('keeps the word as the name, or replaces it where there is no name', async () => {
+    const overrides = ['training.model.layers=[dense 10]', 'training.rateSchedule.warmup=2'];
+    const changes = [plainChange('training.strategy.mu', 0.5, { file: 'study.yaml' })];
+    const model = { layers: ['dense 10'] };
+    const training = { model, strategy: { name: 'fedprox', mu: 0.5 }, rateSchedule: { name: 'cosine', warmup: 2 } };
+    expect(await loadScenario({ file: 'a.yaml', text, overrides, changes, systems }))
+      .toMatchObject({ scenario: { sections: { training } } });
+  });
+
+  it('is refused at its flag where it is unknown', async () => {
+    const loaded = await loadScenario({ file: 'a.yaml', text, overrides: ['training.model.layer=[dense 10]'], systems });
+    const problem = expect.objectContaining({ at: { file: '--set training.model.layer=[dense 10]' }, nearest: 'layers' });
+    expect(loaded).toMatchObject({ problems: expect.arrayContaining([problem]) });
   });
 });
