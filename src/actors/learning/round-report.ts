@@ -23,6 +23,7 @@ interface Round {
   lastUpdateUs?: Micros;
   attendance?: number;
   admitted?: number;
+  selected?: number | undefined;
   suspected?: number;
 }
 
@@ -92,6 +93,7 @@ class Rounds implements ReportReader {
     const admitted = numberIn(data, 'admitted');
     if (attendance !== undefined) round.attendance = attendance;
     if (admitted !== undefined) round.admitted = admitted;
+    round.selected = numberIn(data, 'selected');
   }
 
   /** All rounds in their order. */
@@ -103,11 +105,11 @@ class Rounds implements ReportReader {
     return { attendance: this.#attendance(), 'commit-delay': this.#commitDelays(), 'failed-tasks': this.#failedTasks() };
   }
 
-  /** Columns: round, closed_s, who (counted, admitted or suspected), workers. Three rows a closed round. */
+  /** Columns: round, closed_s, who (admitted or else selected, counted, suspected), workers. Three rows a closed round. */
   #attendance(): Table {
-    const rows = this.#inOrder().flatMap(({ round, closedUs, attendance, admitted, suspected }) => {
+    const rows = this.#inOrder().flatMap(({ round, closedUs, attendance, admitted, selected, suspected }) => {
       if (closedUs === undefined || attendance === undefined) return [];
-      const counts: [string, number | undefined][] = [['admitted', admitted], ['counted', attendance], ['suspected', suspected]];
+      const counts = Object.entries({ ...(selected === undefined ? { admitted } : { selected }), counted: attendance, suspected });
       return counts.map(([who, workers]) => ({ round, closed_s: closedUs / microsPerSecond, who, workers: workers ?? null }));
     });
     return tableOf(['round', 'closed_s', 'who', 'workers'], rows);
@@ -164,7 +166,7 @@ export const roundReport: ReportDefinition = {
   charts: [
     {
       name: 'attendance', title: 'Attendance', data: 'attendance', measure: 'attendance',
-      caption: 'Workers that were admitted, whose updates are in the round’s model, and that were suspected when it closed.',
+      caption: 'Workers that were admitted or selected, whose updates are in the round’s model, and that were suspected when it closed.',
     },
     {
       name: 'commit-delay', title: 'Last update to decided model', data: 'delays',

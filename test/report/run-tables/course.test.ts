@@ -122,6 +122,13 @@ describe('rounds', () => {
     expect(attendance!.rows).toEqual([[1, 0.0095, 'admitted', 2], [1, 0.0095, 'counted', 1], [1, 0.0095, 'suspected', 1]]);
   });
 
+  it('have their selected workers in the place of the admitted ones', () => {
+    const reader = learning.report!.read();
+    const data = { round: 1, attendance: 9, admitted: 1_000, selected: 10 };
+    reader.observation({ at: 0, node: 'aggregator-00', kind: 'round-closed', data });
+    expect(reader.tables()['attendance']!.rows).toEqual([[1, 0, 'selected', 10], [1, 0, 'counted', 9], [1, 0, 'suspected', 0]]);
+  });
+
   it('have the delay from their last counted update to the first and the last member', () => {
     expect(rounds.tables()['commit-delay']!.rows).toEqual([[1, 0.005, 'the first member', 4.5], [1, 0.005, 'the last member', 4.9]]);
   });
