@@ -4,8 +4,10 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { engine } from '../../src/cli/built-in-engine.ts';
 import { orrery } from '../cli/console.ts';
+import { writeScenario } from '../end-to-end/scenario-files.ts';
+import { orreryHere } from '../support/orrery-here.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
-import { attempt, passed } from './resumed-runs.ts';
+import { attempt, inTwoParts, passed } from './resumed-runs.ts';
 
 const six = ['--set', 'training.rounds=6'];
 const bowl = 'model: bowl, dimensions: 16';
@@ -59,4 +61,26 @@ it('continues a folder of the first version from its model and round', async () 
   expect(readFileSync(join(place, 'new', 'measures.csv'), 'utf8').split('\n')[1]).toMatch(/^4,/u);
   const [old, now] = ['old', 'new'].map((run) => JSON.parse(readFileSync(join(place, run, 'verdict.json'), 'utf8')).modelHash);
   expect(now).toBe(old);
+});
+
+it('gives a rule the first weights after a checkpoint of round 1', async () => {
+  const place = temporaryFolder();
+  const words = `${bowl}, aggregate: centered-clipping, byzantine: 1, clippingRadius: 0.01, rounds: 3, saveEvery: 1`;
+  const { modelHash } = await passed(place, 'whole', words);
+  expect(await passed(place, 'second', `${words}, resume: whole/checkpoints/1`)).toMatchObject({ modelHash });
+});
+
+it('continues a run with Oort on live nodes without a selection', async () => {
+  const place = temporaryFolder();
+  const words = 'model: bowl, dimensions: 2';
+  await passed(place, 'first', `${words}, rounds: 1, selection: { workers: 4, by: oort }`);
+  expect(await passed(place, 'live', `${words}, rounds: 3, resume: first`, '--world', 'memory')).toMatchObject({ rounds: 3 });
+});
+
+it('leaves each run of a chain in its folder', async () => {
+  const folder = temporaryFolder();
+  const run = ['run', writeScenario(folder, inTwoParts), '--no-report', '--threads', '1'];
+  await orreryHere(run, { folder });
+  for (const rounds of [4, 5, 6]) await orreryHere([...run, '--resume', 'latest', '--set', `training.rounds=${rounds}`], { folder });
+  expect(readdirSync(join(folder, 'runs/in-two-parts'))).toEqual(['1', '1-resumed', '1-resumed-2', '1-resumed-3']);
 });

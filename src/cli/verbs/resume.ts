@@ -1,6 +1,6 @@
 /** `orrery run --resume RUN`: gives a scenario the folder of an earlier run, which may be anywhere, under a fixed name. */
 import { existsSync, realpathSync } from 'node:fs';
-import { join, relative } from 'node:path';
+import { basename, join, relative } from 'node:path';
 import type { SystemDefinition } from '../../actors/system.ts';
 import { checkpointFile } from '../../protocols/checkpoints.ts';
 import { namedRun } from '../../run/folder/named-run.ts';
@@ -29,4 +29,11 @@ export function earlierRun(run: string, systems: readonly SystemDefinition[]): E
       '--resume takes the folder of a run that finished a round');
   }
   return { name, folder: relative('.', realpathSync(folder)) || '.', override: `${key}=${name}` };
+}
+
+/** How the name of the new run's folder ends: never as that of the earlier one, which it would displace. */
+export function resumedEnding(earlier: string | undefined): string {
+  if (earlier === undefined) return '';
+  const found = /-resumed(?:-(\d+))?(?:-live-\d+)?$/u.exec(basename(earlier.replace(/[/\\]checkpoints[/\\]\d+$/u, '')));
+  return found === null ? '-resumed' : `-resumed-${Number(found[1] ?? 1) + 1}`;
 }

@@ -21,7 +21,7 @@ import type { RunFlags, Surroundings } from '../surroundings.ts';
 import type { LiveRun } from './from-journal.ts';
 import { endInvalid, endRun } from './end-run.ts';
 import type { RunRequest } from './end-run.ts';
-import { earlierRun } from './resume.ts';
+import { earlierRun, resumedEnding } from './resume.ts';
 
 type LoadedScenario = Extract<Loaded, { kind: 'loaded' }>;
 
@@ -117,7 +117,7 @@ function execute(
     // Only the default folder has a link to its newest run, not a folder that the user names. The folder of a
     // reproduced or continued run is not replaced.
     ...(flags.out === undefined
-      ? defaultPlace('.', scenario, flags.fromJournal !== undefined ? '-recreated' : flags.resume !== undefined ? '-resumed' : '')
+      ? defaultPlace('.', scenario, flags.fromJournal !== undefined ? '-recreated' : resumedEnding(flags.resume))
       : { folder: flags.out }),
     ...(writeReport === undefined || flags.report === false ? {} : { writeReport }),
     onReportFailed: (words) => progress.words(`The report could not be written: ${words}`),

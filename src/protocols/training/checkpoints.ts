@@ -1,7 +1,11 @@
 /** Makes the checkpoints of a training from what its nodes record, so that no node spends time or messages on them. */
+import { sha256Pure } from '../../crypto/digest.ts';
+import { toHex } from '../../kernel/bytes.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Observation } from '../../kernel/properties.ts';
+import { bytesOfFloats } from '../../ml/floats.ts';
+import { firstWeights } from '../../ml/models/first-weights.ts';
 import { modelFileOf } from '../../ml/models/model-file.ts';
 import type { BlobsByName, CheckpointDefinition, CheckpointWatch, StoredCheckpoint } from '../checkpoints.ts';
 import { blobsIn, writeCheckpoint } from './checkpoint-file.ts';
@@ -46,6 +50,15 @@ class TrainingCheckpoints implements CheckpointWatch {
     return { ...this.#hold(round, carried, weights), weights };
   }
 
+  /** No node records the model before round 1. A rule such as centered clipping needs it in round 2. */
+  #beginning(): ClosedRound {
+    const { start, model, seed } = this.#options;
+    if (start !== null) return this.#holdRound(0, {}, start.blob);
+    const bytes = bytesOfFloats(firstWeights(model, seed));
+    const weights = toHex(sha256Pure(bytes));
+    return { round: 0, value: {}, weights, blobs: [[weights, bytes]] };
+  }
+
   observe({ kind, node, data, honest }: Observation): boolean {
     if (kind !== 'worker-state-kept' && kind !== 'round-closed') return false;
     const { round, weights } = data;
@@ -65,6 +78,8 @@ class TrainingCheckpoints implements CheckpointWatch {
   latest(): StoredCheckpoint | undefined {
     if (this.#closed === undefined) return undefined;
     const { round, weights, value: carried } = this.#closed;
+    const { aggregate, resumed } = this.#options;
+    if (round === 1 && resumed === undefined && aggregate.name !== 'mean') this.#before ??= this.#beginning();
     const held = new Map([this.#before, this.#closed, ...this.#workers.values()].flatMap((one) => one?.blobs ?? []));
     // The blobs of a live run come from the disks of its nodes, after all observations.
     const named: BlobsByName = (name) => held.get(name) ?? this.#named(name);

@@ -83,7 +83,10 @@ function fromCheckpoint(folder: string, options: TrainingOptions, input: Prepare
   if ((hasWorkers || 'state' in carried || 'broadcast' in carried) && strategy !== wanted) {
     refuse(`${name} holds the state of ${printable(strategy.slice(0, 300))}, and the scenario has ${wanted}; ${instead}`);
   }
-  return { start, resumed: { round, modelBefore, carried }, ...(hasWorkers ? { resumedWorkers: workers } : {}) };
+  // Without a selection, live members refuse a blob as long as this history.
+  const { history: _, ...withoutHistory } = carried;
+  const resumed = { round, modelBefore, carried: options.selection?.by === 'oort' ? carried : withoutHistory };
+  return { start, resumed, ...(hasWorkers ? { resumedWorkers: workers } : {}) };
 }
 
 function fromModel(folder: string, options: TrainingOptions, input: PrepareInput): Continuation {
