@@ -41,6 +41,8 @@ const sliceSecondsMax = 0.25;
 const cacheBytesMax = 256 * 1024 * 1024;
 
 export interface TrialOptions {
+  /** Whether a user's program is asked again, so that this run inherits neither the answers nor the faults of earlier ones. */
+  readonly asksAnew?: boolean;
   readonly registry: Registry;
   /** Bytes of the data files that the scenario's sections ask for (see data-files.ts). */
   readonly files: ReadonlyMap<string, Uint8Array>;
@@ -66,7 +68,7 @@ export class TrialRunner {
   execute(scenario: ResolvedScenario, options: TrialOptions): Promise<Execution> {
     const { registry, files, watch, witness, recorder, signal, intent, quick = false, onProgress = () => {} } = options;
     const restores = quick && (watch ?? witness ?? recorder) === undefined;
-    const program = new ProgramRunner(programOf(files), this.#answers);
+    const program = new ProgramRunner(programOf(files), options.asksAnew === true ? new AnswersInMemory() : this.#answers);
     return execute(scenario, registry, {
       files,
       gunzip: gunzipData,

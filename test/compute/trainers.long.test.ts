@@ -149,3 +149,20 @@ test('deployed nodes train, each with its own process', async () => {
   await Promise.all(ends);
   await expect.poll(() => project.leftBehind(), patiently).toEqual([]);
 });
+
+test('early stopping outlasts a failed evaluation, and remembers its best round', async () => {
+  const words = { rounds: 9, earlyStopping: { metric: 'accuracy', patience: 3 }, selection: { workers: 2, by: 'oort' } };
+  const run = await new TrainerProject({ trainer: planted('4 blind'), ...words }).run();
+  expect(run).toMatchObject({ verdict: 'pass', rounds: 4 });
+  expect(run.stderr).toContain('failed: no GPU');
+});
+
+test('each run of a study asks the trainer itself', async () => {
+  const project = new TrainerProject();
+  const words = { name: 'seeds', about: 'Two seeds.', scenario: 'small.yaml', seeds: '1..2', measures: ['loss'] };
+  project.write('seeds.yaml', JSON.stringify({ ...words, axes: { rounds: { path: 'training.rounds', values: [2] } } }));
+  const study = await project.orrery('study', 'seeds.yaml', '--jobs', '1');
+  expect(study.exitCode, study.stderr).toBe(0);
+  const [head, ...rows] = project.read('studies/seeds/runs.csv').trim().split(/\r?\n/u).map((line) => line.split(','));
+  expect(new Set(rows.map((row) => row[head!.indexOf('loss')])).size).toBe(2);
+});

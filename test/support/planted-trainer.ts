@@ -1,6 +1,7 @@
 /**
  * A trainer written from docs/trainers.md alone, which never repeats itself. Arguments: the number of weights, and how
  * worker-01 misbehaves in rounds 1, 2 and so on. Each start is noted in starts.txt.
+ * With `blind` among them, its second evaluation fails.
  */
 import { appendFileSync, readFileSync, readSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -40,6 +41,7 @@ const misbehaviours: Readonly<Record<string, (id: number, weights: Float32Array)
 appendFileSync('starts.txt', `${process.pid} ${folder}\n`);
 writeFileSync(1, 'a banner before the greeting\n');
 say({ orrery: 1, shared: true });
+let evaluations = 0;
 for (;;) {
   let line = '';
   while (!line.endsWith('\n')) line += String.fromCodePoint(read(1)[0]!);
@@ -50,5 +52,6 @@ for (;;) {
   if (misbehave !== undefined) misbehave(id, weights);
   else if (call === 'initialize') reply({ id, tensors: [{ name: 'w', shape: [weights.length] }] }, weights);
   else if (call === 'train') reply({ id, loss: 1 }, weights.map((weight) => weight + Math.random()));
+  else if (++evaluations === 2 && misdeeds.includes('blind')) say({ id, error: 'no GPU' });
   else say({ id, loss: weights.at(-1), accuracy: shared ? 1 : 0.5 });
 }

@@ -17,12 +17,12 @@ import type { Mutant } from '../../../src/analysis/mutation/mutants.ts';
 const folder = join(import.meta.dirname, 'scenarios');
 const files = readdirSync(folder).filter((name) => name.endsWith('.yaml')).map((name) => join(folder, name));
 
-/** What nobody has declared equivalent, but for the transitions that only trainings of more than 400 workers take. */
+/** What nobody has declared equivalent, but for the transitions that only trainings of more than 400 workers or with a trainer take. */
 function undeclared(mutants: readonly Mutant[]): readonly Mutant[] {
   const file = join(import.meta.dirname, 'aggregator-equivalent.txt');
   const declared = readDeclared(readFileSync(file, 'utf8'), file, new Set(mutants.map(({ name }) => name)));
   if (declared.kind === 'refused') throw new Error(declared.message);
-  return mutants.filter(({ name }) => !declared.reasons.has(name) && !name.includes('isListing'));
+  return mutants.filter(({ name }) => !declared.reasons.has(name) && !/isListing|onlyEvaluationFailed/u.test(name));
 }
 
 it('scenarios of this folder kill nine of ten mutants of the aggregator, and nearly all that a run comes to', async () => {

@@ -25,20 +25,23 @@ export const mergedWith = ({ merging }: AggregatorContext, result: Value): Merge
 const lacksEvaluation = ({ options }: AggregatorContext, { loss }: Merged): boolean =>
   options.earlyStopping !== undefined && loss === undefined;
 
+const lacksHistory = ({ options }: AggregatorContext, { history }: Merged): boolean =>
+  selectionNeedsMetrics(options) && history === undefined;
+
 export const assessmentIsDue = ({ context, event }: Step): boolean => {
   if (event.type !== 'computed' || event.key !== context.merging?.key) return false;
   const merged = mergedWith(context, event.result);
-  return lacksEvaluation(context, merged) || (selectionNeedsMetrics(context.options) && merged.history === undefined);
+  return lacksEvaluation(context, merged) || lacksHistory(context, merged);
 };
 
-/** Begins the next task, under the key of the merge. */
+/** Begins the next task, under the key of the merge. The evaluation comes last, because a round can close without it. */
 export const assess = step((draft, event) => {
   if (event.type !== 'computed') return;
   const { ledger, options: { model, test, seed } } = draft.context;
   const { key, parts } = present(draft.context.merging, 'the merge that is assessed');
   const merged = mergedWith(draft.context, event.result);
   patch(draft, { merging: { key, parts, merged } });
-  if (lacksEvaluation(draft.context, merged)) {
+  if (!lacksHistory(draft.context, merged)) {
     return void draft.commands.push(compute(evaluateTask, key, { model, weights: merged.weights, test, seed }));
   }
   const { round, list } = present(ledger.selection, 'the selection of a merged round');
@@ -51,7 +54,8 @@ export const assess = step((draft, event) => {
 /** What the decree of a round says beside its model. */
 export function findingsOf({ options, ledger }: AggregatorContext, { state, broadcast, history, accuracy, loss }: Merged): RoundFindings {
   const named = defined({ state: state?.blob, broadcast: broadcast?.blob, history });
-  if (options.earlyStopping === undefined || accuracy === undefined || loss === undefined) return named;
+  if (options.earlyStopping === undefined) return named;
+  if (accuracy === undefined || loss === undefined) return { ...named, ...defined({ best: ledger.carried?.best }) };
   const evaluation = { accuracy, loss };
   return { ...named, evaluation, ...progressAfter(options.earlyStopping, ledger.carried?.best, ledger.round + 1, evaluation) };
 }

@@ -30,6 +30,7 @@ import {
   computeFirstWeights, hasBegun, isFinished, isFirstWeights, isMerge, isSettled, isStopped, leadsNoMore, leadsNow, merge, mergeAddsUp,
   noteAbandoned, nothingIsProposed, proposeBeginning, proposeRound, proposeStop, requestIsAnswered, requestParts, roundIsComplete,
   stopIsAsked, takeOffer,
+  onlyEvaluationFailed,
 } from './leading.ts';
 import { isListing, noteUnlisted } from './listing.ts';
 import { takeClaim, takeRemoval, takeReport } from './removing.ts';
@@ -57,7 +58,7 @@ export function aggregatorSetup() {
       everybodyApplied, enoughApplied, somebodyTakesPart, isFirstWeights, isSettled, hasBegun, isStopped, isFinished,
       roundIsComplete, requestIsAnswered, isMerge, mergeAddsUp, nothingIsProposed, stopIsAsked,
       isEvaluation, evaluationIsDue, lastIsEvaluated,
-      selectionIsDue, replacementsAreDue, isDraw, drawFoundWorkers, assessmentIsDue,
+      selectionIsDue, replacementsAreDue, isDraw, drawFoundWorkers, assessmentIsDue, onlyEvaluationFailed,
     },
     delays: {
       ...presenceDelays,
@@ -234,7 +235,10 @@ const leading = {
         { guard: 'mergeAddsUp', target: 'replicating', actions: 'proposeRound' },
         { guard: 'isMerge', target: 'stopping', actions: 'noteWrongMerge' },
       ],
-      computeFailed: { guard: 'isMerge', target: 'givingUp', actions: 'noteFailure' },
+      computeFailed: [
+        { guard: 'onlyEvaluationFailed', target: 'replicating', actions: 'proposeRound' },
+        { guard: 'isMerge', target: 'givingUp', actions: 'noteFailure' },
+      ],
     },
   },
   /** A task on which everything depends failed: either it would again, or this member has given the lead up. It never stays. */

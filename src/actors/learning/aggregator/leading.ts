@@ -7,6 +7,7 @@
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import { present } from '../../../kernel/assert.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
+import { deviceFailed } from '../../../kernel/tasks.ts';
 import { combineFingerprints } from '../../../ml/merging/fingerprint.ts';
 import { refusalOf } from '../../../ml/rules/aggregation-rule.ts';
 import { defined } from '../../../protocols/round-commit/carried.ts';
@@ -17,7 +18,7 @@ import { hasQuorum, partsNow } from '../../../protocols/work-sharing/rules.ts';
 import { compute, record, reject, send } from '../../define.ts';
 import { withRow } from '../roster.ts';
 import { isProposed, proposeDecree } from './agreement.ts';
-import { findingsOf, mergedWith } from './assessing.ts';
+import { evaluateTask, findingsOf, mergedWith } from './assessing.ts';
 import { hasAllRounds, isOver, leads, patch, seat, step } from './context.ts';
 import type { AggregatorContext, Merged, OfferedPart, Step } from './context.ts';
 import { fetchUpdates, heldUpdates } from './exchanging.ts';
@@ -184,11 +185,11 @@ export const isMerge = ({ context, event }: Step): boolean =>
 
 /** The model is computed: propose it. */
 export const proposeRound = step((draft, event) => {
-  if (event.type !== 'computed') return;
   const { parts } = present(draft.context.merging, 'what was merged');
-  const merged = mergedWith(draft.context, event.result);
+  const merged = mergedWith(draft.context, event.type === 'computed' ? event.result : {});
   const { weights } = merged;
   const round = draft.context.ledger.round + 1;
+  if (event.type === 'computeFailed') draft.commands.push(record('task-failed', { task: event.task, round, reason: event.reason }));
   const evidence = evidenceOf(parts, merged);
   const updates = parts.flatMap(updatesIn);
   const draw = draft.context.ledger.selection?.draw;
@@ -218,9 +219,16 @@ function evidenceOf(parts: readonly OfferedPart[], { total, samples = 0 }: Merge
 /** Whether the total that was computed is the sum of the parts that were offered. */
 export const mergeAddsUp = ({ context, event }: Step): boolean => {
   if (event.type !== 'computed' || context.merging === null || event.key !== context.merging.key) return false;
-  const { fingerprint } = mergedWith(context, event.result);
-  const parts = context.merging.parts.filter(({ sum }) => sum !== null);
-  return fingerprint === undefined || fingerprint === combineFingerprints(parts.map((part) => part.fingerprint));
+  return addsUp(context.merging.parts, mergedWith(context, event.result));
+};
+
+const addsUp = (parts: readonly OfferedPart[], { fingerprint }: Merged): boolean =>
+  fingerprint === undefined || fingerprint === combineFingerprints(parts.filter(({ sum }) => sum !== null).map((part) => part.fingerprint));
+
+/** Whether a sound merge lacks only its evaluation for early stopping, as when a trainer process died over it. */
+export const onlyEvaluationFailed = ({ context: { merging }, event }: Step): boolean => {
+  if (event.type !== 'computeFailed' || event.key !== merging?.key || merging.merged === undefined) return false;
+  return event.task === evaluateTask && event.reason !== deviceFailed && addsUp(merging.parts, merging.merged);
 };
 
 /** Whether the round or selection that was proposed is decided. */
