@@ -1,6 +1,7 @@
 /** Declares the verb `check` and its flags; verbs/ has the implementation, which is imported when it is needed. */
 import { InvalidArgumentError, Option } from 'commander';
 import type { Command } from 'commander';
+import { examples } from './examples.ts';
 import type { CheckFlags, Surroundings } from './surroundings.ts';
 
 function parseCount(text: string): number {
@@ -36,6 +37,10 @@ export function addCheck(program: Command, surroundings: Surroundings, end: (exi
     .option('--out <dir>', 'a folder for the summary and the ways to what fails')
     .addOption(new Option('--json', 'print the summary as one line of JSON'))
     .addOption(new Option('--quiet', 'no progress on standard error'))
+    .addHelpText('after', examples(
+      ['check every state of a model', 'orrery check examples/two-phase-commit.ts'],
+      ['check a larger instance with symmetry reduction', 'orrery check examples/two-phase-commit.ts --set managers=5 --symmetry'],
+    ))
     .action(async (file: string, flags: CheckFlags) => {
       const { checkModel } = await import('./verbs/check.ts');
       end(await checkModel(file, flags, surroundings));

@@ -1,6 +1,7 @@
 /** Declares the verb `completion`, which prints scripts for the completion of `orrery` commands in a shell. */
 import { Argument } from 'commander';
 import type { Command } from 'commander';
+import { examples } from './examples.ts';
 import { exitCodes } from './exit-codes.ts';
 import type { Surroundings } from './surroundings.ts';
 
@@ -9,6 +10,10 @@ export function addCompletion(program: Command, { terminal }: Surroundings, end:
     .command('completion')
     .description('print a script that makes a shell complete these words')
     .addArgument(new Argument('<shell>', 'whose script').choices(['bash', 'zsh', 'fish']))
+    .addHelpText('after', examples(
+      ['print the script for bash; load it with source <(orrery completion bash)', 'orrery completion bash'],
+      ['print the script for fish', 'orrery completion fish'],
+    ))
     .action(async (shell: 'bash' | 'zsh' | 'fish') => {
       const { completionScript } = await import('./verbs/completion.ts');
       terminal.result(completionScript(program, shell));

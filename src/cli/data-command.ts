@@ -4,6 +4,7 @@
  */
 import { Option } from 'commander';
 import type { Command } from 'commander';
+import { examples } from './examples.ts';
 import type { DataFetchFlags, DataShowFlags, Surroundings } from './surroundings.ts';
 
 const partitionOption = (): Option =>
@@ -16,9 +17,14 @@ const collected = (value: string, earlier: readonly string[] = []): readonly str
 /** Declares `orrery data` with its parts. */
 export function addData(program: Command, surroundings: Surroundings, end: (exitCode: number) => void): void {
   const data = program.command('data').description('list the data sets that scenarios may name, and fetch their files').helpCommand(false);
+  data.addHelpText('after', examples(['list the data sets', 'orrery data list'], ['download MNIST', 'orrery data fetch mnist']));
   data
     .command('list')
     .description('list the data sets, and what is there of them')
+    .addHelpText('after', examples(
+      ['show which data sets are on this machine', 'orrery data list'],
+      ['show only those that have not been downloaded', 'orrery data list | grep absent'],
+    ))
     .action(async () => {
       const { listData } = await import('./verbs/data.ts');
       end(await listData(surroundings));
@@ -48,6 +54,10 @@ export function addData(program: Command, surroundings: Surroundings, end: (exit
     .option('--image-size <size>', 'of images: the side, or HEIGHTxWIDTH, that all are scaled to')
     .addOption(new Option('--colour <mode>', 'of images: one channel or three').choices(['grey', 'rgb']))
     .addOption(new Option('--json', 'print all of it as one line of JSON'))
+    .addHelpText('after', examples(
+      ['show a non-IID partition among 20 workers', 'orrery data show digits --workers 20 --partition dirichlet --alpha 0.1'],
+      ['show how a CSV file is read', 'orrery data show patients.csv --label diagnosis --ignore id'],
+    ))
     .action(async (name: string, flags: DataShowFlags) => {
       const { showData } = await import('./verbs/data-show.ts');
       end(await showData(name, flags, surroundings));
@@ -58,6 +68,10 @@ export function addData(program: Command, surroundings: Surroundings, end: (exit
     .argument('<names...>', 'names of data sets')
     .option('--from <url>', 'a mirror that has the files under their names, instead of the publishers')
     .option('--to <dir>', "the folder to fill (default: orrery/data in the user's cache folder)")
+    .addHelpText('after', examples(
+      ['download MNIST into the cache folder', 'orrery data fetch mnist'],
+      ['download it into a folder of the project', 'orrery data fetch mnist --to data'],
+    ))
     .action(async (names: readonly string[], flags: DataFetchFlags) => {
       const { fetchData } = await import('./verbs/data.ts');
       end(await fetchData(names, flags, surroundings));

@@ -2,6 +2,7 @@
 import { InvalidArgumentError, Option } from 'commander';
 import type { Command } from 'commander';
 import { CommandRefused } from './command-refused.ts';
+import { examples } from './examples.ts';
 import type { DeployFlags, Surroundings } from './surroundings.ts';
 
 /** Upper limit for the number of pods; a larger one is a mistake. */
@@ -81,6 +82,10 @@ export function addDeploy(program: Command, surroundings: Surroundings, end: (ex
     .addOption(
       new Option('--host <name>', 'systemd: a machine that nodes run on; may be repeated').argParser(collect).default([], 'this one'),
     )
+    .addHelpText('after', examples(
+      ['write a Docker Compose project for a live network', 'orrery deploy scenarios/calm.yaml --target compose --out deployment'],
+      ['write a Kubernetes Job for a hunt', 'orrery deploy scenarios/churn.yaml --target kubernetes-job --seeds 1..10000 --out job'],
+    ))
     .action(async (scenarios: readonly string[], flags: DeployFlags) => {
       refuseForeignFlags(verb, flags);
       if (flags.target === 'kubernetes-job') {

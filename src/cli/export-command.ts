@@ -1,6 +1,7 @@
 /** Declares the verb `export`; verbs/export.ts has the implementation, which is imported when it is needed. */
 import { InvalidArgumentError, Option } from 'commander';
 import type { Command } from 'commander';
+import { examples } from './examples.ts';
 import type { ExportFlags, Surroundings } from './surroundings.ts';
 
 const formats = ['perfetto', 'shiviz', 'otel', 'jsonl', 'csv', 'tensorboard'];
@@ -27,6 +28,10 @@ export function addExport(program: Command, surroundings: Surroundings, end: (ex
     .addOption(new Option('--format <name>', 'whose format').choices(formats).default('perfetto'))
     .option('--out <file>', 'the file, or - for standard output (default: SCENARIO-SEED with the ending of the format)')
     .addOption(beginOption())
+    .addHelpText('after', examples(
+      ['export the latest run for Perfetto', 'orrery export'],
+      ['print a run as JSON lines', 'orrery export runs/calm/1 --format jsonl --out -'],
+    ))
     .action(async (run: string, flags: ExportFlags) => {
       const { exportStoredRun } = await import('./verbs/export.ts');
       end(await exportStoredRun(run, flags, surroundings));

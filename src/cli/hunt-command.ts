@@ -2,6 +2,7 @@
 import { InvalidArgumentError, Option } from 'commander';
 import type { Command } from 'commander';
 import { readPercentage } from '../kernel/units.ts';
+import { examples } from './examples.ts';
 import { connectOption, queueOption, takeOverOption } from './queue-options.ts';
 import type { HuntFlags, Surroundings } from './surroundings.ts';
 
@@ -57,7 +58,7 @@ export function addHunt(program: Command, surroundings: Surroundings, end: (exit
   program
     .command('hunt')
     .description('run scenarios over many seeds, and group what fails')
-    .argument('<scenarios...>', 'scenario files (.yaml)')
+    .argument('[scenarios...]', 'scenario files or names (default: the only scenario of this folder)')
     .option('--seeds <seeds>', 'seeds, such as 1..10000', '1..1000')
     .addOption(new Option('--minutes <m>', 'begin no further run after so long (default: no limit)').argParser(parseMinutes))
     .addOption(new Option('--jobs <n>', 'processes that make runs (default: one a processor)').argParser(parseJobs))
@@ -84,7 +85,15 @@ export function addHunt(program: Command, surroundings: Surroundings, end: (exit
     .addOption(new Option('--kill-share <share>', 'share of the mutants that must be found').argParser(parseKillShare).default(0.9, '90%'))
     .addOption(new Option('--json', 'print the outcome as one line of JSON'))
     .addOption(new Option('--quiet', 'no progress on standard error'))
-    .action(async (scenarios: readonly string[], flags: HuntFlags) => {
+    .addHelpText('after', examples(
+      ['search 1,000 seeds of the only scenario of this folder', 'orrery hunt'],
+      ['search a shipped scenario for five minutes', 'orrery hunt committee-chaos --seeds 1..100000 --minutes 5'],
+    ))
+    .action(async (named: readonly string[], flags: HuntFlags) => {
+      const { onlyScenario, scenarioFile } = await import('./scenario-names.ts');
+      const scenarios = named.length === 0
+        ? [await onlyScenario('hunt', surroundings.terminal)]
+        : await Promise.all(named.map((name) => scenarioFile(name)));
       if (flags.mutate !== undefined) {
         const { huntMutants } = await import('./verbs/hunt-mutants.ts');
         return end(await huntMutants(scenarios, flags, surroundings));

@@ -66,7 +66,7 @@ export async function huntWith(
   const { jobs = availableParallelism(), quiet = false, again = false } = flags;
   if (!quiet) {
     const names = plan.scenarios.map(({ name }) => name).join(', ');
-    terminal.words(`Hunting in ${names} with the seeds ${huntSeedsText(plan.seeds)}, in ${jobs} processes.`);
+    terminal.words(`Hunting in ${names} with the seeds ${huntSeedsText(plan.seeds)}, in ${jobs} ${jobs === 1 ? 'process' : 'processes'}.`);
     for (const note of notes) terminal.words(note);
   }
   const conducted = await withWorkMaker(flags, terminal, { systems, dataFolder }, (makeWork) => conductHunt(plan, {

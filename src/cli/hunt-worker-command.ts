@@ -4,6 +4,7 @@
  */
 import { InvalidArgumentError, Option } from 'commander';
 import type { Command } from 'commander';
+import { examples } from './examples.ts';
 import { connectOption, parseDuration, queueOption } from './queue-options.ts';
 import type { HuntWorkerFlags, Surroundings } from './surroundings.ts';
 
@@ -47,6 +48,10 @@ export function addHuntWorker(program: Command, surroundings: Surroundings, end:
         .default(120),
     )
     .addOption(new Option('--quiet', 'no progress on standard error'))
+    .addHelpText('after', examples(
+      ['take work from a queue until interrupted', 'orrery hunt-worker --queue postgres://localhost/orrery'],
+      ['use the queue in ORRERY_QUEUE, and exit when it is empty', 'orrery hunt-worker --jobs 4 --once'],
+    ))
     .action(async (flags: HuntWorkerFlags) => {
       const { huntWorker } = await import('./verbs/hunt-worker.ts');
       end(await huntWorker(flags, surroundings));

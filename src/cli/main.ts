@@ -26,7 +26,7 @@ export async function main(
   speakThrough(terminal, program);
   try {
     if (argv.length === 0) {
-      terminal.words(program.helpInformation().trimEnd());
+      program.outputHelp({ error: true });
       return exitCodes.invalid;
     }
     await program.parseAsync([...argv], { from: 'user' });
@@ -54,7 +54,7 @@ function oneLine(text: string): string {
 }
 
 /** Reports an error to the user and returns its exit code. */
-function exitCodeOf(error: unknown, argv: readonly string[], terminal: Terminal): number {
+export function exitCodeOf(error: unknown, argv: readonly string[], terminal: Terminal): number {
   if (!(error instanceof Error)) return broken(new Error(String(error)), terminal);
   // Commander has written its message already; its own exit code is 0 for --help and 1 otherwise.
   if ('code' in error && String(error.code).startsWith('commander.')) {

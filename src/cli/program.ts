@@ -9,6 +9,7 @@ import { addCheck } from './check-command.ts';
 import { addCompletion } from './completion-command.ts';
 import { addData } from './data-command.ts';
 import { addDeploy } from './deploy-command.ts';
+import { examples } from './examples.ts';
 import { addExport } from './export-command.ts';
 import { addHunt } from './hunt-command.ts';
 import { addHuntWorker } from './hunt-worker-command.ts';
@@ -20,6 +21,7 @@ import { addShrink } from './shrink-command.ts';
 import { addStatus } from './status-command.ts';
 import { addStudy } from './study-command.ts';
 import { addUi } from './ui-command.ts';
+import { version } from './version.ts';
 import { addWhy } from './why-command.ts';
 import type { DoctorFlags, ReplayFlags, RunFlags, Surroundings } from './surroundings.ts';
 
@@ -84,6 +86,11 @@ const quietOption = (): Option => new Option('--quiet', 'no progress on standard
 export function createProgram(surroundings: Surroundings, end: (exitCode: number) => void): Command {
   const program = new Command('orrery')
     .description('A clockwork testbed for decentralized machine-learning networks.')
+    .version(version(), '--version', 'print the version')
+    .addHelpText('after', examples(
+      ['run a scenario that ships with Orrery', 'orrery run kill-five-workers'],
+      ['search 200 seeds of the scenario in this folder for failures', 'orrery hunt --seeds 1..200'],
+    ))
     .helpCommand(false)
     .helpOption('--help', 'say what can be asked');
   addInit(program, surroundings, end);
@@ -112,7 +119,8 @@ function addRun(program: Command, surroundings: Surroundings, end: (exitCode: nu
   program
     .command('run')
     .description('run a scenario, or one path of a model, and judge it')
-    .argument('<scenario>', 'a scenario file (.yaml) or a model file (.ts)')
+    .argument('[scenario]', 'a scenario file or name, or a model file (.ts) (default: the only scenario of this folder)')
+    .option('--watch', 'run again when the scenario, its code or its data change, and show the differences')
     .addOption(seedOption())
     .addOption(new Option('--world <world>', 'where the nodes run').choices(['sim', 'memory', 'tcp']))
     .addOption(setOption())
@@ -131,14 +139,13 @@ function addRun(program: Command, surroundings: Surroundings, end: (exitCode: nu
     .addOption(new Option('--steps <n>', 'of a model: the most steps of a drawn path (default: 50)').argParser(parseSteps))
     .addOption(jsonOption())
     .addOption(quietOption())
-    .action(async (scenario: string, flags: RunFlags) => {
-      if (/\.[cm]?[jt]s$/u.test(scenario)) {
-        const { runModel } = await import('./verbs/run-model.ts');
-        end(await runModel(scenario, flags, surroundings));
-        return;
-      }
-      const { runScenario } = await import('./verbs/run.ts');
-      end(await runScenario(scenario, flags, surroundings));
+    .addHelpText('after', examples(
+      ['run a shipped scenario with another seed and 5 % packet loss', 'orrery run kill-five-workers --seed 7 --set network.loss=5%'],
+      ['run the only scenario of this folder after every change', 'orrery run --watch'],
+    ))
+    .action(async (scenario: string | undefined, flags: RunFlags) => {
+      const { startRun } = await import('./verbs/start-run.ts');
+      end(await startRun(scenario, flags, surroundings));
     });
 }
 
@@ -146,16 +153,21 @@ function addReplay(program: Command, surroundings: Surroundings, end: (exitCode:
   program
     .command('replay')
     .description('run a recorded run again and name the first difference')
-    .argument('[run]', 'a run folder, a scenario file, or "latest"', 'latest')
+    .argument('[run]', 'a run folder, a scenario file or name, or "latest" (default: the latest run)')
     .addOption(seedOption())
     .addOption(setOption())
     .addOption(new Option('--break-at <event>', 'wait for a debugger, and stop in it before this event').argParser(parseEvent))
     .addOption(new Option('--inspect-port <port>', 'where on 127.0.0.1 the debugger attaches').argParser(parsePort).default(9_229))
     .addOption(jsonOption())
     .addOption(quietOption())
-    .action(async (run: string, flags: ReplayFlags) => {
+    .addHelpText('after', examples(
+      ['check that the latest run repeats exactly', 'orrery replay'],
+      ['stop in a debugger before event 120', 'orrery replay runs/calm/1 --break-at 120'],
+    ))
+    .action(async (run: string | undefined, flags: ReplayFlags) => {
       const { replay } = await import('./verbs/replay.ts');
-      end(await replay(run, flags, surroundings));
+      const { subjectOf } = await import('./latest-failure.ts');
+      end(await replay(...await subjectOf('replay', run, flags, surroundings.terminal), surroundings));
     });
 }
 
@@ -165,6 +177,10 @@ function addDoctor(program: Command, surroundings: Surroundings, end: (exitCode:
     .description('check this machine, and list what scenarios may say')
     .option('--properties', 'list phrases, measures and observation kinds')
     .option('--schema [file]', 'print the JSON Schema of scenario files, or write it to a file')
+    .addHelpText('after', examples(
+      ['check that this machine can run scenarios', 'orrery doctor'],
+      ['list what a scenario can expect', 'orrery doctor --properties'],
+    ))
     .action(async (flags: DoctorFlags) => {
       const { doctor } = await import('./verbs/doctor.ts');
       end(await doctor(flags, surroundings));

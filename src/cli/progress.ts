@@ -147,7 +147,8 @@ export class StatusBlock {
 export function statusLines(progress: RunProgress, eventsPerSecond: number | undefined): StatusLine[] {
   const { virtualUs, events, wallSeconds, standing } = progress;
   const speed = eventsPerSecond === undefined ? [] : [`${grouped(Math.round(eventsPerSecond))} a second`];
-  const lines: StatusLine[] = [{ text: learningParts(progress).join(' · ') || 'no round yet', style: 'bold' }];
+  const learning = learningParts(progress).join(' · ') || (progress.rounds === null ? '' : 'no round yet');
+  const lines: StatusLine[] = learning === '' ? [] : [{ text: learning, style: 'bold' }];
   if (standing !== undefined) {
     const { nodesUp, activeFaults } = standing();
     const faults = activeFaults.length === 0 ? 'no faults' : `faults: ${activeFaults.join(', ')}`;

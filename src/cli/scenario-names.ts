@@ -33,9 +33,9 @@ export async function knownScenarios(): Promise<KnownScenario[]> {
 /** One aligned row for each scenario. The description is cut to fit `columns`; the name and the path never are. */
 export function scenarioRows(scenarios: readonly KnownScenario[], columns: number = Infinity): string[] {
   const nameWidth = Math.max(...scenarios.map(({ name }) => name.length));
-  const fileWidth = Math.max(...scenarios.map(({ file }) => file.length));
   return scenarios.map(({ name, file, about, problem, shipped }) => {
-    const start = `  ${name.padEnd(nameWidth)}  ${shipped ? '' : `${file.padEnd(fileWidth)}  `}`;
+    const isPathObvious = shipped || file === `scenarios/${name}.yaml`;
+    const start = `  ${name.padEnd(nameWidth)}  ${isPathObvious ? '' : `(${file}) `}`;
     const text = (problem === null ? about : `invalid: ${problem}`).replaceAll(/\s+/gu, ' ');
     const room = columns - 1 - start.length;
     return printable(start + (text.length <= room ? text : room < 10 ? '' : `${text.slice(0, room - 1)}…`)).trimEnd();
@@ -61,9 +61,9 @@ export async function onlyScenario(verb: string, terminal: Terminal): Promise<st
 
 /**
  * The file that an argument means. A path stays as it is. A name is that of a file or of the scenario in it, first in the working
- * folder and then among the shipped ones. Throws `CommandRefused` for an unknown or ambiguous name.
+ * folder and then among the shipped ones. Throws `CommandRefused` for an ambiguous name, and for an unknown one unless `mayBeRun`.
  */
-export async function scenarioFile(argument: string): Promise<string> {
+export async function scenarioFile(argument: string, mayBeRun: boolean = false): Promise<string> {
   if (!/^[\w-][\w.-]{0,200}$/u.test(argument) || /\.(?:ya?ml|json|[cm]?[jt]s)$/u.test(argument)) return argument;
   const there = statSync(argument, { throwIfNoEntry: false });
   if (there?.isDirectory() === false) return argument;
@@ -77,7 +77,7 @@ export async function scenarioFile(argument: string): Promise<string> {
     const files = matches.map(({ file }) => file).join(', ');
     throw new CommandRefused(`${matches.length} scenarios are named "${argument}"; give the path of one: ${files}`);
   }
-  if (there !== undefined) return argument;
+  if (there !== undefined || mayBeRun) return argument;
   const nearest = nearestWord(argument, known.map(({ name }) => name));
   const advice = nearest === undefined ? '"npx orrery list" shows the names' : `did you mean "${nearest}"?`;
   throw new CommandRefused(`${argument} does not exist, and no scenario has that name; ${advice}`);

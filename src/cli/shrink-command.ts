@@ -4,6 +4,7 @@
  */
 import { InvalidArgumentError, Option } from 'commander';
 import type { Command } from 'commander';
+import { examples } from './examples.ts';
 import type { ShrinkFlags, Surroundings } from './surroundings.ts';
 
 /** A week: a longer time for one failure is a mistake. */
@@ -30,7 +31,7 @@ export function addShrink(program: Command, surroundings: Surroundings, end: (ex
   program
     .command('shrink')
     .description('make the smallest scenario that still fails in the same way')
-    .argument('[run]', 'a run folder, a scenario file, or "latest"', 'latest')
+    .argument('[run]', 'a run folder, a scenario file or name, or "latest" (default: the failure of the latest run or hunt)')
     .addOption(new Option('--seed <n>', 'seed of the run, where the scenario names none (default: 1)').argParser(parseSeed))
     .addOption(
       new Option('--set <path=value>', 'replace one value of the scenario; may be repeated').argParser(collect).default([], 'none'),
@@ -40,8 +41,13 @@ export function addShrink(program: Command, surroundings: Surroundings, end: (ex
     .addOption(new Option('--minutes <m>', 'time for shrinking').argParser(parseMinutes).default(minutesDefault))
     .addOption(new Option('--json', 'print what came out as one line of JSON'))
     .addOption(new Option('--quiet', 'no progress on standard error'))
-    .action(async (run: string, flags: ShrinkFlags) => {
+    .addHelpText('after', examples(
+      ['shrink the failure of the latest run or hunt', 'orrery shrink'],
+      ['shrink a failing seed, and keep the result in scenarios/found', 'orrery shrink scenarios/lease.yaml --seed 17 --keep'],
+    ))
+    .action(async (run: string | undefined, flags: ShrinkFlags) => {
       const { shrink } = await import('./verbs/shrink.ts');
-      end(await shrink(run, flags, surroundings));
+      const { subjectOf } = await import('./latest-failure.ts');
+      end(await shrink(...await subjectOf('shrink', run, flags, surroundings.terminal), surroundings));
     });
 }

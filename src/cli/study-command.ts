@@ -1,6 +1,7 @@
 /** Declares the verb `study` and its flags; verbs/study has the implementation, which is imported when it is needed. */
 import { InvalidArgumentError, Option } from 'commander';
 import type { Command } from 'commander';
+import { examples } from './examples.ts';
 import type { StudyFlags, Surroundings } from './surroundings.ts';
 
 /** More processes than any expected machine has processors. */
@@ -35,6 +36,10 @@ export function addStudy(program: Command, surroundings: Surroundings, end: (exi
     .option('--gallery <dir>', 'write tables and charts to be kept under version control, with both grids, instead')
     .option('--measures', 'list what a study can measure')
     .addOption(new Option('--quiet', 'no progress on standard error'))
+    .addHelpText('after', examples(
+      ['try a study on its small grid', 'orrery study sims/cost-against-workers.yaml --grid small'],
+      ['list the available measures', 'orrery study --measures'],
+    ))
     .action(async (files: readonly string[], flags: StudyFlags) => {
       const { study } = await import('./verbs/study.ts');
       end(await study(files, flags, surroundings));

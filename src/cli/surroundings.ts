@@ -2,6 +2,8 @@
 import type { WireForm } from '../simulator/world-options.ts';
 import type { StepperName } from '../host/stepper/stepper.ts';
 import type { ExportFormat } from '../report/export/export-run.ts';
+import type { RunResult } from '../run/result.ts';
+import type { Loaded } from '../scenario/load.ts';
 import type { NodeFlags } from '../service/node-layers.ts';
 import type { Engine } from './engine.ts';
 import type { Terminal } from './terminal.ts';
@@ -10,6 +12,17 @@ import type { Terminal } from './terminal.ts';
 export interface Surroundings {
   readonly terminal: Terminal;
   readonly engine: () => Promise<Engine>;
+  readonly observer?: RunObserver;
+}
+
+export type LoadedScenario = Extract<Loaded, { kind: 'loaded' }>;
+
+/** Follows the stages of a run, for `--watch`. */
+export interface RunObserver {
+  readonly loaded: (loaded: LoadedScenario) => void;
+  /** `files` is undefined if the data could not be read or the trainer did not start. */
+  readonly read: (loaded: LoadedScenario, files: ReadonlyMap<string, Uint8Array> | undefined) => void;
+  readonly ended: (result: RunResult) => void;
 }
 
 /** Flags of `run`. */
@@ -18,6 +31,7 @@ export interface RunFlags {
   readonly world?: 'sim' | 'memory' | 'tcp';
   readonly set: readonly string[];
   readonly out?: string;
+  readonly watch?: boolean;
   readonly twice?: boolean;
   readonly pure?: boolean;
   readonly keptAnswers?: boolean;

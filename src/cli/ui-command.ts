@@ -1,6 +1,7 @@
 /** Declares the verb `ui` and its flags; verbs/ has the implementation, which is imported when it is needed. */
 import { InvalidArgumentError, Option } from 'commander';
 import type { Command } from 'commander';
+import { examples } from './examples.ts';
 import type { Surroundings, UiFlags } from './surroundings.ts';
 
 function parsePort(text: string): number {
@@ -24,6 +25,10 @@ export function addUi(program: Command, surroundings: Surroundings, end: (exitCo
     .addOption(
       new Option('--port <n>', 'where on 127.0.0.1; 0 means any free port').argParser(parsePort).default(defaultPort),
     )
+    .addHelpText('after', examples(
+      ['explore the latest run', 'orrery ui'],
+      ['explore another run, on any free port', 'orrery ui runs/calm/1 --port 0'],
+    ))
     .action(async (run: string, flags: UiFlags) => {
       if (/\.[cm]?[jt]s$/u.test(run)) {
         const { walkModel } = await import('./verbs/ui-model.ts');

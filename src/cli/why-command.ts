@@ -1,6 +1,7 @@
 /** Declares the verb `why` and its flags; verbs/why has the implementation, which is imported when it is needed. */
 import { InvalidArgumentError, Option } from 'commander';
 import type { Command } from 'commander';
+import { examples } from './examples.ts';
 import type { Surroundings, WhyFlags } from './surroundings.ts';
 
 /** An option whose value is a whole number from 1 to `max`. */
@@ -31,7 +32,7 @@ export function addWhy(program: Command, surroundings: Surroundings, end: (exitC
   program
     .command('why')
     .description('say what led to a failure, and from when on it was certain')
-    .argument('[run]', 'a run folder, a scenario file, or "latest"', 'latest')
+    .argument('[run]', 'a run folder, a scenario file or name, or "latest" (default: the failure of the latest run or hunt)')
     .addOption(new Option('--seed <n>', 'seed of the run, where the scenario names none (default: 1)').argParser(parseSeed))
     .addOption(setOption())
     .option('--property <name>', 'the broken property to explain (default: the weightiest finding)')
@@ -44,8 +45,13 @@ export function addWhy(program: Command, surroundings: Surroundings, end: (exitC
     .addOption(countOption('--jobs <n>', 'processes that make these runs (default: one a processor)', 256))
     .addOption(new Option('--json', 'print the graph of causes as one line of JSON'))
     .addOption(new Option('--quiet', 'no progress on standard error'))
-    .action(async (run: string, flags: WhyFlags) => {
+    .addHelpText('after', examples(
+      ['explain the failure of the latest run or hunt', 'orrery why'],
+      ['also find the event that made a failure inevitable', 'orrery why runs/lease/17 --inevitable'],
+    ))
+    .action(async (run: string | undefined, flags: WhyFlags) => {
       const { why } = await import('./verbs/why.ts');
-      end(await why(run, flags, surroundings));
+      const { subjectOf } = await import('./latest-failure.ts');
+      end(await why(...await subjectOf('why', run, flags, surroundings.terminal), surroundings));
     });
 }

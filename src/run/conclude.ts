@@ -2,6 +2,7 @@
 import { basename, dirname, join } from 'node:path';
 import { shellWord } from '../kernel/plain-words.ts';
 import { roleFilesOf } from '../scenario/role-files.ts';
+import { expectationResults } from './expectation-results.ts';
 import { RunFolder } from './folder.ts';
 import type { Settled } from './folder/place.ts';
 import { replaceVerdict } from './folder/replace-verdict.ts';
@@ -61,7 +62,10 @@ export async function concludeRun(
       }
     }
   }
-  return { verdict, report: reportOf(scenario, execution, verdict, shown), folder: shown, notes: [...notesOnInputs, ...notes] };
+  return {
+    verdict, report: reportOf(scenario, execution, verdict, shown), folder: shown, notes: [...notesOnInputs, ...notes],
+    expectations: expectationResults(scenario, registry, execution), measures: execution.outcome.measures,
+  };
 }
 
 /** Says where an earlier run is that stood in the place of this one. */

@@ -82,12 +82,22 @@ export interface RunOptions {
 /** Writes report.html into a run folder, whose roles `registry` describes. Throws `FolderRefused`. */
 export type ReportWriter = (folder: string, registry: Registry) => Promise<void>;
 
+/** What became of one line under `expect`. */
+export interface ExpectationResult {
+  readonly kind: string;
+  readonly name: string;
+  readonly status: 'met' | 'failed' | 'unexercised' | 'undecided';
+}
+
 export interface RunResult {
   readonly verdict: VerdictFile;
   /** The failure report, one screen of text; null when the run passed. */
   readonly report: string | null;
   /** The folder that was written, as the user would name it. */
   readonly folder: string | null;
+  readonly expectations?: readonly ExpectationResult[];
+  /** The last value of each measure. */
+  readonly measures?: Readonly<Record<string, number>>;
   /** What became of an earlier run in its place, a sentence each. */
   readonly notes?: readonly string[];
 }

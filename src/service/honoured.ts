@@ -14,7 +14,8 @@ export function liveRefusals(
 ): string[] {
   const refusals = faults.flatMap((fault) => {
     const why = faultKindOf(fault.effect).liveRefusal?.(fault.effect, world);
-    return why === undefined ? [] : [`faults.${fault.id} (${faultWords(fault)}): ${why}`];
+    const advice = fault.drawn ? '. This fault was drawn by chaos: list only other kinds in chaos.kinds' : '';
+    return why === undefined ? [] : [`faults.${fault.id} (${faultWords(fault)}): ${why}${advice}`];
   });
   if (reseed.length > 0) refusals.push('reseed: chance comes from the operating system here, and has no salt');
   for (const { id, as, nodes } of wrap) {

@@ -28,5 +28,5 @@ async function importedAtStart(file: string): Promise<string[]> {
 
 it('--help loads the option parser and nothing heavy', async () => {
   const file = fileURLToPath(new URL('../../src/cli/main.ts', import.meta.url));
-  expect(await importedAtStart(file)).toEqual(['commander', 'node:os']);
+  expect(await importedAtStart(file)).toEqual(['commander', 'node:fs', 'node:os']);
 });

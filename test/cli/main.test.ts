@@ -24,7 +24,7 @@ describe('usage', () => {
   it.each([
     [['rnu'], "orrery: unknown command 'rnu' (did you mean run?)"],
     [['run', 'a.yaml', '--twcie'], "orrery: unknown option '--twcie' (did you mean --twice?)"],
-    [['run'], "orrery: missing required argument 'scenario'"],
+    [['run'], 'Choose one: npx orrery run NAME'],
     [['run', 'a.yaml', 'b.yaml'], 'orrery: too many arguments'],
     [['run', 'a.yaml', '--seed', 'x'], 'a seed is an integer from 0 to 2^53'],
     [['run', 'a.yaml', '--world', 'moon'], 'Allowed choices are sim, memory, tcp.'],
@@ -79,6 +79,14 @@ describe('run', () => {
     expect(ended.words).toEqual([
       'Running base with seed 7: 46 nodes, 1 fault.',
       'round 5 of 20 · accuracy 0.500 · virtual 1.5 s · 41,250 events · 0.5 s',
+      '',
+      'PASS  base, seed 7',
+      'happened:',
+      '  41,250 events and 0 messages in 31.250 s of virtual time',
+      'to explore it:',
+      '  npx orrery ui runs/base/1',
+      'to try other seeds:',
+      `  npx orrery hunt ${file} --set faults.massacre.kill.worker=10 --seeds 1..100`,
       'The run is in runs/base/1.',
     ]);
   });

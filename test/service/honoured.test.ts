@@ -35,3 +35,7 @@ it.each([
 ] as const)('in the world %s, %s is not', async (world, set) => {
   expect(await refusalsOf(world, set)).toBe('');
 });
+
+it('points to chaos.kinds for a fault that was drawn', async () => {
+  expect(await refusalsOf('memory', 'chaos={ until: 5s, strikes: 3, atOnce: { worker: 1 }, kinds: [slow] }')).toContain('list only other kinds in chaos.kinds');
+});

@@ -1,11 +1,13 @@
 /** The end of `run` and `replay`: the report as text, the verdict as the last line, and the exit code. */
 import { basename } from 'node:path';
-import { counted, printableJson } from '../../kernel/plain-words.ts';
+import { printableJson } from '../../kernel/plain-words.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import type { RunResult } from '../../run/result.ts';
 import type { VerdictFile } from '../../run/folder/verdict-file.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { pasteLine } from '../paste-line.ts';
+import { summaryLines } from '../run-summary.ts';
+import { writeStyled } from '../styled-lines.ts';
 import type { RunFlags } from '../surroundings.ts';
 import type { Terminal } from '../terminal.ts';
 import { invalidVerdict, verdictLine } from '../verdict-line.ts';
@@ -19,21 +21,12 @@ export interface RunRequest {
 }
 
 /** Prints the results of a run. */
-export function endRun({ flags, terminal }: RunRequest, { verdict, report, folder, notes = [] }: RunResult): number {
-  if (report !== null) terminal.words(report);
-  if (verdict.recreation !== undefined && flags.quiet !== true) terminal.words(recreationWords(verdict.recreation));
-  if (folder !== null && flags.quiet !== true) {
-    for (const note of notes) terminal.words(note);
-    terminal.words(`The run is in ${folder}.`);
-  }
+export function endRun({ file, flags, terminal }: RunRequest, result: RunResult): number {
+  const { verdict, report } = result;
+  if (flags.quiet !== true) writeStyled(terminal, summaryLines(result, file, flags));
+  else if (report !== null) terminal.words(report);
   printVerdict(verdict, flags.json ?? false, terminal);
   return exitCodes[verdict.verdict];
-}
-
-/** How much of a live run was reproduced. */
-function recreationWords({ recorded, recreated, unmatched }: NonNullable<VerdictFile['recreation']>): string {
-  const own = unmatched === 0 ? 'nothing else happened' : `${counted(unmatched, 'other event')} followed the scenario's own model`;
-  return `Of the ${counted(recorded, 'event')} of the live run ${recreated} happened again at the same moment; ${own}.`;
 }
 
 /** Ends a run that could not begin; the messages give the reasons, each in one line. */

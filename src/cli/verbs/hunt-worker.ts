@@ -61,7 +61,7 @@ function workerOf(flags: HuntWorkerFlags, terminal: Terminal, { link, ledger, sy
   const tell = (words: string): void => {
     if (!quiet) terminal.words(words);
   };
-  tell(`Working for the hunts of ${link.shown}, in ${jobs} processes.`);
+  tell(`Working for the hunts of ${link.shown}, in ${jobs} ${jobs === 1 ? 'process' : 'processes'}.`);
   return new Worker({
     queue: link.queue,
     results: link.results,

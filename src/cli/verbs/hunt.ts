@@ -18,6 +18,7 @@ import { LedgerRefused } from '../../analysis/results/sqlite.ts';
 import { CommandRefused } from '../command-refused.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { huntWith } from '../hunt-session.ts';
+import { storeHuntFailure } from '../latest-failure.ts';
 import type { HuntFlags, Surroundings } from '../surroundings.ts';
 
 /** Runs a hunt in the given scenarios. */
@@ -33,6 +34,7 @@ export async function hunt(files: readonly string[], flags: HuntFlags, { termina
       return exitCodes.invalid;
     }
     const { results, eachEntry } = ended;
+    storeHuntFailure(results);
     if (flags.out !== undefined) {
       writeFolder(flags.out, huntFiles(results, eachEntry), huntResultsKind);
       if (flags.quiet !== true) terminal.words(`The results are in ${flags.out}.`);

@@ -4,10 +4,13 @@
  * The paths of the written files are the results. A folder without a run, or with a truncated or changed
  * trace, is refused with exit code 2, and then nothing is written.
  */
+import { existsSync } from 'node:fs';
 import { namedRun } from '../../run/folder/named-run.ts';
+import { latestPath } from '../../run/folder/place.ts';
 import type { ReportFlags, Surroundings } from '../surroundings.ts';
 import { CommandRefused } from '../command-refused.ts';
 import { exitCodes } from '../exit-codes.ts';
+import { failureArguments, huntFailure } from '../latest-failure.ts';
 import { readingLines } from '../paced-lines.ts';
 
 /** A report reads the trace twice: to check it, and to make the tables. */
@@ -16,9 +19,21 @@ const readings = ['checked', 'read'] as const;
 /** The default file of a comparison. */
 const comparisonFile = 'comparison.html';
 
+/** The latest run. If there is none, the failure of the latest hunt is run to make one. */
+async function defaultRun({ terminal, engine }: Surroundings): Promise<string> {
+  const failure = existsSync(latestPath('.')) ? undefined : huntFailure();
+  if (failure !== undefined) {
+    terminal.words(`Using the failure of the latest hunt: ${failureArguments(failure)}`);
+    const { runScenario } = await import('./run.ts');
+    const { file, seed, set } = failure;
+    await runScenario(file, { seed, set, quiet: true, report: false }, { engine, terminal: { ...terminal, result: () => {} } });
+  }
+  return 'latest';
+}
+
 /** Writes reports and returns the exit code. Throws `FolderRefused` and `CommandRefused`. */
 export async function report(runs: readonly string[], flags: ReportFlags, { terminal, engine }: Surroundings): Promise<number> {
-  const [first, second, ...more] = runs.map(namedRun);
+  const [first, second, ...more] = (runs.length > 0 ? runs : [await defaultRun({ terminal, engine })]).map(namedRun);
   if (first === undefined || more.length > 0) throw new CommandRefused('a report is of one run, or of two with --compare');
   if (second === undefined && flags.compare === true) throw new CommandRefused('--compare lays two runs side by side; one was named');
   if (second !== undefined && flags.compare !== true) throw new CommandRefused('two runs were named; --compare lays them side by side');

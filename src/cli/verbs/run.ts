@@ -8,7 +8,6 @@ import { dataFoldersOf } from '../../scenario/data/data-folders.ts';
 import { defaultPlace } from '../../run/folder/place.ts';
 import { FolderRefused } from '../../platform/refused.ts';
 import { loadScenario } from '../../scenario/load.ts';
-import type { Loaded } from '../../scenario/load.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import type { RunResult } from '../../run/result.ts';
 import { problemText } from '../../scenario/problems.ts';
@@ -17,16 +16,14 @@ import { CommandRefused } from '../command-refused.ts';
 import type { Engine } from '../engine.ts';
 import { pasteLine } from '../paste-line.ts';
 import { ProgressWriter } from '../progress.ts';
-import type { RunFlags, Surroundings } from '../surroundings.ts';
+import type { LoadedScenario, RunFlags, Surroundings } from '../surroundings.ts';
 import type { LiveRun } from './from-journal.ts';
 import { endInvalid, endRun } from './end-run.ts';
 import type { RunRequest } from './end-run.ts';
 import { earlierRun, resumedEnding } from './resume.ts';
 
-type LoadedScenario = Extract<Loaded, { kind: 'loaded' }>;
-
 /** Runs a scenario file and returns the exit code of its verdict. */
-export async function runScenario(file: string, flags: RunFlags, { terminal, engine }: Surroundings): Promise<number> {
+export async function runScenario(file: string, flags: RunFlags, { terminal, engine, observer }: Surroundings): Promise<number> {
   const ofModel = flags.path === undefined ? flags.steps === undefined ? undefined : 'steps' : 'path';
   if (ofModel !== undefined) throw new CommandRefused(`--${ofModel} belongs to models (.ts): a scenario has no paths to choose from`);
   const { systems, ...rest } = await engine();
@@ -47,13 +44,17 @@ export async function runScenario(file: string, flags: RunFlags, { terminal, eng
   if (loaded.kind === 'refused') return endInvalid(request, undefined, loaded.problems.map(problemText));
   for (const note of loaded.notes) terminal.words(note);
   refuseForeignFlags(loaded.scenario.world, flags);
+  observer?.loaded(loaded);
   const folders = dataFoldersOf(terminal.environment);
   const reading = { mounted: earlier, anew: flags.keptAnswers !== true, signal: terminal.interrupted };
   const data = await readDataFiles(loaded.scenario, loaded.registry, loaded.place, folders, reading);
+  observer?.read(loaded, data.kind === 'read' ? data.files : undefined);
   if (data.kind === 'refused') return endInvalid(request, loaded.scenario, data.problems.map(problemText));
   try {
     const ready = live?.into(loaded, data) ?? { loaded, data };
-    return endRun(request, await execute(ready.loaded, ready.data, request, rest));
+    const result = await execute(ready.loaded, ready.data, request, rest);
+    observer?.ended(result);
+    return endRun(request, result);
   } catch (error) {
     const message = refusalText(error, loaded);
     if (message === undefined) throw error;

@@ -4,7 +4,7 @@
  * The only line on standard output is the address of the page; its token permits reading and starting runs.
  * Where no run was named and there is none yet, the page begins with the scenarios.
  */
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { namedRun } from '../../run/folder/named-run.ts';
 import { latestPath } from '../../run/folder/place.ts';
 import { dataFoldersOf } from '../../scenario/data/data-folders.ts';
@@ -17,13 +17,14 @@ import { exitCodes } from '../exit-codes.ts';
 import { interruption } from '../interruption.ts';
 import { pasteLine } from '../paste-line.ts';
 import type { Surroundings, UiFlags } from '../surroundings.ts';
+import { version } from '../version.ts';
 
 /** Serves the explorer and returns the exit code. Throws `CommandRefused` and `FolderRefused`. */
 export async function explore(run: string, { set, port }: UiFlags, { terminal, engine }: Surroundings): Promise<number> {
   if (set.length > 0) throw new CommandRefused('--set goes with a model file; a run has its own values');
   const { replayFolder: _, ...able } = await engine();
   const explorer = new Explorer({
-    root: '.', version: versionOf(),
+    root: '.', version: version(),
     engine: {
       ...able,
       dataFolder: dataFoldersOf(terminal.environment),
@@ -56,9 +57,4 @@ async function openFirst(explorer: Explorer, run: string): Promise<string> {
   }
   const { scenario, seed, verdict } = growing ?? await explorer.open(namedRun(run));
   return `${scenario}, seed ${seed} (${verdict ?? 'running'})`;
-}
-
-function versionOf(): string {
-  const manifest = JSON.parse(readFileSync(new URL('../../../package.json', import.meta.url), 'utf8')) as { readonly version: string };
-  return manifest.version;
 }

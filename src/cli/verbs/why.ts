@@ -25,7 +25,7 @@ import { PacedLines } from '../paced-lines.ts';
 import { progressLine } from '../progress.ts';
 import type { Surroundings, WhyFlags } from '../surroundings.ts';
 import { faultWords } from '../../faults/naming.ts';
-import { printableJson } from '../../kernel/plain-words.ts';
+import { counted, printableJson } from '../../kernel/plain-words.ts';
 import { startBackendOnNode } from '../../platform/backend.ts';
 import { installNodeTripwires } from '../../platform/tripwires.ts';
 import { SectionRefused } from '../../protocols/define.ts';
@@ -174,7 +174,7 @@ export async function askCertainty(
     onProgress: (made) => {
       if (quiet === true || terminal.nowMs() - shownAtMs < intervalMs) return;
       shownAtMs = terminal.nowMs();
-      terminal.words(`${made} runs made`);
+      terminal.words(`${counted(made, 'run')} finished`);
     },
   });
   try {

@@ -1,0 +1,25 @@
+/** Coloured lines on standard error. Text is made printable first, so that only Orrery's own control sequences reach a terminal. */
+import { styleText } from 'node:util';
+import type { VerdictClass } from '../judge/verdict.ts';
+import { printable } from '../kernel/plain-words.ts';
+import type { Terminal } from './terminal.ts';
+
+export type Style = Parameters<typeof styleText>[0];
+
+export interface StyledLine {
+  readonly text: string;
+  readonly style?: Style;
+}
+
+/** Uses the styles only on a terminal with colours. */
+export function writeStyled({ screen, words }: Terminal, lines: readonly StyledLine[]): void {
+  for (const { text, style } of lines) {
+    if (style === undefined || screen?.hasColours !== true) words(text);
+    else screen.write(`${styleText(style, printable(text), { validateStream: false })}\n`);
+  }
+}
+
+/** Green for a pass, yellow for a run that decided nothing, and red otherwise. */
+export function verdictStyle(verdict: VerdictClass): Style {
+  return ['bold', verdict === 'pass' ? 'green' : ['vacuous', 'bounded', 'interrupted'].includes(verdict) ? 'yellow' : 'red'];
+}

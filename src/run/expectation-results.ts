@@ -1,0 +1,19 @@
+/** The result of each line under `expect`, for the summary at the end of a run. */
+import { evaluationOptions } from '../scenario/evaluation-options.ts';
+import type { Registry } from '../scenario/registry.ts';
+import type { ResolvedScenario } from '../scenario/resolved.ts';
+import type { FinishedRun } from './judged-run.ts';
+import type { ExpectationResult } from './result.ts';
+
+export function expectationResults(scenario: ResolvedScenario, registry: Registry, run: FinishedRun): ExpectationResult[] {
+  const { findings, sometimes } = run.summary;
+  return evaluationOptions(scenario, registry).expectations.map(({ property: { kind, name }, breaks }) => {
+    const line = { kind: breaks ? 'breaks' : kind, name };
+    const finding = findings.find(({ property }) => property === name);
+    if (finding !== undefined) return { ...line, status: finding.class === 'vacuous' ? 'unexercised' : 'failed' };
+    if (line.kind === 'sometimes' && (sometimes[name] ?? 0) > 0) return { ...line, status: 'met' };
+    if (!run.complete) return { ...line, status: 'undecided' };
+    // With drawn faults, a `sometimes` that never held has no finding.
+    return { ...line, status: line.kind === 'sometimes' ? 'unexercised' : 'met' };
+  });
+}
