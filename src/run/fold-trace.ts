@@ -24,8 +24,10 @@ interface FoldedNode {
   expected: Value[];
 }
 
-/** The first record that does not follow from the inputs before it; undefined when all do. */
-export function firstUnfoldedRecord(reader: TraceReader, specifications: readonly NodeSpecification[]): Finding | undefined {
+/** The first record that does not follow from the inputs before it; undefined when all do. `crash` ended the run. */
+export function firstUnfoldedRecord(
+  reader: TraceReader, specifications: readonly NodeSpecification[], crash?: Pick<Finding, 'node' | 'at'>,
+): Finding | undefined {
   const nodes = new Map<string, FoldedNode>();
   for (const { id, role, config, wrapping } of specifications) {
     nodes.set(id, { fold: new Fold(role, id, config, wrapping), timers: new TimerTable(), expected: [] });
@@ -35,8 +37,14 @@ export function firstUnfoldedRecord(reader: TraceReader, specifications: readonl
     const node = nodes.get(record.node);
     if (node === undefined) continue;
     let message: string | undefined;
-    if (record.kind === 'input') message = stepThrough(node, record, inputs.of(record));
-    else if (record.kind === 'commands') message = matches(node, record);
+    try {
+      if (record.kind === 'input') message = stepThrough(node, record, inputs.of(record));
+      else if (record.kind === 'commands') message = matches(node, record);
+    } catch (error) {
+      // The step that crashed the run throws here too.
+      if (record.node === crash?.node && record.at === crash.at) return undefined;
+      throw error;
+    }
     if (message !== undefined) return findingAt(record, message);
   }
   return undefined;

@@ -60,7 +60,8 @@ function executeAgain(
 
 /** Steps each node through its recorded inputs without a world: the same commands must come out. */
 function foldAgain(stored: OpenRun, scenario: StoredScenario): Finding | undefined {
-  return stored.trace === null ? undefined : firstUnfoldedRecord(stored.trace.reader, castOfSimulated(scenario));
+  const crash = stored.verdict.findings.find((found) => found.class === 'crash' && found.property === '');
+  return stored.trace === null ? undefined : firstUnfoldedRecord(stored.trace.reader, castOfSimulated(scenario), crash);
 }
 
 function compare(stored: OpenRun, again: string): Finding | undefined {
