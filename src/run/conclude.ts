@@ -64,7 +64,7 @@ export async function concludeRun(
   }
   return {
     verdict, report: reportOf(scenario, execution, verdict, shown), folder: shown, notes: [...notesOnInputs, ...notes],
-    expectations: expectationResults(scenario, registry, execution), measures: execution.outcome.measures,
+    expectations: expectationResults(scenario, registry, execution), measures: execution.outcome.measures, stopReason: execution.stopReason,
   };
 }
 

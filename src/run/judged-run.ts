@@ -64,6 +64,8 @@ export interface Judged {
   /** The hash of the trace as it would be without its header: equal for scenarios that made no difference. */
   readonly traceWithoutHeader: string;
   readonly outcome: Outcome;
+  /** Why the rounds ended before the last one, if they did. */
+  readonly stopReason?: string | undefined;
   /** What led to an event, nearest first. */
   readonly ancestors: (sequence: number, count: number) => readonly Cause[];
 }
@@ -194,6 +196,7 @@ export class JudgedRun {
       hashes,
       traceWithoutHeader: this.#writer.hashWithoutHeader,
       outcome: this.#outcome.end(blobs),
+      stopReason: stopped?.words,
       ancestors: (event, count) => this.#causes.ancestors(event, count),
     };
   }

@@ -98,6 +98,8 @@ export interface RunResult {
   readonly expectations?: readonly ExpectationResult[];
   /** The last value of each measure. */
   readonly measures?: Readonly<Record<string, number>>;
+  /** Why the rounds ended before the last one, if they did. */
+  readonly stopReason?: string | undefined;
   /** What became of an earlier run in its place, a sentence each. */
   readonly notes?: readonly string[];
 }
