@@ -111,6 +111,11 @@ describe('arrays that NumPy and safetensors wrote', () => {
     await expect(read({ dataset: forms, ...words })).rejects.toThrow(message);
   });
 
+  it('an archive is refused as soon as too much is unpacked', () => {
+    const input = { files: new Map([['a', fixture('keras.npz')]]), gunzip: () => new Uint8Array(2 ** 30 + 1), seed: 1 };
+    expect(() => findDataset('numpy:a')!.load(input)).toThrow('its arrays have more than 1 GiB');
+  });
+
   it('an archive with a changed byte is refused or read as before, and one that is cut short is refused', () => {
     const outcome = (bytes: Uint8Array): string => {
       try {
@@ -223,6 +228,13 @@ describe('images that Pillow wrote', () => {
     const { train, notes } = await read({ dataset }, folder);
     expect(train).toMatchObject({ channels: 3, height: 32, width: 32 });
     expect(notes).toMatch(/scaled to 32 × 32.*left out: "logo.png"/u);
+  });
+
+  it.each<[string[], Words]>([
+    [['training_set/cat', 'test_set/cat'], {}],
+    [['s1/train/cat', 's1/test/cat', 's2/train/dog'], { partition: 'files' }],
+  ])('in %j are refused, because the splits would be the classes', async (folders, words) => {
+    await expect(read({ dataset, ...words }, folderWith(greys(...folders)))).rejects.toThrow('would be learned as classes');
   });
 
   it('are split by the folders train and test, and divided by folders of clients', async () => {

@@ -39,16 +39,18 @@ export function arraySamples(
   name: string, format: 'numpy' | 'safetensors', files: readonly DataFile[], options: OwnOptions, input: Omit<DatasetInput, 'seed'>,
 ): OwnSamples {
   let [unpacked, samples] = [0, 0];
+  const tooLarge = (): DatasetRefused => new DatasetRefused(name, `its arrays have more than 1 GiB or ${samplesMax} samples: take fewer`);
   const gunzip = (packed: Uint8Array): Uint8Array => {
     const bytes = input.gunzip(packed);
     unpacked += bytes.length;
+    if (unpacked > unpackedBytesMax) throw tooLarge();
     return bytes;
   };
   const parts = files.flatMap((file) => {
     const found = partsOf(file, arraysOf(file, format, gunzip), options, input);
     for (const { inputs } of found) samples += inputs.shape[0]!;
-    if (unpacked <= unpackedBytesMax && samples <= samplesMax) return found.map((part) => placed(part, options));
-    throw new DatasetRefused(name, `its arrays have more than 1 GiB or ${samplesMax} samples: take fewer`);
+    if (samples <= samplesMax) return found.map((part) => placed(part, options));
+    throw tooLarge();
   }).sort((a, b) => Number(a.isTest) - Number(b.isTest));
   const first = parts[0]!;
   for (const part of parts) requireAlike(first, part, options);

@@ -39,7 +39,8 @@ export function zipMembers({ name, bytes }: NamedFile, gunzip: Gunzip): Readonly
     const [checksum, length] = [bytes.subarray(entry + 16, entry + 20), bytes.subarray(entry + 24, entry + 28)];
     try {
       return gunzip(concatBytes(gzipHeader, ...(method === methods.stored ? storedBlocks(data) : [data]), checksum, length));
-    } catch {
+    } catch (error) {
+      if (error instanceof DatasetRefused) throw error;
       throw new DatasetRefused(name, `${quoted(member)} is damaged, or larger than 1 GiB when unpacked`);
     }
   };

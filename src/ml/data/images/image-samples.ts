@@ -46,6 +46,7 @@ export function imageSamples(folders: readonly ImageFolder[], options: OwnOption
   if (outputs.length < 2 || outputs.length > classesMax) {
     throw new DatasetRefused(train.path, `2 to ${classesMax} folders of classes are possible, and it has ${fewOf(outputs)}`);
   }
+  refuseSplitsAsClasses(train.path, outputs, byClient);
   if (!byClient && trained.every((image) => image.folders.length > 1)) {
     notes.push(`The classes are ${fewOf(outputs)}. If these are clients with a folder for each class, say training.partition: files.`);
   }
@@ -71,6 +72,16 @@ export function imageSamples(folders: readonly ImageFolder[], options: OwnOption
     clients: byClient ? trained.map((image) => image.folders[0]!) : undefined,
     notes,
   };
+}
+
+/** Folders such as `training_set` and `test_set`, or `train` and `test` inside a client's, would be learned as two classes. */
+function refuseSplitsAsClasses(path: string, classes: readonly string[], byClient: boolean): void {
+  const hasWordOf = (names: readonly string[], name: string): boolean =>
+    name.toLowerCase().split(/[^a-z]+/u).some((word) => names.includes(word));
+  const areSplits = classes.every((name) => hasWordOf([...trainNames, ...testNames], name));
+  if (!areSplits || ![trainNames, testNames].every((names) => classes.some((name) => hasWordOf(names, name)))) return;
+  const layout = `${byClient ? 'site-1/' : ''}cat/1.png`;
+  throw new DatasetRefused(path, `${fewOf(classes)} would be learned as classes: lay the images out as train/${layout} and test/${layout}`);
 }
 
 /** The folders for training and testing. `train` is a class like any other beside `bus` and `car`. */
