@@ -30,11 +30,21 @@ test('the scenario of the page passes', async () => {
 
 test.each([
   ...['mean', 'bulyan', 'mda', 'monna', 'meamed', 'dnc', 'fltrust', 'signguard', './mine.ts'].map((aggregate) => ({ aggregate })),
-  { aggregate: 'median', preAggregate: 'bucketing' },
 ])('under IPM, digits are learned by every rule but the mean: %j', async (rule) => {
   const { findings, measures } = await run({ model: 'softmax', ...rule }, { as: 'ipm' });
   expect(findings).toEqual([]);
-  expect(measures['accuracy']).toSatisfy((accuracy: number) => (rule.aggregate === 'mean' ? accuracy < 0.3 : accuracy > 0.7));
+  expect(measures['accuracy']).toSatisfy((accuracy: number) => (rule.aggregate === 'mean' ? accuracy < 0.3 : accuracy > 0.8));
+});
+
+test('the median after bucketing withstands IPM, though less well: 3 liars spoil up to 3 of 8 buckets', async () => {
+  const { measures } = await run({ model: 'softmax', aggregate: 'median', preAggregate: 'bucketing' }, { as: 'ipm' });
+  expect(measures['accuracy']).toBeGreaterThan(0.7);
+});
+
+test('FLTrust withstands flipped labels in a model with batch normalisation', async () => {
+  const model = { layers: ['dense 16', 'batchnorm', 'relu', 'dense 10'] };
+  const { measures } = await run({ model, aggregate: 'fltrust' }, { as: 'label-flip' });
+  expect(measures['accuracy']).toBeGreaterThan(0.8);
 });
 
 test.each(['min-max', 'min-sum', 'mimic', 'fang', 'optimal-alie', 'optimal-ipm'])('%s harms Meamed at full strength', async (as) => {

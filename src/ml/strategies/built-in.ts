@@ -68,10 +68,11 @@ function effectiveSteps(steps: number, momentum: number): number {
  *
  * The paper's server adds up the changes of the workers' control variates c_i, and so keeps c their mean only if no change is
  * ever lost. Here an update may come too late and a disk may be wiped, and each such loss would shift the optimum for good. So a
- * report also carries `repair` · (c_i − c). Over all workers this term is 0 while c is right, and pulls c back when it is not.
+ * report may carry `repair` · (c_i − c). Over all workers this term is 0 while c is right, and pulls c back when it is not.
+ * Over a sample of the workers it is not 0, so it is off unless a scenario asks for it.
  */
 const scaffold = defineStrategy({
-  options: { repair: fraction(0.1) },
+  options: { repair: fraction(0) },
   optimizer: 'sgd',
   serverState: ['control'],
   broadcast: 'control',

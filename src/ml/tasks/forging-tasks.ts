@@ -19,7 +19,7 @@ import { Model, parameterCount } from '../models/models.ts';
 import { AggregationRule, refusalOf } from '../rules/aggregation-rule.ts';
 import type { RobustRule } from '../rules/aggregation-rule.ts';
 import { excessOf } from '../rules/rule-work.ts';
-import { ruleOfRound } from './rule-merging.ts';
+import { aggregateReports, ruleOfRound } from './rule-merging.ts';
 import { defineLearningTask } from './task-definition.ts';
 import { Blob, integer, Round, Seed } from './task-inputs.ts';
 import { readVectors, writeVectors } from './vector-blobs.ts';
@@ -87,7 +87,7 @@ export const forgeTask = defineLearningTask({
     for (let part = 0; part < vectors; part += 1) {
       const seen = honestParts.map((update) => update[part]!);
       const attack: Attack = parts[0]?.victim === undefined ? input.attack : { name: 'mimic', victim: parts[0].victim };
-      const rehearse = rehearsalOf(input, seen, context);
+      const rehearse = rehearsalOf(input, seen, part === 1, context);
       parts.push(forgeUpdate(attack, { ...input, dimensions, own: ownParts[part] ?? null, honest: seen, rehearse }));
     }
     const { victim } = parts[0]!;
@@ -101,7 +101,7 @@ export const forgeTask = defineLearningTask({
   },
 });
 
-function rehearsalOf(input: ForgeInput, honest: readonly Float32Array[], context: TaskContext): Rehearsal | undefined {
+function rehearsalOf(input: ForgeInput, honest: readonly Float32Array[], isReport: boolean, context: TaskContext): Rehearsal | undefined {
   const { model, round, attack, defence } = input;
   if (defence === undefined || !('evaluations' in attack)) return undefined;
   const { senders } = defence;
@@ -109,6 +109,7 @@ function rehearsalOf(input: ForgeInput, honest: readonly Float32Array[], context
   const times = attack.evaluations + smallFactors.length;
   const refusal = refusalOf(rule, senders.length) ?? excessOf(rule, senders.length, parameterCount(model), times);
   if (refusal !== undefined) throw new TaskRefused(`${attack.name} cannot try the rule out: ${refusal}`);
+  if (isReport) return (forged) => aggregateReports(rule, senders.map((_, place) => honest[place] ?? forged));
   const aggregate = ruleOfRound(rule, { ...defence, model, round }, context, 'adversary');
   return (forged) => aggregate(senders
     .map((worker, place) => ({ worker, samples: 1, delta: honest[place] ?? forged }))

@@ -12,6 +12,7 @@ import { encodeDataset, selectSamples } from '../data/dataset.ts';
 import type { Dataset } from '../data/dataset.ts';
 import { bytesOfFloats, floatsOfBytes } from '../floats.ts';
 import { coordinateMax, isMergeable } from '../merging/merge.ts';
+import { tensorsOf } from '../models/models.ts';
 import { quadraticSamplesPerWorker } from '../models/quadratic.ts';
 import { Answer } from '../strategies/checks.ts';
 import type { BeforeTraining } from '../strategies/definition.ts';
@@ -19,6 +20,7 @@ import type { Hyperparameters } from '../strategies/schedules.ts';
 import { clearTensors, definitionOf, exemptTensorsOf, namedState, personalTensorsOf, strategyTensorsOf } from '../strategies/strategy.ts';
 import type { Strategy } from '../strategies/strategy.ts';
 import { permutation, streamOf } from '../streams.ts';
+import { limitStatistics } from '../training/training.ts';
 import type { TrainingResult } from '../training/training.ts';
 import { readDataset, readVector } from './task-blobs.ts';
 import type { TrainInput } from './task-inputs.ts';
@@ -161,7 +163,8 @@ function updateByStrategy(
   // The server adds the update to the shared values, from which a worker's personal ones have moved away.
   const shared = readVector(input.model, input.weights, 'weights', context);
   const after = trained.weights.slice();
-  if (!strategy.averagePersonal) for (const { offset, length } of personal) after.set(shared.subarray(offset, offset + length), offset);
+  if (strategy.averagePersonal) limitStatistics(tensorsOf(input.model), shared, after);
+  else for (const { offset, length } of personal) after.set(shared.subarray(offset, offset + length), offset);
   const { sent, state } = afterTraining(strategy, input, begun, { ...trained, change: changeSince(shared, after) }, context);
   const own = personal.map(({ offset, length }) => trained.weights.subarray(offset, offset + length));
   if (!own.every((values) => values.every(Number.isFinite))) {

@@ -18,8 +18,7 @@ import { parameterCount } from '../models/models.ts';
 import type { Model } from '../models/models.ts';
 import { refusalOf } from '../rules/aggregation-rule.ts';
 import type { RobustRule } from '../rules/aggregation-rule.ts';
-import { trimmedMean } from '../rules/trimmed-mean.ts';
-import { aggregateByRule, workOfRule } from './rule-merging.ts';
+import { aggregateByRule, aggregateReports, workOfRule } from './rule-merging.ts';
 import { lastAggregateOf, stepServer } from './server-step.ts';
 import type { NextModel, StepInput } from './server-step.ts';
 import { readSum, readVector, writeSum } from './task-blobs.ts';
@@ -113,10 +112,8 @@ function applyRule(rule: RobustRule, input: typeof MergeInput.Type, updates: rea
   const ruleInput = { ...input, before: null, lastAggregate: lastAggregateOf(strategy, input, context) };
   aggregate.set(aggregateByRule(rule, ruleInput, changes, context));
   if (strategy.updateVectors === 2) {
-    // A rule's radius or trusted update fits changes of weights only. The trimmed mean holds for vectors of any meaning.
     for (const update of updates) requireMergeable(update);
-    const trimmed = Math.min(rule.byzantine, Math.floor((updates.length - 1) / 2));
-    aggregate.set(trimmedMean(updates.map(({ delta }) => delta.subarray(weights.length)), trimmed), weights.length);
+    aggregate.set(aggregateReports(rule, updates.map(({ delta }) => delta.subarray(weights.length))), weights.length);
   }
   return stepServer(strategy, input, aggregate, updates.reduce((sum, { samples }) => sum + samples, 0), context);
 }

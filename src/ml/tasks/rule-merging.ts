@@ -10,10 +10,12 @@ import { forwardOperations, parameterCount } from '../models/models.ts';
 import type { Model } from '../models/models.ts';
 import { aggregateUpdates, hasBuckets } from '../rules/aggregation-rule.ts';
 import type { RobustRule, RuleAids } from '../rules/aggregation-rule.ts';
+import { coordinateMedian } from '../rules/coordinate-median.ts';
 import { runOwnRule } from '../rules/own-rule.ts';
 import { aggregationWork } from '../rules/rule-work.ts';
+import { trimmedMean } from '../rules/trimmed-mean.ts';
 import { hyperparametersOf } from '../strategies/schedules.ts';
-import { clearTensors, personalTensorsOf } from '../strategies/strategy.ts';
+import { clearTensors, personalTensorsOf, strategyTensorsOf } from '../strategies/strategy.ts';
 import type { Strategy } from '../strategies/strategy.ts';
 import { streamOf } from '../streams.ts';
 import { trainLocally } from '../training/local-training.ts';
@@ -47,6 +49,24 @@ export function aggregateByRule(
   return ruleOfRound(rule, input, context, 'committee')(updates);
 }
 
+/**
+ * Merges the reports of a strategy. A rule's radius or trusted update fits changes of weights only, while the trimmed mean holds for
+ * vectors of any meaning. FLTrust and SignGuard need not be told of liars, and then trim down to the median.
+ */
+export function aggregateReports({ name, byzantine }: RobustRule, reports: readonly Float32Array[]): Float32Array {
+  const most = Math.floor((reports.length - 1) / 2);
+  const isUntold = byzantine === 0 && (name === 'fltrust' || name === 'signguard');
+  return trimmedMean(reports, isUntold ? most : Math.min(byzantine, most));
+}
+
+/**
+ * Whether a rule scales updates by their lengths. It must not see running statistics: they can be far longer than the rest, and
+ * point the same way for a worker that learns from wrong labels.
+ */
+function scalesUpdates({ name, preAggregate = [] }: RobustRule): boolean {
+  return ['fltrust', 'signguard', 'centered-clipping'].includes(name) || preAggregate.some((step) => step.name === 'arc');
+}
+
 /** A rule with all that it needs in one round. An adversary that tries it out does not know the committee's draws, and has its own. */
 export function ruleOfRound(
   rule: RobustRule, input: RuleInput, context: TaskContext, user: 'committee' | 'adversary',
@@ -55,7 +75,9 @@ export function ruleOfRound(
   const weights = readVector(model, input.weights, 'weights', context);
   const before = input.before === null ? undefined : readVector(model, input.before, 'weights before', context);
   const lastAggregate = input.lastAggregate ?? before?.map((earlier, index) => weights[index]! - earlier);
-  const root = rule.name === 'fltrust' ? rootUpdateOf(rule, input, weights, context) : undefined;
+  const hidden = scalesUpdates(rule) ? strategyTensorsOf(model).filter(({ trainable }) => !trainable) : [];
+  const shown = (vector: Float32Array): Float32Array => (hidden.length === 0 ? vector : clearTensors(vector.slice(), hidden));
+  const root = rule.name === 'fltrust' ? shown(rootUpdateOf(rule, input, weights, context)) : undefined;
   const key = numberedKey(childKey(childKey(seedKey(rule.seed ?? 0, 0), 'aggregate'), user), round);
   return (updates) => {
     const stream = streamOf(key);
@@ -65,7 +87,11 @@ export function ruleOfRound(
       senders: hasBuckets(rule) ? [] : updates.map(({ worker, samples }) => ({ worker, samples })),
     });
     const aids = { stream, root, own, trusted: trusted < 0 ? undefined : trusted };
-    return aggregateUpdates(rule, updates.map(({ delta }) => delta), lastAggregate, aids);
+    const aggregate = aggregateUpdates(rule, updates.map(({ delta }) => shown(delta)), lastAggregate && shown(lastAggregate), aids);
+    for (const { offset, length } of hidden) {
+      aggregate.set(coordinateMedian(updates.map(({ delta }) => delta.subarray(offset, offset + length))), offset);
+    }
+    return aggregate;
   };
 }
 

@@ -13,7 +13,7 @@ const cases: readonly (readonly [object, object])[] = [
   [{ strategy: 'fedavgm' }, { server: ['SGD', { lr: 1, momentum: 0.9 }] }],
   [{ strategy: 'fedadagrad' }, { server: ['Adagrad', { lr: 0.03, eps: 0.001 }] }],
   [{ strategy: { name: 'fedadam', beta1: 0 } }, { server: ['RMSprop', { lr: 0.01, alpha: 0.99, eps: 0.001 }] }],
-  [{ strategy: { name: 'scaffold', repair: 0 } }, { scaffold: true }],
+  [{ strategy: 'scaffold' }, { scaffold: true }],
   [{ serverRateSchedule: { name: 'cosine', to: 0.1 } }, { scheduler: ['CosineAnnealingLR', { T_max: 5, eta_min: 0.1 }] }],
   [{ serverRateSchedule: { name: 'step', factor: 0.5, every: 2 } }, { scheduler: ['StepLR', { step_size: 2, gamma: 0.5 }] }],
   [{ momentum: 0.9, weightDecay: 0.1 }, { client: ['SGD', { lr: 0.1, momentum: 0.9, weight_decay: 0.1 }] }],

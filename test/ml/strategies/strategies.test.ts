@@ -80,6 +80,12 @@ describe('SCAFFOLD', () => {
     expect(distance(new Rounds(convex).play(50).read(), central)).toBeGreaterThan(0.02);
   });
 
+  test('keeps c the mean of all control variates when workers take turns, as in the paper', () => {
+    const rounds = new Rounds({ ...steps, strategy: 'scaffold' }).play(3, halves);
+    const total = everyWorker.reduce((sum, worker) => sum + rounds.read(rounds.kept.get(worker)!.state)[0]!, 0);
+    expect(rounds.read(rounds.latest.broadcast)[0]).toBeCloseTo(total / 4, 5);
+  });
+
   test('without repair also reaches it when workers take turns', () => {
     expect(distance(scaffold(0).play(60, halves).read(), optimum)).toBeLessThan(1e-4);
     expect(distance(new Rounds(steps).play(60, halves).read(), optimum)).toBeGreaterThan(0.005);
@@ -89,7 +95,7 @@ describe('SCAFFOLD', () => {
     ['an update that came too late', (rounds) => rounds.merge(everyWorker.map((worker) => rounds.train(worker)).slice(1))],
     ['a lost disk', (rounds) => rounds.play(1).kept.delete(0)],
   ])('recovers from %s only by its repair', (_, lose) => {
-    const [unrepaired, repaired] = [scaffold(0), new Rounds({ ...steps, strategy: 'scaffold' })].map((rounds) => {
+    const [unrepaired, repaired] = [scaffold(0), scaffold(0.1)].map((rounds) => {
       lose(rounds);
       return distance(rounds.play(80).read(), optimum);
     });
@@ -97,10 +103,26 @@ describe('SCAFFOLD', () => {
     expect(repaired).toBeLessThan(1e-4);
   });
 
-  test('under a robust rule keeps a forged report out of the control variate', () => {
-    const rounds = new Rounds({ strategy: 'scaffold', aggregate: 'median', byzantine: 1 });
+  test.each([
+    { aggregate: 'median', byzantine: 1 }, { aggregate: 'signguard' }, { aggregate: 'fltrust' },
+  ])('keeps a forged report out of the control variate under %j', (rule) => {
+    const rounds = new Rounds({ strategy: 'scaffold', ...rule });
     mergeOf(rounds, [1, 1, 1, 1], [1, 1, 2, 2], [1, 1, 3, 3], [1, 1, 60, -60]);
     expect(rounds.read(rounds.latest.broadcast)).toEqual([2.5, 1.5]);
+  });
+
+  test('is attacked in its reports by what harms their trimmed mean, whatever the rule', () => {
+    const reportAgainst = (aggregate: string): number[] => {
+      const rounds = new Rounds({ strategy: 'scaffold', aggregate, byzantine: 1 });
+      const senders = everyWorker.map((worker) => `worker-0${worker}`);
+      const { update } = rounds.run<{ update: BlobRef }>('forge', {
+        seed: 1, round: 1, worker: senders[3], workers: 4, liars: 1, attack: { name: 'optimal-alie', evaluations: 20, search: 'wide' },
+        own: null, honest: [1, 2, 3].map((value) => rounds.write([value, value, value, value])),
+        defence: { rule: rounds.options.aggregate, weights: rounds.latest.weights, before: null, senders },
+      });
+      return rounds.read(update).slice(2);
+    };
+    expect(reportAgainst('mda')).toEqual(reportAgainst('trimmed-mean'));
   });
 
   test('stands still at a rate of 0', () => {
@@ -142,12 +164,38 @@ describe('a model with batch normalisation', () => {
     expect(new Set([...rounds.kept.values()].map((kept) => kept.personal!.blob)).size).toBe(4);
   });
 
+  test.each([
+    { aggregate: 'fltrust' }, { aggregate: 'signguard' }, { aggregate: 'centered-clipping' }, { preAggregate: 'arc', byzantine: 1 },
+  ])('has its weights judged and scaled without its running statistics under %j', (rule) => {
+    const after = (changes: readonly number[]): Rounds => {
+      const rounds = new Rounds({ ...words, ...rule });
+      const { offset, length } = strategyTensorsOf(rounds.options.model).find(({ name }) => name === '1.running_var')!;
+      const updates = changes.map((change, worker) => rounds.read(rounds.train(worker).update).fill(change, offset, offset + length));
+      return mergeOf(rounds, ...updates);
+    };
+    const [still, moved] = [after([0, 0, 0, 0]), after([20, 22, 24, -60])];
+    expect(tensorIn(moved, '0.weight')).toEqual(tensorIn(still, '0.weight'));
+    expect(tensorIn(moved, '0.weight')).not.toEqual(tensorIn(new Rounds(words), '0.weight'));
+    expect(tensorIn(moved, '1.running_var')).toEqual([22, 22, 22, 22]);
+  });
+
+  test('sends personal statistics that are far from their average in steps that a merge accepts', () => {
+    const rounds = new Rounds({ ...words, strategy: 'fedbn', averagePersonal: true });
+    rounds.kept.set(0, { personal: rounds.write([0, 0, 500, 1].flatMap((value) => [value, value, value, value])) });
+    expect(tensorIn(rounds, '1.running_var', rounds.train(0).update)).toEqual([63, 63, 63, 63]);
+  });
+
   test('has its running statistics averaged under a server optimiser', () => {
     const [adam, plain] = [new Rounds({ ...words, strategy: 'fedadam' }).play(1), new Rounds(words).play(1)];
     const { name } = strategyTensorsOf(plain.options.model).find(({ trainable }) => !trainable)!;
     expect(tensorIn(adam, name)).toEqual(tensorIn(plain, name));
     expect(adam.read()).not.toEqual(plain.read());
   });
+});
+
+test('numbers are learned at a lower rate than classes, unless one is given', () => {
+  const numbers = { ...onTable, predict: 'numbers', label: 'y' };
+  expect([onTable, numbers, { ...numbers, rate: 0.5 }].map((words) => new Rounds(words).options.rate)).toEqual([0.1, 0.01, 0.5]);
 });
 
 test('a worker holds the same samples out of every round', () => {
