@@ -42,7 +42,7 @@ export const learningWords = {
   start: withDefault(Start, 'drawn')
     .annotateKey(about('The first weights: drawn from the training seed, or those of a .safetensors file.')),
   rate: withDefault(Schema.Union([Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 1_000 })), Schema.Literal('auto')]), 'auto')
-    .annotateKey(about('Learning rate; auto is 0.001 with Adam, else 0.01 for numbers, 0.03 for the cnn and layers, 0.1 for others.')),
+    .annotateKey(about('Learning rate; auto is 0.001 with Adam, else 0.01 for mse, 0.03 for the cnn and layers, 0.1 for others.')),
 } as const;
 
 const LearningWords = Schema.Struct({ ...learningWords, seed: Schema.Int, momentum: Schema.Finite });
@@ -74,7 +74,7 @@ function rateOf({ model, rate, predict, optimizer = 'sgd' }: RateWords): number 
   if (rate !== 'auto') return rate;
   if (optimizer !== 'sgd') return 0.001;
   // The gradient of a squared error has no bound, and diverges at the rates for classes where features are correlated.
-  if (predict === 'numbers') return 0.01;
+  if (predict === 'numbers' && (typeof model === 'string' || (model.loss ?? 'mse') === 'mse')) return 0.01;
   return model === 'cnn' || typeof model !== 'string' ? 0.03 : 0.1;
 }
 
