@@ -28,9 +28,9 @@ test('the scenario of the page passes', async () => {
   expect(await runScenario(block('yaml'))).toMatchObject({ verdict: 'pass', findings: [] });
 });
 
-test.each([
-  ...['mean', 'bulyan', 'mda', 'monna', 'meamed', 'dnc', 'fltrust', 'signguard', './mine.ts'].map((aggregate) => ({ aggregate })),
-])('under IPM, digits are learned by every rule but the mean: %j', async (rule) => {
+test.each(
+  ['mean', 'bulyan', 'mda', 'monna', 'meamed', 'dnc', 'fltrust', 'signguard', './mine.ts'].map((aggregate) => ({ aggregate })),
+)('under IPM, digits are learned by every rule but the mean: %j', async (rule) => {
   const { findings, measures } = await run({ model: 'softmax', ...rule }, { as: 'ipm' });
   expect(findings).toEqual([]);
   expect(measures['accuracy']).toSatisfy((accuracy: number) => (rule.aggregate === 'mean' ? accuracy < 0.3 : accuracy > 0.8));
