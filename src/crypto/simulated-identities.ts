@@ -1,6 +1,6 @@
 /**
  * The key pairs of simulated nodes. INSECURE by design: the seed of a run gives every secret in it,
- * and the seed stands in the scenario.
+ * and the seed is in the scenario.
  *
  * They exist so that a run repeats bit for bit, signatures included. A secret is derived when it is
  * first needed and stays in here: it is part of no snapshot, checkpoint, journal, trace or
@@ -11,7 +11,7 @@ import { encode } from '../kernel/codec.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import type { SignatureScheme, Signer } from './identity.ts';
 
-/** Separates these digests from all others, and says what they are where they appear. */
+/** Domain separator of these digests. */
 const domain = 'orrery insecure simulated Ed25519 secret v1';
 
 export interface SimulatedIdentitiesOptions {
@@ -45,7 +45,7 @@ export class SimulatedIdentities {
     return this.signerOf(node).publicKey;
   }
 
-  /** Whether a node has signed some bytes, by arithmetic alone. */
+  /** Verifies a node's signature cryptographically. */
   verify(node: NodeId, bytes: Uint8Array, signature: Uint8Array): boolean {
     return this.#options.scheme.verify(signature, bytes, this.publicKeyOf(node));
   }

@@ -6,7 +6,7 @@
  * by IEEE 754, so these functions give the same bits everywhere. They follow the argument
  * reductions and coefficients of fdlibm 5.3 (Sun Microsystems 1993, e_exp.c, e_log.c, k_sin.c,
  * k_cos.c, e_rem_pio2.c). The relative error of exp, log, sin and cos stays below 2^-51, which the
- * tests check against reference values; that of pow and inverseNormal stands with them.
+ * tests check against reference values; that of pow and inverseNormal is documented with them.
  */
 import { assert } from './assert.ts';
 

@@ -18,10 +18,7 @@ export class InvariantViolation extends Error {
   }
 }
 
-/**
- * Requires `condition`; the message says what must hold, as a sentence. Where every event passes, a
- * message with values in it is given as a function, so that it is put together only for a failure.
- */
+/** Asserts `condition`; the message says what must hold. On hot paths pass a function, so that the message is built only on failure. */
 export function assert(
   condition: unknown,
   message: string | (() => string),

@@ -13,11 +13,11 @@ import { limits } from './limits.ts';
 
 /** SHA-256 of some bytes, as a port: node:crypto in Node, noble in a browser, the same 32 bytes. */
 export type Sha256 = ((bytes: Uint8Array) => Uint8Array) & {
-  /** The same in hexadecimal, where a platform has that for less: in Node for half the time of a small blob. */
+  /** The digest in hexadecimal, if the platform has a faster way: in Node it halves the time for a small blob. */
   readonly hex?: (bytes: Uint8Array) => string;
 };
 
-/** The name and length of a blob, as it stands inside values. */
+/** The name and length of a blob, as it appears inside values. */
 export type BlobRef = { readonly blob: string; readonly bytes: number };
 
 const namePattern = /^[0-9a-f]{64}$/u;

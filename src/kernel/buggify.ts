@@ -17,12 +17,12 @@ import type { BuggifyRun, Dice, DrawKey } from './draws.ts';
 /** The chance that an enabled point fires, each time that it is passed, unless it says otherwise. */
 const firingChance = 0.25;
 
-/** Is told how each enabled point answered. */
+/** Receives the outcome of each enabled point. */
 export type BuggifyListener = (point: string, fires: boolean) => void;
 
 let listener: BuggifyListener | undefined;
 
-/** Says who hears of enabled points from now on, to count them; no answer depends on it. */
+/** Sets the listener that counts enabled points; it does not affect outcomes. */
 export function listenToBuggify(hear: BuggifyListener | undefined): void {
   listener = hear;
 }
@@ -47,6 +47,6 @@ export function isEnabled({ run, share }: BuggifyRun, point: string): boolean {
 
 /** The number of a run, from the key of its seed and salt. */
 export function buggifyRunFrom(root: DrawKey, share: number): BuggifyRun {
-  assert(share > 0 && share <= 1, `a share of enabled points lies above 0 and up to 1, got ${share}`);
+  assert(share > 0 && share <= 1, `the share of enabled points must be above 0 and at most 1, got ${share}`);
   return { run: childKey(root, 'buggify').low >>> 0, share };
 }

@@ -4,21 +4,21 @@ import { assert } from './assert.ts';
 const digitCodes = new TextEncoder().encode('0123456789abcdef');
 const ascii = new TextDecoder();
 
-/** Room for the digits of a digest; longer ones get room of their own. */
+/** A reusable buffer for the digits of a digest; longer inputs allocate their own. */
 const digestDigits = new Uint8Array(64);
 
 /**
- * Lower-case hexadecimal. The digits are decoded at once, because a text that was put together from
- * pieces stays a tree inside the engine, which makes every later look at it ten times as slow.
+ * Lower-case hexadecimal. The digits are decoded in one call, because a concatenated string stays a rope inside the engine, which
+ * makes later reads ten times as slow.
  */
 export function toHex(bytes: Uint8Array): string {
   const length = bytes.length * 2;
-  const room = length <= digestDigits.length ? digestDigits : new Uint8Array(length);
+  const buffer = length <= digestDigits.length ? digestDigits : new Uint8Array(length);
   for (let index = 0; index < bytes.length; index += 1) {
-    room[index * 2] = digitCodes[bytes[index]! >>> 4]!;
-    room[index * 2 + 1] = digitCodes[bytes[index]! & 15]!;
+    buffer[index * 2] = digitCodes[bytes[index]! >>> 4]!;
+    buffer[index * 2 + 1] = digitCodes[bytes[index]! & 15]!;
   }
-  return ascii.decode(room.length === length ? room : room.subarray(0, length));
+  return ascii.decode(buffer.length === length ? buffer : buffer.subarray(0, length));
 }
 
 /** Bytes of lower-case hexadecimal text. */
@@ -49,7 +49,7 @@ export function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
   return a.length === b.length && compareBytes(a, b) === 0;
 }
 
-/** The parts behind one another. */
+/** Concatenates the parts. */
 export function concatBytes(...parts: readonly Uint8Array[]): Uint8Array {
   const whole = new Uint8Array(parts.reduce((sum, part) => sum + part.length, 0));
   let offset = 0;

@@ -1,7 +1,7 @@
 /**
  * Reads canonical bytes in one pass: it checks each item while it builds the value (see codec.ts for the rules).
  *
- * The bytes may be hostile. No room is reserved for a length that they only announce, and nesting is limited.
+ * The bytes may be hostile. No memory is reserved for a length that they only announce, and nesting is limited.
  * Every method returns undefined for bytes that it refuses, and the whole value is then refused.
  */
 import type { Value } from './codec.ts';
@@ -53,7 +53,7 @@ export class CanonicalReader {
   #at = 0;
   #end = 0;
 
-  /** Without `checksSpelling`, keys may stand in any order and any number may be a binary64. */
+  /** Without `checksSpelling`, keys may be in any order and any number may be a binary64. */
   constructor(checksSpelling: boolean) {
     this.#checksSpelling = checksSpelling;
   }

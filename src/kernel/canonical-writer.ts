@@ -6,7 +6,7 @@
  * map, and takes twice as long (docs/PERFORMANCE.md). test/kernel/canonical-writer.test.ts holds the bytes
  * to those of cbor-x.
  *
- * Bytes are written into a chunk, one value behind the other. `take` hands them out for good, `view` until the next `begin`.
+ * Bytes are written into a chunk, one value behind the other. `take` hands them out permanently, `view` until the next `begin`.
  */
 import { assert, InvariantViolation } from './assert.ts';
 import type { Value, ValueMap } from './codec.ts';
@@ -23,10 +23,10 @@ const simple = { false: 0xf4, true: 0xf5, null: 0xf6, binary64: 0xfb } as const;
 /** A chunk holds many small values; what is larger gets a chunk of its own. */
 const chunkBytes = 32_768;
 
-/** Longer texts are left to the platform's own encoder, which has a price for each call. */
+/** Longer texts are left to the platform's own encoder, which has a per-call overhead. */
 const loopedTextMax = 160;
 
-/** Longer bytes are copied by the platform, which has a price for each call as well. */
+/** Longer bytes are copied by the platform, which has a per-call overhead as well. */
 const loopedCopyMax = 12;
 
 const headBytesMax = 5;
@@ -69,7 +69,7 @@ export class CanonicalWriter {
   /** For each depth the keys and values of the map that is being written, in turns. */
   readonly #entries: Value[] = [null];
 
-  /** Begins anew where the last value that was taken ends. */
+  /** Starts a new value after the last one that was taken. */
   begin(): this {
     this.#length = this.#start;
     this.#mayNameBlobs = false;
@@ -81,7 +81,7 @@ export class CanonicalWriter {
     return this.#mayNameBlobs;
   }
 
-  /** What was written since `begin`, for good. */
+  /** The bytes written since `begin`; they stay valid. */
   take(): Uint8Array {
     const taken = this.view();
     this.#start = this.#length;
@@ -98,7 +98,7 @@ export class CanonicalWriter {
     return this.#length - this.#start;
   }
 
-  /** Takes back what was written behind the first `length` bytes since `begin`. */
+  /** Truncates to the first `length` bytes since `begin`. */
   cutTo(length: number): this {
     this.#length = this.#start + length;
     return this;
@@ -112,7 +112,7 @@ export class CanonicalWriter {
     return this;
   }
 
-  /** Adds room that the caller fills through `numbers`, and returns where it begins there. */
+  /** Reserves bytes that the caller fills through `numbers`, and returns their offset. */
   room(bytes: number): number {
     this.#reserve(bytes);
     this.#length += bytes;
@@ -133,7 +133,7 @@ export class CanonicalWriter {
     return hash;
   }
 
-  /** A number of 32 bits in the place of four bytes that were written before, the first of them at `position` since `begin`. */
+  /** A number of 32 bits in place of four bytes that were written before, the first of them at `position` since `begin`. */
   uint32At(position: number, value: number): void {
     this.#numbers.setUint32(this.#start + position, value, true);
   }
@@ -145,7 +145,7 @@ export class CanonicalWriter {
     return this;
   }
 
-  /** Any value. Throws `InvariantViolation` for what is none. */
+  /** Writes any Value. Throws `InvariantViolation` for anything else. */
   value(value: Value, depth = 0): this {
     if (typeof value === 'number') return this.number(value);
     if (typeof value === 'string') return this.text(value);
@@ -248,7 +248,7 @@ export class CanonicalWriter {
       hash = (hash * 37 + key.length * 29 + key.charCodeAt(key.length - 1)) & 0xfffff;
       count += 1;
     }
-    // To ask for the prototype is a call into the engine. So an object passes that inherits only fields which are not enumerable.
+    // Reading the prototype is a slow call, so an object that inherits only non-enumerable fields is accepted.
     const shape = map.constructor === Object ? shapeOf(map, (2 * hash) & (shapeSlots - 1), entries, base, count) : undefined;
     if (shape === undefined) return this.#table(map, depth);
     if (shape.hasBlob) this.#mayNameBlobs = true;
@@ -325,7 +325,7 @@ export class CanonicalWriter {
     if (this.#length + more > this.#capacity) this.#move(more);
   }
 
-  /** What was begun moves to a new chunk. */
+  /** The unfinished value moves to a new chunk. */
   #move(more: number): void {
     const begun = this.#bytes.subarray(this.#start, this.#length);
     this.#capacity = Math.max(chunkBytes, (begun.length + more) * 2);
@@ -344,7 +344,7 @@ function fits({ written }: Shape, entries: readonly Value[], base: number, count
   return true;
 }
 
-/** The shape of a map whose keys stand in `entries`; undefined where such keys are not remembered. */
+/** The shape of a map whose keys are in `entries`; undefined where such keys are not remembered. */
 function shapeOf(map: ValueMap, slot: number, entries: readonly Value[], base: number, count: number): Shape | undefined {
   for (let at = slot; at <= slot + 1; at += 1) if (fits(shapes[at]!, entries, base, count)) return shapes[at];
   return missedShape(map, slot);

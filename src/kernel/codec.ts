@@ -22,11 +22,11 @@ export type Value =
 /** An object of values. */
 export type ValueMap = { readonly [key: string]: Value };
 
-/** One for each encoding that is under way: a field that is worked out late (late-fields.ts) may encode something itself. */
+/** One for each encoding that is under way: a field that is computed late (late-fields.ts) may encode something itself. */
 const writers = [new CanonicalWriter()];
 let underWay = 0;
 
-/** Canonical bytes of a value. Throws `InvariantViolation` for what is no Value. */
+/** Canonical bytes of a value. Throws `InvariantViolation` for what is not a Value. */
 export function encode(value: Value): Uint8Array {
   const writer = (writers[underWay] ??= new CanonicalWriter());
   underWay += 1;
@@ -57,7 +57,7 @@ export function decodeToShow(bytes: Uint8Array, start = 0, end?: number): Value 
   return readWith(lenientReader, bytes, start, end);
 }
 
-/** `list.map(decode)` passes an index and the list, which are no range. */
+/** `list.map(decode)` passes an index and the list, which are not a range. */
 function readWith(reader: CanonicalReader, bytes: Uint8Array, start: number, end: unknown): Value | undefined {
   return typeof end === 'number' ? reader.read(bytes, start, end) : reader.read(bytes, 0, bytes.length);
 }

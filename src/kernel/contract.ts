@@ -17,7 +17,7 @@ export interface Stamp {
   readonly at: Micros;
   /** µs since this incarnation started; drift shows, jumps do not. Timers count this. */
   readonly mono: Micros;
-  /** Chance, to be read only through choose, uniform and expand of kernel/draws. */
+  /** Randomness; read it only through choose, uniform and expand of kernel/draws. */
   readonly dice: Dice;
 }
 
@@ -25,8 +25,8 @@ export interface Stamp {
 export type Message = { readonly kind: string } & ValueMap;
 
 /**
- * What a host tells an actor by itself. Beside it an actor learns messages, as events of the type of
- * their kind with `from` and `message`, and its own timers.
+ * Events that the host generates. An actor also receives its timers, and messages as events whose type is their kind, with `from`
+ * and `message`.
  */
 export type HostEvent =
   | { readonly type: 'restored'; readonly records: ValueMap; readonly damaged: readonly string[] }

@@ -1,5 +1,5 @@
 /**
- * Keyed draws: chance without a stream.
+ * Keyed draws: randomness without a stream.
  *
  * Every draw is a pure function of a key (seed, salt, purpose, identity), so an event that is added
  * or taken away re-rolls nothing else. The generator is Philox4x32-10 (Salmon, Moraes, Dror, Shaw:
@@ -17,7 +17,7 @@ import { philoxCode } from './philox-code.ts';
 /** Four 32-bit words: the counter or the result of one Philox call. */
 export type Block = [number, number, number, number];
 
-/** A 64-bit key as two 32-bit words with a sign, as engines like to keep them. */
+/** A 64-bit key as two signed 32-bit words, which engines store efficiently. */
 export interface DrawKey {
   readonly low: number;
   readonly high: number;
@@ -29,10 +29,10 @@ export interface DrawKey {
  */
 export type DrawsVersion = 1 | 2;
 
-/** Opaque chance of one input: 53 bits that only the functions below and kernel/buggify may read. */
+/** The opaque randomness of one input: 53 bits that only the functions below and kernel/buggify may read. */
 export type Dice = number & { readonly dice?: never };
 
-/** Decides draws instead of chance. A checker is one: it tries every outcome (checker/actors). */
+/** Supplies the outcomes of draws. The model checker uses it to try every outcome (checker/actors). */
 export interface DrawSource {
   /** An integer in [0, n). */
   choose(purpose: string, n: number): number;
@@ -47,7 +47,7 @@ export function diceFrom(source: DrawSource): Dice {
   return source as unknown as Dice;
 }
 
-/** The source of dice that were made by `diceFrom`; undefined for those of chance. */
+/** The source of dice made by `diceFrom`; undefined for random dice. */
 function sourceOf(dice: Dice): DrawSource | undefined {
   return typeof dice === 'number' || Array.isArray(dice) ? undefined : (dice as unknown as DrawSource);
 }
@@ -138,7 +138,7 @@ export function childKey(parent: DrawKey, name: string): DrawKey {
   return mixedKey();
 }
 
-/** Two code units as one word, with zeros behind the end: to read there would take the engine's slow way. */
+/** Two code units as one word, padded with zeros: reading past the end takes the engine's slow path. */
 function twoUnits(name: string, index: number): number {
   if (index + 1 < name.length) return name.charCodeAt(index) | (name.charCodeAt(index + 1) << 16);
   return index < name.length ? name.charCodeAt(index) : 0;
@@ -150,7 +150,7 @@ export function numberedKey(parent: DrawKey, a: number, b = 0): DrawKey {
   return mixedKey();
 }
 
-/** What a whole number has above its lower 32 bits; mostly nothing. */
+/** The bits of an integer above the lower 32; usually 0. */
 function upperWord(number: number): number {
   return number >>> 0 === number ? 0 : Math.floor(number / 0x1_0000_0000);
 }

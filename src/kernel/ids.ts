@@ -23,7 +23,7 @@ export interface NodeIdParts {
   readonly index: number;
 }
 
-/** Splits a node id; undefined when the text is none. */
+/** Splits a node id; undefined if the text is not one. */
 export function parseNodeId(id: string): NodeIdParts | undefined {
   const match = pattern.exec(id);
   return match === null ? undefined : { role: match[1]!, index: Number(match[2]) };

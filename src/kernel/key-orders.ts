@@ -1,8 +1,8 @@
 /**
- * The order in which the keys of a map stand in canonical bytes, worked out once for maps of one kind.
+ * The order in which the keys of a map appear in canonical bytes, computed once for maps of one kind.
  *
  * Such maps have the same keys, written down in the same order, and come by the thousand. Their row of keys is found
- * key by key, as a word is found letter by letter in a trie, which is cheaper than to compare its keys anew.
+ * key by key, as a word is found letter by letter in a trie, which is cheaper than to compare its keys again.
  */
 import { assert } from './assert.ts';
 import { compareBytes } from './bytes.ts';
@@ -17,10 +17,10 @@ export interface OrderedKeys<Encoded = Uint8Array> {
 /** Maps with more keys are mostly tables, whose keys seldom come again. */
 const keysMax = 12;
 
-/** Longer keys are no names of fields. A peer may send 65 kB of them in each frame, and none is to stay here. */
+/** Longer keys are not field names and are never cached: a peer may send 65 kB of them in each frame. */
 const keyLengthMax = 64;
 
-/** Steps that are remembered in all; past it the memory starts anew. */
+/** Maximum number of cached trie steps; past it the cache is cleared. */
 const stepsMax = 16_384;
 
 class Step<Encoded> {
@@ -91,7 +91,7 @@ function inOrder(keys: readonly string[]): readonly string[] {
   return areInOrder(keys) ? keys : [...keys].sort(compareKeys);
 }
 
-/** Whether keys stand in order already, as they do in most tables. */
+/** Whether keys are in order already, as in most tables. */
 function areInOrder(keys: readonly string[]): boolean {
   for (let index = 1; index < keys.length; index += 1) {
     if (compareKeys(keys[index - 1]!, keys[index]!) >= 0) return false;

@@ -28,7 +28,7 @@ class Makers extends Adopting {
   }
 }
 
-/** One function a name: objects that differ in their functions would differ in shape, and every look-up of a field would be slow. */
+/** One function per name: objects that differ in their functions would differ in shape, and every look-up of a field would be slow. */
 const getters = new Map<string, () => unknown>();
 
 function getterOf(name: string): () => unknown {

@@ -13,7 +13,7 @@ export const limits = {
   blobBytesMax: 256 * 1024 * 1024,
   /** Resident blob bytes of one world before unreferenced ones are collected. */
   blobBytesBeforeCollection: 64 * 1024 * 1024,
-  /** The same of one live node, of which a machine may have fifty. */
+  /** The same for one live node, of which a machine may have fifty. */
   liveBlobBytesBeforeCollection: 4 * 1024 * 1024,
   /** Resident blob bytes that are in use; past it the run ends as `crash`. */
   blobBytesResidentMax: 4 * 1024 * 1024 * 1024,
@@ -29,7 +29,7 @@ export const limits = {
   occurrenceKeysMax: 1_024,
   /** Microsteps of one statechart step; a cycle of `always` ends here as `crash`. */
   microstepsPerStepMax: 1_000,
-  /** Combinations of active states that are remembered of one compiled chart before it begins anew. */
+  /** Maximum number of cached configurations per compiled chart; past it the cache is cleared. */
   chartConfigurationsMax: 4_096,
   /** Commands that one step may issue. An aggregator that catches up observes each worker's admission and removal in one. */
   commandsPerStepMax: 65_536,

@@ -28,13 +28,13 @@ const comparedLengthMax = 80;
 /**
  * Whether a name of words and dashes is another one with letters left out, doubled or swapped. Names are often families, such as
  * `vote-1` and `vote-2`, `started` and `restarted`, `enqueued` and `dequeued`: other digits, another beginning, and letters before
- * or behind a word make another word of it. So do other letters in the place of some: `started` and `stalled`.
+ * or behind a word make another word of it. So do other letters in place of some: `started` and `stalled`.
  */
 export function looksLike(name: string, right: string): boolean {
   return isNear(name, right, hasSlip);
 }
 
-/** The same where other letters may stand in the place of some, for names that are known to be wrong. */
+/** The same where other letters may replace some, for names that are known to be wrong. */
 export function mayMean(wrong: string, right: string): boolean {
   return isNear(wrong, right, (part, rightPart) => editDistance(part, rightPart) <= mostEdits(rightPart));
 }

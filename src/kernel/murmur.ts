@@ -1,4 +1,4 @@
-/** A fast hash of 128 bits. It tells apart what differs by accident, and is no defence against a forger. */
+/** A fast 128-bit hash. It detects accidental differences and is not cryptographic. */
 import { murmurCode } from './murmur-code.ts';
 
 /** What assembly/murmur.ts exports. */
@@ -8,30 +8,30 @@ interface Murmur {
 }
 
 const blockBytes = 16;
-/** Input is copied in pieces that stay in the processor's first cache. */
-const pieceBytes = 16_384;
+/** Input is copied in chunks that stay in the processor's first cache. */
+const chunkBytes = 16_384;
 
-let loaded: { readonly murmur: Murmur; readonly room: Uint8Array } | undefined;
+let loaded: { readonly murmur: Murmur; readonly buffer: Uint8Array } | undefined;
 
 function load(): NonNullable<typeof loaded> {
   const memory = new WebAssembly.Memory({ initial: 1 });
   const module = new WebAssembly.Module(Uint8Array.from(atob(murmurCode), (letter) => letter.charCodeAt(0)));
   const murmur = new WebAssembly.Instance(module, { env: { memory } }).exports as unknown as Murmur;
-  return { murmur, room: new Uint8Array(memory.buffer) };
+  return { murmur, buffer: new Uint8Array(memory.buffer) };
 }
 
 /** MurmurHash3_x64_128 of some bytes. */
 export function murmur128(bytes: Uint8Array): Uint8Array {
-  const { murmur, room } = (loaded ??= load());
-  room.fill(0, 0, blockBytes);
-  for (let from = 0; ; from += pieceBytes) {
-    const piece = bytes.subarray(from, from + pieceBytes);
-    const whole = piece.length - (piece.length % blockBytes);
-    room.set(piece, blockBytes);
+  const { murmur, buffer } = (loaded ??= load());
+  buffer.fill(0, 0, blockBytes);
+  for (let from = 0; ; from += chunkBytes) {
+    const chunk = bytes.subarray(from, from + chunkBytes);
+    const whole = chunk.length - (chunk.length % blockBytes);
+    buffer.set(chunk, blockBytes);
     murmur.absorb(whole);
-    if (piece.length === pieceBytes) continue;
-    room.fill(0, blockBytes + piece.length, 2 * blockBytes + whole);
+    if (chunk.length === chunkBytes) continue;
+    buffer.fill(0, blockBytes + chunk.length, 2 * blockBytes + whole);
     murmur.finish(whole, bytes.length);
-    return room.slice(0, blockBytes);
+    return buffer.slice(0, blockBytes);
   }
 }

@@ -1,8 +1,8 @@
 /**
  * Values by name, for the few names that every event looks up: kinds of messages, timers, protocols.
  *
- * Such names stand in the source, so that equal ones are one object and comparing them is one instruction, where a Map calls into
- * the engine. The first three names therefore stand in the table's own fields, and only further ones in a Map.
+ * Such names are in the source, so that equal ones are one object and comparing them is one instruction, where a Map calls into
+ * the engine. The first three names are therefore in the table's own fields, and only further ones in a Map.
  */
 
 export class NameTable<Value> {
@@ -51,7 +51,7 @@ export class NameTable<Value> {
   }
 }
 
-/** The same text as the one object that the engine keeps for names of fields, which is the fastest to compare and to look up. */
+/** The interned copy of a string, which is the fastest to compare and look up. */
 export function interned(text: string): string {
   const holder = Object.create(null) as Record<string, boolean>;
   holder[text] = true;

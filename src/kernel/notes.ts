@@ -1,5 +1,5 @@
 /**
- * Notes: remarks for a run's report that are no part of its trace, so that a new remark changes no trace hash.
+ * Notes: remarks for a run's report that are not part of its trace, so that a new remark changes no trace hash.
  *
  * A task puts them into its result under `notesKey`; an actor records them as observations whose kind begins with
  * `notePrefix`. An actor must do nothing else with them: a trace is folded without them.

@@ -3,21 +3,20 @@
  * of a command to paste.
  *
  * Texts that came from outside (names, keys and values of a scenario) go through `printable` before
- * they stand in a message. Nothing here decides anything.
+ * they appear in a message. Nothing here decides anything.
  */
 
 /**
- * What has no sign of its own, and would move a terminal's cursor, change its colours, turn the order of what stands
- * around it (Unicode Technical Report 36, "Unicode Security Considerations"), or make two names look equal: controls,
- * halves of pairs, separators of lines, marks of direction, and spaces without width. The joiners of Indic scripts,
- * Persian and emoji stay.
+ * Non-printing characters that could move a terminal's cursor, change its colours, reorder text (Unicode Technical Report 36,
+ * "Unicode Security Considerations") or make two names look equal: controls, lone surrogates, line separators, direction marks and
+ * zero-width spaces. The joiners of Indic scripts, Persian and emoji are allowed.
  */
 const unprintable = /[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}\u200B\u2060\uFEFF]/gu;
 
 /** Nearly all text is of this kind, and is found to be so in a fraction of the time that Unicode's classes take. */
 const isPlainAscii = /^[ -~]*$/u;
 
-/** Text from outside on one line, as it may reach a terminal, a comment, a page or an export: each character without a sign is replaced. */
+/** Makes untrusted text safe for one line of a terminal, comment, page or export by replacing non-printing characters. */
 export function printable(text: string): string {
   return isPlainAscii.test(text) ? text : text.replaceAll(unprintable, '\uFFFD');
 }
@@ -27,12 +26,12 @@ export function printableLines(text: string): string {
   return text.replaceAll(unprintable, (character) => (character === '\n' || character === '\t' ? character : '\uFFFD'));
 }
 
-/** JSON that is printable and gives the same value when it is read: what has no sign is written as its escape. */
+/** Printable JSON that parses to the same value: non-printing characters are escaped. */
 export function printableJson(value: unknown): string {
   return escapedIn(JSON.stringify(value));
 }
 
-/** Text in which characters without a sign stand within double quotes alone, as JSON and YAML have them: they become escapes. */
+/** Escapes non-printing characters in text that has them only inside double quotes, such as JSON and YAML. */
 export function escapedIn(quoted: string): string {
   return isPlainAscii.test(quoted) ? quoted : quoted.split('\n').map(escaped).join('\n');
 }
@@ -40,7 +39,7 @@ export function escapedIn(quoted: string): string {
 const escaped = (text: string): string =>
   text.replaceAll(unprintable, (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`);
 
-/** Whether every character of a text has a sign. */
+/** Whether every character of a text is printable. */
 export function isPrintable(text: string): boolean {
   return text.search(unprintable) < 0;
 }

@@ -1,5 +1,5 @@
 /**
- * Promises as data: always, sometimes, eventually.
+ * Properties as data: always, sometimes, eventually.
  *
  * A property folds over observations: what nodes say by `record`, and what a world sees of its own
  * (kinds that begin with `world-`). Its state is a plain value that only it changes, so that a
@@ -48,7 +48,7 @@ export interface Outcome {
 export type PropertyKind = 'always' | 'sometimes' | 'eventually';
 
 export interface Property<State extends Value = Value> {
-  /** The promise in words, as it stands in a scenario and in a verdict. */
+  /** The property as a sentence, as scenarios and verdicts show it. */
   readonly name: string;
   readonly kind: PropertyKind;
   /** Observation kinds that it looks at. */
@@ -79,7 +79,7 @@ export class PropertyFailed extends Error {
   override readonly name = 'PropertyFailed';
 }
 
-/** What a property says to an observation. Throws `PropertyFailed`. */
+/** Applies a property to an observation. Throws `PropertyFailed`. */
 export function outcomeOf(property: Property, state: Value, observation: Observation): Outcome {
   let outcome: Outcome;
   try {
@@ -87,7 +87,7 @@ export function outcomeOf(property: Property, state: Value, observation: Observa
   } catch (error) {
     throw new PropertyFailed(`its \`observe\` threw at an observation "${observation.kind}"`, { cause: error });
   }
-  // In users' code a forgotten `return` or an `async` passes, and would never break a promise.
+  // A forgotten `return` or an `async` in user code would otherwise hide every violation.
   if (typeof outcome === 'object' && outcome !== null && 'applies' in outcome) return outcome;
   const given = `its \`observe\` gave ${String(outcome)} for an observation "${observation.kind}"`;
   throw new PropertyFailed(`${given}, and has to return satisfied, unmet, irrelevant or violated(…)`);

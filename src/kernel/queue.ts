@@ -29,7 +29,7 @@ export class EventQueue<T> {
   readonly #drawTie: (key: DrawKey) => number;
   #size = 0;
   #sequence = 0;
-  // By place in the heap. Behind the heap's own slots stand those that are free.
+  // By heap position. Free slots follow the used ones.
   #times = new Float64Array(firstCapacity);
   #slots = new Int32Array(firstCapacity);
   // By slot.
@@ -118,7 +118,7 @@ export class EventQueue<T> {
     return value;
   }
 
-  /** Puts an event into a place that is empty, or above or below it. */
+  /** Sifts an event up or down from an empty position. */
   #settle(place: number, at: Micros, slot: number): void {
     const parent = (place - 1) >> 2;
     if (place > 0 && this.#comesBefore(at, slot, parent)) this.#rise(place, at, slot);
@@ -137,7 +137,7 @@ export class EventQueue<T> {
     if (tie !== otherTie) return tie < otherTie;
     const key = this.#keys[slot]!;
     const otherKey = this.#keys[otherSlot]!;
-    // As words without a sign, since the order of equal draws is part of every trace.
+    // Compared as unsigned words, since the order of equal draws is part of every trace.
     if (key.high !== otherKey.high) return key.high >>> 0 < otherKey.high >>> 0;
     if (key.low !== otherKey.low) return key.low >>> 0 < otherKey.low >>> 0;
     return this.#sequences[slot]! < this.#sequences[otherSlot]!;

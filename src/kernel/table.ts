@@ -6,7 +6,7 @@ export type Cell = string | number | boolean | null;
 export interface Table {
   /** Names of the columns, each once. */
   readonly columns: readonly string[];
-  /** One array a row, with a cell for each column. */
+  /** One array per row, with a cell for each column. */
   readonly rows: readonly (readonly Cell[])[];
 }
 

@@ -17,7 +17,7 @@ export interface TaskContext {
 }
 
 export interface TaskDefinition {
-  /** Unique name, `room/verb`. */
+  /** Unique name, `area/verb`. */
   readonly name: string;
   /** Raised when the same input would give another result; part of the cache key. */
   readonly version: number;

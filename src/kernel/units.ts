@@ -1,7 +1,7 @@
 /**
  * Quantities with their units, as scenario files write them: `4s`, `10 Mbit/s`, `0.5%`, `1 MiB`.
  *
- * A number without its unit is no quantity. Reading and writing are exact inverses: what
+ * A number without its unit is not a quantity. Reading and writing are exact inverses: what
  * `writeQuantity` writes, `readQuantity` reads back to the same number. Nothing here knows YAML or
  * schemas; protocols/quantities builds those on top.
  */
@@ -9,7 +9,7 @@ import { assert } from './assert.ts';
 
 /** One dimension: its units by name, each with its size in the base unit. */
 export interface Dimension {
-  /** What stands in error messages: the right form, with examples. */
+  /** For error messages: the right form, with examples. */
   readonly form: string;
   /** Units from large to small; the last one is the base unit, of size 1. */
   readonly units: Readonly<Record<string, number>>;

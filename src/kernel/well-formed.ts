@@ -3,7 +3,7 @@
  *
  * It walks the heads of one CBOR item (RFC 8949 §3) and accepts only what kernel/codec writes:
  * definite lengths in their shortest form, no tags, no lengths beyond the bytes that are there, no
- * deeper nesting than a value may have. A general decoder would reserve room for any length that a
+ * deeper nesting than a value may have. A general decoder would reserve memory for any length that a
  * few hostile bytes announce. Order of keys and contents of text are left to the codec.
  */
 import { limits } from './limits.ts';

@@ -58,7 +58,7 @@ describe('a buggify point', () => {
   });
 
   it('asks for a share that enables something', () => {
-    expect(() => buggifyRunFrom(seedKey(1, 0), 0)).toThrow(/lies above 0/u);
+    expect(() => buggifyRunFrom(seedKey(1, 0), 0)).toThrow(/must be above 0/u);
     expect(() => buggifyRunFrom(seedKey(1, 0), 1.5)).toThrow(/got 1\.5/u);
   });
 });
