@@ -14,7 +14,7 @@ import type { AdversaryState } from './adversary.ts';
 import { persistSnapshot, prepareMachine, reviveSnapshot, RoleSteps, stampedEvent } from './step.ts';
 import type { Snapshot, StepCommand } from './stepper/stepper.ts';
 
-/** What an actor is between two inputs. */
+/** The state of an actor between two inputs. */
 export type ActorState = Snapshot | AdversaryState;
 
 export interface ActorStep {
@@ -27,7 +27,7 @@ export interface Actor {
   start(input: StartInput): ActorStep;
   /** Folds one input. */
   step(node: NodeId, state: ActorState, input: Input): ActorStep;
-  /** A state as a plain value, and back: what follows is the same. */
+  /** Converts a state to a plain value and back without changing its behaviour. */
   persist(state: ActorState): Value;
   revive(persisted: Value): ActorState;
 }

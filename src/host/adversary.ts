@@ -108,7 +108,7 @@ export class AdversaryActor {
   }
 }
 
-/** One step as it goes on. */
+/** A step in progress. */
 class AdversaryTurn {
   readonly copies: Snapshot[];
   memory: Value;
@@ -125,7 +125,7 @@ class AdversaryTurn {
   }
 }
 
-/** Commands that an adversary may change; the timers of a chart are its own affair. */
+/** Commands that an adversary may change; chart timers are excluded. */
 function isIssued(command: StepCommand): command is IssuedCommand {
   return command.type !== 'arm' && command.type !== 'cancel' && command.type !== 'act';
 }
@@ -136,12 +136,12 @@ function isItsOwn(event: InputEvent): boolean {
   return (event.type === 'computed' || event.type === 'computeFailed') && String(event['key']).startsWith(ownPrefix);
 }
 
-/** A name of the second copy; what the adversary asks for itself has a name of its own already. */
+/** Prefixes a name for the second copy; the adversary's own requests already have distinct names. */
 function twinName(name: string): string {
   return name.startsWith(ownPrefix) ? name : twinPrefix + name;
 }
 
-/** A command that came of the second copy, under names of its own. */
+/** A command of the second copy, with its names prefixed. */
 function underTwin(command: StepCommand): StepCommand {
   switch (command.type) {
     case 'arm':

@@ -13,7 +13,7 @@ export interface Wire {
   readonly name: string;
   /** What a finding calls it. */
   readonly api: string;
-  /** What a finding says besides: why not, and what to use. */
+  /** Advice in the finding: why it is forbidden, and what to use instead. */
   readonly advice: string;
 }
 
@@ -37,13 +37,13 @@ function ownCalls(owner: object): string[] {
     .map(([name]) => name);
 }
 
-/** Wires on every function and getter of an object; none where the engine does not have the object. */
+/** Tripwires on every function and getter of an object; none if the engine lacks the object. */
 function wiresOnAll(owner: unknown, title: string, advice: string): Wire[] {
   if (owner === null || (typeof owner !== 'object' && typeof owner !== 'function')) return [];
   return ownCalls(owner).map((name) => ({ owner, name, api: `${title}.${name}`, advice }));
 }
 
-/** Wires on some functions or getters, wherever on the chain of prototypes they stand. */
+/** Tripwires on the named functions or getters, anywhere in the prototype chain. */
 function wiresOn(owner: unknown, title: string, names: readonly string[], advice: string): Wire[] {
   if (owner === null || (typeof owner !== 'object' && typeof owner !== 'function')) return [];
   return names.map((name) => ({ owner, name, api: title === '' ? name : `${title}.${name}`, advice }));
@@ -56,7 +56,7 @@ function globalAt(...path: readonly string[]): unknown {
   return found;
 }
 
-/** The methods of a date that read it by the clock on this machine's wall, or put it into local words. */
+/** Date methods that depend on the local time zone or locale. */
 function localDateMethods(): string[] {
   const exact = /UTC|ISO|JSON|GMT|Temporal|valueOf|^[gs]etTime$/u;
   return ownCalls(Date.prototype).filter((name) => !exact.test(name));
@@ -81,7 +81,7 @@ function localeWires(): Wire[] {
   });
 }
 
-/** Every wire on the globals but those on Date itself, which is constructed as well as called. */
+/** All tripwires on globals except those on Date itself, which is constructed as well as called. */
 export function ambientWires(): Wire[] {
   const mathematics = globalAt('Math') as object;
   const inexact = ownCalls(mathematics).filter((name) => name !== 'random' && !exactMath.has(name));

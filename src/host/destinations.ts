@@ -1,7 +1,4 @@
-/**
- * To whom one life of a sender has sent what: for each receiver and kind the occurrences of declared keys, and where the draws
- * of its frames begin. Both versions of draws stand here.
- */
+/** Per receiver and message kind, the occurrence counts and draw keys of one sender's incarnation. Implements both versions of draws. */
 import type { Value } from '../kernel/codec.ts';
 import { childKey, numberedKey } from '../kernel/draws.ts';
 import type { DrawKey, DrawsVersion } from '../kernel/draws.ts';
@@ -46,14 +43,14 @@ export class Destinations {
     this.#version = version;
   }
 
-  /** A new life has sent nothing yet. */
+  /** A new incarnation has sent nothing yet. */
   begin(incarnation: number): void {
     this.#incarnation = incarnation;
     this.#life = undefined;
     this.#byKind = new NameTable();
   }
 
-  /** Another root: what is sent from now on draws anew; occurrences go on. */
+  /** Changes the root key for later frames; occurrence counts continue. */
   reseed(root: DrawKey): void {
     this.#root = root;
     this.#life = undefined;
@@ -71,14 +68,14 @@ export class Destinations {
     return (receivers.last = destination);
   }
 
-  /** Where the draws about one frame begin. */
+  /** The root key of the draws about one frame. */
   drawKeyOf(destination: Destination, key: DeclaredKey, occurrence: number): DrawKey {
     const prefix = (destination.prefix ??= this.#prefixOf(destination));
     if (key.text === '') return numberedKey(prefix, occurrence);
     return this.#version === 1 ? numberedKey(childKey(prefix, key.text), occurrence) : numberedKey(prefix, occurrence, key.number);
   }
 
-  /** Nodes enter by their names and not by their places, so that a scenario with a node less keeps the draws of all others. */
+  /** Keys use node names, not indices, so removing a node leaves the draws of the others unchanged. */
   #prefixOf({ to, kind }: Destination): DrawKey {
     if (this.#version === 1) return childKey(this.#root, `${this.#sender}#${this.#incarnation}>${to} ${kind}`);
     this.#life ??= numberedKey(this.#root, hashOfText(this.#sender), this.#incarnation);

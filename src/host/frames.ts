@@ -2,7 +2,7 @@
  * Frames and their identity.
  *
  * A frame's identity is (from, incarnation, to, kind, declared key, occurrence of that tuple).
- * Contents, times and sizes are no part of it, so that a run in which one frame is dropped keeps
+ * Contents, times and sizes are not part of it, so that a run in which one frame is dropped keeps
  * the draws of every other frame that both runs have.
  */
 import type { RoleDefinition } from '../actors/define.ts';
@@ -27,7 +27,7 @@ export interface Frame {
   readonly kind: string;
   readonly key: string;
   readonly occurrence: number;
-  /** Where every draw about this frame begins. */
+  /** The root key of all draws about this frame. */
   readonly drawKey: DrawKey;
   readonly protocol: string;
   readonly transport: 'stream' | 'datagram';
@@ -66,7 +66,7 @@ export function frameIdentityText(
 
 const identityPattern = /^(\S+)#\d+>(\S+) (\S+)((?: [^\s=]+=\S+)*) \/\d+$/u;
 
-/** What the identity of a frame says; undefined for a text that is none. */
+/** Parses a frame identity; undefined if the text is not one. */
 export function readFrameIdentity(identity: string): { from: NodeId; to: NodeId; kind: string; keys: string } | undefined {
   const match = identityPattern.exec(identity);
   return match === null ? undefined : { from: match[1]!, to: match[2]!, kind: match[3]!, keys: match[4]! };
@@ -187,7 +187,7 @@ export class Vocabulary {
     return { blobsMax, bytesMax: largestBlob?.(config) ?? limits.blobBytesMax };
   }
 
-  /** Why a message from outside is refused; undefined when it is welcome. */
+  /** Why an incoming message is rejected; undefined if it is valid. */
   refusalOf(kind: string, message: unknown): 'unknownKind' | 'schema' | undefined {
     const word = this.#words.get(kind);
     if (word === undefined) return 'unknownKind';
@@ -197,7 +197,7 @@ export class Vocabulary {
 
 // A frame at its receiver: what its bytes say, and the event that the actor is given for it.
 //
-// Between the two stands `HostedNode.refusalOf`. Until that has accepted the frame, everything here is untrusted input.
+// `HostedNode.refusalOf` runs between the two. Until it accepts the frame, everything here is untrusted input.
 
 /** What a world knows of a frame that came in. `to` is the receiver itself, never taken from an envelope. */
 export type ReceivedFrame = Pick<Frame, 'from' | 'incarnation' | 'to' | 'message' | 'bytes' | 'signature'>;
@@ -220,7 +220,7 @@ export function messageEvent(frame: Omit<ReceivedFrame, 'bytes'>, type = frame.m
   return 'signature' in frame ? { type, from, message, signed: proofOf(frame) } : { type, from, message };
 }
 
-// The bound on what stands inside a message or a task's input itself.
+// The size limit on inline values in messages and task inputs.
 //
 // A single text or byte string above 1 KiB is a blob and is named by its reference; a list of small
 // values may be longer, up to the bound on a frame. Saves have a bound on the whole record, which is
@@ -275,7 +275,7 @@ export function isAsSigned(frame: ReceivedFrame): boolean {
   return makerOf(frame) !== undefined;
 }
 
-/** What proves a signed frame to others, without anything else that the frame came with: actors keep it for long. */
+/** The transferable proof of a signed frame, without its other fields, because actors keep it for a long time. */
 export function proofOf(frame: Omit<ReceivedFrame, 'bytes'>): SignedFrame {
   const { from, incarnation, to, message } = frame;
   const sign = makerOf<FrameStatement>(frame) as SignStatement | undefined;

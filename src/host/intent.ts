@@ -14,9 +14,9 @@ import { fromHex, toHex } from '../kernel/bytes.ts';
 
 /** What one run took of one role's chart: marks in the order of the chart, in hexadecimal. */
 export interface RoleSeen {
-  /** One bit a transition. */
+  /** One bit per transition. */
   readonly taken: string;
-  /** Two bits a transition: whether its guard was seen true, and whether it was seen false. */
+  /** Two bits per transition: whether its guard was seen true, and whether it was seen false. */
   readonly answers: string;
   /** How often each buggify point fired that was enabled and passed. */
   readonly points: Readonly<Record<string, number>>;
@@ -34,7 +34,7 @@ export type SavedMarks = ReadonlyMap<ChartMarks, Pick<ChartMarks, 'taken' | 'ans
 export class IntentWatch {
   readonly #watched = new Map<RoleDefinition, WatchedRole>();
 
-  /** The role that honest nodes get in the place of a registered one: the same, watched. */
+  /** The role that honest nodes get in place of a registered one: the same, watched. */
   readonly honestRole = (role: RoleDefinition): RoleDefinition => {
     let watched = this.#watched.get(role);
     if (watched === undefined) this.#watched.set(role, (watched = watchedRole(role)));
@@ -95,7 +95,7 @@ function unpacked(bytes: Uint8Array, bitsEach: 1 | 2, index: number): number {
 export interface TransitionTally {
   readonly name: string;
   readonly runs: number;
-  /** The timer that brings it about, by name; null for any other. */
+  /** The timer that causes it, by name; null for any other. */
   readonly timer: string | null;
   /** In how many runs its guard was seen true and seen false; null without a guard. */
   readonly guard: { readonly name: string; readonly seenTrue: number; readonly seenFalse: number } | null;

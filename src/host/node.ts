@@ -3,7 +3,7 @@
  *
  * The host stamps nothing itself and waits for nothing: a world gives it an input, it steps the
  * chart once and passes the commands on in order. State is snapshot, timers and occurrence counts;
- * records live in the world's store, and an incarnation is one life between two crashes.
+ * records live in the world's store, and an incarnation lasts from a start to the next crash.
  */
 import type { Wrapping } from '../actors/adversaries/define.ts';
 import type { RoleDefinition } from '../actors/define.ts';
@@ -35,7 +35,7 @@ export interface NodeSpecification {
   readonly config: ValueMap;
   /** Makes an adversary of the node. */
   readonly wrapping?: Wrapping;
-  /** How the draws about its frames follow from their identities; 1 where it is left out. */
+  /** How the draws about its frames follow from their identities; 1 by default. */
   readonly draws?: DrawsVersion | undefined;
 }
 
@@ -87,7 +87,7 @@ export class HostedNode {
     this.#pure = pure;
   }
 
-  /** Counts the node's lives from 0; −1 before the first. */
+  /** Counts the node's incarnations from 0; −1 before the first. */
   get incarnation(): number {
     return this.#incarnation;
   }
@@ -121,7 +121,7 @@ export class HostedNode {
     return this.#state === undefined ? undefined : this.#actor.persist(this.#state);
   }
 
-  /** Says how many lives it has had in other processes, so that the next one counts on. */
+  /** Sets the number of earlier incarnations in other processes, so that numbering continues. */
   livedBefore(lives: number): void {
     assert(this.#incarnation === -1, `${this.id} has lived in this process already`);
     this.#incarnation = lives - 1;
@@ -173,7 +173,7 @@ export class HostedNode {
   refusalOf(frame: ReceivedFrame): string | undefined {
     const { message } = frame;
     const hasSignature = 'signature' in frame;
-    // A signature comes first: what was changed on its way may look like anything, and is only this.
+    // Check the signature first, so that a tampered frame is always rejected for that reason.
     if (hasSignature && !isAsSigned(frame) && !this.#isSigned(frame, frame.signature!)) return 'badSignature';
     const refusal = this.vocabulary.refusalOf(message.kind, message);
     if (refusal !== undefined) return refusal;
@@ -186,7 +186,7 @@ export class HostedNode {
     return this.vocabulary.isUrgent(message);
   }
 
-  /** What a message of a kind may name to it. Links of simulated nodes charge what is named, and carry it. */
+  /** The blob limits for an incoming message of this kind. Simulated links carry and charge for the referenced blobs. */
   blobsOf(kind: string): BlobBounds {
     return this.vocabulary.blobsOf(kind, this.config);
   }
@@ -200,7 +200,7 @@ export class HostedNode {
     return found;
   }
 
-  /** Whether a frame is signed, byte for byte as it came, by whom it says it is from. */
+  /** Whether the frame's bytes, as received, are signed by its claimed sender. */
   #isSigned(frame: ReceivedFrame, signature: string): boolean {
     if (!isSignatureText(signature)) return false;
     return this.#ports.signer.verify(frame.from, bytesToSign(frame, frame.bytes), fromHex(signature));
@@ -314,7 +314,7 @@ export class HostedNode {
     assertInline(message, () => `the ${message.kind} that ${this.id} sent`);
   }
 
-  /** Everything that makes the node what it is, as a plain value. */
+  /** The node's complete state as a plain value. */
   save(): Value {
     return {
       incarnation: this.#incarnation,

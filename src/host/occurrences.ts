@@ -40,11 +40,11 @@ export class KeyCounts {
   #withoutKey = 0;
   #young: Map<Key, number> | undefined;
   #old: Map<Key, number> | undefined;
-  /** What stands before the numbers that are kept in stretches: `round=`. */
+  /** What is before the numbers that are kept in stretches: `round=`. */
   #field = '';
   /** Begin and end of each stretch of numbers, growing; ends are not in them. */
   #stretches: number[] | undefined;
-  /** The first uses of hashed keys, which take less room and time in a list; they move to `young` when it is full. */
+  /** The first uses of hashed keys, which take less memory and time in a list; they move to `young` when it is full. */
   #hashes: number[] | undefined;
 
   /** How often `key` was used before; this use is counted. */
@@ -57,7 +57,7 @@ export class KeyCounts {
     return number < 0 ? this.#nextOf(key) : this.nextOfNumber(number);
   }
 
-  /** The same of a key as a number: from 0 on it is the key's own, below 0 its hash. */
+  /** The same for a key as a number: from 0 on it is the key's own, below 0 its hash. */
   nextOfNumber(number: number): number {
     if (number < 0) return this.#nextOfHash(number);
     const stretches = this.#stretches;
@@ -70,7 +70,7 @@ export class KeyCounts {
     if (number === end) {
       stretches[stretches.length - 1] = end + 1;
     } else {
-      // Two numbers a stretch: half of them are forgotten when there are as many as two generations of keys.
+      // Two numbers per stretch: half of them are forgotten when there are as many as two generations of keys.
       if (stretches.length === 4 * generationKeysMax) stretches.splice(0, 2 * generationKeysMax);
       stretches.push(number, number + 1);
     }

@@ -43,7 +43,7 @@ export interface ComputePort {
   compute(node: NodeId, command: ComputeCommand): void;
 }
 
-/** Looks at what nodes say. */
+/** Receives the nodes' observations. */
 export interface ObserverPort {
   /** Returns false when the observation triggered a fault that stopped this very node. */
   record(node: NodeId, command: RecordCommand): boolean;
@@ -52,7 +52,7 @@ export interface ObserverPort {
   acted(node: NodeId, wrapping: string, what: string): void;
   /** Each input as it is given to the actor; `bytes` are those of a message, if it is one. */
   input(node: NodeId, input: Input, bytes: Uint8Array | undefined): number;
-  /** Each command but `record`, as it leaves; `frame` is that of a send. */
+  /** Each command except `record`, as it leaves; `frame` is that of a send. */
   command(node: NodeId, command: StepCommand, generation: number, frame: Frame | undefined): void;
 }
 

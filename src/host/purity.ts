@@ -16,7 +16,7 @@ function fingerprint(actor: Actor, { state, commands }: ActorStep): Uint8Array {
   return encode([actor.persist(state), commands as unknown as Value]);
 }
 
-/** Who takes the step, for what has to be said about it. */
+/** The node that takes the step, for error messages. */
 export interface PuritySubject {
   readonly actor: Actor;
   readonly role: Pick<RoleDefinition, 'name'>;

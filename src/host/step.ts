@@ -32,7 +32,7 @@ const steppers = new Steppers(output);
 
 let chosen: StepperName = 'compiled';
 
-/** Chooses the stepper of this process. No run shows which it was. */
+/** Selects the stepper of this process. The choice does not affect results. */
 export function useStepper(name: StepperName): void {
   chosen = name;
 }
@@ -174,7 +174,7 @@ export function step(role: RoleDefinition, node: string, snapshot: Snapshot, inp
 export function stampedEvent({ event, at, mono, dice }: Input): StampedEvent {
   const { type, message } = event;
   if (message === undefined) {
-    // To add fields behind a spread takes the engine's slow way.
+    // Adding fields after a spread takes the engine's slow path.
     const stamped: Record<string, Value> = { type, at, mono, dice };
     for (const key in event) if (key !== 'type' && key !== 'at' && key !== 'mono' && key !== 'dice') stamped[key] = event[key]!;
     return stamped as StampedEvent;

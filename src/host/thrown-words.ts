@@ -17,11 +17,11 @@ function inOneLine(text: string): string {
 /** A frame of a V8 stack that lies in a file: `at name (file:///…/echo.ts:12:5)`, the name being optional. */
 const framePattern = /^\s*at (?:.*\()?((?:file:\/\/|[a-z]:)?[\\/][^()]*?):(\d+):(\d+)\)?$/iu;
 
-/** Which frames of a stack are told. */
+/** Which stack frames are reported. */
 export interface FrameChoice {
   /** Whether a file may be named. */
   readonly admits: (file: string) => boolean;
-  /** The file whose frame, and all below it, are no part of what went wrong. */
+  /** The file whose frame, and all below it, are not part of what went wrong. */
   readonly until: string;
 }
 

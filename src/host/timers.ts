@@ -18,7 +18,7 @@ export interface Timer {
   readonly event: string;
 }
 
-/** All that is known of one id. It stays when its timer is gone, since the next one counts on. */
+/** The state of one timer id. It outlives the timer, so that generations keep counting. */
 interface Entry {
   generation: number;
   /** Undefined while none is armed. */

@@ -2,15 +2,15 @@
  * Tripwires: while a step runs, ambient time, randomness and facts about the machine are forbidden.
  *
  * test/tidy checks Orrery's own sources; a user's role is only seen at run time. So what host/ambient
- * lists is wrapped once a process, and a call during a step throws with the name of the node, its
- * role, the event and the API. Between steps they work as ever. The wires see calls and no operators:
+ * lists is wrapped once per process, and a call during a step throws with the name of the node, its
+ * role, the event and the API. Between steps they work normally. Tripwires see calls but not operators:
  * `2 ** 0.5` and `await` pass, which tidy and `--pure` look for.
  */
 import { InvariantViolation } from '../kernel/assert.ts';
 import { ambientWires, placeAdvice, timeAdvice } from './ambient.ts';
 import type { Wire } from './ambient.ts';
 
-/** Who is being stepped. */
+/** The node being stepped. */
 export interface StepSubject {
   node: string;
   role: string;
@@ -20,7 +20,7 @@ export interface StepSubject {
 let subject: StepSubject | undefined;
 let tripped: InvariantViolation | undefined;
 let installed = false;
-/** Functions that carry a wire. */
+/** Functions that already have a tripwire. */
 const wired = new WeakSet<object>();
 
 function trip(api: string, advice: string): void {
@@ -35,7 +35,7 @@ function trip(api: string, advice: string): void {
 
 type AnyFunction = (this: unknown, ...parameters: unknown[]) => unknown;
 
-/** A stand-in that trips first; a proxy, so that the function's properties stay on it. */
+/** A wrapper that checks the tripwire first; a proxy, so that the function keeps its properties. */
 function wiredFunction(original: AnyFunction, { api, advice }: Wire): AnyFunction {
   if (wired.has(original)) return original;
   const proxy: AnyFunction = new Proxy(original, {
@@ -52,7 +52,7 @@ function wiredFunction(original: AnyFunction, { api, advice }: Wire): AnyFunctio
   return proxy;
 }
 
-/** Lays one wire; nothing happens where the engine has no such function, or does not let it be replaced. */
+/** Installs one tripwire; does nothing if the function is missing or cannot be replaced. */
 function lay(wire: Wire): void {
   let owner: object | null = wire.owner;
   while (owner !== null && !Object.hasOwn(owner, wire.name)) owner = Reflect.getPrototypeOf(owner);
@@ -107,8 +107,8 @@ function wireDate(): void {
 }
 
 /**
- * Lays the wires on the globals, once a process, and on what the caller names besides: functions of
- * modules that only it can import. Functions that are wrapped already are left as they are.
+ * Installs tripwires on the globals, once per process, and on module functions that the caller passes. Functions that are already
+ * wrapped are skipped.
  */
 export function installTripwires(further: readonly Wire[] = []): void {
   if (!installed) {
@@ -119,10 +119,7 @@ export function installTripwires(further: readonly Wire[] = []): void {
   for (const wire of further) lay(wire);
 }
 
-/**
- * Who was being stepped when a watchdog ended the step, and disarms the wires: no `finally` runs
- * when execution is terminated.
- */
+/** Returns the node whose step the watchdog terminated, and disarms the tripwires: termination skips `finally` blocks. */
 export function takeSubject(): StepSubject | undefined {
   const last = subject === undefined ? undefined : { ...subject };
   subject = undefined;
@@ -131,7 +128,7 @@ export function takeSubject(): StepSubject | undefined {
 
 /** Runs `step` with the tripwires armed for `who`. A trip is thrown even if the actor caught it. */
 export function guarded<T>(who: StepSubject, step: () => T): T;
-/** The same with what the step is given, so that no closure is made for each event. */
+/** The same with explicit arguments, to avoid a closure per event. */
 export function guarded<T, A, B, C>(who: StepSubject, step: (a: A, b: B, c: C) => T, a: A, b: B, c: C): T;
 export function guarded<T>(who: StepSubject, step: (...given: unknown[]) => T, a?: unknown, b?: unknown, c?: unknown): T {
   subject = who;

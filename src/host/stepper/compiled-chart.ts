@@ -76,7 +76,7 @@ export class CompiledChart implements ChartTables {
   /**
    * Configurations are told apart by all that their further steps depend on: the active states in the order in which regions
    * answer an event, and the order in which innermost states are asked for transitions without one. Where the other
-   * states stand in the list of a snapshot decides nothing, and would make ten configurations of one.
+   * states are in the list of a snapshot decides nothing, and would make ten configurations of one.
    */
   #found(snapshot: Snapshot): Configuration {
     const asked = snapshot._nodes.filter((node: AnyStateNode) => isInnermost(node) && hasAlways(node));
@@ -91,7 +91,7 @@ export class CompiledChart implements ChartTables {
     return configuration;
   }
 
-  /** Begins anew, so that a process that makes run after run keeps its size. */
+  /** Clears the cache, so that memory stays bounded over many runs. */
   #forget(): void {
     for (const configuration of this.#configurations.values()) configuration.forget();
     this.#configurations = new Map();

@@ -60,7 +60,7 @@ export class CompiledStepper implements Stepper {
         const microstep = progress.configuration.microstep(eventless);
         changed = this.#take(microstep, progress);
         this.#surroundings.output.took(microstep.taken);
-        // What changes nothing would be taken for ever.
+        // A transition that changes nothing would loop forever.
         mayGoOn = changed;
       } else {
         if (progress.raised.length === 0) break;

@@ -1,7 +1,7 @@
 /**
  * A chart in certain active states: which transitions it could take from them, and what each of them does.
  *
- * All of this is worked out when it is first asked for, and kept.
+ * All of this is computed when it is first asked for, and kept.
  */
 import type { AnyStateNode, AnyTransitionDefinition, StateValue } from 'xstate';
 import { NameTable } from '../../kernel/name-table.ts';
@@ -15,7 +15,7 @@ export interface Candidate {
   readonly guard: Guard | undefined;
 }
 
-/** Who answers an event: the regions inside, each by itself, and where none of them does, the first candidate that may. */
+/** Handlers of an event: each inner region independently or, if none handles it, the first enabled candidate. */
 export interface Respondents {
   readonly inside: readonly Respondents[];
   readonly candidates: readonly Candidate[];
@@ -29,7 +29,7 @@ export interface Microstep {
   readonly next: Configuration | undefined;
 }
 
-/** Answers for a chart what its configurations ask once. */
+/** Chart lookups whose results the configurations cache. */
 export interface ChartTables {
   /** Transitions of one state for an event, in the order in which their guards are asked. */
   candidatesOn(node: AnyStateNode, type: string): readonly Candidate[];
@@ -98,7 +98,7 @@ export class Configuration {
     this.#isForgotten = true;
   }
 
-  /** Who answers an event of this type. */
+  /** The handlers of an event type. */
   respondentsTo(type: string): Respondents {
     const known = this.#respondents.get(type);
     return known ?? this.#respondents.add(type, this.#respondentsIn(this.states.machine.root, this.states.value, type));

@@ -33,7 +33,7 @@ interface BuiltInAction {
   ) => readonly [Snapshot, ResolvedAction['params'], undefined];
 }
 
-/** Those that leave the snapshot as it is need not be given one of this moment. */
+/** Actions that do not change the snapshot do not need a current one. */
 const speaking = new Set(['xstate.emit', 'xstate.raise', 'xstate.cancel']);
 
 export interface Surroundings {
@@ -96,7 +96,7 @@ function timerAction({ type, sendId, id, event, delay }: TimerAction, machine: A
   const [timer, eventType] = [interned(id), interned((event as RaisedEvent).type)];
   return ({ context, event: given, raised }) => {
     const delayMs = typeof named === 'number' ? named : named({ context, event: given }, undefined);
-    // What is no time is none: the event comes at once, as under xstate.
+    // A non-numeric delay means no delay: the event is raised at once, as in xstate.
     if (typeof delayMs !== 'number') return void raised.push(event as RaisedEvent);
     output.give({ type: 'arm', id: timer, delayUs: fromMs(delayMs), event: eventType });
   };

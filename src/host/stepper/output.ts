@@ -68,7 +68,7 @@ export class StepOutput {
     this.#checkCount();
   }
 
-  /** Takes one command; a watch hears of saves from `issue`. */
+  /** Adds one command; `issue` reports saves to the listener. */
   give(command: StepCommand): void {
     if (this.#own === undefined) {
       this.#own = [];
