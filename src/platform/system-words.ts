@@ -6,13 +6,13 @@ const wordsByCode: Readonly<Record<string, string>> = {
   EROFS: 'the file system is read-only',
   ENOSPC: 'no space is left on the disk',
   EDQUOT: 'the disk quota is used up',
-  EFBIG: 'the file would be larger than it may be',
+  EFBIG: 'the file would exceed the size limit',
   ENOTDIR: 'a part of the path is a file',
   EISDIR: 'it is a directory',
   ENOENT: 'it does not exist',
   EEXIST: 'something of that name exists already',
   ENAMETOOLONG: 'the name is too long',
-  ELOOP: 'its symbolic links form a circle',
+  ELOOP: 'its symbolic links form a cycle',
   EMFILE: 'too many files are open',
 };
 

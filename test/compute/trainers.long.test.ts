@@ -28,7 +28,7 @@ test('death and nonsense are faults of one worker in one round, and are replayed
   const misdeeds = {
     die: 'ended with code 3: out of memory', chatter: 'wrote "epoch 1 of 2" where a line of JSON', refuse: 'failed: no GPU',
     short: 'answered with 12 bytes, and its 4 weights are 16', nan: 'answered with NaN in w', lossless: 'gave a wrong answer: Missing key',
-    huge: 'answered with "bytes" that is no whole number', unshared: 'announced 16 bytes in the shared file',
+    huge: 'answered with "bytes" that is not a whole number', unshared: 'announced 16 bytes in the shared file',
   };
   const project = new TrainerProject({ trainer: planted(`4 ${Object.keys(misdeeds).join(' ')}`), rounds: 9 });
   const run = await project.run();

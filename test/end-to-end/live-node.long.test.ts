@@ -66,6 +66,6 @@ it.skipIf(process.platform === 'win32')('says so when its disk takes no more of 
   // Shells count in pieces of 512 or 1,024 bytes; either has room for the records and not for what is said.
   const limited = ['-c', 'ulimit -f 200 && exec "$0" "$@"', process.execPath, launcher, 'node', '--config', 'counting-00.yaml'];
   const { status, stderr } = spawnSync('sh', limited, { cwd: folder, encoding: 'utf8' });
-  expect(stderr).toMatch(/^\S+ error counting-00 cannot write \S+0\.journal: the file would be larger than it may be\n$/u);
+  expect(stderr).toMatch(/^\S+ error counting-00 cannot write \S+0\.journal: the file would exceed the size limit\n$/u);
   expect(status).toBe(2);
 });

@@ -11,7 +11,7 @@ import type { CallOptions } from './program-process.ts';
 export interface PoolOptions {
   readonly command: string;
   readonly folder: string;
-  /** Calls at one time, at most. */
+  /** Maximum number of concurrent calls. */
   readonly processes: number;
 }
 

@@ -59,7 +59,7 @@ export class ProgramProcess {
     const child = spawn(command, { shell: true, cwd: folder, env, detached: true });
     this.#child = child;
     const release = guardProcess(child.pid === undefined ? undefined : -child.pid);
-    child.stdin.on('error', () => {}); // The end of the process says more than a broken pipe.
+    child.stdin.on('error', () => {}); // The process's exit is more informative than the broken pipe.
     child.stdout.on('data', (chunk: Uint8Array) => this.#receive(chunk));
     child.stderr.setEncoding('utf8').on('data', (text: string) => this.#printed(text));
     child.on('error', (error) => this.#fail(`could not be started in ${folder}: ${error.message}`));
@@ -67,7 +67,7 @@ export class ProgramProcess {
       this.#kill();
       this.#hasExited = true;
       release();
-      // A descendant that has left the group may hold the pipes for ever.
+      // A descendant that has left the group may hold the pipes forever.
       setTimeout(() => child.stdio.forEach((pipe) => pipe?.destroy()), graceMs).unref();
     });
     this.#ended = new Promise((resolve) => child.on('close', (code, signal) => {
@@ -104,7 +104,7 @@ export class ProgramProcess {
     return typeof error === 'string' ? { fault: `failed: ${quoted(error)}` } : answer;
   }
 
-  /** Ends the input of the process, and the process itself where that does not. */
+  /** Closes the process's input, and kills it if it does not exit. */
   async stop(): Promise<void> {
     this.#fault ??= 'was stopped';
     this.#child.stdin.end();
@@ -179,7 +179,7 @@ export class ProgramProcess {
       return this.#fail(`wrote "${quoted(line.toString('utf8', 0, 80))}" where ${wanted}`);
     }
     if (typeof bytes !== 'number' || !Number.isInteger(bytes) || bytes < 0 || bytes > limits.blobBytesMax) {
-      return this.#fail(`answered with "bytes" that is no whole number from 0 to ${limits.blobBytesMax}`);
+      return this.#fail(`answered with "bytes" that is not a whole number from 0 to ${limits.blobBytesMax}`);
     }
     const reply = { head, body: new Uint8Array(Buffer.allocUnsafeSlow(bytes).buffer) };
     if (shared !== true && bytes > 0) this.#coming = { reply, filled: 0 };
