@@ -1,7 +1,7 @@
 /**
  * Explores a model level by level, so that what it finds is found by the fewest steps.
  *
- * States are numbered in the order in which they are met and left in the same order: the states that
+ * States are numbered in the order in which they are met and expanded in the same order: the states that
  * wait are those numbered from the one whose turn it is, and no queue of numbers is needed. With a
  * reduction the fewest steps are those of the reduced graph.
  */
@@ -29,9 +29,9 @@ export class BreadthFirst<State, Action> implements Exploration<State> {
   readonly #discoveries: Discoveries<State>;
   readonly #waiting: Frontier<State>;
   readonly #stubborn: StubbornSets<State, Action> | null;
-  /** The state whose turn it is. */
+  /** The state being expanded. */
   #turn = 0;
-  /** Steps from a first state to that state, and the number at which the next level begins. */
+  /** Steps from an initial state to that state, and the number at which the next level begins. */
   #level = 0;
   #levelEnd = 0;
   #wasCut = false;
@@ -45,7 +45,7 @@ export class BreadthFirst<State, Action> implements Exploration<State> {
     this.#stubborn = options.reduction ? new StubbornSets(model) : null;
     for (const [index, state] of model.init().entries()) this.#meet(state, -1 - index, 0);
     this.#levelEnd = this.visited.count;
-    assert(this.visited.count > 0, `${model.name} has no first state within its bounds`);
+    assert(this.visited.count > 0, `${model.name} has no initial state within its bounds`);
   }
 
   get found(): readonly Discovery[] {
@@ -72,7 +72,7 @@ export class BreadthFirst<State, Action> implements Exploration<State> {
     return this.end !== null;
   }
 
-  /** Takes every action of the state whose turn it is, or those of a stubborn set. */
+  /** Takes every action of the next state to expand, or those of a stubborn set. */
   #leave(): void {
     const number = this.#turn;
     if (number === this.#levelEnd) {
@@ -97,7 +97,7 @@ export class BreadthFirst<State, Action> implements Exploration<State> {
     if (!leadsOn) this.#noteTerminal(number);
   }
 
-  /** Takes the actions of the smallest stubborn set that puts nothing off. Returns false when there is none. */
+  /** Takes the actions of the smallest stubborn set that postpones nothing. Returns false when there is none. */
   #leaveReduced(stubborn: StubbornSets<State, Action>, state: State, actions: readonly Action[], number: number): boolean {
     for (const { positions, mayPutOff } of stubborn.of(state, actions, this.#discoveries.open)) {
       const nexts = positions.map((index) => this.#model.next(state, actions[index]!));
@@ -111,7 +111,7 @@ export class BreadthFirst<State, Action> implements Exploration<State> {
     return false;
   }
 
-  /** Whether a state is new or will be left later than the state with `number`. */
+  /** Whether a state is new or will be expanded after the state with `number`. */
   #waits(state: State, number: number): boolean {
     this.#fingerprints.take(state);
     const known = this.visited.find(this.#fingerprints.low, this.#fingerprints.high);

@@ -1,9 +1,8 @@
 /**
- * The path that a depth-first exploration stands on.
+ * The current path of a depth-first exploration.
  *
- * Each frame knows its state, what may happen there and what was tried. Of a long path only the last
- * frames hold their states; when the exploration comes back to older ones, their states are made
- * again by walking the path once, a good many frames at a time, so that depth costs little room.
+ * Each frame has its state, its actions and how many were tried. On a long path only the last frames hold their states.
+ * Backtracking rebuilds older states in batches by replaying the path, so depth costs little memory.
  */
 import { assert, present } from '../kernel/assert.ts';
 import type { Model } from './model.ts';
@@ -38,7 +37,7 @@ export class DepthFirstStack<State, Action> {
     this.#heldMax = heldMax;
   }
 
-  /** Frames on the stack; the state of the top frame is `length − 1` steps from a first state. */
+  /** Frames on the stack; the state of the top frame is `length − 1` steps from an initial state. */
   get length(): number {
     return this.#frames.length;
   }

@@ -42,7 +42,7 @@ export class DepthFirst<State, Action> implements Exploration<State> {
     this.#stack = new DepthFirstStack(model, options.heldStatesMax);
     this.#firstStates = model.init();
     const anyWithin = this.#firstStates.some((state) => model.within?.(state) ?? true);
-    assert(anyWithin, `${model.name} has no first state within its bounds`);
+    assert(anyWithin, `${model.name} has no initial state within its bounds`);
   }
 
   get found(): readonly Discovery[] {
@@ -93,7 +93,7 @@ export class DepthFirst<State, Action> implements Exploration<State> {
     return false;
   }
 
-  /** Keeps to the smallest stubborn set that puts nothing off: a new state is left later than this one. */
+  /** Uses the smallest stubborn set that postpones nothing: a new state is expanded after this one. */
   #choose(stubborn: StubbornSets<State, Action>, frame: Frame<State, Action>): void {
     const { state, actions } = frame.held!;
     const chosen = stubborn.of(state, actions, this.#discoveries.open).find(({ positions, mayPutOff }) =>

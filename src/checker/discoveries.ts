@@ -15,7 +15,7 @@ export interface Discovery {
 
 export class Discoveries<State> {
   readonly found: Discovery[] = [];
-  /** Properties that are not decided yet; another list whenever one was. */
+  /** Undecided properties; the list is replaced whenever one is decided. */
   open: readonly ModelProperty<State>[];
 
   constructor(model: Model<State, unknown>) {

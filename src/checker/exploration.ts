@@ -1,8 +1,7 @@
 /**
- * What the explorers of this folder have in common: their options and their results.
+ * Options and results common to all explorers.
  *
- * An explorer works in slices: `advance(n)` leaves at most n more states, and its caller looks at
- * clocks and signals in between, which nothing here does.
+ * An explorer works in slices: `advance(n)` expands at most n states. Only the caller checks clocks and signals, between slices.
  */
 import type { Discovery } from './discoveries.ts';
 import type { VisitedStates } from './visited-states.ts';
@@ -12,9 +11,9 @@ export interface ExplorationOptions {
   readonly reduction: boolean;
   /** Visit no more states than this. */
   readonly statesMax: number;
-  /** Take no more steps than this from a first state. */
+  /** Take no more steps than this from an initial state. */
   readonly depthMax: number;
-  /** States that are held as objects at a time; others are made again from their path. */
+  /** States that are held as objects at a time; others are rebuilt from their path. */
   readonly heldStatesMax: number;
   /** Whether the first violation of an `always` ends the exploration. */
   readonly stopAtViolation: boolean;
@@ -35,20 +34,20 @@ export const wholeExploration: ExplorationOptions = {
 export type ExplorationEnd = 'complete' | 'violation' | 'states-bound' | 'depth-bound';
 
 export interface Exploration<State> {
-  /** Leaves at most `statesMax` further states. Returns whether the exploration is over. */
+  /** Expands at most `statesMax` more states. Returns whether the exploration is over. */
   advance(statesMax: number): boolean;
   /** How it ended; null while it goes on. */
   readonly end: ExplorationEnd | null;
   readonly visited: VisitedStates;
-  /** States met, each as often as it was met: first states, and one for each action that led anywhere. */
+  /** States generated, duplicates included: the initial states, and one per action with a successor. */
   readonly generated: number;
-  /** The most steps from a first state to a visited one, along the path by which it was first met. */
+  /** The most steps from an initial state to a visited one, along the path by which it was first met. */
   readonly depth: number;
   readonly found: readonly Discovery[];
-  /** States that lead nowhere, in the order of their visit. Their number, and the first of them. */
+  /** Terminal states in visiting order: their count, and the first of them. */
   readonly terminal: { readonly count: number; readonly first: number | null };
   /** The state whose actions are taken at present; null before the first. */
   readonly leaving: number | null;
-  /** A state of a given number, made again. */
+  /** A state of a given number, rebuilt. */
   stateOf(number: number): State;
 }

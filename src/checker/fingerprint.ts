@@ -4,14 +4,14 @@
  * The hash is the mixing of MurmurHash3_x86_128 (Austin Appleby, public domain, 2011) with two of its
  * four lanes. Lanes are mixed into each other at every word, so that they do not collide together.
  * Among n different states some two share a fingerprint with a probability of about n² / 2^65: one in
- * ninety thousand for twenty million states. A checker that finds nothing is right but for that.
+ * ninety thousand for twenty million states. A checker that finds nothing is right except for such collisions.
  */
 import type { Model } from './model.ts';
 import { writeState } from './state-words.ts';
 import { CanonicalWords } from './symmetry.ts';
 import { WordWriter } from './words.ts';
 
-/** A hash of a list of words; the result of the latest call stands in `low` and `high`. */
+/** A hash of a list of words; the result of the latest call is in `low` and `high`. */
 export class WordHash {
   low = 0;
   high = 0;

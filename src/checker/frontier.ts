@@ -1,9 +1,8 @@
 /**
- * States that were met and wait for their turn in a breadth-first exploration, first in, first out.
+ * The frontier of a breadth-first exploration: a FIFO queue of states to expand.
  *
- * Where the model can restore a state from its words, the words wait, in blocks of typed arrays.
- * Otherwise the objects themselves wait, up to a bound; those beyond it are forgotten and made again
- * from their path when their turn comes, which costs time but no room.
+ * If the model can restore a state from its words, the queue holds words in blocks of typed arrays. Otherwise it holds objects, up
+ * to a bound; further states are rebuilt from their paths, which costs time but no memory.
  */
 import { assert, present } from '../kernel/assert.ts';
 import type { Model } from './model.ts';
@@ -14,22 +13,22 @@ import { WordReader, WordWriter } from './words.ts';
 export interface Frontier<State> {
   /** Adds the state with the next number. */
   add(state: State): void;
-  /** Takes the state whose turn it is; `number` is its number. */
+  /** Takes the next state to expand; `number` is its number. */
   take(number: number): State;
-  /** States that were forgotten and made again. */
+  /** States that were forgotten and rebuilt. */
   readonly remade: number;
 }
 
-/** The way of waiting that suits the model. `remake` makes a state again from its number. */
+/** The frontier that suits the model. `remake` rebuilds a state from its number. */
 export function frontierOf<State>(
   model: Model<State, unknown>, heldMax: number, remake: (number: number) => State,
 ): Frontier<State> {
   return model.restore === undefined ? new HeldStates(heldMax, remake) : new PackedStates(model);
 }
 
-/** Objects to a block. */
+/** Objects per block. */
 const statesInBlock = 4_096;
-/** Words to a block: an eighth of those that wait, so that small models hold little that is empty, within these bounds. */
+/** Bounds on words per block. A new block is an eighth of the frontier, so small models waste little memory. */
 const wordsInBlock = { least: 1 << 12, most: 1 << 16 };
 
 class HeldStates<State> implements Frontier<State> {
@@ -82,7 +81,7 @@ class PackedStates<State> implements Frontier<State> {
   /** Each entry is the number of its words, and the words; an entry lies in one block. */
   readonly #blocks: { readonly words: Int32Array; length: number }[] = [];
   /** Words of all blocks. */
-  #room = 0;
+  #capacity = 0;
   #taken = 0;
 
   constructor(model: Model<State, unknown>) {
@@ -95,10 +94,10 @@ class PackedStates<State> implements Frontier<State> {
     const { words, length } = this.#written;
     let block = this.#blocks.at(-1);
     if (block === undefined || block.length + length + 1 > block.words.length) {
-      const fitting = Math.min(Math.max(this.#room >>> 3, wordsInBlock.least), wordsInBlock.most);
+      const fitting = Math.min(Math.max(this.#capacity >>> 3, wordsInBlock.least), wordsInBlock.most);
       block = { words: new Int32Array(Math.max(fitting, length + 1)), length: 0 };
       this.#blocks.push(block);
-      this.#room += block.words.length;
+      this.#capacity += block.words.length;
     }
     block.words[block.length] = length;
     for (let index = 0; index < length; index += 1) block.words[block.length + 1 + index] = words[index]!;
@@ -109,7 +108,7 @@ class PackedStates<State> implements Frontier<State> {
     let block = present(this.#blocks[0], 'the state whose turn it is');
     if (this.#taken === block.length) {
       this.#blocks.shift();
-      this.#room -= block.words.length;
+      this.#capacity -= block.words.length;
       this.#taken = 0;
       block = present(this.#blocks[0], 'the state whose turn it is');
     }

@@ -28,7 +28,7 @@ export interface HistoricOperation<Operation, Result> {
 export interface SequentialSpecification<State, Operation, Result> {
   readonly start: State;
   readonly apply: (state: State, operation: Operation) => { readonly state: State; readonly result: Result };
-  /** Equal exactly for states that behave alike for ever. */
+  /** Equal exactly for states that behave alike forever. */
   readonly key: (state: State) => string;
   readonly sameResult: (a: Result, b: Result) => boolean;
   /** Whether an operation never changes a state; where this is given, long histories take far fewer steps. */
@@ -45,7 +45,7 @@ export interface LinearizationRequest<State, Operation, Result> extends Sequenti
   readonly operations: readonly HistoricOperation<Operation, Result>[];
   /** Applications of operations that may be tried in all, 1 or more. */
   readonly stepsMax: number;
-  /** Asked once in a few hundred steps; the answer true ends the search as unknown. */
+  /** Polled every few hundred steps; true ends the search as unknown. */
   readonly stopped?: () => boolean;
 }
 
@@ -67,7 +67,7 @@ export type Linearization<Result> =
   | { readonly verdict: 'unknown'; readonly because: string };
 
 /**
- * Looks for an order that explains the history: Wing & Gong's search (1993) with Lowe's memory of
+ * Looks for an order that explains the history: Wing & Gong's search (1993) with Lowe's memoization of
  * what was tried (2017). The problem is NP-complete (Gibbons & Korach 1997), hence the bound. An operation
  * that is `after` a pending one, or after itself through others, is a contradiction and an assertion.
  */

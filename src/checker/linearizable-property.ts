@@ -1,10 +1,10 @@
 /**
- * Linearizability as a promise over observations: an operation begins, an operation returns.
+ * Linearizability as a property over observations: an operation begins, an operation returns.
  *
  * Its state is the history itself, with the real-time order that linearizability is about: for each
  * operation, how many of every other client's had returned when it began, as Stateright's tester keeps
  * it. The same property so judges a run and every state of a checked system. How an order is looked
- * for stands in linearizability.ts.
+ * for is in linearizability.ts.
  */
 import { assert } from '../kernel/assert.ts';
 import type { Value } from '../kernel/codec.ts';
@@ -37,15 +37,15 @@ type History = { clients: Record<NodeId, ClientOperation[]> };
 export interface LinearizableDeclaration<State, Operation extends Value, Result extends Value> {
   readonly name: string;
   readonly specification: Omit<SequentialSpecification<State, Operation, Result>, 'sameResult'>;
-  /** Steps of one search for an order; 1,000,000 where it is left out. */
+  /** Steps of one search for an order; 1,000,000 by default. */
   readonly stepsMax?: number;
 }
 
 const stepsDefault = 1_000_000;
 
 /**
- * The promise that what clients saw could have happened one operation after another. A history that takes
- * too many steps is an assertion: it must not be taken for one that was judged.
+ * The property that what clients saw could have happened one operation after another. A history that takes
+ * too many steps fails an assertion: it must not be taken for one that was judged.
  */
 export function linearizableProperty<State, Operation extends Value, Result extends Value>(
   declaration: LinearizableDeclaration<State, Operation, Result>,
@@ -83,7 +83,7 @@ function begin({ clients }: History, client: NodeId, operation: Value): void {
   const after: Record<NodeId, number> = {};
   for (const [other, begun] of Object.entries(clients)) {
     const returned = begun.filter(hasReturned).length;
-    // Of its own there is one more than before each time, which needs not be said.
+    // The client's own count always grows by one, so it is omitted.
     if (returned > 0 && other !== client) after[other] = returned;
   }
   (clients[client] ??= []).push({ operation, result: [], after });

@@ -1,5 +1,5 @@
 /**
- * The search for one object's sequential order: Wing & Gong (1993) with Lowe's memory (2017).
+ * The search for one object's sequential order: Wing & Gong (1993) with Lowe's memoization (2017).
  *
  * From the operations whose predecessors are all placed, one that gives its returned result is placed
  * next, and taken back when nothing can follow. What is placed is closed downwards, so the operations that
@@ -8,7 +8,7 @@
  */
 import type { HistoricOperation, LinearizationRequest, SequentialSpecification } from './linearizability.ts';
 
-/** Steps between two questions whether to stop. */
+/** Steps between two checks for cancellation. */
 const stepsBetweenAsking = 256;
 
 export type Search<Result> =
@@ -73,7 +73,7 @@ export function searchOrder<State, Operation, Result>(
     if (steps > stepsMax) return { kind: 'stopped', because: `no answer within ${stepsMax} steps` };
     if (steps - askedAt >= stepsBetweenAsking) {
       askedAt = steps;
-      if (stopped?.() === true) return { kind: 'stopped', because: 'the time for it was over' };
+      if (stopped?.() === true) return { kind: 'stopped', because: 'the time limit was reached' };
     }
     const place = places.at(-1)!;
     const move = place.moves[place.tried];

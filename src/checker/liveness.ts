@@ -2,15 +2,15 @@
  * Judges properties of kind `eventually`: looks for a path on which the property never comes true
  * and which ends or runs into a cycle.
  *
- * Depth-first over pairs of a state and the promises that were not met on the way there. A promise
+ * Depth-first over pairs of a state and the properties that were not met on the way there. A property
  * once met stays met, so a pair is left alone when nothing is open in it, and all pairs of a cycle
- * have the same open promises: a step back to a pair of the present path closes a cycle on which
+ * have the same open properties: a step back to a pair of the present path closes a cycle on which
  * they are never met. Every cycle has such a step in every order of the search, so a complete
  * search finds a cycle if there is one. Stateright 0.31 looks at ends of paths alone, as the
  * documentation of its `Property::eventually` says.
  *
- * No fairness is assumed: that an action is possible for ever does not make it happen. A model in
- * which doing nothing changes the state into itself therefore breaks every such promise.
+ * No fairness is assumed: that an action is possible forever does not make it happen. A model in
+ * which doing nothing changes the state into itself therefore breaks every such property.
  */
 import { assert } from '../kernel/assert.ts';
 import { DepthFirstStack } from './depth-first-stack.ts';
@@ -20,15 +20,15 @@ import { Fingerprints } from './fingerprint.ts';
 import type { Model, ModelProperty } from './model.ts';
 import { VisitedStates } from './visited-states.ts';
 
-/** A promise that is not kept, with the path as its numbers (path.ts). */
+/** A violated liveness property, with its path as indices (path.ts). */
 export interface BrokenPromise {
   readonly property: string;
   readonly path: readonly number[];
-  /** Steps from the first state to where the cycle begins; null when the path ends. */
+  /** Steps from the initial state to where the cycle begins; null when the path ends. */
   readonly circleFrom: number | null;
 }
 
-/** Promises are bits of one word. */
+/** Each property is one bit of a word. */
 const promisesMax = 31;
 
 export class LivenessSearch<State, Action> {
@@ -117,7 +117,7 @@ export class LivenessSearch<State, Action> {
     return true;
   }
 
-  /** Which of the open promises stay open in `state`, as bits. */
+  /** Which of the open properties stay open in `state`, as bits. */
   #openIn(state: State, open: number): number {
     let still = open;
     for (const [index, promise] of this.#promises.entries()) {

@@ -2,8 +2,8 @@
  * Checks a model: explores its states, looks for cycles where a property is of kind `eventually`,
  * and reports the result of every property.
  *
- * Two passes, so that counts of states mean the same with and without such promises: the first visits
- * states, in either order; the second (liveness.ts) visits pairs of a state and open promises, and takes place
+ * Two passes, so that counts of states mean the same with and without such properties: the first visits
+ * states, in either order; the second (liveness.ts) visits pairs of a state and open properties, and takes place
  * only where there are any. A model that throws ends the check, with the path to where it threw.
  */
 import { BreadthFirst } from './breadth-first.ts';
@@ -31,7 +31,7 @@ export interface PropertyVerdict<State, Action> {
   readonly because: string | null;
 }
 
-/** A model's own exception, and the way to where it happened. */
+/** An exception thrown by the model, and the path to it. */
 export interface ModelCrash<State, Action> {
   readonly error: unknown;
   readonly path: ModelPath<State, Action> | null;
@@ -40,7 +40,7 @@ export interface ModelCrash<State, Action> {
 export class ModelCheck<State, Action> {
   readonly #model: Model<State, Action>;
   readonly #exploration: Exploration<State>;
-  readonly #circles: LivenessSearch<State, Action> | null;
+  readonly #liveness: LivenessSearch<State, Action> | null;
   /** Set when the model threw. */
   crash: ModelCrash<State, Action> | null = null;
 
@@ -48,30 +48,30 @@ export class ModelCheck<State, Action> {
   constructor(model: Model<State, Action>, order: 'bfs' | 'dfs', options: ExplorationOptions) {
     this.#model = model;
     this.#exploration = order === 'bfs' ? new BreadthFirst(model, options) : new DepthFirst(model, options);
-    const hasPromises = model.properties.some((property) => property.kind === 'eventually');
-    this.#circles = hasPromises ? new LivenessSearch(model, options) : null;
+    const hasLiveness = model.properties.some((property) => property.kind === 'eventually');
+    this.#liveness = hasLiveness ? new LivenessSearch(model, options) : null;
   }
 
   get exploration(): Exploration<State> {
     return this.#exploration;
   }
 
-  /** Pairs of a state and open promises that the second pass has visited. */
+  /** Pairs of a state and open properties that the second pass has visited. */
   get pairs(): number {
-    return this.#circles?.visited.count ?? 0;
+    return this.#liveness?.visited.count ?? 0;
   }
 
   /** Bytes of the tables of visited states. */
   get tableBytes(): number {
-    return this.#exploration.visited.bytes + (this.#circles === null ? 0 : this.#circles.visited.bytes);
+    return this.#exploration.visited.bytes + (this.#liveness === null ? 0 : this.#liveness.visited.bytes);
   }
 
-  /** Works on: at most `stepsMax` further states or steps. Returns whether the check is over. */
+  /** Advances by at most `stepsMax` states or steps. Returns whether the check is over. */
   advance(stepsMax: number): boolean {
     if (this.crash !== null) return true;
     try {
       if (this.#exploration.end === null) this.#exploration.advance(stepsMax);
-      else if (this.#circles !== null && this.#exploration.end !== 'violation') this.#circles.advance(stepsMax);
+      else if (this.#liveness !== null && this.#exploration.end !== 'violation') this.#liveness.advance(stepsMax);
     } catch (error) {
       this.crash = { error, path: this.#pathToCrash() };
       return true;
@@ -82,10 +82,10 @@ export class ModelCheck<State, Action> {
   get #isOver(): boolean {
     const { end } = this.#exploration;
     if (end === null) return false;
-    return this.#circles === null || end === 'violation' || this.#circles.end !== null;
+    return this.#liveness === null || end === 'violation' || this.#liveness.end !== null;
   }
 
-  /** The state that was being left when the model threw; null when that is not a matter of the first pass. */
+  /** The state being expanded when the model threw; null outside the first pass. */
   #pathToCrash(): ModelPath<State, Action> | null {
     const { leaving, end, visited } = this.#exploration;
     if (end !== null || leaving === null) return null;
@@ -101,10 +101,10 @@ export class ModelCheck<State, Action> {
 
   /** Whether nothing was left out. */
   get isComplete(): boolean {
-    return this.#exploration.end === 'complete' && (this.#circles === null || this.#circles.end === 'complete');
+    return this.#exploration.end === 'complete' && (this.#liveness === null || this.#liveness.end === 'complete');
   }
 
-  /** What is known of every property, in their order, with paths made again. */
+  /** What is known of every property, in their order, with paths rebuilt. */
   verdicts(): readonly PropertyVerdict<State, Action>[] {
     return this.#model.properties.map((property) => {
       const broken = this.#brokenPromise(property);
@@ -122,11 +122,11 @@ export class ModelCheck<State, Action> {
     if (property.kind === 'always') return isFound ? 'fails' : isComplete ? 'holds' : 'open';
     if (property.kind === 'sometimes') return isFound ? 'holds' : isComplete ? 'fails' : 'open';
     if (this.#brokenPromise(property) !== null) return 'fails';
-    return this.#circles!.end === 'complete' ? 'holds' : 'open';
+    return this.#liveness!.end === 'complete' ? 'holds' : 'open';
   }
 
   #brokenPromise({ name }: ModelProperty<State>): BrokenPromise | null {
-    return this.#circles?.broken.find((broken) => broken.property === name) ?? null;
+    return this.#liveness?.broken.find((broken) => broken.property === name) ?? null;
   }
 
   #pathOf({ name }: ModelProperty<State>): ModelPath<State, Action> | null {
@@ -143,11 +143,11 @@ export class ModelCheck<State, Action> {
 function becauseOf<State>(
   property: ModelProperty<State>, path: ModelPath<State, unknown> | null, broken: BrokenPromise | null,
 ): string {
-  if (property.kind === 'sometimes') return 'no state that can be reached shows it';
+  if (property.kind === 'sometimes') return 'it holds in no reachable state';
   if (broken !== null) {
     return broken.circleFrom === null
       ? 'the path ends, and it never came true'
-      : `after step ${broken.circleFrom} the path can run in a circle for ever, and it never comes true`;
+      : `after step ${broken.circleFrom} the path can repeat a cycle forever, and it never comes true`;
   }
   if (path === null || property.because === undefined) return 'it does not hold at the end of the path';
   return property.because(lastStateOf(path));

@@ -2,7 +2,7 @@
  * How a file says that it is a model: its default export comes from `defineModel`.
  *
  * A model has parameters, such as how many managers there are; they are declared with their defaults
- * and ranges, so that a command line can set them and a mistake is told in words. This file loads
+ * and ranges, so that a command line can set them and a mistake gets a clear message. This file loads
  * nothing and explores nothing.
  */
 import { assert } from '../kernel/assert.ts';

@@ -1,12 +1,12 @@
 /**
  * What the checker can explore: a Model, in the sense of Stateright's trait of that name.
  *
- * A model says where it begins, what may happen in a state, and what comes of it; the explorers of
+ * A model says where it begins, what may happen in a state, and the result; the explorers of
  * this folder visit every state that can be reached. States are values: neither the model nor the
  * checker changes one after it was made. A model is deterministic in all its answers: the same state
  * gives the same actions in the same order, because a path is kept as positions in those lists.
  *
- * This file holds types alone. How a model file declares its parameters stands in model-file.ts.
+ * This file holds types alone. How a model file declares its parameters is in model-file.ts.
  */
 import type { WordReader, WordWriter } from './words.ts';
 
@@ -21,10 +21,10 @@ export interface Model<State, Action> {
   actions(state: State): readonly Action[];
   /** The state after `action`; null when it changes nothing and leads nowhere: then it did not happen. */
   next(state: State, action: Action): State | null;
-  /** What is promised of its states; names differ. */
+  /** The properties to check; names must be unique. */
   readonly properties: readonly ModelProperty<State>[];
 
-  /** States for which this is false are neither counted nor judged nor left again. All are within when absent. */
+  /** States for which this is false are not counted, checked or expanded. By default all states are within bounds. */
   within?(state: State): boolean;
   /**
    * Writes the words that tell `state` from others: equal words, equal states. When absent, the words
@@ -33,7 +33,7 @@ export interface Model<State, Action> {
   fingerprint?(state: State, words: WordWriter): void;
   /**
    * The state of the words that `fingerprint` wrote, where they say everything. States that wait for
-   * their turn are then kept as words, which take far less room than objects.
+   * their turn are then kept as words, which take far less memory than objects.
    */
   restore?(words: WordReader): State;
 
@@ -49,13 +49,13 @@ export interface Model<State, Action> {
   describe?(state: State): Readonly<Record<string, string>>;
   /**
    * A path to where `property` fails as a scenario that `orrery run` replays; of models made of actors.
-   * Its files stand in one folder; `modelImport` is how a file there imports the model's own file.
+   * Its files are in one folder; `modelImport` is how a file there imports the model's own file.
    */
   scenarioOf?(path: ModelPath<State, Action>, property: string, modelImport: string): ScenarioText;
 }
 
 export interface ModelProperty<State> {
-  /** The promise in words. */
+  /** The property as a sentence. */
   readonly name: string;
   /**
    * - `always`: holds in every state that can be reached.
@@ -94,7 +94,7 @@ export interface Symmetry<State> {
   readonly nodes: number;
   /** Numbers of nodes that are interchangeable among themselves; nodes in no group keep their numbers. */
   readonly groups: readonly (readonly number[])[];
-  /** The state with node n called `renaming.newNumberOf[n]` wherever it is spoken of. */
+  /** The state with node n called `renaming.newNumberOf[n]` wherever it is mentioned. */
   renamed(state: State, renaming: Renaming): State;
   /** What `fingerprint` would write of the renamed state, without making that state. */
   fingerprintRenamed?(state: State, renaming: Renaming, words: WordWriter): void;
@@ -149,10 +149,10 @@ export interface ActionGroup {
   readonly adds?: readonly string[];
 }
 
-/** A way through a model: a first state, and steps. */
+/** A path through a model: an initial state and steps. */
 export interface ModelPath<State, Action> {
   readonly first: State;
-  /** Which of the model's first states it is. */
+  /** Which of the model's initial states it is. */
   readonly firstIndex: number;
   readonly steps: readonly ModelStep<State, Action>[];
 }

@@ -1,7 +1,7 @@
 /**
- * Judges one path: what each property comes to along it.
+ * Evaluates each property along one path.
  *
- * A path is no proof of an `always` and no disproof of a `sometimes`; both are said as what they are.
+ * One path neither proves an `always` nor disproves a `sometimes`, and the verdicts say so.
  */
 import type { Model, ModelPath, ModelProperty } from './model.ts';
 import { stepsFrom } from './random-walk.ts';
@@ -11,12 +11,12 @@ export interface PathVerdict {
   readonly kind: ModelProperty<unknown>['kind'];
   /** `fails` for a violation; `met` for what came true; `kept` for an `always` that held; `unmet` otherwise. */
   readonly verdict: 'fails' | 'met' | 'kept' | 'unmet';
-  /** Steps from the first state to where it was decided; null when it was not. */
+  /** Steps from the initial state to where it was decided; null when it was not. */
   readonly step: number | null;
   readonly because: string | null;
 }
 
-/** What each property of the model comes to along the path. */
+/** The verdict of each property along the path. */
 export function judgePath<State, Action>(
   model: Model<State, Action>, path: ModelPath<State, Action>,
 ): readonly PathVerdict[] {

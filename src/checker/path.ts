@@ -1,7 +1,7 @@
 /**
  * Paths: remade from links by taking the actions again, and written as numbers.
  *
- * A path as text is `0/3/1`: which first state, then the position of each action among those of the
+ * A path as text is `0/3/1`: which initial state, then the position of each action among those of the
  * state before it. It means the same as long as the model does; nothing else has to be kept.
  */
 import { assert } from '../kernel/assert.ts';
@@ -18,7 +18,7 @@ export function pathTo<State, Action>(
   const followed = followPath(model, [-1 - visited.parentOf(at), ...actions.toReversed()]);
   assert(
     !('refused' in followed),
-    () => `${model.name} gives other answers when it is asked again: ${refusalOf(followed)}`,
+    () => `${model.name} is not deterministic: ${refusalOf(followed)}`,
   );
   return followed;
 }
@@ -34,7 +34,7 @@ export function followPath<State, Action>(
   const firstStates = model.init();
   const firstIndex = numbers[0] ?? 0;
   if (firstIndex >= firstStates.length) {
-    return { refused: `there is no first state ${firstIndex}: ${model.name} has ${firstStates.length}` };
+    return { refused: `there is no initial state ${firstIndex}: ${model.name} has ${firstStates.length}` };
   }
   const first = firstStates[firstIndex] as State;
   const steps: ModelStep<State, Action>[] = [];
@@ -63,7 +63,7 @@ export function pathText(path: ModelPath<unknown, unknown>): string {
   return [path.firstIndex, ...path.steps.map((step) => step.actionIndex)].join('/');
 }
 
-/** The numbers of `0/3/1`, with or without a slash at either end; null when the text is no path. */
+/** The numbers of `0/3/1`, with or without a slash at either end; null when the text is not a path. */
 export function pathNumbers(text: string): readonly number[] | null {
   const trimmed = text.replace(/^\/|\/$/gu, '');
   if (trimmed === '') return [];

@@ -2,21 +2,21 @@
  * Arithmetic of "had returned before": partial orders over the indices of a history.
  *
  * An order is given as lists of direct predecessors, `after[i]`; what follows through others need not
- * stand in the lists. Here orders are sorted topologically, cut to some of their members without
- * losing what follows through the others, and joined. What is ordered, and why, is no matter here.
+ * be in the lists. Here orders are sorted topologically, cut to some of their members without
+ * losing what follows through the others, and joined. What is ordered, and why, does not matter here.
  */
 import { assert } from '../kernel/assert.ts';
 
 type Predecessors = readonly (readonly number[])[];
 
-/** Each index's rank in one order that keeps all predecessors before; a cycle is an assertion. */
+/** Each index's rank in one order that keeps all predecessors before; a cycle fails an assertion. */
 export function topologicalPositions(after: Predecessors): Int32Array {
   const positions = new Int32Array(after.length).fill(-1);
   for (const [position, index] of sorted(after).entries()) positions[index] = position;
   return positions;
 }
 
-/** Kahn's algorithm (1962); of what is ready, what became so first comes first. */
+/** Kahn's algorithm (1962) with a FIFO queue. */
 function sorted(after: Predecessors): readonly number[] {
   const followers: number[][] = after.map(() => []);
   const missing = new Int32Array(after.length);
@@ -38,7 +38,7 @@ function sorted(after: Predecessors): readonly number[] {
 
 /**
  * The order among `members` alone, as predecessors by their rank in `members`. An operation that is
- * before another through some that are no members stays before it; what follows from other members of
+ * before another through some that are not members stays before it; what follows from other members of
  * the list is left out. Costs n · m / 8 bytes for n operations and m members.
  */
 export function orderWithin(after: Predecessors, members: readonly number[], positions: Int32Array): Predecessors {

@@ -1,5 +1,5 @@
 /**
- * One way through a model, drawn from a seed.
+ * One path through a model, drawn from a seed.
  *
  * Each step is a keyed draw of its own (kernel/draws), so a walk is the same on every machine and a
  * longer one begins with the shorter one. Actions that change nothing or lead outside of the model's
@@ -21,7 +21,7 @@ export function randomWalk<State, Action>(
     Math.floor(drawUniform(numberedKey(key, step), purposes.selection) * count);
   const firstStates = model.init();
   const within = firstStates.flatMap((state, index) => (model.within?.(state) ?? true ? [index] : []));
-  assert(within.length > 0, `${model.name} has no first state within its bounds`);
+  assert(within.length > 0, `${model.name} has no initial state within its bounds`);
   const firstIndex = within[pick(0, within.length)]!;
   const first = firstStates[firstIndex] as State;
   const steps: ModelStep<State, Action>[] = [];
@@ -36,7 +36,7 @@ export function randomWalk<State, Action>(
   return { first, firstIndex, steps };
 }
 
-/** What may happen in a state and leads anywhere. */
+/** The actions of a state that have a successor. */
 export function stepsFrom<State, Action>(model: Model<State, Action>, state: State): readonly ModelStep<State, Action>[] {
   return model.actions(state).flatMap((action, actionIndex) => {
     const next = model.next(state, action);

@@ -4,7 +4,7 @@
  * For two actions of groups that are not in conflict: neither may forbid the other, and both orders
  * have to lead to the same state. An action that changes nothing that a group awaits may not give that
  * group more to do, and one that changes nothing that a property awaits may not change what it says.
- * A mistake that is found comes back in words; none found proves nothing.
+ * A mistake that is found is returned as text; none found proves nothing.
  */
 import { present } from '../kernel/assert.ts';
 import { Fingerprints } from './fingerprint.ts';
@@ -66,7 +66,7 @@ class ReductionSamples<State, Action> {
       const awaited = property.awaits?.(state) ?? property.reads;
       if (awaited === undefined || changed.some((name) => awaited.includes(name))) continue;
       if (property.holds(state) !== property.holds(step.state)) {
-        return `${this.#text(step.action)} changes nothing that "${property.name}" awaits, and yet what it says`;
+        return `${this.#text(step.action)} changes nothing that "${property.name}" awaits, but changes whether it holds`;
       }
     }
     return null;
@@ -97,7 +97,7 @@ class ReductionSamples<State, Action> {
     if (oneWay !== null && oneWay === otherWay) return null;
     const both = `${this.#text(first.action)} and ${this.#text(second.action)}`;
     return oneWay === null || otherWay === null
-      ? `of ${both} one forbids the other, though their groups are not in conflict`
+      ? `of ${both} one disables the other, though their groups are not in conflict`
       : `${both} lead to different states in different order, though their groups are not in conflict`;
   }
 

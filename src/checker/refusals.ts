@@ -14,7 +14,7 @@ export interface ExplorationWish {
   readonly hasDepthMax: boolean;
 }
 
-/** Why this model cannot be explored in this way, one sentence a reason; none when it can. */
+/** Why this model cannot be explored in this way, one sentence per reason; none when it can. */
 export function refusalsOf(model: Model<unknown, unknown>, wish: ExplorationWish): readonly string[] {
   const promises = model.properties.filter((property) => property.kind === 'eventually').map(({ name }) => `"${name}"`);
   const hasPromises = promises.length > 0;
@@ -23,24 +23,24 @@ export function refusalsOf(model: Model<unknown, unknown>, wish: ExplorationWish
     [wish.reduction && model.reduction === undefined, `${model.name} declares no reduction`],
     [
       wish.symmetry && hasPromises,
-      `symmetry would take paths together that meet ${promises.join(', ')} with those that do not: leave out --symmetry`,
+      `symmetry would merge paths that meet ${promises.join(', ')} with those that do not: leave out --symmetry`,
     ],
     [
       wish.reduction && hasPromises,
-      `the reduction may leave out the circle on which ${promises.join(', ')} is never met: leave out --reduction`,
+      `the reduction may leave out the cycle on which ${promises.join(', ')} is never met: leave out --reduction`,
     ],
     [
       wish.reduction && wish.hasDepthMax,
-      'the reduction takes longer ways round, so that a bound on the depth would cut off states that are nearer: ' +
+      'the reduction may take longer paths, so a bound on the depth would cut off states that are nearer: ' +
         'give --states instead of --depth, or leave out --reduction',
     ],
     [
       wish.reduction && model.within !== undefined,
-      `${model.name} bounds its states by \`within\`, and a way round may lead outside: leave out --reduction`,
+      `${model.name} bounds its states by \`within\`, and a reordered path may leave the bounds: leave out --reduction`,
     ],
     [
       wish.order === 'dfs' && wish.hasDepthMax,
-      'depth-first, a state that is met too deep hides what lies behind it from shorter paths: ' +
+      'in a depth-first search, a state first reached at the depth bound hides its successors from shorter paths: ' +
         'use --order bfs, or --states instead of --depth',
     ],
   ];

@@ -8,11 +8,11 @@
  * closed sets do:
  * - aimed: T holds, for each property still open, all groups that could change what it awaits. A path
  *   to a state that decides the property has an action of T, and taking it at once leaves a path that
- *   is one step shorter: nothing is put off, and shortest paths stay as short (Schmidt, "Stubborn sets
+ *   is one step shorter: nothing is postponed, and shortest paths stay as short (Schmidt, "Stubborn sets
  *   for standard properties", 1999; Kristensen and Valmari 2000).
  * - unseen: T holds no visible group that can do something, or all visible groups (C2). Its actions
  *   may be taken before those that matter, and an explorer must see to it that they do not put the
- *   others off for ever (C3): at least one has to lead to a state that has yet to be left (Valmari,
+ *   others off forever (C3): at least one has to lead to a state that is not expanded yet (Valmari,
  *   "The state explosion problem", 1998, §5 and §7; Bošnački, Leue, Lluch-Lafuente 2009).
  * Either kind has an action wherever there is one (C0), so that states without successors are kept.
  * `eventually` speaks of whole paths, and is refused together with it (refusals.ts).
@@ -24,7 +24,7 @@ import type { ActionGroup, Model, ModelProperty, Reduction } from './model.ts';
 export interface StubbornSet {
   /** Their positions among those of the state, ascending. */
   readonly positions: readonly number[];
-  /** Whether one of them has to lead to a state that has yet to be left. */
+  /** Whether one of them must lead to a state that is not expanded yet. */
   readonly mayPutOff: boolean;
 }
 
@@ -128,7 +128,7 @@ export class StubbornSets<State, Action> {
   }
 }
 
-/** Whether actions of two groups may come to something else in another order. */
+/** Whether actions of two groups may fail to commute. */
 export function conflict(a: ActionGroup, b: ActionGroup): boolean {
   return disturbs(a, b) || disturbs(b, a);
 }

@@ -1,9 +1,9 @@
 /**
  * Tries a model's symmetry on sampled states, since whether it is one cannot be seen in the code.
  *
- * On states of random walks, a few renamings each: the properties must say the same of the renamed
+ * On states of random walks, a few renamings each: the properties must say the same for the renamed
  * state, its looks must be the renamed looks, both must have the same canonical words, and the states
- * that follow must be the same but for names. A mistake that is found comes back in words; none found
+ * that follow must be the same up to renaming. A mistake that is found is returned as text; none found
  * proves nothing.
  */
 import { drawWord, numberedKey, seedKey } from '../kernel/draws.ts';

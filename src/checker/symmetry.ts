@@ -18,7 +18,7 @@ interface Place {
   readonly group: readonly number[];
 }
 
-/** Finds canonical words; one instance for one exploration, for its rooms are reused. */
+/** Finds canonical words. Use one instance per exploration, because it reuses its buffers. */
 export class CanonicalWords<State> {
   readonly #model: Model<State, unknown>;
   readonly #symmetry: Symmetry<State>;
@@ -44,8 +44,8 @@ export class CanonicalWords<State> {
     this.#looks = new Float64Array(this.#symmetry.nodes);
     this.#lookAt = new Float64Array(this.#places.length);
     const members = this.#places.map((place) => place.number);
-    assert(new Set(members).size === members.length, 'a node stands in at most one group of a symmetry');
-    assert(members.every((node) => node >= 0 && node < this.#symmetry.nodes), 'groups of a symmetry name its nodes');
+    assert(new Set(members).size === members.length, 'a node must be in at most one group of a symmetry');
+    assert(members.every((node) => node >= 0 && node < this.#symmetry.nodes), 'groups of a symmetry must contain only its nodes');
   }
 
   /** The words of the canonical form of `state`; valid until the next call. */
@@ -62,7 +62,7 @@ export class CanonicalWords<State> {
     let place = 0;
     for (const group of groups) {
       for (const node of group) this.#looks[node] = this.#symmetry.look!(state, node);
-      // Groups are small, so an insertion sort into the places of the group does.
+      // Groups are small, so insertion sort is enough.
       for (let sorted = 0; sorted < group.length; sorted += 1) {
         const value = this.#looks[group[sorted]!]!;
         let at = place + sorted;

@@ -49,7 +49,7 @@ export class VisitedStates {
 
   /**
    * Adds a state unless it is there. Returns its number when it is new, and −1 otherwise. The parent
-   * of a first state is −1 − n, for the n-th first state of the model.
+   * of an initial state is −1 − n, for the n-th initial state of the model.
    */
   add(low: number, high: number, parent: number, action: number): number {
     const slot = this.#slotOf(low, high);
@@ -68,7 +68,7 @@ export class VisitedStates {
     return number;
   }
 
-  /** The state from which this one was first reached; negative for a first state. */
+  /** The state from which this one was first reached; negative for an initial state. */
   parentOf(number: number): number {
     return this.#blocks[number >>> blockBits]!.parent[number & blockMask]!;
   }
@@ -78,7 +78,7 @@ export class VisitedStates {
     return this.#blocks[number >>> blockBits]!.action[number & blockMask]!;
   }
 
-  /** The slot where a state stands, or the free one where it belongs. */
+  /** The slot where a state is stored, or the free one where it belongs. */
   #slotOf(low: number, high: number): number {
     const table = this.#table;
     const mask = table.length - 1;

@@ -9,20 +9,20 @@ import { assert } from '../kernel/assert.ts';
 
 /** Takes the words of one state after another. */
 export class WordWriter {
-  /** Room for words; those of the present state are `words[0 .. length − 1]`. */
+  /** The buffer; the current state is `words[0 .. length − 1]`. */
   words: Int32Array;
   length = 0;
 
-  constructor(roomAtFirst = 64) {
-    this.words = new Int32Array(roomAtFirst);
+  constructor(initialCapacity = 64) {
+    this.words = new Int32Array(initialCapacity);
   }
 
-  /** Forgets what was written, and keeps the room. */
+  /** Clears the words and keeps the buffer. */
   clear(): void {
     this.length = 0;
   }
 
-  /** Appends an integer in [−2^31, 2^32). What a word cannot hold is an assertion: it would make two states one. */
+  /** Appends an integer in [−2^31, 2^32). Other values fail an assertion, because truncation would merge distinct states. */
   word(value: number): void {
     if (this.length === this.words.length) this.#grow();
     this.words[this.length] = value;
@@ -49,7 +49,7 @@ export class WordWriter {
 
 /** Words from 2^31 on come back negative; any other number that comes back changed has lost bits. */
 function assertIsWord(value: number): void {
-  assert(value >>> 0 === value, () => `${value} is no 32-bit word: a fingerprint writes whole numbers, large ones as two words`);
+  assert(value >>> 0 === value, () => `${value} is not a 32-bit word: a fingerprint writes whole numbers, large ones as two words`);
 }
 
 /** Gives back the words of one state in the order in which they were written. */

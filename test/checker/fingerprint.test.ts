@@ -39,7 +39,7 @@ describe('words', () => {
     const writer = written([-(2 ** 31), 2 ** 31, 2 ** 32 - 1]);
     expect([...writer.words.subarray(0, 3)]).toEqual([-(2 ** 31), -(2 ** 31), -1]);
     for (const lossy of [2 ** 32, -(2 ** 31) - 1, 0.5, Number.NaN, Number.POSITIVE_INFINITY]) {
-      expect(() => written([lossy])).toThrow('is no 32-bit word');
+      expect(() => written([lossy])).toThrow('is not a 32-bit word');
     }
   });
 

@@ -81,7 +81,7 @@ describe('the search', () => {
     const hard = { ...registerSpecification, operations: historyOf([...writes, wasRead(99, 0, 100)]) };
     expect(linearize({ ...hard, stepsMax }).verdict).toBe('not-linearizable');
     expect(linearize({ ...hard, stepsMax: 20 })).toEqual({ verdict: 'unknown', because: 'no answer within 20 steps' });
-    expect(linearize({ ...hard, stepsMax, stopped: () => true })).toEqual({ verdict: 'unknown', because: 'the time for it was over' });
+    expect(linearize({ ...hard, stepsMax, stopped: () => true })).toEqual({ verdict: 'unknown', because: 'the time limit was reached' });
   });
 
   it('remembers what it tried: n concurrent writes cost n · 2^n steps and not n!', () => {

@@ -45,13 +45,13 @@ describe('a check', () => {
     ]);
   });
 
-  it.each(['bfs', 'dfs'] as const)('finds the circle on which a promise is never met, %s', (order) => {
+  it.each(['bfs', 'dfs'] as const)('finds the cycle on which a promise is never met, %s', (order) => {
     const { outcome, verdicts } = check(withProperties('falls off'), {}, order);
     expect({ outcome, verdicts }).toEqual({
       outcome: 'fail',
       verdicts: [{
         property: 'falls off', verdict: 'fails', path: '0/0/0/0/0/0', circleFrom: 0,
-        because: 'after step 0 the path can run in a circle for ever, and it never comes true',
+        because: 'after step 0 the path can repeat a cycle forever, and it never comes true',
       }],
     });
   });
@@ -60,7 +60,7 @@ describe('a check', () => {
     expect(check(withProperties('comes to four')).outcome).toBe('pass');
     const nowhere: typeof token = { ...token, properties: [{ name: 'seven', kind: 'sometimes', holds: (state) => state === 7 }] };
     const { outcome, verdicts } = check(nowhere);
-    expect([outcome, verdicts[0]?.verdict, verdicts[0]?.because]).toEqual(['fail', 'fails', 'no state that can be reached shows it']);
+    expect([outcome, verdicts[0]?.verdict, verdicts[0]?.because]).toEqual(['fail', 'fails', 'it holds in no reachable state']);
   });
 
   it('is bounded when a bound leaves something open, and says of nothing that it holds', () => {
@@ -98,8 +98,8 @@ describe('refusals', () => {
     ['a reduction that is not declared', token, { ...wish, reduction: true }, /declares no reduction/u],
     ['symmetry with a promise', promising, { ...wish, symmetry: true }, /"falls off".*leave out --symmetry/u],
     ['a reduction with a promise', promising, { ...wish, reduction: true }, /"falls off" is never met: leave out --reduction/u],
-    ['a reduction with a bound on the depth', declared, { ...wish, reduction: true, hasDepthMax: true }, /longer ways round/u],
-    ['a reduction with bounds of the model', { ...declared, within: () => true }, { ...wish, reduction: true }, /may lead outside/u],
+    ['a reduction with a bound on the depth', declared, { ...wish, reduction: true, hasDepthMax: true }, /longer paths/u],
+    ['a reduction with bounds of the model', { ...declared, within: () => true }, { ...wish, reduction: true }, /may leave the bounds/u],
     ['a bound on the depth of paths taken one at a time', declared, { ...wish, order: 'dfs', hasDepthMax: true }, /use --order bfs/u],
   ] as const)('name %s', (_, model, wished, words) => {
     const reasons = refusalsOf(model, wished);
@@ -122,7 +122,7 @@ describe('paths', () => {
       { property: 'comes to four', kind: 'sometimes', verdict: 'unmet', step: null, because: null },
       { property: 'falls off', kind: 'eventually', verdict: 'met', step: 4, because: null },
     ]);
-    expect(followPath(token, [1])).toEqual({ refused: 'there is no first state 1: token has 1' });
+    expect(followPath(token, [1])).toEqual({ refused: 'there is no initial state 1: token has 1' });
     expect(followPath(token, [0, 3])).toEqual({ refused: 'there is no action 3 at step 1: the state has 1' });
     expect([pathNumbers('/0/3/1'), pathNumbers('0/3/1/'), pathNumbers('/'), pathNumbers('0//1'), pathNumbers('a')]).toEqual([
       [0, 3, 1], [0, 3, 1], [], null, null,

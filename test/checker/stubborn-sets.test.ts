@@ -61,11 +61,11 @@ describe('trying a reduction on samples', () => {
   const { groups } = reduction;
 
   it.each([
-    ['a read that is not declared', { groups: groups.map((group) => ({ ...group, reads: [] })) }, /forbids the other/u],
+    ['a read that is not declared', { groups: groups.map((group) => ({ ...group, reads: [] })) }, /disables the other/u],
     [
       'a write that is not declared',
       { groups: groups.map((group) => ({ ...group, writes: group.writes.filter((name) => !name.startsWith('stage')) })) },
-      /forbids the other|different states/u,
+      /disables the other|different states/u,
     ],
     ['a group that awaits nothing', { awaits: () => [] }, /makes .* possible/u],
   ])('finds %s', (_, planted, words) => {

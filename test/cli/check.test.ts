@@ -127,7 +127,7 @@ describe('orrery check', () => {
     });
     let fickle = 'next: (state) => { globalThis.asked = (globalThis.asked ?? 0) + 1; return globalThis.asked > 6 ? null : state + 1; },';
     fickle = (await orrery(['check', counterFile(temporaryFolder(), fickle), '--quiet'])).results.join('\n');
-    expect(fickle).toContain('counter gives other answers when it is asked again');
+    expect(fickle).toContain('counter is not deterministic');
   });
 
   it.each([

@@ -69,7 +69,7 @@ describe('the pages of a model', () => {
     expect(text).toContain('href="/1"');
   });
 
-  it.each([['/0/99', 'there is no action 99'], ['/7', 'there is no first state 7'], ['/favicon.ico', 'such as /0/3/1']])(
+  it.each([['/0/99', 'there is no action 99'], ['/7', 'there is no initial state 7'], ['/favicon.ico', 'such as /0/3/1']])(
     'say why there is nothing at %s', async (path, words) => {
       const { status, text } = await ask(path);
       expect(status).toBe(404);

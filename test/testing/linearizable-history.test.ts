@@ -77,7 +77,7 @@ describe('a history of invocations and returns', () => {
     const returns = writes.map((_, index) => returned(`w${index}`, index + 1));
     const history = [...writes, invoke('r', read), ...returns, returned('r', 99)];
     expect(checkLinearizable(history, registersSpecification, { timeMsMax: 1 })).toMatchObject({
-      verdict: 'unknown', because: 'the time for it was over',
+      verdict: 'unknown', because: 'the time limit was reached',
     });
     expect(checkLinearizable(history, registersSpecification, { stepsMax: 50 })).toMatchObject({ because: 'no answer within 50 steps' });
   });

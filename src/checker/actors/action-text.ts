@@ -1,6 +1,6 @@
 /**
- * Actions and states of a checked system in words: one line for an action, and one for each part of a
- * state. Nothing reads these words again; a path that is to be repeated is a scenario (scenario.ts).
+ * Describes actions and states of a checked system: one line per action and per part of a state. The text is never parsed; to
+ * replay a path, export it as a scenario (scenario.ts).
  */
 import type { Value } from '../../kernel/codec.ts';
 import type { Message } from '../../kernel/contract.ts';
@@ -54,7 +54,7 @@ function textOfChoices(choices: readonly Choice[]): string {
   return ` (${choices.map(({ purpose, outcomes, chosen }) => `${purpose}: ${chosen} of ${outcomes}`).join(', ')})`;
 }
 
-/** A value on one line; bytes by their number. */
+/** A value on one line; byte strings are shown as their length. */
 function textOfValue(value: Value): string {
   return JSON.stringify(value, (_, part: unknown) => (part instanceof Uint8Array ? `${part.length} bytes` : part));
 }
@@ -75,7 +75,7 @@ export function describeState(system: ActorSystem, state: CheckedState): Readonl
   return parts;
 }
 
-/** Where a chart is, and what it remembers. */
+/** The state value and context of a chart. */
 function textsOfChart({ value, context }: { readonly value: Value; readonly context: Value }): string[] {
   return [typeof value === 'string' ? value : textOfValue(value), textOfValue(context)];
 }

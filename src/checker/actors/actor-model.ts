@@ -60,12 +60,12 @@ export class ActorSystem {
     });
   }
 
-  /** How each node began, in the first state of a number. */
+  /** How each node started in the initial state with this index. */
   birthsOf(firstIndex: number): readonly NodeStep[] {
     return this.#everyBirths()[firstIndex]!;
   }
 
-  /** Every way in which all nodes can begin, by what their dice throw. */
+  /** Every combination of the nodes' first steps, over all random outcomes. */
   #everyBirths(): readonly (readonly NodeStep[])[] {
     return this.nodes.reduce<readonly (readonly NodeStep[])[]>(
       (ways, node) => ways.flatMap((way) => node.births().map((birth) => [...way, birth])), [[]]);
@@ -131,7 +131,7 @@ export class ActorSystem {
   }
 }
 
-/** What the roles' protocols, and the roles, promise to hold always. */
+/** The invariants of the roles and their protocols. */
 function promisedBy({ nodes }: CheckedSystem): Property[] {
   const promised = nodes.flatMap(({ role }) => [role, ...role.protocols].flatMap(({ invariants }) => invariants ?? []));
   return [...new Set(promised)].filter(({ kind }) => kind === 'always');
@@ -147,10 +147,10 @@ const isAcross = (side: number, a: number, b: number): boolean => ((side >> a) &
 /** The part of a model that a system of actors makes; name and about are the model file's. */
 export type ActorModel = Omit<Model<CheckedState, CheckedAction>, 'name' | 'about'>;
 
-/** Most nodes of one system: cuts are sets of nodes in one word. */
+/** Maximum number of nodes: a partition is a bit set in one word. */
 const nodesMax = 24;
 
-/** The model of a system. Throws `CheckRefused` for what cannot be tried out. */
+/** The model of a system. Throws `CheckRefused` if its outcomes cannot be enumerated. */
 export function actorModel(declared: CheckedSystem): ActorModel {
   refuseUnfit(declared);
   const system = new ActorSystem(declared);
@@ -179,7 +179,7 @@ export function actorModel(declared: CheckedSystem): ActorModel {
   };
 }
 
-/** Refuses what no network or set of nodes can do. */
+/** Rejects budgets and node counts that the checker does not support. */
 function refuseUnfit({ nodes, network, budgets = {} }: CheckedSystem): void {
   if (nodes.length > nodesMax) throw new CheckRefused(`a checked system has at most ${nodesMax} nodes, and this one has ${nodes.length}`);
   for (const name of ['losses', 'duplications'] as const) {

@@ -16,9 +16,9 @@ import { everyOutcome } from './choices.ts';
 import type { Choice, UniformValues } from './choices.ts';
 import { CheckRefused, refusalBehind } from './refused.ts';
 
-/** What one input made of an actor. */
+/** The result of one input to an actor. */
 export interface StepOutcome {
-  /** Undefined when the step ended in an error of the role's own, which `failure` tells. */
+  /** Undefined when the role threw; `failure` has the message. */
   readonly snapshot: Snapshot | undefined;
   readonly commands: readonly StepCommand[];
   readonly failure?: string;
@@ -74,7 +74,7 @@ export class ActorSteps {
   }
 }
 
-/** A clock that refuses to be read. */
+/** A clock that throws when it is read. */
 function unreadable(role: string, clock: 'at' | 'mono'): PropertyDescriptor {
   return {
     enumerable: true,
@@ -84,7 +84,7 @@ function unreadable(role: string, clock: 'at' | 'mono'): PropertyDescriptor {
   };
 }
 
-/** An error of the role is an outcome, as a crash is in a run; a refusal concerns the system and goes on. */
+/** An error in the role is an outcome, like a crash in a run; a refusal concerns the system and is rethrown. */
 function orFailure(take: () => Taken): Taken {
   try {
     return take();

@@ -25,7 +25,7 @@ export type UniformValues = Readonly<Record<string, readonly number[]>>;
 /** Sequences of outcomes that one step may have; more are refused. */
 const sequencesMax = 4_096;
 
-/** What a script has come to so far. */
+/** The progress of a script. */
 interface Progress {
   readonly script: readonly number[];
   readonly taken: Choice[];
@@ -53,7 +53,7 @@ class ScriptedDraws implements DrawSource {
     const known = this.#known.get(purpose);
     if (known !== undefined) {
       if (known.as === as) return known.chosen;
-      throw new CheckRefused(`${known.as} and ${as} of one input hang together in a run: give each a purpose of its own`);
+      throw new CheckRefused(`${known.as} and ${as} of one input are correlated in a run: give each a purpose of its own`);
     }
     const { script, taken } = this.#progress;
     const chosen = n === 1 ? 0 : (script[taken.length] ?? 0);
@@ -66,7 +66,7 @@ class ScriptedDraws implements DrawSource {
     const values = this.#uniforms[purpose];
     if (values === undefined || values.length === 0) {
       throw new CheckRefused(
-        `uniform(dice, '${purpose}') has more outcomes than can be tried: name values that stand for them, uniforms: { '${purpose}': [0] }`,
+        `uniform(dice, '${purpose}') has more outcomes than can be tried: declare representative values, uniforms: { '${purpose}': [0] }`,
       );
     }
     this.#progress.stoodFor = true;
@@ -74,19 +74,19 @@ class ScriptedDraws implements DrawSource {
   }
 
   expand(purpose: string): never {
-    throw new CheckRefused(`expand(dice, '${purpose}') gives a whole stream of words, which cannot be tried out: use choose`);
+    throw new CheckRefused(`expand(dice, '${purpose}') gives a whole stream of words, which cannot be enumerated: use choose`);
   }
 }
 
-/** What came of one sequence of outcomes. */
+/** The result of one sequence of outcomes. */
 export interface Drawn<Result> {
   readonly result: Result;
   readonly choices: readonly Choice[];
-  /** Whether it hangs on a declared value of `uniform`. */
+  /** Whether it depends on a declared value of `uniform`. */
   readonly stoodFor: boolean;
 }
 
-/** Everything that `run` may come to, one result for each sequence of outcomes; each input is given dice of its own. */
+/** All results of `run`, one per sequence of outcomes; each input gets its own dice. */
 export function everyOutcome<Result>(uniforms: UniformValues, run: (newDice: () => Dice) => Result): readonly Drawn<Result>[] {
   const outcomes: Drawn<Result>[] = [];
   let script: readonly number[] | undefined = [];
@@ -100,7 +100,7 @@ export function everyOutcome<Result>(uniforms: UniformValues, run: (newDice: () 
   return outcomes;
 }
 
-/** The script after one that was taken: its last choice that has another outcome takes it, what follows is open. */
+/** The next script: advances the last choice that has an untried outcome, and drops the later choices. */
 function nextScript(taken: readonly Choice[]): readonly number[] | undefined {
   const last = taken.findLastIndex(({ chosen, outcomes }) => chosen + 1 < outcomes);
   if (last < 0) return undefined;

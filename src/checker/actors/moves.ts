@@ -1,9 +1,9 @@
 /**
- * What one node may do next, and what comes of it.
+ * What one node may do next, and the result.
  *
  * Moves on a frame depend on the node's state and the frame alone, all others on the node's state; so they
- * are worked out once for each, and what they leave of an inbox is asked of the inbox. A delivery that
- * changes nothing and says nothing is no move: the frame stays in flight, as if it had not arrived yet (as
+ * are computed once for each, and what they leave of an inbox is asked of the inbox. A delivery that
+ * changes nothing and says nothing is not a move: the frame stays in flight, as if it had not arrived yet (as
  * in Stateright), unless others wait behind it.
  */
 import type { InputEvent } from '../../kernel/contract.ts';
@@ -52,7 +52,7 @@ export class NodeMoves {
     this.states = this.#steps.states;
   }
 
-  /** How the node may begin its first life. */
+  /** How the node may begin its first incarnation. */
   births(): readonly NodeStep[] {
     return this.#steps.begin(unborn);
   }
@@ -130,7 +130,7 @@ export class NodeMoves {
   #crashes(before: NodeState): readonly NodeStep[] {
     const { budgets = {}, crashing } = this.#shared.system;
     const mayCrash = (budgets.crashes ?? 0) > 0 && crashing?.includes(this.#node.id) !== false;
-    // A node that has finished has left the network in order.
+    // A node that has finished has left the network gracefully.
     if (!mayCrash || this.states.snapshotOf(before.snapshot).status !== 'active') return [];
     const { incarnation, saves } = before;
     const told = this.#steps.told('world-killed', { incarnation, how: 'powerOff' });
@@ -141,7 +141,7 @@ export class NodeMoves {
   }
 }
 
-/** What a move leaves of the inbox of its node. */
+/** The node's inbox after a move. */
 export function inboxAfter(inboxes: Inboxes, inbox: number, { kind, frame }: NodeMove): number {
   switch (kind) {
     case 'deliver':

@@ -1,8 +1,8 @@
 /**
- * Frames in flight, as one inbox a node: what has been sent to it and not arrived.
+ * Frames in flight, as one inbox per node: what has been sent to it and not arrived.
  *
  * An inbox is a list of frame numbers in one canonical order, so that equal inboxes are equal lists.
- * A frame has no identity here beyond sender, life, receiver and message: two equal ones are one
+ * A frame has no identity here beyond sender, incarnation, receiver and message: two equal ones are one
  * frame twice. The names that scenarios give to single frames are made from a path (scenario.ts).
  */
 import { messageEvent } from '../../host/frames.ts';
@@ -46,10 +46,10 @@ export class FrameTable {
     for (const { role } of nodes) this.#vocabularies.set(role, new Vocabulary(role));
   }
 
-  /** The place of a node; an address that no node has is a mistake of the system or a role. */
+  /** The index of a node; an unknown address is a bug in the system or a role. */
   placeOf(id: NodeId): number {
     const place = this.#places.get(id);
-    assert(place !== undefined, `a frame is addressed to ${id}, who is not in the system`);
+    assert(place !== undefined, `a frame is addressed to ${id}, which is not in the system`);
     return place;
   }
 

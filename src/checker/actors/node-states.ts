@@ -19,7 +19,7 @@ export type UnderwaySave = { readonly key: string; readonly value: Value; readon
 export type UnderwayTask = { readonly task: string; readonly key: string; readonly input: Value };
 
 export type NodeState = {
-  /** Counts the node's lives from 0. */
+  /** Counts the node's incarnations from 0. */
   readonly incarnation: number;
   /** Number of the chart's snapshot; −1 while the node is down. */
   readonly snapshot: number;
@@ -34,10 +34,10 @@ export type NodeState = {
   readonly failure: string;
 };
 
-/** A node before its first life. */
+/** A node before its first incarnation. */
 export const unborn: NodeState = { incarnation: -1, snapshot: -1, timers: [], records: {}, saves: [], tasks: [], failure: '' };
 
-/** Whether a node has no timer, no disk and no work: two such states with one snapshot are one, but for their lives. */
+/** Whether a node has no timer, stored record or pending work: two such states with one snapshot differ only in incarnation. */
 export function hasOnlyItsChart({ timers, records, saves, tasks }: NodeState): boolean {
   return timers.length + saves.length + tasks.length === 0 && Object.keys(records).length === 0;
 }
@@ -47,7 +47,7 @@ export class NodeStates {
   readonly #role: RoleDefinition;
   readonly #states = new PartTable();
   readonly #snapshots = new PartTable();
-  /** The snapshots as xstate knows them, by number; made from the plain value where one was only spoken of. */
+  /** xstate snapshots by number; restored from the plain value when only that is known. */
   readonly #live: (Snapshot | undefined)[] = [];
 
   constructor(role: RoleDefinition) {

@@ -22,18 +22,18 @@ export interface NodeStep {
   readonly nodeAfter: number;
   /** Frames that leave, each with the place of its receiver. */
   readonly sends: readonly { readonly to: number; readonly frame: number }[];
-  /** What properties are told, in order. */
+  /** Observations for the properties, in order. */
   readonly observations: readonly number[];
-  /** What its dice threw. */
+  /** Its random outcomes. */
   readonly choices: readonly Choice[];
-  /** Timers that it armed, in order: what a path has to know of time once it is to be run (path-times.ts). */
+  /** Timers that it armed, in order; needed to assign times to a path (path-times.ts). */
   readonly armed: readonly ArmedTimer[];
 }
 
 export interface ArmedTimer {
   readonly id: string;
   readonly delayUs: Micros;
-  /** Whether its delay may hang on a value that stood for others. */
+  /** Whether its delay may depend on a value that stood for others. */
   readonly isDrawn: boolean;
 }
 
@@ -62,7 +62,7 @@ export class NodeSteps {
     this.#actor = new ActorSteps(node, shared.system.uniforms ?? {});
   }
 
-  /** Opens the next life of a node that is down. */
+  /** Opens the next incarnation of a node that is down. */
   begin(before: NodeState): readonly NodeStep[] {
     const incarnation = before.incarnation + 1;
     const outcomes = this.#numbered(this.#actor.begin(incarnation, before.records));
@@ -76,7 +76,7 @@ export class NodeSteps {
 
   #outcomesOf(before: NodeState, event: InputEvent): readonly NumberedOutcome[] {
     const work = () => this.#numbered(this.#actor.give(this.states.snapshotOf(before.snapshot), event));
-    // Nothing else varies in such a state, so that moves.ts remembers the same once more.
+    // Nothing else varies in such a state, so moves.ts already caches the same result.
     if (hasOnlyItsChart(before)) return work();
     return this.#outcomes.of(before.snapshot, this.#events.numberOf(event), work);
   }
@@ -105,7 +105,7 @@ export class NodeSteps {
     return { nodeAfter, sends: fitted(sends), observations: fitted(observations), choices: fitted(choices), armed: fitted(armed) };
   }
 
-  /** The number of what the node tells, where some property looks at it. */
+  /** The number of the node's observation, if a property watches it. */
   told(kind: string, data: Parameters<Promises['observed']>[2]): number[] {
     const observation = this.#shared.promises.observed(this.#place, kind, data);
     return observation === undefined ? [] : [observation];
@@ -114,7 +114,7 @@ export class NodeSteps {
 
 const none: readonly never[] = [];
 
-/** A step that says nothing. */
+/** A step without output. */
 export const idle = (nodeAfter: number): NodeStep => ({ nodeAfter, sends: none, observations: none, choices: none, armed: none });
 
 /** Whether a step leaves everything as it was. */

@@ -3,7 +3,7 @@
  *
  * A checked system looks up pairs at every step, and holds thousands of them for a few thousand states.
  * A Map would need one key for both words, which is beyond what V8 keeps without an object of its own:
- * some 80 bytes a pair, where three words a slot take 17 to 34. Open addressing with linear probes, at
+ * some 80 bytes per pair, where three words per slot take 17 to 34. Open addressing with linear probes, at
  * most 70 % full; nothing is ever taken out again.
  */
 
@@ -14,7 +14,7 @@ export class PairMemory<Kept> {
   #slots = new Int32Array(8 * wordsInSlot);
   readonly #kept: Kept[] = [];
 
-  /** What is kept for a pair; it is worked out when nothing is yet. */
+  /** The cached value of a pair, computed on first use. */
   of(first: number, second: number, work: () => Kept): Kept {
     const place = this.placeOf(first, second);
     return this.#kept[place < 0 ? this.keep(first, second, work()) : place]!;
@@ -44,7 +44,7 @@ export class PairMemory<Kept> {
     this.#slots[slot + 2] = entry;
   }
 
-  /** Where a pair stands, or the free slot where it belongs. */
+  /** Where a pair is stored, or the free slot where it belongs. */
   #slotOf(first: number, second: number): number {
     const slots = this.#slots;
     const mask = slots.length / wordsInSlot - 1;

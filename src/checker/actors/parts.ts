@@ -6,7 +6,7 @@
  * numbers are given in the order of first sight and never taken back.
  *
  * Parts are told apart as states are, by 64-bit fingerprints (checker/fingerprint.ts): to keep their
- * bytes for comparison took twice the room of the parts themselves.
+ * bytes for comparison took twice the memory of the parts themselves.
  */
 import { WordHash } from '../fingerprint.ts';
 import { WordWriter } from '../words.ts';
@@ -58,7 +58,7 @@ export class ListTable {
 
 const none: readonly never[] = [];
 
-/** A list that takes no more room than it needs: one that grew keeps some for more, and all empty ones are the same. */
+/** A list without spare capacity; all empty lists are the same object. */
 export function fitted<Item>(list: readonly Item[]): readonly Item[] {
   return list.length === 0 ? none : list.slice();
 }

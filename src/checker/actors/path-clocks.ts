@@ -2,7 +2,7 @@
  * What timers and disks demand of the times of a path, taken from its steps.
  *
  * A timer that fires does so exactly its delay after it was armed; one that does not fire was
- * cancelled, armed anew or lost in a crash before, or the path ends before. (Where its delay is drawn,
+ * cancelled, armed again or lost in a crash before, or the path ends before. (Where its delay is drawn,
  * the declared value of `uniform` is taken for the shortest.) Saves are answered one after another,
  * each exactly a disk's time after the disk was free for it.
  */
@@ -52,9 +52,9 @@ function timerConstraints(steps: readonly OwnStep[], last: number): TimeConstrai
       armed.delete(move.about);
     }
     const isArmed = new Set(after.timers.map(([id]) => id));
-    const isArmedAnew = new Set(step.armed.map(({ id }) => id));
+    const isRearmed = new Set(step.armed.map(({ id }) => id));
     for (const [id, { at, delayUs }] of armed) {
-      if (isArmed.has(id) && !isArmedAnew.has(id)) continue;
+      if (isArmed.has(id) && !isRearmed.has(id)) continue;
       constraints.push(before(at, index, delayUs));
       armed.delete(id);
     }

@@ -16,7 +16,7 @@ export interface TimeConstraint {
   readonly byUs: Micros;
 }
 
-/** Time that a step has for itself, so that what it sends is on its way before the next one. */
+/** Time reserved for each step, so that its frames are sent before the next step. */
 export const stepGapUs: Micros = 50_000;
 
 /** `later` comes exactly `byUs` after `earlier`. */
@@ -33,7 +33,7 @@ export function before(earlier: number, later: number, byUs: Micros): TimeConstr
 export function earliestTimes(steps: number, constraints: readonly TimeConstraint[]): readonly Micros[] | undefined {
   const inOrder = Array.from({ length: steps }, (_, step) => ({ earlier: step - 1, later: step, byUs: stepGapUs }));
   const all = [...inOrder, ...constraints];
-  // Position 0 is the beginning, so that step n stands at n + 1.
+  // Position 0 is the beginning, so that step n is at n + 1.
   const times = Array.from({ length: steps + 1 }, () => 0);
   for (let round = 0; round <= steps + 1; round += 1) {
     let changed = false;

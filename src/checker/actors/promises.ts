@@ -15,7 +15,7 @@ import { PartTable } from './parts.ts';
 import { CheckRefused } from './refused.ts';
 import type { CheckedNode } from './system.ts';
 
-/** What a world tells of itself in a run and a checked one does not, because it has no part in any state. */
+/** World observations that a run makes and the checker does not, because they are not part of any state. */
 const neverTold = new Set(['world-restored', 'world-save-acknowledged', 'world-left', 'world-run-ended']);
 
 /** What a property remembers, or why it is settled. */
@@ -36,7 +36,7 @@ export class Promises {
     const declared = new Set(parts.flatMap(({ records }) => Object.keys(records ?? {})));
     for (const { name, watches } of properties) {
       const untold = watches.find((kind) => neverTold.has(kind));
-      if (untold !== undefined) throw new CheckRefused(`"${name}" watches ${untold}, of which a checked world tells nothing`);
+      if (untold !== undefined) throw new CheckRefused(`"${name}" watches ${untold}, which the model checker does not observe`);
       for (const kind of watches) this.#checkWatched(name, kind, declared);
     }
     this.properties = properties;
@@ -47,7 +47,7 @@ export class Promises {
     this.#folded = properties.map(() => new PairMemory<number>());
   }
 
-  /** The numbers with which a path begins, one a property. */
+  /** The numbers with which a path begins, one per property. */
   first(): number[] {
     return this.properties.map((property, index) => this.#states[index]!.numberOf({ open: property.start() }));
   }
@@ -59,7 +59,7 @@ export class Promises {
     return undefined;
   }
 
-  /** A misspelt kind would let a broken promise pass; other undeclared ones are a role's own business (scenario/observation-kinds). */
+  /** A misspelt kind would hide a violation; other undeclared kinds are allowed (scenario/observation-kinds). */
   #checkWatched(name: string, kind: string, declared: ReadonlySet<string>): void {
     if (declared.has(kind) || Object.hasOwn(worldKinds, kind)) return;
     const right = [...declared, ...Object.keys(worldKinds)].find((one) => looksLike(kind, one));

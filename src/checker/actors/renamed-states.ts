@@ -20,7 +20,7 @@ export function symmetryOf(system: ActorSystem): Symmetry<CheckedState> | undefi
   if (interchangeable.length === 0) return undefined;
   const groups = interchangeable.map((ids) => ids.map((id) => system.frames.placeOf(id)));
   for (const group of groups) {
-    assert(new Set(group.map((place) => nodes[place]!.role)).size === 1, 'interchangeable nodes have one role');
+    assert(new Set(group.map((place) => nodes[place]!.role)).size === 1, 'interchangeable nodes must have the same role');
   }
   const states = new RenamedStates(system);
   return {
@@ -77,7 +77,7 @@ class RenamedStates {
     return after;
   }
 
-  /** What a node looks like when no names are seen: where its chart is, and how much it waits for. */
+  /** A signature of a node that ignores names: its chart state and the amount of pending work. */
   look(state: CheckedState, place: number): number {
     const { layout, inboxes } = this.#system;
     const shape = remembered(this.#looks[place]!, state[place]!, (number) => this.#shape(place, number));

@@ -1,5 +1,5 @@
 /**
- * Plain values with nodes renamed wherever they are spoken of: as texts, inside of texts, and as keys.
+ * Plain values with nodes renamed wherever they are mentioned: as texts, inside of texts, and as keys.
  *
  * Lists keep their order, because it may be one of arrival. Only where a field is declared to hold a
  * set of nodes, which roles write in id order, the renamed list is put into id order again. A field that

@@ -3,7 +3,7 @@
  *
  * Every frame of the path is named: it is delayed until its step is due, or dropped where the path
  * never delivers it. Crashes and restarts are faults at their times. What the simulator decides by
- * itself cannot be put into a scenario and is refused in words: draws, results of tasks, which of the
+ * itself cannot be put into a scenario and is refused with a reason: draws, results of tasks, which of the
  * unanswered saves a crash keeps, and orders that timers and disks of real time do not allow.
  */
 import type { ModelPath, ScenarioText } from '../model.ts';
@@ -22,14 +22,14 @@ import { CheckRefused } from './refused.ts';
 import type { ScenarioFrame } from './system.ts';
 import type { CheckedState } from './state-layout.ts';
 
-/** One step of a path at a node, and its place among all steps; births are at −1. */
+/** One step of a path at a node, with its index among all steps; initial starts have −1. */
 export interface PathStep {
   readonly index: number;
   readonly node: number;
   /** The node's state before. */
   readonly before: number;
   readonly step: NodeStep;
-  /** What happened; undefined for a birth. */
+  /** What happened; undefined for an initial start. */
   readonly move: NodeMove | undefined;
 }
 
@@ -59,10 +59,10 @@ export function scenarioOfPath(system: ActorSystem, path: SystemPath, property: 
 
 function textOfScenario(system: ActorSystem, path: SystemPath, property: string, modelImport: string): string {
   const frame = system.system.scenario;
-  if (frame === undefined) throw new CheckRefused('the model does not say how its nodes stand in a scenario (CheckedSystem.scenario)');
+  if (frame === undefined) throw new CheckRefused('the model does not say how to write its nodes as a scenario (CheckedSystem.scenario)');
   const promise = system.promises.properties.find(({ name }) => name === property);
   if (promise !== undefined && promise.kind !== 'always') {
-    throw new CheckRefused(`"${property}" is not promised always: no single run breaks it`);
+    throw new CheckRefused(`"${property}" is not an always property: no single run violates it`);
   }
   if ((system.system.predicates ?? []).some(({ name }) => name === property)) {
     throw new CheckRefused(`"${property}" looks at whole states, which no run shows: make it a property over observations`);
@@ -88,7 +88,7 @@ function textOfScenario(system: ActorSystem, path: SystemPath, property: string,
   return textOf(words);
 }
 
-/** The births of all nodes and the steps of the path; changes of the cut are not steps of a node. */
+/** The initial starts of all nodes and the steps of the path; partition changes are not node steps. */
 function stepsOf(system: ActorSystem, { first, firstIndex, steps }: SystemPath): PathStep[] {
   const begun = { index: -1, before: -1, move: undefined };
   const births = system.birthsOf(firstIndex).map((step, node): PathStep => ({ ...begun, node, step }));
@@ -106,7 +106,7 @@ function stepsOf(system: ActorSystem, { first, firstIndex, steps }: SystemPath):
 function refuseUnrepeatable(system: ActorSystem, { choices }: NodeStep, move: NodeMove | undefined): void {
   const [choice] = choices;
   if (choice !== undefined) {
-    throw new CheckRefused(`the path depends on what dice throw for "${choice.purpose}", and a run throws its own`);
+    throw new CheckRefused(`the path depends on the random draw for "${choice.purpose}", and a run draws its own value`);
   }
   if (move?.kind === 'computed') {
     throw new CheckRefused(`the path has the declared answer of a task (${move.about}), and a run computes its own`);
@@ -185,7 +185,7 @@ function countsOf({ system }: ActorSystem): ValueMap {
 
 const quantity = (us: Micros): string => writeQuantity(us, dimensions.duration);
 
-/** YAML, a key a line and an item a line; what stands deeper stands in braces, as people write scenarios. */
+/** YAML with one key or item per line; deeper levels use flow style, as handwritten scenarios do. */
 function textOf(words: ValueMap): string {
   const lines = Object.entries(words).flatMap(([key, value]) => {
     if (!Array.isArray(value)) return [`${key}: ${inline(value)}`];
@@ -194,7 +194,7 @@ function textOf(words: ValueMap): string {
   return `${lines.join('\n')}\n`;
 }
 
-/** An item of one key alone stands without braces. */
+/** An item with a single key needs no braces. */
 function itemText(item: Value): string {
   const text = inline(item);
   return typeof item === 'object' && item !== null && Object.keys(item).length === 1 ? text.slice(2, -2) : text;

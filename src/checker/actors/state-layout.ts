@@ -1,7 +1,7 @@
 /**
- * Where what stands in a state: nodes, inboxes, properties, budgets, cut, one word each.
+ * The layout of a state: one word for each node, inbox, property and budget, and one for the partition.
  *
- * Budgets that were never given have no word, so that states of simple systems stay short.
+ * Unset budgets have no word, so states of simple systems stay short.
  */
 import { present } from '../../kernel/assert.ts';
 import type { BudgetName, CheckedSystem } from './system.ts';
@@ -19,7 +19,7 @@ export class StateLayout {
   /** Budgets that limit something, and with how much they begin. */
   readonly budgets: readonly (readonly [BudgetName, number])[];
   readonly #budgetAt: ReadonlyMap<BudgetName, number>;
-  /** Where the cut stands; 0 where there are no cuts. */
+  /** Index of the partition word; 0 if partitions are disabled. */
   readonly #cutAt: number;
 
   constructor({ nodes, budgets = {} }: CheckedSystem, properties: number) {

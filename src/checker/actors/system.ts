@@ -26,7 +26,7 @@ export interface CheckedNode {
  * that.
  * - `unordered`: in any order, each at most once.
  * - `unordered-duplicating`: in any order, and again and again.
- * - `ordered`: those of one life of a sender to one receiver in the order of sending.
+ * - `ordered`: those of one incarnation of a sender to one receiver in the order of sending.
  */
 export type NetworkKind = 'unordered' | 'unordered-duplicating' | 'ordered';
 
@@ -65,7 +65,7 @@ export interface SystemView {
   frames(): readonly FrameInFlight[];
 }
 
-/** A promise about single states. Promises about what happened are properties of kernel/properties. */
+/** A property of single states. Properties of histories are in kernel/properties. */
 export interface StatePredicate {
   readonly name: string;
   readonly kind: PropertyKind;
@@ -96,7 +96,7 @@ export interface CheckedSystem {
   /** Folds over observations, as in a run. Left out: what the roles' protocols promise `always`. */
   readonly properties?: readonly Property[];
   readonly predicates?: readonly StatePredicate[];
-  /** States outside are neither counted nor judged nor left again. */
+  /** States outside the bounds are not counted, checked or expanded. */
   readonly within?: (view: SystemView) => boolean;
   /** What a task may answer, by its name: a finite list that stands for everything it might. */
   readonly computes?: Readonly<Record<string, (input: Value, node: NodeId) => readonly TaskAnswer[]>>;
@@ -106,7 +106,7 @@ export interface CheckedSystem {
   readonly interchangeable?: readonly (readonly NodeId[])[];
   /**
    * Fields of contexts, messages, records and properties whose lists of nodes are sets, written in id
-   * order: there a renaming sorts them anew. Lists of other fields keep their order.
+   * order: there a renaming sorts them again. Lists of other fields keep their order.
    */
   readonly setsOfNodes?: readonly string[];
   /** The signature of a frame of a signed kind: 128 hexadecimal digits. */

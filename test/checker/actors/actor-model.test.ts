@@ -31,7 +31,7 @@ describe('draws', () => {
     const twice = drawer((dice) => 10 * choose(dice, 'coin', 2) + choose(dice, 'coin', 2));
     expect(notesOf(alone(twice), 'drawer-00')).toEqual(['0', '11']);
     const otherwise = drawer((dice) => choose(dice, 'coin', 2) + choose(dice, 'coin', 4));
-    expect(() => exploreSystem(alone(otherwise))).toThrow('of one input hang together in a run: give each a purpose of its own');
+    expect(() => exploreSystem(alone(otherwise))).toThrow('of one input are correlated in a run: give each a purpose of its own');
   });
 
   it('of one outcome only are no choice', () => {
@@ -45,7 +45,7 @@ describe('draws', () => {
   });
 
   it('of whole streams are refused', () => {
-    expect(() => exploreSystem(alone(drawer((dice) => expand(dice, 'stream')(0))))).toThrow('which cannot be tried out: use choose');
+    expect(() => exploreSystem(alone(drawer((dice) => expand(dice, 'stream')(0))))).toThrow('which cannot be enumerated: use choose');
   });
 });
 

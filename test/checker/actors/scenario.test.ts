@@ -108,7 +108,7 @@ describe('a counterexample as a scenario', () => {
     });
     const path = { first: explored.model.init()[1]!, firstIndex: 1, steps: [] };
     expect(explored.model.scenarioOf!(path, 'no step ends in an error', './model.ts')).toEqual({
-      refused: 'the path depends on what dice throw for "coin", and a run throws its own',
+      refused: 'the path depends on the random draw for "coin", and a run draws its own value',
     });
   });
 
