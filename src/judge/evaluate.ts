@@ -226,8 +226,7 @@ function wordlessFact(observation: Observation, node: NodeId): Fact {
 // - `expect: breaks X` turns a violation of X into a pass and its absence into `fail`.
 // - A property whose own code failed is `crash`, also under `expect: breaks`.
 //
-// What ended the work of the nodes early is named in the findings about what never came.
-// A run that was interrupted gets no finding for what it had no time to do.
+// Findings about missing observations name the reason why the nodes stopped early. An interrupted run gets no such findings.
 
 /** All findings of a run, in the order of its properties and then of its faults. */
 export function findingsAtEnd(
@@ -263,11 +262,11 @@ function tallyFinding(tally: PropertyTally, end: RunEnd): Finding | undefined {
   // An invariant applies to every run, so one that was never exercised in this run is reported without a
   // finding.
   if (!tally.stated) return undefined;
-  return absence('vacuous', name, 'nothing ever happened of which this could be true or false', end);
+  return absence('vacuous', name, 'no observation ever exercised this property', end);
 }
 
 function stalledFinding({ property, standing }: PropertyTally, end: RunEnd): Finding {
-  const message = `still not so when the run ended because ${end.because}`;
+  const message = `still not true when the run ended because ${end.because}`;
   if (standing === null) return absence('stalled', property.name, message, end);
   return absence('stalled', property.name, `${message}: ${standing.because}`, end, standing.facts);
 }
@@ -280,7 +279,7 @@ function breakFinding(tally: PropertyTally, end: RunEnd): Finding | undefined {
   return absence('fail', tally.property.name, `this run had to break it, and did not: ${because}`, end);
 }
 
-/** What never came, with what ended the work before it, unless that is said already. */
+/** Adds the reason for an early stop to a finding about a missing observation, unless it has it already. */
 function absence(verdict: VerdictClass, property: string, message: string, end: RunEnd, facts: readonly Fact[] = []): Finding {
   const { stopped } = end;
   const finding = { class: verdict, property, at: end.at, node: '', event: end.sequence, message, facts };

@@ -48,14 +48,14 @@ export function failureShape(finding: Finding, causes: readonly Cause[]): Failur
     class: finding.class,
     property: finding.property,
     roles: sortedOnce(nodes.filter((node) => node !== '').map((node) => parseNodeId(node)?.role ?? node)),
-    // A lack at the end of a run has no particular cause.
+    // An observation that is missing at the end of a run has no particular cause.
     kinds: isLack ? [] : sortedOnce(near.map((cause) => kindOf(cause.event))),
     words: finding.property === '' && finding.class !== 'stalled' ? openWords(finding.message) : '',
     ...(isLack ? {} : nodePatterns(finding)),
   };
 }
 
-/** Ids of nodes as they stand in a sentence. */
+/** Ids of nodes as they appear in a sentence. */
 const nodeIds = /(?<![\w-])[a-z][a-z0-9]*(?:-[a-z][a-z0-9]*)*-\d{2,6}(?![\w-])/gu;
 
 function nodePatterns(finding: Finding): Pick<FailureShape, 'named' | 'facts'> {

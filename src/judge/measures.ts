@@ -118,6 +118,6 @@ function atTheEnd(state: MeasureState, end: Observation, bound: MeasureBound): O
 }
 
 function expired({ last }: MeasureState): Outcome {
-  const because = last === null ? 'nothing was measured in time' : `at the last, ${last.fact.words}`;
+  const because = last === null ? 'nothing was measured in time' : `last measurement: ${last.fact.words}`;
   return { applies: true, holds: false, expired: true, because, facts: last === null ? [] : [last.fact] };
 }

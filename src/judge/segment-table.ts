@@ -1,7 +1,7 @@
 /**
  * The text file beside a stored trace that lists its segments and their hashes.
  *
- * One line a segment: index, records, bytes, SHA-256 of the segment, hash of the chain. The table tells a
+ * One line per segment: index, records, bytes, SHA-256 of the segment, hash of the chain. The table tells a
  * truncated trace from a whole one and names a segment whose hash has changed. It does not authenticate the
  * writer of the trace.
  */
@@ -72,7 +72,7 @@ export function contradiction(table: SegmentTable, index: TraceIndex): string | 
     const stated = table.segments[segment]!;
     const last = firstRecord + stated.records - 1;
     if (index.segments[segment]?.hash !== stated.hash) {
-      const because = index.damage?.message ?? 'its bytes hash to something else';
+      const because = index.damage?.message ?? 'its hash does not match';
       return `segment ${segment} (records ${firstRecord} to ${last}) is not the one that was written: ${because}`;
     }
     firstRecord += stated.records;

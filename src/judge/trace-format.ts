@@ -8,7 +8,7 @@
  *
  * A record: u32 length of what follows | u8 kind | u64 at (µs) | u64 sequence | u32 node | value.
  *
- * Format 3 differs from format 2 in naming things by number. The arrival and the fate of a frame have, in the place of their own
+ * Format 3 differs from format 2 in naming things by number. The arrival and the fate of a frame have, in place of their own
  * sequence number, that of the record that sent the frame; and some values are shorter (`expanded`).
  */
 import { equalBytes } from '../kernel/bytes.ts';

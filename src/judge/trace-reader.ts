@@ -202,7 +202,7 @@ export class TraceReader {
     const written = (toShow ? decodeToShow : decode)(segment.bytes, start + valueOffset, segment.bounds[index + 1]!);
     if (written === undefined) throw this.#refusal(position, 'holds a value that is not canonical');
     const value = this.format === 2 ? written : expanded(kind, written, this.header.nodes);
-    if (value === undefined) throw this.#refusal(position, 'names a peer or a timer that there is not');
+    if (value === undefined) throw this.#refusal(position, 'names a peer or a timer that does not exist');
     if (namesFrame) return { position, sequence: position, at, node, kind, value, frame: sequence };
     return { position, sequence, at, node, kind, value };
   }

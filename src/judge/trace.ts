@@ -31,7 +31,7 @@ export interface TraceSegment {
 
 export interface TraceWriterOptions {
   readonly header: TraceHeader;
-  /** 2 where it is left out. */
+  /** 2 by default. */
   readonly format?: TraceFormat | undefined;
   readonly sha256: Sha256;
   /** With `fingerprint` the same chains are made with a hash of 128 bits that is not cryptographic. Such a trace is never stored. */

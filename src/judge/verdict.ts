@@ -8,7 +8,7 @@ import type { NodeId } from '../kernel/ids.ts';
 import type { Fact } from '../kernel/properties.ts';
 import type { Micros } from '../kernel/time.ts';
 
-/** Exit code of each class. Code 1 means that Orrery itself failed; it is no verdict. */
+/** Exit code of each class. Code 1 means that Orrery itself failed; it is not a verdict. */
 export const exitCodes = Object.freeze({
   pass: 0,
   invalid: 2,
@@ -24,8 +24,8 @@ export const exitCodes = Object.freeze({
 export type VerdictClass = keyof typeof exitCodes;
 
 /**
- * Strongest class first. `invalid` stands early because the results of an invalid run do not count; `bounded`
- * (a check that reached its limits) stands last because it found nothing.
+ * Strongest class first. `invalid` comes early because the results of an invalid run do not count; `bounded`
+ * (a check that reached its limits) comes last because it found nothing.
  */
 export const precedence: readonly VerdictClass[] = Object.freeze([
   'interrupted',
@@ -67,7 +67,7 @@ export function inOrderOfWeight(findings: readonly Finding[]): Finding[] {
   );
 }
 
-/** What was found, on one line: its promise, or the first line of what a run says of itself. */
+/** A finding on one line: its property, or the first line of its message. */
 export function findingTitle({ class: found, property, message }: Pick<Finding, 'class' | 'property' | 'message'>): string {
   return `${found}: ${property || message.split('\n')[0]!}`;
 }

@@ -3,7 +3,7 @@ import { faultKindOf } from '../faults/registry.ts';
 import { placeOfThrown, wordsOfThrown } from '../host/thrown-words.ts';
 import type { EvaluationOptions, Expectation as JudgedExpectation } from '../judge/evaluate.ts';
 import type { DeclaredFault } from '../judge/tally.ts';
-import { houseInvariants } from '../judge/house.ts';
+import { builtInInvariants } from '../judge/built-in-invariants.ts';
 import { measureProperty } from '../judge/measures.ts';
 import { present } from '../kernel/assert.ts';
 import type { Property } from '../kernel/properties.ts';
@@ -14,7 +14,7 @@ import type { Expectation, ResolvedScenario } from './resolved.ts';
 
 export function evaluationOptions(scenario: ResolvedScenario, registry: Registry): EvaluationOptions {
   const vocabulary = vocabularyOf(registry, Object.keys(scenario.nodes));
-  const invariants: Property[] = [...houseInvariants];
+  const invariants: Property[] = [...builtInInvariants];
   for (const { property, standing } of vocabulary.properties.values()) {
     if (standing === 'invariant') invariants.push(property);
   }

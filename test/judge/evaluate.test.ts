@@ -169,7 +169,7 @@ describe('the end of a run', () => {
 
   it('is stalled when something eventual did not come about', () => {
     const { findings } = evaluationOf({ expectations: stated(finishes) }, [closed(1, true), closed(2, true)]).finish(end);
-    expect(findings).toMatchObject([{ class: 'stalled', message: 'still not so when the run ended because every node had finished' }]);
+    expect(findings).toMatchObject([{ class: 'stalled', message: 'still not true when the run ended because every node had finished' }]);
   });
 
   it('blames nobody for what a run that was cut short had no time for', () => {

@@ -57,7 +57,7 @@ describe('eventually, within rounds', () => {
     expect(finding).toMatchObject({
       class: 'fail',
       event: 3,
-      message: 'at the last, accuracy was 0.8 in round 3',
+      message: 'last measurement: accuracy was 0.8 in round 3',
       facts: [{ node: 'aggregator-00', sequence: 2, words: 'accuracy was 0.8 in round 3' }],
     });
   });
@@ -74,7 +74,7 @@ describe('eventually, within rounds', () => {
   it('is stalled when the run ended on the way, and says how far it came', () => {
     expect(findingsOf(bound, [[1, 0.5], [2, 0.7]])[0]).toMatchObject({
       class: 'stalled',
-      message: 'still not so when the run ended because nothing was left to do: accuracy was 0.7 in round 2',
+      message: 'still not true when the run ended because nothing was left to do: accuracy was 0.7 in round 2',
       facts: [{ words: 'accuracy was 0.7 in round 2' }],
     });
     expect(classesOf(findingsOf(bound, []))).toEqual(['stalled']);

@@ -35,7 +35,7 @@ describe('a trace that contradicts its table', () => {
     const edited = files.trace.slice();
     edited[edited.length - 1]! ^= 1;
     expect(check(edited)).toBe(
-      'segment 2 (records 8192 to 8201) is not the one that was written: its bytes hash to something else',
+      'segment 2 (records 8192 to 8201) is not the one that was written: its hash does not match',
     );
   });
 

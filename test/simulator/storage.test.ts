@@ -1,7 +1,7 @@
 /** Disks: what is acknowledged, what a crash keeps, and what declared faults take away. */
 import { fc } from '@fast-check/vitest';
 import { describe, expect, test } from 'vitest';
-import { acknowledgedRecordsComeBack, deadNodesAcknowledgeNothing } from '../../src/judge/house.ts';
+import { acknowledgedRecordsComeBack, deadNodesAcknowledgeNothing } from '../../src/judge/built-in-invariants.ts';
 import { limits } from '../../src/kernel/limits.ts';
 import type { DiskFault } from '../../src/faults/faults.ts';
 import type { Value } from '../../src/kernel/codec.ts';

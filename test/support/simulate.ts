@@ -14,7 +14,7 @@ import type { NodeSpecification } from '../../src/host/node.ts';
 import type { Environment } from '../../src/faults/environment.ts';
 import { Evaluation } from '../../src/judge/evaluate.ts';
 import type { EvaluationSummary } from '../../src/judge/evaluate.ts';
-import { acknowledgedRecordsComeBack, deadNodesAcknowledgeNothing } from '../../src/judge/house.ts';
+import { acknowledgedRecordsComeBack, deadNodesAcknowledgeNothing } from '../../src/judge/built-in-invariants.ts';
 import { TraceWriter } from '../../src/judge/trace.ts';
 import { BlobStore } from '../../src/kernel/blobs.ts';
 import type { Value, ValueMap } from '../../src/kernel/codec.ts';

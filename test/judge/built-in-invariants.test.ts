@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { Evaluation } from '../../src/judge/evaluate.ts';
-import { acknowledgedRecordsComeBack, houseInvariants } from '../../src/judge/house.ts';
+import { acknowledgedRecordsComeBack, builtInInvariants } from '../../src/judge/built-in-invariants.ts';
 import type { Observation } from '../../src/kernel/properties.ts';
 import type { ValueMap } from '../../src/kernel/codec.ts';
 import { observed } from '../support/observations.ts';
@@ -13,7 +13,7 @@ const restored = (sequence: number, revisions: ValueMap, rest: ValueMap = {}) =>
   observed(sequence, node, 'world-restored', { revisions, damaged: [], lost: [], ...rest });
 
 function messagesOf(...observations: readonly Observation[]): readonly string[] {
-  const evaluation = new Evaluation({ invariants: houseInvariants, expectations: [], faults: [] });
+  const evaluation = new Evaluation({ invariants: builtInInvariants, expectations: [], faults: [] });
   for (const observation of observations) evaluation.observe(observation);
   return evaluation.finish({ sequence: 99, at: 99_000, complete: true, because: 'it was over' }).findings.map(({ message }) => message);
 }

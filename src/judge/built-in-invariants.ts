@@ -2,7 +2,7 @@
  * Properties of the worlds themselves (simulator and live nodes), which hold in every run, for all roles.
  *
  * They fold over observations that worlds make of themselves: `world-save-acknowledged`, `world-restored` and
- * `world-killed`. They concern only disks and the lives of nodes; a protocol states its own invariants. A
+ * `world-killed`. They concern only disks and the incarnations of nodes; a protocol states its own invariants. A
  * violation means that the world or a role's host has a bug, not the network under test.
  */
 import type { ValueMap } from '../kernel/codec.ts';
@@ -101,7 +101,7 @@ function promisesAfter(observation: Observation, restored: Restored): { [key: st
 
 type LifeState = { killed: { [node: string]: { incarnation: number; sequence: number; at: number } } };
 
-/** Between its end and its next start a node's disk acknowledges nothing, and no life ends twice. */
+/** Between its end and its next start a node's disk acknowledges nothing, and no incarnation ends twice. */
 export const deadNodesAcknowledgeNothing: Property<LifeState> = {
   name: 'dead nodes acknowledge nothing',
   kind: 'always',
@@ -126,4 +126,4 @@ export const deadNodesAcknowledgeNothing: Property<LifeState> = {
 };
 
 /** The invariants of the worlds, for every run. */
-export const houseInvariants: readonly Property[] = [acknowledgedRecordsComeBack, deadNodesAcknowledgeNothing];
+export const builtInInvariants: readonly Property[] = [acknowledgedRecordsComeBack, deadNodesAcknowledgeNothing];
