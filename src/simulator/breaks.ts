@@ -3,7 +3,7 @@
  *
  * On a break an unknown prefix of the frames in flight is delivered and the rest is lost. A process
  * that dies resets its connections, so its peers learn after one latency; a machine that goes dark
- * or a cut says nothing, and each end finds out by its own keep-alive.
+ * or a partition says nothing, and each end finds out by its own keep-alive.
  */
 import type { Frame } from '../host/frames.ts';
 import { drawUniform, numberedKey, purposes } from '../kernel/draws.ts';
@@ -35,7 +35,7 @@ export class Breaks {
     }
   }
 
-  /** A sender could not bring a frame over for as long as a stream may stall. */
+  /** A sender could not deliver a frame within the stall limit. */
   giveUp(connection: Connection, from: NodeId, number: number, order: number, key: DrawKey): void {
     if (connection.number !== number || !connection.alive) return;
     this.break(connection, from, 'stalled', key);
@@ -45,7 +45,7 @@ export class Breaks {
 
   /**
    * Ends a connection: draws how much of what is in flight still arrives. All frames of `leaver`
-   * are flushed; an empty name means that neither end left in order.
+   * are flushed; an empty name means that neither end left gracefully.
    */
   #sever(connection: Connection, key: DrawKey, leaver: NodeId | ''): void {
     if (!connection.alive) return;
@@ -60,7 +60,7 @@ export class Breaks {
         channel.held = [];
       }
       if (direction === flushed) continue;
-      // What stalled in a cut cannot have arrived, and nothing behind it either.
+      // What stalled in a partition cannot have arrived, and nothing behind it either.
       let last = direction.sent;
       for (const { order } of direction.stalled) last = Math.min(last, order - 1);
       direction.cut = direction.delivered + Math.floor(u * (last - direction.delivered + 1));
@@ -77,7 +77,7 @@ export class Breaks {
     world.push(at, key, { kind: 'viewDown', node, peer, connection: number, reason, remote, admitted: false });
   }
 
-  /** An end learns that its connection is gone. News from the other end do not cross a cut. */
+  /** An end learns that its connection is gone. A notice from the other end does not cross a partition. */
   viewDown(connection: Connection, event: ViewDownEvent, key: DrawKey): void {
     const { world, links } = this.#parts;
     const { node, reason } = event;
@@ -106,7 +106,7 @@ export class Breaks {
     this.#lower(connection, node, 'keepAlive');
   }
 
-  /** Has an end look at a connection that fell silent now. */
+  /** Schedules an endpoint's keep-alive check of a connection that just went silent. */
   watchSilence(connection: Connection, node: NodeId): void {
     const { world, environment, chance } = this.#parts;
     const key = pairKey(chance, connection, `${node} keep-alive ${connection.number} ${connection.cutSince}`);
@@ -130,13 +130,13 @@ export class Breaks {
     this.#scheduleViewDown(connection, frame.from, 'reset', world.now + there + back, true);
   }
 
-  /** A node is gone: its process died, its power failed, or it left in order. */
+  /** A node is gone: its process died, its power failed, or it left gracefully. */
   nodeStopped(connection: Connection, node: NodeId, how: 'kill' | 'powerOff' | 'leave'): void {
     const { world, chance, links } = this.#parts;
     if (how !== 'leave') this.#dropPending(connection, node);
     setView(connection, node, false);
     loseStalled(this.#parts, directionOf(connection, peerOf(connection, node)));
-    // A connection that was dead before has told its other end already, or has it watch the silence.
+    // If the connection was already dead, the peer has been notified or has a keep-alive check pending.
     if (!connection.alive) return;
     const peer = peerOf(connection, node);
     const key = pairKey(chance, connection, `${node} stopped ${connection.number}`);
@@ -154,7 +154,7 @@ export class Breaks {
     if (connection.pending.length === 0) connection.dialing = false;
   }
 
-  /** Tells the other end that a leaver has closed, behind the leaver's last frame. */
+  /** Notifies the peer of a graceful close, after the last frame. */
   announceClose(connection: Connection): void {
     const { world, chance, links, environment } = this.#parts;
     const { closedBy } = connection;
@@ -162,7 +162,7 @@ export class Breaks {
     const peer = peerOf(connection, closedBy);
     const own = directionOf(connection, closedBy);
     const key = pairKey(chance, connection, `${closedBy} closed ${connection.number}`);
-    // What stalled in a cut is retransmitted within one time-out after its end.
+    // What stalled in a partition is retransmitted within one time-out after its end.
     const resumed = own.stalled.length > 0 ? world.now + environment.retransmitUs : 0;
     const notice = world.now + links.latency(key, closedBy, peer);
     this.#scheduleViewDown(connection, peer, 'closed', Math.max(notice, resumed, lastArrival(own)) + 1, true);

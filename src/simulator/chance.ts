@@ -15,7 +15,7 @@ export class Chance {
   readonly #standingRoot: DrawKey;
   #buggify: BuggifyRun | undefined;
 
-  /** `buggify` is the share of buggify points that are enabled; none when it is left out. */
+  /** `buggify` is the share of buggify points that are enabled; none by default. */
   constructor(seed: number, salt: number, buggify?: number) {
     this.#seed = seed;
     this.#salt = salt;
@@ -45,13 +45,13 @@ export class Chance {
     return this.#root;
   }
 
-  /** Everything that is created from now on draws anew. */
+  /** Everything created from now on draws from the new salt. */
   reseed(salt: number): void {
     this.#salt = salt;
     this.#root = seedKey(this.#seed, salt);
   }
 
-  /** Goes on with another seed, which also says which buggify points are enabled. What stands for the whole run stays. */
+  /** Continues with another seed, which also selects the enabled buggify points. Draws that are fixed for the whole run stay. */
   branch(seed: number): void {
     this.#seed = seed;
     this.reseed(this.#salt);

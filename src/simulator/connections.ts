@@ -1,7 +1,7 @@
 /**
  * Connections between pairs of nodes, as libp2p keeps them over TCP.
  *
- * Each end has a view of its own: after a cut or a silent death one end may believe in a connection
+ * Each end has a view of its own: after a partition or a silent death one end may believe in a connection
  * that is gone. A direction counts its frames, so that a break can deliver an unknown prefix of
  * those in flight by remembering one number.
  */
@@ -15,7 +15,7 @@ import type { FrameEvent } from './timeline.ts';
 
 /** One protocol's frames in one direction: they arrive in the order in which they were sent. */
 export interface Channel {
-  /** When the words of its last frame arrive; what is urgent comes behind them. */
+  /** When the message of its last frame arrives, without blobs; urgent frames follow it. */
   lastWords: Micros;
   /** When its last frame arrives with its blobs; all that is not urgent comes behind it. */
   lastArrival: Micros;
@@ -29,7 +29,7 @@ export interface CarriedBlob {
   readonly name: string;
   /** The first letters of its name as a number, by which most others are passed over without comparing texts. */
   readonly tag: number;
-  /** When its last bit has left the sender, and when it is there. */
+  /** When its last bit leaves the sender, and when it arrives. */
   readonly left: Micros;
   readonly arrival: Micros;
 }
@@ -46,7 +46,7 @@ export interface Direction {
   lossUntil: Micros;
   /** When the connection broke: blobs that were still on their way then are lost. */
   severedAt: Micros;
-  /** Frames that arrived at a cut and wait for its end, and those behind them, in order. */
+  /** Frames that arrived at a partition and wait for its end, and those behind them, in order. */
   stalled: FrameEvent[];
   /** The newest blobs that it carried, the last one last: a live node asks for none that it has, or that is on its way. */
   carried: CarriedBlob[];
@@ -69,7 +69,7 @@ export interface Connection {
   cutSince: Micros;
   /** Frames that wait for a dial. */
   pending: Frame[];
-  /** The end that left in order, whose last frames are still delivered; empty when none did. */
+  /** The end that left gracefully, whose last frames are still delivered; empty when none did. */
   closedBy: NodeId | '';
   forth: Direction;
   back: Direction;
@@ -118,7 +118,7 @@ export function channelOf({ channels }: Direction, protocol: string): Channel {
 /** Every pair that ever talked, found by either end. */
 export class ConnectionTable {
   readonly #indexOf: (node: NodeId) => number;
-  /** Each connection stands under the indexes of both of its ends. */
+  /** Each connection is stored under the indexes of both endpoints. */
   readonly #byEnds: (Map<number, Connection> | undefined)[];
   readonly #all: Connection[] = [];
 

@@ -1,4 +1,4 @@
-/** Datagrams: each for itself, lost, doubled, overtaken or altered, within an MTU. */
+/** Datagrams: each is independently lost, duplicated, reordered or corrupted, and limited by an MTU. */
 import type { Strike } from '../faults/faults.ts';
 import type { Frame } from '../host/frames.ts';
 import { judgeFrame, lossOf, reorderOf } from '../faults/rules.ts';
@@ -77,7 +77,7 @@ export class Datagrams {
     this.#launch({ ...frame, drawKey: numberedKey(frame.drawKey, frameBranches.copy) }, delayUs, !named);
   }
 
-  /** Tells of what chance did; what a fault does to a frame that it names is none. */
+  /** Reports random events; a fault that names the frame is not one. */
   #struck(frame: Frame, named: boolean, strike: Strike): void {
     if (!named) this.#parts.world.struck(frame, strike);
   }
@@ -108,7 +108,7 @@ export class Datagrams {
     return { lateUs: Math.ceil(latencyUs * 3 * (1 - u / reorder)), fault: byFault ? fault : '' };
   }
 
-  /** Whether a cut stops a datagram that is about to arrive. */
+  /** Whether a partition stops a datagram that is about to arrive. */
   isCut(frame: Frame): boolean {
     const { world } = this.#parts;
     const fault = world.cutBy(frame.from, frame.to);

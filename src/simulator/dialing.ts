@@ -21,7 +21,7 @@ const handshakeTrips = 3;
 export class Dialing {
   readonly #parts: NetworkParts;
   readonly #breaks: Breaks;
-  /** Sends what waited for a connection that now stands. */
+  /** Sends the frames that waited for the connection. */
   readonly #flush: (frame: Frame) => void;
 
   constructor(parts: NetworkParts, breaks: Breaks, flush: (frame: Frame) => void) {
@@ -30,7 +30,7 @@ export class Dialing {
     this.#flush = flush;
   }
 
-  /** Keeps a frame until a connection stands, and dials if no dial is under way. */
+  /** Queues a frame until the connection is established, and dials if no dial is in progress. */
   await(connection: Connection, frame: Frame): void {
     if (connection.pending.length >= limits.sendQueueFramesMax) return refuse(this.#parts, frame, 'queueFull');
     connection.pending.push(frame);
@@ -45,7 +45,7 @@ export class Dialing {
     world.push(world.now + Math.min(spanUs, environment.dialTimeoutUs), key, { kind: 'connect', a, b, attempt, last });
   }
 
-  /** How long the handshake of the dial under way takes, seen from whose frame waits first. */
+  /** The duration of the current handshake, for the sender of the first queued frame. */
   #handshake(connection: Connection): { key: DrawKey; spanUs: Micros } {
     const { chance, links } = this.#parts;
     const { from, to } = connection.pending[0]!;
@@ -53,7 +53,7 @@ export class Dialing {
     return { key, spanUs: handshakeTrips * links.latency(key, from, to) };
   }
 
-  /** A handshake is over, or its time is. */
+  /** A handshake completed or timed out. */
   connect(connection: Connection, attempt: number, last: boolean): void {
     if (!connection.dialing || connection.attempt !== attempt) return;
     if (connection.pending.length === 0) {
@@ -84,7 +84,7 @@ export class Dialing {
     return isSlow || ends.includes('paused') ? 'timeout' : '';
   }
 
-  /** Whether a node has left in order and only its last frames are still to be sent. */
+  /** Whether a node has left gracefully and only its last frames are still to be sent. */
   #isLeaving(connection: Connection, node: NodeId): boolean {
     return this.#parts.world.reachable(node) === 'closed' && connection.pending.some((frame) => frame.from === node);
   }

@@ -1,5 +1,5 @@
 /**
- * Lives of nodes: starts, stops, pauses, saves and tasks.
+ * Incarnations of nodes: starts, stops, pauses, saves and tasks.
  *
  * It owns what happens between an actor's command and its answer on one node; the network owns what
  * happens between two nodes.
@@ -25,7 +25,7 @@ import { withFault } from './sim-node.ts';
 import type { SimNode } from './sim-node.ts';
 import type { Timeline } from './timeline.ts';
 import type { SimTimers } from './timers.ts';
-import type { ToldEvents } from './told-events.ts';
+import type { RecordedEvents } from './recorded-events.ts';
 
 export interface LifecycleParts {
   readonly timeline: Timeline;
@@ -40,7 +40,7 @@ export interface LifecycleParts {
   readonly serviceUs: Micros;
   /** Where the run of live nodes is re-created. */
   readonly playback: Playback | undefined;
-  readonly told: Pick<ToldEvents, 'inform'> | undefined;
+  readonly told: Pick<RecordedEvents, 'inform'> | undefined;
 }
 
 export class Lifecycle {
@@ -84,7 +84,7 @@ export class Lifecycle {
     intake.leaveIfFinished(node);
   }
 
-  /** A node has reached a final state: it closes its connections in order and is gone. */
+  /** A node has reached a final state: it closes its connections gracefully and is gone. */
   leave(node: SimNode): void {
     this.#end(node, 'left', 'leave');
   }
@@ -117,7 +117,7 @@ export class Lifecycle {
     const { key, ticket } = command;
     const what = sourceOfSave(key, ticket);
     const occurrence = node.uses.next('save', what);
-    // A fault of the disk that the scenario has goes before what a recording says.
+    // A disk fault in the scenario overrides the recording.
     const playback = node.diskFaults.size > 0 ? undefined : this.#parts.playback;
     const reason = playback?.failureOf(node, what, occurrence, now);
     const { revision, answerAt, failed } = node.disk.accept(command, now, reason === undefined ? node.diskFault : { full: true });

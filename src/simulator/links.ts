@@ -1,12 +1,11 @@
 /**
- * Wires: how long a frame takes from one node to another.
+ * Links: how long a frame takes from one node to another.
  *
- * A frame queues at its sender's egress and at its pair, then travels for the latency, then queues
- * at its receiver's ingress. Transmission delay and latency are two things; frames overlap in
- * travel but not on a wire.
+ * A frame queues at its sender's egress and at its pair, travels for the latency, then queues at its receiver's ingress.
+ * Transmission delay and latency are separate: frames overlap in flight but not on a wire.
  *
- * Blobs travel in pieces on streams of their own, as live nodes send them, so that the words of a frame go out between
- * two pieces and wait for other words alone. What words take of a wire is added to the blobs behind the one under way.
+ * As on live nodes, blobs travel in chunks on their own streams. A frame's message (`words`) is sent between two chunks and waits
+ * only for other messages. Its transmission time delays the blobs queued after the current one.
  */
 import type { Latency, NetworkEnvironment } from '../faults/environment.ts';
 import type { Frame } from '../host/frames.ts';
@@ -23,16 +22,16 @@ export function wireTime(sizeBytes: number, bitsPerSecond: number): Micros {
 }
 
 type Wire = {
-  /** From when on it has no words to carry. */
+  /** When it has sent all queued messages. */
   words: Micros;
-  /** From when on it has nothing to carry. */
+  /** When it becomes idle. */
   free: Micros;
 };
 
-/** The two parts of a frame, as what becomes of each on a wire: when its last bit is over, or how long that takes. */
+/** The finish time or duration of a frame's two parts on a wire. */
 export interface Carriage {
   readonly words: Micros;
-  /** No earlier than the words; the same where the frame brings no blob. */
+  /** No earlier than the message; equal if the frame has no blob. */
   readonly whole: Micros;
 }
 
@@ -112,7 +111,7 @@ export class Links {
     return Math.max(0, words - now, free - now);
   }
 
-  /** A process died: what stood in its send queue is gone, and no longer keeps the wire busy. */
+  /** A process died: its send queue is discarded, which frees the wire. */
   clearEgress(node: number): void {
     this.#egress[node] = idleWire();
   }

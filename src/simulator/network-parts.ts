@@ -83,7 +83,7 @@ export class NetworkWorld {
     this.#parts.intake.deliver(frame);
   }
 
-  /** What became of a frame that did not simply arrive. */
+  /** What happened to a frame that was not delivered normally. */
   fate(frame: Frame, fate: string): void {
     this.#parts.recorder.fate(frame, fate);
   }
@@ -97,7 +97,7 @@ export class NetworkWorld {
     this.#parts.recorder.spared(frame, bytes);
   }
 
-  /** Chance struck a frame; nothing in the world depends on who hears of it. */
+  /** A random event affected a frame; listeners do not affect the world. */
   struck(frame: Frame, strike: Strike): void {
     this.#parts.recorder.struck(frame, strike);
   }
@@ -107,7 +107,7 @@ export class NetworkWorld {
     return this.#parts.faults.cutBy(a, b);
   }
 
-  /** When the recording of a live run brings a frame that is sent now; undefined where the network has to say. */
+  /** The recorded arrival time of a frame sent now; undefined if the simulated network decides. */
   recordedArrival(frame: Frame): Arrival | undefined {
     return this.#parts.playback?.arrivalOf(frame, this.find(frame.to), this.now);
   }

@@ -28,7 +28,7 @@ import { Streams } from './streams.ts';
 import type { Taps } from './taps.ts';
 import type { FrameEvent, SimEvent, ViewDownEvent } from './timeline.ts';
 
-/** When a frame is through the ingress, behind those before it on its channel; their blobs may have taken longer than its words. */
+/** When a frame clears the ingress, after earlier frames on its channel, whose blobs may take longer than its message. */
 function inTurn(connection: Connection, { from, protocol, urgent }: Frame, admission: Micros): Micros {
   if (urgent) return admission;
   const channel = channelOf(directionOf(connection, from), protocol);
@@ -85,7 +85,7 @@ export class Network implements TransportPort {
 
   /** Tells a sender why its frame was not taken. */
   refuse(frame: Frame, reason: string): void {
-    // In a re-created run the recording has the sender told.
+    // In a re-created run the recording notifies the sender.
     if (this.#parts.world.recordedArrival(frame) === undefined) refuse(this.#parts, frame, reason);
   }
 
@@ -100,7 +100,7 @@ export class Network implements TransportPort {
     const { world, links, connections } = this.#parts;
     const { frame } = event;
     if (event.connection === byRecording) {
-      // A cut that began meanwhile stops it as any other.
+      // A partition that began meanwhile stops it as any other.
       return world.cutBy(frame.from, frame.to) === '' ? world.deliver(frame) : this.#carry(frame);
     }
     const direct = event.connection === withoutConnection;
@@ -161,7 +161,7 @@ export class Network implements TransportPort {
     if (how !== 'leave') this.#parts.links.clearEgress(this.#parts.world.node(node).index);
   }
 
-  /** A recording says that a link stands or is gone: what it does not bring itself travels over that. */
+  /** Applies a recorded link-up or link-down event; frames outside the recording use that link. */
   setLink(node: NodeId, peer: NodeId, isUp: boolean): void {
     const connection = this.#parts.connections.between(node, peer);
     if (connection.dialing) return; // The dial settles it.
@@ -208,13 +208,13 @@ export function takeRecorded(parts: NetworkParts, frame: Frame): boolean {
   return true;
 }
 
-/** Whether a fault of the scenario has a say in a frame. */
+/** Whether a fault of the scenario applies to a frame. */
 function isTouched({ world }: NetworkParts, frame: Frame): boolean {
   if (world.cutBy(frame.from, frame.to) !== '' || world.rules.some((rule) => concerns(rule, frame))) return true;
   return world.named.size > 0 && world.named.has(frameIdentityText(frame));
 }
 
-/** Whether nothing is before it on its way that would arrive later; then it is the last one itself. */
+/** Whether no earlier frame would arrive after it; if so, it becomes the last frame. */
 function keepsOrder({ connections }: NetworkParts, { from, to, protocol, urgent }: Frame, at: number): boolean {
   if (from === to) return true;
   const channel = channelOf(directionOf(connections.between(from, to), from), protocol);

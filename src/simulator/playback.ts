@@ -1,10 +1,10 @@
 /**
  * Plays the recording of a live run to a simulated world.
  *
- * Every request of an actor is answered at the recorded moment, with the recorded clock and dice, as long as the
- * lives that it concerns go as they were recorded. What the recording does not know, or knows otherwise than it
- * happens now, follows the scenario's own model. What it knows to have come to nothing waits until the recording of
- * that life is over. All that is remembered here is which lives began as recorded, and the counts.
+ * Each request of an actor is answered at the recorded time, with the recorded clock and dice, while the incarnations involved
+ * match the recording. Requests that are missing from the recording or differ from it follow the scenario's model. Requests
+ * recorded as unanswered wait until the recording of that incarnation ends. The only state is which incarnations started as
+ * recorded, and the counts.
  */
 import type { Frame } from '../host/frames.ts';
 import type { Value } from '../kernel/codec.ts';
@@ -52,7 +52,7 @@ export class Playback {
   readonly #recorded: number;
   /** The moment of the last input of all. */
   readonly lastInputAt: Micros;
-  /** Lives that began at their recorded moment. */
+  /** Incarnations that began at their recorded moment. */
   readonly #followed = new Set<string>();
   #recreated = 0;
 
@@ -77,23 +77,23 @@ export class Playback {
     this.lastInputAt = lastInputAt;
   }
 
-  /** What has happened again, where nodes were given so many inputs in all. */
+  /** How much was replayed, given the total number of inputs. */
   recreationOf(inputs: number): Recreation {
     return { recorded: this.#recorded, recreated: this.#recreated, unmatched: inputs - this.#recreated };
   }
 
-  /** When a node's first life begins; undefined for one that the recording does not have. */
+  /** When a node's first incarnation begins; undefined for one that the recording does not have. */
   startOf(node: NodeId): Micros | undefined {
     return this.#lives.get(`${node}#0`)?.start;
   }
 
-  /** The records that come back damaged to a life that begins now; undefined where it does not begin as recorded. */
+  /** The records that come back damaged to an incarnation that begins now; undefined where it does not begin as recorded. */
   damagedAt(node: NodeId, incarnation: number, now: Micros): readonly string[] | undefined {
     const life = this.#lives.get(`${node}#${incarnation}`);
     return life?.start === now ? life.damaged : undefined;
   }
 
-  /** A life begins now: its first input, where it begins as recorded. */
+  /** An incarnation begins now: its first input, where it begins as recorded. */
   begin(node: NodeId, incarnation: number, now: Micros): RecordedInput | undefined {
     const life = this.#lives.get(`${node}#${incarnation}`);
     if (life?.start !== now) return undefined;
@@ -107,7 +107,7 @@ export class Playback {
     return this.#followed.has(name) ? this.#lives.get(name) : undefined;
   }
 
-  /** What a node's own host told it in a life that goes as recorded. */
+  /** What a node's own host told it in an incarnation that goes as recorded. */
   toldTo(node: PlayedNode): readonly { readonly at: Micros; readonly event: InputEvent }[] {
     const inputs = this.#followedLife(node)?.inputs ?? [];
     return inputs.flatMap(({ at, told }) => (told === undefined ? [] : [{ at, event: told }]));
@@ -117,13 +117,13 @@ export class Playback {
   isAsRecorded(node: PlayedNode, now: Micros): boolean {
     const lives = this.#livesOf.get(node.id);
     if (lives === undefined) return false;
-    // On the very moment of a birth or a death either is right.
+    // At the exact time of a start or stop, either state matches.
     if (lives.some(({ start, until }) => start === now || until === now)) return true;
     const life = lives.find(({ start, until }) => start < now && now < until);
     return life === undefined ? !node.up : node.up && this.#followedLife(node) === life;
   }
 
-  /** Whether the life of a node that ends now ends as recorded, so that others learn of it as they did. */
+  /** Whether the incarnation of a node that ends now ends as recorded, so that others learn of it as they did. */
   endsAsRecorded(node: PlayedNode, now: Micros): boolean {
     const life = this.#followedLife(node);
     return life !== undefined && now >= life.until;
@@ -158,7 +158,7 @@ export class Playback {
     return known.at > now ? known.at : modelled;
   }
 
-  /** When a frame that is sent now arrives; undefined where the scenario's model has to say. */
+  /** When a frame sent now arrives; undefined if the scenario's model decides. */
   arrivalOf(frame: Frame, to: PlayedNode | undefined, now: Micros): Arrival | undefined {
     const known = this.#frames.get(sourceOfFrame(frame));
     if (known === undefined || to === undefined || !this.isAsRecorded(to, now)) return undefined;

@@ -51,22 +51,22 @@ export interface Watcher {
   journal?(sequence: number, node: NodeId, input: Input): void;
   /** Notes which step caused an input, for failure reports; null when none did. */
   readonly causes?: { note(sequence: number, at: Micros, node: NodeId, event: string, cause: number | null): void };
-  /** Is told of everything in the world's own terms, where the trace holds bytes. */
+  /** Receives all events as objects, whereas the trace holds bytes. */
   readonly witness?: Witness;
 }
 
 /** Receives everything that happens, and keeps what it needs to explain a run. `step` numbers an input. */
 export interface Witness {
   input(step: number, at: Micros, node: NodeId, input: Input, cause: number | null): void;
-  /** A command but `record`, by the step that issued it. */
+  /** A command other than `record`, by the step that issued it. */
   command(step: number, node: NodeId, command: StepCommand, frame: Frame | undefined): void;
   /** What a node or, for kinds that begin with `world-`, the world observed. */
   observed(observation: Observation): void;
-  /** What became of a frame that did not simply arrive. */
+  /** What happened to a frame that was not delivered normally. */
   fate(at: Micros, frame: Frame, fate: string): void;
   /** A fault hit a node or, where there is one, a frame. */
   hit(at: Micros, node: NodeId, fault: string, what: string, frame: Frame | undefined): void;
-  /** Chance struck a frame. */
+  /** A random event affected a frame. */
   struck?(at: Micros, frame: Frame, strike: Strike): void;
 }
 
@@ -81,7 +81,7 @@ export interface Counters {
   readonly faultHits: Map<string, number>;
 }
 
-/** What becomes of signatures in records: those of simulated nodes follow from the seed (crypto/simulated-identities). */
+/** What happens to signatures in records: those of simulated nodes follow from the seed (crypto/simulated-identities). */
 export type SignaturesInTrace = 'kept' | 'follow from the seed';
 
 /** A node as records name it. */
@@ -91,7 +91,7 @@ export interface RecordedNode {
   readonly role: string;
 }
 
-/** Stands in the place of a node where a record belongs to none: all 32 bits are set. */
+/** The placeholder for records without a node: all 32 bits are set. */
 const worldIndex = -1;
 
 const [sendWord, armWord, cancelWord] = [encodedText('send'), encodedText('arm'), encodedText('cancel')];
@@ -176,7 +176,7 @@ export class Recorder {
     return sequence;
   }
 
-  /** What stands before a message in the record of its arrival; run/traced-input reads it. */
+  /** What is before a message in the record of its arrival; run/traced-input reads it. */
   #messageHead(record: CanonicalWriter, input: Input, sender: number | undefined): CanonicalWriter {
     const signed = input.event['signed'] as SignedFrame | undefined;
     this.#peer(stamped(record, signed === undefined ? 5 : this.#keepsSignatures ? 7 : 6, input), input.event['from'] as NodeId, sender);
@@ -224,7 +224,7 @@ export class Recorder {
     this.counters.charge(kind, -bytes);
   }
 
-  /** What became of a frame that did not simply arrive. */
+  /** What happened to a frame that was not delivered normally. */
   fate(frame: Frame, fate: string): void {
     const trace = this.#trace;
     const identity = frameIdentityText(frame);
@@ -234,7 +234,7 @@ export class Recorder {
     this.#observeIfWatched(frame.from, 'world-frame-fate', { fate, frame: identity });
   }
 
-  /** Chance struck a frame: what came of it stands in the trace already, as its fate or by when it arrives. */
+  /** A random event affected a frame; the trace already shows the result as its fate or arrival time. */
   struck(frame: Frame, strike: Strike): void {
     this.#witness?.struck?.(this.#clock.now, frame, strike);
   }
@@ -300,7 +300,7 @@ export class Recorder {
   }
 }
 
-/** The begin of an input's record, whose other elements follow. */
+/** The start of an input's record; its other elements follow. */
 function stamped(record: CanonicalWriter, elements: number, { at, mono, dice }: Input): CanonicalWriter {
   return record.array(elements).number(at).number(mono).value(dice as Value);
 }

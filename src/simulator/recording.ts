@@ -2,8 +2,8 @@
  * What the simulator needs of a live run to lead its nodes through the same inputs: when each was given, by whose
  * clock, with which dice.
  *
- * Inputs are known by what brings them about: a frame by its identity, a timer by id and generation, the answer of a
- * save or a task by its names and how often this life had asked for it. What no actor asks for (links, refusals) is
+ * Inputs are known by what causes them: a frame by its identity, a timer by id and generation, the answer of a
+ * save or a task by its names and how often this incarnation had asked for it. What no actor asks for (links, refusals) is
  * kept as it was. Everything is plain data.
  */
 import { frameIdentityText } from '../host/frames.ts';
@@ -16,7 +16,7 @@ import type { Micros } from '../kernel/time.ts';
 export interface Recording {
   readonly format: 1;
   readonly lives: readonly RecordedLife[];
-  /** Sources of the frames that were sent to nodes which did not live just then, and never heard them. */
+  /** Sources of frames that were never received because their receivers were down. */
   readonly lost: readonly string[];
 }
 
@@ -29,19 +29,19 @@ export interface RecordedLife {
   readonly damaged: readonly string[];
   /** Of the saves that were unanswered when it died, how many its disk had kept. */
   readonly savesKept: number;
-  /** In order of time; no two of one moment. */
+  /** In time order; no two have the same time. */
   readonly inputs: readonly RecordedInput[];
-  /** What was under way for this life and never became an input while the recording lasts. */
+  /** What was under way for this incarnation and never became an input while the recording lasts. */
   readonly unheard: readonly UnheardInput[];
 }
 
 export interface RecordedInput {
   readonly at: Micros;
   readonly stamp: Stamp;
-  /** What brings it about, without its occurrence. */
+  /** What causes it, without its occurrence. */
   readonly source: string;
   readonly occurrence: number;
-  /** What the node's own host told it, where nothing that an actor asks for brings it about. */
+  /** The host event, if no request of the actor caused the input. */
   readonly told?: InputEvent;
   /** Why a save or a task failed. */
   readonly reason?: string;
@@ -52,7 +52,7 @@ export interface RecordedInput {
 export interface UnheardInput {
   readonly source: string;
   readonly occurrence: number;
-  /** It did not become an input up to this moment, when it was taken back or the recording of the life ends. */
+  /** It did not become an input up to this moment, when it was taken back or the recording of the incarnation ends. */
   readonly until: Micros;
 }
 
@@ -73,7 +73,7 @@ export const sourceOfTimer = (id: string, generation: number): string => `timer 
 export const sourceOfSave = (key: string, ticket: string): string => `save ${key} ${ticket}`;
 export const sourceOfTask = (task: string, key: string): string => `task ${task} ${key}`;
 
-/** What brings about an input that is neither a message nor a timer. */
+/** What causes an input that is neither a message nor a timer. */
 export function sourceOfEvent(event: InputEvent): string {
   const { type, key, ticket, task } = event as { type: string; key?: string; ticket?: string; task?: string };
   if (type === 'saved' || type === 'saveFailed') return sourceOfSave(key!, ticket!);

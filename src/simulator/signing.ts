@@ -5,7 +5,7 @@
  * few, and most frames arrive as they left. So each distinct text is signed once, and a signature that
  * was made here over exactly these bytes is not verified again: RFC 8032 §5.1.7 accepts every signature
  * that §5.1.6 makes, so the arithmetic could only say yes. A frame that differs in a byte, or whose
- * signature is not remembered, is verified for real. The memory decides nothing and is no part of the
+ * signature is not remembered, is verified for real. The memory decides nothing and is not part of the
  * world's value.
  */
 import type { SimulatedIdentities } from '../crypto/simulated-identities.ts';

@@ -34,7 +34,7 @@ import type { Timeline } from './timeline.ts';
 import type { SimTimers, TimerSlot } from './timers.ts';
 import type { WireForm } from './world-options.ts';
 
-/** `waiting` has not started yet, `dark` lost its power, `closed` lost its process, `left` went in order. */
+/** `waiting` has not started yet, `dark` lost power, `closed` lost its process, `left` shut down gracefully. */
 export type NodeStatus = 'waiting' | 'up' | 'dark' | 'closed' | 'left';
 
 /** The answer of a save that a stalling disk keeps back, with the key of its draws. */
@@ -90,11 +90,11 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
   stalledSaves: StalledSave[] = [];
   busyUntil: Micros = 0;
   wakePending = false;
-  /** Where its timers stand in the queue, by id (timers.ts). */
+  /** Where its timers are in the queue, by id (timers.ts). */
   readonly timerSlots = new NameTable<TimerSlot>();
   /** Counts the uses of each save and task by this incarnation, which tell their draws apart. */
   readonly uses = new OccurrenceCounter();
-  /** Whether a step is under way, whose commands come before everything that they bring about. */
+  /** Whether a step is under way, whose commands come before everything that they cause. */
   stepping = false;
   readonly #world: NodeSurroundings;
   #wakeKey: DrawKey | undefined;
@@ -120,7 +120,7 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
     return this.hosted.vocabulary;
   }
 
-  /** Breaks ties between the wakes of different nodes; a wake is no input and draws nothing else. */
+  /** Breaks ties between the wakes of different nodes; a wake is not an input and draws nothing else. */
   get wakeKey(): DrawKey {
     return (this.#wakeKey ??= this.#world.chance.standing(`${this.id} wake`));
   }
@@ -157,7 +157,7 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
     return strongest;
   }
 
-  /** The disk faults in force, taken together: what any of them does is done. */
+  /** The union of the active disk faults. */
   get diskFault(): DiskFault {
     if (this.diskFaults === noFaults) return soundDisk;
     const whole = { ...soundDisk };
@@ -251,7 +251,7 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
     const { honest } = this.hosted;
     recorder.observeBy(this, kind, data, honest, standstill && observationHash.begin().word(this.index));
     standstill?.observed(observationHash.end());
-    // A fault that waits for this record strikes here, before the step's next command leaves.
+    // A fault triggered by this observation applies here, before the step's next command.
     if (honest) triggers.recorded(kind, data);
     return this.up;
   }
@@ -351,7 +351,7 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
 //
 // What comes from outside is checked here against the role's vocabulary. Only messages may find a
 // mailbox full; timers and answers of the own host always fit, because their number is bounded by
-// limits of their own and an actor that lost one would wait for ever.
+// limits of their own and an actor that lost one would wait forever.
 
 export interface IntakeParts {
   readonly timeline: Timeline;
@@ -390,7 +390,7 @@ export class Intake {
     this.#parts.recorder.reject(frame.to, reason);
   }
 
-  /** A node's own host has something to say; nothing when the node is down. */
+  /** Delivers a host event; does nothing if the node is down. */
   inform(node: SimNode, event: InputEvent, drawKey: DrawKey): void {
     this.hand(node, { kind: 'host', event, drawKey });
   }
@@ -418,7 +418,7 @@ export class Intake {
     if (node.up && node.hosted.finished) this.#parts.onFinished(node);
   }
 
-  /** Has a node look into its mailbox as soon as it is free. */
+  /** Schedules a mailbox check for when the node is free. */
   scheduleWake(node: SimNode): void {
     if (node.wakePending || node.paused) return;
     const { timeline } = this.#parts;

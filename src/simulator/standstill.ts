@@ -1,17 +1,16 @@
 /**
- * Whether a run stands still: for a stated time nothing has happened in it that had not happened before.
+ * Detects a stalled run: nothing new has happened for a configured time.
  *
- * Nodes that wait in vain go on beating, asking and answering, so a stalled run is never quiet. What they do then
- * repeats itself, though. Without knowing any system by name, these are news:
- * - an observation that its node had not made with the same data;
- * - an input of a kind that its node had not had before, such as the time-out of another state, or the answer of another
- *   kind of save or task. Who sent a message and what it says does not count, since heartbeats have payloads.
+ * Stuck nodes keep sending heartbeats, requests and replies, so a stalled run is never quiet, but it repeats itself. Two things
+ * count as progress in any system. One is an observation that its node has not made with the same data. The other is an input of a
+ * kind that is new to its node, such as another state's time-out or the result of another kind of save or task. The sender and
+ * contents of a message are ignored, since heartbeats have payloads.
  *
- * A run also waits for what takes as long as the stated time: a frame on a slow line, a task, a long time-out. As
- * long as something like it is under way, or a fault or start is yet to come, the run does not stand still.
+ * A run is not stalled while something that takes the configured time is pending (a frame on a slow link, a task, a long
+ * time-out), or while a fault or start is scheduled.
  *
- * Roles of a scenario's own may work for longer than the stated time in short steps of equal kinds, without an
- * observation. So each state that their nodes are found in is news, too, unless they have been found in it before.
+ * User-defined roles may work for longer than that in short, similar steps without observations, so each new state of their nodes
+ * also counts as progress.
  */
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { InputEvent } from '../kernel/contract.ts';
@@ -21,13 +20,13 @@ import type { Micros } from '../kernel/time.ts';
 import type { SimEvent } from './timeline.ts';
 import type { Timeline } from './timeline.ts';
 
-/** Looks in a stated time; what was queued between two of them is taken to have been queued at the later one. */
+/** Checks per configured period; an event queued between two checks counts as queued at the later one. */
 const looksPerLimit = 16;
-/** Observations that are remembered; beyond these a run begins anew. */
+/** Maximum number of remembered observations; past it the set is cleared. */
 const observationsMax = 4_096;
 const kindsPerNodeMax = 1_024;
 
-/** All that these bring about is news, however soon they come. */
+/** These events always count as progress, however soon they are due. */
 const changesOfTheWorld: ReadonlySet<SimEvent['kind']> = new Set(['faultBegin', 'faultEnd', 'start', 'reseed'] as const);
 
 /** Hashes of observations in a table with open addressing, at most half full; a Set would keep each as an object. */
@@ -91,7 +90,7 @@ export class Standstill {
   readonly #observations = new SeenHashes();
   /** Kinds of inputs, by the index of their node. */
   #inputs: SeenKinds[] = [];
-  /** The last news; later than now where something is awaited that comes then. */
+  /** The time of the last progress; in the future if an awaited event is due then. */
   #newsAt: Micros = 0;
   #lookAt: Micros = 0;
   /** When the queue had taken how many events, oldest first, back to the stated time. */

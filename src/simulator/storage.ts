@@ -77,7 +77,7 @@ export class Disk {
     const service = Math.max(1, Math.ceil(this.#environment.saveUs * (fault.slowFactor ?? 1)));
     this.#nextFree = Math.max(this.#nextFree, now) + service;
     const answerAt = this.#nextFree;
-    const failed = fault.full === true ? 'diskFull' : this.#lackOfRoom(command, sizeBytes);
+    const failed = fault.full === true ? 'diskFull' : this.#capacityError(command, sizeBytes);
     if (failed === '') {
       const { key, ticket, value } = command;
       this.#unsettled.push({ key, ticket, value, revision, sizeBytes, acknowledged: false, lie: '' });
@@ -86,7 +86,7 @@ export class Disk {
   }
 
   /** Why a save does not fit, counting those under way; empty when it does. A removal always fits. */
-  #lackOfRoom({ key, value }: SaveCommand, sizeBytes: number): string {
+  #capacityError({ key, value }: SaveCommand, sizeBytes: number): string {
     if (value === null) return '';
     let bytes = this.#usedBytes + sizeBytes - (this.#records.get(key)?.sizeBytes ?? 0);
     for (const save of this.#unsettled) bytes += save.sizeBytes;

@@ -2,7 +2,7 @@
  * Streams: frames in order over a connection, as libp2p carries them over TCP.
  *
  * Loss delays a frame and those behind it by retransmission; what a fault holds back is held with
- * everything behind it on its channel; a cut stalls both directions until it heals or an end gives
+ * everything behind it on its channel; a partition stalls both directions until it heals or an end gives
  * up. A stream never reorders, doubles or corrupts; only what is urgent passes frames that wait for their blobs.
  */
 import type { Frame } from '../host/frames.ts';
@@ -68,7 +68,7 @@ export class Streams {
     this.#breaks = breaks;
   }
 
-  /** Sends over a connection that the sender believes in. */
+  /** Sends over a connection that the sender considers open. */
   send(connection: Connection, frame: Frame): void {
     const { world } = this.#parts;
     if (!connection.alive) {
@@ -89,7 +89,7 @@ export class Streams {
     const judgement = judgeFrame(world.rules, world.named, frame);
     const { verdict, fault } = judgement;
     if (verdict.kind === 'hold' || channel.held.length > 0) {
-      // What only stands behind a held frame is judged when it moves on.
+      // A frame queued behind a held one is judged when it is released.
       if (verdict.kind === 'hold') world.hit(fault, frame, 'hold');
       channel.held.push({ frame, fault: verdict.kind === 'hold' ? fault : '' });
       return world.fate(frame, 'held');
@@ -131,7 +131,7 @@ export class Streams {
     channel.lastWords = words;
     let arrival = words;
     if (!frame.urgent) {
-      // What it names comes behind its words, for as long as that takes the wire.
+      // Its blobs follow its message, delayed by their transmission time.
       arrival = Math.max(words + left.whole - left.words, before.arrival, channel.lastArrival + 1);
       channel.lastArrival = arrival;
     }
@@ -185,7 +185,7 @@ export class Streams {
     return false;
   }
 
-  /** A cut is over: each direction retransmits what stalled, within one retransmission time-out. */
+  /** A partition is over: each direction retransmits what stalled, within one retransmission time-out. */
   scheduleResume(connection: Connection): void {
     const { world, environment } = this.#parts;
     for (const { stalled } of [connection.forth, connection.back]) {

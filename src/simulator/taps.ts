@@ -2,7 +2,7 @@
  * The frames that adversaries overhear: those that their declared tap covers, at the moment when they are sent.
  *
  * A tap also hears frames that are lost on the way, and delays nothing. What it heard is an input of the
- * adversary like any other, so that it stands in the trace and a fold needs no tap.
+ * adversary like any other, so that it is in the trace and a fold needs no tap.
  */
 import type { Wrapping } from '../actors/adversaries/define.ts';
 import type { Frame } from '../host/frames.ts';

@@ -100,7 +100,7 @@ export class Timeline {
 export interface FrameEvent {
   readonly kind: 'frame';
   readonly frame: Frame;
-  /** The connection that carries it; −1 for a datagram or a node's word to itself, −2 where a recording brings it. */
+  /** The connection that carries it; −1 for a datagram or a node's message to itself, −2 for a recorded delivery. */
   readonly connection: number;
   /** Its place among the frames of this direction of the connection. */
   readonly order: number;
@@ -139,7 +139,7 @@ export interface ViewDownEvent {
   readonly peer: NodeId;
   readonly connection: number;
   readonly reason: string;
-  /** Whether the news comes over the network, which a cut stops, or from the node's own host. */
+  /** Whether the news comes over the network, which a partition stops, or from the node's own host. */
   readonly remote: boolean;
   /** Whether it has waited behind the frames before it at the receiver's ingress. */
   readonly admitted: boolean;
@@ -154,7 +154,7 @@ export type SimEvent =
   | SavedEvent
   | { readonly kind: 'connect'; readonly a: NodeId; readonly b: NodeId; readonly attempt: number; readonly last: boolean }
   | ViewDownEvent
-  /** What stalled in a cut on its way between the two is retransmitted. */
+  /** What stalled in a partition on its way between the two is retransmitted. */
   | { readonly kind: 'resume'; readonly from: NodeId; readonly to: NodeId; readonly connection: number }
   /** A sender has retransmitted one frame for as long as a stream may stall. */
   | { readonly kind: 'giveUp'; readonly from: NodeId; readonly to: NodeId; readonly connection: number; readonly order: number }

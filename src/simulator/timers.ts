@@ -1,7 +1,7 @@
 /**
  * Timers of simulated nodes: from an actor's arming to the moment when the node is told.
  *
- * Of each id of a node at most one timer stands in the queue. One that is cancelled or armed anew
+ * Of each id of a node at most one timer is in the queue. One that is cancelled or armed again
  * is taken out of it, so that each timer that falls due is current, and nothing is kept of the many
  * that never fall due.
  */
@@ -27,14 +27,14 @@ export interface SimTimersParts {
   readonly playback: Playback | undefined;
 }
 
-/** Stands in the place of a slot while no timer of an id is queued. Ids stay known, because they come again and again. */
+/** The slot value of an id without a queued timer. Ids are kept, because they recur. */
 const none = -1;
 
 /** One timer id of a node. */
 export interface TimerSlot {
-  /** Where it stands in the queue. */
+  /** Where it is in the queue. */
   slot: number;
-  /** Where the draws of its armings begin; made when it is first needed under a root. */
+  /** The root key of the draws of its armings; made when it is first needed under a root. */
   key: DrawKey | undefined;
 }
 
@@ -65,7 +65,7 @@ export class SimTimers {
     entry.slot = none;
   }
 
-  /** A life is over, and its timers with it. */
+  /** An incarnation is over, and its timers with it. */
   clear(node: SimNode): void {
     for (const [id] of node.timerSlots.entries()) this.cancel(node, id);
   }

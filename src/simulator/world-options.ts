@@ -11,7 +11,7 @@ import type { Micros } from '../kernel/time.ts';
 import type { Recording } from './recording.ts';
 import type { Watcher } from './recorder.ts';
 
-/** What a frame brings to its receiver. No run shows which it was. */
+/** The form in which a receiver gets a message. The choice does not affect results. */
 export type WireForm = 'objects' | 'bytes';
 
 /**
@@ -28,7 +28,7 @@ export interface SimWorldOptions {
   readonly seed: number;
   readonly branch?: Branch | undefined;
   readonly salt: number;
-  /** The share of buggify points that are enabled (see kernel/buggify); none when it is left out. */
+  /** The share of buggify points that are enabled (see kernel/buggify); none by default. */
   readonly buggify?: number | undefined;
   readonly nodes: readonly NodeSpecification[];
   readonly environment: Environment;
@@ -37,16 +37,16 @@ export interface SimWorldOptions {
   readonly tasks: ReadonlyMap<string, TaskDefinition>;
   readonly runner: TaskRunner;
   readonly blobs: BlobStore;
-  /** The keys of all nodes (see signing.ts). It is no part of a checkpoint: options bring it again. */
+  /** The keys of all nodes (see signing.ts). It is not part of a checkpoint: options bring it again. */
   readonly signer: SignerPort;
   /** Blobs that stay although no actor names them: the data set. */
   readonly pinned: readonly Value[];
   readonly watcher: Watcher;
   readonly virtualTimeMaxUs: Micros;
   readonly eventsMax: number;
-  /** How long a run may stand still that awaits the end of some nodes (see standstill.ts); null or left out for any time. */
+  /** How long a run that waits for nodes to finish may make no progress (standstill.ts); null or omitted for no limit. */
   readonly stalledAfterUs?: Micros | null | undefined;
-  /** Names of roles that the scenario brings along: what they do is no standstill as long as it changes them. */
+  /** Names of user-defined roles; their state changes count as progress. */
   readonly ownRoles?: ReadonlySet<string> | undefined;
   /** Steps each input twice and compares (see host/purity). */
   readonly pure: boolean;

@@ -39,7 +39,7 @@ import { Disk } from './storage.ts';
 import { Taps } from './taps.ts';
 import { Timeline } from './timeline.ts';
 import { SimTimers } from './timers.ts';
-import { ToldEvents } from './told-events.ts';
+import { RecordedEvents } from './recorded-events.ts';
 import type { SimWorldOptions } from './world-options.ts';
 
 /** Where `advance` stopped. */
@@ -63,7 +63,7 @@ export class SimWorld {
   readonly #lifecycle: Lifecycle;
   readonly #intake: Intake;
   readonly #playback: Playback | undefined;
-  readonly #told: ToldEvents | undefined;
+  readonly #told: RecordedEvents | undefined;
   readonly #standstill: Standstill | undefined;
   /** Whether the nodes whose end ends the run were over, at the lifecycle's count of changes. */
   #conclusion = { changes: -1, reached: false };
@@ -87,7 +87,7 @@ export class SimWorld {
     const onFinished = (node: SimNode): void => this.#lifecycle.leave(node);
     const intake = (this.#intake = new Intake({ timeline, byIndex, recorder, serviceUs, wire: options.wire, onFinished, playback }));
     const timers = (this.#timers = new SimTimers({ timeline, chance, byIndex, recorder, intake, playback }));
-    // Faults end lives, lives end connections, and the network asks faults: the two parts that are made last are found late.
+    // Faults, lifecycle and network depend on each other, so the two parts built last are looked up lazily.
     this.#lifecycle = new Lifecycle({
       timeline, chance, nodes, compute, recorder, intake, timers, serviceUs, playback,
       network: { nodeStopped: (node, how) => this.#network.nodeStopped(node, how) },
@@ -96,13 +96,13 @@ export class SimWorld {
     this.#faults = new FaultEngine(this.#faultWorld(), options.faults, seedKey((options.branch ?? options).seed, options.salt));
     const around = new NetworkWorld({ timeline, nodes, recorder, intake, faults: this.#faults, playback });
     this.#network = new Network(around, options.environment.network, chance, specifications.length, new Taps(specifications, timeline));
-    this.#told = playback && new ToldEvents({ playback, timeline, chance, nodes, network: this.#network, intake });
+    this.#told = playback && new RecordedEvents({ playback, timeline, chance, nodes, network: this.#network, intake });
     this.#standstill = this.#makeStandstill(specifications);
     this.#addNodes(specifications);
     this.#concluding = [...this.#nodes.values()].filter((node) => node.hosted.role.concludes === true);
   }
 
-  /** Only where a run awaits the end of nodes it can wait in vain; a recording says itself when it ends. */
+  /** Only a run that waits for nodes to finish can stall; a recording has its own end. */
   #makeStandstill(specifications: readonly NodeSpecification[]): Standstill | undefined {
     const { stalledAfterUs = null, recording, virtualTimeMaxUs } = this.#options;
     const awaitsNodes = specifications.some(({ role }) => role.concludes === true);
@@ -220,7 +220,7 @@ export class SimWorld {
     return { kind: 'budget' };
   }
 
-  /** Whether every node whose end ends the run is over; looked at anew after each start and stop. */
+  /** Whether every node whose end ends the run is over; looked at again after each start and stop. */
   #concluded(): boolean {
     const { changes } = this.#lifecycle;
     if (this.#conclusion.changes !== changes) {
@@ -312,7 +312,7 @@ export class SimWorld {
     return this.#concluding.filter((node) => this.#lifecycle.isExpected(node)).map((node) => node.id);
   }
 
-  /** When something happened last that had not happened before; undefined where a run has no limit for standing still. */
+  /** The time of the last progress; undefined if the run has no stall limit. */
   get newsAt(): Micros | undefined {
     return this.#standstill?.newsAt;
   }

@@ -1,6 +1,6 @@
 /**
- * What the hosts of live nodes told them, given again in a re-created run: that a life began with these records, that a
- * link stands or is gone, that a frame was refused. No actor asks for any of it, so the recording says when.
+ * Replays the host events of live nodes in a re-created run: restored records, link changes and refused frames. No actor requests
+ * these events, so the recording gives their times.
  */
 import type { InputEvent } from '../kernel/contract.ts';
 import type { DrawKey } from '../kernel/draws.ts';
@@ -23,14 +23,14 @@ export interface ToldParts {
   readonly intake: Intake;
 }
 
-export class ToldEvents {
+export class RecordedEvents {
   readonly #parts: ToldParts;
 
   constructor(parts: ToldParts) {
     this.#parts = parts;
   }
 
-  /** Queues all that a life is told which begins now, after `restored`: what its disk kept is that of this run. */
+  /** Queues the recorded host events of a new incarnation that follow `restored`; disk contents come from this run. */
   inform(node: SimNode, restored: InputEvent, key: DrawKey): void {
     const { timeline, chance, playback } = this.#parts;
     const { incarnation } = node.hosted;
@@ -41,7 +41,7 @@ export class ToldEvents {
     }
   }
 
-  /** Tells a node, unless the event is about a node whose life differs now from the recording. */
+  /** Tells a node, unless the event is about a node whose incarnation differs now from the recording. */
   tell({ node: id, incarnation, event }: Extract<SimEvent, { kind: 'told' }>, key: DrawKey): void {
     const { nodes, playback, timeline, network, intake } = this.#parts;
     const node = nodes.get(id)!;
