@@ -10,7 +10,7 @@ export const driftPpmMax = 100_000;
 type Keys = readonly (string | number)[];
 type Report = (keys: Keys, message: string) => void;
 
-/** Checks a span of time against its longest. */
+/** Checks a duration against its maximum. */
 export function checkSpan(us: number | undefined, usMax: number, keys: Keys, report: Report): void {
   if (us === undefined || us <= usMax) return;
   report(keys, `is longer than ${writeQuantity(usMax, dimensions.duration)}, the longest allowed here`);
@@ -18,7 +18,7 @@ export function checkSpan(us: number | undefined, usMax: number, keys: Keys, rep
 
 /** Checks a rate error of a clock or of a fault. */
 export function checkDrift(ppm: number | undefined, keys: Keys, report: Report): void {
-  if (ppm !== undefined && Math.abs(ppm) > driftPpmMax) report(keys, `a drift lies between -${driftPpmMax}ppm and ${driftPpmMax}ppm`);
+  if (ppm !== undefined && Math.abs(ppm) > driftPpmMax) report(keys, `a drift must be between -${driftPpmMax}ppm and ${driftPpmMax}ppm`);
 }
 
 const factorForm = 'a factor above 0 and up to 1000000';

@@ -18,7 +18,7 @@ interface Stretch {
   readonly mono: Micros;
   readonly wall: Micros;
   readonly ratePpm: number;
-  /** A fault has turned the clock: from then on it shows its own time instead of a recorded one. */
+  /** A fault has changed the clock, so it ignores recorded times from then on. */
   readonly isTurned?: true;
 }
 

@@ -10,10 +10,10 @@ import type { DrawnKind } from './drawn-kind.ts';
 import type { ComputeFault, DiskFault, FrameVerdict, LinkFault, Selection } from './faults.ts';
 import type { SelectorWords } from './selector-words.ts';
 
-/** What every effect has: its kind, and how long it lasts where that is said. */
+/** Fields common to all effects: the kind and an optional duration. */
 export interface BasicEffect {
   readonly kind: string;
-  /** Until the end of the run where it is left out. */
+  /** Until the end of the run by default. */
   readonly forUs?: Micros;
   /** Nodes that it stops start again after this time, or never. */
   readonly restartAfterUs?: Micros;
@@ -22,14 +22,14 @@ export interface BasicEffect {
 /** The fields of an effect that are its own: its kind and how long it lasts are added to them. */
 export type FieldsOf<Effect> = Omit<Effect, keyof BasicEffect>;
 
-/** One kind of fault, from the words of a scenario to its weaker forms. */
+/** One kind of fault, from its scenario syntax to its weaker forms. */
 export interface FaultKind<Effect extends BasicEffect, Words> {
-  /** The key of its words in a scenario, and the kind of its effect. */
+  /** Its key in a scenario, and the kind of its effect. */
   readonly name: Effect['kind'];
   schema(selectors: SelectorSchemas): Schema.Codec<Words, unknown>;
-  /** The effect that the words mean, but for what stands beside them. */
+  /** Converts the scenario value to an effect, ignoring sibling keys. */
   read(words: Words, reader: FaultReader): NoInfer<FieldsOf<Effect>>;
-  /** The words of an effect. */
+  /** Converts an effect back to its scenario value. */
   write(effect: Effect): NoInfer<Words>;
   /** The fields of the effect that hold selections of nodes. */
   readonly concerns: readonly string[];
@@ -51,23 +51,23 @@ export interface FaultKind<Effect extends BasicEffect, Words> {
   strike?(effect: Effect, node: NodeId, nodes: NodeFaults, fault: string): boolean;
   /** Ends it on a node; left out where nothing has to end. */
   relieve?(effect: Effect, node: NodeId, nodes: NodeFaults, fault: string): void;
-  /** A hit is the end of a node's life. */
+  /** A hit ends the node's incarnation. */
   readonly endsLives?: true;
   frames?(effect: Effect): FrameFault;
 
-  // What people read.
+  // Descriptions.
 
-  /** `kill worker-03` unless it says something else; `who` gives the words of a selection. */
+  /** Defaults to the form `kill worker-03`; `who` describes a selection. */
   tell?(effect: Effect, who: (selection: Selection) => string): string;
-  /** What a fault may be called that was not named by a person. */
+  /** A suggested name for an unnamed fault. */
   nameFor?(effect: Effect): string;
   /** The state in which charts show a node that it hits. */
   readonly nodeState?: 'paused' | 'slow';
 
-  // What others may do with it.
+  // Hooks for other tools.
 
   readonly weaker?: WeakerForms<NoInfer<Effect>>;
-  /** What chaos draws of it. */
+  /** How chaos generates it. */
   readonly drawn?: readonly DrawnKind<NoInfer<Effect>>[];
   /** How much of a node's limits it uses, for the bounds of a scenario. */
   load?(effect: Effect): NodeLoad;
@@ -97,14 +97,14 @@ export interface SelectorSchemas {
 
 type Keys = readonly (string | number)[];
 
-/** What reading a fault's words may ask of the scenario. Keys lead from the words of the kind to a place in them. */
+/** Scenario lookups available while a fault is parsed. Key paths are relative to the fault's value. */
 export interface FaultReader {
   /**
    * The nodes that a selector means. Where a fault has several, each has a `name` by which its nodes are drawn, and draws none
    * that are `taken`.
    */
   select(words: SelectorWords, keys?: Keys, name?: string, taken?: ReadonlySet<NodeId>): Selection;
-  /** How messages travel, or all that are spoken where none are named. */
+  /** The transport of the named messages, or of all messages if none are named. */
   transportsOf(messages: readonly string[] | undefined, keys: Keys): ReadonlySet<Transport>;
   /** How the frame of an identity travels; undefined where there can be none. */
   transportOfFrame(identity: string, keys: Keys): Transport | undefined;
@@ -140,18 +140,18 @@ export type FrameFault =
       readonly link: LinkFault;
       readonly messages?: readonly string[];
     }
-  /** What becomes of a single frame, by its identity. */
+  /** What happens to a single frame, by its identity. */
   | { readonly on: 'frame'; readonly frame: string; readonly verdict: FrameVerdict; readonly delayUs: Micros };
 
-/** What the shrinker may offer in the place of an effect. Shorter spans and fewer nodes need no words here. */
+/** Replacements that the shrinker may try for an effect. Shorter durations and fewer nodes need not be declared. */
 export interface WeakerForms<Effect extends BasicEffect> {
-  /** Effects that say less. `mayStayDead`: nodes may stay down for good. */
+  /** Simpler effects. `mayStayDead`: nodes may stay down permanently. */
   plainer?(effect: Effect, mayStayDead: boolean): readonly Effect[];
   /** Numbers that may be smaller, always in the same order. */
   amounts?(effect: Effect): readonly Amount<Effect>[];
   /** Effects on one kind of message each. */
   ofOneMessage?(effect: Effect, messages: readonly string[]): readonly Effect[];
-  /** The effect without what strikes frames by chance: null where nothing is left, undefined where it has no chance in it. */
+  /** The effect without its random parts: null if nothing is left, undefined if it has none. */
   withoutChance?(effect: Effect): Effect | null | undefined;
 }
 

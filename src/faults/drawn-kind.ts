@@ -1,4 +1,4 @@
-/** What chaos draws of a kind of fault. */
+/** How chaos generates faults of one kind. */
 import type { NodeId } from '../kernel/ids.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { FieldsOf } from './define.ts';
@@ -18,24 +18,24 @@ export interface DrawnKind<Effect> {
   readonly begins: 'by time' | 'by observation too' | 'with chaos';
   /** It strikes links and no single node, so that it leaves the numbers of nodes struck at one time as they are. */
   readonly strikesLinks?: true;
-  /** Its harm outlives it, so that a seed strikes the same few nodes over and over. */
+  /** Its damage is permanent, so a seed always targets the same few nodes. */
   readonly sameNodes?: true;
   /** Whether an effect of this fault is one of these; all of the fault's others are of its first drawn kind. */
   matches?(effect: Effect): boolean;
-  /** The effect, as strong as draws say, but for how long it lasts; undefined where it can do nothing here. */
+  /** Draws the effect, except its duration; undefined if it does not apply here. */
   draw(strike: DrawnStrike, field: ChaosField): FieldsOf<Effect> | undefined;
 }
 
-/** One strike that chaos has drawn but for its effect. */
+/** A fault that chaos has drawn, without its effect. */
 export interface DrawnStrike {
-  /** What its draws are named by. */
+  /** The name that keys its draws. */
   readonly name: string;
   readonly who: Selection;
-  /** Begins at an observation, whose moment is unknown, so that what would multiply is left out. */
+  /** Triggered by an observation at an unknown time, so effects that would compound are omitted. */
   readonly atRecord: boolean;
 }
 
-/** Where strikes take place. */
+/** The nodes available to chaos. */
 export interface ChaosField {
   readonly draws: StrikeDraws;
   readonly strength: Strength;
@@ -47,7 +47,7 @@ export interface ChaosField {
   readonly transports: ReadonlySet<'stream' | 'datagram'>;
 }
 
-/** Draws by name, so that one more or less changes no other. */
+/** Draws are keyed by name, so adding or removing one changes no other. */
 export interface StrikeDraws {
   /** In [0, 1). */
   uniform(name: string): number;

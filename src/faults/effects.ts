@@ -1,4 +1,4 @@
-/** Effects of any kind: how they are made, and whom they concern. */
+/** Builds effects of any kind and finds their target nodes. */
 import type { BasicEffect } from './define.ts';
 import type { Selection } from './faults.ts';
 import { faultKindOf } from './registry.ts';
@@ -39,7 +39,7 @@ export function withSelections(effect: FaultEffect, selections: readonly Selecti
   return { ...effect, ...changed };
 }
 
-/** Whom an effect strikes. Where nodes are cut off from others, the victims are those who are chosen by their state. */
+/** The nodes that an effect targets. In a partition, these are the nodes selected by state. */
 export function victimsOf(effect: FaultEffect): readonly Selection[] {
   const concerned = selectionsOf(effect);
   return faultKindOf(effect).frames === undefined ? concerned : concerned.filter(({ kind }) => kind === 'state');

@@ -1,4 +1,4 @@
-/** The standing conditions of a run: network, devices, disks and clocks, as data. */
+/** The environment of a run: network, devices, disks and clocks, as data. */
 import type { Micros } from '../kernel/time.ts';
 
 /** One-way latency of a link. */

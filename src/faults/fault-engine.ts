@@ -1,7 +1,7 @@
 /**
  * Carries a scenario's faults out: waits for their triggers, applies and ends them, counts hits.
  *
- * A record trigger is evaluated while the recording node's step is still handing over its commands,
+ * An observation trigger is evaluated while the observing node's step is still handing over its commands,
  * so a fault can strike between two of them.
  */
 import type { FrameFault, NodeFaults } from './define.ts';
@@ -41,10 +41,10 @@ type LinkRule = Extract<FrameFault, { on: 'link' }>;
 
 export class FaultEngine {
   readonly #world: FaultWorld;
-  /** Where the draws of faults begin; it stays the same for the whole run, also after a reseed. */
+  /** The root key of the draws of faults; it stays the same for the whole run, also after a reseed. */
   readonly #standingRoot: DrawKey;
   readonly #faults: ReadonlyMap<string, Fault>;
-  /** Faults that wait for a record, by its kind. */
+  /** Faults that wait for an observation, by its kind. */
   readonly #awaited = new Map<string, Fault[]>();
   readonly #begun = new Set<string>();
   readonly #active = new Map<string, Active>();
@@ -83,7 +83,7 @@ export class FaultEngine {
     }
   }
 
-  /** Looks at an honest node's record. Effects without an offset strike before this returns. */
+  /** Matches an honest node's observation against the triggers. Effects without an offset apply before this returns. */
   recorded(kind: string, data: ValueMap): void {
     const waiting = this.#awaited.size === 0 ? undefined : this.#awaited.get(kind);
     if (waiting === undefined) return;
@@ -106,14 +106,14 @@ export class FaultEngine {
     const fault = this.#faults.get(id);
     assert(fault !== undefined, `fault "${id}" is unknown`);
     this.#begun.add(id);
-    if (!this.#hasRoom(fault)) return;
+    if (!this.#isWithinLimit(fault)) return;
     this.#apply(fault);
     const { effect } = fault;
     if ('forUs' in effect && effect.forUs !== undefined) this.#world.schedule(this.#world.now + effect.forUs, id, 'faultEnd');
   }
 
   /** Whether a fault strikes no more nodes than may be struck at one time; they count from now on. */
-  #hasRoom({ trigger, effect }: Fault): boolean {
+  #isWithinLimit({ trigger, effect }: Fault): boolean {
     const atOnce = trigger.kind === 'record' ? trigger.atOnce : undefined;
     if (atOnce === undefined) return true;
     return this.#struck.take(victimsOf(effect).flatMap((who) => this.#select(who)), atOnce, this.#world.now);

@@ -11,23 +11,23 @@ import type { FaultEffect } from './registry.ts';
 
 export type { FaultEffect } from './registry.ts';
 
-/** When a fault begins. A record trigger fires on the first match by an honest node. */
+/** When a fault begins. An observation trigger fires on the first match by an honest node. */
 export type Trigger =
   | { readonly kind: 'time'; readonly atUs: Micros }
   | {
       readonly kind: 'record';
       readonly record: string;
-      /** Fields of the record's data that must be equal. */
+      /** Fields of the observation's data that must be equal. */
       readonly where: ValueMap;
       readonly offsetUs: Micros;
-      /** A match after this moment begins nothing; any match does where it is left out. */
+      /** Matches after this time are ignored; no limit by default. */
       readonly beforeUs?: Micros;
       readonly atOnce?: AtOnce;
     };
 
 /**
- * A fault with this begins nothing where it and others with this would strike more than `nodes` of a role at
- * one time. Each node counts for `forUs` from the beginning of its fault.
+ * The fault is skipped if it and other faults with this limit would affect more than `nodes` of a role at once. Each node counts
+ * for `forUs` from the start of its fault.
  */
 export interface AtOnce {
   readonly nodes: number;
@@ -110,7 +110,7 @@ export interface Reseed {
   readonly salt: number;
 }
 
-/** What chance did to one frame: an event of some probability happened. */
+/** A random event that affected one frame. */
 export interface Strike {
   /** The fault whose rule gave the probability; empty where the environment itself did. */
   readonly fault: string;

@@ -25,7 +25,7 @@ type EffectOf<Kind> = Kind extends FaultKind<infer Effect, infer _Words> ? Effec
 /** What a fault does, as data: an effect of one of the kinds above. */
 export type FaultEffect = EffectOf<(typeof builtinKinds)[number]>;
 
-/** A kind as those see it who know no kind by name. */
+/** A fault kind with its specific types erased. */
 export type AnyFaultKind = FaultKind<FaultEffect, unknown>;
 
 const kinds = new Map<string, AnyFaultKind>(builtinKinds.map((kind) => [kind.name, kind]));
@@ -36,7 +36,7 @@ export const faultKinds = (): readonly AnyFaultKind[] => [...kinds.values()];
 /** The kind of a name; undefined where there is none. */
 export const faultKindNamed = (name: string): AnyFaultKind | undefined => kinds.get(name);
 
-/** The kind of an effect. A stored run may have kinds that are unknown here: those are told by their names and nodes. */
+/** The kind of an effect. A stored run may have unknown kinds, which are described by name and nodes. */
 export const faultKindOf = (effect: BasicEffect): AnyFaultKind => kinds.get(effect.kind) ?? unknownKind(effect);
 
 function unknownKind(effect: BasicEffect): AnyFaultKind {
@@ -50,11 +50,11 @@ function unknownKind(effect: BasicEffect): AnyFaultKind {
 /** Adds a kind, which scenarios may use from then on; a role file may do so. One that was added under the same name is replaced. */
 export function addFaultKind<Effect extends BasicEffect, Words>(kind: FaultKind<Effect, Words>): void {
   assert(!builtinKinds.some(({ name }) => name === kind.name), () => `the kind of fault "${kind.name}" is built in`);
-  // Only its own definition looks into its effects, so that they may travel as one of the others.
+  // Only its own definition reads its effects, so they can be typed as built-in ones.
   kinds.set(kind.name, kind as FaultKind<BasicEffect, unknown> as AnyFaultKind);
 }
 
-/** Takes an added kind away again, as a test does that must leave nothing to the next one. */
+/** Removes an added kind, for example after a test. */
 export function removeFaultKind(name: string): void {
   assert(!builtinKinds.some((kind) => kind.name === name), () => `the kind of fault "${name}" is built in`);
   kinds.delete(name);

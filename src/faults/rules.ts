@@ -26,7 +26,7 @@ export interface FrameRule {
 
 const pass: FrameVerdict = { kind: 'pass' };
 
-/** Whether a rule has anything to say about a frame. */
+/** Whether a rule applies to a frame. */
 export function concerns(rule: FrameRule, frame: Frame): boolean {
   return (
     rule.from.has(frame.from) &&
@@ -62,7 +62,7 @@ export interface Judgement {
   readonly fault: string;
   readonly delayUs: Micros;
   readonly delayedBy: readonly string[];
-  /** Whether a fault names this very frame: then chance has no say in it. */
+  /** Whether a fault names this exact frame, which exempts it from random events. */
   readonly named: boolean;
 }
 
@@ -78,7 +78,7 @@ export interface NamedFrame {
 
 const unhindered: Judgement = { verdict: pass, fault: '', delayUs: 0, delayedBy: [], named: false };
 
-/** Verdicts from the one that overrules all others to the one that any other overrules. */
+/** Verdicts from highest to lowest precedence. */
 const precedence: readonly FrameVerdict['kind'][] = ['hold', 'drop', 'break', 'tamper', 'corrupt', 'duplicate', 'pass'];
 
 /** Judges a frame: a fault that names it decides alone; else the strongest verdict of the rules wins. */

@@ -1,4 +1,4 @@
-/** Selectors of nodes as they stand in a scenario, and the words of a selection that is resolved. */
+/** The scenario syntax of node selectors, and conversion of resolved selections back to it. */
 import type { Selection } from './faults.ts';
 
 /** A selector: `all`, the `rest` beside other sides, or keys that say which nodes. */
@@ -9,7 +9,7 @@ export type SelectorKeys = { readonly id?: string; readonly ids?: readonly strin
 /** How many nodes of a role, which, or in what state. */
 export type OfRoleWords = number | string;
 
-/** The words of a selection. */
+/** A selection in scenario syntax. */
 export function selectorWordsOf(selection: Selection): SelectorWords {
   return selection.kind === 'state' ? { [selection.role]: selection.state } : { ids: selection.nodes };
 }

@@ -13,9 +13,9 @@ const longest = writeQuantity(limits.virtualTimeUsMax, dimensions.duration);
 
 describe('bounds of single values', () => {
   it.each([
-    [withFault('{ id: a, at: 1s, clock: { nodes: all, drift: 2000000ppm } }'), 'a drift lies between -100000ppm and 100000ppm'],
-    [withFault('{ id: a, at: 1s, clock: { nodes: all, drift: -100001ppm } }'), 'a.clock.drift: a drift lies between'],
-    [withLine('clock: { drift: 100001ppm }'), 'clock.drift: a drift lies between'],
+    [withFault('{ id: a, at: 1s, clock: { nodes: all, drift: 2000000ppm } }'), 'a drift must be between -100000ppm and 100000ppm'],
+    [withFault('{ id: a, at: 1s, clock: { nodes: all, drift: -100001ppm } }'), 'a.clock.drift: a drift must be between'],
+    [withLine('clock: { drift: 100001ppm }'), 'clock.drift: a drift must be between'],
     [withFault('{ id: a, at: 1s, slow: { nodes: all, factor: 1000001 } }'), 'a factor above 0 and up to 1000000'],
     [withFault('{ id: a, at: 1s, slow: { nodes: all, factor: 0 } }'), 'a factor above 0 and up to 1000000'],
     [withFault('{ id: a, at: 1s, disk: { nodes: all, slowFactor: 1e9 } }'), 'a factor above 0 and up to 1000000'],

@@ -20,7 +20,7 @@ const narrow = 'faults=[{ id: a, at: 1s, link: { from: { worker: all }, to: { ag
 it.each([
   ['memory', slow, /^faults\.a \(slow worker-\d\d\): a live world does not slow processors down\. The world sim can do it\.$/u],
   ['tcp', torn, /the disk is a real one/u],
-  ['tcp', narrow, /does not narrow its links/u],
+  ['tcp', narrow, /cannot limit bandwidth/u],
   ['memory', 'faults=[{ id: a, at: 1s, powerOff: { worker: 1 } }]', /cannot lose their power one by one; say kill/u],
   ['tcp', 'reseed=[{ at: 1s, salt: 3 }]', /chance comes from the operating system/u],
   ['tcp', 'wrap={ worker: { count: 1, as: ipm } }', /wrap\.worker: ipm overhears what others send/u],

@@ -8,7 +8,15 @@ import type { SourceFile } from './sources.ts';
 
 /** The folders and files that the rule applies to. */
 const checkedPaths: readonly string[] = [
+  'src/checker',
   'src/crypto',
+  'src/faults',
+  'src/host',
+  'src/judge',
+  'src/kernel',
+  'src/platform',
+  'src/simulator',
+  'src/worlds',
 ];
 
 /** Each pattern matches one whole word in lower case. */

@@ -18,7 +18,7 @@ export const compute = defineFault({
   schema: ({ who }) =>
     Schema.Struct({ nodes: who, fail: Share.annotate({ description: 'Chance for each task that ends meanwhile to fail.' }) }),
   read: ({ nodes, fail }, reader) => {
-    if (fail === 0) reader.report(['fail'], 'does nothing: a chance is more than 0%');
+    if (fail === 0) reader.report(['fail'], 'does nothing: the probability must be above 0%');
     return { who: reader.select(nodes, ['nodes']), compute: { fail } };
   },
   write: ({ who, compute: { fail } }: ComputeEffect) => ({ nodes: selectorWordsOf(who), fail }),
@@ -36,7 +36,7 @@ export const compute = defineFault({
     }],
   },
   drawn: [{
-    // Younger than the others: among the kinds that are drawn unasked it would change the faults of every known seed.
+    // Drawn only on request: adding it to the default kinds would change the faults of every existing seed.
     name: 'compute', number: 12, byNameOnly: true, begins: 'by observation too',
     draw: ({ name, who }, { draws, strength }) => {
       const percent = draws.between(`${name} fail`, 1, Math.max(1, Math.floor(strength.fail * 100)));

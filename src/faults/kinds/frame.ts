@@ -1,4 +1,4 @@
-/** What becomes of a single frame, which is known by its identity. */
+/** What happens to a single frame, which is known by its identity. */
 import * as Schema from 'effect/Schema';
 import { readFrameIdentity } from '../../host/frames.ts';
 import type { Micros } from '../../kernel/time.ts';
@@ -10,7 +10,7 @@ import type { NamedFrameVerdict } from '../faults.ts';
 
 /**
  * One named frame (see frameIdentityText), which no rule and no chance strikes any more: `pass` brings it over once and unaltered. A
- * partition still stops it, and so do frames held before it. One that is never sent is no fault of the scenario: shrinking
+ * partition still stops it, and so do frames held before it. One that is never sent is not a fault of the scenario: shrinking
  * leaves such names behind.
  */
 export interface FrameEffect {
@@ -52,7 +52,7 @@ export const frame = defineFault({
   },
 });
 
-/** Reports a verdict that cannot meet a frame which travels so, and a delay that says nothing. */
+/** Reports a verdict that the frame's transport does not allow, and a meaningless delay. */
 function checkVerdict(
   verdict: NamedFrameVerdict,
   delay: Micros | undefined,
@@ -74,7 +74,7 @@ const verdictWords: Readonly<Record<NamedFrameVerdict, string>> = {
   pass: 'saved', drop: 'lost', delay: 'late', break: 'breaking', tamper: 'tampered', corrupt: 'corrupted', duplicate: 'doubled',
 };
 
-/** `late-update-submitted`, from what becomes of the frame and what it carries. */
+/** `late-update-submitted`, from what happens to the frame and what it carries. */
 function frameFaultName({ frame: identity, verdict }: FrameEffect): string {
   const kind = readFrameIdentity(identity)?.kind ?? 'frame';
   return `${verdictWords[verdict]}${kind.replaceAll(/[A-Z]/gu, (letter) => `-${letter.toLowerCase()}`)}`;

@@ -14,7 +14,7 @@ export interface LinkEffect {
   readonly from: Selection;
   readonly to: Selection;
   readonly link: LinkFault;
-  /** Kinds of messages that it concerns; all where it is left out. */
+  /** Kinds of messages that it concerns; all by default. */
   readonly messages?: readonly string[];
   readonly forUs?: Micros;
 }
@@ -76,7 +76,7 @@ export const link = defineFault({
   },
   drawn: [{ name: 'link', number: 7, begins: 'by time', strikesLinks: true, draw: drawnLink }],
   liveRefusal: ({ link: { bandwidthBitsPerSecond, reorder } }) => {
-    if (bandwidthBitsPerSecond !== undefined) return 'a live world does not narrow its links';
+    if (bandwidthBitsPerSecond !== undefined) return 'a live world cannot limit bandwidth';
     return reorder === undefined ? undefined : 'live frames go over connections, which keep their order';
   },
 });
@@ -85,7 +85,7 @@ export const link = defineFault({
 const chanceKeys: ReadonlySet<string> =
   new Set(['loss', 'break', 'tamper', 'duplicate', 'corrupt', 'reorder'] as const satisfies readonly (keyof LinkFault)[]);
 
-/** Reports what is no harm, and what cannot happen to frames that travel as these messages do. */
+/** Reports settings that have no effect, or that the transport of these messages does not allow. */
 function checkHarm(harm: LinkFault, messages: readonly string[] | undefined, reader: FaultReader): void {
   const { report } = reader;
   if (Object.keys(harm).length === 0) report([], 'does nothing: expected loss, delay, hold, break, …');

@@ -41,7 +41,7 @@ function readSides(words: readonly SelectorWords[], reader: FaultReader): Select
     const selection = reader.select(side, [index], `side ${index}`, taken);
     const nodes = selection.kind === 'nodes' ? selection.nodes : [];
     const twice = nodes.find((node) => taken.has(node));
-    if (twice !== undefined) reader.report([index], `${twice} stands on two sides`);
+    if (twice !== undefined) reader.report([index], `${twice} is on two sides`);
     if (side === 'rest' && nodes.length === 0) reader.report([index], 'matches nothing: the other sides hold every node');
     for (const node of nodes) taken.add(node);
     sides[index] = selection;
@@ -50,10 +50,10 @@ function readSides(words: readonly SelectorWords[], reader: FaultReader): Select
   return sides;
 }
 
-/** Nodes that hold no more than chance does join a node that is cut off. */
+/** The probability that another node joins an isolated node. */
 const companyChance = 0.2;
 
-/** A victim that is known by name may be cut off in company, of roles without a limit. */
+/** A victim selected by name may be isolated together with nodes of roles that have no limit. */
 function drawnPartition({ name, who }: DrawnStrike, field: ChaosField): { readonly sides: readonly Selection[] } | undefined {
   const { draws, roles, struck } = field;
   if (who.kind === 'state') {

@@ -19,7 +19,7 @@ export const restart = defineFault({
   }),
   read: (words, reader) => {
     if (typeof words !== 'number') return { who: reader.select(words) };
-    reader.report([], 'alone, restart names the nodes; a duration stands beside kill or powerOff');
+    reader.report([], 'alone, restart names the nodes; a duration needs kill or powerOff');
     return { who: noNodes };
   },
   write: ({ who }: RestartEffect) => selectorWordsOf(who),
