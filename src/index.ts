@@ -1,6 +1,6 @@
 /** What `import { … } from 'orrery'` gives; docs/extending.md shows each in use. Helpers for tests are in `orrery/testing`. */
 
-// Protocols, roles and properties.
+// Protocols, roles, properties and adversaries.
 export { protocol } from './actors/handlers/protocol.ts';
 export type { MessageOf, Protocol } from './actors/handlers/protocol.ts';
 export { role } from './actors/handlers/role.ts';
@@ -9,6 +9,7 @@ export { replica } from './actors/handlers/replica.ts';
 export { always, eventually, sometimes } from './actors/handlers/property.ts';
 export { irrelevant, violated } from './kernel/properties.ts';
 export type { Fact, Property } from './kernel/properties.ts';
+export { defineAdversary } from './actors/adversaries/define.ts';
 export type { TaskDefinition } from './kernel/tasks.ts';
 
 // Fields of messages, observations and options.

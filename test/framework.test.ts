@@ -12,8 +12,8 @@ import { systems } from '../src/actors/systems.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 
-/** What belongs to systems: their roles, and the protocols that these speak. */
-const ofSystems = /^src\/(?:actors\/(?:learning|gossip|raft)|protocols\/[a-z-]+)(?:$|\/)/u;
+/** What belongs to systems: their roles, the protocols that these speak, and the package's entry point, which offers Raft. */
+const ofSystems = /^src\/(?:index\.ts|actors\/(?:learning|gossip|raft|handlers\/replica\.ts)|protocols\/[a-z-]+)(?:$|\/)/u;
 
 describe('without any system', () => {
   const folder = mkdtempSync(join(realpathSync(tmpdir()), 'orrery-framework-'));

@@ -1,5 +1,5 @@
 /**
- * How a role is written.
+ * How a role is written as a chart. handlers/role makes one from handlers.
  *
  * A role is one xstate chart that speaks only through the helpers below: `act` changes context and
  * issues commands, `raise` puts a stamped event into the same step. invoke, spawn, sendTo and
@@ -17,6 +17,7 @@ import type { Property } from '../kernel/properties.ts';
 import type { TaskDefinition } from '../kernel/tasks.ts';
 import type { Measure, ProtocolDefinition, SectionDefinition } from '../protocols/define.ts';
 import type { SignedFrame } from '../protocols/signed-frames.ts';
+import type { AdversaryDefinition } from './adversaries/define.ts';
 
 export interface RoleDefinition {
   readonly name: string;
@@ -47,6 +48,8 @@ export interface RoleDefinition {
   readonly invariants?: readonly Property[];
   readonly phrases?: readonly Property[];
   readonly measures?: readonly Measure[];
+  /** Adversaries that a scenario with this role may name under `wrap`. */
+  readonly adversaries?: readonly AdversaryDefinition[];
   /** Set on a built-in role beside roles of a scenario that have taken some of its names (scenario/beside-own). */
   readonly goesBy?: OtherNames;
 }

@@ -65,12 +65,16 @@ export type ExpectationWords = Readonly<Partial<Record<PropertyKind | 'breaks', 
 
 /** All expectations of a file; at least one `sometimes` must be among them (Law 7). */
 export function resolveExpectations(words: readonly ExpectationWords[], context: ResolveContext): Expectation[] {
-  const expectations = words.flatMap((line, index) => resolveLine(line, ['expect', index], context));
+  const lines = words.map((line, index) => resolveLine(line, ['expect', index], context));
+  const phrases = lines.map(([one]) => (one !== undefined && 'phrase' in one ? one.phrase : undefined));
+  for (const [index, phrase] of phrases.entries()) {
+    if (phrase !== undefined && phrases.indexOf(phrase) < index) context.report(['expect', index], `"${phrase}" is expected twice`);
+  }
   if (!words.some((line) => line.sometimes !== undefined)) {
     const why = 'a run in which nothing had to happen proves nothing';
     context.report(['expect'], `states no "sometimes": ${why}; \`${listedBy}\` lists what can be asked for`);
   }
-  return expectations;
+  return lines.flat();
 }
 
 function resolveLine(line: ExpectationWords, path: KeyPath, context: ResolveContext): Expectation[] {

@@ -24,7 +24,8 @@ const At = Schema.Union([
     Schema.isPattern(momentPattern, { expected: momentForm }),
   ),
   Schema.Struct({
-    record: Schema.String.annotate({ description: 'The kind of observation whose first match begins the fault.' }),
+    observe: optional(Schema.String.annotate({ description: 'The kind of observation whose first match begins the fault.' })),
+    record: optional(Schema.String.annotate({ description: 'Another name for observe.' })),
     where: optional(Schema.Record(Schema.String, Schema.Union([Schema.String, Schema.Finite, Schema.Boolean]))),
     after: optional(DurationUs),
     before: optional(DurationUs.annotate({ description: 'A match after this moment begins nothing.' })),

@@ -157,6 +157,7 @@ function registryOf(
   const measures = new Shelf<Measure>('measure');
   const records = new Shelf<string>('observation kind');
   const tasks = new Shelf<TaskDefinition>('task');
+  const adversaries = new Shelf<AdversaryDefinition>('adversary');
   const contribute = (from: Contribution, owner: string): void => {
     const { section } = from;
     if (section !== undefined && houseKeys.has(section.key)) {
@@ -175,6 +176,7 @@ function registryOf(
   for (const role of [...own, ...besideOwn(definitions, own)]) {
     roles.add(role.name, role, role, `role ${role.name}`);
     contribute(role, `role ${role.name}`);
+    for (const adversary of role.adversaries ?? []) adversaries.add(adversary.name, adversary, adversary, `role ${role.name}`);
     for (const task of role.tasks) tasks.add(task.name, task, task, `role ${role.name}`);
     for (const [name, now] of role.goesBy?.tasks ?? []) {
       const task = role.tasks.find((one) => one.name === now)!;
@@ -188,7 +190,7 @@ function registryOf(
   const progress = systems.find((system) => system.progress !== undefined && records.has(system.progress.opened))?.progress;
   return {
     systems,
-    adversaries: adversariesOf(systems),
+    adversaries: new Map([...adversariesOf(systems), ...adversaries.inNameOrder()]),
     roles: roles.inNameOrder(),
     protocols: protocols.inNameOrder(),
     sections: sections.inNameOrder(),

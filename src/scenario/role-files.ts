@@ -192,9 +192,13 @@ export function wrongWithRole(value: unknown): string | undefined {
   if (!isAbsentOr(knowsKeysOf, isRoleNames)) return 'has a role whose "knowsKeysOf" is no list of role names';
   if (!isListOf(tasks, isTask)) return 'has a role whose "tasks" is no list of tasks';
   if (!isListOf(protocols, isProtocol)) return 'has a role whose "protocols" is no list of protocols from defineProtocol';
+  if (!isAbsentOr(value['adversaries'], areAdversaries)) return 'has a role whose "adversaries" is no list from defineAdversary';
   const wrong = wrongPart(value);
   return wrong === undefined ? undefined : `has a role whose "${wrong}" has not the right form`;
 }
+
+const areAdversaries = (value: unknown): boolean =>
+  isListOf(value, (one) => isFields(one) && isText(one['name']) && isFields(one['reads']) && isFunction(one['start']));
 
 const isRoleNames = (value: unknown): boolean => isListOf(value, isText);
 

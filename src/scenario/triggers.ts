@@ -12,6 +12,10 @@ import type { ResolveContext } from './resolve-context.ts';
 
 /** The trigger that the words mean; one that cannot fire is reported. */
 export function resolveTrigger(words: AtWords, path: KeyPath, virtualTimeMaxUs: number, context: ResolveContext): Trigger {
+  if (typeof words !== 'string' && (words.observe === undefined) === (words.record === undefined)) {
+    context.report(path, 'needs one kind of observation: write { observe: KIND }');
+    return { kind: 'time', atUs: 0 };
+  }
   const trigger = typeof words === 'string' ? momentOf(words, path, context) : observationOf(words);
   if (trigger.kind === 'time') {
     if (trigger.atUs > virtualTimeMaxUs) {
@@ -54,7 +58,7 @@ function momentOf(text: string, path: KeyPath, context: ResolveContext): Trigger
 }
 
 function observationOf(words: Exclude<AtWords, string>): Trigger {
-  const { record, where = {}, after: offsetUs = 0, before, atOnce } = words;
+  const { observe, record = observe!, where = {}, after: offsetUs = 0, before, atOnce } = words;
   return {
     kind: 'record', record, where: where as ValueMap, offsetUs,
     ...(before === undefined ? {} : { beforeUs: before }),

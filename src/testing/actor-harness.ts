@@ -130,10 +130,11 @@ export class ActorHarness {
     return this;
   }
 
-  /** Fires the armed timer whose name contains `name`: the clock moves to its due time, and other timers stay armed. */
+  /** Fires the armed timer of this name, or whose id contains it: the clock moves to its due time, and other timers stay armed. */
   fire(name: string): this {
     this.#script.add('fire', name);
-    const found = this.timers.filter(({ id }) => id.includes(name));
+    const named = this.timers.filter(({ id }) => id.startsWith(`xstate.after.${name}.`));
+    const found = named.length > 0 ? named : this.timers.filter(({ id }) => id.includes(name));
     assert(found.length === 1, () => `${found.length} armed timers are called "${name}"; armed are ${this.#timerNames()}`);
     this.#fire(found[0]!);
     return this;
@@ -226,8 +227,13 @@ export class ActorHarness {
   }
 
   /** Observations of the latest input. */
-  get recorded(): readonly Pick<RecordCommand, 'kind' | 'data'>[] {
+  get observed(): readonly Pick<RecordCommand, 'kind' | 'data'>[] {
     return this.#asked.commands.flatMap((command) => (command.type === 'record' ? [{ kind: command.kind, data: command.data }] : []));
+  }
+
+  /** The former name of `observed`. */
+  get recorded(): readonly Pick<RecordCommand, 'kind' | 'data'>[] {
+    return this.observed;
   }
 
   /** Reasons that the actor itself gave for rejections at the latest input. */
@@ -261,7 +267,7 @@ export class ActorHarness {
     return decode(encode(persistSnapshot(this.role, this.#chart))) as Value;
   }
 
-  /** The chart's context. */
+  /** The chart's context. A role of handlers has its state in `context.state`. */
   get context(): Readonly<Record<string, unknown>> {
     return this.#chart.context as Readonly<Record<string, unknown>>;
   }

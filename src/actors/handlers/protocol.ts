@@ -88,6 +88,7 @@ export function commandsOf({ name, messages, fields }: Protocol): CheckedCommand
   const observed = new Map(Object.entries(fields.observations).map(([kind, own]) => [kind, acceptanceOf(Schema.Struct(own))]));
   return {
     send(to, kind, data) {
+      if (to === undefined) throw new Error('send has no receiver: `known` has only the roles in `knows`, and only a message has a `from`');
       if (typeof to !== 'string' || typeof kind !== 'string') {
         throw new Error(`send takes a node, a kind and fields, as in send(from, 'Pong', { n }), and got ${JSON.stringify([to, kind])}`);
       }

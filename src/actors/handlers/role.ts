@@ -42,7 +42,7 @@ export interface RoleParts<
     messages: P['fields']['messages']; observations: P['fields']['observations']; options: DataOf<P['fields']['options']> & DataOf<Options>;
     state: State; disk: Disk; known: Known; timer: Timer;
   },
-> extends Partial<Pick<RoleDefinition, 'about' | 'concludes' | 'tasks' | 'ticks'>> {
+> extends Partial<Pick<RoleDefinition, 'about' | 'concludes' | 'tasks' | 'ticks' | 'adversaries'>> {
   readonly protocol: P;
   /** Roles whose nodes it finds in `known`. */
   readonly knows?: readonly Known[];
@@ -67,6 +67,7 @@ type Handle = (node: RoleNode<RoleTypes>, event: AnyEvent, draft: Draft) => unkn
 
 const partNames = [
   'protocol', 'knows', 'options', 'state', 'disk', 'properties', 'start', 'on', 'timers', 'about', 'concludes', 'tasks', 'ticks',
+  'adversaries',
 ];
 
 /** Defines a role by its handlers. A role with states of its own writes a chart and calls `defineRole`. */
@@ -77,9 +78,9 @@ export function role<
   checkCall('role', name, given, partNames);
   const parts = given as unknown as AnyParts;
   checkParts(`the role "${name}"`, parts);
-  const { protocol, about = `The role ${name}.`, knows = [], tasks = [], concludes = false, ticks = false } = parts;
+  const { protocol, about = `The role ${name}.`, knows = [], tasks = [], concludes = false, ticks = false, adversaries = [] } = parts;
   return defineRole({
-    name, about, protocols: [protocol], knows, tasks, concludes, ticks, machine: chartOf(name, parts),
+    name, about, protocols: [protocol], knows, tasks, concludes, ticks, adversaries, machine: chartOf(name, parts),
     ...sectionOf(name, parts.options), ...byStanding(parts.properties),
   });
 }
@@ -87,12 +88,14 @@ export function role<
 function checkParts(owner: string, { protocol, on, timers = {}, start, state = {}, disk = {}, options = {} }: AnyParts): void {
   checkProtocol(owner, protocol);
   const kinds = [...Object.keys(protocol.fields.messages), ...hostEvents, ...diskEvents];
-  checkKeys(`${owner} can receive no`, on ?? {}, kinds);
+  checkKeys(`${owner} can receive no message`, on ?? {}, kinds);
   for (const handlers of [on ?? {}, timers, start === undefined ? {} : { start }]) checkHandlers(owner, handlers);
   for (const [part, value] of Object.entries({ state, disk })) {
     if (typeof value !== 'object' || Array.isArray(value)) throw new Error(`the ${part} of ${owner} has to be an object, such as { n: 0 }`);
     frozen(value, part);
   }
+  const odd = Object.keys(timers).find((timer) => !/^[A-Za-z][\w-]*$/u.test(timer));
+  if (odd !== undefined) throw new Error(`${owner} has a timer "${odd}": name it with a word, and start it with after('100ms', 'word')`);
   const twice = Object.keys(options).find((option) => Object.hasOwn(protocol.fields.options, option));
   if (twice !== undefined) throw new Error(`${owner} and its protocol both have the option "${twice}": rename one`);
 }
