@@ -27,6 +27,8 @@ export function checkCode({ path, functions, constructs, comments, errors, impor
   }
   for (const { name, line } of comments) {
     if (!/(?:oxlint|eslint)-disable|@ts-(?:ignore|expect-error|nocheck)/u.test(name)) continue;
+    // In a test, an expected type error with its reason is an assertion: the compiler fails where the error is missing.
+    if (path.endsWith('.test.ts') && /@ts-expect-error \S/u.test(name)) continue;
     const instead = 'mend what it found, or change the rule for all';
     findings.push({ file: path, line, what: 'a rule is silenced', instead });
   }
