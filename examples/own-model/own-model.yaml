@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=../../scenario.schema.json
 name: own-model
 about: Six workers train a support vector machine from a TypeScript file, and one of them dies.
 draws: 2
