@@ -108,7 +108,7 @@ function applyFixOfGuide(path: string): void {
 describe.each([
   ['a tarball', nodes.oldest, tarball, { template: 'learning', name: 'averaging', cause: 'Update' }],
   ['a git address', nodes.newest, gitAddress, { template: 'raft', name: 'bank', cause: 'Deposit' }],
-])('from %s on Node %s', (_, version, sourceIn, { template, name, cause }) => {
+])('from %s on Node %s', { shuffle: false }, (_, version, sourceIn, { template, name, cause }) => {
   const project = join(scratch, `project-${version}`);
   const shell = shellIn(project, version);
 
