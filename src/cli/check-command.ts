@@ -24,17 +24,17 @@ const setOption = (): Option =>
 export function addCheck(program: Command, surroundings: Surroundings, end: (exitCode: number) => void): void {
   program
     .command('check')
-    .description('visit every state of a model, and judge what it promises')
+    .description('explore every state of a model and check its properties')
     .argument('<model>', 'a model file (.ts)')
     .addOption(setOption())
     .addOption(
-      new Option('--order <order>', 'level by level, or one path at a time').choices(['bfs', 'dfs']).default('bfs'),
+      new Option('--order <order>', 'breadth-first or depth-first search').choices(['bfs', 'dfs']).default('bfs'),
     )
-    .option('--symmetry', 'take states together that differ by the names of interchangeable nodes alone')
-    .option('--reduction', 'leave out orders of actions that make no difference')
-    .addOption(new Option('--states <n>', 'visit at most so many states').argParser(parseCount))
-    .addOption(new Option('--depth <n>', 'take at most so many steps from a first state').argParser(parseDepth))
-    .option('--out <dir>', 'a folder for the summary and the ways to what fails')
+    .option('--symmetry', 'merge states that differ only in the names of interchangeable nodes')
+    .option('--reduction', 'partial-order reduction: skip equivalent orders of actions')
+    .addOption(new Option('--states <n>', 'maximum number of states').argParser(parseCount))
+    .addOption(new Option('--depth <n>', 'maximum number of steps from an initial state').argParser(parseDepth))
+    .option('--out <dir>', 'a folder for the summary and the counterexamples')
     .addOption(new Option('--json', 'print the summary as one line of JSON'))
     .addOption(new Option('--quiet', 'no progress on standard error'))
     .addHelpText('after', examples(

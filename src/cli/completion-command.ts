@@ -8,8 +8,8 @@ import type { Surroundings } from './surroundings.ts';
 export function addCompletion(program: Command, { terminal }: Surroundings, end: (exitCode: number) => void): void {
   program
     .command('completion')
-    .description('print a script that makes a shell complete these words')
-    .addArgument(new Argument('<shell>', 'whose script').choices(['bash', 'zsh', 'fish']))
+    .description('print a tab-completion script for a shell')
+    .addArgument(new Argument('<shell>', 'the target shell').choices(['bash', 'zsh', 'fish']))
     .addHelpText('after', examples(
       ['print the script for bash; load it with source <(orrery completion bash)', 'orrery completion bash'],
       ['print the script for fish', 'orrery completion fish'],

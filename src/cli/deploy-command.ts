@@ -10,15 +10,15 @@ const countMax = 10_000;
 
 function parseCount(text: string): number {
   const count = Number(text);
-  const right = /^\d+$/u.test(text) && count >= 1 && count <= countMax;
-  if (!right) throw new InvalidArgumentError(`expected a whole number from 1 to ${countMax}.`);
+  const isValid = /^\d+$/u.test(text) && count >= 1 && count <= countMax;
+  if (!isValid) throw new InvalidArgumentError(`expected a whole number from 1 to ${countMax}.`);
   return count;
 }
 
 function parsePort(text: string): number {
   const port = Number(text);
-  const right = /^\d{1,5}$/u.test(text) && port >= 1 && port <= 65_535;
-  if (!right) throw new InvalidArgumentError('a port is a whole number from 1 to 65535.');
+  const isValid = /^\d{1,5}$/u.test(text) && port >= 1 && port <= 65_535;
+  if (!isValid) throw new InvalidArgumentError('a port is a whole number from 1 to 65535.');
   return port;
 }
 
@@ -47,7 +47,7 @@ const subjectOf: Readonly<Record<Target, string>> = {
 };
 
 /** A flag that the target does not use must not be ignored silently. */
-function refuseForeignFlags(verb: Command, { target }: DeployFlags): void {
+function refuseInapplicableFlags(verb: Command, { target }: DeployFlags): void {
   for (const [name, targets] of targetsOf) {
     if (targets.includes(target) || verb.getOptionValueSource(name) !== 'cli') continue;
     const { long } = verb.options.find((option) => option.attributeName() === name)!;
@@ -62,19 +62,19 @@ export function addDeploy(program: Command, surroundings: Surroundings, end: (ex
     .command('deploy')
     .description('write the files that run a live network, or a hunt, on other machines')
     .argument('<scenarios...>', 'scenario files (.yaml), inside the working folder; a live network has one')
-    .addOption(new Option('--target <target>', 'what the files are for').choices(Object.keys(subjectOf)).makeOptionMandatory())
+    .addOption(new Option('--target <target>', 'the deployment platform').choices(Object.keys(subjectOf)).makeOptionMandatory())
     .requiredOption('--out <dir>', 'the folder to write')
     .addOption(
       new Option('--set <path=value>', 'replace one value of the scenarios; may be repeated')
         .argParser(collect)
         .default([], 'none'),
     )
-    .option('--image <name>', 'the image that runs (default: orrery-hunt:latest, or orrery-node:latest of a live network)')
+    .option('--image <name>', 'the container image (default: orrery-hunt:latest, or orrery-node:latest for a live network)')
     .option('--memory <quantity>', 'memory of one pod or node (default: 4Gi, or 1Gi in a live network)');
   addFlagsOfHunts(verb);
   verb
     .addOption(
-      new Option('--control-port <port>', 'compose: where this machine reaches the first client; others have the next ports')
+      new Option('--control-port <port>', 'compose: host port of the first client; other clients use the next ports')
         .argParser(parsePort)
         .default(7_070),
     )
@@ -87,7 +87,7 @@ export function addDeploy(program: Command, surroundings: Surroundings, end: (ex
       ['write a Kubernetes Job for a hunt', 'orrery deploy scenarios/churn.yaml --target kubernetes-job --seeds 1..10000 --out job'],
     ))
     .action(async (scenarios: readonly string[], flags: DeployFlags) => {
-      refuseForeignFlags(verb, flags);
+      refuseInapplicableFlags(verb, flags);
       if (flags.target === 'kubernetes-job') {
         const { deployHunt } = await import('./verbs/deploy-hunt.ts');
         end(await deployHunt(scenarios, flags, surroundings));
@@ -102,7 +102,7 @@ function addFlagsOfHunts(verb: Command): void {
   verb
     .option('--seeds <seeds>', 'hunts: the seeds, such as 1..10000', '1..1000')
     .option('--queue-secret <name/key>', "hunts: the Secret with the queue's address; without it, each pod hunts a slice of the seeds")
-    .addOption(new Option('--parallelism <n>', 'hunts: pods at one time').argParser(parseCount).default(4))
-    .addOption(new Option('--completions <n>', 'hunts: pods in all (default: as many as at one time)').argParser(parseCount))
+    .addOption(new Option('--parallelism <n>', 'hunts: number of concurrent pods').argParser(parseCount).default(4))
+    .addOption(new Option('--completions <n>', 'hunts: total number of pods (default: --parallelism)').argParser(parseCount))
     .addOption(new Option('--processors <n>', 'hunts: processors of one pod').argParser(parseCount).default(2));
 }

@@ -1,5 +1,5 @@
 /**
- * The exit codes of the process. Every verdict class has its own code; see DESIGN §6.
+ * The exit codes of the process. Every verdict class has its own code.
  *
  * 1 means that Orrery itself failed, and is never a verdict about a scenario.
  */

@@ -11,22 +11,22 @@ const dateMsMax = 9_223_372_036_854;
 
 function parseDate(text: string): number {
   const dateMs = Date.parse(text);
-  const right = /^\d{4}-\d\d-\d\d(?:T.*)?$/u.test(text) && dateMs > 0 && dateMs <= dateMsMax;
-  if (!right) throw new InvalidArgumentError('a date is one after 1970, such as 2026-12-17 or 2026-12-17T08:30:00Z.');
+  const isValid = /^\d{4}-\d\d-\d\d(?:T.*)?$/u.test(text) && dateMs > 0 && dateMs <= dateMsMax;
+  if (!isValid) throw new InvalidArgumentError('expected a date after 1970, such as 2026-12-17 or 2026-12-17T08:30:00Z.');
   return dateMs;
 }
 
 const beginOption = (): Option =>
-  new Option('--begin <date>', 'of otel and tensorboard: the date that the run begins at')
+  new Option('--begin <date>', 'otel and tensorboard: the start date of the run')
     .argParser(parseDate).default(Date.UTC(2_000, 0), '2000-01-01');
 
 export function addExport(program: Command, surroundings: Surroundings, end: (exitCode: number) => void): void {
   program
     .command('export')
-    .description('write a finished run in a format of other tools')
+    .description('export a finished run for another tool')
     .argument('[run]', 'a run folder, or "latest"', 'latest')
-    .addOption(new Option('--format <name>', 'whose format').choices(formats).default('perfetto'))
-    .option('--out <file>', 'the file, or - for standard output (default: SCENARIO-SEED with the ending of the format)')
+    .addOption(new Option('--format <name>', 'the output format').choices(formats).default('perfetto'))
+    .option('--out <file>', 'the file, or - for standard output (default: SCENARIO-SEED with the extension of the format)')
     .addOption(beginOption())
     .addHelpText('after', examples(
       ['export the latest run for Perfetto', 'orrery export'],

@@ -14,23 +14,23 @@ const runSecondsMax = 86_400;
 
 function parseJobs(text: string): number {
   const jobs = Number(text);
-  const right = /^\d+$/u.test(text) && jobs <= jobsMax;
-  if (!right) throw new InvalidArgumentError(`jobs are a whole number up to ${jobsMax}; 0 leaves all runs to the workers of a queue.`);
+  const isValid = /^\d+$/u.test(text) && jobs <= jobsMax;
+  if (!isValid) throw new InvalidArgumentError(`jobs are a whole number up to ${jobsMax}; 0 leaves all runs to the workers of a queue.`);
   return jobs;
 }
 
 function parseMinutes(text: string): number {
   const minutes = Number(text);
-  const right = /^\d+(?:\.\d+)?$/u.test(text) && minutes <= minutesMax;
-  if (!right) throw new InvalidArgumentError(`minutes are a number above 0 and up to ${minutesMax}.`);
-  if (minutes === 0) throw new InvalidArgumentError('in a time of zero no run can be made; leave --minutes out for no limit.');
+  const isValid = /^\d+(?:\.\d+)?$/u.test(text) && minutes <= minutesMax;
+  if (!isValid) throw new InvalidArgumentError(`minutes are a number above 0 and up to ${minutesMax}.`);
+  if (minutes === 0) throw new InvalidArgumentError('0 minutes allow no run; omit --minutes for no limit.');
   return minutes;
 }
 
 function parseRunSeconds(text: string): number {
   const seconds = Number(text);
-  const right = /^\d+(?:\.\d+)?$/u.test(text) && seconds > 0 && seconds <= runSecondsMax;
-  if (!right) throw new InvalidArgumentError(`seconds are a number above 0 and up to ${runSecondsMax}.`);
+  const isValid = /^\d+(?:\.\d+)?$/u.test(text) && seconds > 0 && seconds <= runSecondsMax;
+  if (!isValid) throw new InvalidArgumentError(`seconds are a number above 0 and up to ${runSecondsMax}.`);
   return seconds;
 }
 
@@ -57,32 +57,32 @@ const collect = (value: string, values: readonly string[]): readonly string[] =>
 export function addHunt(program: Command, surroundings: Surroundings, end: (exitCode: number) => void): void {
   program
     .command('hunt')
-    .description('run scenarios over many seeds, and group what fails')
+    .description('run scenarios over many seeds, and group the failures')
     .argument('[scenarios...]', 'scenario files or names (default: the only scenario of this folder)')
     .option('--seeds <seeds>', 'seeds, such as 1..10000', '1..1000')
-    .addOption(new Option('--minutes <m>', 'begin no further run after so long (default: no limit)').argParser(parseMinutes))
-    .addOption(new Option('--jobs <n>', 'processes that make runs (default: one a processor)').argParser(parseJobs))
+    .addOption(new Option('--minutes <m>', 'start no new run after this time (default: no limit)').argParser(parseMinutes))
+    .addOption(new Option('--jobs <n>', 'number of worker processes (default: one per processor)').argParser(parseJobs))
     .addOption(
       new Option('--set <path=value>', 'replace one value of the scenarios; may be repeated')
         .argParser(collect)
         .default([], 'none'),
     )
-    .option('--ledger <file>', 'where runs that were made are kept', 'hunts/ledger.sqlite')
-    .option('--slice <index/count>', 'hunt only one of so many parts of the seeds, counted from 0')
+    .option('--ledger <file>', 'the database of finished runs', 'hunts/ledger.sqlite')
+    .option('--slice <index/count>', 'split the seeds into count parts and run one, counted from 0')
     .addOption(queueOption().conflicts('mutate'))
     .addOption(takeOverOption())
     .addOption(connectOption())
-    .option('--again', 'make runs that the ledger has as well, and compare their traces')
+    .option('--again', 'repeat runs that are already in the ledger, and compare their traces')
     .addOption(new Option('--run-seconds <s>', 'wall time after which a run counts as hung').argParser(parseRunSeconds).default(120))
     .option('--out <dir>', 'folder for hunt.json, failures.csv and runs.csv (default: none is written)')
     .addOption(
-      new Option('--coverage <file>', 'write what the runs took of the charts: a .json file, and a table beside it')
+      new Option('--coverage <file>', 'write statechart coverage: a .json file, and a table beside it')
         .argParser(parseCoverage),
     )
-    .addOption(new Option('--mutate <role>', 'hunt mutants of a role instead: which of them do these seeds find?'))
+    .addOption(new Option('--mutate <role>', 'mutation testing: report which mutants of a role these seeds detect'))
     .addOption(new Option('--mutants <n..m>', 'hunt only these mutants, counted from 1').argParser(parseMutants))
     .addOption(new Option('--equivalent <file>', 'mutants that are declared equivalent, each with its reason'))
-    .addOption(new Option('--kill-share <share>', 'share of the mutants that must be found').argParser(parseKillShare).default(0.9, '90%'))
+    .addOption(new Option('--kill-share <share>', 'share of the mutants that must be killed').argParser(parseKillShare).default(0.9, '90%'))
     .addOption(new Option('--json', 'print the outcome as one line of JSON'))
     .addOption(new Option('--quiet', 'no progress on standard error'))
     .addHelpText('after', examples(

@@ -80,7 +80,7 @@ export async function huntWith(
   }));
   const roles = await rolesOfPlan(plan, systems);
   const results = resultsOf(plan, conducted, roles, (terminal.nowMs() - fromMs) / 1_000);
-  if (!quiet) for (const words of wordsAbout(results)) terminal.words(words);
+  if (!quiet) for (const words of earlyEndMessages(results)) terminal.words(words);
   return { kind: 'done', results, eachEntry: conducted.eachEntry };
 }
 
@@ -120,10 +120,10 @@ const pasteLines: PasteLines = ({ file, overrides, namesSeed }, seed) => {
   return { replay: line('run'), shrink: line('shrink') };
 };
 
-function wordsAbout({ interrupted, timeIsUp, plan, tallies }: HuntResults): string[] {
+function earlyEndMessages({ interrupted, timeIsUp, plan, tallies }: HuntResults): string[] {
   const runs = tallies.reduce((sum, tally) => sum + tally.runs, 0);
   const all = plan.seeds.length * plan.scenarios.length;
-  const rest = `${runs} of ${all} runs are in the ledger, and the same command goes on from there.`;
+  const rest = `${runs} of ${all} runs are in the ledger, and the same command continues from there.`;
   if (interrupted) return [`Interrupted: ${rest}`];
   return timeIsUp && runs < all ? [`Time is up: ${rest}`] : [];
 }
@@ -143,11 +143,11 @@ export class HuntProgressWriter {
   };
 }
 
-/** `370 of 1000 runs · 12 known before · 9.8 runs/s · 6.2 virtual hours · 2 fail, 1 lost · about 65 s left` */
+/** `370 of 1000 runs · 12 cached · 9.8 runs/s · 6.2 virtual hours · 2 fail, 1 lost · about 65 s left` */
 export function huntProgressLine({ done, all, known, repeated, repeats, failed, virtualUs, wallSeconds }: HuntProgress): string {
   const made = done - known;
   const parts = [`${done} of ${all} runs`];
-  if (known > 0) parts.push(`${known} known before`);
+  if (known > 0) parts.push(`${known} cached`);
   if (made > 0 && wallSeconds > 0) {
     const pace = made / wallSeconds;
     if (repeats === 0) parts.push(`${pace.toFixed(pace < 10 ? 2 : 0)} runs/s`);
@@ -155,7 +155,7 @@ export function huntProgressLine({ done, all, known, repeated, repeats, failed, 
     parts.push(failureWords(failed));
     if (done < all && repeats === 0) parts.push(`about ${Math.ceil((all - done) / pace)} s left`);
   }
-  if (repeats > 0) parts.push(`${repeated} of ${repeats} made again`);
+  if (repeats > 0) parts.push(`${repeated} of ${repeats} repeated`);
   return parts.join(' · ');
 }
 
@@ -186,13 +186,13 @@ export async function withWorkMaker<T>(
 ): Promise<T> {
   const address = queueAddressOf(flags, terminal, 'orrery hunt');
   if (address === undefined) {
-    if (flags.jobs === 0) throw new CommandRefused('--jobs 0 leaves all runs to the workers of a queue: name it by --queue');
+    if (flags.jobs === 0) throw new CommandRefused('--jobs 0 leaves all runs to the workers of a queue: set one with --queue');
     return hunt(undefined);
   }
   if (flags.jobs === 0 && address.startsWith('pglite:')) {
     throw new CommandRefused('--jobs 0 leaves all runs to other processes, and a PGlite queue serves this one only');
   }
-  const meanwhile = `what was made is in ${flags.ledger} or with its worker`;
+  const meanwhile = `finished runs are in ${flags.ledger} or with their workers`;
   return withQueue({ address, meanwhile, connectWithin: flags.connectWithin }, terminal, async (link) => {
     if (flags.quiet !== true) terminal.words(`The work is shared by the queue at ${link.shown}.`);
     const takeOverAfterSeconds = flags.takeOverAfter / 1_000;

@@ -18,8 +18,8 @@ const runSecondsMax = 86_400;
 function parseAbove0(what: string, max: number, whole: boolean): (text: string) => number {
   return (text) => {
     const number = Number(text);
-    const right = (whole ? /^\d+$/u : /^\d+(?:\.\d+)?$/u).test(text) && number > 0 && number <= max;
-    if (!right) throw new InvalidArgumentError(`${what} are a ${whole ? 'whole ' : ''}number above 0 and up to ${max}.`);
+    const isValid = (whole ? /^\d+$/u : /^\d+(?:\.\d+)?$/u).test(text) && number > 0 && number <= max;
+    if (!isValid) throw new InvalidArgumentError(`${what} are a ${whole ? 'whole ' : ''}number above 0 and up to ${max}.`);
     return number;
   };
 }
@@ -28,19 +28,19 @@ function parseAbove0(what: string, max: number, whole: boolean): (text: string) 
 export function addHuntWorker(program: Command, surroundings: Surroundings, end: (exitCode: number) => void): void {
   program
     .command('hunt-worker')
-    .description('make runs of hunts that share their work by a queue')
+    .description('execute the runs of hunts from a shared queue')
     .addOption(queueOption())
     .addOption(connectOption())
     .addOption(
-      new Option('--jobs <n>', 'processes that make runs (default: one a processor)')
+      new Option('--jobs <n>', 'number of worker processes (default: one per processor)')
         .argParser(parseAbove0('jobs', jobsMax, true)),
     )
     .addOption(
-      new Option('--minutes <m>', 'begin no further run after so long (default: no limit)')
+      new Option('--minutes <m>', 'start no new run after this time (default: no limit)')
         .argParser(parseAbove0('minutes', minutesMax, false)),
     )
-    .addOption(new Option('--once', 'end as soon as the queue has nothing').conflicts('idle'))
-    .addOption(new Option('--idle <duration>', 'end when the queue has had nothing for so long (default: never)').argParser(parseDuration))
+    .addOption(new Option('--once', 'exit when the queue is empty').conflicts('idle'))
+    .addOption(new Option('--idle <duration>', 'exit when the queue has been empty this long (default: never)').argParser(parseDuration))
     .option('--ledger <file>', 'where results are kept until the queue has them', 'hunts/ledger.sqlite')
     .addOption(
       new Option('--run-seconds <s>', 'wall time after which a run counts as hung')

@@ -23,7 +23,7 @@ export async function main(
   const program = createProgram({ terminal, engine }, (code) => {
     exitCode = code;
   });
-  speakThrough(terminal, program);
+  redirectOutput(terminal, program);
   try {
     if (argv.length === 0) {
       program.outputHelp({ error: true });
@@ -37,8 +37,8 @@ export async function main(
 }
 
 /** Makes Commander write to the terminal, and throw where it would end the process; the same for all subcommands. */
-function speakThrough(terminal: Terminal, command: Command): void {
-  for (const part of command.commands) speakThrough(terminal, part);
+function redirectOutput(terminal: Terminal, command: Command): void {
+  for (const part of command.commands) redirectOutput(terminal, part);
   command.exitOverride();
   command.configureOutput({
     writeOut: (text) => terminal.result(text.trimEnd()),
@@ -55,24 +55,24 @@ function oneLine(text: string): string {
 
 /** Reports an error to the user and returns its exit code. */
 export function exitCodeOf(error: unknown, argv: readonly string[], terminal: Terminal): number {
-  if (!(error instanceof Error)) return broken(new Error(String(error)), terminal);
+  if (!(error instanceof Error)) return internalError(new Error(String(error)), terminal);
   // Commander has written its message already; its own exit code is 0 for --help and 1 otherwise.
   if ('code' in error && String(error.code).startsWith('commander.')) {
     if ('exitCode' in error && error.exitCode === 0) return exitCodes.pass;
     endUsage(argv, oneLine(error.message), terminal);
     return exitCodes.invalid;
   }
-  // FolderRefused is known by its name, because importing it would load the run room for --help.
+  // FolderRefused is known by its name, because importing it would load more modules for --help.
   if (error instanceof CommandRefused || error.name === 'FolderRefused') {
     terminal.words(`orrery: ${error.message}`);
     endUsage(argv, `orrery: ${error.message}`, terminal);
     return exitCodes.invalid;
   }
-  return broken(error, terminal);
+  return internalError(error, terminal);
 }
 
-function broken(error: Error, terminal: Terminal): number {
-  terminal.words('orrery: Orrery itself broke; this is a bug of Orrery and says nothing about your scenario.');
+function internalError(error: Error, terminal: Terminal): number {
+  terminal.words('orrery: internal error; this is a bug in Orrery, not a result of your scenario.');
   terminal.words(error.stack ?? error.message);
   return exitCodes.broken;
 }

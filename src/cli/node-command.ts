@@ -6,7 +6,7 @@ import type { NodeVerbFlags, Surroundings } from './surroundings.ts';
 
 /** Declares `orrery node`. */
 export function addNode(program: Command, surroundings: Surroundings, end: (exitCode: number) => void): void {
-  const verb = program.command('node').description('be one node of a live network, until it has finished or is interrupted');
+  const verb = program.command('node').description('run one node of a live network until it finishes or is interrupted');
   addNodeOptions(verb)
     .addHelpText('after', examples(
       ['start a node from a configuration file', 'orrery node --config node.yaml'],

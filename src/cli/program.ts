@@ -27,39 +27,39 @@ import type { DoctorFlags, ReplayFlags, RunFlags, Surroundings } from './surroun
 
 function parseSeed(text: string): number {
   const seed = Number(text);
-  const right = /^\d+$/u.test(text) && Number.isSafeInteger(seed);
-  if (!right) throw new InvalidArgumentError('a seed is an integer from 0 to 2^53 − 1.');
+  const isValid = /^\d+$/u.test(text) && Number.isSafeInteger(seed);
+  if (!isValid) throw new InvalidArgumentError('a seed is an integer from 0 to 2^53 − 1.');
   return seed;
 }
 
 function parseThreads(text: string): number {
   const threads = Number(text);
-  const right = /^\d+$/u.test(text) && threads >= 1 && threads <= threadsMax;
-  if (!right) throw new InvalidArgumentError(`threads are a whole number from 1 to ${threadsMax}.`);
+  const isValid = /^\d+$/u.test(text) && threads >= 1 && threads <= threadsMax;
+  if (!isValid) throw new InvalidArgumentError(`threads are a whole number from 1 to ${threadsMax}.`);
   return threads;
 }
 
 function parseSteps(text: string): number {
   const steps = Number(text);
-  const right = /^\d+$/u.test(text) && steps <= stepsMax;
-  if (!right) throw new InvalidArgumentError(`steps are a whole number up to ${stepsMax}.`);
+  const isValid = /^\d+$/u.test(text) && steps <= stepsMax;
+  if (!isValid) throw new InvalidArgumentError(`steps are a whole number up to ${stepsMax}.`);
   return steps;
 }
 
 function parseEvent(text: string): number {
   const event = Number(text);
-  if (!/^\d{1,15}$/u.test(text)) throw new InvalidArgumentError('an event is a number, as reports and traces have it.');
+  if (!/^\d{1,15}$/u.test(text)) throw new InvalidArgumentError('expected an event number from a report or trace.');
   return event;
 }
 
 function parsePort(text: string): number {
   const port = Number(text);
-  const right = /^\d{1,5}$/u.test(text) && port >= 1 && port <= 65_535;
-  if (!right) throw new InvalidArgumentError('a port is a whole number from 1 to 65535.');
+  const isValid = /^\d{1,5}$/u.test(text) && port >= 1 && port <= 65_535;
+  if (!isValid) throw new InvalidArgumentError('a port is a whole number from 1 to 65535.');
   return port;
 }
 
-/** Upper limit for the length of a path, which a person is to read. */
+/** Upper limit for the length of a path, to keep it readable. */
 const stepsMax = 100_000;
 
 function parsePack(text: string): number {
@@ -74,7 +74,7 @@ const threadsMax = 256;
 const collect = (value: string, values: readonly string[]): readonly string[] => [...values, value];
 
 const seedOption = (): Option =>
-  new Option('--seed <n>', 'seed of the run, where the scenario names none (default: 1)').argParser(parseSeed);
+  new Option('--seed <n>', 'seed of the run, unless the scenario sets one (default: 1)').argParser(parseSeed);
 const setOption = (): Option =>
   new Option('--set <path=value>', 'replace one value of the scenario; may be repeated')
     .argParser(collect)
@@ -85,14 +85,14 @@ const quietOption = (): Option => new Option('--quiet', 'no progress on standard
 /** Makes the program; `end` receives the exit code of the verb that ran. */
 export function createProgram(surroundings: Surroundings, end: (exitCode: number) => void): Command {
   const program = new Command('orrery')
-    .description('A clockwork testbed for decentralized machine-learning networks.')
+    .description('A deterministic simulator and test framework for decentralized machine-learning networks.')
     .version(version(), '--version', 'print the version')
     .addHelpText('after', examples(
       ['run a scenario that ships with Orrery', 'orrery run kill-five-workers'],
       ['search 200 seeds of the scenario in this folder for failures', 'orrery hunt --seeds 1..200'],
     ))
     .helpCommand(false)
-    .helpOption('--help', 'say what can be asked');
+    .helpOption('--help', 'show this help');
   addInit(program, surroundings, end);
   addRun(program, surroundings, end);
   addList(program, surroundings, end);
@@ -118,7 +118,7 @@ export function createProgram(surroundings: Surroundings, end: (exitCode: number
 function addRun(program: Command, surroundings: Surroundings, end: (exitCode: number) => void): void {
   program
     .command('run')
-    .description('run a scenario, or one path of a model, and judge it')
+    .description('run a scenario, or one path of a model, and check its properties')
     .argument('[scenario]', 'a scenario file or name, or a model file (.ts) (default: the only scenario of this folder)')
     .option('--watch', 'run again when the scenario, its code or its data change, and show the differences')
     .addOption(seedOption())
@@ -129,14 +129,14 @@ function addRun(program: Command, surroundings: Surroundings, end: (exitCode: nu
     .option('--no-report', 'write no report.html into the folder')
     .addOption(new Option('--kept-answers', 'for the second run of --twice: repeat what the trainer answered').hideHelp())
     .option('--pure', 'step each input twice and compare, to find state outside of snapshots')
-    .addOption(new Option('--wire <form>', 'what receivers are given of a message (default: objects)').choices(['objects', 'bytes']))
-    .addOption(new Option('--stepper <name>', 'what takes the steps of charts (default: compiled)').choices(['compiled', 'reference']))
-    .addOption(new Option('--threads <n>', 'compute threads (default: one a processor)').argParser(parseThreads))
-    .addOption(new Option('--pack <n>', 'nodes in one process of the world tcp, at most (default: 1)').argParser(parsePack))
+    .addOption(new Option('--wire <form>', 'how messages are passed to receivers (default: objects)').choices(['objects', 'bytes']))
+    .addOption(new Option('--stepper <name>', 'how statecharts are executed (default: compiled)').choices(['compiled', 'reference']))
+    .addOption(new Option('--threads <n>', 'compute threads (default: one per processor)').argParser(parseThreads))
+    .addOption(new Option('--pack <n>', 'maximum nodes per process with --world tcp (default: 1)').argParser(parsePack))
     .option('--resume <run>', 'continue from the checkpoint in the folder of an earlier run, or "latest"')
-    .option('--from-journal <run>', 're-create a live run in the simulator: its order, clocks, dice and deaths')
-    .option('--path <numbers>', 'of a model: the path to walk instead of a drawn one, such as 0/3/1')
-    .addOption(new Option('--steps <n>', 'of a model: the most steps of a drawn path (default: 50)').argParser(parseSteps))
+    .option('--from-journal <run>', 're-create a live run in the simulator: its event order, clocks, random numbers and crashes')
+    .option('--path <numbers>', 'models: the path to follow instead of a random one, such as 0/3/1')
+    .addOption(new Option('--steps <n>', 'models: maximum length of a random path (default: 50)').argParser(parseSteps))
     .addOption(jsonOption())
     .addOption(quietOption())
     .addHelpText('after', examples(
@@ -152,12 +152,12 @@ function addRun(program: Command, surroundings: Surroundings, end: (exitCode: nu
 function addReplay(program: Command, surroundings: Surroundings, end: (exitCode: number) => void): void {
   program
     .command('replay')
-    .description('run a recorded run again and name the first difference')
+    .description('repeat a stored run and report the first difference')
     .argument('[run]', 'a run folder, a scenario file or name, or "latest" (default: the latest run)')
     .addOption(seedOption())
     .addOption(setOption())
     .addOption(new Option('--break-at <event>', 'wait for a debugger, and stop in it before this event').argParser(parseEvent))
-    .addOption(new Option('--inspect-port <port>', 'where on 127.0.0.1 the debugger attaches').argParser(parsePort).default(9_229))
+    .addOption(new Option('--inspect-port <port>', 'debugger port on 127.0.0.1').argParser(parsePort).default(9_229))
     .addOption(jsonOption())
     .addOption(quietOption())
     .addHelpText('after', examples(
@@ -174,7 +174,7 @@ function addReplay(program: Command, surroundings: Surroundings, end: (exitCode:
 function addDoctor(program: Command, surroundings: Surroundings, end: (exitCode: number) => void): void {
   program
     .command('doctor')
-    .description('check this machine, and list what scenarios may say')
+    .description('check this machine, or list the vocabulary of scenarios')
     .option('--properties', 'list phrases, measures and observation kinds')
     .option('--schema [file]', 'print the JSON Schema of scenario files, or write it to a file')
     .addHelpText('after', examples(

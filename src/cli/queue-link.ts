@@ -41,8 +41,8 @@ export async function withQueue<T>(
     });
     return await use(link);
   } catch (error) {
-    const told = link?.refusal(error) ?? error;
-    throw told instanceof QueueRefused ? new CommandRefused(told.message) : told;
+    const cause = link?.refusal(error) ?? error;
+    throw cause instanceof QueueRefused ? new CommandRefused(cause.message) : cause;
   } finally {
     await link?.close();
   }

@@ -9,20 +9,20 @@ export function parseDuration(text: string): number {
   return us / 1_000;
 }
 
-/** Limits for the time after which a silent worker counts as gone, from run/queue/batch-queue. */
+/** Limits for the time after which a silent worker counts as gone, from analysis/queue/batch-queue. */
 const takeOverMs = { min: 10_000, max: 3_600_000 } as const;
 
 function parseTakeOver(text: string): number {
   const ms = parseDuration(text);
-  const right = ms >= takeOverMs.min && ms <= takeOverMs.max && ms % 1_000 === 0;
-  if (!right) throw new InvalidArgumentError('expected whole seconds, from 10s to 1h.');
+  const isValid = ms >= takeOverMs.min && ms <= takeOverMs.max && ms % 1_000 === 0;
+  if (!isValid) throw new InvalidArgumentError('expected whole seconds, from 10s to 1h.');
   return ms;
 }
 
 export const queueOption = (): Option =>
-  new Option('--queue <address>', 'share the work by a queue: postgres://… or pglite:FOLDER (default: the variable ORRERY_QUEUE)');
+  new Option('--queue <address>', 'distribute runs through a queue: postgres://… or pglite:FOLDER (default: the variable ORRERY_QUEUE)');
 export const connectOption = (): Option =>
-  new Option('--connect-within <duration>', 'how long a queue that does not answer is tried at the start')
+  new Option('--connect-within <duration>', 'timeout for the first connection to the queue')
     .argParser(parseDuration)
     .default(10_000, '10s');
 export const takeOverOption = (): Option =>

@@ -8,7 +8,7 @@ export function addReport(program: Command, surroundings: Surroundings, end: (ex
     .command('report')
     .description('write the report of a finished run, or of two side by side')
     .argument('[runs...]', 'run folders, or "latest" (default: the latest run)')
-    .option('--compare', 'lay two runs side by side')
+    .option('--compare', 'compare two runs')
     .option('--out <file>', 'the page (default: report.html in the run folder, or comparison.html)')
     .option('--svg <dir>', 'write every chart as SVG, too')
     .option('--csv <dir>', 'write the numbers of every chart as CSV, too')

@@ -13,8 +13,8 @@ const minutesDefault = 5;
 
 function parseMinutes(text: string): number {
   const minutes = Number(text);
-  const right = /^\d+(?:\.\d+)?$/u.test(text) && minutes > 0 && minutes <= minutesMax;
-  if (!right) throw new InvalidArgumentError(`minutes are a number above 0 and up to ${minutesMax}.`);
+  const isValid = /^\d+(?:\.\d+)?$/u.test(text) && minutes > 0 && minutes <= minutesMax;
+  if (!isValid) throw new InvalidArgumentError(`minutes are a number above 0 and up to ${minutesMax}.`);
   return minutes;
 }
 
@@ -30,16 +30,16 @@ const collect = (value: string, values: readonly string[]): readonly string[] =>
 export function addShrink(program: Command, surroundings: Surroundings, end: (exitCode: number) => void): void {
   program
     .command('shrink')
-    .description('make the smallest scenario that still fails in the same way')
+    .description('reduce a failure to a minimal scenario that fails in the same way')
     .argument('[run]', 'a run folder, a scenario file or name, or "latest" (default: the failure of the latest run or hunt)')
-    .addOption(new Option('--seed <n>', 'seed of the run, where the scenario names none (default: 1)').argParser(parseSeed))
+    .addOption(new Option('--seed <n>', 'seed of the run, unless the scenario sets one (default: 1)').argParser(parseSeed))
     .addOption(
       new Option('--set <path=value>', 'replace one value of the scenario; may be repeated').argParser(collect).default([], 'none'),
     )
     .option('--out <file>', 'the file to write (default: beside the run, as <seed>.shrunk.yaml)')
     .option('--keep', 'write it to scenarios/found instead, to stay under version control')
-    .addOption(new Option('--minutes <m>', 'time for shrinking').argParser(parseMinutes).default(minutesDefault))
-    .addOption(new Option('--json', 'print what came out as one line of JSON'))
+    .addOption(new Option('--minutes <m>', 'time limit for shrinking').argParser(parseMinutes).default(minutesDefault))
+    .addOption(new Option('--json', 'print the result as one line of JSON'))
     .addOption(new Option('--quiet', 'no progress on standard error'))
     .addHelpText('after', examples(
       ['shrink the failure of the latest run or hunt', 'orrery shrink'],

@@ -11,7 +11,7 @@ import type { StatusFlags, Surroundings } from './surroundings.ts';
 export function addStatus(program: Command, surroundings: Surroundings, end: (exitCode: number) => void): void {
   program
     .command('status')
-    .description('say how live nodes stand, a line each')
+    .description('show the status of live nodes, one per line')
     .argument('[places...]', 'control addresses, or the folder of a deployment (default: 127.0.0.1:7070)')
     .option('--token-file <path>', 'the file with the token of nodes on other machines')
     .addOption(new Option('--json', 'print each line as JSON'))

@@ -9,8 +9,8 @@ const jobsMax = 256;
 
 function parseJobs(text: string): number {
   const jobs = Number(text);
-  const right = /^\d+$/u.test(text) && jobs >= 1 && jobs <= jobsMax;
-  if (!right) throw new InvalidArgumentError(`jobs are a whole number from 1 to ${jobsMax}.`);
+  const isValid = /^\d+$/u.test(text) && jobs >= 1 && jobs <= jobsMax;
+  if (!isValid) throw new InvalidArgumentError(`jobs are a whole number from 1 to ${jobsMax}.`);
   return jobs;
 }
 
@@ -20,20 +20,20 @@ const collect = (value: string, values: readonly string[]): readonly string[] =>
 export function addStudy(program: Command, surroundings: Surroundings, end: (exitCode: number) => void): void {
   program
     .command('study')
-    .description('run a scenario over axes and seeds, and draw what comes out')
+    .description('run a parameter sweep over several seeds, and plot the results')
     .argument('[files...]', 'study files (.yaml)')
     .option('--out <dir>', 'folder of the results (default: studies/<name>)')
-    .addOption(new Option('--jobs <n>', 'processes that make runs (default: one a processor)').argParser(parseJobs))
-    .option('--seeds <seeds>', 'other seeds than the file names, such as 1..3')
+    .addOption(new Option('--jobs <n>', 'number of worker processes (default: one per processor)').argParser(parseJobs))
+    .option('--seeds <seeds>', 'override the seeds of the file, such as 1..3')
     .addOption(
       new Option('--set <path=value>', 'replace one value of the study file; may be repeated')
         .argParser(collect)
         .default([], 'none'),
     )
-    .addOption(new Option('--grid <grid>', 'all values, or the few of the key "small"').choices(['full', 'small']).default('full'))
-    .option('--ledger <file>', 'where runs that were made are kept', 'studies/ledger.sqlite')
-    .option('--again', 'make runs that the ledger has as well, and compare their traces')
-    .option('--gallery <dir>', 'write tables and charts to be kept under version control, with both grids, instead')
+    .addOption(new Option('--grid <grid>', 'all values, or only those under "small"').choices(['full', 'small']).default('full'))
+    .option('--ledger <file>', 'the database of finished runs', 'studies/ledger.sqlite')
+    .option('--again', 'repeat runs that are already in the ledger, and compare their traces')
+    .option('--gallery <dir>', 'run both grids, and write tables and charts for version control')
     .option('--measures', 'list what a study can measure')
     .addOption(new Option('--quiet', 'no progress on standard error'))
     .addHelpText('after', examples(

@@ -16,6 +16,7 @@ import { readStudy } from '../analysis/study/study-file.ts';
 import { failureText, summarize } from '../analysis/study/summary.ts';
 import type { StudySummary } from '../analysis/study/summary.ts';
 import { unreadText } from '../analysis/study/unread.ts';
+import { counted } from '../kernel/plain-words.ts';
 import { CommandRefused } from './command-refused.ts';
 import { memoryOfOneJob } from './hunt-session.ts';
 import { PacedLines } from './paced-lines.ts';
@@ -31,10 +32,10 @@ export type Ended =
   | { readonly kind: 'interrupted'; readonly plan: StudyPlan; readonly done: number; readonly wallSeconds: number };
 
 /** Maximum number of failed runs that are listed; runs.csv has all of them. */
-const toldFailuresMax = 10;
+const shownFailuresMax = 10;
 
 /** Maximum number of notes on scenarios that are shown: cells repeat them with other numbers. */
-const toldNotesMax = 3;
+const shownNotesMax = 3;
 
 export class StudySession {
   readonly #flags: StudyFlags;
@@ -71,14 +72,14 @@ export class StudySession {
 
   #introduce(plan: StudyPlan, notes: readonly string[]): void {
     this.#terminal.words(titleOf(plan));
-    for (const note of notes.slice(0, toldNotesMax)) this.#terminal.words(note);
-    const hidden = notes.length - toldNotesMax;
+    for (const note of notes.slice(0, shownNotesMax)) this.#terminal.words(note);
+    const hidden = notes.length - shownNotesMax;
     if (hidden > 0) this.#terminal.words(`… and ${hidden} more notes on the scenarios of single cells.`);
   }
 
   async #plan(file: string, grid: 'full' | 'small'): Promise<Planned> {
     const { set, seeds } = this.#flags;
-    const read = await readStudy({ file, overrides: set, grid, ...(seeds === undefined ? {} : { seeds: seedsWords(seeds) }) });
+    const read = await readStudy({ file, overrides: set, grid, ...(seeds === undefined ? {} : { seeds: parseSeeds(seeds) }) });
     if (read.kind === 'refused') return { kind: 'refused', messages: read.problems.map(problemText) };
     return planStudy(read.study, { file, grid, systems: this.#systems, dataFolder: this.#dataFolder });
   }
@@ -104,8 +105,8 @@ export class StudySession {
   #summary(plan: StudyPlan, entries: readonly LedgerEntry[]): StudySummary {
     const summary = summarize(plan, entries);
     for (const unread of summary.unread) this.#terminal.words(unreadText(unread));
-    for (const failure of summary.failures.slice(0, toldFailuresMax)) this.#terminal.words(failureText(failure));
-    const hidden = summary.failures.length - toldFailuresMax;
+    for (const failure of summary.failures.slice(0, shownFailuresMax)) this.#terminal.words(failureText(failure));
+    const hidden = summary.failures.length - shownFailuresMax;
     if (hidden > 0) this.#terminal.words(`… and ${hidden} more runs that failed; runs.csv has all of them.`);
     return summary;
   }
@@ -113,11 +114,11 @@ export class StudySession {
 
 function titleOf({ name, grid, cells, seeds, scenarioFile }: StudyPlan): string {
   const which = grid === 'small' ? ', on its small grid' : '';
-  return `Studying ${name}${which}: ${cells.length} cells × ${seeds.length} seeds of ${scenarioFile}.`;
+  return `Studying ${name}${which}: ${counted(cells.length, 'cell')} × ${counted(seeds.length, 'seed')} of ${scenarioFile}.`;
 }
 
 /** Parses the flag: a seed, a range, or seeds with commas. Throws `CommandRefused` for anything else. */
-function seedsWords(text: string): string | number | readonly number[] {
+function parseSeeds(text: string): string | number | readonly number[] {
   if (/^\d{1,15}$/u.test(text)) return Number(text);
   if (/^\d{1,15}(?:,\d{1,15})+$/u.test(text)) return text.split(',').map(Number);
   if (/^\d{1,15}\.\.\d{1,15}$/u.test(text)) return text;
@@ -139,11 +140,11 @@ export class StudyProgressWriter {
   };
 }
 
-/** `37 of 140 runs · 12 known before · 1 failed · 1.9 runs/s · about 54 s left` */
+/** `37 of 140 runs · 12 cached · 1 failed · 1.9 runs/s · about 54 s left` */
 export function studyProgressLine({ done, all, known, failed, wallSeconds }: StudyProgress): string {
   const made = done - known;
   const parts = [`${done} of ${all} runs`];
-  if (known > 0) parts.push(`${known} known before`);
+  if (known > 0) parts.push(`${known} cached`);
   if (failed > 0) parts.push(`${failed} failed`);
   if (made > 0 && wallSeconds > 0) {
     const pace = made / wallSeconds;

@@ -36,8 +36,8 @@ export interface Terminal {
 /** The terminal of this process. The first Ctrl-C interrupts; a second one ends the process at once. */
 export function processTerminal(): Terminal {
   const interruption = new AbortController();
-  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) hearSignal(signal, () => interruption.abort());
-  for (const stream of [process.stdout, process.stderr]) stream.on('error', endQuietly);
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) handleSignal(signal, () => interruption.abort());
+  for (const stream of [process.stdout, process.stderr]) stream.on('error', ignoreClosedOutput);
   return {
     result: (line) => void process.stdout.write(printableLines(line) + EOL),
     bytes: (pieces) => writePieces(pieces, interruption.signal),
@@ -57,21 +57,21 @@ export function processTerminal(): Terminal {
 const sameSignalMs = 300;
 
 /** The first signal interrupts, and a second one ends the process at once. Closing a terminal sends several signals. */
-function hearSignal(signal: 'SIGINT' | 'SIGTERM' | 'SIGHUP', interrupt: () => void): void {
-  let isHeard = false;
+function handleSignal(signal: 'SIGINT' | 'SIGTERM' | 'SIGHUP', interrupt: () => void): void {
+  let wasReceived = false;
   let mayEnd = false;
-  const hear = (): void => {
-    if (!isHeard) {
-      isHeard = true;
+  const onSignal = (): void => {
+    if (!wasReceived) {
+      wasReceived = true;
       interrupt();
-      // What came while this process was busy is heard after that, so only a signal after a whole turn of the loop is another one.
+      // A busy process receives signals late, so a signal counts as a second one only after a full turn of the event loop.
       setTimeout(() => setImmediate(() => { mayEnd = signal !== 'SIGHUP'; }), sameSignalMs).unref();
     } else if (mayEnd) {
-      process.off(signal, hear);
+      process.off(signal, onSignal);
       process.kill(process.pid, signal);
     }
   };
-  process.on(signal, hear);
+  process.on(signal, onSignal);
 }
 
 function screenOf(stream: NodeJS.WriteStream, environment: Terminal['environment']): Pick<Terminal, 'screen'> {
@@ -94,6 +94,6 @@ async function writePieces(pieces: Iterable<Uint8Array>, interrupted: AbortSigna
  * The reader of the output may stop, as `head` does, and a terminal may be closed (EIO); later output is
  * lost, and the exit code stays that of the verb. Any other error of a stream is thrown.
  */
-function endQuietly(error: NodeJS.ErrnoException): void {
+function ignoreClosedOutput(error: NodeJS.ErrnoException): void {
   if (error.code !== 'EPIPE' && error.code !== 'EIO') throw error;
 }

@@ -5,8 +5,8 @@ import { examples } from './examples.ts';
 import type { Surroundings, UiFlags } from './surroundings.ts';
 
 function parsePort(text: string): number {
-  const right = /^\d{1,5}$/u.test(text) && Number(text) <= 65_535;
-  if (!right) throw new InvalidArgumentError('expected a port from 0, which means any free one, to 65535.');
+  const isValid = /^\d{1,5}$/u.test(text) && Number(text) <= 65_535;
+  if (!isValid) throw new InvalidArgumentError('expected a port from 0, which means any free one, to 65535.');
   return Number(text);
 }
 
@@ -19,11 +19,11 @@ const defaultPort = 4_181;
 export function addUi(program: Command, surroundings: Surroundings, end: (exitCode: number) => void): void {
   program
     .command('ui')
-    .description('look at a run in a browser, travel in it and branch it, or walk through a model; until interrupted')
+    .description('explore runs or a model in a browser, with time travel and branching')
     .argument('[run]', 'a run folder, "latest", or a model file (.ts)', 'latest')
-    .addOption(new Option('--set <name=value>', 'of a model: set a parameter; may be repeated').argParser(collect).default([], 'none'))
+    .addOption(new Option('--set <name=value>', 'models: set a parameter; may be repeated').argParser(collect).default([], 'none'))
     .addOption(
-      new Option('--port <n>', 'where on 127.0.0.1; 0 means any free port').argParser(parsePort).default(defaultPort),
+      new Option('--port <n>', 'port on 127.0.0.1; 0 means any free port').argParser(parsePort).default(defaultPort),
     )
     .addHelpText('after', examples(
       ['explore the latest run', 'orrery ui'],

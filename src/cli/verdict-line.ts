@@ -1,4 +1,4 @@
-/** The last line on standard output, the same for every end of a run (DESIGN §6). */
+/** The last line on standard output, the same for every end of a run. */
 import type { VerdictFile } from '../run/folder/verdict-file.ts';
 
 /** `verdict=pass scenario=… seed=… world=… trace=… id=… events=… virtual=… wall=…` */

@@ -195,7 +195,7 @@ describe('orrery run of a model', () => {
   it.each([
     [['--path', '0/99'], 'there is no action 99 at step 1'],
     [['--path', 'zero'], 'expected numbers with slashes'],
-    [['--world', 'sim'], '--world belongs to scenarios'],
+    [['--world', 'sim'], '--world applies only to scenarios'],
     [['--set', 'managers=0'], 'managers is a whole number from 1 to 12'],
   ])('refuses %s in words', async (flags, message) => {
     const { exitCode, results, words } = await orrery(['run', example, ...flags]);
@@ -207,7 +207,7 @@ describe('orrery run of a model', () => {
   it('leaves its flags to models', async () => {
     const { exitCode, words } = await orrery(['run', 'scenarios/kill-five-workers.yaml', '--path', '0/1']);
     expect(exitCode).toBe(2);
-    expect(words.join('\n')).toContain('--path belongs to models');
+    expect(words.join('\n')).toContain('--path applies only to models');
   });
 });
 

@@ -64,11 +64,11 @@ describe('orrery deploy of a live network', () => {
     await refused('--storage belongs to --target kubernetes, and --target compose', 'compose', '--storage', '1Gi');
     const hunt = '--control-port belongs to --target compose, and --target kubernetes-job writes a hunt';
     await refused(hunt, 'kubernetes-job', '--control-port', '1');
-    await refused('is no quantity such as 512Mi or 1Gi', 'compose', '--memory', '4');
+    await refused('is not a quantity such as 512Mi or 1Gi', 'compose', '--memory', '4');
     await refused('leaves no port for the last client, which would have 65536', 'compose', '--control-port', '65535');
-    const gap = 'the numbers of client have a gap (0, 2), and a StatefulSet counts through: say --set nodes.client=2';
+    const gap = 'the numbers of client have a gap (0, 2), and a StatefulSet needs consecutive numbers: use --set nodes.client=2';
     await refused(gap, 'kubernetes', '--set', 'nodes.client=[0, 2]');
-    await refused('cannot be deployed as it stands', 'compose', '--set', 'nodes.nobody=3');
+    await refused('is invalid and cannot be deployed', 'compose', '--set', 'nodes.nobody=3');
     const two = await orrery(['deploy', scenario, 'scenarios/calm.yaml', '--target', 'compose', '--out', out], engine);
     expect(two.words[0]).toContain('a live network runs one scenario: leave out scenarios/calm.yaml');
   });
@@ -82,7 +82,7 @@ describe('orrery deploy of a live network', () => {
     expect(statSync(key).mode & 0o777).toBe(0o600);
     expect(existsSync(join(out, 'a.example.org', 'worker-01'))).toBe(false);
     const { words } = await deploy('systemd', out, '--host', '$(id)');
-    expect(words[0]).toContain('--host $(id) is no name of a machine');
+    expect(words[0]).toContain('--host $(id) is not a host name');
   });
 
   it('finds the roles of a scenario where the image has them', async () => {

@@ -98,9 +98,9 @@ describe('orrery deploy --target kubernetes-job', () => {
     await refused('never the address itself', '--queue-secret', 'postgres://ann:open-sesame@db/hunts');
     await refused('--seeds: the range 9..1 ends before it begins', '--seeds', '9..1');
     await refused('expected seeds such as 1..10000', '--seeds', 'all');
-    await refused('is no quantity such as 4Gi', '--memory', 'much');
-    await refused('is no name of an image', '--image', '$(id)');
-    await refused('cannot be deployed as it stands', '--set', 'nodes.nobody=3');
+    await refused('is not a quantity such as 4Gi', '--memory', 'much');
+    await refused('is not a valid image name', '--image', '$(id)');
+    await refused('is invalid and cannot be deployed', '--set', 'nodes.nobody=3');
     writeFileSync(join(folder, 'thesis.txt'), 'a year of work');
     const { exitCode, words } = await deploy(folder);
     const said = `orrery: ${folder} holds something else (thesis.txt): name a folder of its own`;

@@ -66,7 +66,7 @@ it('exports a run that was interrupted as far as it came, and says so', async ()
 it.each([
   ['a folder that does not exist', ['nowhere'], 'orrery: nowhere does not exist'],
   ['an unknown format', ['--format', 'pdf'], /Allowed choices are perfetto, shiviz, otel, jsonl/u],
-  ['what is no date', ['--begin', '12'], /a date is one after 1970, such as 2026-12-17/u],
+  ['what is no date', ['--begin', '12'], /expected a date after 1970, such as 2026-12-17/u],
 ])('refuses %s', async (_, parameters, words) => {
   const refused = await orrery(['export', ...parameters], engine);
   expect(refused).toMatchObject({ exitCode: 2, results: [] });

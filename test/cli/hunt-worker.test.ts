@@ -17,7 +17,7 @@ describe('a worker', () => {
   it('without a queue, or with one that answers nobody, is refused', async () => {
     const without = await orrery(['hunt-worker']);
     expect(without).toEqual({
-      exitCode: 2, results: invalid, words: ['orrery: which queue? Name it by --queue postgres://… or in the variable ORRERY_QUEUE'],
+      exitCode: 2, results: invalid, words: ['orrery: no queue was given: use --queue postgres://… or the variable ORRERY_QUEUE'],
     });
     const environment = { ORRERY_QUEUE: address };
     const unreachable = await orrery(['hunt-worker', '--connect-within', '0s'], undefined, environment);
@@ -46,7 +46,7 @@ describe('a hunt', () => {
     const ledger = join(temporaryFolder(), 'ledger.sqlite');
     const words = ['hunt', 'scenarios/calm.yaml', '--seeds', '1..2', '--jobs', '0', '--quiet', '--ledger', ledger];
     const engine = Object.assign(new RecordingEngine(), { systems });
-    expect(wordsOf(await orrery(words, engine))).toBe('orrery: --jobs 0 leaves all runs to the workers of a queue: name it by --queue');
+    expect(wordsOf(await orrery(words, engine))).toBe('orrery: --jobs 0 leaves all runs to the workers of a queue: set one with --queue');
     expect(wordsOf(await orrery([...words, '--queue', 'pglite:queue'], engine))).toContain('a PGlite queue serves this one only');
   });
 });

@@ -51,7 +51,7 @@ describe('orrery hunt', () => {
       return words.join('\n');
     };
     expect(await said('--seeds', '9..1')).toMatch(/^orrery: --seeds 9\.\.1: the range 9\.\.1 holds no seed/u);
-    expect(await said('--minutes', '0')).toMatch(/in a time of zero no run can be made/u);
+    expect(await said('--minutes', '0')).toMatch(/0 minutes allow no run/u);
     expect(await said('--jobs', 'all')).toMatch(/jobs are a whole number/u);
     expect(await said('--out', folder)).toMatch(/holds .*, which is no part of a hunt; it stays as it is$/u);
     expect(await said('--set', 'chaos.until=soon')).toMatch(/--set chaos\.until=soon: chaos\.until: expected a duration/u);
@@ -88,9 +88,9 @@ describe('the progress of a hunt', () => {
 
   it('has pace, virtual hours, failures by class and the time that is left', () => {
     expect(huntProgressLine(progress))
-      .toBe('370 of 1000 runs · 12 known before · 10 runs/s · 6.2 virtual hours · 2 fail, 1 lost · about 63 s left');
-    expect(huntProgressLine({ ...progress, done: 12, failed: new Map() })).toBe('12 of 1000 runs · 12 known before');
+      .toBe('370 of 1000 runs · 12 cached · 10 runs/s · 6.2 virtual hours · 2 fail, 1 lost · about 63 s left');
+    expect(huntProgressLine({ ...progress, done: 12, failed: new Map() })).toBe('12 of 1000 runs · 12 cached');
     expect(huntProgressLine({ ...progress, done: 1_000, failed: new Map(), repeated: 3, repeats: 9 }))
-      .toBe('1000 of 1000 runs · 12 known before · 6.2 virtual hours · no failure · 3 of 9 made again');
+      .toBe('1000 of 1000 runs · 12 cached · 6.2 virtual hours · no failure · 3 of 9 repeated');
   });
 });

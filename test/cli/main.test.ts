@@ -120,9 +120,9 @@ describe('run', () => {
   });
 
   it.each([
-    [['--world', 'tcp', '--twice'], '--twice goes with the world sim: no live run happens twice'],
-    [['--set', 'world=memory', '--pure'], '--pure goes with the world sim'],
-    [['--pack', '3'], '--pack goes with --world tcp, whose nodes are processes; this run is of the world sim'],
+    [['--world', 'tcp', '--twice'], '--twice requires --world sim: live runs are not deterministic'],
+    [['--set', 'world=memory', '--pure'], '--pure requires --world sim'],
+    [['--pack', '3'], '--pack requires --world tcp, whose nodes are processes; this run uses the world sim'],
     [['--set', 'network.los=1%'], '--set network.los=1%: network.los: unknown key'],
   ])('%j is invalid, in words', async (flags, message) => {
     const ended = await orrery(['run', file, ...flags]);
@@ -156,7 +156,7 @@ describe('run', () => {
     engine.error = new TypeError('undefined is not a function');
     const ended = await orrery(['run', file, '--quiet'], engine);
     expect(ended.exitCode).toBe(1);
-    expect(ended.words[0]).toContain('Orrery itself broke');
+    expect(ended.words[0]).toContain('this is a bug in Orrery');
     expect(ended.words[1]).toContain('main.test.ts');
   });
 });

@@ -79,7 +79,7 @@ describe('a node says what is wrong, where, and what to do', () => {
     writeCountingNode(folder, 'Date.now()');
     const { exitCode, words } = await orrery(['node', '--config', join(folder, 'counting-00.yaml')]);
     expect({ exitCode, lines: words.length }, words.join('\n')).toEqual({ exitCode: 21, lines: 1 });
-    expect(words[0]).toMatch(/crashed, which is a bug of its role or of Orrery: Date\.now was used by counting-00/u);
+    expect(words[0]).toMatch(/crashed, which is a bug in its role or in Orrery: Date\.now was used by counting-00/u);
   });
 
   it('of a roster that does not fit the scenario', async () => {

@@ -29,10 +29,11 @@ describe('orrery report', () => {
 
   it.each<[string, readonly string[], string]>([
     ['a folder that does not exist', ['nowhere'], 'orrery: nowhere does not exist'],
-    ['two runs without --compare', ['a', 'b'], 'orrery: two runs were named; --compare lays them side by side'],
-    ['one run with --compare', ['a', '--compare'], 'orrery: --compare lays two runs side by side; one was named'],
-    ['three runs', ['a', 'b', 'c', '--compare'], 'orrery: a report is of one run, or of two with --compare'],
-    ['pictures of a comparison', ['a', 'b', '--compare', '--svg', 'x'], 'orrery: --svg and --csv go with one run; a comparison is a page'],
+    ['two runs without --compare', ['a', 'b'], 'orrery: two runs were given; add --compare to compare them'],
+    ['one run with --compare', ['a', '--compare'], 'orrery: --compare requires two runs, but one was given'],
+    ['three runs', ['a', 'b', 'c', '--compare'], 'orrery: report takes one run, or two with --compare'],
+    ['pictures of a comparison', ['a', 'b', '--compare', '--svg', 'x'],
+      'orrery: --svg and --csv require a single run; a comparison is a page'],
   ])('refuses %s in words', async (_, parameters, words) => {
     expect(await orrery(['report', ...parameters], engine)).toEqual({ exitCode: 2, results: [], words: [words] });
   });

@@ -114,7 +114,7 @@ describe('orrery shrink', () => {
     expect(await refused(join(folder, 'nowhere'))).toMatch(/nowhere does not exist$/u);
     expect(await refused(folder)).toMatch(/is not a run: it has no verdict\.json$/u);
     expect(await refused(file, '--minutes', '0')).toMatch(/minutes are a number above 0/u);
-    expect(await refused(file, '--keep', '--out', 'x')).toMatch(/^orrery: --keep names its file/u);
+    expect(await refused(file, '--keep', '--out', 'x')).toMatch(/^orrery: --keep and --out both choose/u);
   });
 
   it('keeps the scenario that it is given, and leaves nothing where it cannot write', async () => {
@@ -132,7 +132,7 @@ describe('orrery shrink', () => {
     const { file, folder } = written();
     const ended = await orrery(['shrink', file, '--quiet', '--minutes', '0.00001'], engine);
     expect([ended.exitCode, endOf(ended)]).toEqual([25, ['bounded', 'small-bug', '0..0', '0..0']]);
-    expect(ended.words).toEqual(['orrery: the time was over before the run had failed once: give it more --minutes']);
+    expect(ended.words).toEqual(['orrery: the time limit passed before the failure was reproduced: increase --minutes']);
     expect(readdirSync(folder)).toEqual(['small-bug.yaml']);
   });
 });

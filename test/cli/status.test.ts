@@ -106,7 +106,7 @@ it('names whoever does not answer, or wants to see a token', async () => {
   const { exitCode, results, words } = await orrery(['status', nobody, address]);
   expect({ exitCode, results, words }).toEqual({
     exitCode: 20, results: [], words: [
-      `http://${nobody} does not answer: ECONNREFUSED`, `http://${address} wants a token: name its file by --token-file`,
+      `http://${nobody} does not answer: ECONNREFUSED`, `http://${address} requires a token: give its file with --token-file`,
     ],
   });
   expect(await orrery(['status', 'nowhere'])).toEqual({

@@ -31,7 +31,7 @@ describe('orrery study', () => {
       'deed=throw: last-tick – ticks (1 failed) · passed – (1 failed)',
       expect.stringMatching(/^study=small-study cells=2 runs=2 failed=1 wall=\d+\.\d{3}$/u),
     ]);
-    expect(first.words[0]).toBe(`Studying small-study: 2 cells × 1 seeds of ${join(folder, 'mischief.yaml')}.`);
+    expect(first.words[0]).toBe(`Studying small-study: 2 cells × 1 seed of ${join(folder, 'mischief.yaml')}.`);
     expect(first.words.filter((line) => line.startsWith('deed=throw seed=1: crash: '))).toHaveLength(1);
     expect(first.words.at(-1)).toBe(`The results are in ${join(folder, 'first')}.`);
     const second = await ask('second', '--quiet');
@@ -64,7 +64,7 @@ describe('orrery study', () => {
       expect(exitCode).toBe(2);
       return said[0];
     };
-    expect(await words()).toMatch(/^orrery: which study\?/u);
+    expect(await words()).toMatch(/^orrery: no study was given/u);
     expect(await words(right, right, '--out', folder)).toMatch(/^orrery: --out names the folder of one study/u);
     expect(await words(right, '--gallery', folder, '--grid', 'small')).toMatch(/^orrery: --gallery makes both grids/u);
     expect(await words(right, '--jobs', '0')).toMatch(/jobs are a whole number from 1 to 256/u);
@@ -83,6 +83,6 @@ describe('orrery study', () => {
 
 it('progress is a line that says how long it still takes', () => {
   const progress = { done: 37, all: 140, known: 12, failed: 1, wallSeconds: 12.5 };
-  expect(studyProgressLine(progress)).toBe('37 of 140 runs · 12 known before · 1 failed · 2.00 runs/s · about 52 s left');
+  expect(studyProgressLine(progress)).toBe('37 of 140 runs · 12 cached · 1 failed · 2.00 runs/s · about 52 s left');
   expect(studyProgressLine({ ...progress, done: 0, known: 0, failed: 0 })).toBe('0 of 140 runs');
 });

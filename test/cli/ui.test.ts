@@ -31,7 +31,7 @@ describe('orrery ui', () => {
     expect({ exitCode, told }).toEqual({
       exitCode: 0,
       told: [
-        'Look at lossy-ring, seed 1 (pass) in a browser; Ctrl-C ends it.',
+        'Open this address to explore lossy-ring, seed 1 (pass); press Ctrl-C to stop.',
         expect.stringMatching(/^ui=http:\/\/127\.0\.0\.1:\d+\/\?token=[\w-]{32}$/u),
       ],
     });
@@ -41,7 +41,7 @@ describe('orrery ui', () => {
     const missing = await orrery(['ui', 'runs/no-such-run']);
     expect(missing).toMatchObject({ exitCode: 2, words: ['orrery: runs/no-such-run does not exist'], results: [] });
     const set = await orrery(['ui', 'runs/no-such-run', '--set', 'a=1']);
-    expect(set).toMatchObject({ exitCode: 2, words: ['orrery: --set goes with a model file; a run has its own values'] });
+    expect(set).toMatchObject({ exitCode: 2, words: ['orrery: --set requires a model file; a run has its own values'] });
   });
 
   it('says that its port is taken, and how to get another one', async () => {

@@ -193,7 +193,7 @@ describe('usage', () => {
     [['run', 'small.yaml', '--sed', '3'], /^orrery: unknown option '--sed' \(did you mean one of --seed, --set\?\)$/mu],
     [['run', 'small.yaml', '--seed', 'seven'], /a seed is an integer/u],
     [['run', 'small.yaml', '--set', 'training.rouns=3'], /training\.rouns/u],
-    [['run', 'small.yaml', '--world', 'tcp', '--twice'], /--twice goes with the world sim/u],
+    [['run', 'small.yaml', '--world', 'tcp', '--twice'], /--twice requires --world sim/u],
     [['run', 'small.yaml', '--world', 'memory', '--set', 'reseed=[{ at: 1s, salt: 3 }]'], /reseed: chance comes from the operating/u],
   ])('%j', async (parameters, message) => {
     const folder = temporaryFolder();

@@ -103,11 +103,11 @@ test('an event that never comes is said so', async () => {
   const { inspector, result } = await replayedUnderDebugger(99_999_999);
   await inspector.ask('Runtime.runIfWaitingForDebugger');
   inspector.close();
-  expect((await result).stderr).toContain('The run was over before event 99999999');
+  expect((await result).stderr).toContain('The run ended before event 99999999');
 });
 
 test('a scenario file has no numbered events to stop at', async () => {
   const { exitCode, stderr } = await orrery(['replay', ring, '--break-at', '3'], { folder: temporaryFolder() });
   expect(exitCode).toBe(2);
-  expect(stderr).toContain('--break-at goes with a run folder');
+  expect(stderr).toContain('--break-at requires a run folder');
 });

@@ -37,5 +37,6 @@ it.each([
 });
 
 it('points to chaos.kinds for a fault that was drawn', async () => {
-  expect(await refusalsOf('memory', 'chaos={ until: 5s, strikes: 3, atOnce: { worker: 1 }, kinds: [slow] }')).toContain('list only other kinds in chaos.kinds');
+  expect(await refusalsOf('memory', 'chaos={ until: 5s, strikes: 3, atOnce: { worker: 1 }, kinds: [slow] }'))
+    .toContain('list only other kinds in chaos.kinds');
 });

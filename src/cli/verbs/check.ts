@@ -71,15 +71,15 @@ function endCheck(summary: CheckSummary, { json }: CheckFlags, terminal: Termina
 /** Minimum time between two lines of progress. */
 const intervalMs = 1_000;
 
-/** `1,250,000 states · 9,300,000 met · depth 17 · 310,000 states/s · 4.0 s` */
+/** `1,250,000 states · 9,300,000 generated · depth 17 · 310,000 states/s · 4.0 s` */
 function progressWriter(terminal: Terminal, isQuiet: boolean): (progress: CheckProgress) => void {
   let shownMs = terminal.nowMs();
   return ({ unique, generated, depth, pairs, wallSeconds }) => {
     if (isQuiet || terminal.nowMs() - shownMs < intervalMs) return;
     shownMs = terminal.nowMs();
-    const searched = pairs === 0 ? [] : [`${grouped(pairs)} pairs searched for circles`];
+    const searched = pairs === 0 ? [] : [`${grouped(pairs)} pairs checked for liveness`];
     const rate = `${grouped(Math.round((unique + pairs) / wallSeconds))} a second`;
-    const seen = [`${grouped(unique)} states`, `${grouped(generated)} met`, `depth ${depth}`];
+    const seen = [`${grouped(unique)} states`, `${grouped(generated)} generated`, `depth ${depth}`];
     terminal.words([...seen, ...searched, rate, `${wallSeconds.toFixed(1)} s`].join(' · '));
   };
 }

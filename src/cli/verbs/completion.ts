@@ -39,7 +39,7 @@ function bashScript(name: string, places: readonly Place[]): string {
   const values = places.flatMap(({ path, options }) =>
     options.filter(({ argChoices }) => argChoices !== undefined).map(({ long, argChoices }) =>
       `    ${patternOf([...path, long!])}) words='${argChoices!.join(' ')}' ;;`));
-  // The first words that are no flags select the entry: at most two levels of verbs.
+  // The first words that are not flags select the entry: at most two levels of verbs.
   return `_${name}() {
   local current="\${COMP_WORDS[COMP_CWORD]}" previous="\${COMP_WORDS[COMP_CWORD-1]}" words='' place=''
   [[ $COMP_CWORD -gt 1 ]] && place="\${COMP_WORDS[1]}"

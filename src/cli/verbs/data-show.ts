@@ -134,8 +134,8 @@ function wordsOf({ encoding, separator, decimal, headerLine, label, features }: 
     `Read as ${encoding} with ${separatorWords[separator]} between fields, a ${decimal} before decimals, ${header}`,
     `Label: ${label}`,
     ...(numbers.length === 0 ? [] : [`Numbers: ${listed(numbers, ({ column }) => column)}`]),
-    ...(pairs.length === 0 ? [] : [`Two texts, as 0 and 1: ${listed(pairs, (one) => `${one.column} (${one.texts.join(', ')})`)}`]),
-    ...(texts.length === 0 ? [] : [`Texts, one feature each: ${listed(texts, (one) => `${one.column} (${one.texts.length})`)}`]),
+    ...(pairs.length === 0 ? [] : [`Binary categories, as 0 and 1: ${listed(pairs, (one) => `${one.column} (${one.texts.join(', ')})`)}`]),
+    ...(texts.length === 0 ? [] : [`Categories, one-hot encoded: ${listed(texts, (one) => `${one.column} (${one.texts.length})`)}`]),
   ];
 }
 

@@ -1,4 +1,4 @@
-/** Turns the argument and flags of `orrery data show` into the words of a scenario, whose paths all lie under one folder. */
+/** Turns the argument and flags of `orrery data show` into the settings of a scenario, whose paths all lie under one folder. */
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { dirname, relative, resolve, sep } from 'node:path';
 import { datasets } from '../../ml/data/datasets.ts';
@@ -46,7 +46,7 @@ export function dataWordsOf(given: string, flags: DataShowFlags): { readonly wor
   };
 }
 
-/** The format of a file by its ending, and of a folder by most of what is in it: inner folders count as those of images. */
+/** The format of a file by its extension, and of a folder by most of what is in it: inner folders count as those of images. */
 function formatOf(path: string): OwnFormat {
   const ofName = (name: string): OwnFormat | undefined => ownFormats.find((format) => fileEndings[format].test(name));
   if (!statSync(path).isDirectory()) return ofName(path) ?? (/\.(?:pth?|pkl)$/iu.test(path) ? 'safetensors' : 'csv');

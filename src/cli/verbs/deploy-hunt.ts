@@ -29,7 +29,7 @@ export async function deployHunt(scenarios: readonly string[], flags: DeployFlag
 function filesOf(read: ReadScenarios, seeds: number, flags: DeployFlags): DeploymentFiles {
   const { parallelism, processors, memory = '4Gi' } = flags;
   const image = imageOf(flags, 'orrery-hunt:latest');
-  if (!/^\d+(?:\.\d+)?(?:[KMGT]i?)?$/u.test(memory)) throw new CommandRefused(`--memory ${memory} is no quantity such as 4Gi`);
+  if (!/^\d+(?:\.\d+)?(?:[KMGT]i?)?$/u.test(memory)) throw new CommandRefused(`--memory ${memory} is not a quantity such as 4Gi`);
   // A pod without a seed would have no work.
   const completions = Math.min(seeds, flags.completions ?? parallelism);
   return kubernetesFiles({
@@ -48,8 +48,8 @@ function filesOf(read: ReadScenarios, seeds: number, flags: DeployFlags): Deploy
 
 /** The number of seeds in `1..10000` or `7`. */
 function seedCount(text: string): number {
-  const right = /^\d{1,15}(?:\.\.\d{1,15})?$/u.test(text);
-  const seeds = right ? seedsOf(text.includes('..') ? text : Number(text)) : `expected seeds such as 1..10000, not "${text}"`;
+  const isValid = /^\d{1,15}(?:\.\.\d{1,15})?$/u.test(text);
+  const seeds = isValid ? seedsOf(text.includes('..') ? text : Number(text)) : `expected seeds such as 1..10000, not "${text}"`;
   if (typeof seeds === 'string') throw new CommandRefused(`--seeds: ${seeds}`);
   return seeds.length;
 }

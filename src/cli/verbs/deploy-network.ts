@@ -47,7 +47,7 @@ export async function deployNetwork(scenarios: readonly string[], flags: DeployF
   writeFileSync(join(flags.out, '.gitignore'), '# Secrets stay out of every repository.\n*.pem\n*.token\n');
   const keys = join(flags.out, 'keys');
   const files = target.files(keysOf(scenario, keys, surroundings));
-  target.handOver(keys);
+  target.installKeys(keys);
   return writeDeployment(files, flags, surroundings);
 }
 
@@ -64,7 +64,7 @@ function nameOf({ name, nodes }: ResolvedScenario): string {
 
 function mebibytesOf(memory: string): number {
   const [, number, unit] = /^(\d{1,6})([MG])i$/u.exec(memory) ?? [];
-  if (number === undefined) throw new CommandRefused(`--memory ${memory} is no quantity such as 512Mi or 1Gi`);
+  if (number === undefined) throw new CommandRefused(`--memory ${memory} is not a quantity such as 512Mi or 1Gi`);
   return Number(number) * (unit === 'G' ? 1_024 : 1);
 }
 

@@ -23,7 +23,7 @@ export async function loadForDeployment(
   const loaded = await loadScenario({ file, overrides: flags.set, systems });
   if (loaded.kind === 'loaded') return loaded;
   for (const problem of loaded.problems) terminal.words(problemText(problem));
-  throw new CommandRefused(`${file} cannot be deployed as it stands`);
+  throw new CommandRefused(`${file} is invalid and cannot be deployed`);
 }
 
 /** The path of a file from the working folder, with slashes, which is also its path in the image. */
@@ -36,7 +36,7 @@ export function pathInImage(file: string): string {
 /** The image that the flags name, or the default. */
 export function imageOf({ image }: DeployFlags, otherwise: string): string {
   if (image === undefined) return otherwise;
-  if (!/^[\w][\w./:@-]*$/u.test(image)) throw new CommandRefused(`--image ${image} is no name of an image`);
+  if (!/^[\w][\w./:@-]*$/u.test(image)) throw new CommandRefused(`--image ${image} is not a valid image name`);
   return image;
 }
 

@@ -51,7 +51,7 @@ function vocabularyLines(registry: Registry): string[] {
       .filter((entry) => entry.standing === wanted)
       .map(({ property, owner }) => `${property.kind}: ${property.name} (${owner})`);
   block('Phrases for expect', standing('phrase'));
-  block('Invariants, which hold without being asked for', standing('invariant'));
+  block('Invariants, which are always checked', standing('invariant'));
   block('Measures for expect', [...registry.measures.values()].map(({ name, about }) => `${name}: ${about}`));
   block('Observations for at', [...registry.records].map(([kind, about]) => `${kind}: ${about}`));
   block('Observations of the world, which properties may watch', Object.entries(worldKinds).map(([kind, about]) => `${kind}: ${about}`));
@@ -64,6 +64,6 @@ function vocabularyLines(registry: Registry): string[] {
 /** An adversary with the roles that it can wrap, its access to messages, and its settings. */
 function adversaryLine({ name, about, roles, tap, reads }: AdversaryDefinition): string {
   const options = Object.keys(reads);
-  const whom = roles === null ? 'any role' : roles.join(', ');
-  return `${name}: ${about} (wraps ${whom}; tap: ${tap}${options.length === 0 ? '' : `; options: ${options.join(', ')}`})`;
+  const targets = roles === null ? 'any role' : roles.join(', ');
+  return `${name}: ${about} (wraps ${targets}; tap: ${tap}${options.length === 0 ? '' : `; options: ${options.join(', ')}`})`;
 }

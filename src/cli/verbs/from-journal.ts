@@ -34,7 +34,7 @@ export async function openLive(
   }
   const path = namedRun(run);
   if (out !== undefined && resolve(out) === resolve(path)) {
-    throw new CommandRefused('--out names the live run itself, which would be gone: name another folder');
+    throw new CommandRefused('--out names the live run itself, which would be overwritten: choose another folder');
   }
   const source = await openLiveRun(path, systems, dataFoldersOf(terminal.environment));
   return { source, into: (loaded, data) => withLiveRun(loaded, data, source) };

@@ -10,7 +10,7 @@
 import { readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import type { RoleDefinition } from '../../actors/define.ts';
-import { printableJson } from '../../kernel/plain-words.ts';
+import { counted, printableJson } from '../../kernel/plain-words.ts';
 import { writeCoverage } from '../../report/hunt/coverage-files.ts';
 import { enoughKilled, mutantJson, mutantLastLine, mutantLines } from '../../report/hunt/mutants.ts';
 import type { MutantReport } from '../../report/hunt/mutants.ts';
@@ -114,7 +114,7 @@ function progressTo(terminal: Terminal, quiet: boolean): (progress: MutantProgre
   return ({ runs, mutants, killed, survived }) => {
     if (quiet || terminal.nowMs() - shownAtMs < intervalMs) return;
     shownAtMs = terminal.nowMs();
-    const soFar = mutants === 0 ? 'of the role as it is' : `· ${mutants} mutants · ${killed} killed, ${survived} survived`;
-    terminal.words(`${runs} runs ${soFar}`);
+    const soFar = mutants === 0 ? 'of the unchanged role' : `· ${mutants} mutants · ${killed} killed, ${survived} survived`;
+    terminal.words(`${counted(runs, 'run')} ${soFar}`);
   };
 }

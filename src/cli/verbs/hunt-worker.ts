@@ -24,7 +24,7 @@ import type { Terminal } from '../terminal.ts';
 /** Executes runs for the hunts of a queue. */
 export async function huntWorker(flags: HuntWorkerFlags, { terminal, engine }: Surroundings): Promise<number> {
   const address = queueAddressOf(flags, terminal, 'orrery hunt-worker');
-  if (address === undefined) throw new CommandRefused('which queue? Name it by --queue postgres://… or in the variable ORRERY_QUEUE');
+  if (address === undefined) throw new CommandRefused('no queue was given: use --queue postgres://… or the variable ORRERY_QUEUE');
   const { systems } = await engine();
   const fromMs = terminal.nowMs();
   const meanwhile = `results are kept in ${flags.ledger}`;
@@ -61,7 +61,7 @@ function workerOf(flags: HuntWorkerFlags, terminal: Terminal, { link, ledger, sy
   const tell = (words: string): void => {
     if (!quiet) terminal.words(words);
   };
-  tell(`Working for the hunts of ${link.shown}, in ${jobs} ${jobs === 1 ? 'process' : 'processes'}.`);
+  tell(`Taking work from ${link.shown}, in ${jobs} ${jobs === 1 ? 'process' : 'processes'}.`);
   return new Worker({
     queue: link.queue,
     results: link.results,

@@ -49,7 +49,7 @@ export function checkNode(version: string): MachineCheck {
 
 function checkSimd(): MachineCheck {
   const there = WebAssembly.validate(simdModule);
-  const words = there ? 'available' : 'not available; training needs it, and never falls back to other bits';
+  const words = there ? 'available' : 'not available; training needs it, because a fallback would give different results';
   return { name: 'WebAssembly SIMD', state: there ? 'ok' : 'missing', words };
 }
 
@@ -87,7 +87,7 @@ export async function checkDataFolders(environment: Readonly<Record<string, stri
     const there = await exists(folder);
     return { name: 'Data folder', state: there ? 'ok' : 'missing', words: there ? folder : `${folder} does not exist` };
   }));
-  if (named.length === 0) checks.push({ name: 'Data folder', state: 'absent', words: 'ORRERY_DATA is not set; drawn datasets need none' });
+  if (named.length === 0) checks.push({ name: 'Data folder', state: 'absent', words: 'ORRERY_DATA is not set; generated data need none' });
   checks.push(await checkFetchedFolder(fetched));
   const folders = splitFolders(dataFoldersOf(environment));
   const files = knownDataFiles.flatMap((file) => folders.map((folder) => checkDataFile(join(folder, file.name), file)));

@@ -25,7 +25,7 @@ export interface NetworkTarget {
    * Copies the secrets of a folder to the places where nodes read them, and makes the other files that the
    * target needs.
    */
-  handOver(keys: string): void;
+  installKeys(keys: string): void;
 }
 
 /** The target that the flags name. */
@@ -44,7 +44,7 @@ function composeTarget(plan: PlanWithoutKeys, { controlPort }: DeployFlags): Net
   if (last > 65_535) throw new CommandRefused(`--control-port ${controlPort} leaves no port for the last client, which would have ${last}`);
   return {
     files: (publicKeys) => composeFiles({ ...target, publicKeys }),
-    handOver(keys) {
+    installKeys(keys) {
       makeTokenFile(keys);
       // Containers see the files with their owner, and files of root are readable for root only.
       if (process.getuid?.() !== 0) return;
@@ -54,12 +54,12 @@ function composeTarget(plan: PlanWithoutKeys, { controlPort }: DeployFlags): Net
 }
 
 function kubernetesTarget(plan: PlanWithoutKeys, { storage }: DeployFlags): NetworkTarget {
-  if (!/^\d+[MGT]i$/u.test(storage)) throw new CommandRefused(`--storage ${storage} is no quantity such as 1Gi`);
+  if (!/^\d+[MGT]i$/u.test(storage)) throw new CommandRefused(`--storage ${storage} is not a quantity such as 1Gi`);
   const role = roleWithGaps(plan.nodes);
   if (role !== undefined) {
     const indices = plan.nodes[role]!;
-    const words = `the numbers of ${role} have a gap (${indices.slice(0, 5).join(', ')}), and a StatefulSet counts through`;
-    throw new CommandRefused(`${words}: say --set nodes.${role}=${indices.length}`);
+    const words = `the numbers of ${role} have a gap (${indices.slice(0, 5).join(', ')}), and a StatefulSet needs consecutive numbers`;
+    throw new CommandRefused(`${words}: use --set nodes.${role}=${indices.length}`);
   }
   return {
     files(publicKeys) {
@@ -68,23 +68,23 @@ function kubernetesTarget(plan: PlanWithoutKeys, { storage }: DeployFlags): Netw
       if (why !== undefined) throw new CommandRefused(why);
       return files;
     },
-    handOver: makeTokenFile,
+    installKeys: makeTokenFile,
   };
 }
 
 function systemdTarget(plan: PlanWithoutKeys, { host, out }: DeployFlags): NetworkTarget {
   const hosts = host.length === 0 ? ['127.0.0.1'] : host;
   const wrong = hosts.find((name) => !/^[a-z0-9](?:[a-z0-9.-]{0,251}[a-z0-9])?$/iu.test(name));
-  if (wrong !== undefined) throw new CommandRefused(`--host ${wrong} is no name of a machine and no address of IPv4`);
+  if (wrong !== undefined) throw new CommandRefused(`--host ${wrong} is not a host name or an IPv4 address`);
   if (new Set(hosts).size < hosts.length) throw new CommandRefused('--host names a machine twice');
   const places = nodePlaces({ nodes: plan.nodes, hosts });
   // A node's control server has the port after its own.
   const last = Math.max(...[...places.values()].map(({ port }) => port + 1));
-  if (last > 65_535) throw new CommandRefused(`${places.size} nodes need more ports than there are: name more machines by --host`);
+  if (last > 65_535) throw new CommandRefused(`${places.size} nodes need more ports than there are: add machines with --host`);
   const folders = { projectFolder: process.cwd(), wholeFolder: resolve(out), entry: entryOf(plan.isCheckout) };
   return {
     files: (publicKeys) => systemdFiles({ ...plan, ...folders, hosts, publicKeys }),
-    handOver(keys) {
+    installKeys(keys) {
       for (const [id, place] of places) {
         const folder = join(out, dataFolderOf(id, place));
         mkdirSync(folder, { recursive: true });

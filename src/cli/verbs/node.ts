@@ -50,8 +50,8 @@ async function serve(configuration: NodeConfiguration, loaded: LoadedNode, termi
   for (const note of loaded.notes) log.say('info', note);
   // A supervisor may send a signal both to the launcher and to this process, which then gets it twice; the
   // second one must not end it at once.
-  const keepLeaving = (): void => {};
-  process.on('SIGTERM', keepLeaving);
+  const ignoreSignal = (): void => {};
+  process.on('SIGTERM', ignoreSignal);
   try {
     const { how, words } = await serveNode({
       configuration, loaded, log, token: token?.text, traces: traces.settings, signal: terminal.interrupted,
@@ -60,13 +60,13 @@ async function serve(configuration: NodeConfiguration, loaded: LoadedNode, termi
       log.say('info', how === 'finished' ? 'has finished' : 'has left');
       return exitCodes.pass;
     }
-    log.say('error', `crashed, which is a bug of its role or of Orrery: ${words}`);
+    log.say('error', `crashed, which is a bug in its role or in Orrery: ${words}`);
     return exitCodes.crash;
   } catch (error) {
     if (!(error instanceof NodeRefused)) throw error;
     log.say('error', error.message);
     return exitCodes.invalid;
   } finally {
-    process.off('SIGTERM', keepLeaving);
+    process.off('SIGTERM', ignoreSignal);
   }
 }

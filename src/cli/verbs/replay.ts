@@ -24,7 +24,7 @@ export async function replay(run: string, flags: ReplayFlags, surroundings: Surr
   const path = namedRun(run);
   const found = await stat(path).catch(() => undefined);
   if (flags.breakAt !== undefined && found?.isFile() === true) {
-    throw new CommandRefused('--break-at goes with a run folder, whose events are numbered: run the scenario first');
+    throw new CommandRefused('--break-at requires a run folder, whose events are numbered: run the scenario first');
   }
   if (found?.isFile() === true) return runScenario(path, { ...flags, twice: true }, surroundings);
   if (flags.seed !== undefined || flags.set.length > 0) {
@@ -57,7 +57,7 @@ async function replayFolder(
     });
     progress.end();
     if (stop?.hasStopped() === false) {
-      terminal.words(`The run was over before event ${breakAt}: it stopped nowhere.`);
+      terminal.words(`The run ended before event ${breakAt}, so the breakpoint was not reached.`);
     }
     return endRun(request, result);
   } catch (error) {
@@ -76,7 +76,7 @@ async function stopAt(event: number, port: number, terminal: Terminal) {
   try {
     close = await openInspector(port);
   } catch (error) {
-    throw new CommandRefused(`the inspector could not be opened: ${(error as Error).message}; --inspect-port names another one`);
+    throw new CommandRefused(`the inspector could not be opened: ${(error as Error).message}; choose another port with --inspect-port`);
   }
   const onBreak: BreakPoint['onBreak'] = (where) => {
     stopped = true;

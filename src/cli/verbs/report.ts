@@ -1,5 +1,5 @@
 /**
- * `orrery report RUN`: writes the report of a finished run anew; with `--compare`, a comparison of two runs.
+ * `orrery report RUN`: writes the report of a finished run again; with `--compare`, a comparison of two runs.
  *
  * The paths of the written files are the results. A folder without a run, or with a truncated or changed
  * trace, is refused with exit code 2, and then nothing is written.
@@ -34,11 +34,11 @@ async function defaultRun({ terminal, engine }: Surroundings): Promise<string> {
 /** Writes reports and returns the exit code. Throws `FolderRefused` and `CommandRefused`. */
 export async function report(runs: readonly string[], flags: ReportFlags, { terminal, engine }: Surroundings): Promise<number> {
   const [first, second, ...more] = (runs.length > 0 ? runs : [await defaultRun({ terminal, engine })]).map(namedRun);
-  if (first === undefined || more.length > 0) throw new CommandRefused('a report is of one run, or of two with --compare');
-  if (second === undefined && flags.compare === true) throw new CommandRefused('--compare lays two runs side by side; one was named');
-  if (second !== undefined && flags.compare !== true) throw new CommandRefused('two runs were named; --compare lays them side by side');
+  if (first === undefined || more.length > 0) throw new CommandRefused('report takes one run, or two with --compare');
+  if (second === undefined && flags.compare === true) throw new CommandRefused('--compare requires two runs, but one was given');
+  if (second !== undefined && flags.compare !== true) throw new CommandRefused('two runs were given; add --compare to compare them');
   if (flags.compare === true && (flags.svg ?? flags.csv) !== undefined) {
-    throw new CommandRefused('--svg and --csv go with one run; a comparison is a page');
+    throw new CommandRefused('--svg and --csv require a single run; a comparison is a page');
   }
   const { systems } = await engine();
   const files = await import('../../report/report-files.ts');

@@ -33,16 +33,16 @@ export async function runModel(file: string, flags: RunFlags, { terminal }: Surr
   for (const message of summary.messages) terminal.words(printable(message));
   const wallSeconds = (terminal.nowMs() - fromMs) / 1_000;
   if (flags.json === true) terminal.result(printableJson({ ...summary, wallSeconds }));
-  else tell(summary, wallSeconds, terminal);
+  else printWalk(summary, wallSeconds, terminal);
   return exitCodes[summary.verdict];
 }
 
 function refuseFlagsOfScenarios({ world, out, twice, pure, wire, stepper, threads, resume }: RunFlags): void {
   const given = Object.entries({ world, out, twice, pure, wire, stepper, threads, resume }).find(([, value]) => value !== undefined);
-  if (given !== undefined) throw new CommandRefused(`--${given[0]} belongs to scenarios: a model runs without a world`);
+  if (given !== undefined) throw new CommandRefused(`--${given[0]} applies only to scenarios: a model runs without a world`);
 }
 
-function tell(summary: WalkSummary, wallSeconds: number, terminal: Terminal): void {
+function printWalk(summary: WalkSummary, wallSeconds: number, terminal: Terminal): void {
   const { verdict, model, seed, path, properties, replay } = summary;
   if (path !== null) {
     for (const line of pathLines(path, null)) terminal.result(line);

@@ -25,7 +25,7 @@ import { earlierRun, resumedEnding } from './resume.ts';
 /** Runs a scenario file and returns the exit code of its verdict. */
 export async function runScenario(file: string, flags: RunFlags, { terminal, engine, observer }: Surroundings): Promise<number> {
   const ofModel = flags.path === undefined ? flags.steps === undefined ? undefined : 'steps' : 'path';
-  if (ofModel !== undefined) throw new CommandRefused(`--${ofModel} belongs to models (.ts): a scenario has no paths to choose from`);
+  if (ofModel !== undefined) throw new CommandRefused(`--${ofModel} applies only to models (.ts): a scenario has no paths to choose from`);
   const { systems, ...rest } = await engine();
   const earlier = flags.resume === undefined ? undefined : earlierRun(flags.resume, systems);
   const request: RunRequest = { file, flags: earlier === undefined ? flags : { ...flags, resume: earlier.folder }, terminal };
@@ -43,7 +43,7 @@ export async function runScenario(file: string, flags: RunFlags, { terminal, eng
   });
   if (loaded.kind === 'refused') return endInvalid(request, undefined, loaded.problems.map(problemText));
   for (const note of loaded.notes) terminal.words(note);
-  refuseForeignFlags(loaded.scenario.world, flags);
+  refuseInapplicableFlags(loaded.scenario.world, flags);
   observer?.loaded(loaded);
   const folders = dataFoldersOf(terminal.environment);
   const reading = { mounted: earlier, anew: flags.keptAnswers !== true, signal: terminal.interrupted };
@@ -75,15 +75,15 @@ async function liveRunOf({ flags, terminal }: RunRequest, systems: Engine['syste
 }
 
 /** Flags that have no effect in the world of the run must not be ignored silently. */
-function refuseForeignFlags(world: ResolvedScenario['world'], { twice, pure, wire, pack }: RunFlags): void {
+function refuseInapplicableFlags(world: ResolvedScenario['world'], { twice, pure, wire, pack }: RunFlags): void {
   if (pack !== undefined && world !== 'tcp') {
-    throw new CommandRefused(`--pack goes with --world tcp, whose nodes are processes; this run is of the world ${world}`);
+    throw new CommandRefused(`--pack requires --world tcp, whose nodes are processes; this run uses the world ${world}`);
   }
   if (world === 'sim') return;
-  if (wire !== undefined) throw new CommandRefused('--wire goes with the world sim: live nodes have nothing but bytes');
+  if (wire !== undefined) throw new CommandRefused('--wire requires --world sim: live nodes always exchange bytes');
   const flag = twice === true ? 'twice' : pure === true ? 'pure' : undefined;
   if (flag === undefined) return;
-  throw new CommandRefused(`--${flag} goes with the world sim: no live run happens twice. orrery replay checks what its nodes did`);
+  throw new CommandRefused(`--${flag} requires --world sim: live runs are not deterministic. orrery replay checks what its nodes did`);
 }
 
 function execute(
@@ -93,9 +93,9 @@ function execute(
   { executeScenario, writeReport }: Pick<Engine, 'executeScenario' | 'writeReport'>,
 ): Promise<RunResult> {
   const count = Object.values(scenario.nodes).reduce((sum, indices) => sum + indices.length, 0);
-  const liars = scenario.wrap.reduce((sum, { nodes }) => sum + nodes.length, 0);
+  const byzantine = scenario.wrap.reduce((sum, { nodes }) => sum + nodes.length, 0);
   const size = [
-    counted(count, 'node'), ...(liars === 0 ? [] : [`${liars} of them lying`]), counted(scenario.faults.length, 'fault'),
+    counted(count, 'node'), ...(byzantine === 0 ? [] : [`${byzantine} of them Byzantine`]), counted(scenario.faults.length, 'fault'),
     ...(scenario.warm === undefined ? [] : [`the warm start of seed ${scenario.warm.seed}`]),
   ].join(', ');
   // Notes appear together with the title, once the data are known to be usable, so that an error appears

@@ -41,19 +41,19 @@ const codeOf: Readonly<Record<End, number>> = {
   invalid: exitCodes.invalid,
 };
 
-interface Asked {
+interface ShrinkRequest {
   readonly name: string;
   readonly flags: ShrinkFlags;
   readonly terminal: Terminal;
   readonly fromMs: number;
 }
 
-const nothingThere: ScenarioSize = { faults: 0, nodes: 0 };
+const emptySize: ScenarioSize = { faults: 0, nodes: 0 };
 
 /** Shrinks a failing run and returns the exit code. */
 export async function shrink(run: string, flags: ShrinkFlags, { terminal, engine }: Surroundings): Promise<number> {
   if (flags.keep === true && flags.out !== undefined) {
-    throw new CommandRefused('--keep names its file by what fails, and --out names it by hand: leave one of them out');
+    throw new CommandRefused('--keep and --out both choose the output file: use only one of them');
   }
   const fromMs = terminal.nowMs();
   const loaded = await engine();
@@ -62,20 +62,20 @@ export async function shrink(run: string, flags: ShrinkFlags, { terminal, engine
   });
   if (opened.kind === 'refused') {
     const name = basename(run).replace(/\.ya?ml$/u, '').replaceAll(/[^\w.-]+/gu, '-') || '-';
-    return endWithout('invalid', opened.messages, { name, flags, terminal, fromMs });
+    return endWithoutResult('invalid', opened.messages, { name, flags, terminal, fromMs });
   }
   if (flags.out !== undefined && resolve(flags.out) === resolve(opened.file)) {
     throw new CommandRefused(`--out ${flags.out} is the scenario that is to be shrunk: give the smaller one another name`);
   }
-  const asked: Asked = { name: opened.scenario.name, flags, terminal, fromMs };
+  const asked: ShrinkRequest = { name: opened.scenario.name, flags, terminal, fromMs };
   installNodeTripwires();
   await startBackendOnNode();
   try {
     return await shrinkOpened(opened, originOf(run, opened, flags), asked, loaded);
   } catch (error) {
-    if (error instanceof ShrinkingCut) return endCutBeforeItFailed(error, asked);
-    if (error instanceof FolderRefused) return endWithout('invalid', [`orrery: ${error.message}`], asked);
-    if (error instanceof SectionRefused) return endWithout('invalid', [`orrery: ${error.path.join('.')}: ${error.message}`], asked);
+    if (error instanceof ShrinkingCut) return endBeforeReproduction(error, asked);
+    if (error instanceof FolderRefused) return endWithoutResult('invalid', [`orrery: ${error.message}`], asked);
+    if (error instanceof SectionRefused) return endWithoutResult('invalid', [`orrery: ${error.path.join('.')}: ${error.message}`], asked);
     throw error;
   }
 }
@@ -88,7 +88,7 @@ function originOf(run: string, { scenario, folder }: OpenedRun, { set: overrides
   return { line, scenario: name, seed };
 }
 
-async function shrinkOpened(run: OpenedRun, origin: Origin, asked: Asked, engine: Engine): Promise<number> {
+async function shrinkOpened(run: OpenedRun, origin: Origin, asked: ShrinkRequest, engine: Engine): Promise<number> {
   const { terminal, flags } = asked;
   const progress = new ShrinkProgressWriter(terminal, flags.quiet ?? false);
   const result = await shrinkScenario({
@@ -98,11 +98,11 @@ async function shrinkOpened(run: OpenedRun, origin: Origin, asked: Asked, engine
     timeOver: AbortSignal.timeout(Math.ceil(flags.minutes * 60_000)),
     onProgress: progress.show,
   });
-  if (result.kind === 'passed') return endWithout('invalid', [`orrery: ${origin.line} passes: there is no failure to shrink`], asked);
+  if (result.kind === 'passed') return endWithoutResult('invalid', [`orrery: ${origin.line} passes: there is no failure to shrink`], asked);
   if (result.kind === 'unsteady') {
     const line = `npx orrery run ${shellWord(run.file)} --seed ${run.scenario.seed} --twice`;
-    const message = `orrery: two runs of it differ, so nothing can be learned from a third: ${line} names the first difference`;
-    return endWithout('unreproduced', [message], asked);
+    const message = `orrery: the scenario is nondeterministic and cannot be shrunk: ${line} names the first difference`;
+    return endWithoutResult('unreproduced', [message], asked);
   }
   if (result.kind === 'another') return endUnreproduced(run, result.now, asked, engine);
   const file = await keepShrunk({
@@ -114,13 +114,13 @@ async function shrinkOpened(run: OpenedRun, origin: Origin, asked: Asked, engine
 }
 
 /** Prints the failure, the sizes before and after, and the path of the file. */
-function endShrunk(shrunk: Shrunk, file: string, asked: Asked): number {
+function endShrunk(shrunk: Shrunk, file: string, asked: ShrinkRequest): number {
   const { terminal, flags } = asked;
   const { before, after, removals, cut, tries, shape, finding } = shrunk;
   const end: End = cut === null ? 'minimal' : cut === 'time' ? 'bounded' : 'interrupted';
   terminal.words(`It fails as ${shapeText(shape)}: ${printable(finding.message.split('\n')[0]!)}`);
   terminal.words(removals === null
-    ? 'Shrinking was cut short, so this is not known to be 1-minimal: more of it may be left out.'
+    ? 'Shrinking stopped early, so this is not known to be 1-minimal: a smaller scenario may exist.'
     : `${removalWords(removals)}.`);
   terminal.words(`${counted(before.faults, 'fault')} and ${counted(before.nodes, 'node')} became ` +
     `${counted(after.faults, 'fault')} and ${counted(after.nodes, 'node')}.`);
@@ -130,7 +130,7 @@ function endShrunk(shrunk: Shrunk, file: string, asked: Asked): number {
 }
 
 /** The recorded failure did not repeat: prints the first difference of the runs, where there is one. */
-async function endUnreproduced({ folder, recorded }: OpenedRun, now: string, asked: Asked, engine: Engine): Promise<number> {
+async function endUnreproduced({ folder, recorded }: OpenedRun, now: string, asked: ShrinkRequest, engine: Engine): Promise<number> {
   const { terminal } = asked;
   const was = recorded!.findings[0]!;
   const messages = [
@@ -146,24 +146,24 @@ async function endUnreproduced({ folder, recorded }: OpenedRun, now: string, ask
   // The verdict for a run of other code is `invalid`, but its findings still name the difference.
   const difference = replayed.verdict.findings.find(({ class: kind }) => kind === 'nondeterministic' || kind === 'invalid');
   messages.push(difference === undefined ? 'The traces do not differ: the verdict was changed.' : `The reason: ${difference.message}`);
-  return endWithout('unreproduced', messages, asked);
+  return endWithoutResult('unreproduced', messages, asked);
 }
 
-function endCutBeforeItFailed({ why }: ShrinkingCut, asked: Asked): number {
-  const message = why === 'time' ? 'orrery: the time was over before the run had failed once: give it more --minutes' : 'Interrupted.';
-  return endWithout(why === 'time' ? 'bounded' : 'interrupted', [message], asked);
+function endBeforeReproduction({ why }: ShrinkingCut, asked: ShrinkRequest): number {
+  const message = why === 'time' ? 'orrery: the time limit passed before the failure was reproduced: increase --minutes' : 'Interrupted.';
+  return endWithoutResult(why === 'time' ? 'bounded' : 'interrupted', [message], asked);
 }
 
-function endWithout(end: End, messages: readonly string[], asked: Asked): number {
+function endWithoutResult(end: End, messages: readonly string[], asked: ShrinkRequest): number {
   for (const message of messages) asked.terminal.words(message);
-  return last(end, { before: nothingThere, after: nothingThere, tries: 0 }, asked, asked.flags.json === true ? { messages } : undefined);
+  return last(end, { before: emptySize, after: emptySize, tries: 0 }, asked, asked.flags.json === true ? { messages } : undefined);
 }
 
 /** `shrink=minimal scenario=NAME faults=40..4 nodes=21..5 tries=257 wall=4.412`, or the same as JSON. */
 function last(
   end: End,
   { before, after, tries }: { before: ScenarioSize; after: ScenarioSize; tries: number },
-  { name, terminal, fromMs }: Asked,
+  { name, terminal, fromMs }: ShrinkRequest,
   json: object | undefined,
 ): number {
   const wallSeconds = Math.round(terminal.nowMs() - fromMs) / 1_000;

@@ -47,11 +47,11 @@ export async function status(places: readonly string[], flags: StatusFlags, { te
     else if (flags.json === true) terminal.result(printableJson(answer.kind === 'status' ? answer.status : answer.end));
     else terminal.result(answer.kind === 'status' ? statusLine(answer.status) : endLine(answer.end));
   }
-  return answers.every(isWell) ? exitCodes.pass : exitCodes.fail;
+  return answers.every(isHealthy) ? exitCodes.pass : exitCodes.fail;
 }
 
 /** A node that has finished counts as successful. */
-const isWell = (answer: Answer): boolean => answer.kind === 'status' || (answer.kind === 'ended' && answer.end.phase === 'finished');
+const isHealthy = (answer: Answer): boolean => answer.kind === 'status' || (answer.kind === 'ended' && answer.end.phase === 'finished');
 
 function tokenIn(file: string | undefined): string | undefined {
   if (file === undefined) return undefined;
@@ -66,11 +66,11 @@ async function answerOf({ address, node, data }: ControlledPlace, token: string 
   const none = (words: string): Answer => ({ kind: 'none', words: `${who} ${words}` });
   try {
     const { code, text } = await textAt(new URL('/v1/status', address), token);
-    if (code === 401) return none('wants a token: name its file by --token-file');
+    if (code === 401) return none('requires a token: give its file with --token-file');
     const decoded = Schema.decodeUnknownOption(statusSchema)(JSON.parse(text));
-    return Option.match(decoded, { onNone: () => none(stranger), onSome: (said): Answer => ({ kind: 'status', status: said }) });
+    return Option.match(decoded, { onNone: () => none(notOrrery), onSome: (said): Answer => ({ kind: 'status', status: said }) });
   } catch (error) {
-    if (error instanceof SyntaxError) return none(stranger);
+    if (error instanceof SyntaxError) return none(notOrrery);
     const { code, message } = error as NodeJS.ErrnoException;
     const end = node === undefined || data === undefined ? undefined : endOfNode(data, node);
     if (end === undefined) return none(`does not answer: ${code ?? message}`);
@@ -78,7 +78,7 @@ async function answerOf({ address, node, data }: ControlledPlace, token: string 
   }
 }
 
-const stranger = 'answers, but is no node of Orrery';
+const notOrrery = 'answers, but is not an Orrery node';
 
 /** Maximum size of an answer; those of nodes are far shorter. */
 const answerBytesMax = 1_048_576;
@@ -91,11 +91,11 @@ function textAt(url: URL, token: string | undefined): Promise<{ readonly code: n
       let text = '';
       response.setEncoding('utf8').on('data', (part: string) => {
         text += part;
-        if (text.length > answerBytesMax) request.destroy(new SyntaxError('it does not end'));
+        if (text.length > answerBytesMax) request.destroy(new SyntaxError('the response is too large'));
       });
       response.on('end', () => done({ code: response.statusCode, text })).on('error', failed);
     });
-    const late = setTimeout(() => request.destroy(new Error(`nothing within ${answerTimeoutMs / 1_000} s`)), answerTimeoutMs);
+    const late = setTimeout(() => request.destroy(new Error(`no response within ${answerTimeoutMs / 1_000} s`)), answerTimeoutMs);
     request.on('error', failed).on('close', () => clearTimeout(late));
   });
 }

@@ -52,7 +52,7 @@ export async function study(files: readonly string[], flags: StudyFlags, { termi
 }
 
 function refuseContradictions(files: readonly string[], { out, gallery, grid }: StudyFlags): void {
-  if (files.length === 0) throw new CommandRefused('which study? Expected a file such as sims/accuracy-against-liars.yaml');
+  if (files.length === 0) throw new CommandRefused('no study was given: expected a file such as sims/accuracy-against-liars.yaml');
   if (out !== undefined && (files.length > 1 || gallery !== undefined)) {
     throw new CommandRefused('--out names the folder of one study: leave it out for several, and with --gallery');
   }
@@ -119,7 +119,7 @@ function endStudy(ended: Ended, terminal: Terminal): number {
       return exitCodes.invalid;
     case 'interrupted': {
       const { plan, done, wallSeconds } = ended;
-      terminal.words(`Interrupted: ${done} of ${plan.runs.length} runs are in the ledger, and the same command goes on from there.`);
+      terminal.words(`Interrupted: ${done} of ${plan.runs.length} runs are in the ledger, and the same command continues from there.`);
       terminal.result(lastLine(plan.name, plan.cells.length, done, 0, wallSeconds));
       return exitCodes.interrupted;
     }

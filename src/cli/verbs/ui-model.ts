@@ -20,7 +20,7 @@ export async function walkModel(file: string, { set, port }: UiFlags, { terminal
   }
   try {
     const server = await serveModel(loaded, { file, sets: set }, port);
-    terminal.words(`Walk through ${loaded.model.name} in a browser; Ctrl-C ends it.`);
+    terminal.words(`Open this address to explore ${loaded.model.name}; press Ctrl-C to stop.`);
     terminal.result(`ui=${server.address} model=${loaded.model.name}`);
     await interruption(terminal.interrupted);
     await server.close();

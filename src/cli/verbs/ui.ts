@@ -21,12 +21,12 @@ import { version } from '../version.ts';
 
 /** Serves the explorer and returns the exit code. Throws `CommandRefused` and `FolderRefused`. */
 export async function explore(run: string, { set, port }: UiFlags, { terminal, engine }: Surroundings): Promise<number> {
-  if (set.length > 0) throw new CommandRefused('--set goes with a model file; a run has its own values');
-  const { replayFolder: _, ...able } = await engine();
+  if (set.length > 0) throw new CommandRefused('--set requires a model file; a run has its own values');
+  const { replayFolder: _, ...capabilities } = await engine();
   const explorer = new Explorer({
     root: '.', version: version(),
     engine: {
-      ...able,
+      ...capabilities,
       dataFolder: dataFoldersOf(terminal.environment),
       runLine: (scenario, { seed, world }, overrides) => pasteLine({ verb: 'run', scenario, seed, overrides, world }),
     },
@@ -34,7 +34,7 @@ export async function explore(run: string, { set, port }: UiFlags, { terminal, e
   try {
     const shown = await openFirst(explorer, run);
     const server = await serveExplorer({ explorer, pageFiles, port });
-    terminal.words(`Look at ${shown} in a browser; Ctrl-C ends it.`);
+    terminal.words(`Open this address to explore ${shown}; press Ctrl-C to stop.`);
     terminal.result(`ui=${server.address}`);
     await interruption(terminal.interrupted);
     await server.close();

@@ -79,7 +79,7 @@ export async function why(run: string, flags: WhyFlags, surroundings: Surroundin
   if (subject.trace !== null && trace !== subject.trace) {
     const options = { dataFolder, signal: terminal.interrupted, onProgress: () => {}, replayLine: '' };
     const { verdict } = await replayFolder(path, systems, options);
-    terminal.words('orrery: the run does not repeat: it comes to another trace than the stored one, so its causes cannot be told.');
+    terminal.words('orrery: the run does not repeat: its trace differs from the stored one, so it cannot be explained.');
     terminal.words(verdict.findings[0]?.message ?? `the trace was ${subject.trace} and is ${trace}`);
     if (verdict.verdict === 'invalid') terminal.words(`to explain it as this version runs it:\n  ${againLine(path, 'why')}`);
     return finish({ why: 'differs', scenario }, exitCodes.nondeterministic);
@@ -90,7 +90,7 @@ export async function why(run: string, flags: WhyFlags, surroundings: Surroundin
   }
   const { explanation } = answer;
   if (flags.json !== true) for (const line of explanationLines(explanation, subject)) terminal.result(line);
-  const certainty = flags.inevitable === true ? await askCertainty(subject, explanation, flags, surroundings, dataFolder) : undefined;
+  const certainty = flags.inevitable === true ? await findCertainty(subject, explanation, flags, surroundings, dataFolder) : undefined;
   if (certainty === 'interrupted') return finish({ why: 'interrupted', scenario, explanation }, exitCodes.interrupted);
   if (certainty !== undefined && flags.json !== true) for (const line of certaintyLines(certainty)) terminal.result(line);
   const written = await writePictures(subject, explanation, certainty, flags);
@@ -101,7 +101,7 @@ export async function why(run: string, flags: WhyFlags, surroundings: Surroundin
 type Answer = Awaited<ReturnType<typeof explain>> | { readonly kind: 'refused'; readonly message: string };
 
 async function answerOf({ scenario, registry, files, stored }: Subject, flags: WhyFlags, { terminal }: Surroundings): Promise<Answer> {
-  if (flags.quiet !== true) terminal.words(`Asking ${scenario.name} with seed ${scenario.seed} why it failed: it is run again.`);
+  if (flags.quiet !== true) terminal.words(`Running ${scenario.name} with seed ${scenario.seed} again to explain its failure.`);
   const lines = new PacedLines(terminal, flags.quiet ?? false);
   installNodeTripwires();
   await startBackendOnNode();
@@ -154,7 +154,7 @@ function jsonLine({ why: how, scenario = '-', explanation, certainty }: WhyEnd, 
 const intervalMs = 1_000;
 
 /** Estimates from which event on the failure was certain. */
-export async function askCertainty(
+export async function findCertainty(
   { scenario, file, files, roleFiles }: Subject,
   explanation: Explanation,
   { moments, redraws, jobs = availableParallelism(), quiet }: WhyFlags,
@@ -162,12 +162,12 @@ export async function askCertainty(
   dataFolder: string | undefined,
 ): Promise<Inevitability | 'interrupted'> {
   if (scenario.recording !== undefined) {
-    throw new CommandRefused('--inevitable draws later chance anew, and a live run that is re-created has the dice that it had');
+    throw new CommandRefused('--inevitable reseeds the run, but a re-created live run must use its recorded random numbers');
   }
   const refusal = refusalOfVariants(files);
   if (refusal !== undefined) throw new CommandRefused(`--inevitable: ${refusal}`);
   const { finding, shape } = explanation;
-  if (quiet !== true) terminal.words(`Drawing later chance anew, ${redraws} times at each of ${moments} moments and then between them.`);
+  if (quiet !== true) terminal.words(`Reseeding ${counted(redraws, 'time')} at ${counted(moments, 'point')}, and then between points.`);
   let shownAtMs = terminal.nowMs();
   const runs = new Redraws({
     scenario, file, roleFiles, dataFolder, finding, shape, redraws, jobs, signal: terminal.interrupted,
@@ -180,7 +180,7 @@ export async function askCertainty(
   try {
     const path = causalPath(explanation);
     const found = await inevitability({ path, failedAt: finding.at, moments, probe: (at) => runs.at(at) });
-    if (runs.lost.length > 0) terminal.words(`${runs.lost.length} runs were lost and do not count: the process of one ${runs.lost[0]}.`);
+    if (runs.lost.length > 0) terminal.words(`Ignoring ${counted(runs.lost.length, 'lost run')}: one process ${runs.lost[0]}.`);
     return found ?? 'interrupted';
   } finally {
     await runs.close();
