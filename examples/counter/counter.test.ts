@@ -41,7 +41,7 @@ describe('the counter, by example', () => {
 
 describe('the client, by property', () => {
   // docs: property
-  it('goes on at the one answer that it waits for, whatever else it hears', () => {
+  it('goes on at the one answer that it waits for, and at no other message', () => {
     const others = fc.array(messagesOf(counterProtocol, { kinds: ['IncrementAnswered'] }), { maxLength: 5 });
     fc.assert(fc.property(others, fc.nat(), (answers, seed) => {
       const sections = { counter: { increments: 2 } };
