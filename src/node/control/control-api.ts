@@ -32,9 +32,9 @@ const saying = (summary: string) => OpenApi.annotations({ summary });
 const probes = HttpApiGroup.make('probes')
   .add(
     HttpApiEndpoint.get('health', '/healthz', { success: healthSchema, error: Unwell })
-      .annotateMerge(saying('Whether the node gets on; one that does not should be started again')),
+      .annotateMerge(saying('Whether the node is healthy; restart it if not')),
     HttpApiEndpoint.get('readiness', '/readyz', { success: healthSchema, error: Unwell })
-      .annotateMerge(saying('Whether others can count on the node just now')),
+      .annotateMerge(saying('Whether the node is ready to serve peers')),
   );
 
 /** The API for a node of a network with the given work. */
@@ -47,10 +47,10 @@ export function controlApiOf(work: WorkDefinition) {
     .add(
       HttpApiEndpoint.get('metrics', '/metrics', { success: Schema.String.pipe(HttpApiSchema.asText({ contentType: 'text/plain' })) })
         .annotateMerge(saying('Metrics in the text format of Prometheus')),
-      HttpApiEndpoint.get('status', '/v1/status', { success: statusSchema }).annotateMerge(saying('How the node stands')),
+      HttpApiEndpoint.get('status', '/v1/status', { success: statusSchema }).annotateMerge(saying('The status of the node')),
       HttpApiEndpoint.get('peers', '/v1/peers', { success: peersSchema })
-        .annotateMerge(saying('Everybody in the roster, and to whom a connection stands')),
-      HttpApiEndpoint.get('work', path, { success: answer }).annotateMerge(named(`reading.${name}`, `How the ${name} stands`)),
+        .annotateMerge(saying('All nodes of the roster, and which are connected')),
+      HttpApiEndpoint.get('work', path, { success: answer }).annotateMerge(named(`reading.${name}`, `The status of the ${name}`)),
       HttpApiEndpoint.get('description', '/openapi.json', { success: Schema.Record(Schema.String, Schema.Json) })
         .annotateMerge(saying('This description')),
     )
