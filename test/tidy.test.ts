@@ -1,5 +1,5 @@
 /**
- * Holds the laws of the house (DESIGN §2 and §3) over every file of the project. The rules are in
+ * Enforces the layout and determinism rules of ARCHITECTURE.md in every file of the project. The rules are in
  * test/tidy/, their own tests in test/tidy/rules.test.ts. Each finding is a line `file:line: what;
  * instead: …`.
  */

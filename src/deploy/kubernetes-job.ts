@@ -39,7 +39,7 @@ const ledger = `${scratch}/ledger.sqlite`;
 /** The name of the only container, which failure policies refer to. */
 const container = 'orrery';
 
-/** Exit codes of a hunt that another attempt would only repeat: refused, found, vacuous, did not repeat (DESIGN §6). */
+/** Exit codes of a hunt that another attempt would only repeat: refused, found, vacuous, did not repeat. */
 const finalExitCodes = [2, 20, 23, 24];
 
 /** Further attempts for an index or the coordinator after another failure, such as a lost machine. */

@@ -89,6 +89,11 @@ export const CountOrOff = Schema.Union([Schema.Int.check(Schema.isGreaterThanOrE
 
 /** A key that may be left out: `words` is its default as the file would write it. */
 export function withDefault<S extends Schema.Constraint>(schema: S, words: S['Encoded']) {
-  return Schema.withDecodingDefaultKey<S>(Exit.succeed(words))(schema);
+  return Schema.withDecodingDefaultKey<S>(Exit.succeed(words))(schema).annotateKey({ writtenDefault: words });
+}
+
+/** A key with its description for the scenario reference. */
+export function described<S extends Schema.Top>(schema: S, description: string): S['Rebuild'] {
+  return schema.annotateKey({ description });
 }
 

@@ -7,62 +7,85 @@
 import * as Schema from 'effect/Schema';
 import type { Latency, NetworkEnvironment, Environment } from '../faults/environment.ts';
 import { limits } from '../kernel/limits.ts';
-import { BitsPerSecond, DurationUs, FlopsPerSecond, Ppm, Share, SizeBytes } from '../protocols/quantities.ts';
+import { BitsPerSecond, DurationUs, FlopsPerSecond, Ppm, Share, SizeBytes, described } from '../protocols/quantities.ts';
 import { checkDrift, checkSpan, networkSpanUsMax } from '../faults/bounds.ts';
 import type { KeyPath } from './problems.ts';
 
 const optional = Schema.optionalKey;
 
 /** Sigma of a log-normal factor: at 3 it is 20 times the median, or a twentieth, for a third of all draws. */
-const Sigma = Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 3 }));
+const Sigma = Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 3 }))
+  .annotate({ description: 'Standard deviation of the logarithm.' });
 
 const LatencyWords = Schema.Union([
   DurationUs,
   Schema.Struct({
-    constant: optional(DurationUs),
-    uniform: optional(Schema.Struct({ min: DurationUs, max: DurationUs })),
-    exponential: optional(Schema.Struct({ mean: DurationUs, min: optional(DurationUs) })),
-    logNormal: optional(Schema.Struct({ median: DurationUs, sigma: Sigma })),
+    constant: described(optional(DurationUs), 'The same latency for every frame.'),
+    uniform: described(
+      optional(Schema.Struct({ min: described(DurationUs, 'Lower bound.'), max: described(DurationUs, 'Upper bound.') })),
+      'A uniform distribution.',
+    ),
+    exponential: described(
+      optional(Schema.Struct({
+        mean: described(DurationUs, 'Mean latency, including the minimum.'),
+        min: described(optional(DurationUs), 'Minimum latency; 0 by default.'),
+      })),
+      'An exponential distribution.',
+    ),
+    logNormal: described(
+      optional(Schema.Struct({ median: described(DurationUs, 'Median latency.'), sigma: Sigma })),
+      'A log-normal distribution.',
+    ),
     regions: optional(
       Schema.Struct({
-        names: Schema.Array(Schema.String),
-        median: Schema.Array(Schema.Array(DurationUs)),
+        names: described(Schema.Array(Schema.String), 'Names of the regions.'),
+        median: described(Schema.Array(Schema.Array(DurationUs)), 'Median latencies: row i, column j is from region i to region j.'),
         sigma: Sigma,
-      }),
+      }).annotate({ description: 'Log-normal latency by pair of regions. The seed assigns nodes to regions.' }),
     ),
   }),
 ]).annotate({ description: 'One-way latency: a duration, or one of constant, uniform, exponential, logNormal, regions.' });
 
 const NetworkWords = Schema.Struct({
-  profile: optional(Schema.Literals(['wan', 'lan']).annotate({ description: 'The network whose values the other keys have by default.' })),
+  profile: optional(Schema.Literals(['wan', 'lan']).annotate({ description: 'Supplies the defaults of the other keys; wan by default.' })),
   latency: optional(LatencyWords),
-  loss: optional(Share),
-  bandwidth: optional(BitsPerSecond),
-  duplicate: optional(Share),
-  reorder: optional(Share),
-  corrupt: optional(Share),
-  mtu: optional(SizeBytes),
-  retransmit: optional(DurationUs),
-  stallLimit: optional(DurationUs),
-  keepAlive: optional(DurationUs),
-  dialTimeout: optional(DurationUs),
+  loss: described(optional(Share), 'Probability that a transmission is lost. Streams retransmit it; datagrams do not.'),
+  bandwidth: described(optional(BitsPerSecond), 'Bandwidth into and out of each node, and between each pair.'),
+  duplicate: described(optional(Share), 'Probability that a datagram arrives twice.'),
+  reorder: described(optional(Share), 'Probability that a datagram is delayed, so that later ones overtake it.'),
+  corrupt: described(optional(Share), 'Probability that a datagram is corrupted.'),
+  mtu: described(optional(SizeBytes), 'Maximum size of a datagram.'),
+  retransmit: described(optional(DurationUs), 'First retransmission time-out of a stream; it doubles with each attempt.'),
+  stallLimit: described(optional(DurationUs), 'A stream that cannot deliver for this long breaks.'),
+  keepAlive: described(optional(DurationUs), 'Silence after which a node declares a connection down.'),
+  dialTimeout: described(optional(DurationUs), 'Time limit for opening a connection.'),
 });
 
 /** The words' schemas, by their keys in the file. */
 export const environmentWords = {
   network: optional(NetworkWords.annotate({ description: 'Links between nodes.' })),
   device: optional(
-    Schema.Struct({ speed: optional(FlopsPerSecond), spread: optional(Sigma), service: optional(DurationUs) }).annotate({
-      description: 'How fast nodes compute.',
-    }),
+    Schema.Struct({
+      speed: described(optional(FlopsPerSecond), 'Median speed of a node.'),
+      spread: described(optional(Sigma), 'Variation of speed between nodes: the sigma of a log-normal factor.'),
+      service: described(optional(DurationUs), 'Time that a node needs to handle one input.'),
+    }).annotate({ description: 'How fast nodes compute.' }),
   ),
   disk: optional(
-    Schema.Struct({ save: optional(DurationUs), size: optional(SizeBytes) }).annotate({ description: 'How fast and large disks are.' }),
+    Schema.Struct({
+      save: described(optional(DurationUs), 'Time until a save is acknowledged.'),
+      size: described(optional(SizeBytes), 'Capacity of each disk.'),
+    }).annotate({ description: 'How fast and large disks are.' }),
   ),
   clock: optional(
-    Schema.Struct({ skew: optional(DurationUs), drift: optional(Ppm) }).annotate({ description: 'How far clocks are wrong.' }),
+    Schema.Struct({
+      skew: described(optional(DurationUs), 'Maximum initial offset of a wall clock, in either direction.'),
+      drift: described(optional(Ppm), 'Maximum rate error, in either direction.'),
+    }).annotate({ description: 'How far clocks are wrong.' }),
   ),
-  start: optional(Schema.Struct({ stagger: optional(DurationUs) }).annotate({ description: 'When nodes start.' })),
+  start: optional(Schema.Struct({
+    stagger: described(optional(DurationUs), 'Time between the starts of two nodes, in id order.'),
+  }).annotate({ description: 'When nodes start.' })),
 };
 
 const EnvironmentStruct = Schema.Struct(environmentWords);
@@ -81,7 +104,7 @@ const everyNetwork = {
   dialTimeoutUs: 5_000_000,
 } as const;
 
-/** DESIGN §5: a wide-area network has log-normal latency, a local one a short constant latency. */
+/** A wide-area network has log-normal latency, a local one a short constant latency. */
 const profiles: Readonly<Record<'wan' | 'lan', NetworkEnvironment>> = {
   wan: {
     ...everyNetwork,

@@ -9,6 +9,7 @@ import { assert } from '../kernel/assert.ts';
 import { satisfied } from '../kernel/properties.ts';
 import type { Property, PropertyKind } from '../kernel/properties.ts';
 import { dimensions, readQuantity, writeQuantity } from '../kernel/units.ts';
+import { described } from '../protocols/quantities.ts';
 import type { Registry } from './registry.ts';
 import type { Comparison, Expectation } from './resolved.ts';
 import type { KeyPath } from './problems.ts';
@@ -53,17 +54,17 @@ export function expectationWords(registry: Registry) {
   const Phrase = Known.annotate({ title: 'phrase', identifier: 'Phrase', listedBy });
   const Promised = Schema.optionalKey(Schema.Union([Phrase, Measured]).annotate({ title: 'phrase', listedBy }));
   return Schema.Struct({
-    always: Promised,
-    sometimes: Promised,
-    eventually: Promised,
-    breaks: Schema.optionalKey(Phrase),
+    always: described(Promised, 'Must hold throughout the run.'),
+    sometimes: described(Promised, 'Must hold at least once, or the run is vacuous.'),
+    eventually: described(Promised, 'Must hold by the end of the run, or `within` its bound.'),
+    breaks: described(Schema.optionalKey(Phrase), 'A property that this scenario is expected to violate.'),
   });
 }
 
 type MeasureWords = Readonly<Record<string, string>>;
 export type ExpectationWords = Readonly<Partial<Record<PropertyKind | 'breaks', string | MeasureWords>>>;
 
-/** All expectations of a file; at least one `sometimes` must be among them (Law 7). */
+/** All expectations of a file; at least one `sometimes` must be among them. */
 export function resolveExpectations(words: readonly ExpectationWords[], context: ResolveContext): Expectation[] {
   const lines = words.map((line, index) => resolveLine(line, ['expect', index], context));
   const phrases = lines.map(([one]) => (one !== undefined && 'phrase' in one ? one.phrase : undefined));

@@ -9,7 +9,7 @@ import type { SelectorSchemas } from '../faults/define.ts';
 import { faultKinds } from '../faults/registry.ts';
 import type { Micros } from '../kernel/time.ts';
 import { dimensions } from '../kernel/units.ts';
-import { DurationUs } from '../protocols/quantities.ts';
+import { DurationUs, described } from '../protocols/quantities.ts';
 
 const optional = Schema.optionalKey;
 const momentForm = 'a moment such as 12s, round 5 or round 5 + 200ms';
@@ -26,15 +26,21 @@ const At = Schema.Union([
   Schema.Struct({
     observe: optional(Schema.String.annotate({ description: 'The kind of observation whose first match begins the fault.' })),
     record: optional(Schema.String.annotate({ description: 'Another name for observe.' })),
-    where: optional(Schema.Record(Schema.String, Schema.Union([Schema.String, Schema.Finite, Schema.Boolean]))),
-    after: optional(DurationUs),
-    before: optional(DurationUs.annotate({ description: 'A match after this moment begins nothing.' })),
+    where: described(
+      optional(Schema.Record(Schema.String, Schema.Union([Schema.String, Schema.Finite, Schema.Boolean]))),
+      'Values that fields of the observation must have.',
+    ),
+    after: described(optional(DurationUs), 'Delay between the observation and the fault.'),
+    before: optional(DurationUs.annotate({ description: 'Matches after this time are ignored.' })),
     atOnce: optional(
       Schema.Struct({
-        nodes: Schema.Int.check(Schema.isGreaterThanOrEqualTo(1, { expected: 'at least 1 node' })),
+        nodes: described(
+          Schema.Int.check(Schema.isGreaterThanOrEqualTo(1, { expected: 'at least 1 node' })),
+          'Maximum number of affected nodes per role.',
+        ),
         for: DurationUs.annotate({ description: 'How long each of them counts, from the beginning of its fault.' }),
       }).annotate({
-        description: 'Begins nothing where more nodes of a role would be struck at one time, by faults that have this.',
+        description: 'Skips the fault if faults with this key would affect too many nodes of a role at the same time.',
       }),
     ),
   }),
@@ -69,18 +75,18 @@ export function faultWords(roleNames: readonly string[]) {
   return Schema.Struct({
     id: Schema.String.check(
       Schema.isPattern(/^[A-Za-z0-9][A-Za-z0-9_-]*$/u, { expected: 'an id of letters, digits, - and _' }),
-    ),
-    at: optional(At),
+    ).annotateKey({ description: 'A unique name, used in reports and by --set.' }),
+    at: described(optional(At), 'When the fault begins: a time, a round or an observation. Required except for `frame`.'),
     for: optional(DurationUs.annotate({ description: 'How long it lasts; for ever when left out.' })),
-    drawn: optional(Schema.Boolean),
+    drawn: described(optional(Schema.Boolean), 'Marks a fault that chaos drew. Such a fault need not hit.'),
     ...Object.fromEntries(faultKinds().map((kind) => [kind.name, optional(kind.schema(selectors))])),
   });
 }
 
 /** One change of the salt. */
 export const reseedWords = Schema.Struct({
-  at: DurationUs,
-  salt: Schema.Int.check(Schema.isGreaterThanOrEqualTo(0)),
+  at: described(DurationUs, 'When the salt changes.'),
+  salt: described(Schema.Int.check(Schema.isGreaterThanOrEqualTo(0)), 'The new salt.'),
 });
 
 /** One fault as it stands in the file, with the words of its kind under the kind's name. */

@@ -8,7 +8,7 @@
 import * as Schema from 'effect/Schema';
 import { assert } from '../kernel/assert.ts';
 import { limits } from '../kernel/limits.ts';
-import { DurationUs, DurationUsOrOff, Share } from '../protocols/quantities.ts';
+import { DurationUs, DurationUsOrOff, Share, described } from '../protocols/quantities.ts';
 import { dataFolderKey, youngerKey } from './registry.ts';
 import type { Registry } from './registry.ts';
 import { chaosWords } from './chaos/words.ts';
@@ -47,32 +47,44 @@ function houseWords(registry: Registry) {
       Schema.makeFilter((name) => name !== 'latest', {
         expected: 'another name than "latest", under which the newest run is found',
       }),
-    ),
+    ).annotateKey({ description: 'Names the scenario and its run folders: lower case with dashes.' }),
     about: optional(Schema.String.annotate({ description: 'What the scenario shows, in a sentence or two.' })),
-    seed: optional(Seed),
-    salt: optional(Seed),
-    world: optional(Schema.Literals(['sim', 'memory', 'tcp'])),
+    seed: described(optional(Seed), 'The seed of all random draws; 1 by default.'),
+    salt: described(optional(Seed), 'Mixed into the seed, for different draws under the same seed; 0 by default.'),
+    world: described(
+      optional(Schema.Literals(['sim', 'memory', 'tcp'])),
+      'The simulator (default), live nodes in one process, or live processes over TCP.',
+    ),
     nodes: Schema.Struct(ofRoles).annotate({ title: 'role', description: 'The nodes of each role.' }),
     roles: optional(
       Schema.Record(Schema.String, Schema.String).annotate({ description: 'Roles from files: name and path.' }),
     ),
     ...environmentWords,
     wrap: optional(wrapWords(registry)),
-    faults: optional(Schema.Array(faultWords(roleNames))),
+    faults: described(optional(Schema.Array(faultWords(roleNames))), 'Faults to inject. Each has an id and exactly one kind.'),
     chaos: optional(chaosWords(roleNames)),
     buggify: optional(Share.annotate({ description: 'The share of buggify points that are enabled, as `chaos` asks for it too.' })),
-    reseed: optional(Schema.Union([reseedWords, Schema.Array(reseedWords)])),
+    reseed: described(
+      optional(Schema.Union([reseedWords, Schema.Array(reseedWords)])),
+      'Changes the salt during the run, which redraws everything after that time.',
+    ),
     recording: optional(
       Schema.String.annotate({ description: 'The recording of a live run that is re-created: a path, as --from-journal writes it.' }),
     ),
-    expect: optional(Schema.Array(expectationWords(registry))),
+    expect: described(
+      optional(Schema.Array(expectationWords(registry))),
+      'Properties to check, one per entry. At least one is a `sometimes`.',
+    ),
     limits: optional(
       Schema.Struct({
-        virtualTime: optional(DurationUs),
+        virtualTime: described(optional(DurationUs), 'Maximum virtual time; 1h by default, ten days at most.'),
         stalledAfter: optional(DurationUsOrOff.annotate({
           description: 'A simulated run ends as stalled once nothing new has happened for so long: 5m unless stated, or off.',
         })),
-        events: optional(Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: limits.eventsPerRunMax }))),
+        events: described(
+          optional(Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: limits.eventsPerRunMax }))),
+          'Maximum number of events; 100 million by default.',
+        ),
       }).annotate({ description: 'Where the run ends even when nodes have more to do.' }),
     ),
   };

@@ -29,10 +29,10 @@ const optionWords = Object.fromEntries(
 const entryOf = (adversaries: Registry['adversaries']) => Schema.Struct({
   as: Schema.Literals([...adversaries.keys()]).annotate({
     description: Array.from(adversaries.values(), ({ name, about }) => `${name}: ${about}`).join(' '),
-  }),
-  count: optional(Schema.Int.check(Schema.isGreaterThanOrEqualTo(0)).annotate({ description: 'So many nodes, drawn.' })),
+  }).annotateKey({ description: 'The adversary that these nodes run.' }),
+  count: optional(Schema.Int.check(Schema.isGreaterThanOrEqualTo(0)).annotate({ description: 'How many nodes the seed selects.' })),
   who: optional(Schema.String.annotate({ description: 'A range of indices such as 3..7, or all.' })),
-  ids: optional(Schema.Array(Schema.String)),
+  ids: optional(Schema.Array(Schema.String).annotate({ description: 'The ids of the nodes.' })),
   ...optionWords,
 }).annotate({ identifier: 'Adversary' });
 

@@ -56,7 +56,7 @@ export function orrery(parameters: readonly string[], surroundings: Surroundings
   return ended(startOrrery(parameters, surroundings));
 }
 
-/** The parts of the verdict line in their order (DESIGN §6), each with the form of its value. */
+/** The parts of the verdict line in their order, each with the form of its value. */
 const verdictLineParts: readonly (readonly [key: string, value: string])[] = [
   ['verdict', '[a-z]+'],
   ['scenario', String.raw`[\w.-]+`],

@@ -19,7 +19,7 @@ const value = fc.letrec<{ value: Value }>((tie) => ({
 })).value;
 
 describe('values as JSON', () => {
-  it('writes bytes and special numbers as DESIGN and RFC 8259 allow', () => {
+  it('writes bytes and special numbers as RFC 8259 allows', () => {
     expect(valueToJson({ a: Uint8Array.of(1, 255), b: NaN, c: [-Infinity] })).toBe(
       '{"a":{"$bytes":"01ff"},"b":{"$number":"NaN"},"c":[{"$number":"-Infinity"}]}',
     );

@@ -69,7 +69,7 @@ expect:
 describe('scenario.schema.json', () => {
   const schemaFile = `${root}scenario.schema.json`;
 
-  it('is the one that is generated now (orrery doctor --schema scenario.schema.json)', () => {
+  it('is the one that is generated now (npm run reference)', () => {
     expect(readFileSync(schemaFile, 'utf8')).toBe(scenarioJsonSchemaText(createRegistry(systems)));
   });
 

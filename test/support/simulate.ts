@@ -33,7 +33,7 @@ import type { Progress } from '../../src/simulator/world.ts';
 import { identitiesOf, publicKeysOf } from './signatures.ts';
 import { systemsOf } from './systems-of.ts';
 
-/** The wide-area profile of DESIGN §5. */
+/** The wide-area profile, `wan`. */
 export const wideArea: Environment = {
   network: {
     latency: { kind: 'logNormal', medianUs: 40_000, sigma: 0.4 }, loss: 0, bandwidthBitsPerSecond: 100_000_000,

@@ -91,7 +91,7 @@ export interface LibraryRule {
 
 const whereDataComesIn = everySource.filter((room) => !['src/kernel', 'src/crypto', 'src/judge'].includes(room));
 
-/** One library, one room (Law 2). The first matching row decides; tests and benches are free. */
+/** The folders that may import each library. The first matching row decides; tests and benches are free. */
 export const libraryRules: readonly LibraryRule[] = [
   {
     pattern: /^xstate(?:$|\/)/u,

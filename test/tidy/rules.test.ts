@@ -53,7 +53,7 @@ const planted: readonly (readonly [path: string, text: string, said: RegExp])[] 
   ['src/kernel/a.ts', "import * as Schema from 'effect/Schema';", /effect\/Schema outside of/u],
   ['src/run/a.ts', "import { x } from 'lodash';", /lodash is not installed with Orrery/u],
   ['src/run/a.ts', "import { x } from 'left-pad';", /left-pad has no room/u],
-  // Law 3.
+  // Determinism.
   ['src/ml/a.ts', 'const x = 1;\nconst y = new Date(x);', /:2: Date where results must repeat; instead: read `at`/u],
   ['src/kernel/a.ts', 'export const f = (at: Date) => at;', /Date where results/u],
   ['src/actors/a.ts', 'const x = Math.random();', /Math\.random .* choose, uniform/u],

@@ -1,6 +1,6 @@
 /**
  * Rules on the words of code: what reads a clock, chance, place or host is banned where results must
- * be the same on every machine (DESIGN §3, Law 3), and xstate's own ways out of a fold in actors. Comments
+ * be the same on every machine (see ARCHITECTURE.md), and xstate's own ways out of a fold in actors. Comments
  * have a rule of their own: they name their subjects.
  */
 import type { Finding } from './finding.ts';
@@ -8,7 +8,7 @@ import { isUnder } from './import-rules.ts';
 import { threadsFile } from './rooms.ts';
 import type { NamedFact, ParsedSource } from './syntax.ts';
 
-/** Rooms under the whole of Law 3. */
+/** Folders to which all rules of determinism apply. */
 const pureRooms = ['src/kernel', 'src/crypto', 'src/ml', 'src/protocols', 'src/actors', 'src/judge'];
 
 /** Rooms that carry a run: the same words are banned, but a port may answer later. */
@@ -17,7 +17,7 @@ const carryingRooms = ['src/host', 'src/faults', 'src/simulator'];
 /** The tripwires and their list must name what they guard; the threads file belongs to Node. */
 const carryingExceptions = new Set(['src/host/tripwires.ts', 'src/host/ambient.ts', threadsFile]);
 
-/** Starting the numeric backend takes a promise: the one aside of Law 3. */
+/** Starting the numeric backend takes a promise: the one exception to these rules. */
 const mayWait = 'src/ml/backend.ts';
 
 const readTime = 'read `at` or `mono` of the input, or take a clock as a port';

@@ -1,7 +1,7 @@
 /** Nodes whose clocks jump, or run at another rate. */
 import * as Schema from 'effect/Schema';
 import type { Micros } from '../../kernel/time.ts';
-import { Ppm, ShiftUs } from '../../protocols/quantities.ts';
+import { Ppm, ShiftUs, described } from '../../protocols/quantities.ts';
 import { checkDrift } from '../bounds.ts';
 import { defineFault, partsOf } from '../define.ts';
 import type { Amount } from '../define.ts';
@@ -19,7 +19,11 @@ const optional = Schema.optionalKey;
 
 export const clock = defineFault({
   name: 'clock',
-  schema: ({ who }) => Schema.Struct({ nodes: who, jump: optional(ShiftUs), drift: optional(Ppm) }),
+  schema: ({ who }) => Schema.Struct({
+    nodes: described(who, 'The affected nodes.'),
+    jump: described(optional(ShiftUs), 'Moves the wall clock once; a negative value moves it back.'),
+    drift: described(optional(Ppm), 'Rate error while the fault lasts.'),
+  }).annotate({ description: 'Makes clocks jump or drift.' }),
   read: ({ nodes, jump, drift }, reader) => {
     if (jump === undefined && drift === undefined) reader.report([], 'expected jump or drift');
     checkDrift(drift, ['drift'], reader.report);

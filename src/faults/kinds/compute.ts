@@ -1,7 +1,7 @@
 /** Nodes whose tasks fail, like a processor that falls off its bus. */
 import * as Schema from 'effect/Schema';
 import type { Micros } from '../../kernel/time.ts';
-import { Share } from '../../protocols/quantities.ts';
+import { Share, described } from '../../protocols/quantities.ts';
 import { defineFault } from '../define.ts';
 import type { ComputeFault, Selection } from '../faults.ts';
 import { selectorWordsOf } from '../selector-words.ts';
@@ -15,8 +15,10 @@ export interface ComputeEffect {
 
 export const compute = defineFault({
   name: 'compute',
-  schema: ({ who }) =>
-    Schema.Struct({ nodes: who, fail: Share.annotate({ description: 'Chance for each task that ends meanwhile to fail.' }) }),
+  schema: ({ who }) => Schema.Struct({
+    nodes: described(who, 'The affected nodes.'),
+    fail: Share.annotate({ description: 'Chance for each task that ends meanwhile to fail.' }),
+  }).annotate({ description: 'Makes tasks fail with the reason deviceFailed.' }),
   read: ({ nodes, fail }, reader) => {
     if (fail === 0) reader.report(['fail'], 'does nothing: the probability must be above 0%');
     return { who: reader.select(nodes, ['nodes']), compute: { fail } };

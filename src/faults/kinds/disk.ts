@@ -1,7 +1,7 @@
 /** Nodes whose disks are slow or full, stall, or damage and lose records. */
 import * as Schema from 'effect/Schema';
 import type { Micros } from '../../kernel/time.ts';
-import { Share } from '../../protocols/quantities.ts';
+import { Share, described } from '../../protocols/quantities.ts';
 import { Factor } from '../bounds.ts';
 import { defineFault, partsOf } from '../define.ts';
 import type { ChaosField, DrawnStrike } from '../drawn-kind.ts';
@@ -21,15 +21,15 @@ const Flag = optional(Schema.Boolean);
 export const disk = defineFault({
   name: 'disk',
   schema: ({ who }) => Schema.Struct({
-    nodes: who,
-    tornWrites: Flag,
-    bitRot: optional(Share),
-    full: Flag,
-    lyingSync: Flag,
-    reorder: Flag,
-    slowFactor: optional(Factor),
-    stall: Flag,
-  }),
+    nodes: described(who, 'The affected nodes.'),
+    tornWrites: described(Flag, 'A crash may damage the last unacknowledged save.'),
+    bitRot: described(optional(Share), 'Probability that a record is damaged at a restart.'),
+    full: described(Flag, 'Saves fail with diskFull.'),
+    lyingSync: described(Flag, 'A crash may lose acknowledged saves.'),
+    reorder: described(Flag, 'A crash keeps any subset of the unacknowledged saves instead of a prefix.'),
+    slowFactor: described(optional(Factor), 'Multiplies the time of each save.'),
+    stall: described(Flag, 'Saves wait until the fault ends.'),
+  }).annotate({ description: 'Makes disks slow, full or unreliable.' }),
   read: ({ nodes, ...harm }, reader) => {
     if (Object.keys(harm).length === 0) reader.report([], 'does nothing: expected tornWrites, bitRot, full, …');
     return { who: reader.select(nodes, ['nodes']), disk: harm };

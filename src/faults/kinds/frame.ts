@@ -2,7 +2,7 @@
 import * as Schema from 'effect/Schema';
 import { readFrameIdentity } from '../../host/frames.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { DurationUs } from '../../protocols/quantities.ts';
+import { DurationUs, described } from '../../protocols/quantities.ts';
 import { checkSpan, networkSpanUsMax } from '../bounds.ts';
 import { defineFault } from '../define.ts';
 import type { FaultReader } from '../define.ts';
@@ -24,10 +24,13 @@ export interface FrameEffect {
 export const frame = defineFault({
   name: 'frame',
   schema: () => Schema.Struct({
-    identity: Schema.String,
-    verdict: Schema.Literals(['pass', 'drop', 'delay', 'break', 'tamper', 'corrupt', 'duplicate']),
-    delay: Schema.optionalKey(DurationUs),
-  }),
+    identity: described(
+      Schema.String,
+      'As in `worker-03#0>aggregator-00 UpdateSubmitted round=5 /0`: sender#incarnation>receiver, kind, key, occurrence.',
+    ),
+    verdict: described(Schema.Literals(['pass', 'drop', 'delay', 'break', 'tamper', 'corrupt', 'duplicate']), 'What happens to the frame.'),
+    delay: described(Schema.optionalKey(DurationUs), 'Additional latency, if the frame arrives.'),
+  }).annotate({ description: 'Decides what happens to a single frame.' }),
   read: ({ identity, verdict, delay }, reader) => {
     checkSpan(delay, networkSpanUsMax, ['delay'], reader.report);
     checkVerdict(verdict, delay, reader.transportOfFrame(identity, ['identity']), reader);

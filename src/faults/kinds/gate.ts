@@ -1,6 +1,7 @@
 /** Frames one way that wait until the gate opens, while the connection stays up. */
 import * as Schema from 'effect/Schema';
 import type { Micros } from '../../kernel/time.ts';
+import { described } from '../../protocols/quantities.ts';
 import { defineFault } from '../define.ts';
 import { othersThan } from '../drawn-kind.ts';
 import type { Selection } from '../faults.ts';
@@ -15,8 +16,10 @@ export interface GateEffect {
 
 export const gate = defineFault({
   name: 'gate',
-  schema: ({ who }) =>
-    Schema.Struct({ from: who, to: who }).annotate({ description: 'Holds application frames one way; the link stays up.' }),
+  schema: ({ who }) => Schema.Struct({
+    from: described(who, 'The senders.'),
+    to: described(who, 'The receivers.'),
+  }).annotate({ description: 'Holds application frames one way; the link stays up.' }),
   read: ({ from, to }, reader) => ({ from: reader.select(from, ['from'], 'from'), to: reader.select(to, ['to'], 'to') }),
   write: ({ from, to }: GateEffect) => ({ from: selectorWordsOf(from), to: selectorWordsOf(to) }),
   concerns: ['from', 'to'],

@@ -1,7 +1,7 @@
 /** Links that lose, delay, hold, break, spoil, double or reorder frames, or carry less. */
 import * as Schema from 'effect/Schema';
 import type { Micros } from '../../kernel/time.ts';
-import { BitsPerSecond, DurationUs, Share } from '../../protocols/quantities.ts';
+import { BitsPerSecond, DurationUs, Share, described } from '../../protocols/quantities.ts';
 import { checkSpan, networkSpanUsMax } from '../bounds.ts';
 import { defineFault, partsOf } from '../define.ts';
 import type { FaultReader, FieldsOf } from '../define.ts';
@@ -24,19 +24,19 @@ const optional = Schema.optionalKey;
 export const link = defineFault({
   name: 'link',
   schema: ({ who }) => Schema.Struct({
-    from: who,
-    to: who,
-    messages: optional(Schema.Array(Schema.String)),
-    loss: optional(Share),
-    delay: optional(DurationUs),
-    hold: optional(Schema.Boolean),
-    break: optional(Share),
-    tamper: optional(Share),
-    duplicate: optional(Share),
-    corrupt: optional(Share),
-    reorder: optional(Share),
-    bandwidth: optional(BitsPerSecond),
-  }),
+    from: described(who, 'The senders.'),
+    to: described(who, 'The receivers.'),
+    messages: described(optional(Schema.Array(Schema.String)), 'The affected kinds of messages; all by default.'),
+    loss: described(optional(Share), 'Additional loss.'),
+    delay: described(optional(DurationUs), 'Additional one-way latency.'),
+    hold: described(optional(Schema.Boolean), 'Frames wait until the fault ends; the connection stays up.'),
+    break: described(optional(Share), 'Probability that a frame breaks its connection.'),
+    tamper: described(optional(Share), 'Probability that a frame is altered above the secure channel.'),
+    duplicate: described(optional(Share), 'Probability that a datagram arrives twice.'),
+    corrupt: described(optional(Share), 'Probability that a datagram is corrupted.'),
+    reorder: described(optional(Share), 'Probability that a datagram is delayed, so that later ones overtake it.'),
+    bandwidth: described(optional(BitsPerSecond), 'Replaces the bandwidth.'),
+  }).annotate({ description: 'Degrades the links from some nodes to others.' }),
   read: ({ from, to, messages, delay, bandwidth, ...chances }, reader) => {
     const harm: LinkFault = {
       ...chances,

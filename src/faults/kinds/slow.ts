@@ -1,6 +1,7 @@
 /** Nodes whose processor is slower. */
 import * as Schema from 'effect/Schema';
 import type { Micros } from '../../kernel/time.ts';
+import { described } from '../../protocols/quantities.ts';
 import { Factor } from '../bounds.ts';
 import { defineFault } from '../define.ts';
 import type { Selection } from '../faults.ts';
@@ -15,7 +16,10 @@ export interface SlowEffect {
 
 export const slow = defineFault({
   name: 'slow',
-  schema: ({ who }) => Schema.Struct({ nodes: who, factor: Factor }),
+  schema: ({ who }) => Schema.Struct({
+    nodes: described(who, 'The affected nodes.'),
+    factor: described(Factor, 'Multiplies processing time.'),
+  }).annotate({ description: 'Slows processors down.' }),
   read: ({ nodes, factor }, reader) => ({ who: reader.select(nodes, ['nodes']), factor }),
   write: ({ who, factor }: SlowEffect) => ({ nodes: selectorWordsOf(who), factor }),
   concerns: ['who'],

@@ -10,7 +10,7 @@ const Factor = Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 1 }))
 const Name = Schema.Literals(['constant', 'exponential', 'step', 'inverse-sqrt', 'cosine', 'linear']);
 
 const WithKeys = Schema.Struct({
-  name: Name,
+  name: Name.annotateKey({ description: 'The shape of the schedule.' }),
   warmup: Schema.optionalKey(Rounds).annotateKey({ description: 'Rounds in which the rate rises evenly before the schedule begins.' }),
   factor: Schema.optionalKey(Factor).annotateKey({ description: 'Exponential and step: what the rate is multiplied by each time.' }),
   every: Schema.optionalKey(Rounds).annotateKey({ description: 'Step: rounds between two changes.' }),

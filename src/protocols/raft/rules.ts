@@ -86,7 +86,7 @@ export function lastStoredOf(state: RaftState): LogPosition {
   return { lastIndex, lastTerm: termAt(state, lastIndex) ?? 0 };
 }
 
-/** Whether the newest term and vote are on disk, so that what depends on them may be said (law 10). */
+/** Whether the newest term and vote are on disk, so that what depends on them may be sent. */
 export function voteIsStored({ voteStored, voteSequence }: RaftState): boolean {
   return voteStored >= voteSequence;
 }

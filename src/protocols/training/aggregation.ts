@@ -44,12 +44,12 @@ export const aggregationWords = {
   aggregate: withDefault(Schema.Union([Schema.Literals(aggregationRuleNames), RuleFile]), 'mean')
     .annotateKey(about('The rule by which updates become one.')),
   byzantine: withDefault(aggregationFields.byzantine, 0)
-    .annotateKey(about('f: how many of the updates may be lies. Every rule but the mean is told of them.')),
+    .annotateKey(about('f: how many of the updates may be Byzantine. Every rule but the mean uses it.')),
   clippingRadius: withDefault(aggregationFields.clippingRadius, 1)
     .annotateKey(about('Centered clipping: how far from the last aggregate an update counts in full.')),
   clippingIterations: withDefault(aggregationFields.clippingIterations, 3).annotateKey(about('Centered clipping: steps a round.')),
   smoothing: withDefault(aggregationFields.smoothing, 1e-6)
-    .annotateKey(about('Geometric median: the least distance that is reckoned with.')),
+    .annotateKey(about('Geometric median: the lower bound on distances.')),
   smoothingIterations: withDefault(aggregationFields.smoothingIterations, 8).annotateKey(about('Geometric median: steps a round.')),
   preAggregate: optional(
     Schema.Union([Step, Schema.Array(Step).check(Schema.isMaxLength(preAggregationsMax))]), 'Steps that updates pass before the rule.',

@@ -70,7 +70,7 @@ const wordsOfFormats: readonly { what: string; formats: readonly OwnFormat[]; wo
 /** The part of the section `training` that is about data. */
 export const dataWords = {
   dataset: withDefault(Schema.Union([Schema.Literals(datasets.map(({ name }) => name)), OwnDataset]), 'digits')
-    .annotateKey(about('What is learned; the bowl needs none.')),
+    .annotateKey(about('The data set; the quadratic model needs none.')),
   ...ownWords,
   partition: withDefault(Schema.Literals(['iid', 'dirichlet', 'similarity', 'sorted', 'column', 'files']), 'iid')
     .annotateKey(about('How samples are divided among workers: at random, by label, by the column partitionBy, or one file a worker.')),

@@ -38,7 +38,7 @@ export const learningWords = {
   model: withDefault(ModelWord, 'mlp')
     .annotateKey(about('What learns: two layers, one layer, two small convolutions, a surrogate without data, your own layers or file.')),
   hidden: withDefault(integer(1, 10_000), 100).annotateKey(about('Width of the hidden layer of the mlp.')),
-  dimensions: withDefault(integer(1, 1_000_000), 1_000).annotateKey(about('Dimensions of the bowl.')),
+  dimensions: withDefault(integer(1, 1_000_000), 1_000).annotateKey(about('Dimensions of the quadratic model.')),
   start: withDefault(Start, 'drawn')
     .annotateKey(about('The first weights: drawn from the training seed, or those of a .safetensors file.')),
   rate: withDefault(Schema.Union([Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 1_000 })), Schema.Literal('auto')]), 'auto')

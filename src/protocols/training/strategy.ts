@@ -35,7 +35,8 @@ const Rate = Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 1_000 }
 const ModulePath = Schema.String.check(Schema.makeFilter(isModulePath, { expected: 'the path of a TypeScript file, such as ./mine.ts' }));
 
 /** `strategies`, which may also stand at the top of a scenario. */
-export const StrategyFiles = Schema.Record(Schema.String, ModulePath);
+export const StrategyFiles = Schema.Record(Schema.String, ModulePath)
+  .annotate({ description: 'Strategies of your own: a TypeScript file under each name.' });
 
 /** The part of the section `training` that is about the strategy. */
 export const strategyWords = {

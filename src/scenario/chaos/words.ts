@@ -109,7 +109,7 @@ export function chaosWords(roleNames: readonly string[]) {
     aim: optional(ofRoles(Schema.String, 'A state of a role: some seeds strike the nodes that are in it.')),
     at: optional(Schema.Array(Schema.String)).annotateKey(about('Observations at which some faults begin, of a drawn round.')),
     buggify: optional(Share).annotateKey(about('The share of buggify points that are enabled in a run; none when left out.')),
-    strength: withDefault(strengthWords, {}),
+    strength: withDefault(strengthWords, {}).annotateKey(about('Upper bounds on the strength of drawn faults.')),
   }).annotate({ description: 'Faults that each seed draws for itself.' });
 }
 

@@ -1,0 +1,10 @@
+/** `npm run reference`: rewrites the files that are generated from the scenario schema. */
+import { writeFileSync } from 'node:fs';
+import { systems } from '../../src/actors/systems.ts';
+import { scenarioJsonSchemaText } from '../../src/scenario/json-schema.ts';
+import { createRegistry } from '../../src/scenario/registry.ts';
+import { scenarioReference } from './scenario-reference.ts';
+
+const registry = createRegistry(systems);
+writeFileSync(new URL('../../scenario.schema.json', import.meta.url), scenarioJsonSchemaText(registry));
+writeFileSync(new URL('../../docs/scenarios.md', import.meta.url), scenarioReference(registry));
