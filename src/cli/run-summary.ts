@@ -47,7 +47,9 @@ function expectationLines({ expectations = [], verdict }: RunResult): StyledLine
     .map((one): ExpectationResult => ({ kind: 'implied', name: one.property, status: one.class === 'vacuous' ? 'unexercised' : 'failed' }));
   return [plain('expected:'), ...[...expectations, ...implied].map(({ kind, name, status }) => {
     const [mark, style, remark] = marks[status];
-    return { text: `  ${mark} ${kind}: ${name}${remark}`, style };
+    // The name of a bound on a measure begins with its kind.
+    const title = name.startsWith(`${kind} `) ? name.slice(kind.length + 1) : name;
+    return { text: `  ${mark} ${kind}: ${title}${remark}`, style };
   })];
 }
 

@@ -84,7 +84,7 @@ test('a broken promise is verdict fail, exit code 20, with a report of one scree
   const file = writeScenario(folder, `${smallText}  - eventually: { accuracy: "> 2", within: 3 rounds }\n`);
   const { stdout, stderr, exitCode } = await orreryHere(['run', file, '--no-report'], { folder });
   expect({ exitCode, verdict: verdictLineOf(stdout)['verdict'] }, stderr).toEqual({ exitCode: 20, verdict: 'fail' });
-  expect(stderr).toContain('accuracy');
+  expect(stderr).toContain('✗ eventually: accuracy > 2');
   expect(stderr).toContain('npx orrery replay');
   expect(stderr.split('\n').length).toBeLessThan(60);
 });
