@@ -99,7 +99,7 @@ describe('orrery check', () => {
     expect(readFileSync(scenario, 'utf8')).toBe('3 steps to small of ../../../counter.ts');
     expect(told.words).toEqual([`How "small" fails, as a scenario: npx orrery run ${scenario}`]);
     const untold = await orrery(['check', file, '--out', out, '--quiet', '--set', 'limit=4']);
-    expect(untold.words).toEqual(['How "small" fails cannot be told as a scenario: counting has no world']);
+    expect(untold.words).toEqual(['How "small" fails cannot be expressed as a scenario: counting has no world']);
     expect(existsSync(scenario)).toBe(false);
   });
 

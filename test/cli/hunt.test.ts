@@ -50,7 +50,7 @@ describe('orrery hunt', () => {
       expect(exitCode).toBe(2);
       return words.join('\n');
     };
-    expect(await said('--seeds', '9..1')).toMatch(/^orrery: --seeds 9\.\.1: the range 9\.\.1 holds no seed/u);
+    expect(await said('--seeds', '9..1')).toMatch(/^orrery: --seeds 9\.\.1: the range 9\.\.1 is empty/u);
     expect(await said('--minutes', '0')).toMatch(/0 minutes allow no run/u);
     expect(await said('--jobs', 'all')).toMatch(/jobs are a whole number/u);
     expect(await said('--out', folder)).toMatch(/holds .*, which is no part of a hunt; it stays as it is$/u);

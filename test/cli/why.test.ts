@@ -64,7 +64,7 @@ it('says of a stored run that passed, without running it again, that there is no
   const ended = await why(folder);
   expect(ended).toMatchObject({ exitCode: 2, words: ['orrery: the run passes: there is no failure to explain.'] });
   expect(endOf(ended)).toMatchObject({ why: 'nothing', scenario: 'lease' });
-  expect((await why(folder, '--property', 'a lease has one borrower')).words[0]).toContain('breaks no property');
+  expect((await why(folder, '--property', 'a lease has one borrower')).words[0]).toContain('or any other property');
 });
 
 describe('what cannot be told ends with 2', () => {
@@ -72,7 +72,7 @@ describe('what cannot be told ends with 2', () => {
     ['a run that passes', [leaseFile, '--seed', '1'], /passes/u, 'nothing'],
     [
       'a property with another name', [...failing, '--property', 'a lease has one borrowers'],
-      /what it breaks is "a lease has one borrower"/u, 'nothing',
+      /it breaks "a lease has one borrower"/u, 'nothing',
     ],
     ['no file', ['nowhere.yaml'], /nowhere\.yaml does not exist/u, 'invalid'],
     ['a folder that is no run', [join(leaseFile, '..')], /is not a run/u, 'invalid'],

@@ -172,7 +172,7 @@ describe.skipIf(postgresMissing !== undefined)('a hunt over PostgreSQL that is d
       await letResultsIn(server);
       const [hunted, worked] = await Promise.all([huntEnd, workerEnd]);
       for (const { stderr } of [hunted, worked]) {
-        expect(stderr).toContain(`The queue at ${server.shown} is away (`);
+        expect(stderr).toContain(`The queue at ${server.shown} is unreachable (`);
         expect(stderr).toMatch(/is back after \d+\.\d s\./u);
       }
       for (const { stdout, stderr } of [hunted, worked]) expect(stdout + stderr).not.toContain(postgresPassword);

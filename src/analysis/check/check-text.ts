@@ -48,7 +48,7 @@ function crashLines({ message, path }: NonNullable<CheckSummary['crash']>): read
   return [what, '  in the state after these steps:', ...pathLines(path, null), `  again: ${path.replay}`];
 }
 
-/** Columns up to which a step and what it changed stand in one line. */
+/** Columns up to which a step and what it changed are in one line. */
 const columnsMax = 110;
 
 /** Letters of one part of a state that are shown; the summary has all of them. */
@@ -64,8 +64,8 @@ export function pathLines(path: ToldPath, circleFrom: number | null): readonly s
     const parts = changes.length === 0 ? ['nothing changes'] : changes.map(changeText);
     return stepLines(String(index + 1).padStart(width), `${action}  → `, parts);
   });
-  const circle = circleFrom === null ? [] : [`  ${' '.repeat(width)}  and on from after step ${circleFrom}, for ever`];
-  return [...stepLines('0'.padStart(width), '', first), ...steps, ...circle];
+  const cycle = circleFrom === null ? [] : [`  ${' '.repeat(width)}  the steps after step ${circleFrom} repeat forever`];
+  return [...stepLines('0'.padStart(width), '', first), ...steps, ...cycle];
 }
 
 /** A numbered step in one line where that is short, and else with a line for each part. */
@@ -90,9 +90,9 @@ function noteLines({ check, reduction, order, properties }: CheckSummary): reado
   const hasFailed = properties.some((property) => property.verdict === 'fails' && property.kind === 'always');
   const notes: string[] = [];
   if (hasFailed && (reduction || order === 'dfs')) {
-    notes.push('There may be a shorter way: the shortest is found with --order bfs and without --reduction.');
+    notes.push('There may be a shorter path: the shortest is found with --order bfs and without --reduction.');
   }
-  if (check === 'bounded') notes.push('A bound was reached: what is "open" may yet hold or fail.');
-  if (check === 'interrupted') notes.push('Interrupted: what is "open" may yet hold or fail.');
+  if (check === 'bounded') notes.push('A bound was reached: properties marked "open" are undecided.');
+  if (check === 'interrupted') notes.push('Interrupted: properties marked "open" are undecided.');
   return notes.length === 0 ? [] : ['', ...notes];
 }

@@ -82,7 +82,7 @@ function begin(
   try {
     return new ModelCheck(model, order, options);
   } catch (error) {
-    return `${model.name} throws in its first states: ${messageOf(error)}`;
+    return `${model.name} throws in its initial states: ${messageOf(error)}`;
   }
 }
 
@@ -97,7 +97,7 @@ function mistakesOf(model: Model<unknown, unknown>, { symmetry, reduction }: Exp
     const inSymmetry = symmetry ? symmetryMistake(model, sample) : null;
     const inReduction = reduction ? reductionMistake(model, sample) : null;
     return [
-      ...(inSymmetry === null ? [] : [`the symmetry of ${model.name} is none: ${inSymmetry}`]),
+      ...(inSymmetry === null ? [] : [`the symmetry of ${model.name} is invalid: ${inSymmetry}`]),
       ...(inReduction === null ? [] : [`the reduction of ${model.name} is wrong: ${inReduction}`]),
     ];
   } catch {

@@ -50,8 +50,8 @@ async function importDefinition(file: string): Promise<ModelDefinition | string>
   const path = resolve(file);
   const found = await stat(path).catch(() => undefined);
   if (found === undefined) return 'does not exist';
-  if (!found.isFile()) return 'is no file: a model stands in one';
-  if (/\.ya?ml$/iu.test(file)) return `is no model, which is a file of code; a scenario is run by \`orrery run ${shellWord(file)}\``;
+  if (!found.isFile()) return 'is not a file: name the file that exports the model';
+  if (/\.ya?ml$/iu.test(file)) return `is not a model (a source file); a scenario is run by \`orrery run ${shellWord(file)}\``;
   let module: { readonly default?: unknown };
   try {
     findMovedModules();

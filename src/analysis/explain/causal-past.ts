@@ -39,7 +39,7 @@ export function causalPast(log: StepLog, from: Iterable<number>): CausalPast {
 export function* directCauses(log: StepLog, of: Step, depth: number): Generator<Step, void, undefined> {
   let step = of;
   for (let place = 0; place < depth; place += 1) {
-    // What `restored` brings, the start before it set off.
+    // A `restored` event is caused by the start before it.
     const before = step.cause ?? (step.event === 'restored' ? step.previous : null);
     const cause = before === null ? undefined : log.step(before);
     if (cause === undefined) return;

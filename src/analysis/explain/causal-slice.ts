@@ -6,11 +6,11 @@
  * - *facts*: the steps that the finding names; of an absence, the last progress and what waiting nodes did last.
  * - *chain*: the direct causes back from a fact (a message's sending, a timer's arming, the asking for a
  *   save or task, the life before), until `depth` of them in a row share no key with the failure, or a timer
- *   armed itself anew.
+ *   armed itself again.
  * - *state*: on a node where a kept step stands, an earlier step that left something behind (an observation,
  *   a save or its answer, a new life) and shares a key with the failure. A key is a declared
  *   key field with its value, `round=5`, among the fields of a fact's observation that the property watches
- *   (of a crash, in anything the fact was given or said). A key that more than half of all steps have is none, unless
+ *   (of a crash, in anything the fact was given or said). A key that more than half of all steps have is ignored, unless
  *   there is no rarer one. Where facts have none, a step shares a key when it recorded a kind that the
  *   property watches. Elections come in this way: roles record them.
  * - *watched*: on such a node, the last step before each fact that recorded a watched kind, independent of its keys.

@@ -24,10 +24,10 @@ export function certaintyLines(certainty: Inevitability): string[] {
 
 /** From when on it was certain; nothing is claimed where no run came to its end. */
 function certaintySentence({ curve, certainFrom, certainAfter }: Inevitability): string {
-  if (curve.every(({ estimate }) => estimate.n === 0)) return 'No redraw came to its end: nothing is known of its chances.';
+  if (curve.every(({ estimate }) => estimate.n === 0)) return 'No redraw finished, so the probability of the failure is unknown.';
   if (certainAfter !== null) return `Every redraw fails from here on: after ${eventWords(certainAfter)}`;
   return certainFrom === null
-    ? 'The failure was certain at no moment that was tried: chance could still prevent it.'
+    ? 'The failure was not certain at any sampled time: other random draws could still prevent it.'
     : `Every redraw fails from ${toSecondsText(certainFrom)} s on, before any event of the causal path.`;
 }
 
@@ -38,7 +38,7 @@ function jumpSentence({ jump }: Inevitability): string[] {
   const last = jump.events.at(-1);
   const between = `between ${toSecondsText(from.at)} and ${toSecondsText(to.at)} s`;
   const during = last === undefined ? between : `with ${eventWords(last)}`;
-  const mayBeChance = (from.estimate.high ?? 1) >= (to.estimate.low ?? 0) ? '; their intervals overlap, so it may be chance' : '';
+  const mayBeChance = (from.estimate.high ?? 1) >= (to.estimate.low ?? 0) ? '; their intervals overlap, so it may be noise' : '';
   return [`The largest rise, from ${percent(from.estimate.mean)} to ${percent(to.estimate.mean)}: ${during}${mayBeChance}`];
 }
 

@@ -38,7 +38,7 @@ export interface WhyRequest {
   readonly trials: TrialRunner;
   /** The folder of the same run and its findings, which spare a second execution. */
   readonly stored?: { readonly folder: string; readonly findings: readonly Finding[] } | undefined;
-  /** The property whose break is explained; left out: the weightiest finding. */
+  /** The property whose break is explained; left out: the most severe finding. */
   readonly property?: string;
   /** Direct causes in a row without a key of the failure, after which a chain is followed no further. */
   readonly depth: number;
@@ -51,12 +51,12 @@ export interface WhyRequest {
 export interface Explanation {
   readonly verdict: VerdictClass;
   readonly finding: Finding;
-  /** The failure's shape where the finding is the weightiest of its run, else null. */
+  /** The failure's shape where the finding is the most severe of its run, else null. */
   readonly shape: FailureShape | null;
   readonly trace: string;
   /** Steps in the causal past of the facts. */
   readonly ancestors: number;
-  /** Steps of the run's begin that the skeleton has forgotten. */
+  /** The number of early steps that the step log has dropped. */
   readonly forgotten: number;
   readonly facts: readonly number[];
   readonly cut: CausalSlice;
@@ -66,7 +66,7 @@ export interface Explanation {
 
 export type WhyAnswer =
   | { readonly kind: 'told'; readonly explanation: Explanation }
-  /** There is nothing to explain; the message says why, as a sentence without its stop. */
+  /** There is nothing to explain; the message says why, as a sentence without a full stop. */
   | { readonly kind: 'nothing'; readonly message: string; readonly trace: string }
   | { readonly kind: 'interrupted' };
 
@@ -135,9 +135,9 @@ export function chooseFinding(findings: readonly Finding[], property?: string): 
   const found = findings.find((finding) => finding.property === property);
   if (found !== undefined) return found;
   const broken = [...new Set(findings.map((finding) => finding.property).filter((name) => name !== ''))];
-  if (broken.length === 0) return `the run breaks no property, so not "${property}" either`;
+  if (broken.length === 0) return `the run does not break "${property}" or any other property`;
   const nearest = nearestWord(property, broken) ?? broken[0]!;
-  return `the run does not break "${property}"; what it breaks is "${nearest}"`;
+  return `the run does not break "${property}"; it breaks "${nearest}"`;
 }
 
 type Told = Pick<Explanation, 'ancestors' | 'facts' | 'cut' | 'standstill'>;

@@ -1,7 +1,7 @@
 /**
  * From when on a failure was certain: the course of its probability over a run.
  *
- * At a moment of the run all later chance is drawn anew, several times, and the share of these runs that
+ * At a moment of the run all later draws are reseeded, several times, and the share of these runs that
  * fail in the same way estimates how likely the failure was by then. Moments are just after events of
  * the causal path and equally spaced in time. The first one from which every redraw fails is
  * narrowed by bisection to the event after which this is so, and likewise the largest rise; both suppose
@@ -12,7 +12,7 @@ import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { Estimate } from '../study/statistics.ts';
 
-/** An event of the causal path, after which chance may be drawn anew. */
+/** An event of the causal path, after which random draws may be reseeded. */
 export interface PathEvent {
   /** Sequence number of a step; null of a fault. */
   readonly sequence: number | null;
@@ -21,7 +21,7 @@ export interface PathEvent {
   readonly words: string;
 }
 
-/** The estimate at one moment: chance of what is created from `at` on was drawn anew. */
+/** The estimate at one moment: draws for everything created from `at` on were reseeded. */
 export interface CurvePoint {
   readonly at: Micros;
   readonly estimate: Estimate;
@@ -40,7 +40,7 @@ export interface Inevitability {
   readonly jump: { readonly from: CurvePoint; readonly to: CurvePoint; readonly events: readonly PathEvent[] } | null;
 }
 
-/** Draws chance anew at each of these moments and gives the share of failures; `undefined` when it was interrupted. */
+/** Reseeds at each of these moments and gives the share of failures; `undefined` when it was interrupted. */
 export type Probe = (moments: readonly Micros[]) => Promise<readonly Estimate[] | undefined>;
 
 export interface InevitableRequest {

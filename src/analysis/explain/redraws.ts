@@ -1,5 +1,5 @@
 /**
- * Runs a scenario again with later chance drawn anew, in processes, and counts how often it fails alike.
+ * Runs a scenario again with later draws reseeded, in processes, and counts how often it fails alike.
  *
  * A redraw changes the salt of everything created from a moment on (`reseed` of a scenario); what is in
  * flight keeps its draws. The salts are the same ones at every moment, so that moments are compared
@@ -24,7 +24,7 @@ export interface RedrawOptions {
   readonly roleFiles: readonly string[];
   readonly dataFolder: string | undefined;
   readonly finding: Finding;
-  /** The shape of the finding where it is the weightiest one of its run, else null. */
+  /** The shape of the finding where it is the most severe one of its run, else null. */
   readonly shape: FailureShape | null;
   readonly redraws: number;
   readonly jobs: number;
@@ -39,7 +39,7 @@ const memoryMebibytes = 2_048;
 /** The salts of redraws lie apart from the small ones that people write. */
 const firstSalt = 1_000_003;
 
-/** The scenario with all chance after `at` drawn anew for the `number`th time; later changes of its own are left out. */
+/** The scenario with all draws after `at` reseeded for the `number`th time; later changes of its own are left out. */
 export function redrawn(scenario: ResolvedScenario, at: Micros, number: number): ResolvedScenario {
   const earlier = scenario.reseed.filter(({ atUs }) => atUs < at);
   return { ...scenario, reseed: [...earlier, { atUs: at, salt: firstSalt + number }] };

@@ -2,10 +2,10 @@
  * Which nodes were waiting when nothing new happened any more: for failures in which something did not happen.
  *
  * A promise that something happens is broken by no step, so its causes are looked for where the run
- * stood still. For each node it remembers what it was last given and last recorded and which of its
+ * stood still. For each node it remembers what it last received and last recorded and which of its
  * timers are armed; of the run, the last progress: the last observation that the property watches or,
  * without any such, the last one that named a key for the first time, such as `round=5`. What a node
- * repeats for ever is no progress.
+ * repeats forever is not progress.
  */
 import type { StepCommand } from '../../host/stepper/stepper.ts';
 import type { Input } from '../../kernel/contract.ts';
@@ -65,7 +65,7 @@ interface Standing {
 /** Nodes that are told of, in all. */
 const waitingMax = 6;
 
-/** Keys that are remembered; in a run with more of them, later ones are no progress. */
+/** Keys that are remembered; in a run with more of them, later ones are not progress. */
 const keysMax = 100_000;
 
 export class StandstillWatch implements Pick<Witness, 'input' | 'command' | 'observed'> {

@@ -2,9 +2,9 @@
  * Details of selected steps of a run, and of frames that were lost, held or altered.
  *
  * Given the causal past of a failure, it keeps a step of it in detail where the step left something
- * behind: an observation, a save, the answer to one, a new life. Other steps are kept only by wish
+ * behind: an observation, a save, the answer to one, a new life. Other steps are kept only on request
  * (`wanted`), without which they are just links of the skeleton. Memory is bounded: of details and of
- * frame troubles the newest `detailsMax` and `troublesMax` are kept, and what was wished for.
+ * frame troubles the newest `detailsMax` and `troublesMax` are kept, and what was requested.
  */
 import type { Frame } from '../../host/frames.ts';
 import { frameIdentityText } from '../../host/frames.ts';

@@ -36,7 +36,7 @@ const chunkSteps = 65_536;
 /** Steps that are kept unless told otherwise: at 41 bytes a step, some 172 MB when all are there. */
 export const stepsMaxDefault = 64 * chunkSteps;
 
-const nobody = -1;
+const noStep = -1;
 
 class Chunk {
   readonly sequences = new Float64Array(chunkSteps);
@@ -118,8 +118,8 @@ export class StepLog {
     const place = this.#noted % chunkSteps;
     chunk.sequences[place] = sequence;
     chunk.times[place] = at;
-    chunk.causes[place] = cause ?? nobody;
-    chunk.previous[place] = event === 'start' ? nobody : (latest ?? nobody);
+    chunk.causes[place] = cause ?? noStep;
+    chunk.previous[place] = event === 'start' ? noStep : (latest ?? noStep);
     chunk.nodes[place] = number;
     chunk.events[place] = this.#events.numberOf(event);
     chunk.kinds[place] = causeKinds.indexOf(kind);
@@ -133,7 +133,7 @@ export class StepLog {
     this.#forgotten += chunkSteps;
   }
 
-  /** The step of a sequence number; undefined when it is forgotten or is no input. */
+  /** The step of a sequence number; undefined when it is forgotten or is not an input. */
   step(sequence: number): Step | undefined {
     const index = this.#indexUpTo(sequence);
     const found = index === undefined ? undefined : this.#at(index);
@@ -180,8 +180,8 @@ export class StepLog {
       node: this.#nodes.at(chunk.nodes[place]!),
       event: this.#events.at(chunk.events[place]!),
       causedBy: causeKinds[chunk.kinds[place]!]!,
-      cause: cause === nobody ? null : cause,
-      previous: previous === nobody ? null : previous,
+      cause: cause === noStep ? null : cause,
+      previous: previous === noStep ? null : previous,
     };
   }
 }

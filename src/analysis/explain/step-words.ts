@@ -1,5 +1,5 @@
 /**
- * Inputs, observations and frames as short words for people, and the key fields that stand in them.
+ * Inputs, observations and frames as short words for people, and the key fields that are in them.
  *
  * A key field is one that some message of the scenario's protocols declares as its key: round, term,
  * attempt. `round=5` in an observation, a message and a save shows that they belong together.

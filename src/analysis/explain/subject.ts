@@ -30,7 +30,7 @@ export interface SubjectRequest {
 /** A run that may be asked about. */
 export interface Subject {
   readonly scenario: ResolvedScenario;
-  /** The file that it stands in. */
+  /** The file that it is in. */
   readonly file: string;
   readonly registry: Registry;
   readonly files: ReadonlyMap<string, Uint8Array>;
@@ -79,7 +79,7 @@ async function load(request: SubjectRequest, file: string, trace: string | null,
   if (loaded.kind === 'refused') return refused(...loaded.problems.map(problemText));
   const { scenario, registry, notes } = loaded;
   if (scenario.world !== 'sim') {
-    return refused(`orrery: only a run of the simulator can be asked why; this one ran in "${scenario.world}"`);
+    return refused(`orrery: only simulated runs can be explained; this one ran in "${scenario.world}"`);
   }
   const data = await readDataFiles(scenario, registry, loaded.place, dataFolder);
   if (data.kind === 'refused') return refused(...data.problems.map(problemText));

@@ -1,8 +1,8 @@
 /**
  * Why a run failed, on one screen: at most 40 lines of at most 100 columns, in the order of time.
  *
- * Each line says when, who, what it was given and from when that came, and what it left behind. What
- * does not fit is left out by how little it tells: first what led to a state, then the far end of
+ * Each line has the time, the node, its input and when that was sent, and its observations and saves. If not
+ * all fit, the least informative lines are dropped: first the causes of a state, then the far end of
  * chains; facts and faults stay. The whole slice is in the graph (graph.ts).
  */
 import { counted, printable } from '../../kernel/plain-words.ts';
@@ -20,7 +20,7 @@ import { givenWords, observationWords } from './step-words.ts';
 /** One thing that happened, on one line or two. */
 interface Entry {
   readonly at: Micros;
-  /** The trace's number of the step; empty for what is none. */
+  /** The trace's number of the step; empty for an entry that is not a step. */
   readonly event: string;
   readonly mark: '*' | '!' | '-' | ' ';
   readonly node: NodeId;
@@ -54,10 +54,10 @@ export function whyLines(explanation: Explanation, { scenario, seed, faults }: W
   const head = [
     `WHY  ${finding.class} of ${scenario}, seed ${seed}, at ${toSecondsText(finding.at)} s`,
     ...(finding.property === '' ? [] : [`property: ${finding.property}`]),
-    // Behind its first line stands who waited, which is told below, or what a process said last.
+    // Later lines list the waiting nodes, which are shown below, or the last output of a process.
     `  ${finding.message.split('\n')[0]!}`,
     `${counted(ancestors, 'step')} happened before it, ${cut.steps.length} of them matter${keys}`,
-    ...(forgotten === 0 ? [] : [`the first ${forgotten} steps of the run are no longer known`]),
+    ...(forgotten === 0 ? [] : [`the first ${forgotten} steps of the run were dropped to limit memory`]),
     ...(standstill === null ? [] : standstillLines(standstill)),
   ].map(shortened);
   const legend = '  time (s)  event: what happened  (* a fact, ! a fault, - never came)';
@@ -103,17 +103,17 @@ function troubleText(edges: readonly SliceEdge[]): string {
 }
 
 /** The entries that fit, in the order of time, and how many did not. */
-function inTime(entries: readonly Entry[], room: number): string[] {
+function inTime(entries: readonly Entry[], linesMax: number): string[] {
   const width = longest(entries.map(({ event }) => event));
-  const lanes = longest(entries.map(({ node }) => node));
-  // The nearer to the facts a link of a chain is, the more it tells.
+  const nodeWidth = longest(entries.map(({ node }) => node));
+  // Steps of a chain that are nearer to the facts are more informative.
   const byRank = entries.toSorted((a, b) => a.rank - b.rank || (a.rank === ranks.chain ? Number(b.event) - Number(a.event) : b.at - a.at));
   const chosen: { readonly at: Micros; readonly lines: readonly string[] }[] = [];
   let used = 0;
   for (const entry of byRank) {
-    const lines = entryLines(entry, width, lanes);
+    const lines = entryLines(entry, width, nodeWidth);
     used += lines.length;
-    if (used > room) break;
+    if (used > linesMax) break;
     chosen.push({ at: entry.at, lines });
   }
   const texts = chosen.sort((a, b) => a.at - b.at).flatMap(({ lines }) => lines);
@@ -123,9 +123,9 @@ function inTime(entries: readonly Entry[], room: number): string[] {
 
 const longest = (texts: readonly string[]): number => texts.reduce((length, text) => Math.max(length, text.length), 0);
 
-function entryLines({ at, event, mark, node, tell }: Entry, width: number, lanes: number): string[] {
+function entryLines({ at, event, mark, node, tell }: Entry, width: number, nodeWidth: number): string[] {
   const { words, left } = tell();
-  const head = `${(at / microsPerSecond).toFixed(6).padStart(11)} ${event.padStart(width)} ${mark} ${node.padEnd(lanes)} `;
+  const head = `${(at / microsPerSecond).toFixed(6).padStart(11)} ${event.padStart(width)} ${mark} ${node.padEnd(nodeWidth)} `;
   if (left === '') return [shortened(`${head}${words}`)];
   const whole = `${head}${words} → ${left}`;
   if (whole.length <= reportColumnsMax) return [shortened(whole)];
@@ -136,15 +136,15 @@ const waitingLinesMax = 12;
 
 function standstillLines({ lastProgress, waiting }: Standstill): string[] {
   const progress = lastProgress === null
-    ? 'no node ever recorded anything'
+    ? 'no node made any observation'
     : `last progress: ${toSecondsText(lastProgress.at)} s, ${lastProgress.node}: ${lastProgress.words}`;
   return [progress, ...waiting.flatMap(waitingLines).slice(0, waitingLinesMax)];
 }
 
 function waitingLines({ node, life, lastGiven, timers, keptBack }: Waiting): string[] {
   const last = lastGiven === null
-    ? 'was given nothing'
-    : `was last given ${lastGiven.words} at ${toSecondsText(lastGiven.at)} s`;
+    ? 'received no input'
+    : `last received ${lastGiven.words} at ${toSecondsText(lastGiven.at)} s`;
   const state = life === 'up' ? '' : life === 'down' ? ' is down; it' : ' has finished; it';
   const waits = life === 'up' && timers.length > 0 ? [`  waits for its ${timers.slice(0, 2).join(' and its ')}`] : [];
   const lost = keptBack.slice(0, 2).map(({ from, to, kind, fate, count }) =>

@@ -87,7 +87,7 @@ function confirmed(first: LedgerEntry, full: LedgerEntry): LedgerEntry {
   // The run in full is slower, and may be lost by that alone; the failure stands.
   if (full.verdict === 'lost') return first;
   if (differing.length === 0) return full;
-  return asNondeterministic(full, `the run ended as ${endWordsOf(first)}, and made again in full as ${endWordsOf(full)} `
+  return asNondeterministic(full, `the run ended as ${endWordsOf(first)}, but its full rerun ended as ${endWordsOf(full)} `
     + `(they differ in ${differing.join(', ')}): look for state that a role or property keeps between runs, with orrery run --twice`);
 }
 

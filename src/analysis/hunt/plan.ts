@@ -63,7 +63,7 @@ export async function planHunt(request: HuntRequest): Promise<PlannedHunt> {
   const messages: string[] = [];
   const planned: Planned[] = [];
   const runs = request.files.length * request.seeds.length;
-  if (runs > limits.huntRunsMax) messages.push(`this hunt has ${runs} runs; at most ${limits.huntRunsMax} are made`);
+  if (runs > limits.huntRunsMax) messages.push(`this hunt has ${runs} runs; the limit is ${limits.huntRunsMax}`);
   for (const file of request.files) {
     const one = await planScenario(file, request);
     if (one.kind === 'refused') messages.push(...one.problems.map(problemText));
@@ -96,7 +96,7 @@ export async function planScenario(file: string, request: Omit<HuntRequest, 'fil
     return { kind: 'refused', problems: [{ ...place(['world']), message }] };
   }
   if (scenario.recording !== undefined) {
-    const message = 'a live run that is re-created has no other seeds: a hunt has nothing to look for in it';
+    const message = 'a re-created live run has no other seeds, so it cannot be hunted';
     return { kind: 'refused', problems: [{ ...place(['recording']), message }] };
   }
   const foreign = request.isForeign === true ? await foreignCommand(loaded, { file, systems }) : undefined;
@@ -131,7 +131,7 @@ function roleFilesOf({ roles }: ResolvedScenario, file: string): HuntRoleFile[] 
   });
 }
 
-/** The scenario part of the runs' keys. Comments and spaces of the file, and its own seed, are no part of it. */
+/** The scenario part of the runs' keys. Comments and spaces of the file, and its own seed, are not part of it. */
 function digestOf(root: SourceNode, registry: Registry, roleFiles: readonly HuntRoleFile[], data: HuntScenario['data']): string {
   const { seed: _, ...words } = wordsWithoutPaths(plainValue(root) as ValueMap, registry);
   return toHex(sha256Node(encode(['hunt', words, roleFiles.map(({ digest }) => digest), data])));

@@ -1,5 +1,5 @@
 /**
- * Mutants that the user has declared equivalent: no run can tell them from the role as it is.
+ * Mutants that the user has declared equivalent: no run can tell them from the unmutated role.
  *
  * A file of plain text: lines that begin with `#` say why, and the lines under them name mutants, one a
  * line; an empty line ends a reason. Declared mutants are not hunted and count for nothing.

@@ -3,7 +3,7 @@
  *
  * The role as it is goes first, over all seeds: it must fail none, and it tells which `sometimes` the seeds
  * show and which kinds of records the role saves. Then each mutant is run, seed by seed, up to its first
- * failing run. A mutant that fails none is killed all the same where a `sometimes` that the role as it is shows often never
+ * failing run. A mutant that fails none is killed all the same where a `sometimes` that the unmutated role shows often never
  * held any more; a hunt of it would end as vacuous. What is left has survived, and stands for a hole in the properties.
  * The outcome does not depend on the number of processes: a mutant has one run under way at a time.
  */
@@ -32,13 +32,13 @@ export interface MutantHuntOptions extends Omit<MakingOptions, 'setup'> {
 
 export interface MutantProgress {
   readonly runs: number;
-  /** 0 while the role as it is goes first. */
+  /** 0 while the unmutated role goes first. */
   readonly mutants: number;
   readonly killed: number;
   readonly survived: number;
 }
 
-/** The first run that told a mutant from the role as it is, or the `sometimes` that did. */
+/** The first run that told a mutant from the unmutated role, or the `sometimes` that did. */
 export interface Killing {
   readonly scenario: string;
   /** Null where all seeds together told it. */
@@ -54,7 +54,7 @@ export interface HuntedMutant {
   readonly mutant: Mutant;
   /** Null for one that survived. */
   readonly killing: Killing | null;
-  /** Whether some run of the role as it is comes to the place; where none does, the mutant's runs are the same ones, and are not made. */
+  /** Whether some run of the unmutated role comes to the place; where none does, the mutant's runs are the same ones, and are not made. */
   readonly reached: boolean;
 }
 
@@ -62,13 +62,13 @@ export interface MutantResults {
   /** All mutants of the role, hunted or not. */
   readonly all: readonly Mutant[];
   readonly hunted: readonly HuntedMutant[];
-  /** What the role as it is took of its charts. */
+  /** What the unmutated role took of its charts. */
   readonly coverage: readonly RoleTally[];
   readonly runs: number;
   readonly interrupted: boolean;
 }
 
-/** A hunt that cannot tell anything, because the role as it is fails. */
+/** A hunt that cannot tell anything, because the unmutated role fails. */
 export class RoleFailsAlready extends Error {
   static override readonly name = 'RoleFailsAlready';
   override readonly name = 'RoleFailsAlready';
@@ -94,7 +94,7 @@ export class MutantHunt {
   readonly #options: MutantHuntOptions;
   /** All runs of one mutant, the first seed in every scenario before the second. */
   readonly #steps: readonly Step[];
-  /** `scenario sometimes`, and in how many runs the role as it is has shown it. */
+  /** `scenario sometimes`, and in how many runs the unmutated role has shown it. */
   readonly #held = new Map<string, number>();
   #runs = 0;
 
@@ -135,7 +135,7 @@ export class MutantHunt {
       const step = steps.next().value;
       return step === undefined ? undefined : this.#ordered(step, undefined, (figures) => {
         const { name } = this.#plan.scenarios[step.scenario]!;
-        if (isFailedRun(figures)) throw new RoleFailsAlready(`the role as it is fails ${name} with seed ${step.seed}: ${figures.shape}`);
+        if (isFailedRun(figures)) throw new RoleFailsAlready(`the unmutated role fails ${name} with seed ${step.seed}: ${figures.shape}`);
         tally.add(figures.intent);
         for (const held of heldIn(figures)) {
           const place = `${step.scenario} ${held}`;
@@ -172,7 +172,7 @@ export class MutantHunt {
     return { scenario: this.#plan.scenarios[scenario]!.name, seed, verdict, by: shape ?? verdict, property };
   }
 
-  /** A `sometimes` that the role as it is shows with these seeds, and the mutant with none of them, which is no chance. */
+  /** A `sometimes` that the unmutated role shows with these seeds, and the mutant with none of them, which is statistically significant. */
   #lackOf({ held }: Course): Killing | null {
     const runs = this.#plan.seeds.length;
     const lacked = [...this.#held].find(([name, shown]) => !held.has(name) && chanceOfNone(shown, runs) <= chanceMax);
@@ -208,7 +208,7 @@ export class MutantHunt {
   }
 }
 
-/** A `sometimes` that chance alone would leave out this seldom, at most, tells a mutant from the role as it is. */
+/** A `sometimes` that chance alone would leave out this seldom, at most, tells a mutant from the unmutated role. */
 const chanceMax = 0.01;
 
 /** The chance that something which `shown` of `runs` showed shows in none of as many others; its rate by Laplace's rule of succession. */
@@ -223,7 +223,7 @@ function heldIn({ sometimes }: RunFigures): string[] {
   return Object.entries(sometimes).filter(([, times]) => times > 0).map(([name]) => name);
 }
 
-/** Whether the role as it is was seen to do otherwise than the mutant: its guard gave the other answer, or its timer fired. */
+/** Whether the unmutated role was seen to do otherwise than the mutant: its guard gave the other answer, or its timer fired. */
 function isReached({ role, change }: Mutant, coverage: readonly RoleTally[]): boolean {
   const transitions = coverage.find((tally) => tally.role === role)?.transitions ?? [];
   switch (change.kind) {

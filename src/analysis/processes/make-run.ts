@@ -42,7 +42,7 @@ export class RunMaker {
     const from = performance.now();
     try {
       const execution = await this.#trials.execute(scenario, {
-        registry, files, quick, asksAnew: true,
+        registry, files, quick, asksAgain: true,
         ...(watches.length === 0 ? {} : { watch: togetherOf(watches) }),
         ...(watchIntent ? { intent: this.#intent } : {}),
       });

@@ -55,8 +55,8 @@ export async function makeRuns(take: TakeRun, options: MakingOptions): Promise<v
   void stopIdlePrograms(); // Planning may have started one; each worker process starts its own.
   const stop = new AbortController();
   const signal = AbortSignal.any([options.signal, stop.signal]);
-  const lanes = Array.from({ length: options.jobs }, () => new Lane({ ...options, signal }));
-  const ends = await Promise.allSettled(lanes.map((lane) => lane.serve(take).catch((error: unknown) => {
+  const workers = Array.from({ length: options.jobs }, () => new PoolWorker({ ...options, signal }));
+  const ends = await Promise.allSettled(workers.map((worker) => worker.serve(take).catch((error: unknown) => {
     // An error of one worker ends the others too, which then leave no process behind.
     stop.abort();
     throw error;
@@ -82,7 +82,7 @@ const wordsMax = 2_000;
 const isOver = ({ exitCode, signalCode }: ChildProcess): boolean => exitCode !== null || signalCode !== null;
 
 /** One process at a time, and its replacements. */
-class Lane {
+class PoolWorker {
   readonly #options: MakingOptions;
   #process: ChildProcess | undefined;
   #words = '';

@@ -40,12 +40,12 @@ const forms = 'expected postgres://USER@HOST:PORT/DATABASE or pglite:FOLDER';
 /** Reads an address. Throws `QueueRefused`, which repeats nothing of an address that cannot be read. */
 export function parseQueueAddress(text: string): QueueAddress {
   if (text.startsWith('pglite:')) return pgliteAddress(text.slice('pglite:'.length));
-  if (!/^postgres(?:ql)?:\/\//u.test(text)) throw new QueueRefused(`the queue's address has another form: ${forms}`);
+  if (!/^postgres(?:ql)?:\/\//u.test(text)) throw new QueueRefused(`the queue's address has an unsupported form: ${forms}`);
   let url: URL;
   try {
     url = new URL(text);
   } catch {
-    const hint = 'in a user or password, write the letters / ? # @ : % percent-encoded';
+    const hint = 'in a user or password, write the characters / ? # @ : % percent-encoded';
     throw new QueueRefused(`the queue's address cannot be read: ${forms}; ${hint}`);
   }
   const inQuery = url.searchParams.get('password');

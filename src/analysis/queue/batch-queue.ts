@@ -156,7 +156,7 @@ export class BatchQueue {
     if (waiting.length > 0) await this.#boss.deleteJob(this.#name, waiting);
   }
 
-  /** Forgets batches in any state, so that they can be sent anew. */
+  /** Forgets batches in any state, so that they can be sent again. */
   async forget(ids: readonly string[]): Promise<void> {
     if (ids.length > 0) await this.#boss.deleteJob(this.#name, [...ids]);
   }

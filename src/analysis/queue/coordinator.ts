@@ -137,7 +137,7 @@ export class Coordinator {
     await this.#sendBatches(batches);
   }
 
-  /** A batch that has ended before, although something of it is wanted now, is sent anew. */
+  /** A batch that has ended before, although something of it is wanted now, is sent again. */
   async #sendBatches(batches: readonly Batch[]): Promise<void> {
     const { queue, patience, takeOverAfterSeconds } = this.#options;
     if (batches.length === 0) return;

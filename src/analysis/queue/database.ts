@@ -57,7 +57,7 @@ export function refusalOf(error: unknown, address: QueueAddress): QueueRefused {
   const { code } = error as NodeJS.ErrnoException;
   const message = withoutSecrets(wordsOf(error), address);
   const { shown } = address;
-  if (code === '28P01' || code === '28000') return new QueueRefused(`${shown} does not let this user in: ${message}`);
+  if (code === '28P01' || code === '28000') return new QueueRefused(`${shown} rejected this user's login: ${message}`);
   if (code === '3D000') return new QueueRefused(`${shown}: ${message}`);
   if (code === '42501') return new QueueRefused(`${shown} does not allow this user to make or use the queue's tables: ${message}`);
   if (isAway(error)) return new QueueRefused(`no PostgreSQL answers at ${shown}: ${message}`);
@@ -87,11 +87,11 @@ async function firstAnswer(database: QueueDatabase, { connectMsMax, signal, tell
   }
 }
 
-/** Refuses a server that is too old, or is none, by its answer. */
+/** Refuses a server that is too old, or is not PostgreSQL, by its answer. */
 export function refuseOldVersion(row: Readonly<Record<string, unknown>> | undefined, { shown }: Pick<QueueAddress, 'shown'>): void {
   const number = Number(row?.['number']);
   const named = String(row?.['version'] ?? 'nothing').slice(0, 60);
-  if (!Number.isInteger(number)) throw new QueueRefused(`${shown} answers as ${named}, which is no PostgreSQL`);
+  if (!Number.isInteger(number)) throw new QueueRefused(`${shown} answers as ${named}, which is not PostgreSQL`);
   if (number >= versionMin) return;
   throw new QueueRefused(`${shown} is ${named}; a queue needs PostgreSQL ${versionMin / 10_000} or later`);
 }

@@ -52,7 +52,7 @@ export class QueueLink {
     const told = new Set<string>();
     // What pg-boss meets in the background during an outage, the work itself meets and tells as well.
     const onError = (error: unknown): void => {
-      const words = `The queue at ${address.shown} has trouble: ${inWords(error)}`;
+      const words = `The queue at ${address.shown} reported an error: ${inWords(error)}`;
       if (isAway(error) || told.has(words)) return;
       told.add(words);
       tell(words);
@@ -67,7 +67,7 @@ export class QueueLink {
     }
   }
 
-  /** An error of the queue as words without secrets; what is no such error is given back as it is. */
+  /** An error of the queue as words without secrets; other errors are returned unchanged. */
   refusal(error: unknown): unknown {
     const isOfDatabase = error instanceof QueueRefused || isAway(error) || (error instanceof Error && 'severity' in error);
     return isOfDatabase ? refusalOf(error, this.#database.address) : error;

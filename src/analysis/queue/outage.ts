@@ -82,7 +82,7 @@ export class Patience {
     if (this.#awaySinceMs !== undefined) return;
     this.#awaySinceMs = performance.now();
     const { tell, inWords, shown, meanwhile } = this.#options;
-    tell(`The queue at ${shown} is away (${inWords(error)}); ${meanwhile}, and it is tried again until it is back.`);
+    tell(`The queue at ${shown} is unreachable (${inWords(error)}); ${meanwhile}, and it is tried again until it is back.`);
   }
 
   #back(): void {

@@ -25,7 +25,7 @@ export function lockPgliteFolder({ folder, shown }: PgliteAddress): LockedFolder
     mkdirSync(folder, { recursive: true });
     const strangers = readdirSync(folder).filter((name) => name !== databaseName && name !== lockFileName);
     if (strangers.length > 0 && !existsSync(join(folder, databaseName))) {
-      throw new QueueRefused(`${shown} is a folder of something else (it holds ${strangers[0]}); it stays as it is`);
+      throw new QueueRefused(`${shown} is not a queue folder (it holds ${strangers[0]}); it stays as it is`);
     }
   } catch (error) {
     if (error instanceof QueueRefused) throw error;

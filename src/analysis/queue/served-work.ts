@@ -2,7 +2,7 @@
  * From work that came out of a queue to a plan that this machine can make, or why it cannot.
  *
  * Roles are code: only files inside the working folder are imported, and only when their digests
- * are those of the sender's files. The key that results are kept under is computed anew here, so a
+ * are those of the sender's files. The key that results are kept under is computed again here, so a
  * machine whose data differ finds out before it runs anything.
  */
 import { realpathSync } from 'node:fs';
@@ -38,7 +38,7 @@ export function queuedWork(code: string, scenario: HuntScenario, folder: string)
   const file = relative(folder, resolve(folder, scenario.file));
   const isInside = file !== '' && !isAbsolute(file) && !file.startsWith('..');
   if (!isInside && scenario.roleFiles.length > 0) {
-    throw new QueueRefused(`${scenario.file} brings roles along, so it must be inside the working folder, which every worker has`);
+    throw new QueueRefused(`${scenario.file} has its own role files, so it must be inside the working folder, which every worker has`);
   }
   return {
     code, scenario: digest, name, text, overrides, data,
@@ -61,7 +61,7 @@ export async function serveWork(work: QueuedWork, seed: number, { folder, system
   const { scenario } = planned;
   const otherData = Object.keys(work.data).find((name) => scenario.data[name] !== work.data[name]);
   if (otherData !== undefined) return refused(`needs ${otherData} as its sender has it, and the file here differs`);
-  if (scenario.digest !== work.scenario) return refused('comes to another key here than where it was sent');
+  if (scenario.digest !== work.scenario) return refused('has a different key here than on the sender');
   return { kind: 'served', plan: { code: work.code, scenarios: [scenario], seeds: [] } };
 }
 

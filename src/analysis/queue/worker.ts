@@ -287,7 +287,7 @@ export class Delivery {
         const { seed, scenario } = entry;
         const underway = entry;
         const { differs } = await patience.through(() => results.write(underway, worker));
-        if (differs) tell(`Seed ${seed} of scenario ${scenario.slice(0, 12)} has had another trace before: it does not repeat.`);
+        if (differs) tell(`Seed ${seed} of scenario ${scenario.slice(0, 12)} had a different trace before: the run is not deterministic.`);
         this.#waiting.shift();
         onArrived(entry);
       }

@@ -70,7 +70,7 @@ export const LedgerEntry = Schema.Struct({
   /** How often the run was begun. */
   attempts: Count,
   findings: Schema.Array(FindingEntry),
-  /** The shape of the weightiest finding, as judge/failure-shape writes it; null where nothing was found. */
+  /** The shape of the most severe finding, as judge/failure-shape writes it; null where nothing was found. */
   shape: Schema.NullOr(Schema.String),
   /** How often each fault hit, by its id. */
   faultHits: Counts,

@@ -2,7 +2,7 @@
  * Opens the database of a ledger: node:sqlite, which is built into Node, in WAL mode.
  *
  * The one place that knows the table and its version. A ledger of an earlier version is converted; a file
- * that is none, or one of a later version, is refused in words and left as it is.
+ * that is not a ledger, or is of a later version, is refused with a message and left as it is.
  */
 import { mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
@@ -72,7 +72,7 @@ function prepareTable(database: DatabaseSync, path: string): void {
     if (tables === 0) {
       database.exec(`${table} ${additions.join('')} PRAGMA application_id = ${applicationId}; PRAGMA user_version = ${ledgerVersion}`);
     } else if (application !== applicationId) {
-      throw new LedgerRefused(`${path} is a database of something else; it stays as it is`);
+      throw new LedgerRefused(`${path} is another application's database; it stays as it is`);
     } else if (version >= 1 && version < ledgerVersion) {
       database.exec(`${additions.slice(version - 1).join('')} PRAGMA user_version = ${ledgerVersion}`);
     } else if (version !== ledgerVersion) {

@@ -36,7 +36,7 @@ export interface OpenedRun {
   readonly scenario: ResolvedScenario;
   readonly registry: Registry;
   readonly files: ReadonlyMap<string, Uint8Array>;
-  /** The file that the scenario stands in, which its role files are relative to. */
+  /** The file that the scenario is in, which its role files are relative to. */
   readonly file: string;
   /** The folder of the run itself, never `latest`, as seen from the working folder; null for a scenario file. */
   readonly folder: string | null;
@@ -86,7 +86,7 @@ async function openFile(
   const loaded = await loadScenario({ file, overrides, systems, ...(seed === undefined ? {} : { seed }) });
   if (loaded.kind === 'refused') return refused(...loaded.problems.map(problemText));
   const { scenario, registry, place } = loaded;
-  if (scenario.world !== 'sim') return refused(`orrery: only runs of the simulator can be shrunk, and this one is of ${scenario.world}`);
+  if (scenario.world !== 'sim') return refused(`orrery: only runs of the simulator can be shrunk, and this one ran in ${scenario.world}`);
   const data = await readDataFiles(scenario, registry, place, dataFolder);
   if (data.kind === 'refused') return refused(...data.problems.map(problemText));
   const refusal = refusalOfVariants(data.files);

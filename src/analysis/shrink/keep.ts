@@ -79,5 +79,5 @@ async function refuseAnother(
   const { shape } = trialEnd(execution);
   const isSame = execution.traceWithoutHeader === shrunk.execution.traceWithoutHeader;
   if (isSame && shape !== null && failsTheSameWay(shape, shrunk.shape)) return;
-  throw new FolderRefused(`the file of the shrunk scenario, ${file}, does not run as the scenario did`, file);
+  throw new FolderRefused(`the file of the shrunk scenario, ${file}, does not reproduce the shrunk run`, file);
 }

@@ -2,7 +2,7 @@
  * What is tried, and in what order, to make a failing scenario smaller.
  *
  * The cheap and the large come first: what never hit, then the list of faults, the adversaries, and the nodes,
- * since every later question is a run of what these leave. Then what is left of each fault, how much there is
+ * since every later question is a run of what these leave. Then which faults can be simplified, how much there is
  * to do, and chance frame by frame. Each pass leaves a scenario that fails; all of them are repeated until
  * none changes anything.
  */
@@ -24,7 +24,7 @@ import { roundedUp, smallestWhole } from './plain-numbers.ts';
 import { simplifyFaults } from './simpler-faults.ts';
 import type { RunNotes } from './run-notes.ts';
 import type { Smallest } from './smallest.ts';
-import { liarsOf, nodesOf, withLiars, withNodes } from './without-nodes.ts';
+import { adversariesOf, nodesOf, withAdversaries, withNodes } from './without-nodes.ts';
 
 /** One pass, and what it does in words, to show progress. */
 export interface Pass {
@@ -50,12 +50,12 @@ export async function shrinkUntilNothingHelps(
 function passesFor(kinds: readonly string[]): readonly Pass[] {
   return [
     { words: 'which faults matter', run: fewerFaults },
-    { words: 'who has to lie', run: fewerLiars },
+    { words: 'which Byzantine nodes matter', run: fewerAdversaries },
     { words: 'which nodes matter', run: fewerNodes },
-    { words: 'how much there has to be', run: smallerSizes },
-    { words: 'what is left of each fault', run: (smallest) => simplifyFaults(smallest, kinds) },
-    { words: 'which struck frames matter', run: nameStruckFrames },
-    { words: 'what else is left to chance', run: lessChance },
+    { words: 'which sizes can be reduced', run: smallerSizes },
+    { words: 'which faults can be simplified', run: (smallest) => simplifyFaults(smallest, kinds) },
+    { words: 'which affected frames matter', run: nameStruckFrames },
+    { words: 'which randomness can be removed', run: lessChance },
   ];
 }
 
@@ -63,9 +63,9 @@ async function fewerFaults(smallest: Smallest): Promise<void> {
   await smallestFailingPart(smallest.scenario.faults, (kept) => smallest.offerFaults(kept));
 }
 
-async function fewerLiars(smallest: Smallest): Promise<void> {
+async function fewerAdversaries(smallest: Smallest): Promise<void> {
   const whole = smallest.scenario;
-  await smallestFailingPart(liarsOf(whole), (kept) => smallest.offer(withLiars(whole, kept)));
+  await smallestFailingPart(adversariesOf(whole), (kept) => smallest.offer(withAdversaries(whole, kept)));
 }
 
 async function fewerNodes(smallest: Smallest): Promise<void> {
@@ -190,7 +190,7 @@ export function plainly(scenario: ResolvedScenario, shape: FailureShape, registr
   };
 }
 
-/** The weightiest finding of a run. */
-export function weightiestFinding({ findings, summary }: Pick<Execution, 'findings' | 'summary'>): Finding | undefined {
+/** The most severe finding of a run. */
+export function most severeFinding({ findings, summary }: Pick<Execution, 'findings' | 'summary'>): Finding | undefined {
   return inOrderOfWeight([...findings, ...summary.findings])[0];
 }

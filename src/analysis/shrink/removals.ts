@@ -3,7 +3,7 @@
  *
  * A scenario is 1-minimal when each of these makes it pass or fail in another way: one fault less, one
  * member of a fault, one named frame, one node, one adversary, one round or other size less. What cannot be
- * run without (a training without workers) is no smaller scenario either.
+ * run without (a training without workers) does not count as a smaller scenario either.
  */
 import type { Fault } from '../../faults/faults.ts';
 import { counted } from '../../kernel/plain-words.ts';
@@ -13,7 +13,7 @@ import { sizesOf, withSize } from './passes.ts';
 import { selectionPlaces } from './selections.ts';
 import type { Smallest } from './smallest.ts';
 import type { Answer } from './trials.ts';
-import { liarsOf, nodesOf, withLiars, withNodes } from './without-nodes.ts';
+import { adversariesOf, nodesOf, withAdversaries, withNodes } from './without-nodes.ts';
 
 /** How the removals ended, by what became of the failure; `same` is 0 of what is 1-minimal. */
 export type RemovalCounts = Readonly<Record<Answer, number>>;
@@ -38,8 +38,8 @@ function* removals(scenario: ResolvedScenario, registry: Registry): Generator<Re
       yield { ...scenario, faults: scenario.faults.map((other) => (other === fault ? changed : other)) };
     }
   }
-  const liars = liarsOf(scenario);
-  for (const liar of liars) yield withLiars(scenario, liars.filter((other) => other !== liar));
+  const adversaries = adversariesOf(scenario);
+  for (const adversary of adversaries) yield withAdversaries(scenario, adversaries.filter((other) => other !== adversary));
   const nodes = nodesOf(scenario);
   if (nodes.length > 1) for (const node of nodes) yield withNodes(scenario, nodes.filter((other) => other !== node), registry);
   for (const { section, option, size } of sizesOf(scenario, registry)) yield withSize(scenario, section, option, size - 1);

@@ -1,7 +1,7 @@
 /**
  * Notes of one run for shrinking: which frames chance struck, and when each fault first hit.
  *
- * A witness that only listens. What it hears stands in the trace too, but not with the very delays and
+ * A witness that only listens. What it hears is in the trace too, but not with the very delays and
  * not with the rule that struck.
  */
 import type { Strike } from '../../faults/faults.ts';

@@ -2,7 +2,7 @@
  * Whom a fault concerns, piece by piece: the places of its effect at which nodes stand.
  *
  * Shrinking takes members away at each of them, and takes nodes of the scenario away at all of them.
- * An effect that would be left without nodes is no effect.
+ * An effect that would be left without nodes is removed.
  */
 import { selectionsOf, withSelections } from '../../faults/effects.ts';
 import type { FaultEffect, Selection } from '../../faults/faults.ts';

@@ -6,7 +6,7 @@
  * more, so that "1-minimal" is shown and not assumed. Nothing is read or written here: what came out is
  * told by tell.ts and kept by the verb.
  */
-import { dropIdleFaults, endSoonAfter, fewerExpectations, plainly, shrinkUntilNothingHelps, weightiestFinding } from './passes.ts';
+import { dropIdleFaults, endSoonAfter, fewerExpectations, plainly, shrinkUntilNothingHelps, most severeFinding } from './passes.ts';
 import { tryRemovals } from './removals.ts';
 import type { RemovalCounts } from './removals.ts';
 import { RunNotes } from './run-notes.ts';
@@ -105,7 +105,7 @@ export async function shrinkScenario(request: ShrinkRequest): Promise<Shrunk | N
   const notes = new RunNotes();
   const execution = await trials.execute(request.scenario, notes);
   const { shape } = trialEnd(execution);
-  const finding = weightiestFinding(execution);
+  const finding = most severeFinding(execution);
   if (recorded !== null && (finding === undefined || !isFoundAgain(recorded, finding))) {
     return { kind: 'another', now: finding === undefined ? 'passes' : `ends as ${shapeText(shape!)}` };
   }
@@ -156,7 +156,7 @@ class Shrinking {
 
   async #shrink(): Promise<RemovalCounts> {
     const [smallest, { scenario, execution, shape }] = [this.#smallest, this.#found];
-    this.#begin('whether it fails without what was drawn');
+    this.#begin('whether it fails with drawn faults made explicit');
     await smallest.offer(plainly(scenario, shape, smallest.registry));
     await dropIdleFaults(smallest, execution);
     await endSoonAfter(smallest, this.#found);
@@ -191,7 +191,7 @@ class Shrinking {
       kind: 'shrunk',
       scenario,
       shape,
-      finding: present(weightiestFinding(execution), 'the finding of a scenario that failed before'),
+      finding: present(most severeFinding(execution), 'the finding of a scenario that failed before'),
       execution,
       before: sizeOf(this.#found.scenario),
       after: sizeOf(scenario),

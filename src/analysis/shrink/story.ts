@@ -59,7 +59,7 @@ export function storyOf(shrunk: Shrunk, origin: Origin, file: string): string[] 
     `There: ${origin.line}`,
     `Here: npx orrery run ${shellWord(file)}`,
     removals === null
-      ? `${cutShort} (${cut === 'time' ? 'its time was over' : 'it was interrupted'}), so more of this may be left out.`
+      ? `${cutShort} (${cut === 'time' ? 'its time was over' : 'it was interrupted'}), so the scenario may not be minimal.`
       : `${sentence(removalWords(removals))}`,
   ];
 }

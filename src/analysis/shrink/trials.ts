@@ -34,7 +34,7 @@ export class ShrinkingCut extends Error {
   readonly why: 'time' | 'interrupted';
 
   constructor(why: 'time' | 'interrupted') {
-    super(why === 'time' ? 'the time for shrinking is over' : 'shrinking was interrupted');
+    super(why === 'time' ? 'shrinking reached its time limit' : 'shrinking was interrupted');
     this.why = why;
   }
 }

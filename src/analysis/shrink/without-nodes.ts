@@ -34,8 +34,8 @@ export function withNodes(scenario: ResolvedScenario, kept: readonly NodeId[], r
     const effect = effectWithout(fault.effect, removed, roles);
     return effect === undefined ? [] : [{ ...fault, effect }];
   });
-  const pairs = liarsOf(scenario).filter(({ node }) => wanted.has(node));
-  const wrap = withLiars(scenario, pairs).wrap.map((one) => ({ ...one, options: optionsWithout(one.options, removed) }));
+  const pairs = adversariesOf(scenario).filter(({ node }) => wanted.has(node));
+  const wrap = withAdversaries(scenario, pairs).wrap.map((one) => ({ ...one, options: optionsWithout(one.options, removed) }));
   return {
     ...scenario,
     nodes,
@@ -64,19 +64,19 @@ function optionsWithout(options: OptionValues, removed: ReadonlySet<NodeId>): Op
 }
 
 /** An adversary, and the place of its wrapping. */
-export interface Liar {
+export interface Adversary {
   readonly wrapping: number;
   readonly node: NodeId;
 }
 
-export function liarsOf({ wrap }: ResolvedScenario): Liar[] {
+export function adversariesOf({ wrap }: ResolvedScenario): Adversary[] {
   return wrap.flatMap(({ nodes }, wrapping) => nodes.map((node) => ({ wrapping, node })));
 }
 
-/** The scenario in which these nodes and no others are adversaries; wrappings are numbered anew, as a file numbers them. */
-export function withLiars(scenario: ResolvedScenario, liars: readonly Liar[]): ResolvedScenario {
+/** The scenario in which these nodes and no others are adversaries; wrappings are renumbered, as a file numbers them. */
+export function withAdversaries(scenario: ResolvedScenario, adversaries: readonly Adversary[]): ResolvedScenario {
   const left = scenario.wrap
-    .map((one, wrapping) => ({ ...one, nodes: liars.filter((liar) => liar.wrapping === wrapping).map(({ node }) => node) }))
+    .map((one, wrapping) => ({ ...one, nodes: adversaries.filter((adversary) => adversary.wrapping === wrapping).map(({ node }) => node) }))
     .filter(({ nodes }) => nodes.length > 0);
   const counts = new Map<string, number>();
   const wrap = left.map((one): Wrap => {

@@ -45,7 +45,7 @@ export function cellsOf(axes: readonly Axis[]): Cell[] {
   return cells.map((cell, index) => ({ index, ...cell }));
 }
 
-/** `rule=krum liars=8`, for messages and paths to paste. */
+/** `rule=krum byzantine=8`, for messages and paths to paste. */
 export function cellText({ labels }: Pick<Cell, 'labels'>): string {
   return Object.entries(labels).map(([axis, label]) => `${axis}=${label}`).join(' ');
 }

@@ -1,7 +1,7 @@
 /**
  * From a study file to all of its runs, each resolved and named before any of them begins.
  *
- * The scenario is resolved anew for every cell and seed, since seeds decide what selectors draw; so a
+ * The scenario is resolved again for every cell and seed, since seeds decide what selectors draw; so a
  * path that names nothing, or a combination that cannot be, is told at its place in the study file
  * and before anything was computed. Nothing is run here.
  */
@@ -153,7 +153,7 @@ class Planner {
       return void this.#messages.add(`${this.#request.file}: a study runs in the world "sim", not in "${loaded.scenario.world}"`);
     }
     if (loaded.scenario.recording !== undefined) {
-      return void this.#messages.add(`${this.#request.file}: a live run that is re-created has no other seeds to be studied`);
+      return void this.#messages.add(`${this.#request.file}: a re-created live run has no other seeds to study`);
     }
     this.#registry ??= loaded.available;
     this.#runs.push(this.#named(cell, seed, loaded.scenario, digests));

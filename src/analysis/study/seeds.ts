@@ -15,7 +15,7 @@ export function seedsOf(words: SeedsWords): readonly number[] | string {
 function listed(seeds: readonly number[]): readonly number[] | string {
   if (seeds.length === 0) return 'there is no seed in it, so nothing would run';
   const twice = seeds.find((seed, index) => seeds.indexOf(seed) < index);
-  return twice === undefined ? seeds : `the seed ${twice} stands here twice`;
+  return twice === undefined ? seeds : `the seed ${twice} is listed twice`;
 }
 
 /** Seeds in few letters: `1..5`, or a list. */

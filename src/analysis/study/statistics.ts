@@ -74,7 +74,7 @@ export function estimateOf(values: readonly number[], { min = -Infinity, max = I
     return { ...ends, low: min + low * (max - min), high: min + high * (max - min) };
   }
   const half = quantile * Math.sqrt(variance);
-  // The true mean lies within the bounds, so cutting an interval there loses it never.
+  // The true mean lies within the bounds, so cutting an interval there never excludes it.
   return { ...ends, low: Math.max(min, mean - half), high: Math.min(max, mean + half) };
 }
 

@@ -94,7 +94,8 @@ function checkCharts(words: StudyWords, report: ReportProblem): void {
       const known = wanted === 'axis' ? axes : columns;
       if (known.includes(word)) continue;
       const fix = wanted === 'axis' ? 'expected' : 'name it under "measures", which has';
-      const message = `"${word}" is no ${wanted} of this study: ${fix} ${[...new Set(known)].join(', ')}`;
+      const what = wanted === 'axis' ? 'an axis' : 'a measure';
+      const message = `"${word}" is not ${what} of this study: ${fix} ${[...new Set(known)].join(', ')}`;
       report(['charts', index, key], message, nearestWord(word, known));
     }
   });
@@ -140,7 +141,7 @@ export function axesOf(words: StudyWords, root: SourceNode, grid: 'full' | 'smal
   const kept = words.small?.axes ?? {};
   for (const name of Object.keys(kept)) {
     if (words.axes[name] === undefined) {
-      report(['small', 'axes', name], `"${name}" is no axis of this study`, nearestWord(name, Object.keys(words.axes)));
+      report(['small', 'axes', name], `"${name}" is not an axis of this study`, nearestWord(name, Object.keys(words.axes)));
     }
   }
   return axes.map((axis) => (kept[axis.name] === undefined ? axis : smaller(axis, kept[axis.name]!, report)));
@@ -152,7 +153,7 @@ function smaller(axis: Axis, labels: readonly Label[], report: ReportProblem): A
   if (wanted.length === 0) report(['small', 'axes', axis.name], 'keeps no value, so nothing would run');
   wanted.forEach((label, index) => {
     if (known.includes(label)) return;
-    report(['small', 'axes', axis.name, index], `"${label}" is no label of this axis`, nearestWord(label, known));
+    report(['small', 'axes', axis.name, index], `"${label}" is not a label of this axis`, nearestWord(label, known));
   });
   return { ...axis, values: axis.values.filter(({ label }) => wanted.includes(String(label))) };
 }
@@ -163,7 +164,7 @@ function valuesOf(axis: AxisWords, path: KeyPath, root: SourceNode, report: Repo
   return axis.values.map((words, index) => {
     const place = [...path, 'values', index];
     const value = valueOf(words, axis.path, nodeAt(root, place)!, (message) => report(place, message));
-    if (seen.has(String(value.label))) report(place, `the value "${value.label}" stands here twice`);
+    if (seen.has(String(value.label))) report(place, `the value "${value.label}" is listed twice`);
     seen.add(String(value.label));
     return value;
   });

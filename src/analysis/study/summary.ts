@@ -69,7 +69,7 @@ function estimateCell(cell: Cell, measure: ChosenMeasure, entries: readonly Ledg
   };
 }
 
-/** `rule=krum liars=8 seed=3: crash: …` */
+/** `rule=krum byzantine=8 seed=3: crash: …` */
 export function failureText({ run, verdict, message }: FailedRun): string {
   return `${cellText(run.cell)} seed=${run.seed}: ${verdict}: ${message}`;
 }

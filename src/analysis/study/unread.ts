@@ -43,6 +43,6 @@ function isSame(traces: readonly (readonly (string | null)[])[]): boolean {
 
 /** The finding as a sentence. */
 export function unreadText({ axis, where }: UnreadAxis): string {
-  const what = `${axis} changed nothing, to the last bit of every trace: nobody read it, or it never mattered.`;
+  const what = `${axis} changed nothing in any trace: the setting was never read, or had no effect.`;
   return where === undefined ? what : `Where ${where.axis} is ${where.label}, ${what}`;
 }

@@ -31,7 +31,7 @@ const Label = Schema.Union([Schema.String, Schema.Finite]);
 const AxisValue = Schema.Union([
   Scalar,
   Schema.Struct({
-    label: Label.annotate(about('What stands in tables and charts.')),
+    label: Label.annotate(about('The label in tables and charts.')),
     set: Settings.annotate(about('What this value sets, by path.')),
   }),
 ]).annotate({ expected: 'a plain value, or { label, set }' });
@@ -55,7 +55,7 @@ const MeasureWords = Schema.Union([
   Schema.Struct({
     measure: Schema.String.annotate(about('The name of a measure; `orrery study --measures` lists them.')),
     as: optional(Name.annotate(about('What the table calls it; the name of the measure when left out.'))),
-    with: optional(Schema.Record(Schema.String, Schema.Unknown).annotate(about('What the measure needs to know.'))),
+    with: optional(Schema.Record(Schema.String, Schema.Unknown).annotate(about('The options of the measure.'))),
   }),
 ]).annotate({ expected: 'the name of a measure, or { measure, as, with }' });
 
@@ -81,7 +81,7 @@ const Small = Schema.Struct({
 const Words = Schema.Struct({
   name: Name,
   about: Schema.String.annotate(about('What the study asks, in a sentence or two.')),
-  scenario: Schema.String.annotate(about('The scenario file, as seen from this file.')),
+  scenario: Schema.String.annotate(about('The scenario file, relative to this file.')),
   set: optional(Settings.annotate(about('What every run sets, by path.'))),
   axes: Schema.Record(Schema.String, Axis),
   seeds: Seeds,

@@ -86,12 +86,12 @@ export function changeWords(change: Change, atUs: Micros): string {
       return `${change.node} is ${change.kind === 'kill' ? 'killed' : 'without power'} ${at}${back}`;
     }
     case 'pause':
-      return `${change.node} stands still ${at}${until}`;
+      return `${change.node} is paused ${at}${until}`;
     case 'slow link':
       return `frames from ${change.from} to ${change.to} take ${toSecondsText(change.delayUs)} s longer ${at}${until}`;
     case 'cut':
       return `${change.nodes.join(', ')} cut off from the others ${at}${until}`;
     case 'reseed':
-      return `chance is drawn anew ${at}, with the salt ${change.salt}`;
+      return `random draws are reseeded ${at}, with the salt ${change.salt}`;
   }
 }

@@ -48,7 +48,7 @@ export class NodeStates {
   /** The state after an event, by the event's place. */
   readonly #kept = new Map<number, ActorState>();
 
-  /** Of a simulated run the commands of each step stand behind its input, and are held against what the step asks for now. */
+  /** Of a simulated run the commands of each step stand behind its input, and are compared with what the step asks for now. */
   constructor(events: EventReader, records: TraceRecords, cast: ReadonlyMap<NodeId, NodeSpecification>, isSimulated: boolean) {
     this.#events = events;
     this.#records = records;
@@ -115,7 +115,7 @@ export class NodeStates {
     const { sequence } = this.#events.at(place);
     const step = this.#take(node, state, this.#inputAt(place));
     if (!this.#isSimulated || asksAsTraced(step.commands, this.#records.afterInput(sequence), node)) return step;
-    const words = `the code of ${node} has changed since this run: at event ${sequence} it would ask for something else now`;
+    const words = `the code of ${node} has changed since this run: at event ${sequence} it would now issue different commands`;
     throw new FolderRefused(`${words}, so its states are not known; run it again`, node);
   }
 

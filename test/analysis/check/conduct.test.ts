@@ -45,7 +45,7 @@ describe('conducting a check', () => {
     expect(shown.map(({ unique }) => unique)).toEqual([501, 1_001, 1_501]);
     const summary = summarizeCheck({ kind: 'loaded', model: endless, values: {} }, request, conducted, { file: 'endless.ts', sets: [] });
     expect(summary).toMatchObject({ check: 'interrupted', unique: 1_501, properties: [{ verdict: 'open' }] });
-    expect(checkReport(summary)).toContain('Interrupted: what is "open" may yet hold or fail.');
+    expect(checkReport(summary)).toContain('Interrupted: properties marked "open" are undecided.');
   });
 
   it('counts the same whether or not it rests', async () => {
@@ -62,7 +62,7 @@ describe('conducting a check', () => {
       'a symmetry that is none',
       { ...model, symmetry: { ...model.symmetry!, look: (_state: unknown, node: number) => node } },
       { symmetry: true },
-      /^the symmetry of two-phase-commit is none: the look of node \d changes when nodes are renamed, with node /u,
+      /^the symmetry of two-phase-commit is invalid: the look of node \d changes when nodes are renamed, with node /u,
     ],
     [
       'a reduction that is wrong',
@@ -74,7 +74,7 @@ describe('conducting a check', () => {
       'a model that cannot begin',
       { ...endless, init: (): readonly number[] => { throw new Error('no beginning'); } },
       {},
-      /^endless throws in its first states: Error: no beginning$/u,
+      /^endless throws in its initial states: Error: no beginning$/u,
     ],
   ] as const)('refuses %s', async (_, wrong, options, words) => {
     const conducted = await conduct(wrong as Model<unknown, unknown>, options).done;

@@ -106,9 +106,9 @@ describe('what is told', () => {
   it('is nothing of a run that passes, nor of a property that holds, and names the nearest broken one', async () => {
     expect(await askWhy({ seed: 1 })).toMatchObject({ kind: 'nothing', message: 'the run passes: there is no failure to explain' });
     const misspelt = await askWhy({ ...lentTwice, property: 'a lease has one borower' });
-    expect(misspelt).toMatchObject({ kind: 'nothing', message: expect.stringContaining('what it breaks is "a lease has one borrower"') });
+    expect(misspelt).toMatchObject({ kind: 'nothing', message: expect.stringContaining('it breaks "a lease has one borrower"') });
     const holds = await askWhy({ seed: 1, property: 'a lease has one borrower' });
-    expect(holds).toMatchObject({ kind: 'nothing', message: expect.stringContaining('breaks no property') });
+    expect(holds).toMatchObject({ kind: 'nothing', message: expect.stringContaining('or any other property') });
   });
 
   it('is nothing when it was interrupted', async () => {

@@ -71,7 +71,7 @@ describe('from when on it was certain', () => {
     const found = await inevitability({ ...certainAfterEvent(path, 4).request, probe: async (times) => times.map(() => share(19, 20)) });
     expect(found?.certainAfter).toBeNull();
     expect(found?.jump).toBeNull();
-    expect(certaintyLines(found!).join('\n')).toContain('certain at no moment');
+    expect(certaintyLines(found!).join('\n')).toContain('not certain at any sampled time');
   });
 
   it('is from the start, where no draw could prevent the failure', async () => {
@@ -86,7 +86,7 @@ describe('from when on it was certain', () => {
   it('is not known where all runs were lost, and runs that were lost are no rise', async () => {
     const { request } = certainAfterEvent(pathOf(5), 4, 8);
     const lost = await inevitability({ ...request, probe: async (times) => times.map(() => share(0, 0)) });
-    expect(certaintyLines(lost!).join('\n')).toContain('nothing is known of its chances');
+    expect(certaintyLines(lost!).join('\n')).toContain('the probability of the failure is unknown');
     expect(certaintyLines(lost!).join('\n')).not.toContain('could still prevent');
     const lostAtFirst = await inevitability({
       ...request, probe: async (times) => times.map((at) => (at === 0 ? share(0, 0) : share(20, 20))),

@@ -45,12 +45,12 @@ describe('a hunt in processes', () => {
     const { entries } = await huntIn(folder, await planOf([file, once], '1..2'));
     const { trace, id } = await runOf(file, 2);
     expect(entries.slice(0, 3)).toMatchObject([{ verdict: 'crash' }, { verdict: 'crash', trace, id }, { verdict: 'nondeterministic' }]);
-    expect(entries[2]!.findings[0]!.message).toMatch(/^the run ended as crash .* made again in full as pass /u);
+    expect(entries[2]!.findings[0]!.message).toMatch(/^the run ended as crash .* its full rerun ended as pass /u);
   });
 });
 
 describe('a plan', () => {
-  it('is refused in words for what is wrong with a scenario, or for one that stands there twice', async () => {
+  it('is refused in words for what is wrong with a scenario, or for one that is listed twice', async () => {
     const folder = temporaryFolder();
     const file = writeScenario(folder);
     const wrong = writeScenario(folder, { ...mischief, chaos: { ...mischief.chaos, until: '2 parsecs' } }, 'wrong.yaml');

@@ -64,11 +64,11 @@ describe('the seeds of a hunt', () => {
   ])('%s', (text, seeds) => expect(huntSeeds(text)).toEqual(seeds));
 
   it.each([
-    ['4..1', /holds no seed: it ends before it begins/u],
+    ['4..1', /is empty: it ends before it begins/u],
     ['', /expected a range such as 1\.\.10000/u],
     ['many', /expected a range such as 1\.\.10000/u],
     ['1..99999999999', /at most 10000000 runs/u],
-    ['3,4,3', /the seed 3 stands there twice/u],
+    ['3,4,3', /the seed 3 is listed twice/u],
     ['9999999999999999', /larger than 2\^53/u],
   ])('%s is refused', (text, why) => expect(huntSeeds(text)).toMatch(why));
 

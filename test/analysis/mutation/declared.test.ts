@@ -44,7 +44,7 @@ describe('a file of equivalent mutants', () => {
     ['a mutant without a reason', `${first}\n`, `file.txt:1: ${lacks}`],
     ['a reason that has ended', `# one\n\n${first}\n`, `file.txt:3: ${lacks}`],
     ['a mutant that is none', '# one\nplanted: nothing\n', 'file.txt:2: there is no mutant "planted: nothing"'],
-    ['a mutant that stands there twice', `# one\n${first}\n# two\n${first}\n`, `file.txt:4: the mutant "${first}" is declared twice`],
+    ['a mutant that is listed twice', `# one\n${first}\n# two\n${first}\n`, `file.txt:4: the mutant "${first}" is declared twice`],
   ])('is refused with %s', (_, text, message) => {
     expect(readDeclared(text, 'file.txt', names)).toEqual({ kind: 'refused', message });
   });

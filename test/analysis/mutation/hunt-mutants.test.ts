@@ -49,9 +49,9 @@ describe('a hunt of mutants', () => {
     expect(coverage.find(({ role }) => role === 'worker')).toMatchObject({ runs: 2, saves: ['shard'] });
   });
 
-  it('says so where the role as it is fails already', async () => {
+  it('says so where the unmutated role fails already', async () => {
     const impossible = small('always: { attendance: ">= 3" }');
-    await expect(hunt(impossible, ['no wait'])).rejects.toThrow(/^the role as it is fails small with seed [12]: fail /u);
+    await expect(hunt(impossible, ['no wait'])).rejects.toThrow(/^the unmutated role fails small with seed [12]: fail /u);
   });
 
   it('ends at once when it is interrupted', async () => {

@@ -47,7 +47,7 @@ describe('patience', () => {
     expect(await patience.through(work)).toBe('done');
     expect(tries).toBe(3);
     expect(told).toEqual([
-      'The queue at host:1/db is away (it is down); all is safe, and it is tried again until it is back.',
+      'The queue at host:1/db is unreachable (it is down); all is safe, and it is tried again until it is back.',
       expect.stringMatching(/^The queue at host:1\/db is back after \d+\.\d s\.$/u),
     ]);
   });

@@ -45,8 +45,8 @@ describe('a server that is none', () => {
 
   it.each([
     [{ version: 'PostgreSQL 12.3 on x86', number: '120003' }, 'db:1 is PostgreSQL 12.3 on x86; a queue needs PostgreSQL 13 or later'],
-    [{ version: 'SomethingElse 1.0', number: 'one' }, 'db:1 answers as SomethingElse 1.0, which is no PostgreSQL'],
-    [undefined, 'db:1 answers as nothing, which is no PostgreSQL'],
+    [{ version: 'SomethingElse 1.0', number: 'one' }, 'db:1 answers as SomethingElse 1.0, which is not PostgreSQL'],
+    [undefined, 'db:1 answers as nothing, which is not PostgreSQL'],
   ])('or is too old is known by its answer', (row, words) => {
     expect(() => refuseOldVersion(row, { shown: 'db:1' })).toThrow(words);
   });
@@ -100,7 +100,7 @@ describe('a PGlite folder', () => {
   it('of something else stays as it is', () => {
     const folder = temporaryFolder();
     mkdirSync(join(folder, 'photographs'));
-    expect(() => lockPgliteFolder(addressOf(folder))).toThrow('is a folder of something else (it holds photographs)');
+    expect(() => lockPgliteFolder(addressOf(folder))).toThrow('is not a queue folder (it holds photographs)');
     writeFileSync(join(folder, 'file'), '');
     expect(() => lockPgliteFolder(addressOf(join(folder, 'file')))).toThrow('cannot be used as a folder');
   });

@@ -37,7 +37,8 @@ describe('work', () => {
   });
 
   it('with roles from outside of the working folder is refused before it is sent', () => {
-    expect(() => queuedWork(code, scenario, join(folder, 'docs'))).toThrow(/brings roles along, so it must be inside the working folder/u);
+    expect(() => queuedWork(code, scenario, join(folder, 'docs')))
+      .toThrow(/has its own role files, so it must be inside the working folder/u);
     const withoutRoles = { ...scenario, roleFiles: [] };
     expect(queuedWork(code, withoutRoles, join(folder, 'docs')).file).toBe('lossy-ring.yaml');
   });
@@ -47,7 +48,7 @@ describe('work', () => {
     const differs = /^needs the role file \S+ as its sender has it, and the file here differs$/u;
     expect(await whyNot({ ...sent, roleFiles: otherRole })).toMatch(differs);
     expect(await whyNot({ ...sent, roleFiles: [] })).toMatch(/^names the role file \S+ without its digest$/u);
-    expect(await whyNot({ ...sent, overrides: [] })).toBe('comes to another key here than where it was sent');
+    expect(await whyNot({ ...sent, overrides: [] })).toBe('has a different key here than on the sender');
     const otherData = await whyNot({ ...sent, data: { 'a-file.gz': '0'.repeat(64) } });
     expect(otherData).toBe('needs a-file.gz as its sender has it, and the file here differs');
     expect(await whyNot({ ...sent, text: 'nodes: [' })).toMatch(/^cannot be read: /u);

@@ -93,7 +93,7 @@ describe('what is no ledger', () => {
     const database = new DatabaseSync(foreign);
     database.exec('CREATE TABLE songs (title TEXT)');
     database.close();
-    await expect(Ledger.open(foreign)).rejects.toThrow(/is a database of something else; it stays as it is$/u);
+    await expect(Ledger.open(foreign)).rejects.toThrow(/is another application's database; it stays as it is$/u);
     await expect(Ledger.open(folder)).rejects.toThrow(/cannot be opened as a ledger/u);
   });
 

@@ -17,7 +17,7 @@ import type { ShrinkRequest, Shrunk } from '../../../src/analysis/shrink/shrink.
 import { tell } from '../../../src/analysis/shrink/tell.ts';
 import { ShrinkingCut, Trials } from '../../../src/analysis/shrink/trials.ts';
 import { trialEnd } from '../../../src/run/trial.ts';
-import { nodesOf, withLiars, withNodes } from '../../../src/analysis/shrink/without-nodes.ts';
+import { nodesOf, withAdversaries, withNodes } from '../../../src/analysis/shrink/without-nodes.ts';
 import { resolved, withFault } from '../../scenario/reading.ts';
 import { registry } from '../../scenario/roles.ts';
 import { keeperRegistry } from '../../support/keeper-and-tickers.ts';
@@ -189,7 +189,7 @@ describe('a scenario without some nodes', () => {
   it('numbers its wrappings as a file does', () => {
     const liar = (id: string, node: string) => ({ id, role: 'worker', as: 'sign-flip', nodes: [node], options: {} });
     const before = { ...whole(), wrap: [liar('wrap.worker', 'worker-00'), liar('wrap.worker.2', 'worker-01')] };
-    expect(withLiars(before, [{ wrapping: 1, node: 'worker-01' }]).wrap).toEqual([liar('wrap.worker', 'worker-01')]);
-    expect(withLiars(before, []).wrap).toEqual([]);
+    expect(withAdversaries(before, [{ wrapping: 1, node: 'worker-01' }]).wrap).toEqual([liar('wrap.worker', 'worker-01')]);
+    expect(withAdversaries(before, []).wrap).toEqual([]);
   });
 });

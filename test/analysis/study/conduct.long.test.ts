@@ -93,7 +93,7 @@ describe('a study in processes', () => {
     const entries = entriesOf(await conductIn(folder, plan));
     const { unread } = summarize(plan, entries);
     expect(unread).toEqual([{ axis: 'colour' }]);
-    expect(unreadText(unread[0]!)).toBe('colour changed nothing, to the last bit of every trace: nobody read it, or it never mattered.');
+    expect(unreadText(unread[0]!)).toBe('colour changed nothing in any trace: the setting was never read, or had no effect.');
     expect(new Set(entries.map(({ trace }) => trace)).size).toBe(4);
   });
 

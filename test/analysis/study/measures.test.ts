@@ -95,7 +95,7 @@ describe('measures', () => {
 
   it('refuse what they cannot watch, with the nearest right word', () => {
     const refusal = (name: string, parameters: ValueMap) => studyMeasures(registry).get(name)!.refuse!(parameters, registry);
-    const misspelt = { message: 'no measure "acuracy" is told round by round', nearest: 'accuracy' };
+    const misspelt = { message: 'no measure "acuracy" is reported per round', nearest: 'accuracy' };
     expect(refusal('rounds-to', { of: 'acuracy', atLeast: 1 })).toEqual(misspelt);
     expect(refusal('rounds-to', { of: 'accuracy' })).toEqual({ message: 'expected exactly one of atLeast and atMost' });
     expect(refusal('rounds-to', { of: 'accuracy', atLeast: 0.9 })).toBeUndefined();

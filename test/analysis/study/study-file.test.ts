@@ -33,7 +33,7 @@ const wrongStudies: readonly (readonly [what: string, changes: object, message: 
     /^study\.yaml:8:9: name\.first: there is nothing under a plain value to set "first" in$/u,
   ],
   ['an axis without values', axis([]), /^study\.yaml:7:5: axes\.ticks\.values: has no values, so nothing would run$/u],
-  ['a value twice', axis([1, 1]), /axes\.ticks\.values\.1: the value "1" stands here twice$/u],
+  ['a value twice', axis([1, 1]), /axes\.ticks\.values\.1: the value "1" is listed twice$/u],
   [
     'a value without a path', { axes: { ticks: { values: [1] } } },
     /axes\.ticks\.values\.0: is a plain value, and the axis has no path to put it at$/u,
@@ -48,8 +48,8 @@ const wrongStudies: readonly (readonly [what: string, changes: object, message: 
     /no role records "tock"; did you mean "tick"\?$/u,
   ],
   ['two measures of one name', { measures: ['events', 'events'] }, /two measures are called "events" in the table/u],
-  ['a chart of no axis', chart({ x: 'tick' }), /charts\.0\.x: "tick" is no axis of this study: expected ticks; did you mean "ticks"\?$/u],
-  ['a chart of no measure', chart({ y: 'ticks' }), /charts\.0\.y: "ticks" is no measure of this study/u],
+  ['an unknown axis', chart({ x: 'tick' }), /charts\.0\.x: "tick" is not an axis of this study: expected ticks; did you mean "ticks"\?$/u],
+  ['a chart of no measure', chart({ y: 'ticks' }), /charts\.0\.y: "ticks" is not a measure of this study/u],
   ['a heat chart without its measure', chart({ chart: 'study-heat', y: 'ticks' }), /charts\.0: a study-heat needs a "colour"$/u],
   ['an unknown chart', chart({ chart: 'study-line' }), /charts\.0\.chart: unknown chart "study-line".*did you mean "study-lines"\?$/u],
   ['a scenario that is not there', { scenario: './missing.yaml' }, /^missing\.yaml: does not exist$/u],
@@ -78,9 +78,9 @@ describe('a study that cannot be', () => {
   it('has no small grid, or one with labels that are none', async () => {
     expect(await messagesOf({}, { grid: 'small' })).toEqual([expect.stringMatching(/has no small grid/u)]);
     const small = (axes: object) => messagesOf({ small: { axes } }, { grid: 'small' });
-    const noAxis = /small\.axes\.tick: "tick" is no axis of this study; did you mean "ticks"\?$/u;
+    const noAxis = /small\.axes\.tick: "tick" is not an axis of this study; did you mean "ticks"\?$/u;
     expect(await small({ tick: [1] })).toEqual([expect.stringMatching(noAxis)]);
-    expect(await small({ ticks: [3] })).toEqual([expect.stringMatching(/small\.axes\.ticks\.0: "3" is no label of this axis/u)]);
+    expect(await small({ ticks: [3] })).toEqual([expect.stringMatching(/small\.axes\.ticks\.0: "3" is not a label of this axis/u)]);
   });
 
   it('is no study file at all', async () => {
@@ -130,7 +130,7 @@ describe('a study that can be', () => {
 
 it('seeds are read and written', () => {
   expect([seedsOf(5), seedsOf('2..4'), seedsOf([7, 1])]).toEqual([[5], [2, 3, 4], [7, 1]]);
-  expect([seedsOf([]), seedsOf([1, 2, 1])]).toEqual(['there is no seed in it, so nothing would run', 'the seed 1 stands here twice']);
+  expect([seedsOf([]), seedsOf([1, 2, 1])]).toEqual(['there is no seed in it, so nothing would run', 'the seed 1 is listed twice']);
   expect([seedsText([5]), seedsText([2, 3, 4]), seedsText([7, 1])]).toEqual(['5', '2..4', '7, 1']);
 });
 

@@ -34,7 +34,7 @@ it('one differing run makes it read', () => {
 it('an axis may be unread under one value of another axis, in words', () => {
   const found = unreadWhere(({ rule, liars }) => (liars === '0' ? 'calm' : `${String(rule)}`));
   expect(found).toEqual([{ axis: 'rule', where: { axis: 'liars', label: '0' } }]);
-  const words = 'Where liars is 0, rule changed nothing, to the last bit of every trace: nobody read it, or it never mattered.';
+  const words = 'Where liars is 0, rule changed nothing in any trace: the setting was never read, or had no effect.';
   expect(unreadText(found[0]!)).toBe(words);
 });
 

@@ -1,8 +1,8 @@
 /**
  * All measures that a study may name, for the roles of its scenario.
  *
- * The numbers that protocols and roles bring (accuracy, loss…) stand here under their own names, as
- * the last value that was told; built-in measures stand beside them.
+ * The numbers that protocols and roles bring (accuracy, loss…) are here under their own names, as
+ * the last value that was told; built-in measures are beside them.
  */
 import type { Registry } from '../../../scenario/registry.ts';
 import { countMeasures } from './counts.ts';
@@ -15,7 +15,7 @@ import { thresholdMeasures } from './thresholds.ts';
 export const passedMeasure = 'passed';
 
 /** All of them count or time something, or say whether it is so. */
-const houseMeasures = [...countMeasures, ...roundMeasures, ...thresholdMeasures, ...recoveryMeasures];
+const builtInMeasures = [...countMeasures, ...roundMeasures, ...thresholdMeasures, ...recoveryMeasures];
 
 /** Measures by name. A built-in name goes before one of a role. */
 export function studyMeasures(registry: Registry): ReadonlyMap<string, StudyMeasure> {
@@ -30,6 +30,6 @@ export function studyMeasures(registry: Registry): ReadonlyMap<string, StudyMeas
       start: () => ({ end: ({ outcome }) => outcome.measures[name] ?? null }),
     }),
   );
-  const ofHouse = houseMeasures.map((measure): StudyMeasure => ({ bounds: { min: 0 }, ...measure }));
-  return new Map([...ofRoles, ...ofHouse].map((measure) => [measure.name, measure]));
+  const builtIn = builtInMeasures.map((measure): StudyMeasure => ({ bounds: { min: 0 }, ...measure }));
+  return new Map([...ofRoles, ...builtIn].map((measure) => [measure.name, measure]));
 }

@@ -28,7 +28,7 @@ function refuse(parameters: ValueMap, registry: Registry): ReturnType<NonNullabl
   const byRound = [...registry.measures.values()].filter(({ roundField }) => roundField !== undefined).map(({ name }) => name);
   if (!byRound.includes(of)) {
     const nearest = nearestWord(of, byRound);
-    return { message: `no measure "${of}" is told round by round`, ...(nearest === undefined ? {} : { nearest }) };
+    return { message: `no measure "${of}" is reported per round`, ...(nearest === undefined ? {} : { nearest }) };
   }
   const given = bounds.filter((bound) => parameters[bound] !== undefined);
   return given.length === 1 ? undefined : { message: 'expected exactly one of atLeast and atMost' };
