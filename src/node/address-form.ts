@@ -13,6 +13,6 @@ export function isTcpAddress(text: string): boolean {
     const [host, port] = multiaddr(text).getComponents();
     return host !== undefined && hosts.has(host.name) && port?.name === 'tcp';
   } catch {
-    return false; // The library throws for a text that is no multiaddr.
+    return false; // The library throws for a text that is not a multiaddr.
   }
 }

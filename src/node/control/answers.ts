@@ -9,7 +9,7 @@ const nullable = <Inner extends Schema.Constraint>(inner: Inner): Schema.NullOr<
 const Check = Schema.Struct({
   name: Schema.String,
   passes: Schema.Boolean,
-  words: Schema.String.annotate(about('What was found, for people.')),
+  words: Schema.String.annotate(about('A human-readable result.')),
 });
 
 export const healthSchema = Schema.Struct({ checks: Schema.Array(Check) });
@@ -24,7 +24,7 @@ export const statusSchema = Schema.Struct({
   run: Schema.String.annotate(about('Names the network, by its scenario and roster: the same for all of its nodes.')),
   // Optional, because during an upgrade a client also meets nodes of earlier versions, which do not send it.
   code: Schema.optionalKey(Schema.String.annotate(about('Names the code: the same for all nodes unless an upgrade is under way.'))),
-  phase: Schema.Literals(phases).annotate(about('A node that is started on demand rests until it is asked.')),
+  phase: Schema.Literals(phases).annotate(about('A node that is started on demand is idle until it is asked to start.')),
   life: nullable(Schema.Int).annotate(about('The number of its life, from 0.')),
   states: Schema.Array(Schema.String).annotate(about('The states in which its chart is.')),
   round: nullable(Schema.Int).annotate(about('The newest round that it takes part in or follows.')),

@@ -35,7 +35,7 @@ function tokenCheck(token: string | undefined): (shown: Redacted.Redacted) => Ef
     return () => Effect.fail(new Unauthorized({ message }));
   }
   const right = digestOf(token);
-  const refusal = Effect.fail(new Unauthorized({ message: "show this node's token: Authorization: Bearer TOKEN" }));
+  const refusal = Effect.fail(new Unauthorized({ message: "send this node's token: Authorization: Bearer TOKEN" }));
   return (shown) => (timingSafeEqual(digestOf(Redacted.value(shown)), right) ? Effect.void : refusal);
 }
 

@@ -39,7 +39,7 @@ export async function serveControl(node: ControlledNode, { host, port, token, wo
   const { handler, dispose } = controlHandler(node, work, { token, guardsReading: isOpen });
   const server = createServer({ requestTimeout: requestTimeoutMs, headersTimeout: requestTimeoutMs }, (request, response) => {
     if (!isOpen && !isAskedByLoopbackName(request)) return refuse(response, 421, 'This server answers at 127.0.0.1 and localhost alone.');
-    if (hasBody(request)) return refuse(response, 413, 'Nothing here takes a body.');
+    if (hasBody(request)) return refuse(response, 413, 'Requests must not have a body.');
     void answer(request, response, handler);
   });
   server.maxConnections = connectionsMax;
@@ -88,6 +88,6 @@ async function answer(request: IncomingMessage, response: ServerResponse, handle
     response.end(body);
   } catch {
     if (response.headersSent) return void response.destroy();
-    refuse(response, 400, 'This is no request that can be understood.');
+    refuse(response, 400, 'The request is malformed.');
   }
 }

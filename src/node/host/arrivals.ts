@@ -14,7 +14,7 @@ import type { Value } from '../../kernel/codec.ts';
 import type { Message } from '../../kernel/contract.ts';
 import { limits } from '../../kernel/limits.ts';
 import type { ArrivedFrame, Transport } from '../transport/transport.ts';
-import { BlobRoom } from './blob-room.ts';
+import { BlobBudget } from './blob-budget.ts';
 import type { Mailbox } from './mailbox.ts';
 import type { NodeJournal } from './node-journal.ts';
 import type { PendingMessage } from './pending.ts';
@@ -33,7 +33,7 @@ export class Arrivals {
   readonly #parts: ArrivalsParts;
   /** Messages whose blobs are being fetched. */
   readonly #underWay = new Set<Value>();
-  readonly #room = new BlobRoom(limits.blobBytesComingMax);
+  readonly #budget = new BlobBudget(limits.blobBytesComingMax);
 
   constructor(parts: ArrivalsParts) {
     this.#parts = parts;
@@ -72,14 +72,14 @@ export class Arrivals {
     const missing = this.#missingIn(message);
     const bytes = missing.reduce((sum, ref) => sum + ref.bytes, 0);
     if (!this.#isHonest(message, missing) || bytes > limits.blobBytesMax) return this.#refuse(refused, 'tooLarge');
-    if (!(await this.#room.enter(from, bytes, gone))) return this.#refuse(refused, 'missingBlob');
+    if (!(await this.#budget.enter(from, bytes, gone))) return this.#refuse(refused, 'missingBlob');
     try {
       // Where the sender has gone or no longer has them, the frame counts as lost.
       await transport()?.fetch(from, missing).catch(() => {});
       if (missing.every(hasBlob)) await this.#deliver(frame);
       else this.#refuse(refused, 'missingBlob');
     } finally {
-      this.#room.leave(from, bytes);
+      this.#budget.leave(from, bytes);
     }
   }
 

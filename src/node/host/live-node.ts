@@ -157,7 +157,7 @@ export class LiveNode {
   }
 
   /** Its addresses, and the peers that it reaches through a relay; undefined before the start. */
-  get door(): Pick<Transport, 'addresses' | 'relayed'> | undefined {
+  get endpoints(): Pick<Transport, 'addresses' | 'relayed'> | undefined {
     return this.#transport;
   }
 

@@ -30,7 +30,7 @@ export interface RecordsParts {
   readonly blobs: BlobStore;
   readonly journal: NodeJournal;
   readonly inform: Inform;
-  /** Receives errors that are no answer of a disk, which end the node. */
+  /** Receives errors other than disk errors, which end the node. */
   readonly failed: (error: unknown) => void;
 }
 
@@ -125,7 +125,7 @@ export class NodeRecords {
     const { store, journal, blobs } = this.#parts;
     journal.flush(); // Once the marks are gone, the journal is the only evidence of the removals.
     for (const [key, revision] of this.#needless) {
-      if (this.#removals.get(key) !== revision) continue; // The key was saved anew, or is being removed once more.
+      if (this.#removals.get(key) !== revision) continue; // The key was saved again, or is being removed once more.
       this.#removals.delete(key);
       store.save(key, null, (ref) => blobs.get(ref)).catch(() => {}); // The next start removes it.
     }

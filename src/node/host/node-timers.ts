@@ -2,7 +2,7 @@
  * Fires the timers of a live node when they are due on its own monotonic clock.
  *
  * The host has the table of timers and drops stale firings; this file sets the machine's alarms for it. When
- * a clock changes its rate, every alarm is set anew. After a busy period several timers may be due at once;
+ * a clock changes its rate, every alarm is set again. After a busy period several timers may be due at once;
  * they fire in the order of their due times, which is not that of the platform.
  */
 import type { HostedNode } from '../../host/node.ts';
@@ -71,7 +71,7 @@ export class NodeTimers {
     return timer === undefined ? undefined : { type: timer.event };
   }
 
-  /** Changes the wall clock or the rate of the clock; then every alarm is set anew. */
+  /** Changes the wall clock or the rate of the clock; then every alarm is set again. */
   turnClock(hosted: HostedNode, jumpUs: number, driftPpm: number): void {
     if (jumpUs !== 0) this.#clock.jump(this.#now(), jumpUs);
     if (driftPpm === 0) return;

@@ -44,7 +44,7 @@ export function openIdentity(folder: string, { secret, publicKey }: IdentityOpti
     expectKey(found, publicKey, path, path);
     if (secret === undefined || equalBytes(secret, found)) return found;
     const advice = 'it stays as it is: give the folder of this secret, or no secret';
-    throw new IdentityRefused(`${path} holds another key than the secret that was given; ${advice}`, path);
+    throw new IdentityRefused(`${path} holds a different key from the secret that was given; ${advice}`, path);
   }
   if (secret === undefined) refuseLostKey(path, publicKey, hasLived);
   const made = secret ?? new Uint8Array(randomBytes(secretBytes));
@@ -55,8 +55,8 @@ export function openIdentity(folder: string, { secret, publicKey }: IdentityOpti
 /** Other nodes know the old key and would reject a new one. */
 function refuseLostKey(path: string, publicKey: Uint8Array | undefined, hasLived: boolean): void {
   if (publicKey === undefined && !hasLived) return;
-  const known = publicKey === undefined ? 'the node has lived here' : `others know the node by the public key ${toHex(publicKey)}`;
-  const advice = 'bring the file back from a copy, or give its secret; for a new key begin with an empty folder and tell the others';
+  const known = publicKey === undefined ? 'the node has run here before' : `others know the node by the public key ${toHex(publicKey)}`;
+  const advice = 'restore the file from a backup, or give its secret; for a new key begin with an empty folder and tell the others';
   throw new IdentityRefused(`${path} is missing, but ${known}: ${advice}`, path);
 }
 
@@ -77,7 +77,7 @@ function readKey(path: string): Uint8Array {
   } catch {
     // OpenSSL's message for such a file does not help a user; the sentence below does.
   }
-  throw new IdentityRefused(`${path} holds no Ed25519 key as PKCS#8 PEM; it stays as it is: bring the file back from a copy`, path);
+  throw new IdentityRefused(`${path} holds no Ed25519 key as PKCS#8 PEM; it stays as it is: restore the file from a backup`, path);
 }
 
 /**
@@ -92,7 +92,7 @@ function readPrivately(path: string): string {
     if (process.platform !== 'win32' && (mode & 0o077) !== 0) {
       const bits = (mode & 0o777).toString(8);
       const advice = `run chmod 600 ${path}, and make a new key if another user may have read this one`;
-      throw new IdentityRefused(`${path} holds a secret, but others than its owner may use it (mode ${bits}): ${advice}`, path);
+      throw new IdentityRefused(`${path} holds a secret, but other users can access it (mode ${bits}): ${advice}`, path);
     }
     return size > fileBytesMax ? '' : readFileSync(file, 'utf8');
   } finally {

@@ -26,7 +26,7 @@ export interface JournalEnd {
   readonly isDamaged?: true;
 }
 
-/** Yields the entries of a journal and returns how it ended. Throws `JournalRefused` for a file that is no journal. */
+/** Yields the entries of a journal and returns how it ended. Throws `JournalRefused` for a file that is not a journal. */
 export function* readJournal(path: string): Generator<Value, JournalEnd, undefined> {
   const file = orRefuseAs(JournalRefused, 'read', path, () => openSync(path, 'r'));
   const read = readerOf(file, path);
@@ -67,7 +67,7 @@ export class JournalTail {
     this.#read = readerOf(this.#file, path);
   }
 
-  /** The next entry; undefined where there is none yet. Throws `JournalRefused` for a file that is no journal. */
+  /** The next entry; undefined where there is none yet. Throws `JournalRefused` for a file that is not a journal. */
   next(): Value | undefined {
     if (this.#at === 0) {
       const head = this.#read(0, journalHead.length);
@@ -133,7 +133,7 @@ function readAt(file: number, at: number, length: number): Buffer {
 
 function notOurs(path: string, head: Buffer): JournalRefused {
   const version = /^orrery journal (\d+)/u.exec(head.toString('latin1'))?.[1];
-  if (version === undefined) return new JournalRefused(`${path} is no journal of a node`, path);
+  if (version === undefined) return new JournalRefused(`${path} is not a node journal`, path);
   const advice = 'read it with the Orrery that wrote it';
   return new JournalRefused(`${path} is a journal of version ${version}, and this Orrery reads version 1: ${advice}`, path);
 }

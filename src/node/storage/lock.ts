@@ -2,7 +2,7 @@
  * Locks a folder (of a run, a queue or a node): a file in it names the process that writes there, and its
  * start time.
  *
- * Two runs with one path must not share DIR.tmp, and a killed run must not block it for ever. So a lock holds
+ * Two runs with one path must not share DIR.tmp, and a killed run must not block it forever. So a lock holds
  * as long as its process lives. Where the system reports the start time of a process (Linux), a new process
  * with a reused number is recognized. Processes of other machines and containers cannot be seen and count as
  * ended; `isOfOtherMachine` reports where that is a guess.

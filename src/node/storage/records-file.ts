@@ -53,7 +53,7 @@ const busyMs = 2_000;
  */
 export function openRecordsFile(path: string, bytesMax: number, hasLived: boolean): DatabaseSync {
   const size = orRefuseAs(RecordsRefused, 'look at', path, () => statSync(path, { throwIfNoEntry: false })?.size);
-  if (size === 0 && hasLived) throw damagedFile(path, 'it is empty, though the node has lived here');
+  if (size === 0 && hasLived) throw damagedFile(path, 'it is empty, though the node has run here before');
   const isNew = size === undefined || size === 0 || !holdsRecords(path);
   const { DatabaseSync: Database } = loadSqlite();
   // Records are as private as the journal; SQLite alone would apply the umask.
@@ -86,7 +86,7 @@ function holdsRecords(path: string): boolean {
     const isEmpty = database.prepare('SELECT 1 FROM sqlite_schema').get() === undefined;
     if (!isOurs && isEmpty) return false;
     if (!isOurs) {
-      const words = `${path} is a database of something else`;
+      const words = `${path} is another application's database`;
       throw new RecordsRefused(`${words}; it stays as it is: give the node a folder of its own`, path);
     }
     if (version > recordsVersion) {
@@ -108,7 +108,7 @@ function holdsRecords(path: string): boolean {
 /** The error for a damaged file, with advice. */
 export function damagedFile(path: string, why: string, cause?: unknown): RecordsRefused {
   // The log of one file would damage another one that takes its place.
-  const choices = 'bring it back from a copy, or move it away and let the node start without its memory';
+  const choices = 'restore it from a backup, or move it away and let the node start without its stored state';
   const advice = `${choices}, each time together with ${basename(path)}-wal`;
   return new RecordsRefused(`${path} is damaged (${why.replaceAll(/\s+/gu, ' ')}); it stays as it is: ${advice}`, path, cause);
 }

@@ -34,7 +34,7 @@ export class RecordsRefused extends NodeFolderRefused {
   override readonly name = 'RecordsRefused';
 }
 
-/** Thrown where a file is no journal, or the disk is full for one. */
+/** Thrown where a file is not a journal, or the disk is full for one. */
 export class JournalRefused extends NodeFolderRefused {
   static override readonly name = 'JournalRefused';
   override readonly name = 'JournalRefused';

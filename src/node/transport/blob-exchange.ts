@@ -111,8 +111,8 @@ export class BlobExchange {
       throw new BlobsMissing(peer, signal.aborted ? 'it took too long' : 'the connection broke', error);
     }
     if (signal.aborted) throw new BlobsMissing(peer, 'it took too long');
-    if (bytes === undefined) throw new BlobsMissing(peer, `it has ${ref.blob.slice(0, 12)} no more`);
-    if (!blobs.putNamed(ref, bytes)) throw new BlobsMissing(peer, `what came is not ${ref.blob.slice(0, 12)}`);
+    if (bytes === undefined) throw new BlobsMissing(peer, `it no longer has ${ref.blob.slice(0, 12)}`);
+    if (!blobs.putNamed(ref, bytes)) throw new BlobsMissing(peer, `the received data is not ${ref.blob.slice(0, 12)}`);
   }
 
   /** Answers one request; a stream that ends without a byte means that this node does not have the blob. */
@@ -150,7 +150,7 @@ async function readWhole(stream: Stream, length: number, progressed: () => void)
   return undefined;
 }
 
-const tooMuch = (): Error => new Error('more came than was asked for');
+const tooMuch = (): Error => new Error('more bytes arrived than were requested');
 
 /** Aborts a stream as soon as more bytes arrive: they are not expected and would fill a buffer. */
 function cutOff(stream: Stream): void {

@@ -33,7 +33,7 @@ export class Bootstraps {
       try {
         void this.#keep(text, multiaddr(text));
       } catch {
-        this.#parts.log(`the bootstrap address "${text}" is none: one reads like /ip4/10.0.0.1/tcp/4001`);
+        this.#parts.log(`the bootstrap address "${text}" is invalid: expected an address such as /ip4/10.0.0.1/tcp/4001`);
       }
     }
   }
@@ -76,7 +76,7 @@ function isSelf(error: unknown): boolean {
 function wordsFor(error: unknown): string {
   if (error instanceof StrangerAnswered) return 'belongs to a node that is not in the roster';
   if (/identity key|remote peer/iu.test((error as Error).message)) return 'belongs to another node than it says';
-  return reasonOf(error, false, false) === 'refused' ? 'has nobody listening' : 'does not answer';
+  return reasonOf(error, false, false) === 'refused' ? 'refuses the connection' : 'does not answer';
 }
 
 async function closed(connection: Connection, signal: AbortSignal): Promise<void> {

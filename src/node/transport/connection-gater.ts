@@ -36,7 +36,7 @@ export function connectionGaterOf({ roster, events, limits, mayTalk, now, stilln
       stillness.watch(connection);
       const node = roster.nodeOf(peerId);
       if (node === undefined) throw new StrangerAnswered(`${peerId.toString()} is not in the roster`);
-      if (!mayTalk(node)) throw new Overtaken(`${node} may not be talked to`);
+      if (!mayTalk(node)) throw new Overtaken(`${node} is blocked`);
       claim(dialed, peerId, connection);
       return false;
     },

@@ -28,7 +28,7 @@ export const namedAs = (peer: PeerId, addresses: readonly Multiaddr[]): Multiadd
  * Dials one more connection to a peer, at the given addresses, although there may be one already. Rejects
  * where that peer does not answer.
  */
-export function dialAnew(node: Libp2p, peer: PeerId, addresses: readonly Multiaddr[], signal: AbortSignal): Promise<Connection> {
+export function dialAgain(node: Libp2p, peer: PeerId, addresses: readonly Multiaddr[], signal: AbortSignal): Promise<Connection> {
   return node.dial(namedAs(peer, addresses), { signal, force: true });
 }
 
@@ -41,7 +41,7 @@ export async function dialBack(parts: DialParts, { peerId, addresses, rank }: Kn
   if (known().length === 0) return false;
   await turns.begin(rank);
   try {
-    await dialAnew(node, peerId, known(), AbortSignal.any([over, AbortSignal.timeout(limits.dialTimeoutMs)]));
+    await dialAgain(node, peerId, known(), AbortSignal.any([over, AbortSignal.timeout(limits.dialTimeoutMs)]));
     return true;
   } catch {
     return false;

@@ -194,7 +194,7 @@ export class Directory {
     return true;
   }
 
-  /** This node's own record, made anew when its addresses have changed. */
+  /** This node's own record, made again when its addresses have changed. */
   async #ownRecord(): Promise<OwnRecord> {
     const { key, node } = this.#parts;
     const { peerId } = node();
@@ -224,6 +224,6 @@ async function signedRecord(bytes: Uint8Array, isOfInterest: (record: PeerRecord
     record.multiaddrs.map(String); // An address that cannot be written as text throws here, and not at a later use.
     return (await envelope.validate(PeerRecord.DOMAIN)) ? record : undefined;
   } catch {
-    return undefined; // The bytes are no valid record.
+    return undefined; // The bytes are not a valid record.
   }
 }

@@ -95,8 +95,8 @@ export class HolePunching {
     const [self, peer] = [this.#components.peerId, relayed.remotePeer].map(String) as [string, string];
     // Where both have started at once, one of them has to yield, or both would wait for the other's
     // handshake.
-    if (this.#met.get(peer) === 'self' && self < peer) throw new Error('this node has begun to meet that peer itself');
-    if (this.#answered.has(peer)) throw new Error('this node has tried to meet that peer a moment ago');
+    if (this.#met.get(peer) === 'self' && self < peer) throw new Error('this node is already hole punching to that peer');
+    if (this.#answered.has(peer)) throw new Error('this node tried hole punching to that peer a moment ago');
     this.#answered.add(peer);
     setTimeout(() => this.#answered.delete(peer), this.#parts.limits.dialTimeoutMs).unref();
     await this.#meet(relayed, 'peer', (upgrade, kept) => upgrade.handleIncomingUpgrade(stream, kept));
@@ -109,7 +109,7 @@ export class HolePunching {
     this.#met.set(name, begunBy);
     try {
       const outside = await this.#outside(relayed);
-      if (outside === undefined) throw new Error('no relay says where it sees this node');
+      if (outside === undefined) throw new Error('no relay reports an observed address for this node');
       // The service would close the relayed connection while it still has frames in transit; the session
       // closes it when it is idle.
       const kept = Object.create(relayed, { close: { value: async () => {} } }) as Connection;
@@ -152,7 +152,7 @@ export class HolePunching {
     const { ports, over } = this.#parts;
     const signal = AbortSignal.any([over, ...(options.signal === undefined ? [] : [options.signal])]);
     const places = namedAs(remotePeer, addresses.filter((address) => placePattern.test(placeOf(address))).slice(0, placesMax));
-    if (places.length === 0) throw new Error(`${remotePeer.toString()} names no place where it could be met`);
+    if (places.length === 0) throw new Error(`${remotePeer.toString()} sent no address for hole punching`);
     try {
       for (let attempt = 1; ; attempt += 1) {
         for (const address of places) ports.plans.set(address.toString(), { localPort, initiator: options.initiator !== false });

@@ -14,7 +14,7 @@ import { multiaddr } from '@multiformats/multiaddr';
 import type { Multiaddr } from '@multiformats/multiaddr';
 import type { Value } from '../../kernel/codec.ts';
 import { isTcpAddress } from '../address-form.ts';
-import { dialAnew, directOnes } from './dial-back.ts';
+import { dialAgain, directOnes } from './dial-back.ts';
 import type { TransportLimits } from './options.ts';
 import { ask } from './questions.ts';
 import type { SharedPorts } from './shared-ports.ts';
@@ -124,7 +124,7 @@ export class Reach {
     this.#trials.add(name);
     try {
       // The asker waits twice as long for the answer.
-      const connection = await dialAnew(node, asker, addresses, AbortSignal.timeout(limits.questionTimeoutMs / 2));
+      const connection = await dialAgain(node, asker, addresses, AbortSignal.timeout(limits.questionTimeoutMs / 2));
       await connection.close();
       return true;
     } catch {
@@ -141,6 +141,6 @@ function addressesIn(question: Value | undefined): readonly Multiaddr[] {
     const texts = (question as readonly Value[]).filter((text) => typeof text === 'string' && text.length <= addressLengthMax) as string[];
     return directOnes(texts.filter(isTcpAddress).map((text) => multiaddr(text)));
   } catch {
-    return []; // One of them is no valid address.
+    return []; // One of them is not a valid address.
   }
 }

@@ -211,7 +211,7 @@ export class Session {
     try {
       for await (const piece of piecesOf(stream, envelopeBytesMax)) {
         const frame = decodeEnvelope(piece);
-        if (frame === undefined) throw new Error('a frame came in that is none');
+        if (frame === undefined) throw new Error('a malformed frame arrived');
         const waitMs = this.heard(connection);
         if (waitMs > 0) await sleep(waitMs);
         await handover.take({ from: peer, protocol, ...frame });

@@ -39,15 +39,15 @@ describe('the key of a node', () => {
     expect(openIdentity(folder, { publicKey }, true)).toEqual(secret);
     const before = readFileSync(join(folder, identityFileName));
     expect(() => openIdentity(folder, { publicKey: otherKey }, true)).toThrow(refusal('others know this node by', 'nothing was changed'));
-    expect(() => openIdentity(folder, { secret: new Uint8Array(32) }, true)).toThrow(refusal('another key than the secret'));
+    expect(() => openIdentity(folder, { secret: new Uint8Array(32) }, true)).toThrow(refusal('a different key from the secret'));
     expect(() => openIdentity(temporaryFolder(), { secret, publicKey: otherKey }, false)).toThrow(refusal('the secret that was given has'));
     expect(readFileSync(join(folder, identityFileName))).toEqual(before);
   });
 
   it('is not made anew where the node is known already', () => {
     const folder = temporaryFolder();
-    expect(() => openIdentity(folder, { publicKey }, false)).toThrow(refusal('is missing, but others know', 'bring the file back'));
-    expect(() => openIdentity(folder, {}, true)).toThrow(refusal('is missing, but the node has lived here'));
+    expect(() => openIdentity(folder, { publicKey }, false)).toThrow(refusal('is missing, but others know', 'restore the file'));
+    expect(() => openIdentity(folder, {}, true)).toThrow(refusal('is missing, but the node has run here before'));
     expect(readdirSync(folder)).toEqual([]);
   });
 

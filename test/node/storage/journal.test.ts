@@ -160,7 +160,7 @@ describe('a journal', () => {
   it('is told from other files, and from journals of another version', () => {
     const path = newPath();
     for (const [text, words] of [
-      ['{"sequence":1}\n', 'is no journal of a node'],
+      ['{"sequence":1}\n', 'is not a node journal'],
       ['orrery journal 2\n', 'is a journal of version 2'],
     ] as const) {
       writeFileSync(path, text);

@@ -101,7 +101,7 @@ describe('a file of records', () => {
   it('of something else or of a later version is refused, and stays as it is', async () => {
     const foreign = newPath();
     change(foreign, 'CREATE TABLE shopping (item TEXT)');
-    expectRefusedAsItIs(foreign, 'is a database of something else');
+    expectRefusedAsItIs(foreign, "is another application's database");
     const { path, records } = await written();
     records.close();
     change(path, 'PRAGMA user_version = 2');

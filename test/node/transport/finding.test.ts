@@ -56,8 +56,8 @@ describe('a bootstrap address', () => {
     const a = await nodes.start(1, { bootstrap: [address!, 'somewhere'], peers: withoutAddresses(nodes.peers), limits });
     await a.until(() => a.logged.length === 2);
     expect(a.logged).toEqual([
-      'the bootstrap address "somewhere" is none: one reads like /ip4/10.0.0.1/tcp/4001',
-      `the bootstrap address ${address} has nobody listening; it is tried again`,
+      'the bootstrap address "somewhere" is invalid: expected an address such as /ip4/10.0.0.1/tcp/4001',
+      `the bootstrap address ${address} refuses the connection; it is tried again`,
     ]);
     const b = await nodes.start(0, { peers: withoutAddresses(nodes.peers) });
     b.send(a.id, 'found you');

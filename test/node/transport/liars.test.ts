@@ -27,7 +27,7 @@ it('takes no bytes under the name of others, and asks the next peer', async () =
   const blob = b.blobs.put(Uint8Array.of(1, 2, 3));
   const lied = a.transport.fetch('peer-02', [blob]);
   const told = a.transport.fetch(b.id, [blob]);
-  await expect(lied).rejects.toThrow('blobs that peer-02 named did not arrive: what came is not');
+  await expect(lied).rejects.toThrow('blobs that peer-02 named did not arrive: the received data is not');
   await told;
   expect(a.blobs.residentBytes).toBe(3);
 });

@@ -20,7 +20,7 @@ interface Share {
   turn: number;
 }
 
-export class BlobRoom {
+export class BlobBudget {
   readonly #bytesMax: number;
   readonly #shares = new Map<NodeId, Share>();
   #waiting: Claim[] = [];
@@ -82,7 +82,7 @@ export class BlobRoom {
 
   /**
    * The claim whose turn it is. Where there is not enough room for it yet, no other claim overtakes it, or
-   * small blobs would keep a large model out for ever.
+   * small blobs would keep a large model out forever.
    */
   #next(): Claim | undefined {
     let next: Claim | undefined;

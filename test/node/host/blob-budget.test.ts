@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { BlobRoom } from '../../../src/node/host/blob-room.ts';
+import { BlobBudget } from '../../../src/node/host/blob-budget.ts';
 
 /** A room of 100 bytes, and who has entered it so far. */
 function roomAndGuests() {
-  const room = new BlobRoom(100);
+  const room = new BlobBudget(100);
   const inside: string[] = [];
   const enter = (peer: string, bytes: number, gone = new AbortController().signal): void =>
     void room.enter(peer, bytes, gone).then((hasRoom) => inside.push(hasRoom ? `${peer} ${bytes}` : `${peer} left`));
