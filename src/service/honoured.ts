@@ -17,7 +17,7 @@ export function liveRefusals(
     const advice = fault.drawn ? '. This fault was drawn by chaos: list only other kinds in chaos.kinds' : '';
     return why === undefined ? [] : [`faults.${fault.id} (${faultWords(fault)}): ${why}${advice}`];
   });
-  if (reseed.length > 0) refusals.push('reseed: chance comes from the operating system here, and has no salt');
+  if (reseed.length > 0) refusals.push('reseed: randomness comes from the operating system here, and has no salt');
   for (const { id, as, nodes } of wrap) {
     if (nodes.length === 0 || adversaries.get(as)?.tap === 'own') continue;
     refusals.push(`${id}: ${as} overhears what others send, and a live network encrypts every connection`);

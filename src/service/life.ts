@@ -31,7 +31,7 @@ export interface LifeOptions {
   readonly watcher?: NodeWatcher;
   readonly report: (report: NodeReport) => void;
   /** The addresses to listen on, and other options of the transport. */
-  readonly door: Pick<TransportOptions, 'listen'> & Partial<TransportOptions>;
+  readonly transportOptions: Pick<TransportOptions, 'listen'> & Partial<TransportOptions>;
 }
 
 export interface Life {
@@ -44,7 +44,7 @@ export interface Life {
  * leaves nothing open.
  */
 export async function beginLife(network: LiveNetwork, options: LifeOptions): Promise<Life> {
-  const { specification, keeping, runnerFor, standing, watcher, report, door } = options;
+  const { specification, keeping, runnerFor, standing, watcher, report, transportOptions } = options;
   const { scenario, registry, peers, medium, now, code, sections, shared } = network;
   const folder = openNodeFolder(options.folder, keeping);
   try {
@@ -65,7 +65,7 @@ export async function beginLife(network: LiveNetwork, options: LifeOptions): Pro
       startTransport: (events, mayTalk) =>
         startTransport({
           id: specification.id, secret: folder.secret, peers, medium, events, blobs, mayTalk,
-          protocols: spokenWith(specification.config, specification.role.protocols), ...door,
+          protocols: spokenWith(specification.config, specification.role.protocols), ...transportOptions,
         }),
     });
     try {

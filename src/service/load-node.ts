@@ -42,7 +42,7 @@ export interface LoadedNode {
   /** This node in the roster. */
   readonly self: Peer;
   /** Options of its transport besides names and keys. */
-  readonly door: Pick<TransportOptions, 'listen'> & Partial<TransportOptions>;
+  readonly transportOptions: Pick<TransportOptions, 'listen'> & Partial<TransportOptions>;
   /** The scenario's own roles, for the threads that compute. */
   readonly ownRoles: readonly OwnRole[];
   readonly program: Program | undefined;
@@ -50,7 +50,7 @@ export interface LoadedNode {
   readonly run: string;
   /** The id of the code, including the scenario's own roles. */
   readonly code: string;
-  /** Information for the user that is no error, one sentence each. */
+  /** Information for the user that is not an error, one sentence each. */
   readonly notes: readonly string[];
 }
 
@@ -79,18 +79,20 @@ export async function loadNode(configuration: NodeConfiguration, { systems, data
   if (data.kind === 'refused') problems.push(...data.problems);
   const { role: asker } = workOf(registry.systems).asker;
   if (configuration.start === 'demand' && (parseNodeId(id)?.role !== asker || registry.own.has(asker))) {
-    const who = asker === '' ? 'no node of this network can be asked to begin' : `only a ${asker} can be asked to begin, and ${id} is none`;
+    const who = asker === ''
+      ? 'no node of this network can be asked to begin'
+      : `only a ${asker} can be asked to begin, and ${id} is not one`;
     problems.push({ at: { file: 'start' }, path: '', message: `${who}: leave it out` });
   }
-  const door = transportOptionsOf(configuration, problems);
+  const transportOptions = transportOptionsOf(configuration, problems);
   if (read.kind === 'refused' || data.kind === 'refused' || problems.length > 0) return refused(...problems);
-  const [stranger] = strangeAddresses(door.bootstrap ?? [], read.peers);
+  const [stranger] = strangeAddresses(transportOptions.bootstrap ?? [], read.peers);
   if (stranger !== undefined) {
     const message = `the peer id at the end of ${stranger} belongs to no node of ${roster}: correct it, or leave it out`;
     return refused({ at: { file: 'bootstrap' }, path: '', message });
   }
   const self = read.peers.find((peer) => peer.id === id);
-  if (self === undefined) return refused({ at: { file: roster }, path: 'nodes', message: `has no ${id}, which this node is to be` });
+  if (self === undefined) return refused({ at: { file: roster }, path: 'nodes', message: `has no ${id}, the id of this node` });
   try {
     const prepared = sectionsOf(loaded, configuration, data.files);
     const network: LiveNetwork = { ...prepared, scenario, registry, peers: read.peers, medium: 'tcp', now: wallClock(), code: codeId() };
@@ -99,7 +101,7 @@ export async function loadNode(configuration: NodeConfiguration, { systems, data
     const run = networkId(wordsWithoutPaths(loaded.words, registry), scenario.seed, read.peers);
     const code = codeId(roleFilesOf(scenario, file)).slice(0, 12);
     const [ownRoles, program] = [ownRolesOf(scenario, file), programOf(data.files)];
-    return { kind: 'loaded', node: { network, specification, self, door, ownRoles, program, run, code, notes } };
+    return { kind: 'loaded', node: { network, specification, self, transportOptions, ownRoles, program, run, code, notes } };
   } catch (error) {
     if (error instanceof SectionRefused) return refused({ ...place(error.path), message: error.message });
     throw error;
@@ -116,21 +118,21 @@ function refusalsOf({ scenario, registry }: LoadedScenario, file: string): Probl
 
 function faultNotes({ scenario }: LoadedScenario): string[] {
   if (scenario.faults.length === 0) return [];
-  return ['The faults of the scenario do not happen here: this node meets those of the world.'];
+  return ['The faults of the scenario are not injected into a deployed node.'];
 }
 
 /**
  * Options of the transport. Every node can dial others through a relay, because it is not known which nodes
  * need one.
  */
-function transportOptionsOf(configuration: NodeConfiguration, problems: Problem[]): LoadedNode['door'] {
+function transportOptionsOf(configuration: NodeConfiguration, problems: Problem[]): LoadedNode['transportOptions'] {
   const { listen, announce, bootstrap, networkKey, relay } = configuration;
-  const door = { listen, announce, bootstrap, relaying: { serves: relay === 'serve', isServed: relay === 'use' } };
-  if (networkKey === undefined) return door;
+  const transportOptions = { listen, announce, bootstrap, relaying: { serves: relay === 'serve', isServed: relay === 'use' } };
+  if (networkKey === undefined) return transportOptions;
   const read = readNetworkKey(networkKey);
-  if (read.kind === 'read') return { ...door, networkKey: read.key };
+  if (read.kind === 'read') return { ...transportOptions, networkKey: read.key };
   problems.push(read.problem);
-  return door;
+  return transportOptions;
 }
 
 const digestsOf = (files: ReadonlyMap<string, Uint8Array>): Record<string, string> =>
@@ -148,7 +150,7 @@ function sectionsOf(
 // Caches a scenario's prepared sections in a node's folder: drawing a data set takes longer than everything
 // else that a node does before it listens.
 //
-// The file is only a cache. One from other code or another scenario, or a damaged one, is made anew, and a
+// The file is only a cache. One from other code or another scenario, or a damaged one, is made again, and a
 // folder that cannot be written only costs time.
 
 export interface PreparedSections {
@@ -193,7 +195,7 @@ function readKept(file: string, key: string): Content | undefined {
   try {
     bytes = readFileSync(file);
   } catch {
-    return undefined; // With an unreadable cache the sections are made anew.
+    return undefined; // With an unreadable cache the sections are made again.
   }
   const content = bytes.subarray(digestBytes);
   if (!equalBytes(sha256Node(content), bytes.subarray(0, digestBytes))) return undefined;

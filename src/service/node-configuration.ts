@@ -115,7 +115,7 @@ function configurationOf(words: NodeWords, hostname: string, report: Report): No
   if (roster === undefined) report([], `no roster is named: ${waysToSay('roster')}`);
   const control = controlAddressOf(words.control ?? '127.0.0.1:7070');
   if (control !== undefined && !isLoopback(control.host) && words.tokenFile === undefined) {
-    report(['control'], `${words.control} is open to other machines: they must show a token; ${waysToSay('tokenFile')}`);
+    report(['control'], `${words.control} is open to other machines: they must send a token; ${waysToSay('tokenFile')}`);
   }
   if (id === undefined || scenario === undefined || roster === undefined) return undefined;
   return {
@@ -137,19 +137,19 @@ function configurationOf(words: NodeWords, hostname: string, report: Report): No
   };
 }
 
-const waysToSay = (name: NodeKeyName): string => `say it by ${name} in the file, --${flagOf(name)} or ${variableOf(name)}`;
+const waysToSay = (name: NodeKeyName): string => `set it with ${name} in the file, --${flagOf(name)} or ${variableOf(name)}`;
 
 /** The id of this node. */
 function idOf({ id, role, index }: NodeWords, hostname: string, report: Report): NodeId | undefined {
   if (id !== undefined && (role !== undefined || index !== undefined)) {
-    report(['id'], 'stands beside role or index, which say the same: leave out one of both');
+    report(['id'], 'conflicts with role and index: give either id, or role and index');
     return undefined;
   }
   if (id !== undefined) return id;
   if (role === undefined || index === undefined) {
     if (role === undefined && index === undefined) report([], `no node is named: ${waysToSay('id')}, or by role and index`);
-    else if (role === undefined) report(['index'], 'says half of which node this is: role says the rest');
-    else report(['role'], 'says half of which node this is: index says the rest');
+    else if (role === undefined) report(['index'], 'does not identify a node by itself: set role too');
+    else report(['role'], 'does not identify a node by itself: set index too');
     return undefined;
   }
   const number = index === 'hostname' ? ordinalOf(hostname) : index;
@@ -158,7 +158,7 @@ function idOf({ id, role, index }: NodeWords, hostname: string, report: Report):
     return undefined;
   }
   if (parseNodeId(`${role}-00`) !== undefined) return makeNodeId(role, number);
-  report(['role'], `"${role}" is no name of a role`);
+  report(['role'], `"${role}" is not a valid role name`);
   return undefined;
 }
 

@@ -58,12 +58,12 @@ export function environmentLayer(environment: Environment): Layer {
 }
 
 /**
- * Variables that Kubernetes sets in every pod when a service has the name orrery-node; they are no settings
+ * Variables that Kubernetes sets in every pod when a service has the name orrery-node; they are not settings
  * of a node.
  */
 const serviceVariable = /_SERVICE_(?:HOST|PORT)(?:_\w+)?$|_PORT(?:_\d+_(?:TCP|UDP)(?:_\w+)?)?$/u;
 
-/** Variables with the prefix of node settings that are none: a misspelt setting must not be ignored silently. */
+/** Variables with the prefix of node settings that name no setting: a misspelt setting must not be ignored silently. */
 export function unknownVariables(environment: Environment): Problem[] {
   const known = [configVariable, ...nodeKeyNames.map(variableOf)];
   const asked = Object.keys(environment).filter((name) => name.startsWith(variablePrefix) && environment[name] !== undefined);

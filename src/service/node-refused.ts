@@ -10,7 +10,7 @@ export class NodeRefused extends Error {
 
 /** Descriptions of the system's errors for listening at an address. */
 const listenWords: Readonly<Record<string, string>> = {
-  EADDRINUSE: 'somebody listens there already; end that process, or give this node another port',
+  EADDRINUSE: 'the port is in use; stop the process that uses it, or give this node another port',
   EADDRNOTAVAIL: 'this machine has no such address; listen on one that it has, or on 0.0.0.0 for all',
   EACCES: 'permission is denied; take a port from 1024 on',
 };
@@ -30,5 +30,5 @@ export function refusalOf(error: unknown): NodeRefused | undefined {
 export function controlRefusalOf(error: unknown, { host, port }: ControlAddress): NodeRefused | undefined {
   const words = listenWords[(error as NodeJS.ErrnoException).code ?? ''];
   if (words === undefined) return undefined;
-  return new NodeRefused(`cannot serve status and metrics at ${host}:${port}: ${words}, or say --control off`, { cause: error });
+  return new NodeRefused(`cannot serve status and metrics at ${host}:${port}: ${words}, or use --control off`, { cause: error });
 }

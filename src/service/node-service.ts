@@ -76,12 +76,12 @@ export class NodeService {
   }
 
   get addresses(): readonly string[] {
-    return this.#life?.node.door?.addresses ?? [];
+    return this.#life?.node.endpoints?.addresses ?? [];
   }
 
   /** Peers whose connection leads through a relay. */
   get relayed(): readonly NodeId[] {
-    return this.#life?.node.door?.relayed ?? [];
+    return this.#life?.node.endpoints?.relayed ?? [];
   }
 
   /** Runs lives until the last one has ended; `signal` makes the node leave in order. Throws `NodeRefused`. */
@@ -106,7 +106,7 @@ export class NodeService {
   async #asked(signal: AbortSignal): Promise<Purpose | undefined> {
     if (this.#next === undefined && !signal.aborted) {
       this.#phase = 'resting';
-      this.#parts.log.say('info', 'rests until it is asked');
+      this.#parts.log.say('info', 'is idle until it is asked to start');
       const { promise, resolve } = Promise.withResolvers<void>();
       this.#wake = resolve;
       signal.addEventListener('abort', this.#wake, { once: true });
@@ -150,7 +150,7 @@ export class NodeService {
 
   async #begin(purpose: Purpose, report: (said: NodeReport) => void): Promise<Life> {
     const { configuration: { data, journal }, loaded, work, log, watcher, clock, reach } = this.#parts;
-    const { network, specification, self, door } = loaded;
+    const { network, specification, self, transportOptions } = loaded;
     try {
       return await beginLife(network, {
         report, watcher,
@@ -159,8 +159,8 @@ export class NodeService {
         keeping: { publicKey: self.publicKey, fsync: journal === 'fsync' },
         runnerFor: this.#runnerFor,
         standing: { ...unconducted, showsStates: true },
-        door: {
-          ...door, reach: reach.hear,
+        transportOptions: {
+          ...transportOptions, reach: reach.hear,
           log: (line) => log.say('warn', line),
           wallClock: { now: Date.now, compared: clock.compared },
         },
@@ -197,7 +197,7 @@ export class NodeService {
     const { key, configures = key } = role.section ?? {};
     const { name, asker } = this.#parts.work;
     if (asker.section !== '' && configures === asker.section && !registry.own.has(role.name)) return undefined;
-    if (asker.role === '') return 'its network does nothing that can be asked for';
+    if (asker.role === '') return 'its network has no work that can be started on request';
     return `only a ${asker.role} starts and stops a ${name}, and this node is of the role ${role.name}`;
   }
 
@@ -212,7 +212,7 @@ export class NodeService {
   }
 }
 
-/** A full disk ends a life, but it is no failure of the actor. */
+/** A full disk ends a life, but it is not a failure of the actor. */
 function closeFolder(folder: NodeFolder): void {
   try {
     folder.close();

@@ -19,7 +19,7 @@ export class ReachWatch {
     if (isReached) return wasUnreached ? this.#log.say('info', 'peers can dial this node now') : undefined;
     const words = `no peer that was asked can dial this node at ${addresses.join(' ')}`;
     if (this.#isServed) return this.#log.say('info', `${words}: it is reached through a relay`);
-    const advice = 'open its port, say by "announce" how others reach it, or let it "use" a relay';
+    const advice = 'open its port, set "announce" to its public address, or let it "use" a relay';
     this.#log.say('warn', `${words}: ${advice}`);
   };
 }

@@ -26,7 +26,7 @@ export function readSecret(file: string): SecretRead {
       const advice = 'run chmod 600 on it, and make a new one if another user may have read it';
       return refused(`holds a secret, but others may use it (mode ${bits}): ${advice}`);
     }
-    if (size > fileBytesMax) return refused(`is larger than ${fileBytesMax} bytes, which no secret of a node is`);
+    if (size > fileBytesMax) return refused(`is larger than ${fileBytesMax} bytes, the limit for a secret`);
     return { kind: 'read', text: readFileSync(opened, 'utf8').trim() };
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;

@@ -26,7 +26,7 @@ export function readTraceSettings(environment: Environment): TraceSettingsRead {
   const text = own ?? `${common!.replace(/\/$/u, '')}/v1/traces`;
   if (!URL.canParse(text) || !/^https?:/u.test(text)) {
     const name = own === undefined ? 'OTEL_EXPORTER_OTLP_ENDPOINT' : 'OTEL_EXPORTER_OTLP_TRACES_ENDPOINT';
-    return { kind: 'refused', words: `${name} is no address of a collector, such as http://127.0.0.1:4318` };
+    return { kind: 'refused', words: `${name} is not the address of a collector, such as http://127.0.0.1:4318` };
   }
   const headers = setOf(environment, 'OTEL_EXPORTER_OTLP_TRACES_HEADERS') ?? setOf(environment, 'OTEL_EXPORTER_OTLP_HEADERS') ?? '';
   return { kind: 'read', settings: { url: text, headers: Object.fromEntries(headersIn(headers)) } };

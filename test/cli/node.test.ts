@@ -34,13 +34,13 @@ describe('a node says what is wrong, where, and what to do', () => {
   it('of a port that somebody has', async () => {
     const port = await takenPort();
     const words = await refusalOf(nothing, ['--listen', `/ip4/127.0.0.1/tcp/${port}`]);
-    expect(words).toContain(`cannot listen on port ${port} of 127.0.0.1: somebody listens there already; end that process, or`);
+    expect(words).toContain(`cannot listen on port ${port} of 127.0.0.1: the port is in use; stop the process that uses it, or`);
   });
 
   it('of the port of its control server, and of a token that others may read', async () => {
     const port = await takenPort();
     const words = await refusalOf(nothing, ['--control', `127.0.0.1:${port}`]);
-    expect(words).toContain(`cannot serve status and metrics at 127.0.0.1:${port}: somebody listens there already; end that process, or`);
+    expect(words).toContain(`cannot serve status and metrics at 127.0.0.1:${port}: the port is in use; stop the process that uses it, or`);
     const file = join(temporaryFolder(), 'token');
     writeFileSync(file, 'a-token-that-nobody-guesses', { mode: 0o644 });
     expect(await refusalOf(nothing, ['--token-file', file])).toMatch(/holds a secret, but others may use it \(mode 644\): run chmod 600/u);
@@ -48,14 +48,14 @@ describe('a node says what is wrong, where, and what to do', () => {
 
   it('of a key file that is missing, or that of another node', async () => {
     const missing = await refusalOf((_, own) => rmSync(join(own, 'identity.pem')));
-    expect(missing).toMatch(/identity\.pem is missing, but others know the node by the public key [\da-f]{64}: bring the file back/u);
+    expect(missing).toMatch(/identity\.pem is missing, but others know the node by the public key [\da-f]{64}: restore the file/u);
     const foreign = await refusalOf((folder, own) => copyFileSync(join(folder, 'keys', 'worker-01.pem'), join(own, 'identity.pem')));
     expect(foreign).toMatch(/has the public key [\da-f]{64}, but others know this node by [\da-f]{64}; nothing was changed/u);
   });
 
   it('of records that are damaged, or of a later Orrery', async () => {
     const damaged = await refusalOf((_, own) => writeFileSync(join(own, 'records.sqlite'), 'not a database at all'.repeat(500)));
-    expect(damaged).toMatch(/records\.sqlite is damaged \(.+\); it stays as it is: bring it back from a copy, or move it away/u);
+    expect(damaged).toMatch(/records\.sqlite is damaged \(.+\); it stays as it is: restore it from a backup, or move it away/u);
     const newer = await refusalOf((_, own) => {
       const file = join(own, 'records.sqlite');
       copyFileSync('test/node/storage/records-version-1.sqlite', file);

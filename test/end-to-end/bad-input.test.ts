@@ -194,7 +194,7 @@ describe('usage', () => {
     [['run', 'small.yaml', '--seed', 'seven'], /a seed is an integer/u],
     [['run', 'small.yaml', '--set', 'training.rouns=3'], /training\.rouns/u],
     [['run', 'small.yaml', '--world', 'tcp', '--twice'], /--twice requires --world sim/u],
-    [['run', 'small.yaml', '--world', 'memory', '--set', 'reseed=[{ at: 1s, salt: 3 }]'], /reseed: chance comes from the operating/u],
+    [['run', 'small.yaml', '--world', 'memory', '--set', 'reseed=[{ at: 1s, salt: 3 }]'], /reseed: randomness comes from the operating/u],
   ])('%j', async (parameters, message) => {
     const folder = temporaryFolder();
     writeScenario(folder);

@@ -53,7 +53,7 @@ it('a client starts a training and stops it when it is asked, and every node can
   const running = new Map(nodes.map((id) => [id, new NodeProcess(folder, id, flags(id), { OTEL_EXPORTER_OTLP_ENDPOINT: url })]));
   const client = running.get('client-00')!;
   const address = await addressOf(client);
-  await client.says(({ message }) => message === 'rests until it is asked');
+  await client.says(({ message }) => message === 'is idle until it is asked to start');
   expect(await (await fetch(`${address}/v1/status`)).json()).toMatchObject({ node: 'client-00', phase: 'resting', life: null });
 
   const asked = { headers: { authorization: `Bearer ${token}` } };

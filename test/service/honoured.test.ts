@@ -22,7 +22,7 @@ it.each([
   ['tcp', torn, /the disk is a real one/u],
   ['tcp', narrow, /cannot limit bandwidth/u],
   ['memory', 'faults=[{ id: a, at: 1s, powerOff: { worker: 1 } }]', /cannot lose their power one by one; say kill/u],
-  ['tcp', 'reseed=[{ at: 1s, salt: 3 }]', /chance comes from the operating system/u],
+  ['tcp', 'reseed=[{ at: 1s, salt: 3 }]', /randomness comes from the operating system/u],
   ['tcp', 'wrap={ worker: { count: 1, as: ipm } }', /wrap\.worker: ipm overhears what others send/u],
 ] as const)('in the world %s, %s is refused', async (world, set, words) => {
   expect(await refusalsOf(world, set)).toMatch(words);

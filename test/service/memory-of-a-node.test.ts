@@ -69,7 +69,7 @@ test('models that nobody needs any more are freed early, and none that the actor
     runnerFor: (blobs) => new InlineRunner((kept = blobs)),
     standing: unconducted,
     report: (report) => void (report.kind === 'ended' && ended.resolve(report)),
-    door: { listen: [] },
+    transportOptions: { listen: [] },
   });
   onTestFinished(() => life.folder.close());
   expect(await ended.promise).toMatchObject({ how: 'finished' });

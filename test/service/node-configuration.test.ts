@@ -52,7 +52,7 @@ describe('the configuration of a node', () => {
       log: 'text',
       logLevel: 'info',
     });
-    const ways = (name: string, variable: string): string => `say it by ${name} in the file, --${name} or ORRERY_NODE_${variable}`;
+    const ways = (name: string, variable: string): string => `set it with ${name} in the file, --${name} or ORRERY_NODE_${variable}`;
     expect(await refusal({})).toEqual([
       `the configuration of the node: no node is named: ${ways('id', 'ID')}, or by role and index`,
       `the configuration of the node: no scenario is named: ${ways('scenario', 'SCENARIO')}`,
@@ -112,16 +112,17 @@ describe('the configuration of a node', () => {
     ]);
     expect(await refusal({ text: '- a list' })).toEqual(['node.yaml:1:1: expected keys and values, such as id: worker-03']);
     expect(await refusal({ text: 'id: worker-03\nrole: worker', flags: least })).toEqual([
-      'node.yaml:1:1: id: stands beside role or index, which say the same: leave out one of both',
+      'node.yaml:1:1: id: conflicts with role and index: give either id, or role and index',
     ]);
-    const half = '--role: role: says half of which node this is: index says the rest';
+    const half = '--role: role: does not identify a node by itself: set index too';
     expect(await refusal({ flags: { role: 'worker', ...least } })).toEqual([half]);
-    expect(await refusal({ flags: { role: 'No Role', index: '1', ...least } })).toEqual(['--role: role: "No Role" is no name of a role']);
+    expect(await refusal({ flags: { role: 'No Role', index: '1', ...least } }))
+      .toEqual(['--role: role: "No Role" is not a valid role name']);
   });
 
   it('serves other machines only behind a token', async () => {
     const flags = { id: 'worker-03', control: '0.0.0.0:7070', ...least };
-    expect(await refusal({ flags })).toEqual([expect.stringContaining('0.0.0.0:7070 is open to other machines: they must show a token')]);
+    expect(await refusal({ flags })).toEqual([expect.stringContaining('0.0.0.0:7070 is open to other machines: they must send a token')]);
     expect((await configured({ flags: { ...flags, tokenFile: 'token' } })).control).toEqual({ host: '0.0.0.0', port: 7070 });
     expect((await configured({ flags: { ...flags, control: '[::1]:80' } })).control).toEqual({ host: '::1', port: 80 });
     expect(await refusal({ flags: { ...flags, control: '7070' } })).toEqual([expect.stringContaining('expected a host and a port')]);

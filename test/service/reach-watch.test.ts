@@ -9,7 +9,7 @@ it('says what can be done where nobody can dial the node, and that it has helped
   watch.hear(true, [address]);
   expect([said, watch.isReached]).toEqual([[], true]);
   watch.hear(false, [address]);
-  const advice = 'open its port, say by "announce" how others reach it, or let it "use" a relay';
+  const advice = 'open its port, set "announce" to its public address, or let it "use" a relay';
   expect(said).toEqual([`warn no peer that was asked can dial this node at ${address}: ${advice}`]);
   watch.hear(true, [address]);
   expect([said[1], watch.isReached]).toEqual(['info peers can dial this node now', true]);

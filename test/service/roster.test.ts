@@ -68,7 +68,7 @@ describe('the roster', () => {
   it('has every node of the scenario once, with a key of its own, and nobody else', async () => {
     const [first, second, ...others] = peers;
     expect(await refusal(rosterText([first!, first!, second!, ...others]))).toEqual([
-      'roster.json: nodes.1: bootstrap-00 stands here a second time',
+      'roster.json: nodes.1: bootstrap-00 is listed twice',
     ]);
     expect(await refusal(rosterText([first!, { ...second!, publicKey: first!.publicKey }, ...others]))).toEqual([
       'roster.json: nodes.1: worker-00 has the public key of bootstrap-00: every node has a key of its own',
