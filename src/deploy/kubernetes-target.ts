@@ -53,7 +53,7 @@ function readme(target: KubernetesTarget, files: readonly string[]): string {
     '',
     ...(queueSecret === undefined ? sliceWords(name, completions, apply) : queueWords(name, queueSecret, apply)),
     '',
-    'Take it away:',
+    'Delete it:',
     ...files.map((file) => `  kubectl delete -f ${folder}/${file}`),
   ];
   return `${lines.join('\n')}\n`;
@@ -62,7 +62,7 @@ function readme(target: KubernetesTarget, files: readonly string[]): string {
 function queueWords(name: string, secret: NonNullable<KubernetesHunt['queueSecret']>, apply: readonly string[]): string[] {
   return [
     "The queue's address comes from a Secret. Write it (postgres://USER:PASSWORD@HOST:5432/DATABASE) into a",
-    "file outside of this folder, all of which goes into the image, and say:",
+    "file outside of this folder, all of which goes into the image, and run:",
     `  kubectl create secret generic ${secret.name} --from-file=${secret.key}=FILE`,
     '',
     'Start it; workers end by themselves when the queue has had nothing for them for five minutes:',

@@ -78,7 +78,7 @@ export function filesOfContainers(plan: NetworkPlan, hostOf: (node: NodeId) => s
     ...commonWords(plan, placeOf),
     ...settings,
   };
-  const heading = '# What all nodes are told alike. Which of them a process is, its command or environment says.\n';
+  const heading = '# Settings shared by all nodes. The command line or environment of a process selects its node.\n';
   const { dockerfile, ignored } = imageFiles(plan.isCheckout);
   return new Map([
     ['Dockerfile', dockerfile],
@@ -98,7 +98,7 @@ export function countWords(nodes: NetworkPlan['nodes']): string {
 /** Notes on the folder with the keys, for README.txt. */
 export function keyWords(folder: string): string[] {
   return [
-    `${folder}/keys holds the secrets of the network. Keep it to yourself, and keep it: the nodes know each other by these`,
+    `${folder}/keys holds the secrets of the network. Keep it private and back it up: the nodes know each other by these`,
     'keys. The same command of orrery deploy, with more nodes, adds what is missing.',
   ];
 }
