@@ -80,10 +80,10 @@ function notesOf({ path, fate, earlier }: Settled, named: (path: string) => stri
     case 'kept':
       return [
         `The run that was there before cannot be made again, and is kept in ${there}.`,
-        `To lay them side by side: npx orrery report ${shellWord(there)} ${shellWord(here)} --compare`,
+        `To compare them: npx orrery report ${shellWord(there)} ${shellWord(here)} --compare`,
       ];
     case 'foreign':
-      return [`Something that is no run stands in ${there} by now, so this run is in ${here}.`];
+      return [`${there} now holds something that is not a run, so this run is in ${here}.`];
     case 'replaced':
       return [];
   }

@@ -1,7 +1,7 @@
 /**
- * What a run is held against while it goes on: trace, properties, causes and outcome, fed by one watcher.
+ * What a run is compared with while it goes on: trace, properties, causes and outcome, fed by one watcher.
  *
- * Who runs is no concern of it. The simulator feeds it as things happen; of a live run the journals of
+ * It does not depend on the runtime. The simulator feeds it as things happen; of a live run the journals of
  * all nodes are read to it in order when the run is over.
  */
 import { CauseRing } from '../judge/causes.ts';

@@ -1,7 +1,7 @@
 /**
  * A stored run that this code does not repeat, because other code made it: another version of Orrery, of its role files or its scenario.
  *
- * That is no verdict about the run. Its record can still be read, and its scenario can be run again.
+ * That is not a verdict about the run. Its record can still be read, and its scenario can be run again.
  */
 import type { Finding } from '../judge/verdict.ts';
 import { toHex } from '../kernel/bytes.ts';

@@ -15,7 +15,7 @@ import type { StoredCheckpoint } from '../protocols/checkpoints.ts';
 import type { Counters, Witness } from '../simulator/recorder.ts';
 import type { VerdictFile } from './folder/verdict-file.ts';
 
-/** One input as it stands in a journal. */
+/** One input as it is in a journal. */
 export interface JournalEntry {
   readonly sequence: number;
   readonly at: Micros;

@@ -26,7 +26,7 @@ import { castOfSimulated } from './stored-cast.ts';
 import { loadAgain } from './stored-scenario.ts';
 import type { ReplayRequest, StoredScenario } from './stored-scenario.ts';
 
-/** Replays the run in a folder. Throws `FolderRefused` for what is no run or cannot be run again. */
+/** Replays the run in a folder. Throws `FolderRefused` for what is not a run or cannot be run again. */
 export async function replayFolder(folder: string, systems: readonly SystemDefinition[], request: ReplayRequest): Promise<RunResult> {
   const stored = openRunFolder(folder, { sha256: sha256Node });
   const place = temporaryPlace('replay');

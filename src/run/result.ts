@@ -30,7 +30,7 @@ export interface RunProgress {
   readonly standing?: () => Standing;
 }
 
-/** How the network stands at a moment. */
+/** How the network is at a moment. */
 export interface Standing {
   readonly nodesUp: number;
   /** Ids of the faults that last. */

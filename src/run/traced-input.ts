@@ -1,7 +1,7 @@
 /**
  * Inputs as a trace has them (simulator/recorder): a stamp, and then an event, or of a message who sent it and what it says.
  *
- * Of a signed frame its sender's life stands there too. Its signature does where the run was a live one; in a simulated one it
+ * Of a signed frame its sender's life is there too. Its signature does where the run was a live one; in a simulated one it
  * follows from the seed, and is made again when it is read.
  */
 import { sha256Pure } from '../crypto/digest.ts';

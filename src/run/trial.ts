@@ -42,7 +42,7 @@ const cacheBytesMax = 256 * 1024 * 1024;
 
 export interface TrialOptions {
   /** Whether a user's program is asked again, so that this run inherits neither the answers nor the faults of earlier ones. */
-  readonly asksAnew?: boolean;
+  readonly asksAgain?: boolean;
   readonly registry: Registry;
   /** Bytes of the data files that the scenario's sections ask for (see data-files.ts). */
   readonly files: ReadonlyMap<string, Uint8Array>;
@@ -68,7 +68,7 @@ export class TrialRunner {
   execute(scenario: ResolvedScenario, options: TrialOptions): Promise<Execution> {
     const { registry, files, watch, witness, recorder, signal, intent, quick = false, onProgress = () => {} } = options;
     const restores = quick && (watch ?? witness ?? recorder) === undefined;
-    const program = new ProgramRunner(programOf(files), options.asksAnew === true ? new AnswersInMemory() : this.#answers);
+    const program = new ProgramRunner(programOf(files), options.asksAgain === true ? new AnswersInMemory() : this.#answers);
     return execute(scenario, registry, {
       files,
       gunzip: gunzipData,
@@ -104,7 +104,7 @@ export class TrialRunner {
   }
 }
 
-/** How an execution ended: its class, its findings with the weightiest first, and the shape of that one. */
+/** How an execution ended: its class, its findings with the most severe first, and the shape of that one. */
 export interface TrialEnd {
   readonly verdict: VerdictClass;
   readonly findings: readonly Finding[];

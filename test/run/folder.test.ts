@@ -141,7 +141,7 @@ describe('a folder that cannot be written', () => {
     const root = temporaryFolder();
     mkdirSync(join(root, 'home'));
     writeFileSync(join(root, 'home', 'thesis.txt'), 'kept');
-    expect(() => new RunFolder({ path: join(root, 'home'), measures })).toThrow(refused('holds thesis.txt, which is no part of a run'));
+    expect(() => new RunFolder({ path: join(root, 'home'), measures })).toThrow(refused('holds thesis.txt, which is not part of a run'));
     renameSync(join(root, 'home'), join(root, 'run.tmp'));
     expect(() => new RunFolder({ path: join(root, 'run'), measures })).toThrow(refused('thesis.txt'));
     expect(readFileSync(join(root, 'run.tmp', 'thesis.txt'), 'utf8')).toBe('kept');
@@ -175,7 +175,7 @@ describe('a folder that cannot be written', () => {
     const root = temporaryFolder();
     mkdirSync(join(root, 'results', name), { recursive: true });
     writeFileSync(join(root, 'results', name, 'pets.csv'), 'kept');
-    expect(() => new RunFolder({ path: join(root, 'results'), measures })).toThrow(refused(`holds ${name}, which is no part of a run`));
+    expect(() => new RunFolder({ path: join(root, 'results'), measures })).toThrow(refused(`holds ${name}, which is not part of a run`));
     expect(readFileSync(join(root, 'results', name, 'pets.csv'), 'utf8')).toBe('kept');
   });
 
@@ -183,7 +183,7 @@ describe('a folder that cannot be written', () => {
     const root = temporaryFolder();
     mkdirSync(join(root, 'results', 'data'), { recursive: true });
     for (const file of [name, 'data/pets.csv']) writeFileSync(join(root, 'results', file), 'kept');
-    expect(() => new RunFolder({ path: join(root, 'results'), measures })).toThrow(refused('holds data, which is no part of a run'));
+    expect(() => new RunFolder({ path: join(root, 'results'), measures })).toThrow(refused('holds data, which is not part of a run'));
     expect(readFileSync(join(root, 'results', 'data', 'pets.csv'), 'utf8')).toBe('kept');
   });
 
@@ -209,7 +209,7 @@ describe('a folder that cannot be written', () => {
   });
 
   it('is refused when the scenario cannot name it', () => {
-    expect(() => defaultRunPath('.', '../elsewhere', 1)).toThrow(refused('cannot name a folder; say --out'));
+    expect(() => defaultRunPath('.', '../elsewhere', 1)).toThrow(refused('cannot name a folder; use --out'));
   });
 });
 

@@ -50,7 +50,7 @@ export const EventTail = Schema.Struct({
 });
 export type EventTail = typeof EventTail.Type;
 
-/** How an event came about. `lost` is no input: a message that never came, at the moment at which it ended. */
+/** How an event came about. `lost` is not an input: a message that never came, at the moment at which it ended. */
 export const eventOrigins = ['world', 'message', 'timer', 'save', 'task', 'start', 'lost'] as const;
 export type EventOrigin = (typeof eventOrigins)[number];
 

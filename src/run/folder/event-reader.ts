@@ -50,7 +50,7 @@ export class EventReader {
   /** The block that was asked for last, which is mostly the next one to be asked for. */
   #latest: { readonly index: number; readonly block: EventBlock } | undefined;
 
-  /** Reads the end of the list. Throws `FolderRefused` for what is none, or not a whole one, and closes it then. */
+  /** Reads the end of the list. Throws `FolderRefused` for an invalid or incomplete list, and closes it then. */
   constructor(source: EventSource) {
     this.#source = source;
     try {
@@ -66,7 +66,7 @@ export class EventReader {
     return Math.ceil(this.length / eventsPerBlock);
   }
 
-  /** Block `index`, whose first event stands at `index * eventsPerBlock`. */
+  /** Block `index`, whose first event is at `index * eventsPerBlock`. */
   block(index: number): EventBlock {
     if (this.#latest?.index === index) return this.#latest.block;
     const block = this.#blockOf(index);
@@ -107,7 +107,7 @@ export class EventReader {
     };
   }
 
-  /** The place of an event; undefined where the record of that number is none. */
+  /** The place of an event; undefined where the record of that number is not an event. */
   placeOf(sequence: number): number | undefined {
     const place = this.#nearby(sequence) ?? this.firstFrom('sequence', sequence);
     if (place >= this.length) return undefined;

@@ -124,7 +124,7 @@ function openTrace(
   return storedTraceOf(source, readText(folder, traceFileNames[chain].segments), chain, sha256);
 }
 
-/** A chain by its records and the text of its table. Throws `FolderRefused` for what is none. */
+/** A chain by its records and the text of its table. Throws `FolderRefused` for invalid data. */
 export function storedTraceOf(
   source: ByteSource & { readonly path: string }, tableText: string, chain: ChainName, sha256: Sha256,
 ): StoredTrace {

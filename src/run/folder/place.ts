@@ -99,7 +99,7 @@ export function defaultPlace(root: string, { name, seed, world }: RunName, endin
 /** The path that names the run of a scenario and seed: `runs/<scenario>/<seed>` under `root`. */
 export function defaultRunPath(root: string, scenario: string, seed: number): string {
   if (!/^[A-Za-z0-9][A-Za-z0-9._-]*$/u.test(scenario)) {
-    throw new FolderRefused(`the scenario's name "${scenario}" cannot name a folder; say --out`, scenario);
+    throw new FolderRefused(`the scenario's name "${scenario}" cannot name a folder; use --out`, scenario);
   }
   return join(root, 'runs', scenario, String(seed));
 }
@@ -117,7 +117,7 @@ function look(path: string): Stats | undefined {
 const isLinkToLiveRun = (path: string): boolean =>
   look(path)?.isSymbolicLink() === true && leadsToLiveRun(path, orRefuse('read', path, () => readlinkSync(path)));
 
-/** Something in a folder that is no part of a run. */
+/** Something in a folder that is not part of a run. */
 function foreignIn(path: string): string | undefined {
   const names = orRefuse('read', path, () => readdirSync(path));
   const isOurs = names.includes(runFiles.scenario) || names.includes(lockFileName);
@@ -125,13 +125,13 @@ function foreignIn(path: string): string | undefined {
     (names.some((name) => tellingNames.has(name)) ? undefined : names[0]);
 }
 
-/** What stands at a path and is no run folder, as a sentence; undefined where nothing does. */
+/** What is at a path and is not a run folder, as a sentence; undefined where nothing does. */
 function foreignAt(path: string): string | undefined {
   const found = look(path);
   if (found === undefined || isLinkToLiveRun(path)) return undefined;
   if (!found.isDirectory()) return `${path} exists and is not a folder`;
   const foreign = foreignIn(path);
-  return foreign === undefined ? undefined : `${path} holds ${foreign}, which is no part of a run`;
+  return foreign === undefined ? undefined : `${path} holds ${foreign}, which is not part of a run`;
 }
 
 function refuseForeign(path: string): void {
@@ -225,7 +225,7 @@ export class RunPlace {
   }
 }
 
-/** Puts a run that has ended where it belongs, and the run that stands there where that one belongs. */
+/** Puts a run that has ended where it belongs, and the run that is there where that one belongs. */
 function putInPlace(from: string, path: string): Settled {
   if (foreignAt(path) !== undefined) return putBeside(from, path, 'foreign');
   const fate = fateOf(storedVerdict(path), storedVerdict(from));
@@ -287,7 +287,7 @@ function nameNewest(settled: Settled, newest: string): Settled {
     linkTo(settled.path, newest);
     return settled;
   }
-  // A run of the simulator stands there.
+  // A run of the simulator is there.
   const aside = fate === 'replaced' ? `${newest}.${process.pid}.old` : placeOfEarlier(newest, fate);
   orRefuse('move', newest, () => renameSync(newest, aside));
   linkTo(settled.path, newest);
@@ -316,7 +316,7 @@ export function recoverKilled(run: string): void {
 
 /**
  * Makes DIR.tmp with this process's lock in it, and gives its inode. It is made under another name
- * and renamed, which fails while a folder with anything in it stands there; so of two runs that
+ * and renamed, which fails while a folder with anything in it is there; so of two runs that
  * begin at one moment, one gets the place and the other is refused. Throws `FolderRefused`.
  */
 function takeTemporary(path: string): number {
@@ -342,7 +342,7 @@ const takingAttemptsMax = 3;
 
 function refusedToSecond(path: string, pid?: number): FolderRefused {
   const who = pid === undefined ? 'another run' : `another run, process ${pid},`;
-  return new FolderRefused(`${path} is being written by ${who} of the same path; say --out for a second one`, path);
+  return new FolderRefused(`${path} is being written by ${who} of the same path; use --out for a second one`, path);
 }
 
 /** Removes what a run left that was killed before it could clean up, but for a live one; refuses while that run lives. */

@@ -51,7 +51,7 @@ export function writeProgress(pathOf: (name: string) => string, name: string, pr
   });
 }
 
-/** Throws `FolderRefused` for what is none. */
+/** Throws `FolderRefused` for invalid data. */
 export function readProgress(path: string): RunProgressFile {
   const value = decode(orRefuse('read', path, () => readFileSync(path)));
   if (value !== undefined && isProgress(value)) return value;

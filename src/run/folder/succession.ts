@@ -54,7 +54,7 @@ function isSame(earlier: VerdictFile, now: StoredVerdict): boolean {
   return earlier.id === now.id && earlier.trace === now.trace;
 }
 
-/** A place beside a run: `1-partial`, or `1-partial-2` where what stands there may not go. A folder that may is removed. */
+/** A place beside a run: `1-partial`, or `1-partial-2` where what is there may not go. A folder that may is removed. */
 export function placeBeside(path: string, word: string, mayGo: (folder: string) => boolean): string {
   for (let number = 1; ; number += 1) {
     const place = number === 1 ? `${path}-${word}` : `${path}-${word}-${number}`;

@@ -2,7 +2,7 @@
  * What the fault injector of a live run does to nodes, one line each while it happens, for programs
  * that follow the run.
  *
- * The nodes cannot write it down themselves: it is what ends them. When the run is over all of it stands in the trace.
+ * The nodes cannot write it down themselves: it is what ends them. When the run is over all of it is in the trace.
  */
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import type { InjectorEvent } from './fault-injection/fault-injector.ts';

@@ -23,14 +23,14 @@ export type HearCommand = (command: StepCommand, generation: number, frame: Fram
 export class FoldedLife {
   readonly #hosted: HostedNode;
   readonly #journal: NodeJournal;
-  readonly #liar: string | undefined;
+  readonly #adversary: string | undefined;
   /** What the latest step asked for and the stored journal has not shown yet. */
   #asked: JournalEntry[] = [];
   /** The timer whose firing the latest input was, if it was one. */
   fired: Timer | undefined;
 
   constructor(specification: NodeSpecification, life: LifeBegun, root: DrawKey, hear: HearCommand) {
-    this.#liar = specification.wrapping?.id;
+    this.#adversary = specification.wrapping?.id;
     const append = (entry: Value): void => {
       const written = entry as unknown as JournalEntry;
       if (this.#isAskedFor(written)) this.#asked.push(written);
@@ -43,7 +43,7 @@ export class FoldedLife {
   /** Whether an entry is what the actor asked for; the others are by its host or the fault injector. */
   #isAskedFor(entry: JournalEntry): boolean {
     if (entry.entry === 'observed') return !entry.kind.startsWith('world-');
-    return entry.entry === 'command' || entry.entry === 'sent' || (entry.entry === 'hit' && entry.fault === this.#liar);
+    return entry.entry === 'command' || entry.entry === 'sent' || (entry.entry === 'hit' && entry.fault === this.#adversary);
   }
 
   /** Takes the next input; says in words what the step before it asked for beyond what was written down. */

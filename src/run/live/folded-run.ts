@@ -67,7 +67,7 @@ export class FoldedRun {
     if (specification === undefined) return `${node} has a journal, and the scenario has no such node`;
     const configuration = toHex(this.#sha256(encode(specification.config)));
     if (life.configuration !== configuration) {
-      const words = 'it was configured otherwise than scenario, data and roster say';
+      const words = 'its configuration does not match the scenario, data and roster';
       return placeOf(placed, 0, `${words}: the configuration's digest is ${life.configuration} in its journal, and ${configuration} now`);
     }
     const hear: HearCommand = (command, generation, frame) => {
@@ -102,7 +102,7 @@ export class FoldedRun {
     const from = String(event['from']);
     const identity = frameIdentityText({ from, to, kind: (event['message'] as Message).kind, ...frame });
     const step = this.#sent.get(identity);
-    if (step === undefined) return `it holds the frame "${identity}", which nobody sent`;
+    if (step === undefined) return `it holds the frame "${identity}", which no node sent`;
     const isItsCause = cause?.node === from && cause.incarnation === frame.incarnation && cause.number === step;
     if (isItsCause) return undefined;
     return `it holds the frame "${identity}" as said in event ${cause?.number} of ${cause?.node}, and event ${step} of ${from} sent it`;

@@ -36,7 +36,7 @@ interface FollowedLife {
   readonly node: NodeId;
   readonly incarnation: number;
   readonly journal: JournalTail;
-  /** Whether more stands in it than was read. */
+  /** Whether more is in it than was read. */
   hasMore: boolean;
   /** The latest moment so far: entries keep their order, also where a step was stamped with an earlier moment. */
   at: Micros;

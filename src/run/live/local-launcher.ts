@@ -55,14 +55,14 @@ export class LocalLauncher implements Launcher {
         if (report.kind === 'started') started = report;
         else hear(id, report.kind === 'ended' ? this.#ended(id, report) : report);
       },
-      door: { listen: present(network.peers.find((peer) => peer.id === id), `the address of ${id}`).addresses },
+      transportOptions: { listen: present(network.peers.find((peer) => peer.id === id), `the address of ${id}`).addresses },
     });
     this.#lives.set(id, life);
     // The listener may send orders at once, and they have to find the node.
     hear(id, present(started, `the beginning of ${id}`));
   }
 
-  /** What is told of a life that has ended: a disk that takes no more is no way to end in order. */
+  /** What is told of a life that has ended: a full disk is not a clean exit. */
   #ended(id: NodeId, report: Extract<NodeReport, { kind: 'ended' }>): NodeReport {
     try {
       this.#forget(id);

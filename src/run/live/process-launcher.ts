@@ -56,7 +56,7 @@ export class ProcessLauncher implements Launcher {
   async start(node: NodeId, standing: Standing): Promise<void> {
     const place = this.#place(node);
     const isAlone = this.#isAlone(node);
-    // One without power still stands there, stopped.
+    // After a power failure the process still exists, stopped.
     if (isAlone) await this.#children.get(place)?.kill();
     if (this.#isOver) throw new Error(`${node} was to start when its run was over`);
     if (isAlone || !this.#children.has(place)) this.#children.set(place, this.#fork(place));
@@ -86,7 +86,7 @@ export class ProcessLauncher implements Launcher {
   async kill(node: NodeId, how: 'kill' | 'powerOff'): Promise<void> {
     const child = this.#childOf(node);
     if (!this.#isAlone(node)) return child?.ask({ kind: 'kill', node });
-    // A power failure closes no connections: the process stays silent until its node starts anew.
+    // A power failure closes no connections: the process stays silent until its node starts again.
     if (how === 'powerOff') child?.darken();
     else await child?.kill();
   }

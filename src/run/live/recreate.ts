@@ -1,7 +1,7 @@
 /**
  * From a live run and a scenario to the scenario that re-creates the run in the simulator: `--from-journal`.
  *
- * What the live run's own faults did stands in its recording, so they are not there a second time; only the deaths are,
+ * What the live run's own faults did is in its recording, so they are not there a second time; only the deaths are,
  * each as a fault at its moment. Other faults of the scenario strike the re-created run too, and a fault that was
  * removed from it kills no node.
  */
@@ -35,7 +35,7 @@ export async function openLiveRun(
   const stored = openRunFolder(path, { sha256: sha256Node, acceptPartial: true });
   try {
     if (stored.verdict.world === 'sim') {
-      const words = `${path} is no live run: one of the simulator is edited in its ${runFiles.scenario}, and run from there`;
+      const words = `${path} is not a live run: a simulated run is edited in its ${runFiles.scenario}, and run from there`;
       throw new FolderRefused(words, path);
     }
     const again = await loadAgain(stored, systems, dataFolder);
@@ -72,7 +72,7 @@ export function recreate(scenario: ResolvedScenario, { scenario: live, recording
     taken.add(fault.id);
     faults.push(fault);
   }
-  const words = `What ${spent.join(', ')} did stands in the recording; of the faults only deaths are left, at their moments.`;
+  const words = `What ${spent.join(', ')} did is in the recording; the only remaining faults are kills, at their recorded times.`;
   return {
     scenario: { ...scenario, world: 'sim', faults: [...faults, ...own], recording: `./${runFiles.recording}` },
     recording: encode(recording as unknown as Value),

@@ -1,7 +1,7 @@
 /**
  * Replays a live run: no run happens twice, but its nodes must have done what their inputs ask for.
  *
- * The journals are folded in order of time (folded-run.ts) and held against the run's own trace, which has every
+ * The journals are folded in order of time (folded-run.ts) and compared with the run's own trace, which has every
  * input too, so that nothing can be missing at the end of a journal. The verdict is that of the run, unless
  * something differs: then it is `nondeterministic`, and the first difference is named.
  */

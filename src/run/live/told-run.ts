@@ -99,7 +99,7 @@ export class ToldRun {
     const named = recorder.nodeOf(node);
     switch (entry.entry) {
       case 'life':
-        return this.#tellLiar(node);
+        return this.#tellAdversary(node);
       case 'command':
         return recorder.command(named, entry.command as unknown as StepCommand, entry.generation, undefined);
       case 'sent':
@@ -123,7 +123,7 @@ export class ToldRun {
     return this.#cast.get(node)?.wrapping === undefined;
   }
 
-  #tellLiar(node: NodeId): void {
+  #tellAdversary(node: NodeId): void {
     const wrapping = this.#cast.get(node)?.wrapping;
     if (wrapping !== undefined) this.#recorder.observe(node, 'world-adversary-started', { as: wrapping.definition.name }, true);
   }

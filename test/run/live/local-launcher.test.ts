@@ -90,7 +90,7 @@ test('a life that cannot begin leaves nobody at its address', async () => {
   const specification = castOf(network).get(node)!;
   const listen = network.peers.find(({ id }) => id === node)!.addresses;
   const begin = (report: () => void) => beginLife(network, {
-    specification, runnerFor, report, standing: unconducted, door: { listen },
+    specification, runnerFor, report, standing: unconducted, transportOptions: { listen },
     folder: join(folder, node), keeping: { secret: secretOf(node) },
   });
   await expect(begin(() => { throw new Error('something is wrong behind the open door'); })).rejects.toThrow('behind the open door');

@@ -103,7 +103,7 @@ test('a fault that the scenario no longer has kills nobody', async () => {
 
 test('what cannot be re-created is refused in one sentence', async () => {
   const from = (run: string, ...flags: readonly string[]) => command('run', live.scenario, '--from-journal', run, ...flags);
-  expect((await from(again)).words).toContain('is no live run: one of the simulator is edited in its scenario.resolved.yaml');
+  expect((await from(again)).words).toContain('is not a live run: a simulated run is edited in its scenario.resolved.yaml');
   expect((await from(live.run, '--world', 'tcp')).words).toContain('re-creates a run in the simulator');
   expect((await from(live.run, '--out', live.run)).words).toContain('names the live run itself');
   const damaged = join(home, 'damaged');

@@ -116,7 +116,7 @@ test('a node without a journal is named, and a frame that nobody sent', async ()
   });
   const { exitCode, words } = await command('replay', other);
   expect(exitCode, words).toBe(24);
-  expect(words).toMatch(/client-00, life 0, event \d+: it holds the frame ".* \/40", which nobody sent/u);
+  expect(words).toMatch(/client-00, life 0, event \d+: it holds the frame ".* \/40", which no node sent/u);
 });
 
 test('another configuration than the one of the run is said in words', async () => {
@@ -125,7 +125,7 @@ test('another configuration than the one of the run is said in words', async () 
   writeFileSync(roster, readFileSync(roster, 'utf8').replace(/(worker-00","publicKey":")../u, '$1ff'));
   const { exitCode, words } = await command('replay', run);
   expect(exitCode, words).toBe(24);
-  expect(words).toContain('it was configured otherwise than scenario, data and roster say');
+  expect(words).toContain('its configuration does not match the scenario, data and roster');
   rmSync(roster);
   expect(await command('replay', run)).toMatchObject({ exitCode: 2, words: expect.stringContaining('roster.json') as unknown });
 });
