@@ -1,5 +1,5 @@
 /**
- * The role of the workload `timers`: a clock that is wound again before its alarm rings, mostly.
+ * The role of the workload `timers`: most of its timers are reset before they fire.
  *
  * Every step leaves its state and enters it again, which cancels two timers and arms three. It sends
  * nothing, so a run of it is the price of timers alone.

@@ -1,5 +1,5 @@
 /**
- * The bare loop that workloads are held against: a queue and messages, and nothing else.
+ * The bare loop that workloads are compared with: a queue and messages, and nothing else.
  *
  * A 4-ary heap on typed arrays holds times and slots; every event makes one message object and
  * queues it again. There is no statechart, no schema, no hash, no fault and no property, so its

@@ -1,5 +1,5 @@
 /**
- * How fast the checker visits states, and how many bytes one takes, tables, waiting states and all.
+ * How fast the checker visits states, and how many bytes one takes, including tables and the frontier.
  *
  * Speed and bytes are taken in runs of their own, because to know what is alive garbage has to be
  * collected again and again. Bytes are those alive at the worst moment of the exploration, heap and

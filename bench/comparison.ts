@@ -9,7 +9,7 @@ import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, mkdtempSync, readFileSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Lane } from './lane.ts';
+import { WorkloadProcess } from './workload-process.ts';
 import type { Measuring, WorkloadFigures } from './measure.ts';
 import type { Repetition } from './repetition.ts';
 import { spreadOf, spreadText } from './spread.ts';
@@ -27,7 +27,7 @@ export interface Comparison {
   readonly sameTrace: boolean | null;
 }
 
-/** The figures of a file that `--json` wrote, by workload. Throws when it is none. */
+/** The figures of a file that `--json` wrote, by workload. Throws for any other file. */
 export function keptFigures(file: string): ReadonlyMap<string, Pick<WorkloadFigures, 'bareShare' | 'bytesPerEvent'>> {
   const { workloads } = JSON.parse(readFileSync(file, 'utf8')) as { workloads?: readonly WorkloadFigures[] };
   const isKept = (one: WorkloadFigures) => typeof one.name === 'string' && one.bareShare > 0 && one.bytesPerEvent > 0;
@@ -53,12 +53,12 @@ type Pair = readonly [own: Repetition, other: Repetition];
 /** Ratios of pairs: this version's repetition and the other's beside it. */
 export function compareInPairs(name: string, against: string, pairs: readonly Pair[]): Comparison {
   const cost = ({ threadSeconds, events }: Repetition): number => threadSeconds / events;
-  const room = ({ allocatedBytes, events }: Repetition): number => allocatedBytes / events;
+  const bytesPerEvent = ({ allocatedBytes, events }: Repetition): number => allocatedBytes / events;
   return {
     name,
     against,
     speed: spreadOf(pairs.map(([own, other]) => cost(other) / cost(own))),
-    bytes: spreadOf(pairs.map(([own, other]) => room(own) / room(other))),
+    bytes: spreadOf(pairs.map(([own, other]) => bytesPerEvent(own) / bytesPerEvent(other))),
     sameTrace: pairs.every(([own, other]) => own.trace === other.trace),
   };
 }
@@ -69,10 +69,11 @@ export async function measureInTurns(
   { root, repeat, long }: Measuring,
   other: { readonly root: string; readonly revision: string },
 ): Promise<Comparison> {
-  const [ours, theirs] = [root, other.root].map((one) => new Lane({ root: one, workload, long })) as [Lane, Lane];
+  const ours = new WorkloadProcess({ root, workload, long });
+  const theirs = new WorkloadProcess({ root: other.root, workload, long });
   try {
     const pairs: Pair[] = [];
-    for (const lane of [ours, theirs]) await lane.warmUp();
+    for (const runner of [ours, theirs]) await runner.warmUp();
     for (let count = 0; count < repeat; count += 1) {
       const first = await (count % 2 === 0 ? ours : theirs).repeat();
       const second = await (count % 2 === 0 ? theirs : ours).repeat();
@@ -87,7 +88,7 @@ export async function measureInTurns(
 
 /**
  * Checks a revision out into a folder of its own while the work lasts, with the workloads and the packages
- * of this checkout. A revision whose modules stand elsewhere keeps its own workloads; whether both did the same shows
+ * of this checkout. A revision whose modules are elsewhere keeps its own workloads; whether both did the same shows
  * in their traces. Throws when git knows no such revision.
  */
 export async function withRevision<T>(root: string, revision: string, work: (checkout: string) => Promise<T>): Promise<T> {

@@ -1,6 +1,6 @@
 /**
  * What an event of ring-200 cannot go without, each part in a loop of its own: the least that an event can cost while charts are
- * charts and traces hold what they hold. Whatever a run takes beyond the sum is the price of bringing the parts together.
+ * charts and traces hold what they hold. The time that a run takes beyond the sum is the price of bringing the parts together.
  *
  * A token's hop is two events, its passing and its acknowledgement; all figures are halves of a hop, in processor time.
  */
@@ -55,7 +55,7 @@ function promiseWork(): (turn: number) => void {
   return (turn) => void promise!.observe(state, { ...observation, data: { token: turn % 200, hop: Math.floor(turn / 200) + 1 } });
 }
 
-/** A frame's key, loss and latency, and the dice of its input, twice. */
+/** A frame's key, loss and latency, and the random draws of its input, twice. */
 function drawsOfHop(turn: number): void {
   for (let frame = 0; frame < 2; frame += 1) {
     const own = numberedKey(childKey(key, `turn=${turn}`), frame);

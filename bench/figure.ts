@@ -14,6 +14,6 @@ export interface FigureSource {
   readonly name: string;
   /** `minutes` are for what lasts as long as it is told to. */
   readonly take: (repeat: number, minutes: number) => Promise<readonly Figure[]>;
-  /** Taken only by whoever names it: it lasts minutes, or wants the machine for itself. */
+  /** Measured only when requested by name: it lasts minutes, or wants the machine for itself. */
   readonly byNameOnly?: true;
 }

@@ -1,5 +1,5 @@
 /**
- * A hundred runs in one process: whatever one run leaves behind shows as growth.
+ * A hundred runs in one process: memory that a run leaks shows as growth.
  *
  * Memory is taken after a garbage collection, after run 10 (by then code is compiled and caches are
  * warm), run 50 and run 100. Each run has another seed, as runs of a hunt have.

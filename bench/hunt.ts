@@ -3,7 +3,7 @@
  *
  * The hunt is that of scenarios/fifty-nodes-chaos.yaml, about 60 virtual seconds a run, over all
  * processors, from an empty ledger; its pace is taken once every process has warmed up. Beside it stands
- * one long run of the same nodes in one process, for what a hunt loses by beginning anew all the time.
+ * one long run of the same nodes in one process, for what a hunt loses by starting so many runs.
  */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';

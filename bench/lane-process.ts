@@ -1,8 +1,8 @@
 /**
- * The process of a lane (lane.ts): prepares one workload, and repeats it whenever it is told to.
+ * The child of a `WorkloadProcess` (workload-process.ts): prepares one workload, and repeats it whenever it is told to.
  *
  * A process of its own, so that no workload runs through code that another has warmed up, and so that
- * two revisions of the source can take turns.
+ * two revisions of the source can take turns. The file keeps its name because other revisions are started by it.
  */
 import { profile } from './profile.ts';
 import { repeatOnce } from './repetition.ts';
@@ -10,9 +10,9 @@ import type { Repetition } from './repetition.ts';
 import { workloads } from './workloads.ts';
 
 /** An order: repeat the workload, or write a profile of one run of it into a file. */
-export type LaneOrder = { readonly order: 'repeat' } | { readonly order: 'profile'; readonly file: string };
+export type WorkloadOrder = { readonly order: 'repeat' } | { readonly order: 'profile'; readonly file: string };
 
-export interface LaneAnswer {
+export interface WorkloadAnswer {
   readonly repetition?: Repetition;
   /** The functions that took most time, with their shares. */
   readonly hottest?: readonly string[];
@@ -22,9 +22,9 @@ export interface LaneAnswer {
 
 const [name, length] = process.argv.slice(2);
 const prepared = workloads.find((workload) => workload.name === name)?.prepare(length === 'long');
-prepared?.catch(() => {}); // Whoever gives the first order is told.
+prepared?.catch(() => {}); // The answer to the first order reports the error.
 
-async function answerTo(order: LaneOrder): Promise<LaneAnswer> {
+async function answerTo(order: WorkloadOrder): Promise<WorkloadAnswer> {
   try {
     const run = await prepared;
     if (run === undefined) return { refused: `there is no workload "${name}"` };
@@ -35,6 +35,6 @@ async function answerTo(order: LaneOrder): Promise<LaneAnswer> {
   }
 }
 
-process.on('message', (order: LaneOrder) => {
+process.on('message', (order: WorkloadOrder) => {
   void answerTo(order).then((answer) => process.send!(answer));
 });

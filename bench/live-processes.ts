@@ -103,7 +103,7 @@ export async function fiftyProcesses(repeat: number): Promise<readonly Figure[]>
   return figures;
 }
 
-/** SIGKILL for whoever leads, until somebody else does. */
+/** Time from a SIGKILL of the leader to the election of the next. */
 export async function liveFailOver(repeat: number): Promise<readonly Figure[]> {
   const elected: number[] = [];
   for (let run = 0; run < repeat; run += 1) {
@@ -116,13 +116,13 @@ export async function liveFailOver(repeat: number): Promise<readonly Figure[]> {
 /** The committee's default. */
 const electionTimeoutUs = 800_000;
 
-/** Ten nodes for so many minutes, whose memory is held against itself: of 30 minutes these are 5–10, 15–20 and 25–30. */
+/** Ten nodes for so many minutes, whose memory is compared with itself: of 30 minutes these are 5–10, 15–20 and 25–30. */
 export async function soak(minutes: number): Promise<readonly Figure[]> {
   // What processes share counts for less with each other program of Node that the machine runs, and would hide what grows.
   const { verdict, memory, observations } = await runProcesses('bench/scenarios/soak.yaml', [`faults.end.at=${minutes}m`], 'Pss_Anon');
   if (verdict !== 'pass') throw new Error(`the soak ended as ${verdict}`);
   const rounds = observations.filter(({ kind }) => kind === 'round-proposed');
-  // The promises of a training that stands still are all kept, and so is its memory.
+  // A stalled training would also satisfy every property and use constant memory.
   if (rounds.at(-1)!.at < observations.at(-1)!.at - 30_000_000) throw new Error(`the training stood still after ${rounds.length} rounds`);
   const sixth = (index: number): readonly number[] =>
     memory.slice(Math.floor((index * memory.length) / 6), Math.floor(((index + 1) * memory.length) / 6));

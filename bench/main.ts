@@ -1,7 +1,7 @@
 /**
  * `npm run bench`: figures of speed and size, none of which is a test.
  *
- * Workloads are held against a bare loop in the same run, and with `--compare` against another version;
+ * Workloads are compared with a bare loop in the same run, and with `--compare` against another version;
  * figures of whole commands are wall time, processor time and memory. Everything is a median over
  * repetitions with its spread beside it. docs/benchmarks.md tells the flags.
  */
@@ -51,7 +51,7 @@ const profiles = 'profiles';
 
 const names = [...new Set([...[...workloads, ...figures].map(({ name }) => name), committeeName, huntRunName])];
 
-/** What stands in the JSON as `machine`. */
+/** What is in the JSON as `machine`. */
 const machine = {
   processor: cpus()[0]?.model ?? 'unknown',
   processors: availableParallelism(),
@@ -100,7 +100,7 @@ async function measureWorkloads(wanted: readonly string[], repeat: number, flags
       const { figures: result, hottest } = await measure(name, how);
       measured.workloads.push(result);
       print([describeWorkload(result), ...hottest.map((line) => `    ${line}`)].join('\n'));
-      // A workload may be younger than what it is held against.
+      // A workload may be younger than what it is compared with.
       await compare(result, checkout).catch((error: unknown) => print(`  against ${against}: ${wordsOf(error).split('\n')[0]}`));
     }
   };

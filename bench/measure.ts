@@ -1,7 +1,7 @@
-/** Figures of a workload, from repetitions in a lane of its own. Those that warm it up count nowhere. */
+/** Figures of a workload, from repetitions in a process of its own. Those that warm it up count nowhere. */
 import { mkdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { Lane } from './lane.ts';
+import { WorkloadProcess } from './workload-process.ts';
 import type { Repetition } from './repetition.ts';
 import { spreadOf, spreadText } from './spread.ts';
 import type { Spread } from './spread.ts';
@@ -63,17 +63,17 @@ export async function measure(
   workload: string,
   { root, repeat, long, profiles }: Measuring,
 ): Promise<{ readonly figures: WorkloadFigures; readonly hottest: readonly string[] }> {
-  const lane = new Lane({ root, workload, long });
+  const runner = new WorkloadProcess({ root, workload, long });
   try {
-    await lane.warmUp();
+    await runner.warmUp();
     const repetitions: Repetition[] = [];
-    for (let count = 0; count < repeat; count += 1) repetitions.push(await lane.repeat());
+    for (let count = 0; count < repeat; count += 1) repetitions.push(await runner.repeat());
     const figures = figuresOf(workload, repetitions);
     if (profiles === undefined) return { figures, hottest: [] };
     mkdirSync(profiles, { recursive: true });
-    return { figures, hottest: await lane.profile(join(resolve(profiles), `${workload}.cpuprofile`)) };
+    return { figures, hottest: await runner.profile(join(resolve(profiles), `${workload}.cpuprofile`)) };
   } finally {
-    lane.close();
+    runner.close();
   }
 }
 

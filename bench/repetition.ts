@@ -2,7 +2,7 @@
  * One repetition of a workload: the run, and the bare loop over as many events right behind it.
  *
  * Both meet the same machine at the same moment, and both are held to the processor time of their thread:
- * whoever else works on the machine changes wall time by a multiple, and this by a few hundredths.
+ * other load on the machine changes wall time by a multiple, and this by a few hundredths.
  */
 import { runBareLoop } from './bare.ts';
 import { allocatedBytes } from './heap-bytes.ts';

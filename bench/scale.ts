@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { parse, View } from 'vega';
 import { compile } from 'vega-lite';
 import type { Figure } from './figure.ts';
-import { Lane } from './lane.ts';
+import { WorkloadProcess } from './workload-process.ts';
 import { spreadOf } from './spread.ts';
 import { scaleSizes, scaleSystems } from './workloads.ts';
 
@@ -21,15 +21,17 @@ interface Point {
 }
 
 async function pointsOf(system: string, repeat: number): Promise<Point[]> {
-  const lanes = scaleSizes.map((nodes) => ({ nodes, lane: new Lane({ root, workload: `scale-${system}-${nodes}`, long: false }) }));
+  const runners = scaleSizes.map((nodes) => ({
+    nodes, runner: new WorkloadProcess({ root, workload: `scale-${system}-${nodes}`, long: false }),
+  }));
   const points: Point[] = [];
   try {
-    for (const { lane } of lanes) await lane.warmUp();
+    for (const { runner } of runners) await runner.warmUp();
     for (let count = 0; count < repeat; count += 1) {
-      for (const { nodes, lane } of lanes) {
+      for (const { nodes, runner } of runners) {
         let [events, seconds, bytes] = [0, 0, 0];
         while (events < eventsMin) {
-          const one = await lane.repeat();
+          const one = await runner.repeat();
           [events, seconds, bytes] = [events + one.events, seconds + one.threadSeconds, bytes + one.allocatedBytes];
         }
         points.push({ system, nodes, cost: costs[0], value: (seconds * 1e6) / events });
@@ -37,7 +39,7 @@ async function pointsOf(system: string, repeat: number): Promise<Point[]> {
       }
     }
   } finally {
-    for (const { lane } of lanes) lane.close();
+    for (const { runner } of runners) runner.close();
   }
   return points;
 }

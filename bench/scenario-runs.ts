@@ -1,7 +1,7 @@
 /**
  * Runs a scenario in this process, as the command line would, but without folder and threads.
  *
- * Everything that costs time in a run is on: statecharts, schemas, faults, properties, house
+ * Everything that costs time in a run is on: statecharts, schemas, faults, properties, built-in
  * invariants, causes and both hash chains. Files are not written, because a disk says nothing about
  * a loop; tasks run on the loop's own thread, as small ones do anyhow.
  */

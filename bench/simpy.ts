@@ -2,7 +2,7 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import type { Figure } from './figure.ts';
-import { Lane } from './lane.ts';
+import { WorkloadProcess } from './workload-process.ts';
 import { spreadOf } from './spread.ts';
 
 const name = 'simpy';
@@ -15,19 +15,19 @@ export async function besideSimPy(repeat: number): Promise<readonly Figure[]> {
     process.stdout.write(`${name}: skipped, because ${python} cannot import simpy; set ORRERY_PYTHON to a Python that can\n`);
     return [];
   }
-  const lane = new Lane({ root: pathOf('..'), workload: 'ring-200', long: false });
+  const runner = new WorkloadProcess({ root: pathOf('..'), workload: 'ring-200', long: false });
   const [ours, theirs]: [number[], number[]] = [[], []];
   try {
-    await lane.warmUp();
+    await runner.warmUp();
     for (let count = 0; count < repeat; count += 1) {
-      const { events, threadSeconds } = await lane.repeat();
+      const { events, threadSeconds } = await runner.repeat();
       const other = JSON.parse(execFileSync(python, [pathOf('simpy-ring.py')]).toString()) as { events: number; seconds: number };
       if (Math.abs(other.events / events - 1) > 0.02) throw new Error(`the rings differ: ${events} inputs here, ${other.events} in SimPy`);
       ours.push(events / threadSeconds);
       theirs.push(other.events / other.seconds);
     }
   } finally {
-    lane.close();
+    runner.close();
   }
   return [
     { name, what: 'Orrery', unit: 'events/s', digits: 0, spread: spreadOf(ours) },

@@ -43,7 +43,7 @@ function papaparseAlone(bytes: Uint8Array): void {
   const chunk = ({ data }: { readonly data: readonly (readonly string[])[] }): void => {
     for (const row of data) fields += row.length;
   };
-  // Its types know pieces of files and streams alone; of texts there are pieces as well.
+  // Its types allow chunks only for files and streams, but strings are chunked too.
   const settings = { delimiter: ',', newline: '\n', chunkSize: 1024 * 1024, chunk } as unknown as Papa.ParseConfig<string[]>;
   Papa.parse<string[]>(new TextDecoder().decode(bytes), settings);
   if (fields < rows * columns) throw new Error(`papaparse found ${fields} fields`);

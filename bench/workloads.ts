@@ -16,7 +16,7 @@ export interface Workload {
   readonly about: string;
   /** Makes everything that is not measured; a long one does more of the same. */
   readonly prepare: (long: boolean) => Promise<RepeatableRun>;
-  /** Taken only by whoever names it: it lasts minutes. */
+  /** Measured only when requested by name: it lasts minutes. */
   readonly byNameOnly?: true;
   /** Heap of its process, where V8's own choice is not enough. */
   readonly memoryMebibytes?: number;
@@ -72,7 +72,7 @@ export const workloads: readonly Workload[] = [
     './scenarios/gossip-1000.yaml', [], ['limits.virtualTime=100s', 'gossip.rumours=98'],
   ),
   ofScenario(
-    'training-50-surrogate', 'federated training of 50 nodes, five of which die, whose model is a quadratic bowl',
+    'training-50-surrogate', 'federated training of 50 nodes, five of which die, with the quadratic model',
     '../scenarios/kill-five-workers.yaml', ['training.model=bowl', 'draws=2'], ['training.rounds=200'],
   ),
   ofScenario(

@@ -30,7 +30,7 @@ export function commitDelays(observations: readonly Observation[], members: numb
 function lastUpdateUs(proposal: Observation, counted: readonly Observation[]): Micros {
   const { round, updates } = proposal.data as Proposal;
   const named = new Set(updates.map(nameOf));
-  // Where workers are divided anew, an update is counted by one member after the other: the last one is in the round.
+  // Where workers are divided again, an update is counted by one member after the other: the last one is in the round.
   const times = new Map<string, Micros>();
   for (const { at, data } of counted) {
     const name = nameOf(data as Named);

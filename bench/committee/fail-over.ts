@@ -1,5 +1,5 @@
 /**
- * How long a committee is without a leader whose leader died, and without a round: from the kill to
+ * How long a committee has no leader, and closes no round, after its leader dies: from the kill to
  * the next election, and to the first member that knows of the next closed round. Virtual time.
  */
 import type { Observation } from '../../src/kernel/properties.ts';
@@ -14,7 +14,7 @@ export interface FailOver {
 export function failOver(observations: readonly Observation[]): FailOver {
   const killed = first(observations, 'world-killed');
   const leader = observations.findLast(({ kind, at }) => kind === 'leader-elected' && at <= killed.at);
-  if (leader?.node !== killed.node) throw new Error(`${killed.node} was killed while ${leader?.node ?? 'nobody'} led`);
+  if (leader?.node !== killed.node) throw new Error(`${killed.node} was killed while ${leader?.node ?? 'no node'} led`);
   const after = observations.filter(({ at }) => at > killed.at);
   const known = new Set(observations.filter(({ kind, at }) => kind === 'round-closed' && at <= killed.at).map(roundOf));
   const closed = first(after.filter((observation) => !known.has(roundOf(observation))), 'round-closed');

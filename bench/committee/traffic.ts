@@ -3,13 +3,13 @@
  *
  * Counted is every frame of a kind by which workers and aggregators, or aggregators among themselves,
  * make rounds: whole frames as links are charged for them, with blobs, envelopes and signatures, over
- * the whole run. The model that goes out to workers stands apart. Not counted are presence, joining
+ * the whole run. The model that goes out to workers is counted separately. Not counted are presence, joining
  * with its shares of the data, and what clients are told: they do not grow with rounds.
  */
 import { roundCommitMessages } from '../../src/protocols/round-commit/messages.ts';
 import { workSharingMessages } from '../../src/protocols/work-sharing/messages.ts';
 
-/** Of the words between workers and aggregators, those of rounds. */
+/** The message kinds between workers and aggregators that belong to rounds. */
 const workerKinds = ['UpdateSubmitted', 'UpdateClaimed', 'UpdateReceived', 'HeartbeatSent'];
 const memberKinds = [...workSharingMessages, ...roundCommitMessages].map(({ kind }) => kind);
 const modelKind = 'RoundOpened';

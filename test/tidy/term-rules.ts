@@ -8,13 +8,19 @@ import type { SourceFile } from './sources.ts';
 
 /** The folders and files that the rule applies to. */
 const checkedPaths: readonly string[] = [
+  'bench',
+  'src/analysis',
   'src/checker',
+  'src/compute',
   'src/crypto',
+  'src/deploy',
   'src/faults',
   'src/host',
   'src/judge',
   'src/kernel',
+  'src/node',
   'src/platform',
+  'src/run',
   'src/simulator',
   'src/worlds',
 ];

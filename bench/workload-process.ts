@@ -1,9 +1,9 @@
-/** A lane: one workload in a process of its own, over the source of this checkout or of another one. */
+/** One workload in a process of its own, over the source of this checkout or of another one. */
 import { fork } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
-import type { LaneAnswer, LaneOrder } from './lane-process.ts';
+import type { WorkloadAnswer, WorkloadOrder } from './lane-process.ts';
 import type { Repetition } from './repetition.ts';
 import { workloads } from './workloads.ts';
 
@@ -16,7 +16,7 @@ export interface LaneOptions {
 
 const warmUpEvents = 200_000;
 
-export class Lane {
+export class WorkloadProcess {
   readonly #child: ChildProcess;
   readonly #name: string;
 
@@ -42,13 +42,13 @@ export class Lane {
     return (await this.#answer({ order: 'profile', file })).hottest!;
   }
 
-  async #answer(order: LaneOrder): Promise<LaneAnswer> {
+  async #answer(order: WorkloadOrder): Promise<WorkloadAnswer> {
     const done = new AbortController();
     const { signal } = done;
     const gone = once(this.#child, 'exit', { signal }).then(([code, killedBy]) => {
       throw new Error(`the process of ${this.#name} ended with ${code ?? killedBy}`);
     });
-    const answered = once(this.#child, 'message', { signal }) as Promise<[LaneAnswer]>;
+    const answered = once(this.#child, 'message', { signal }) as Promise<[WorkloadAnswer]>;
     try {
       this.#child.send(order);
       const [answer] = await Promise.race([answered, gone]);
