@@ -191,6 +191,6 @@ export function plainly(scenario: ResolvedScenario, shape: FailureShape, registr
 }
 
 /** The most severe finding of a run. */
-export function most severeFinding({ findings, summary }: Pick<Execution, 'findings' | 'summary'>): Finding | undefined {
+export function mostSevereFinding({ findings, summary }: Pick<Execution, 'findings' | 'summary'>): Finding | undefined {
   return inOrderOfWeight([...findings, ...summary.findings])[0];
 }

@@ -6,7 +6,7 @@
  * more, so that "1-minimal" is shown and not assumed. Nothing is read or written here: what came out is
  * told by tell.ts and kept by the verb.
  */
-import { dropIdleFaults, endSoonAfter, fewerExpectations, plainly, shrinkUntilNothingHelps, most severeFinding } from './passes.ts';
+import { dropIdleFaults, endSoonAfter, fewerExpectations, plainly, shrinkUntilNothingHelps, mostSevereFinding } from './passes.ts';
 import { tryRemovals } from './removals.ts';
 import type { RemovalCounts } from './removals.ts';
 import { RunNotes } from './run-notes.ts';
@@ -105,7 +105,7 @@ export async function shrinkScenario(request: ShrinkRequest): Promise<Shrunk | N
   const notes = new RunNotes();
   const execution = await trials.execute(request.scenario, notes);
   const { shape } = trialEnd(execution);
-  const finding = most severeFinding(execution);
+  const finding = mostSevereFinding(execution);
   if (recorded !== null && (finding === undefined || !isFoundAgain(recorded, finding))) {
     return { kind: 'another', now: finding === undefined ? 'passes' : `ends as ${shapeText(shape!)}` };
   }
@@ -191,7 +191,7 @@ class Shrinking {
       kind: 'shrunk',
       scenario,
       shape,
-      finding: present(most severeFinding(execution), 'the finding of a scenario that failed before'),
+      finding: present(mostSevereFinding(execution), 'the finding of a scenario that failed before'),
       execution,
       before: sizeOf(this.#found.scenario),
       after: sizeOf(scenario),
