@@ -14,7 +14,7 @@ import type { Value } from '../../kernel/codec.ts';
 import type { Message } from '../../kernel/contract.ts';
 import { limits } from '../../kernel/limits.ts';
 import type { ArrivedFrame, Transport } from '../transport/transport.ts';
-import { BlobBudget } from './blob-room.ts';
+import { BlobBudget } from './blob-budget.ts';
 import type { Mailbox } from './mailbox.ts';
 import type { NodeJournal } from './node-journal.ts';
 import type { PendingMessage } from './pending.ts';

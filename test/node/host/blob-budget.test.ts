@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { BlobBudget } from '../../../src/node/host/blob-room.ts';
+import { BlobBudget } from '../../../src/node/host/blob-budget.ts';
 
 /** A room of 100 bytes, and who has entered it so far. */
 function roomAndGuests() {
