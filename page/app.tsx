@@ -12,10 +12,12 @@ import { Transport } from './overview/transport.tsx';
 import { DifferenceWords } from './parts/difference-words.tsx';
 import { FilterBar } from './parts/filter-bar.tsx';
 import { Head } from './parts/head.tsx';
+import { HuntView } from './parts/hunt-view.tsx';
 import { JobView } from './parts/job-view.tsx';
 import { SearchView } from './parts/search-view.tsx';
 import type { EventKeeper } from './state/event-on-page.ts';
 import type { Explorer } from './state/explorer.ts';
+import type { Hunts } from './state/hunts.ts';
 import type { Jobs } from './state/jobs.ts';
 import type { PageBranches } from './state/page-branches.ts';
 import type { Search } from './state/search.ts';
@@ -25,13 +27,14 @@ export interface AppProps {
   readonly explorer: Explorer;
   readonly keeper: EventKeeper;
   readonly jobs: Jobs;
+  readonly hunts: Hunts;
   readonly branches: PageBranches;
   readonly search: Search;
 }
 
 type OpenDialog = 'branch' | 'runs' | 'help' | undefined;
 
-export function App({ explorer, keeper, jobs, branches, search }: AppProps): JSX.Element {
+export function App({ explorer, keeper, jobs, hunts, branches, search }: AppProps): JSX.Element {
   const [dialog, open] = useState<OpenDialog>();
   const event = keeper.event.value;
   const isStale = event?.selected !== explorer.selected.value;
@@ -53,6 +56,7 @@ export function App({ explorer, keeper, jobs, branches, search }: AppProps): JSX
       <FilterBar explorer={explorer} />
       <main><Runs explorer={explorer} openRuns={() => open('runs')} /></main>
       <aside aria-label="What is looked at" tabIndex={0}>
+        <HuntView hunts={hunts} jobs={jobs} />
         <JobView jobs={jobs} />
         <DifferenceWords explorer={explorer} />
         <SearchView explorer={explorer} search={search} />
@@ -64,7 +68,7 @@ export function App({ explorer, keeper, jobs, branches, search }: AppProps): JSX
       {dialog === 'branch' && event !== undefined
         ? <BranchDialog explorer={explorer} jobs={jobs} branches={branches} event={event} close={close} />
         : null}
-      {dialog === 'runs' ? <StartDialog explorer={explorer} jobs={jobs} close={close} /> : null}
+      {dialog === 'runs' ? <StartDialog explorer={explorer} jobs={jobs} hunts={hunts} close={close} /> : null}
       {dialog === 'help' ? <HelpDialog close={close} /> : null}
       <p class="unseen" aria-live="polite">{event === undefined ? '' : `${event.detail.kind} at ${event.detail.node}`}</p>
     </>

@@ -12,7 +12,7 @@ export interface Rows {
 }
 
 const rowHeightMin = 13;
-const rowHeightMax = 30;
+const rowHeightMax = 56;
 const groupGap = 8;
 
 /** Spreads the lines over the height that there is, as far as they can be read; what is more is scrolled to. */

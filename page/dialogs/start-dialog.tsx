@@ -1,90 +1,131 @@
-/** Starts a scenario, or opens a run that was made before. */
+/** The scenarios, runs and hunts of the folder. */
 import { useEffect, useState } from 'preact/hooks';
 import type { JSX } from 'preact';
-import type { RunEntry, ScenarioEntry, World } from '../../src/server/explorer/api.ts';
+import type { Hunt, RunList, ScenarioEntry, World } from '../../src/server/explorer/api.ts';
 import { Dialog } from '../parts/dialog.tsx';
-import { Verdict } from '../parts/verdict.tsx';
+import { HuntFailures, huntStatus, huntTitle } from '../parts/hunt-view.tsx';
 import type { Explorer } from '../state/explorer.ts';
+import type { Hunts } from '../state/hunts.ts';
 import type { Jobs } from '../state/jobs.ts';
+import { RunTable } from './run-list.tsx';
 
-interface StartDialogProps {
-  readonly explorer: Explorer;
+interface Actions {
   readonly jobs: Jobs;
+  readonly hunts: Hunts;
   readonly close: () => void;
 }
 
-export function StartDialog({ explorer, jobs, close }: StartDialogProps): JSX.Element {
+export function StartDialog({ explorer, ...actions }: Actions & { readonly explorer: Explorer }): JSX.Element {
   const [scenarios, setScenarios] = useState<readonly ScenarioEntry[]>();
-  const [runs, setRuns] = useState<readonly RunEntry[]>();
+  const [runs, setRuns] = useState<RunList>();
+  const [hunts, setHunts] = useState<readonly Hunt[]>();
   useEffect(() => {
-    void explorer.attempt(undefined, async () => {
-      const [known, made] = await Promise.all([explorer.client.scenarios(), explorer.client.runs()]);
-      setScenarios(known.scenarios);
-      setRuns(made.runs);
-    });
+    const { client } = explorer;
+    void explorer.attempt(undefined, () => Promise.all([
+      client.runs().then(setRuns),
+      client.scenarios().then((list) => setScenarios(list.scenarios)),
+      client.hunts().then((list) => setHunts(list.hunts)),
+    ]));
   }, [explorer]);
-  const open = (run: string): void => {
+  const open = (run: string, beside?: string): void => {
+    actions.close();
+    void explorer.open(beside === undefined ? { run } : { run, beside }, true);
+  };
+  const current = explorer.run.value?.summary.scenario;
+  const loading = <p class="quiet">Loading…</p>;
+  return (
+    <Dialog title="Scenarios, runs and hunts" close={actions.close}>
+      {explorer.trouble.value === undefined ? null : <p class="bad problem" role="alert">{explorer.trouble.value}</p>}
+      <div class="folder">
+        <section>
+          <h3>Start a scenario</h3>
+          {scenarios === undefined ? loading : <StartForm scenarios={scenarios} current={current} {...actions} />}
+        </section>
+        <section>
+          <h3>Open a run</h3>
+          {runs === undefined ? loading : <RunTable list={runs} open={open} />}
+          <h3>Hunts</h3>
+          {hunts === undefined ? loading : <HuntList list={hunts} {...actions} />}
+        </section>
+      </div>
+    </Dialog>
+  );
+}
+
+function HuntList({ list, hunts, jobs, close }: Actions & { readonly list: readonly Hunt[] }): JSX.Element {
+  if (list.length === 0) return <p class="quiet">No hunts yet. A hunt runs a scenario with many seeds and groups the failures.</p>;
+  const show = (hunt: Hunt): void => {
+    hunts.show(hunt);
     close();
-    void explorer.open({ run });
   };
   return (
-    <Dialog title="Runs" close={close}>
-      <h3>Start a scenario</h3>
-      {scenarios === undefined
-        ? <p class="quiet">Looking for scenarios…</p>
-        : <StartForm scenarios={scenarios} jobs={jobs} close={close} />}
-      <h3>Open a run</h3>
-      {runs?.length === 0 ? <p class="quiet">There is none yet.</p> : null}
-      <ul class="runs">{runs?.map((entry) => (
-        <li key={entry.run}>
-          <button type="button" class="link" onClick={() => open(entry.run)}>{entry.run}</button>
-          <Verdict verdict={entry.verdict} />
-          {entry.verdict === null ? null : (
-            <span class="quiet">
-              {entry.events.toLocaleString('en')} events{entry.branchOf === null ? '' : `, a branch of ${entry.branchOf}`}
-            </span>
-          )}
-        </li>
-      ))}</ul>
-    </Dialog>
+    <ul class="hunts">{list.map((hunt) => (
+      <li key={hunt.hunt}>
+        <button type="button" class="link" onClick={() => show(hunt)}>{huntTitle(hunt)}</button>
+        <small> seeds {hunt.seeds} {hunt.scenarios[0]?.set.join(' ')} · {huntStatus(hunt)}</small>
+        <HuntFailures hunt={hunt} jobs={jobs} onOpen={() => show(hunt)} />
+      </li>
+    ))}</ul>
   );
 }
 
 const worlds: readonly (readonly [World, string])[] = [['sim', 'simulated'], ['memory', 'live, in one process'], ['tcp', 'live, over TCP']];
 
-interface StartFormProps {
-  readonly scenarios: readonly ScenarioEntry[];
-  readonly jobs: Jobs;
-  readonly close: () => void;
+/** Shrunk scenarios of one original share its name, so they are listed by file. */
+function labelOf({ file, name, isShrunk, problem }: ScenarioEntry): string {
+  return `${isShrunk === true ? file : name}${problem === null ? '' : ' (invalid)'}`;
 }
 
-function StartForm({ scenarios, jobs, close }: StartFormProps): JSX.Element {
-  const [file, setFile] = useState(scenarios.find(({ problem }) => problem === null)?.file ?? '');
+const groupOf = ({ file, isShrunk }: ScenarioEntry): string =>
+  (isShrunk === true ? 'shrunk failures' : file.slice(0, file.indexOf('/') + 1) || './');
+
+interface StartFormProps extends Actions {
+  readonly scenarios: readonly ScenarioEntry[];
+  /** The scenario of the open run, which is preselected. */
+  readonly current: string | undefined;
+}
+
+function StartForm({ scenarios, current, jobs, hunts, close }: StartFormProps): JSX.Element {
+  const [file, setFile] = useState((scenarios.find(({ name }) => name === current) ?? scenarios[0])?.file ?? '');
   const [seed, setSeed] = useState('');
-  const [sets, setSets] = useState('');
+  const [seeds, setSeeds] = useState('1..1000');
+  const [overrides, setOverrides] = useState('');
   const [world, setWorld] = useState<World>('sim');
   const chosen = scenarios.find((scenario) => scenario.file === file);
-  const start = async (event: SubmitEvent): Promise<void> => {
+  if (chosen === undefined) return <p class="quiet">This folder has no scenario files.</p>;
+  const set = overrides.split(/\s+/u).filter((word) => word !== '');
+  const run = (): Promise<boolean> =>
+    jobs.start({ file, set, ...(seed === '' ? {} : { seed: Number(seed) }), ...(world === 'sim' ? {} : { world }) });
+  const submit = async (event: SubmitEvent, start: () => Promise<boolean>): Promise<void> => {
     event.preventDefault();
-    const set = sets.split(/\s+/u).filter((word) => word !== '');
-    const wanted = { file, ...(seed === '' ? {} : { seed: Number(seed) }), ...(set.length === 0 ? {} : { set }) };
-    const isBegun = await jobs.start(world === 'sim' ? wanted : { ...wanted, world });
-    if (isBegun) close();
+    if (await start()) close();
   };
   return (
-    <form class="start" onSubmit={(event) => void start(event)}>
-      <label>scenario <select value={file} onChange={({ currentTarget }) => setFile(currentTarget.value)}>
-        {scenarios.map((one) => <option key={one.file} value={one.file} disabled={one.problem !== null}>{one.name}</option>)}
-      </select></label>
-      <label>seed <input type="number" min={0} step={1} placeholder="its own" value={seed}
-        onInput={({ currentTarget }) => setSeed(currentTarget.value)} /></label>
-      <label>world <select value={world} onChange={({ currentTarget }) => setWorld(currentTarget.value as World)}>
-        {worlds.map(([name, words]) => <option key={name} value={name}>{words}</option>)}
-      </select></label>
-      <label class="wide">other values <input type="text" placeholder="training.model=bowl training.rounds=5" value={sets}
-        onInput={({ currentTarget }) => setSets(currentTarget.value)} /></label>
-      <p class="quiet">{chosen?.problem ?? chosen?.about}</p>
-      <button type="submit" class="strong" disabled={file === ''}>Start</button>
-    </form>
+    <>
+      <select aria-label="Scenario" size={9} value={file} onChange={({ currentTarget }) => setFile(currentTarget.value || file)}>
+        {[...Map.groupBy(scenarios, groupOf)].map(([group, entries]) => (
+          <optgroup key={group} label={group}>
+            {entries.map((entry) => <option key={entry.file} value={entry.file}>{labelOf(entry)}</option>)}
+          </optgroup>
+        ))}
+      </select>
+      <p class={chosen.problem === null ? 'quiet about' : 'bad about'}><code>{file}</code><br />{chosen.problem ?? chosen.about}</p>
+      <label>overrides <input type="text" form="start-run" placeholder="network.loss=5% limits.virtualTime=30s" value={overrides}
+        onInput={({ currentTarget }) => setOverrides(currentTarget.value)} /></label>
+      <form id="start-run" onSubmit={(event) => void submit(event, run)}>
+        <label>seed <input type="number" min={0} step={1} placeholder="default" value={seed}
+          onInput={({ currentTarget }) => setSeed(currentTarget.value)} /></label>
+        <label>world <select value={world} onChange={({ currentTarget }) => setWorld(currentTarget.value as World)}>
+          {worlds.map(([name, words]) => <option key={name} value={name}>{words}</option>)}
+        </select></label>
+        <button type="submit" class="strong" disabled={chosen.problem !== null}>Start</button>
+      </form>
+      <form onSubmit={(event) => void submit(event, () => hunts.start({ file, set, seeds: seeds.replaceAll(' ', '') }))}>
+        <label>seeds to hunt
+          <input type="text" required value={seeds} onInput={({ currentTarget }) => setSeeds(currentTarget.value)} />
+        </label>
+        <button type="submit" disabled={chosen.problem !== null}>Hunt</button>
+      </form>
+    </>
   );
 }

@@ -1,5 +1,6 @@
 /** What a node asked for in one step, in order; a message leads to its arrival. */
 import type { JSX } from 'preact';
+import { withTimerNames } from '../../src/report/timer-names.ts';
 import { durationWords } from '../diagram/time-scale.ts';
 import { ValueTree } from './value-tree.tsx';
 import { isBranch } from './values.ts';
@@ -64,19 +65,13 @@ function takeEffect(effects: Effect[], { type, to, message }: Fields): Effect | 
 export function commandWords(fields: Fields): string {
   const { type, to, message, id, delayUs, task, key, kind, reason } = fields;
   if (type === 'send') return `send ${String((message as Fields)['kind'])} to ${String(to)}`;
-  if (type === 'arm') return `arm ${timerWords(String(id))} for ${durationWords(Number(delayUs))}`;
-  if (type === 'cancel') return `cancel ${timerWords(String(id))}`;
+  if (type === 'arm') return `arm ${withTimerNames(String(id))} for ${durationWords(Number(delayUs))}`;
+  if (type === 'cancel') return `cancel ${withTimerNames(String(id))}`;
   if (type === 'compute') return `compute ${String(task)} ${String(key)}`;
   if (type === 'save') return `save ${String(key)}`;
-  if (type === 'record') return `record ${String(kind)}`;
+  if (type === 'record') return `observe ${String(kind)}`;
   if (type === 'reject') return `reject: ${String(reason)}`;
   return String(type);
-}
-
-/** xstate names a chart's timers `xstate.after.DELAY.STATE`. */
-function timerWords(id: string): string {
-  const [, delay, state] = /^xstate\.after\.([^.]+)\.(?:.*\.)?([^.]+)$/u.exec(id) ?? [];
-  return delay === undefined ? id : `${delay} of ${state}`;
 }
 
 /** What the words do not say. */

@@ -9,6 +9,7 @@ import { none, placeOf } from '../trace/trace-window.ts';
 import { ChartView } from './chart-view.tsx';
 import { Commands } from './commands.tsx';
 import type { Effect } from './commands.tsx';
+import { FindingView, findingsBeside } from './finding-view.tsx';
 import { StateDifference } from './state-difference.tsx';
 import { ValueTree } from './value-tree.tsx';
 import type { Json } from './values.ts';
@@ -46,6 +47,9 @@ export function EventView({ explorer, event: { selected, detail, chart }, isStal
           {selected.run.hasEnded ? <button type="button" class="strong" onClick={branchHere}>Change the future…</button> : null}
         </div>
       </header>
+      {findingsBeside(selected.run.summary.findings, detail.event).map((finding, index) => (
+        <FindingView key={index} explorer={explorer} run={selected.run} finding={finding} event={detail.event} />
+      ))}
       <section class="values">
         <h3>{isLost ? 'Message' : 'Input'}</h3>
         <ValueTree name={source === 'message' || isLost ? 'message' : source} value={detail.input as Json} open={2} />

@@ -6,7 +6,7 @@ import type { Explorer } from '../state/explorer.ts';
 import type { RunOnPage } from '../state/run-on-page.ts';
 import { PasteLine } from '../parts/paste-line.tsx';
 import { RepeatHere } from '../parts/repeat-here.tsx';
-import { verdictTone } from '../parts/verdict.tsx';
+import { FindingView } from './finding-view.tsx';
 
 interface RunViewProps {
   readonly explorer: Explorer;
@@ -44,24 +44,7 @@ function Findings({ explorer, run }: RunViewProps): JSX.Element {
   return (
     <section>
       <h3>Findings <small>{findings.length === 0 ? 'none' : findings.length}</small></h3>
-      {findings.map((finding, index) => (
-        <div key={index} class={`finding ${verdictTone(finding.class)}`}>
-          <button type="button" class="what" onClick={() => explorer.select(run, finding.event, finding.atUs)}>
-            {finding.property === '' ? finding.class : finding.property}
-          </button>
-          <p>{finding.message}</p>
-          <p class="quiet">{finding.node === '' ? '' : `${finding.node}, `}{momentWords(finding.atUs, 1e3)}</p>
-          {finding.facts.length === 0 ? null : (
-            <ul>{finding.facts.map((fact) => (
-              <li key={fact.event}>
-                <button type="button" class="link" onClick={() => explorer.select(run, fact.event, fact.atUs)}>
-                  {fact.node}: {fact.words}
-                </button>
-              </li>
-            ))}</ul>
-          )}
-        </div>
-      ))}
+      {findings.map((finding, index) => <FindingView key={index} explorer={explorer} run={run} finding={finding} />)}
     </section>
   );
 }

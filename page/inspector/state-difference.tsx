@@ -4,7 +4,7 @@ import type { NodeState } from '../../src/server/explorer/api.ts';
 import { compareValues, countChanges } from './differences.ts';
 import type { Change } from './differences.ts';
 import { ValueTree } from './value-tree.tsx';
-import { isBranch, leafText } from './values.ts';
+import { entriesOf, isBranch, leafText } from './values.ts';
 import type { Json } from './values.ts';
 
 interface StateDifferenceProps {
@@ -13,8 +13,8 @@ interface StateDifferenceProps {
 }
 
 export function StateDifference({ before, after }: StateDifferenceProps): JSX.Element {
-  const change = compareValues('', (before?.snapshot ?? undefined) as Json | undefined, (after?.snapshot ?? undefined) as Json | undefined);
-  const whole = (after ?? before)?.snapshot as Json | undefined;
+  const change = compareValues('', snapshotOf(before), snapshotOf(after));
+  const whole = snapshotOf(after ?? before);
   return (
     <section class="state">
       <h3>State {change === undefined ? <small>unchanged</small> : <small>{changesWords(countChanges(change))}</small>}</h3>
@@ -26,6 +26,13 @@ export function StateDifference({ before, after }: StateDifferenceProps): JSX.El
       {whole === undefined ? null : <div class="values"><ValueTree name={after === null ? 'before' : 'after'} value={whole} /></div>}
     </section>
   );
+}
+
+/** xstate calls the active state `value`; the page calls it `state`. */
+function snapshotOf(node: NodeState | null): Json | undefined {
+  const snapshot = (node?.snapshot ?? undefined) as Json | undefined;
+  if (!isBranch(snapshot)) return snapshot;
+  return Object.fromEntries(entriesOf(snapshot).map(([key, value]) => [key === 'value' ? 'state' : key, value]));
 }
 
 const changesWords = (count: number): string => (count === 1 ? '1 change' : `${count} changes`);

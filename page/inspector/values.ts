@@ -4,6 +4,7 @@
  * Bytes come as `{"$bytes": hex}`, numbers that JSON has not as `{"$number": "NaN"}`, and large values by their digest and length
  * (src/kernel/blobs.ts); all three are told in a few words and not taken apart.
  */
+import { withTimerNames } from '../../src/report/timer-names.ts';
 
 export type Json = null | boolean | number | string | readonly Json[] | { readonly [key: string]: Json };
 
@@ -45,6 +46,6 @@ export function leafText(value: Json | undefined): string {
 export function summaryText(value: Branch): string {
   if (Array.isArray(value)) return value.length === 1 ? '1 entry' : `${value.length} entries`;
   const parts = entriesOf(value).map(([key, inner]) => (isBranch(inner) ? key : `${key}: ${leafText(inner)}`));
-  const text = parts.join(', ');
+  const text = withTimerNames(parts.join(', '));
   return text.length > summaryMax ? `${text.slice(0, summaryMax)}…` : text;
 }

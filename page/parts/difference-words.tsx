@@ -1,6 +1,7 @@
 /** How the run beside differs from the open one: both verdicts, and the first thing that was not the same. */
 import type { JSX } from 'preact';
-import { momentWords } from '../diagram/time-scale.ts';
+import type { RunSummary } from '../../src/server/explorer/api.ts';
+import { durationWords, momentWords } from '../diagram/time-scale.ts';
 import type { Explorer } from '../state/explorer.ts';
 import { SaveScenario } from './save-scenario.tsx';
 import { Verdict } from './verdict.tsx';
@@ -14,7 +15,7 @@ export function DifferenceWords({ explorer }: { readonly explorer: Explorer }): 
     <section class="difference" aria-label="Two runs">
       <header>
         <h3>Two runs</h3>
-        <button type="button" onClick={() => explorer.closeBeside()}>Close the branch</button>
+        <button type="button" onClick={() => explorer.closeBeside()}>Close comparison</button>
       </header>
       <table><tbody>
         <tr><td>above</td><td>{run.summary.run}</td><td><Verdict verdict={run.summary.verdict} /></td></tr>
@@ -24,8 +25,9 @@ export function DifferenceWords({ explorer }: { readonly explorer: Explorer }): 
           <td><Verdict verdict={beside.summary.verdict} /></td>
         </tr>
       </tbody></table>
-      {at === undefined ? <p>Nothing differs.</p> : (
-        <p>They part at <button type="button" class="link" onClick={() => showMoment(explorer, at)}>{momentWords(at)}</button>.</p>
+      <Figures above={run.summary} below={beside.summary} />
+      {at === undefined ? <p>{difference === undefined ? 'Traces of different nodes are not compared.' : 'The traces are equal.'}</p> : (
+        <p>The traces diverge at <button type="button" class="link" onClick={() => showMoment(explorer, at)}>{momentWords(at)}</button>.</p>
       )}
       {finding === undefined ? null : (
         <button type="button" class="link" onClick={() => explorer.select(beside, finding.event, finding.atUs)}>
@@ -37,6 +39,28 @@ export function DifferenceWords({ explorer }: { readonly explorer: Explorer }): 
       )}
       {explorer.isKept(beside) ? null : <SaveScenario explorer={explorer} run={beside} />}
     </section>
+  );
+}
+
+const figures: readonly (readonly [string, (summary: RunSummary) => string | number])[] = [
+  ['seed', ({ seed }) => seed],
+  ['nodes', ({ nodes }) => nodes.length],
+  ['faults', ({ faults }) => faults.length],
+  ['events', ({ events }) => events.toLocaleString('en')],
+  ['messages', ({ messages }) => messages?.toLocaleString('en') ?? '–'],
+  ['time', ({ endUs }) => durationWords(endUs)],
+  ['findings', ({ findings }) => findings.map((finding) => finding.property || finding.class).join('; ') || 'none'],
+];
+
+/** Figures of both runs; equal ones are dimmed. */
+function Figures({ above, below }: { readonly above: RunSummary; readonly below: RunSummary }): JSX.Element {
+  return (
+    <table class="figures">
+      <thead><tr><td /><th>above</th><th>below</th></tr></thead>
+      <tbody>{figures.map(([name, of]) => (
+        <tr key={name} class={of(above) === of(below) ? 'quiet' : ''}><th>{name}</th><td>{of(above)}</td><td>{of(below)}</td></tr>
+      ))}</tbody>
+    </table>
   );
 }
 

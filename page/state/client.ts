@@ -4,7 +4,9 @@
  * Server and page come from one package, so answers are believed to be what their types say. Every request shows the
  * token of the page's own address.
  */
-import type { BranchRequest, Job, LiveMessage, RunList, ScenarioList, Session, StartRequest } from '../../src/server/explorer/api.ts';
+import type {
+  BranchRequest, Hunt, HuntList, HuntRequest, Job, LiveMessage, RunList, ScenarioList, Session, StartRequest,
+} from '../../src/server/explorer/api.ts';
 import { RunSource, runPath } from './run-source.ts';
 import type { Carrier } from './run-source.ts';
 
@@ -23,11 +25,15 @@ export class Client implements Carrier {
   }
 
   session = (): Promise<Session> => this.json('session');
-  runs = (): Promise<RunList> => this.json('runs');
+  runs = (): Promise<RunList> => this.json('runs?limit=10000');
   scenarios = (): Promise<ScenarioList> => this.json('scenarios');
-  branch = (run: string, request: BranchRequest): Promise<Job> => this.#job(`${runPath(run)}/branches`, posted(request));
-  start = (request: StartRequest): Promise<Job> => this.#job('jobs', posted(request));
-  cancel = (job: string): Promise<Job> => this.#job(`jobs/${encodeURIComponent(job)}`, { method: 'DELETE' });
+  branch = (run: string, request: BranchRequest): Promise<Job> => this.#send(`${runPath(run)}/branches`, posted(request));
+  start = (request: StartRequest): Promise<Job> => this.#send('jobs', posted(request));
+  cancel = (job: string): Promise<Job> => this.#send(`jobs/${encodeURIComponent(job)}`, { method: 'DELETE' });
+  hunts = (): Promise<HuntList> => this.json('hunts');
+  hunt = (hunt: string): Promise<Hunt> => this.json(`hunts/${hunt}`);
+  startHunt = (request: HuntRequest): Promise<Hunt> => this.#send('hunts', posted(request));
+  stopHunt = (hunt: string): Promise<Hunt> => this.#send(`hunts/${hunt}`, { method: 'DELETE' });
 
   /** Hears how jobs go on, again and again until the page is closed; `lost` is told when nobody speaks any more. */
   listen(heard: (message: LiveMessage) => void, lost: (isLost: boolean) => void): void {
@@ -50,8 +56,8 @@ export class Client implements Carrier {
     return (await this.#ask(path, {})).arrayBuffer();
   }
 
-  async #job(path: string, options: RequestInit): Promise<Job> {
-    return (await (await this.#ask(path, options)).json()) as Job;
+  async #send<Answer>(path: string, options: RequestInit): Promise<Answer> {
+    return (await (await this.#ask(path, options)).json()) as Answer;
   }
 
   async #ask(path: string, options: RequestInit): Promise<Response> {

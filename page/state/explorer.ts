@@ -33,7 +33,7 @@ export class Explorer {
   readonly simulator: PageSimulator;
   readonly run = signal<RunOnPage | undefined>();
   readonly beside = signal<RunOnPage | undefined>();
-  /** Where the two runs part. */
+  /** Where the two runs diverge; undefined if they have different nodes. */
   readonly difference = signal<Difference | undefined>();
   readonly view = signal<TimeView>({ from: 0, to: 1 });
   /** How far the lines of nodes are scrolled, in pixels; the same for both runs. */
@@ -90,7 +90,8 @@ export class Explorer {
       const isOpen = !anew && this.run.value?.summary.run === run;
       const opened = isOpen ? this.run.value! : await RunOnPage.open(source, run, this.filter);
       const other = beside === undefined ? undefined : await RunOnPage.open(source, beside, this.filter);
-      const difference = beside === undefined ? undefined : await source.difference(run, beside);
+      const isComparable = other !== undefined && nodeIdsOf(opened) === nodeIdsOf(other);
+      const difference = isComparable ? await source.difference(run, other.summary.run) : undefined;
       // Who has asked for another run meanwhile wants that one, however long this one took.
       if (opening !== this.#openings) return;
       batch(() => {
@@ -107,6 +108,14 @@ export class Explorer {
       });
       if (!isOpen && !opened.hasEnded) void follow(this, opened);
     });
+  }
+
+  /** Opens a run and selects the event of its most severe finding. */
+  async openAtFinding(name: string): Promise<void> {
+    await this.open({ run: name }, true);
+    const run = this.run.value;
+    const finding = run?.summary.findings[0];
+    if (run?.summary.run === name && finding !== undefined) this.select(run, finding.event, finding.atUs);
   }
 
   /** The event that is looked at, if it is one of this run. */
@@ -217,6 +226,8 @@ export class Explorer {
     this.select(run, event, run.summary.findings.find((finding) => finding.event === event)?.atUs);
   }
 }
+
+const nodeIdsOf = ({ summary }: RunOnPage): string => summary.nodes.map(({ id }) => id).join(' ');
 
 /** Events at which something was found, in order and each once. */
 export function findingEvents(summary: RunSummary | undefined): number[] {

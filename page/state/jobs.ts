@@ -17,6 +17,8 @@ export class Jobs {
   /** Jobs that were begun on this page, and those of them that have not been opened yet. */
   readonly #begun = new Set<string>();
   readonly #awaited = new Set<string>();
+  /** Jobs that repeat a failure of a hunt. */
+  readonly #failures = new Set<string>();
   /** How runs of the page's own are cancelled. */
   readonly #own = new Map<string, () => void>();
   /** What nodes of the job that is watched recorded, the newest first. */
@@ -47,6 +49,15 @@ export class Jobs {
 
   start(request: StartRequest): Promise<boolean> {
     return this.#begin(() => this.#explorer.client.start(request));
+  }
+
+  /** Runs a failing seed, and opens the finished run at its finding. */
+  startFailure(request: StartRequest): Promise<boolean> {
+    return this.#begin(async () => {
+      const job = await this.#explorer.client.start(request);
+      this.#failures.add(job.job);
+      return job;
+    });
   }
 
   async cancel(job: string): Promise<void> {
@@ -113,8 +124,10 @@ export class Jobs {
     const isOver = state === 'ended' || state === 'refused';
     if (isOver && run !== null && this.watched.value === job && this.#begun.has(job)) this.watch(undefined);
     // A scenario can be looked at while it grows; a branch is compared with its original when both have ended.
-    if (run === null || !(isOver || branchOf === null) || !this.#awaited.delete(job)) return;
-    if (branchOf === null) void this.#explorer.open({ run }, true);
+    const opensEarly = branchOf === null && !this.#failures.has(job);
+    if (run === null || !(isOver || opensEarly) || !this.#awaited.delete(job)) return;
+    if (this.#failures.delete(job)) void this.#explorer.openAtFinding(run);
+    else if (branchOf === null) void this.#explorer.open({ run }, true);
     else void this.#explorer.open({ run: branchOf, beside: run, ...this.#explorer.lookedAt(branchOf) });
   }
 }

@@ -1,7 +1,8 @@
-/** Text of runs on the page: what has no sign, or would turn the order of what stands around it, is replaced (kernel/plain-words). */
+/** Prepares all text on the page: replaces control and bidirectional characters (kernel/plain-words), and xstate's ids of timers. */
 import { options } from 'preact';
 import type { ComponentChildren } from 'preact';
 import { printableLines } from '../../src/kernel/plain-words.ts';
+import { withTimerNames } from '../../src/report/timer-names.ts';
 
 /** Makes every text that stands in an element printable, from now on. What is typed into fields stays as it is. */
 export function printTextsOnly(): void {
@@ -14,6 +15,6 @@ export function printTextsOnly(): void {
 }
 
 function printed(children: ComponentChildren): ComponentChildren {
-  if (typeof children === 'string') return printableLines(children);
+  if (typeof children === 'string') return printableLines(withTimerNames(children));
   return Array.isArray(children) ? children.map(printed) : children;
 }

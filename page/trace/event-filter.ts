@@ -1,4 +1,5 @@
 /** Which events are shown: by role, by kind, and by a word in a kind or a node's name. What is hidden is not walked to either. */
+import { withTimerNames } from '../../src/report/timer-names.ts';
 import type { RunSummary } from '../../src/server/explorer/api.ts';
 import type { EventColumns } from '../../src/server/explorer/event-columns.ts';
 
@@ -33,7 +34,7 @@ export function shownEvents({ nodes, kinds }: Named, { count, node, kind }: Even
   const nodeShown = Uint8Array.from(nodes, ({ role }) => (filter.hiddenRoles.has(role) ? 0 : 1));
   const kindShown = Uint8Array.from(kinds, (name) => (filter.hiddenKinds.has(name) ? 0 : 1));
   const nodeNamed = Uint8Array.from(nodes, ({ id }) => (wanted === '' || has(id) ? 1 : 0));
-  const kindNamed = Uint8Array.from(kinds, (name) => (has(name) ? 1 : 0));
+  const kindNamed = Uint8Array.from(kinds, (name) => (has(withTimerNames(name)) ? 1 : 0));
   const mask = new Uint8Array(count);
   const before = new Uint32Array(count + 1);
   for (let place = 0; place < count; place += 1) {

@@ -3,11 +3,12 @@
  *
  * It returns the results; the verb prints them and sets the exit code.
  */
-import { availableParallelism, totalmem } from 'node:os';
+import { availableParallelism } from 'node:os';
 import type { RoleDefinition } from '../actors/define.ts';
 import type { SystemDefinition } from '../actors/system.ts';
 import { conductHunt } from '../analysis/hunt/conduct.ts';
 import type { Conducted, HuntProgress } from '../analysis/hunt/conduct.ts';
+import { memoryOfOneJob } from '../analysis/hunt/job-memory.ts';
 import type { WorkMaker } from '../analysis/hunt/make-work.ts';
 import { planHunt } from '../analysis/hunt/plan.ts';
 import { rolesOfPlan } from '../analysis/hunt/roles.ts';
@@ -33,19 +34,7 @@ export type HuntEnd =
   | { readonly kind: 'done'; readonly results: HuntResults; readonly eachEntry: Conducted['eachEntry'] }
   | { readonly kind: 'invalid' };
 
-/** Heap size of one process. */
-const memoryMebibytes = { min: 512, max: 4_096 } as const;
-
-/**
- * Heap size of one of several processes: an equal share of three quarters of the available memory, which in a
- * container is its limit.
- */
-export function memoryOfOneJob(jobs: number): number {
-  // Zero where there is no limit.
-  const allowed = process.constrainedMemory() || Infinity;
-  const share = Math.floor((Math.min(totalmem(), allowed) * 0.75) / jobs / 1_048_576);
-  return Math.min(memoryMebibytes.max, Math.max(memoryMebibytes.min, share));
-}
+export { memoryOfOneJob };
 
 /** Runs a hunt according to the flags. Throws `CommandRefused` and `LedgerRefused`. */
 export async function huntWith(

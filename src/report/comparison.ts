@@ -17,6 +17,7 @@ import { comparisonCharts } from './comparison-charts.ts';
 import { pageOf } from './page.ts';
 import type { RunMaterial } from './run-report.ts';
 import { toneOf } from './run-words.ts';
+import { withTimerNames } from './timer-names.ts';
 import { openRunFolder } from '../run/folder/open.ts';
 import type { VerdictFile } from '../run/folder/verdict-file.ts';
 import { parseSource } from '../scenario/source.ts';
@@ -103,7 +104,7 @@ function traceWords(left: ComparedRun, right: ComparedRun): string {
           return `The traces are of different runs (their headers differ at ${difference.path}), so where they part says nothing.`;
         }
         if (difference !== undefined) {
-          const [head, a, b] = describeDifference(difference);
+          const [head, a, b] = describeDifference(difference).map(withTimerNames);
           return `The runs should be the same, and ${head}. A: ${a!.replace(/^left:\s+/u, '')}. B: ${b!.replace(/^right:\s+/u, '')}.`;
         }
       }

@@ -15,6 +15,7 @@ import { clockOf } from './chart.ts';
 import { recordsOf } from './table.ts';
 import type { RunTables } from './run-tables/run-tables.ts';
 import type { StoredScenario } from './run-tables/stored-scenario.ts';
+import { withTimerNames } from './timer-names.ts';
 
 type Finding = VerdictFile['findings'][number];
 
@@ -99,7 +100,7 @@ export function findingsOf(findings: readonly Finding[]): VNode {
   return html`<div>${findings.map((finding) => html`
     <div class=${`finding ${toneOf(finding.class)}`}>
       <p class="what">${finding.class}${finding.property === '' ? '' : `: ${finding.property}`}</p>
-      <p>${finding.message}</p>
+      <p>${withTimerNames(finding.message)}</p>
       <p class="where">${placeOf(finding)}</p>
       ${(finding.facts ?? []).length === 0 ? null : html`<ul>${finding.facts!.map(factItem)}</ul>`}
     </div>`)}</div>` as VNode;
@@ -107,7 +108,7 @@ export function findingsOf(findings: readonly Finding[]): VNode {
 
 function factItem({ at, sequence, node, words }: NonNullable<Finding['facts']>[number]): VNode {
   const where = `${toSecondsText(at)} s, event ${sequence}, ${node === '' ? 'the world' : node}:`;
-  return html`<li><span class="quiet">${where}</span> ${words}</li>` as VNode;
+  return html`<li><span class="quiet">${where}</span> ${withTimerNames(words)}</li>` as VNode;
 }
 
 function placeOf({ at, event, node }: Finding): string {

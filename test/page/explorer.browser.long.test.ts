@@ -101,7 +101,7 @@ describe.skipIf(chromiumPath === undefined)(`a run in the explorer${reason}`, ()
     const aside = page.locator('aside');
     expect(await aside.locator('.commands').innerText()).toContain('send TokenAcknowledged to ring-member-');
     const changes = aside.locator('.state .changes');
-    expect(await changes.innerText()).toMatch(/value\s*.*idle/su);
+    expect(await changes.innerText()).toMatch(/state\s*.*idle/su);
     expect(await aside.locator('.box.active').allInnerTexts()).toEqual(['passing']);
     expect(await aside.locator('.box.left').allInnerTexts()).toEqual(['idle']);
     // What changed can be closed, and the whole state opened.
@@ -180,18 +180,18 @@ describe.skipIf(chromiumPath === undefined)(`the explorer and the simulator${rea
     await comparison.waitFor();
     const words = await comparison.innerText();
     expect(words).toMatch(/above\s+careful-ring\/1\s+vacuous\s+below\s+.*TokenPassed.*is lost\s+pass/su);
-    expect(words).toContain('They part at 0.0');
+    expect(words).toContain('The traces diverge at 0.0');
     expect(await page.getByRole('img', { name: /Space-time diagram/u }).count()).toBe(2);
-    await page.getByRole('button', { name: 'Close the branch' }).click();
+    await page.getByRole('button', { name: 'Close comparison' }).click();
     expect(await page.getByRole('img', { name: /Space-time diagram/u }).count()).toBe(1);
   });
 
   it('watches a run that it started, and cancels it', async () => {
     await open();
     await page.getByRole('button', { name: 'Runs' }).click();
-    await page.getByRole('dialog').getByRole('combobox').first().selectOption({ label: 'careful-ring' });
-    await page.getByLabel('seed').fill('2');
-    await page.getByLabel('other values').fill('ring.laps=1000000');
+    await page.getByRole('dialog').getByRole('listbox').selectOption({ label: 'careful-ring' });
+    await page.getByLabel('seed', { exact: true }).fill('2');
+    await page.getByLabel('overrides').fill('ring.laps=1000000');
     await page.getByRole('button', { name: 'Start', exact: true }).click();
     const job = page.getByLabel('Run under way');
     await expect.poll(() => job.innerText(), patience).toMatch(/running.*token-taken/su);
@@ -215,7 +215,7 @@ describe.skipIf(chromiumPath === undefined)(`a run that goes on${reason}`, () =>
     await expect.poll(async () => {
       await page.keyboard.press('Escape');
       await page.getByRole('button', { name: 'Runs' }).click();
-      await page.getByRole('heading', { name: 'Open a run' }).waitFor();
+      await page.getByLabel('Filter runs').waitFor();
       return running.isVisible();
     }, patience).toBe(true);
     await running.click();
@@ -260,7 +260,7 @@ describe.skipIf(chromiumPath === undefined)(`the simulator of the page${reason}`
   it('starts a scenario with real training, which this browser repeats bit for bit', async () => {
     await open();
     await page.keyboard.press('r');
-    await page.getByRole('dialog').getByRole('combobox').first().selectOption({ label: 'small-training' });
+    await page.getByRole('dialog').getByRole('listbox').selectOption({ label: 'small-training' });
     await page.getByRole('button', { name: 'Start', exact: true }).click();
     await page.getByRole('img', { name: 'Space-time diagram of small-training/1' }).waitFor();
     await page.getByRole('button', { name: 'Repeat it in this browser' }).click();

@@ -38,12 +38,15 @@ export class ExplorerFolder {
     for (const [name, text] of Object.entries(scenarios)) writeFileSync(join(this.path, 'scenarios', `${name}.yaml`), text);
   }
 
-  /** Runs a scenario, and says how it ended. */
+  /** Runs a command, and returns its standard output regardless of the exit code. */
+  async command(...words: string[]): Promise<string> {
+    const ended = promisify(execFile)(process.execPath, [launcher, ...words], { cwd: this.path, encoding: 'utf8' });
+    return (await ended.catch((error: { stdout: string }) => error)).stdout;
+  }
+
+  /** Runs a scenario, and returns its verdict. */
   async run(name: string, ...words: string[]): Promise<string> {
-    const options = { cwd: this.path, encoding: 'utf8' } as const;
-    const ended = promisify(execFile)(process.execPath, [launcher, 'run', `scenarios/${name}.yaml`, '--quiet', ...words], options);
-    // Every verdict but `pass` has an exit code of its own.
-    const { stdout } = await ended.catch((error: { stdout: string }) => error);
+    const stdout = await this.command('run', `scenarios/${name}.yaml`, '--quiet', ...words);
     return /verdict=(\w+)/u.exec(stdout)?.[1] ?? stdout;
   }
 

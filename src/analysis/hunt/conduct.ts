@@ -40,6 +40,8 @@ export interface HuntOptions extends WorkOptions {
   readonly timeMsBudget: number;
   /** Called after each run, and once before the first. */
   readonly onProgress: (progress: HuntProgress) => void;
+  /** Called once for each run, whether it is made now or found in the ledger; not for repeats. */
+  readonly onEntry?: (entry: LedgerEntry) => void;
   /** Makes the runs; processes of this machine where it is left out. */
   readonly makeWork?: WorkMaker;
 }
@@ -152,6 +154,7 @@ class Conduct {
     if (entry === undefined || entry.verdict === 'lost') return false;
     this.#known += 1;
     this.#count(entry);
+    this.#options.onEntry?.(entry);
     if (entry.attempts === 1 && isDrawnForRepeat(seed)) this.#unrepeated[scenario]!.push(seed);
     return true;
   }
@@ -161,7 +164,9 @@ class Conduct {
     if (entry.verdict === 'lost') this.#lost.set(keyText(entry), entry);
     this.#made[scenario]!.add(entry.seed);
     this.#virtualUs += entry.virtualUs;
-    this.#count(entry.verdict === 'lost' ? entry : standing);
+    const result = entry.verdict === 'lost' ? entry : standing;
+    this.#count(result);
+    this.#options.onEntry?.(result);
     this.#progress();
   }
 

@@ -9,6 +9,7 @@
 import { printableJson } from '../../kernel/plain-words.ts';
 import { writeCoverage } from '../../report/hunt/coverage-files.ts';
 import { huntFiles, huntResultsKind } from '../../report/hunt/files.ts';
+import { defaultLedger, huntSummaryOf, storeRecentHunt } from '../../report/hunt/recent.ts';
 import { huntClass, huntJson, runsOfClass } from '../../report/hunt/results.ts';
 import type { HuntResults } from '../../report/hunt/results.ts';
 import { huntLastLine, huntLines } from '../../report/hunt/text.ts';
@@ -42,6 +43,7 @@ export async function hunt(files: readonly string[], flags: HuntFlags, { termina
     if (flags.coverage !== undefined) writeCoverage(flags.coverage, results.coverage);
     if (flags.json === true) terminal.result(printableJson(huntJson(results)));
     else for (const line of [...huntLines(results), huntLastLine(results)]) terminal.result(line);
+    if (flags.ledger === defaultLedger) storeRecentHunt('.', huntSummaryOf(results));
     return exitCodeOf(results);
   } catch (error) {
     if (error instanceof LedgerRefused) throw new CommandRefused(error.message);

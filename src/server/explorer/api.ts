@@ -8,7 +8,7 @@
  * `Refusal`, whose message is for people.
  *
  *     GET    /session                                                        Session
- *     GET    /runs                                                           RunList
+ *     GET    /runs?limit                                                     RunList
  *     GET    /runs/:run                                                      RunSummary
  *     GET    /runs/:run/events?fromUs&toUs&from&to&limit                     bytes: decodeEvents
  *     GET    /runs/:run/density?fromUs&toUs&buckets                          bytes: decodeDensity
@@ -24,6 +24,10 @@
  *     GET    /jobs                                                           JobList
  *     POST   /jobs                  StartRequest                             Job
  *     DELETE /jobs/:job                                                      Job
+ *     GET    /hunts                                                          HuntList
+ *     POST   /hunts                 HuntRequest                              Hunt
+ *     GET    /hunts/:hunt                                                    Hunt
+ *     DELETE /hunts/:hunt                                                    Hunt
  *     WS     /live                                                           LiveMessage, one a frame
  *
  * An event is named by its sequence number in the trace, which never changes. Times are whole µs of virtual
@@ -35,9 +39,12 @@
  * styles, pictures, workers and WebAssembly from this server alone.
  */
 import * as Schema from 'effect/Schema';
+import { HuntSummary } from '../../report/hunt/summary.ts';
 import { eventSources } from './event-columns.ts';
 
 const about = (description: string): { readonly description: string } => ({ description });
+
+const optional = Schema.optionalKey;
 
 const Count = Schema.Int.check(Schema.isGreaterThanOrEqualTo(0));
 const Micros = Count;
@@ -73,10 +80,14 @@ export const RunEntry = Schema.Struct({
   events: Count,
   endUs: Micros,
   branchOf: Schema.NullOr(RunName).annotate(about('Null too where another run has taken the place of that one.')),
+  finding: optional(Schema.String).annotate(about('The property of its most severe finding, if that has one.')),
 });
 export type RunEntry = typeof RunEntry.Type;
 
-export const RunList = Schema.Struct({ runs: Schema.Array(RunEntry).annotate(about('The newest first.')) });
+export const RunList = Schema.Struct({
+  runs: Schema.Array(RunEntry).annotate(about('The newest first.')),
+  omitted: optional(Count).annotate(about('The number of older runs beyond `limit`, if there are any.')),
+});
 export type RunList = typeof RunList.Type;
 
 /** A life of a node, from its start to its end. */
@@ -219,8 +230,6 @@ export const Difference = Schema.Struct({
 });
 export type Difference = typeof Difference.Type;
 
-const optional = Schema.optionalKey;
-
 /** A change that a branch makes. Random draws that it does not affect stay the same. */
 export const Edit = Schema.Union([
   Schema.Struct({ kind: Schema.Literal('drop'), event: Sequence })
@@ -260,6 +269,7 @@ export const ScenarioEntry = Schema.Struct({
   name: Schema.String,
   about: Schema.String,
   problem: Schema.NullOr(Schema.String).annotate(about('Why it cannot be run, for people.')),
+  isShrunk: optional(Schema.Boolean).annotate(about('True for a `.shrunk.yaml` file of `orrery shrink`.')),
 });
 export type ScenarioEntry = typeof ScenarioEntry.Type;
 
@@ -292,6 +302,28 @@ export type Job = typeof Job.Type;
 
 export const JobList = Schema.Struct({ jobs: Schema.Array(Job).annotate(about('The newest first.')) });
 export type JobList = typeof JobList.Type;
+
+const ShortText = Schema.String.check(Schema.isMaxLength(1_000));
+
+export const HuntRequest = Schema.Struct({
+  file: ShortText.annotate(about('A file of the list of scenarios.')),
+  seeds: optional(ShortText).annotate(about('As `--seeds` of `orrery hunt`; `1..1000` by default.')),
+  set: optional(Schema.Array(ShortText).check(Schema.isMaxLength(100))).annotate(about('As `--set` of `orrery hunt`.')),
+});
+export type HuntRequest = typeof HuntRequest.Type;
+
+/** A hunt with its results so far. */
+export const Hunt = Schema.Struct({
+  ...HuntSummary.fields,
+  hunt: Schema.String.annotate(about('The same for hunts of the same files, overrides and seeds.')),
+  state: Schema.Literals(['running', 'stopping', 'ended', 'refused'] as const),
+  message: Schema.String.annotate(about('The error of a `refused` hunt; otherwise empty.')),
+  planned: Schema.NullOr(Count).annotate(about('The number of runs to make; null once it has ended.')),
+});
+export type Hunt = typeof Hunt.Type;
+
+export const HuntList = Schema.Struct({ hunts: Schema.Array(Hunt).annotate(about('The newest first.')) });
+export type HuntList = typeof HuntList.Type;
 
 /** An observation by a node, or by the world about one, in a run that goes on. */
 export const LiveObservation = Schema.Struct({ atUs: Micros, node: NodeName, kind: Schema.String, words: Schema.String });

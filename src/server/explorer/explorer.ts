@@ -1,7 +1,8 @@
 /** Answers the requests of the page (api.ts), independently of their transport. */
 import * as Schema from 'effect/Schema';
-import { BranchRequest, StartRequest } from './api.ts';
+import { BranchRequest, HuntRequest, StartRequest } from './api.ts';
 import type { RunEntry, Session } from './api.ts';
+import { Hunts } from './hunts.ts';
 import { JobBoard } from './job-board.ts';
 import { answerAboutRuns } from './named-runs.ts';
 import type { NamedRuns } from './named-runs.ts';
@@ -20,12 +21,15 @@ export interface ExplorerOptions {
   readonly version: string;
 }
 
+const listedRuns = { otherwise: 200, max: 10_000 };
+
 export class Explorer {
   readonly jobs = new JobBoard();
   readonly #root: string;
   readonly #shelf: RunShelf;
   readonly #runs: NamedRuns;
   readonly #maker: RunMaker;
+  readonly #hunts: Hunts;
   #session: Session;
 
   constructor({ engine, root, version }: ExplorerOptions) {
@@ -34,6 +38,7 @@ export class Explorer {
     this.#shelf = shelf;
     this.#runs = { open: (name) => shelf.open(name), branchOf: (name) => shelf.branchOf(shelf.folderOf(name)) };
     this.#maker = new RunMaker(engine, shelf, root);
+    this.#hunts = new Hunts(root, engine);
     this.#session = { version, run: null, refusal: 'No run was named.' };
   }
 
@@ -64,6 +69,7 @@ export class Explorer {
 
   close(): void {
     this.jobs.close();
+    this.#hunts.close();
     this.#shelf.close();
   }
 
@@ -77,7 +83,7 @@ export class Explorer {
       case 'GET session':
         return this.#session;
       case 'GET runs':
-        return name === undefined ? { runs: this.#shelf.list() } : this.#answerRun(name, rest, query);
+        return name === undefined ? this.#shelf.list(query.number('limit', listedRuns)) : this.#answerRun(name, rest, query);
       case 'POST runs':
         if (name === undefined) break;
         if (rest.join('/') === 'branches') return this.#start(await this.#maker.branch(name, decode(BranchRequest, body)));
@@ -87,9 +93,15 @@ export class Explorer {
       case 'GET jobs':
         return { jobs: this.jobs.list() };
       case 'POST jobs':
-        return this.#startScenario(decode(StartRequest, body));
+        return this.#start(await this.#maker.scenario(await this.#listed(decode(StartRequest, body))));
       case 'DELETE jobs':
         return this.jobs.cancel(name ?? '');
+      case 'GET hunts':
+        return name === undefined ? { hunts: this.#hunts.list() } : this.#hunts.get(name);
+      case 'POST hunts':
+        return this.#hunts.start(await this.#listed(decode(HuntRequest, body)));
+      case 'DELETE hunts':
+        return this.#hunts.stop(name ?? '');
     }
     throw new RequestRefused(404, `there is nothing to ${method} at ${words.join('/')}`);
   }
@@ -110,10 +122,11 @@ export class Explorer {
     return this.jobs.start(title, work);
   }
 
-  async #startScenario(request: StartRequest) {
+  /** Refuses a request for any file but a listed scenario. */
+  async #listed<Request extends { readonly file: string }>(request: Request): Promise<Request> {
     const known = await scenariosIn(this.#root);
-    if (!known.some(({ file }) => file === request.file)) throw new RequestRefused(404, `there is no scenario ${request.file}`);
-    return this.#start(await this.#maker.scenario(request));
+    if (known.some(({ file }) => file === request.file)) return request;
+    throw new RequestRefused(404, `there is no scenario ${request.file} in this folder`);
   }
 }
 

@@ -1,30 +1,28 @@
 /**
- * Finds runs by name: those under `runs`, and folders that the user named.
+ * Finds runs by name: those in the working folder, and folders that the user named.
  *
  * A name can never lead to another folder. The most recently viewed runs stay open; one whose folder was
  * written anew meanwhile is opened again.
  */
 import { existsSync, readFileSync, readdirSync, realpathSync, statSync } from 'node:fs';
-import { join, relative, resolve, sep } from 'node:path';
+import { dirname, join, relative, resolve, sep } from 'node:path';
 import { livingOwner } from '../../node/storage/lock.ts';
 import { readBranchFile } from '../../run/folder/branch-file.ts';
 import { runFiles } from '../../run/folder/place.ts';
 import { livePaths } from '../../run/folder/succession.ts';
 import { parseVerdictFile } from '../../run/folder/verdict-file.ts';
 import type { VerdictFile } from '../../run/folder/verdict-file.ts';
-import type { RunEntry } from './api.ts';
+import type { RunEntry, RunList } from './api.ts';
 import { GrowingRuns, growingEntry } from './growing-runs.ts';
 import { openStoredRun } from './opened-run.ts';
 import type { OpenedRun, RunSupplies } from './opened-run.ts';
 import { RequestRefused } from './request-refused.ts';
 import { entryOf } from './run-summary.ts';
 import type { BranchWords } from './run-summary.ts';
+import { storedResultsIn } from './stored-results.ts';
 
 /** Maximum number of open runs. */
 const openMax = 8;
-
-/** Maximum number of listed runs; the newest ones are listed. */
-const listedMax = 200;
 
 interface Held {
   readonly run: OpenedRun;
@@ -52,7 +50,9 @@ export class RunShelf {
     const path = existingPath(resolve(folder));
     const inside = relative(existingPath(this.#root), path);
     const shown = shortPath(path);
-    const name = (inside.startsWith('..') || inside === '' ? shown : inside).split(sep).join('/');
+    // `calm/1` outside `runs` must not hide `runs/calm/1`.
+    const outside = existsSync(join(this.#root, shown)) ? `./${shown}` : shown;
+    const name = (inside.startsWith('..') || inside === '' ? outside : inside).split(sep).join('/');
     this.#named.set(name, shown);
     return name;
   }
@@ -122,15 +122,18 @@ export class RunShelf {
   }
 
   /** Unfinished runs, and then the newest finished ones, as far as they can be read. */
-  list(): RunEntry[] {
+  list(limit: number): RunList {
+    for (const folder of storedResultsIn(dirname(this.#root)).runFolders) {
+      if (dirname(dirname(folder)) !== this.#root) this.nameOf(folder);
+    }
     const finished = this.#folders()
       .map(([name, folder]) => ({ name, folder, writtenMs: writtenAt(folder) }))
       .filter(({ folder, writtenMs }) => writtenMs > 0 && !folder.endsWith('.tmp'));
-    const entries = finished.sort((a, b) => b.writtenMs - a.writtenMs).slice(0, listedMax).flatMap(({ name, folder }) => {
+    const entries = finished.sort((a, b) => b.writtenMs - a.writtenMs).slice(0, limit).flatMap(({ name, folder }) => {
       const verdict = verdictIn(folder);
       return verdict === undefined ? [] : [entryOf(name, verdict, this.branchOf(folder).of)];
     });
-    return [...this.growing(), ...entries];
+    return { runs: [...this.growing(), ...entries], ...(finished.length > limit ? { omitted: finished.length - limit } : {}) };
   }
 
   /** The original of a branch, as long as no other run has replaced it, and the changes. */

@@ -26,7 +26,9 @@ export interface BranchWords {
 export function entryOf(run: string, standing: RunStanding, branchOf: string | null): RunEntry {
   const { scenario, seed, world, events, partial, virtualSeconds, verdict } = standing;
   const endUs = Math.round(virtualSeconds * microsPerSecond);
-  return { run, scenario, seed, world, verdict, isPartial: partial === true, events, endUs, branchOf };
+  const finding = standing.findings[0]?.property ?? '';
+  const entry = { run, scenario, seed, world, verdict, isPartial: partial === true, events, endUs, branchOf };
+  return finding === '' ? entry : { ...entry, finding };
 }
 
 export function summaryOf(run: string, opened: ShownRun, { of, edits }: BranchWords): RunSummary {

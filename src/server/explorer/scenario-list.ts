@@ -1,32 +1,27 @@
-/** Lists the scenario files that can be started from the page, in the usual folders. It runs none of their code. */
-import { readFile, readdir } from 'node:fs/promises';
-import { join, sep } from 'node:path';
-import { openScenario } from '../../scenario/resolve.ts';
-import { problemText } from '../../scenario/problems.ts';
-import { plainValue } from '../../scenario/source.ts';
+/** Lists the scenario files that can be started from the page. It runs none of their code. */
+import { lstatSync } from 'node:fs';
+import { dirname, join, relative, sep } from 'node:path';
+import { findScenarios } from '../../scenario/find-scenarios.ts';
 import type { ScenarioEntry } from './api.ts';
+import { storedResultsIn } from './stored-results.ts';
 
-const folders = ['scenarios', 'examples', 'canaries'];
+/** These are searched even if they are symbolic links. */
+const usualFolders = ['scenarios', 'examples', 'canaries'];
 
-const listedMax = 500;
-
-/** Every scenario below `root`, by its relative path. */
+/** Every scenario below `root` by its relative path, including the shrunk ones beside runs. Those in `scenarios` come first. */
 export async function scenariosIn(root: string): Promise<ScenarioEntry[]> {
-  const files = (await Promise.all(folders.map((folder) => yamlFilesIn(root, folder)))).flat();
-  return Promise.all(files.slice(0, listedMax).map((file) => entryOf(root, file)));
+  const listed = (path: string): string => relative(root, path).split(sep).join('/');
+  const { shrunkFiles } = storedResultsIn(root);
+  const shrunk = new Set(shrunkFiles.map(listed));
+  const links = usualFolders.map((name) => join(root, name)).filter((path) => lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink());
+  const entries = new Map<string, ScenarioEntry>();
+  for (const folder of new Set([root, ...links, ...shrunkFiles.map(dirname)])) {
+    for (const found of await findScenarios(folder)) {
+      const file = listed(join(folder, found.file));
+      entries.set(file, { ...found, file, ...(shrunk.has(file) ? { isShrunk: true } : {}) });
+    }
+  }
+  return [...entries.values()].sort((a, b) => rankOf(a) - rankOf(b));
 }
 
-async function yamlFilesIn(root: string, folder: string): Promise<string[]> {
-  const entries = await readdir(join(root, folder), { recursive: true }).catch(() => []);
-  return entries.filter((name) => /\.ya?ml$/u.test(name)).sort().map((name) => `${folder}/${name.split(sep).join('/')}`);
-}
-
-async function entryOf(root: string, file: string): Promise<ScenarioEntry> {
-  const unread = { file, name: file, about: '' };
-  const text = await readFile(join(root, file), 'utf8').catch((error: Error) => error);
-  if (text instanceof Error) return { ...unread, problem: text.message };
-  const opened = openScenario(text, file);
-  if (opened.kind === 'refused') return { ...unread, problem: opened.problems.map(problemText).join('\n') };
-  const { name, about } = plainValue(opened.root) as { readonly name?: unknown; readonly about?: unknown };
-  return { file, name: typeof name === 'string' ? name : file, about: typeof about === 'string' ? about : '', problem: null };
-}
+const rankOf = ({ file, isShrunk }: ScenarioEntry): number => (file.startsWith('scenarios/') ? 0 : isShrunk === true ? 1 : 2);

@@ -1,0 +1,44 @@
+/** The hunt that the page shows. Its results are polled while it runs. */
+import { signal } from '@preact/signals';
+import type { Hunt, HuntRequest } from '../../src/server/explorer/api.ts';
+import type { Explorer } from './explorer.ts';
+
+const pollMs = 400;
+
+export const isRunning = ({ state }: Hunt): boolean => state === 'running' || state === 'stopping';
+
+export class Hunts {
+  readonly #explorer: Explorer;
+  readonly shown = signal<Hunt | undefined>();
+
+  constructor(explorer: Explorer) {
+    this.#explorer = explorer;
+  }
+
+  /** Shows a hunt that was already running when the page loaded. The header reports a server that does not answer. */
+  async resume(): Promise<void> {
+    const list = await this.#explorer.client.hunts().catch(() => undefined);
+    if (this.shown.value === undefined) this.show(list?.hunts.find(isRunning));
+  }
+
+  /** Returns false if the server refused. */
+  async start(request: HuntRequest): Promise<boolean> {
+    const hunt = await this.#explorer.attempt(undefined, () => this.#explorer.client.startHunt(request));
+    if (hunt !== undefined) this.show(hunt);
+    return hunt !== undefined;
+  }
+
+  async stop({ hunt }: Hunt): Promise<void> {
+    await this.#explorer.attempt(undefined, async () => this.show(await this.#explorer.client.stopHunt(hunt)));
+  }
+
+  show(hunt: Hunt | undefined): void {
+    this.shown.value = hunt;
+    if (hunt !== undefined && isRunning(hunt)) setTimeout(() => void this.#refresh(hunt), pollMs);
+  }
+
+  async #refresh(hunt: Hunt): Promise<void> {
+    const next = await this.#explorer.client.hunt(hunt.hunt).catch(({ message }: Error): Hunt => ({ ...hunt, state: 'refused', message }));
+    if (this.shown.value === hunt) this.show(next);
+  }
+}
