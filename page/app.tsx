@@ -1,4 +1,4 @@
-/** The whole page: what run this is, its diagram (and another one's beside it), its time, and what is looked at. */
+/** The page's layout: header, filters, one or two diagrams, inspector and overview. */
 import { useEffect, useState } from 'preact/hooks';
 import type { JSX } from 'preact';
 import { Diagram } from './diagram/diagram.tsx';
@@ -15,7 +15,7 @@ import { Head } from './parts/head.tsx';
 import { HuntView } from './parts/hunt-view.tsx';
 import { JobView } from './parts/job-view.tsx';
 import { SearchView } from './parts/search-view.tsx';
-import type { EventKeeper } from './state/event-on-page.ts';
+import type { EventLoader } from './state/event-on-page.ts';
 import type { Explorer } from './state/explorer.ts';
 import type { Hunts } from './state/hunts.ts';
 import type { Jobs } from './state/jobs.ts';
@@ -25,7 +25,7 @@ import { pressKey } from './state/shortcuts.ts';
 
 export interface AppProps {
   readonly explorer: Explorer;
-  readonly keeper: EventKeeper;
+  readonly loader: EventLoader;
   readonly jobs: Jobs;
   readonly hunts: Hunts;
   readonly branches: PageBranches;
@@ -34,28 +34,28 @@ export interface AppProps {
 
 type OpenDialog = 'branch' | 'runs' | 'help' | undefined;
 
-export function App({ explorer, keeper, jobs, hunts, branches, search }: AppProps): JSX.Element {
+export function App({ explorer, loader, jobs, hunts, branches, search }: AppProps): JSX.Element {
   const [dialog, open] = useState<OpenDialog>();
-  const event = keeper.event.value;
+  const event = loader.event.value;
   const isStale = event?.selected !== explorer.selected.value;
   useEffect(() => {
     const toCause = (): void => {
-      const { detail, selected } = keeper.event.value ?? {};
+      const { detail, selected } = loader.event.value ?? {};
       if (selected !== undefined && typeof detail?.cause === 'number') explorer.select(selected.run, detail.cause);
     };
-    const branch = (): void => open(keeper.event.value?.selected.run.hasEnded === true ? 'branch' : undefined);
+    const branch = (): void => open(loader.event.value?.selected.run.hasEnded === true ? 'branch' : undefined);
     const onKeyDown = (pressed: KeyboardEvent): void =>
       pressKey(pressed, explorer, { branch, toCause, help: () => open('help'), runs: () => open('runs') });
     document.addEventListener('keydown', onKeyDown);
     return () => document.removeEventListener('keydown', onKeyDown);
-  }, [explorer, keeper]);
+  }, [explorer, loader]);
   const close = (): void => open(undefined);
   return (
     <>
       <Head explorer={explorer} jobs={jobs} search={search} openRuns={() => open('runs')} openHelp={() => open('help')} />
       <FilterBar explorer={explorer} />
       <main><Runs explorer={explorer} openRuns={() => open('runs')} /></main>
-      <aside aria-label="What is looked at" tabIndex={0}>
+      <aside aria-label="Inspector" tabIndex={0}>
         <HuntView hunts={hunts} jobs={jobs} />
         <JobView jobs={jobs} />
         <DifferenceWords explorer={explorer} />
@@ -93,6 +93,6 @@ function Runs({ explorer, openRuns }: { readonly explorer: Explorer; readonly op
 
 function OpenRun({ explorer }: { readonly explorer: Explorer }): JSX.Element | null {
   const run = explorer.run.value;
-  if (explorer.selected.value !== undefined) return <p class="waiting quiet">Taking the node's steps again, up to this event…</p>;
+  if (explorer.selected.value !== undefined) return <p class="waiting quiet">Replaying the node up to this event…</p>;
   return run === undefined ? null : <RunView explorer={explorer} run={run} />;
 }

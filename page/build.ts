@@ -1,7 +1,7 @@
 /**
  * Builds the explorer's page: everything that a browser needs, in memory, or with `node page/build.ts FOLDER` in a folder.
  *
- * It takes half a second, so a checkout builds the page anew whenever `orrery ui` starts, and no old one is ever served
+ * It takes half a second, so a checkout builds the page again whenever `orrery ui` starts, and no old one is ever served
  * (src/server/page-files.ts). A package brings the page built, because vite is not installed with Orrery.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';

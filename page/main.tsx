@@ -1,33 +1,33 @@
-/** Where the page begins: reads its address, opens what that names, and keeps the address up to date. */
+/** The page's entry point: opens what the URL names, and keeps the URL up to date. */
 import { effect } from '@preact/signals';
 import { render } from 'preact';
 import { App } from './app.tsx';
 import { readPlace, writePlace } from './state/address.ts';
 import { PageSimulator } from './simulator/simulator.ts';
 import { Client } from './state/client.ts';
-import { EventKeeper } from './state/event-on-page.ts';
+import { EventLoader } from './state/event-on-page.ts';
 import { Explorer } from './state/explorer.ts';
 import { Hunts } from './state/hunts.ts';
 import { Jobs } from './state/jobs.ts';
 import { PageBranches } from './state/page-branches.ts';
-import { printTextsOnly } from './state/printed-text.ts';
+import { installTextHook } from './state/printed-text.ts';
 import { Search } from './state/search.ts';
 import { followTheme } from './state/theme.ts';
 
-/** Changes of the address while somebody pans are written together. */
+/** Debounces updates of the URL during panning. */
 const addressDelayMs = 250;
 
 followTheme();
-printTextsOnly();
+installTextHook();
 const client = new Client(new URL(location.href).searchParams.get('token') ?? '');
 const explorer = new Explorer(client, new PageSimulator());
-const keeper = new EventKeeper(explorer);
+const loader = new EventLoader(explorer);
 const jobs = new Jobs(explorer);
 const hunts = new Hunts(explorer);
 const branches = new PageBranches(explorer, jobs);
 const search = new Search(explorer);
-render(<App explorer={explorer} keeper={keeper} jobs={jobs} hunts={hunts} branches={branches} search={search} />, document.body);
-keeper.follow();
+render(<App explorer={explorer} loader={loader} jobs={jobs} hunts={hunts} branches={branches} search={search} />, document.body);
+loader.follow();
 jobs.listen();
 void hunts.resume();
 await openAddress();
@@ -41,7 +41,7 @@ async function openAddress(): Promise<void> {
   if (run !== undefined) return explorer.open({ ...place, run });
   const session = await explorer.attempt('Looking for a run', () => client.session());
   if (typeof session?.run === 'string') return explorer.open({ ...place, run: session.run });
-  explorer.trouble.value ??= session?.refusal ?? undefined;
+  explorer.error.value ??= session?.refusal ?? undefined;
   return undefined;
 }
 
@@ -51,14 +51,14 @@ function keepAddress(): void {
   effect(() => {
     const [run, beside, selected, view] = [explorer.run.value, explorer.beside.value, explorer.selected.value, explorer.view.value];
     // A run that the page itself has made cannot be opened by its name.
-    if (run === undefined || !explorer.isKept(run)) return;
-    const isBesideKept = beside !== undefined && explorer.isKept(beside);
+    if (run === undefined || !explorer.isStored(run)) return;
+    const isBesideStored = beside !== undefined && explorer.isStored(beside);
     document.title = `${run.summary.scenario} · Orrery`;
     const hash = writePlace({
       run: run.summary.run,
       view,
-      ...(isBesideKept ? { beside: beside.summary.run } : {}),
-      ...(selected === undefined || !explorer.isKept(selected.run) ? {} : { event: selected.event, isBeside: selected.run === beside }),
+      ...(isBesideStored ? { beside: beside.summary.run } : {}),
+      ...(selected === undefined || !explorer.isStored(selected.run) ? {} : { event: selected.event, isBeside: selected.run === beside }),
     });
     clearTimeout(waiting);
     waiting = setTimeout(() => history.replaceState(null, '', hash), addressDelayMs);

@@ -1,7 +1,6 @@
 /**
- * Events counted by node and column of pixels, for stretches of time with more of them than anybody could tell apart.
- *
- * Drawn, a column's strength is the logarithm of its count, so that one event among thousands still shows.
+ * Counts events by node and pixel column, for time ranges with too many events to draw. A column's intensity is the logarithm
+ * of its count, so that one event among thousands is still visible.
  */
 import { lowerBound } from '../trace/trace-window.ts';
 import type { EventColumns } from '../../src/server/explorer/event-columns.ts';
@@ -13,7 +12,7 @@ export interface Counts {
   readonly counts: Uint32Array;
 }
 
-/** Counts the shown events of a view. One pass over them and nothing else, so it is done anew for each frame. */
+/** Counts the visible events of a view in one pass, which is fast enough for every frame. */
 export function countEvents(events: EventColumns, mask: Uint8Array, nodes: number, { from, to }: TimeView, columns: number): Counts {
   const counts = new Uint32Array(nodes * columns);
   const { atUs, node } = events;

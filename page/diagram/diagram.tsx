@@ -1,4 +1,4 @@
-/** One run as a space-time diagram: a canvas that is painted anew, once a frame, whenever anything changes that shows on it. */
+/** A run as a space-time diagram, on a canvas that is repainted at most once a frame. */
 import { computed, effect, signal, untracked } from '@preact/signals';
 import type { Signal } from '@preact/signals';
 import { useEffect, useMemo, useRef } from 'preact/hooks';
@@ -27,7 +27,7 @@ const reachPixels = 10;
 class DiagramState {
   readonly size = signal({ width: 800, height: 400 });
   readonly hovered = signal(none);
-  /** What was not drawn, for people. */
+  /** A note on what was not drawn. */
   readonly leftOut = signal('');
   readonly explorer: Explorer;
   readonly run: RunOnPage;
@@ -100,7 +100,7 @@ class DiagramState {
     return Math.max(0, Math.min(scroll, this.#rows.value.height - (this.size.value.height - this.#top.value)));
   }
 
-  /** Scrolls to the line of the event that is looked at, whenever somebody looks at one or the height changes. */
+  /** Scrolls to the row of the selected event when the selection or the height changes. */
   keepRevealed(): () => void {
     return effect(() => {
       const isLookedAt = this.explorer.selected.value !== undefined && this.#hasSelection.value;
@@ -162,7 +162,7 @@ function LeftOut({ words }: { readonly words: Signal<string> }): JSX.Element | n
   return words.value === '' ? null : <p class="left-out">{words.value}</p>;
 }
 
-/** Paints the diagram until the answer is called. */
+/** Paints the diagram until the returned function is called. */
 function paintDiagram(canvas: HTMLCanvasElement, state: DiagramState): () => void {
   return keepPainted(canvas, {
     resize: (width, height) => void (state.size.value = { width, height }),

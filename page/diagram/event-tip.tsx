@@ -1,4 +1,4 @@
-/** The words beside the event under the pointer. */
+/** The tooltip of the event under the pointer. */
 import type { ReadonlySignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { eventSources } from '../../src/server/explorer/event-columns.ts';
@@ -26,7 +26,7 @@ export function EventTip({ scene }: { readonly scene: ReadonlySignal<Scene> }): 
     <div class="tip" style={place}>
       <b>{summary.kinds[columns.kind[hovered]!]}</b>
       <span>{isLost ? 'never reached' : 'at'} {summary.nodes[columns.node[hovered]!]!.id}, {momentWords(at)}</span>
-      {isMessage(columns, hovered) ? <span>from {sender}, {durationWords(took)} under way</span> : null}
+      {isMessage(columns, hovered) ? <span>from {sender}, {durationWords(took)} in transit</span> : null}
     </div>
   );
 }

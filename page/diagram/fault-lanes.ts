@@ -1,4 +1,4 @@
-/** Puts faults into lanes above the diagram, so that those of one time do not hide each other. */
+/** Assigns faults to lanes above the diagram, so that simultaneous faults do not overlap. */
 import type { FaultBand } from '../../src/server/explorer/api.ts';
 
 export const laneHeight = 17;
@@ -12,7 +12,7 @@ export interface FaultLanes {
 
 /** Each fault goes to the first lane that is free; where all are taken, to the one that is free soonest. */
 export function faultLanes(faults: readonly FaultBand[], end: number): FaultLanes {
-  // The words of a short fault need room of their own behind it.
+  // The label of a short fault needs room after its band.
   const room = end / 9;
   const freeAt: number[] = [];
   const lanes = faults.map(({ beginUs, endUs }) => {

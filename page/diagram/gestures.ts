@@ -1,27 +1,26 @@
 /**
- * Turns wheel, drags and pinches on the diagram into zooming, panning and scrolling.
- *
- * The wheel zooms about the pointer, as on maps; with Shift, or sideways, it pans; over the names, or with Alt, it scrolls the
- * lines. A drag pans both ways, two fingers zoom, and whatever did not move is a click.
+ * Turns wheel, drag and pinch gestures into zooming, panning and scrolling. The wheel zooms around the pointer; with Shift, or
+ * sideways, it pans; over the names, or with Alt, it scrolls the rows. A drag pans in both directions, two fingers zoom, and a
+ * press without movement is a click.
  */
 
 export interface Gestures {
-  /** Zooms by a factor about a horizontal place, in pixels of the element. */
+  /** Zooms by a factor about an x coordinate, in pixels of the element. */
   zoom(factor: number, x: number): void;
-  /** Moves the picture by so many pixels. */
+  /** Moves the picture by a number of pixels. */
   pan(dx: number, dy: number): void;
   click(x: number, y: number): void;
   hover(x: number, y: number): void;
   leave(): void;
-  /** Whether a horizontal place belongs to the names. */
+  /** Whether an x coordinate belongs to the names. */
   isName(x: number): boolean;
 }
 
 const dragFrom = 4;
-/** Pixels of a wheel that reports lines. */
+/** Pixels per line, for a wheel that reports lines. */
 const linePixels = 18;
 
-/** Listens until the answer is called. */
+/** Listens until the returned function is called. */
 export function listenToGestures(element: HTMLElement, gestures: Gestures): () => void {
   const ending = new AbortController();
   const options = { signal: ending.signal };

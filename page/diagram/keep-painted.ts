@@ -2,14 +2,14 @@
 import { effect } from '@preact/signals';
 
 interface Painting {
-  /** Told the room that the canvas has on the page, in pixels of the page. */
+  /** Receives the size of the canvas in CSS pixels. */
   readonly resize: (width: number, height: number) => void;
-  /** Reads the signals that the picture follows from. */
+  /** Reads the signals that the picture depends on. */
   readonly watch: () => void;
   readonly paint: () => void;
 }
 
-/** Paints until the answer is called. */
+/** Paints until the returned function is called. */
 export function keepPainted(canvas: HTMLCanvasElement, { resize, watch, paint }: Painting): () => void {
   let asked = 0;
   const sizes = new ResizeObserver(([entry]) => {

@@ -1,4 +1,4 @@
-/** Paints what stands above the lines of nodes: the axis of time, a lane of words for faults, and where findings showed. */
+/** Paints the area above the rows: the time axis, the labels of faults, and the markers of findings. */
 import { faultLanes, laneHeight } from './fault-lanes.ts';
 import { xOf, yOf } from './scene.ts';
 import type { Scene } from './scene.ts';
@@ -6,13 +6,13 @@ import { axisMarks, momentWords } from './time-scale.ts';
 
 export const axisHeight = 24;
 
-/** How strongly a fault colours the ground of its own words, between 0 and 1. They must be read on it. */
+/** Opacity of the background of a fault's label; low enough to keep the label readable. */
 export const faultTint = 0.1;
 
 const markGap = 96;
 const wordsFont = '11px system-ui, sans-serif';
 
-/** Faint lines at round moments, under everything else. */
+/** Faint grid lines at the ticks of the axis. */
 export function paintGrid(context: CanvasRenderingContext2D, scene: Scene): void {
   const { frame } = scene;
   const lines = new Path2D();
@@ -30,7 +30,7 @@ function marksOf({ frame, view }: Scene): ReturnType<typeof axisMarks> {
   return axisMarks(view, ((view.to - view.from) / (frame.width - frame.left)) * markGap);
 }
 
-/** The axis and the faults, on a ground of their own, since lines of nodes are scrolled beneath. */
+/** The axis and the faults, on an opaque background because rows scroll beneath them. */
 export function paintHead(context: CanvasRenderingContext2D, scene: Scene): void {
   const { frame } = scene;
   context.fillStyle = scene.colour('ground');
@@ -72,7 +72,7 @@ function paintFaultWords(context: CanvasRenderingContext2D, scene: Scene): void 
   context.restore();
 }
 
-/** A line through the moment of each finding, and one where two runs part. */
+/** A vertical line at each finding, and one where two runs diverge. */
 export function paintMoments(context: CanvasRenderingContext2D, scene: Scene): void {
   const { frame, summary, partsAtUs } = scene;
   for (const { atUs, node } of summary.findings) {
@@ -81,7 +81,7 @@ export function paintMoments(context: CanvasRenderingContext2D, scene: Scene): v
     context.fillStyle = scene.colour('bad');
     context.fillRect(x - 0.5, frame.top, 1, frame.height - frame.top);
     const y = yOf(scene, summary.nodes.findIndex(({ id }) => id === node));
-    // Not every finding is one node's.
+    // Some findings belong to no node.
     if (Number.isNaN(y)) continue;
     context.beginPath();
     context.arc(x, y, 7, 0, 2 * Math.PI);

@@ -1,8 +1,7 @@
 /**
- * Paints what happened: messages as arrows, events as marks, or their density where there are too many.
- *
- * Canvas is fast where one path holds many lines of one colour, so all is gathered by colour first. Of more arrows than
- * `arrowsMax` every second, fourth, eighth… is drawn; which ones follows from their place, so they stay while the view moves.
+ * Paints messages as arrows and events as marks, or their density if there are too many. Lines are grouped by colour, because
+ * canvas draws one long path faster than many short ones. Above `arrowsMax`, only every second, fourth, eighth… arrow is drawn.
+ * They are chosen by index, so the choice is stable while the view moves.
  */
 import type { ColourName } from '../../src/report/theme.ts';
 import { eventSources } from '../../src/server/explorer/event-columns.ts';
@@ -17,13 +16,13 @@ const headsMax = 400;
 const [message, timer, lost] = ['message', 'timer', 'lost'].map((source) => eventSources.indexOf(source as 'message'));
 
 
-/** Paints everything between the names and the right edge, and says what was left out of it; empty where nothing was. */
+/** Paints the plot area. Returns a note on what was omitted, or an empty text. */
 export function paintEvents(context: CanvasRenderingContext2D, scene: Scene, scratch: OffscreenCanvas): string {
   const { density } = scene;
   if (density !== undefined) {
     const [x, end] = [xOf(scene, density.fromUs), xOf(scene, density.toUs)];
     paintCounts(context, scene, scratch, { counts: density.counts, columns: density.buckets, x, width: end - x });
-    return 'events are counted; zoom in to see them';
+    return 'showing event density; zoom in for single events';
   }
   const { columns } = scene.window;
   const [begin, end] = [lowerBound(columns.atUs, scene.view.from), lowerBound(columns.atUs, scene.view.to)];
@@ -132,7 +131,7 @@ interface PaintedCounts {
   readonly width: number;
 }
 
-/** Paints counts of all nodes between two horizontal places. */
+/** Paints counts of all nodes between two x coordinates. */
 export function paintCounts(
   context: CanvasRenderingContext2D, scene: Scene, scratch: OffscreenCanvas, { counts, columns, x, width }: PaintedCounts,
 ): void {
@@ -141,7 +140,7 @@ export function paintCounts(
   const pixels = scratch.getContext('2d')!;
   const image = pixels.createImageData(columns, nodes);
   const ink = Number.parseInt(scene.colour('quiet').slice(1), 16);
-  // Bytes of a pixel stand as red, green, blue and alpha, which is this number on little-endian machines.
+  // The bytes of a pixel are red, green, blue and alpha, which is this number on little-endian machines.
   const colour = ((ink & 0xff) << 16) | (ink & 0xff00) | (ink >>> 16);
   const words = new Uint32Array(image.data.buffer);
   for (let index = 0; index < words.length; index += 1) {

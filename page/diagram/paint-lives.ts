@@ -1,9 +1,9 @@
-/** Paints the lines of nodes: how long each lived, by which end, and what faults had hold of it. */
+/** Paints the lifelines of nodes, how each ended, and the faults that affected them. */
 import type { RunNode } from '../../src/server/explorer/api.ts';
 import { xOf, yOf } from './scene.ts';
 import type { Scene } from './scene.ts';
 
-/** Shades whom each fault hits while it lasts; a fault that names nobody lies over all. */
+/** Shades the nodes that each fault affects; a fault that names no node covers all rows. */
 export function paintFaultBands(context: CanvasRenderingContext2D, scene: Scene): void {
   const { frame, rows, summary } = scene;
   const placeOf = new Map(summary.nodes.map(({ id }, place) => [id, place]));
@@ -64,7 +64,7 @@ export function paintScrollBar(context: CanvasRenderingContext2D, { frame, rows,
   context.fill();
 }
 
-/** Names of nodes at the left, over whatever was drawn there. */
+/** Paints the names of nodes over the left margin. */
 export function paintNames(context: CanvasRenderingContext2D, scene: Scene): void {
   const { frame, rows, summary, selection, window, hovered } = scene;
   context.fillStyle = scene.colour('ground');

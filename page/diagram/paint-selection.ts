@@ -1,4 +1,4 @@
-/** Paints the event that is looked at: what could have influenced it, what it could influence, and the way that led to it. */
+/** Paints the selected event with its causal past, its causal future and its chain of causes. */
 import { isMessage, none } from '../trace/trace-window.ts';
 import { addHead } from './paint-events.ts';
 import { xOf, yOf } from './scene.ts';

@@ -1,4 +1,4 @@
-/** Paints the whole diagram, from the ground up. */
+/** Paints the whole diagram, from back to front. */
 import { none } from '../trace/trace-window.ts';
 import { paintGrid, paintHead, paintMoments } from './paint-axis.ts';
 import { paintEvents } from './paint-events.ts';
@@ -6,7 +6,7 @@ import { paintFaultBands, paintLives, paintNames, paintScrollBar } from './paint
 import { paintChain, paintCone, paintRing } from './paint-selection.ts';
 import type { Scene } from './scene.ts';
 
-/** Paints a scene; `scratch` is a canvas that nobody sees. Says what was left out, if anything. */
+/** Paints a scene; `scratch` is an offscreen canvas. Returns a note on what was omitted. */
 export function paintScene(context: CanvasRenderingContext2D, scene: Scene, scratch: OffscreenCanvas): string {
   const { frame, selection, hovered } = scene;
   context.fillStyle = scene.colour('ground');

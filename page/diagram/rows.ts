@@ -1,8 +1,8 @@
-/** Where each node has its line: one below the other, roles together with a little air between them. */
+/** Lays out one row per node, grouped by role with a gap between roles. */
 import type { RunNode } from '../../src/server/explorer/api.ts';
 
 export interface Rows {
-  /** Places of the nodes that have a line, from top to bottom. */
+  /** Indexes of the nodes that have a line, from top to bottom. */
   readonly nodes: readonly number[];
   /** Middle of each node's line in pixels, by place of the node; NaN where it has none. */
   readonly y: Float64Array;
@@ -15,7 +15,7 @@ const rowHeightMin = 13;
 const rowHeightMax = 56;
 const groupGap = 8;
 
-/** Spreads the lines over the height that there is, as far as they can be read; what is more is scrolled to. */
+/** Spreads the rows over the available height, down to a readable minimum; the rest scrolls. */
 export function layOutRows(nodes: readonly RunNode[], hiddenRoles: ReadonlySet<string>, available: number): Rows {
   const shown = nodes.map((_, place) => place).filter((place) => !hiddenRoles.has(nodes[place]!.role));
   const isNewGroup = (order: number): boolean => order > 0 && nodes[shown[order]!]!.role !== nodes[shown[order - 1]!]!.role;

@@ -1,4 +1,4 @@
-/** All that a drawing of the diagram follows from. Painters read it and change nothing. */
+/** The read-only input of the diagram's painters. */
 import type { ColourName } from '../../src/report/theme.ts';
 import type { RunSummary } from '../../src/server/explorer/api.ts';
 import type { Density } from '../../src/server/explorer/event-columns.ts';
@@ -8,7 +8,7 @@ import type { TraceWindow } from '../trace/trace-window.ts';
 import type { Rows } from './rows.ts';
 import type { TimeView } from './time-scale.ts';
 
-/** Where things are, in pixels of the page. */
+/** The layout, in CSS pixels. */
 export interface Frame {
   readonly width: number;
   readonly height: number;
@@ -19,7 +19,7 @@ export interface Frame {
   readonly scroll: number;
 }
 
-/** The event that is looked at, with what belongs to it. */
+/** The selected event and its related events. */
 export interface Selection {
   readonly place: number;
   readonly cone: LightCone;
@@ -37,27 +37,27 @@ export interface Scene {
   readonly shown: ShownEvents;
   /** Counts to be shown instead of events, where the page does not hold those of the view. */
   readonly density: Density | undefined;
-  /** Colour of each kind of event, by its place in the summary. */
+  /** Colour of each kind of event, by its index in the summary. */
   readonly kindColours: readonly ColourName[];
   readonly selection: Selection | undefined;
-  /** Place of the event under the pointer, or `none`. */
+  /** Index of the event under the pointer, or `none`. */
   readonly hovered: number;
-  /** Where this run parts from the one that it is shown beside, in µs. */
+  /** Where this run diverges from the compared one, in µs. */
   readonly partsAtUs: number | undefined;
   readonly colour: (name: ColourName) => string;
 }
 
-/** The horizontal place of a moment. */
+/** The x coordinate of a moment. */
 export function xOf({ frame, view }: Scene, at: number): number {
   return frame.left + ((at - view.from) / (view.to - view.from)) * (frame.width - frame.left);
 }
 
-/** The vertical place of a node's line; NaN where it has none. */
+/** The y coordinate of a node's line; NaN where it has none. */
 export function yOf({ frame, rows }: Scene, node: number): number {
   return frame.top + rows.y[node]! - frame.scroll;
 }
 
-/** The moment at a horizontal place. */
+/** The moment at an x coordinate. */
 export function momentAt({ frame, view }: Pick<Scene, 'frame' | 'view'>, x: number): number {
   return view.from + ((x - frame.left) / (frame.width - frame.left)) * (view.to - view.from);
 }

@@ -1,23 +1,23 @@
-/** The stretch of virtual time that is on the screen: zoom, pan, and the marks of its axis. All times are µs. */
+/** The visible time range: zoom, pan, and axis ticks. All times are µs. */
 
 export interface TimeView {
   readonly from: number;
   readonly to: number;
 }
 
-/** The narrowest view: below it, events of one moment stay where they are. */
+/** The narrowest view; further zooming would not separate simultaneous events. */
 const spanMin = 20;
 
-/** The view held inside [0, end] with a little air at both ends, its length kept where that is possible. */
+/** Clamps the view to [0, end] plus a margin, keeping its length if possible. */
 export function clampView({ from, to }: TimeView, end: number): TimeView {
-  const air = Math.max(end * 0.02, spanMin);
-  const span = Math.min(Math.max(to - from, spanMin), end + 2 * air);
+  const margin = Math.max(end * 0.02, spanMin);
+  const span = Math.min(Math.max(to - from, spanMin), end + 2 * margin);
   const middle = (from + to) / 2;
-  const begin = Math.min(Math.max(middle - span / 2, -air), end + air - span);
+  const begin = Math.min(Math.max(middle - span / 2, -margin), end + margin - span);
   return { from: begin, to: begin + span };
 }
 
-/** The view with its length multiplied by `factor`, the moment `about` staying in its place. */
+/** Scales the view by `factor` around the time `about`. */
 export function zoomView({ from, to }: TimeView, factor: number, about: number): TimeView {
   return { from: about - (about - from) * factor, to: about + (to - about) * factor };
 }
@@ -28,7 +28,7 @@ export function panView({ from, to }: TimeView, share: number): TimeView {
   return { from: from + by, to: to + by };
 }
 
-/** The view that shows a moment: unchanged where it shows it already, else with the moment in the middle. */
+/** Centres the view on a time, unless that time is already visible. */
 export function revealing(view: TimeView, at: number): TimeView {
   const margin = (view.to - view.from) * 0.06;
   if (at >= view.from + margin && at <= view.to - margin) return view;
@@ -38,7 +38,7 @@ export function revealing(view: TimeView, at: number): TimeView {
 
 const steps = [1, 2, 5];
 
-/** Round moments in the view, at least `gap` µs apart. */
+/** Axis ticks at round times, at least `gap` µs apart. */
 export function axisMarks({ from, to }: TimeView, gap: number): { readonly step: number; readonly marks: readonly number[] } {
   const power = 10 ** Math.floor(Math.log10(Math.max(gap, 1)));
   const step = [...steps.map((factor) => factor * power), 10 * power].find((candidate) => candidate >= gap) ?? 10 * power;
@@ -47,14 +47,14 @@ export function axisMarks({ from, to }: TimeView, gap: number): { readonly step:
   return { step, marks };
 }
 
-/** A moment in seconds, with as many digits as `step` asks for: `12.35 s`. */
+/** A time in seconds, with the precision of `step`: `12.35 s`. */
 export function momentWords(at: number, step = 1): string {
   const digits = Math.min(6, Math.max(0, Math.ceil(6 - Math.log10(Math.max(step, 1)))));
   return `${(at / 1e6).toFixed(digits)} s`;
 }
 
-/** A stretch of time, as exactly as its length asks for: `12.3 – 14.8 s`. */
-export function stretchWords(from: number, to: number): string {
+/** A time range, with a precision that suits its length: `12.3 – 14.8 s`. */
+export function rangeWords(from: number, to: number): string {
   const step = (to - from) / 50;
   return `${momentWords(from, step).slice(0, -2)} – ${momentWords(to, step)}`;
 }

@@ -1,4 +1,4 @@
-/** Asks what shall go differently from the event on that is looked at, and begins the branch. */
+/** Asks what to change after the selected event, and starts the branch. */
 import { useEffect, useState } from 'preact/hooks';
 import type { ComponentChildren, JSX } from 'preact';
 import { momentWords } from '../diagram/time-scale.ts';
@@ -7,7 +7,7 @@ import type { EventOnPage } from '../state/event-on-page.ts';
 import type { Explorer } from '../state/explorer.ts';
 import type { Jobs } from '../state/jobs.ts';
 import type { PageBranches, Readiness } from '../state/page-branches.ts';
-import { branchRequest, cameAsMessage, harms } from './edits.ts';
+import { branchRequest, isDeliveredMessage, harms } from './edits.ts';
 import type { EditFields, EditKind, Harm } from './edits.ts';
 
 const harmNames = Object.keys(harms);
@@ -23,7 +23,7 @@ interface BranchDialogProps {
 export function BranchDialog({ explorer, jobs, branches, event: { selected, detail }, close }: BranchDialogProps): JSX.Element {
   const { run, event } = selected;
   const window = run.window.value;
-  const isMessage = detail.source === 'message' && cameAsMessage(window, event);
+  const isMessage = detail.source === 'message' && isDeliveredMessage(window, event);
   const nodes = run.summary.nodes.map(({ id }) => id);
   const [fields, setFields] = useState<EditFields>({
     kind: isMessage ? 'drop' : 'harm',
@@ -36,15 +36,15 @@ export function BranchDialog({ explorer, jobs, branches, event: { selected, deta
     salt: 1,
   });
   const change = (part: Partial<EditFields>): void => setFields({ ...fields, ...part });
-  const [isKept, keep] = useState(false);
+  const [isStored, keep] = useState(false);
   const [readiness, setReadiness] = useState<Readiness>();
-  // What the server does not have only this browser can run.
-  const refusal = explorer.isKept(run) ? undefined : reasonOf(readiness);
+  // A run that the server does not have can be branched only in the browser.
+  const refusal = explorer.isStored(run) ? undefined : reasonOf(readiness);
   useEffect(() => void branches.prepare(run).then(setReadiness), [branches, run]);
   const begin = async (submitted: SubmitEvent): Promise<void> => {
     submitted.preventDefault();
     const request = branchRequest(window, event, fields);
-    if (readiness !== undefined && 'run' in readiness && !isKept) {
+    if (readiness !== undefined && 'run' in readiness && !isStored) {
       branches.begin(run, readiness.run, request);
       close();
     } else if (await jobs.branch(run.summary.run, request)) close();
@@ -59,15 +59,15 @@ export function BranchDialog({ explorer, jobs, branches, event: { selected, deta
   );
   const delay = <Milliseconds label="by" value={fields.delayMs} isRequired change={(delayMs) => change({ delayMs: delayMs ?? 0 })} />;
   return (
-    <Dialog title="Change the future" close={close}>
+    <Dialog title="Branch from here" close={close}>
       <form onSubmit={(submitted) => void begin(submitted)}>
         <p class="quiet">
-          Everything up to <b>{detail.kind}</b> at {detail.node}, {momentWords(detail.atUs)}, stays as it was. What the change does not
-          touch keeps its chance.
+          Everything up to <b>{detail.kind}</b> at {detail.node}, {momentWords(detail.atUs)}, stays the same, and so do the random draws
+          that the change does not affect.
         </p>
         {isMessage ? choice('drop', `This ${detail.kind} never arrives`) : null}
-        {isMessage ? choice('delay', `This ${detail.kind} comes later`, delay) : null}
-        {choice('harm', 'A node is harmed', <>
+        {isMessage ? choice('delay', `This ${detail.kind} arrives later`, delay) : null}
+        {choice('harm', 'A node fails', <>
           <Choose label="node" value={fields.node} values={nodes} change={(node) => change({ node })} />
           <Choose label="" value={fields.harm} values={harmNames} words={harms} change={(harm) => change({ harm: harm as Harm })} />
           <Milliseconds label="for" value={fields.forMs} isRequired={fields.harm === 'pause'} change={(forMs) => change({ forMs })} />
@@ -77,14 +77,14 @@ export function BranchDialog({ explorer, jobs, branches, event: { selected, deta
           <Choose label="to" value={fields.to} values={nodes} change={(to) => change({ to })} />
           {delay}
         </>)}
-        {choice('reseed', 'Chance falls differently from here on', (
+        {choice('reseed', 'Random draws change from here on', (
           <label>salt <input type="number" min={0} max={4294967295} step={1} required value={fields.salt}
             onInput={({ currentTarget }) => change({ salt: currentTarget.valueAsNumber })} /></label>
         ))}
         <footer>
-          {explorer.isKept(run) ? <Keeping readiness={readiness} isKept={isKept} keep={keep} /> : null}
+          {explorer.isStored(run) ? <BranchStorage readiness={readiness} isStored={isStored} keep={keep} /> : null}
           {refusal === undefined ? null : <p class="keeping quiet">Only this browser has the run, and cannot branch from it: {refusal}.</p>}
-          <button type="submit" class="strong" disabled={readiness === undefined || refusal !== undefined}>Run on</button>
+          <button type="submit" class="strong" disabled={readiness === undefined || refusal !== undefined}>Run branch</button>
         </footer>
       </form>
     </Dialog>
@@ -96,21 +96,21 @@ function reasonOf(readiness: Readiness | undefined): string | undefined {
   return readiness !== undefined && 'reason' in readiness ? readiness.reason : undefined;
 }
 
-interface KeepingProps {
+interface BranchStorageProps {
   readonly readiness: Readiness | undefined;
-  readonly isKept: boolean;
-  readonly keep: (isKept: boolean) => void;
+  readonly isStored: boolean;
+  readonly keep: (isStored: boolean) => void;
 }
 
-/** Who runs the branch: this page, as long as it is open, or the server, which keeps it. */
-function Keeping({ readiness, isKept, keep }: KeepingProps): JSX.Element {
+/** Chooses where the branch runs: in this page, or on the server, which stores it. */
+function BranchStorage({ readiness, isStored, keep }: BranchStorageProps): JSX.Element {
   const reason = reasonOf(readiness);
-  const words = isKept ? 'The server runs it.' : 'This browser runs it, and forgets it with the page.';
-  const said = readiness === undefined ? 'This browser gets ready to run it…' : words;
+  const words = isStored ? 'The server runs it.' : 'This browser runs it; it is lost when the page closes.';
+  const said = readiness === undefined ? 'Preparing to run it in this browser…' : words;
   return (
     <div class="keeping">
       <label>
-        <input type="checkbox" checked={isKept || reason !== undefined} disabled={reason !== undefined}
+        <input type="checkbox" checked={isStored || reason !== undefined} disabled={reason !== undefined}
           onChange={({ currentTarget }) => keep(currentTarget.checked)} /> Keep it as a run folder
       </label>
       <p class="quiet">{reason === undefined ? said : `The server runs it, since this browser cannot: ${reason}.`}</p>
@@ -122,7 +122,7 @@ interface ChooseProps {
   readonly label: string;
   readonly value: string;
   readonly values: readonly string[];
-  /** What values are called, where not by themselves. */
+  /** Labels for values; by default a value is its own label. */
   readonly words?: Readonly<Record<string, string>>;
   readonly change: (value: string) => void;
 }

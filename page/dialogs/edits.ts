@@ -1,16 +1,16 @@
-/** What a person may change about the future of an event, as the server wants to be told. */
+/** Converts the fields of the branch dialog into a request. */
 import type { BranchRequest, Edit } from '../../src/server/explorer/api.ts';
 import { isMessage, placeOf } from '../trace/trace-window.ts';
 import type { TraceWindow } from '../trace/trace-window.ts';
 
 export type EditKind = 'drop' | 'delay' | 'harm' | 'delay link' | 'reseed';
 
-/** What may happen to a node, in words. */
+/** The labels of node faults. */
 export const harms = {
   kill: 'dies',
-  'power off': 'loses power, and nobody is told',
-  pause: 'stands still',
-  cut: 'is cut off from all others',
+  'power off': 'loses power without notice',
+  pause: 'is paused',
+  cut: 'is partitioned from all others',
 } as const;
 
 export type Harm = keyof typeof harms;
@@ -20,7 +20,7 @@ export interface EditFields {
   readonly kind: EditKind;
   readonly node: string;
   readonly harm: Harm;
-  /** How long the harm lasts; undefined for ever. */
+  /** The duration of the fault; undefined if it is permanent. */
   readonly forMs: number | undefined;
   readonly from: string;
   readonly to: string;
@@ -28,16 +28,13 @@ export interface EditFields {
   readonly salt: number;
 }
 
-/** Whether the event is a message that came, and so can be lost or late instead. */
-export function cameAsMessage({ columns }: TraceWindow, event: number): boolean {
+/** Whether the event is a delivered message, which can be dropped or delayed. */
+export function isDeliveredMessage({ columns }: TraceWindow, event: number): boolean {
   const place = placeOf(columns.event, event);
   return place > 0 && isMessage(columns, place);
 }
 
-/**
- * The request for a branch. Of a message that is edited everything up to the event before it stays as it was; any other change
- * begins behind the event itself.
- */
+/** The request for a branch. A change to a message applies before its event; any other change applies after the event. */
 export function branchRequest({ columns }: TraceWindow, event: number, fields: EditFields): BranchRequest {
   const editsMessage = fields.kind === 'drop' || fields.kind === 'delay';
   const place = placeOf(columns.event, event);
@@ -57,7 +54,7 @@ function editOf(event: number, fields: EditFields): Edit {
 
 function harmOf({ harm, node, forMs }: EditFields): Edit {
   const forUs = forMs === undefined ? undefined : microsOf(forMs);
-  // Nobody stands still for ever: that would be a power cut.
+  // A pause needs a duration: a permanent one would be a power cut.
   if (harm === 'pause') return { kind: harm, node, forUs: forUs ?? 0 };
   if (harm === 'cut') return { kind: harm, nodes: [node], ...(forUs === undefined ? {} : { forUs }) };
   return { kind: harm, node, ...(forUs === undefined ? {} : { restartAfterUs: forUs }) };

@@ -1,10 +1,10 @@
-/** What keys and gestures do, and a switch for those who do not want single letters to do anything (WCAG 2.2, 2.1.4). */
+/** Lists keys and gestures, with a switch that disables single-character shortcuts (WCAG 2.2, 2.1.4). */
 import type { JSX } from 'preact';
 import { Dialog } from '../parts/dialog.tsx';
-import { areLettersOn, shortcuts, turnLetters } from '../state/shortcuts.ts';
+import { areLettersOn, shortcuts, enableLetters } from '../state/shortcuts.ts';
 
 const gestures = [
-  ['wheel, pinch', 'zoom about the pointer'],
+  ['wheel, pinch', 'zoom around the pointer'],
   ['drag, Shift and wheel', 'pan'],
   ['wheel over names', 'scroll the nodes'],
 ] as const;
@@ -19,7 +19,8 @@ export function HelpDialog({ close }: { readonly close: () => void }): JSX.Eleme
         {gestures.map(([what, words]) => <tr key={what}><td>{what}</td><td>{words}</td></tr>)}
       </tbody></table>
       <label>
-        <input type="checkbox" checked={areLettersOn.value} onChange={({ currentTarget }) => turnLetters(currentTarget.checked)} /> Letters
+        <input type="checkbox" checked={areLettersOn.value}
+          onChange={({ currentTarget }) => enableLetters(currentTarget.checked)} /> Letters
         and digits are keys, too
       </label>
     </Dialog>

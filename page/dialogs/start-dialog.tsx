@@ -35,7 +35,7 @@ export function StartDialog({ explorer, ...actions }: Actions & { readonly explo
   const loading = <p class="quiet">Loading…</p>;
   return (
     <Dialog title="Scenarios, runs and hunts" close={actions.close}>
-      {explorer.trouble.value === undefined ? null : <p class="bad problem" role="alert">{explorer.trouble.value}</p>}
+      {explorer.error.value === undefined ? null : <p class="bad problem" role="alert">{explorer.error.value}</p>}
       <div class="folder">
         <section>
           <h3>Start a scenario</h3>

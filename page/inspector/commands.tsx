@@ -1,4 +1,4 @@
-/** What a node asked for in one step, in order; a message leads to its arrival. */
+/** The commands of one step, in order; a sent message links to its arrival. */
 import type { JSX } from 'preact';
 import { withTimerNames } from '../../src/report/timer-names.ts';
 import { durationWords } from '../diagram/time-scale.ts';
@@ -8,7 +8,7 @@ import type { Json } from './values.ts';
 
 type Fields = Readonly<Record<string, Json>>;
 
-/** An event that came of the step: where to go from a command. */
+/** An event that the step caused, to which a command links. */
 export interface Effect {
   readonly event: number;
   readonly node: string;
@@ -47,13 +47,13 @@ export function Commands({ commands, effects, goTo }: CommandsProps): JSX.Elemen
   );
 }
 
-/** A command in words, to be opened where it has more to say. */
+/** A command's summary, expandable if it has details. */
 function CommandView({ fields }: { readonly fields: Fields }): JSX.Element {
   const body = bodyOf(fields);
   return isBranch(body) ? <ValueTree name={commandWords(fields)} value={body} /> : <div class="leaf">{commandWords(fields)}</div>;
 }
 
-/** The first effect that fits a command that sends, taken from the list, so that two equal messages lead to two arrivals. */
+/** Removes and returns the first effect that matches a send, so that two equal messages link to two arrivals. */
 function takeEffect(effects: Effect[], { type, to, message }: Fields): Effect | undefined {
   if (type !== 'send') return undefined;
   const kind = (message as Fields)['kind'];
@@ -74,7 +74,7 @@ export function commandWords(fields: Fields): string {
   return String(type);
 }
 
-/** What the words do not say. */
+/** The details that the summary omits. */
 function bodyOf({ type, message, value, data, input, generation, event }: Fields): Json {
   if (type === 'arm') return { generation: generation ?? null, event: event ?? null };
   return { send: message, save: value, record: data, reject: data, compute: input }[String(type)] ?? null;

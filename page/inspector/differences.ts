@@ -9,7 +9,7 @@ export interface Change {
   readonly after: Json | undefined;
   /** The changes inside, where both values have parts. */
   readonly inside: readonly Change[];
-  /** How many parts beside these stayed as they were. */
+  /** The number of unchanged sibling parts. */
   readonly unchanged: number;
 }
 

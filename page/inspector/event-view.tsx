@@ -1,4 +1,4 @@
-/** One event in full: what came, what the node made of it, and what may be changed about it. */
+/** The details of an event: findings, input, commands and change of state. */
 import type { JSX } from 'preact';
 import { eventSources } from '../../src/server/explorer/event-columns.ts';
 import { durationWords, momentWords } from '../diagram/time-scale.ts';
@@ -17,7 +17,7 @@ import type { Json } from './values.ts';
 interface EventViewProps {
   readonly explorer: Explorer;
   readonly event: EventOnPage;
-  /** Whether another event is being fetched to take its place. */
+  /** Whether a newer selection is still loading. */
   readonly isStale: boolean;
   readonly branchHere: () => void;
 }
@@ -37,14 +37,14 @@ export function EventView({ explorer, event: { selected, detail, chart }, isStal
         <dl class="facts">
           <div><dt>time</dt><dd>{momentWords(atUs)}</dd></div>
           {sentAt === undefined ? null : (
-            <div><dt>{from === null ? 'asked for' : 'under way'}</dt><dd>{durationWords(atUs - sentAt)}</dd></div>
+            <div><dt>{from === null ? 'since request' : 'in transit'}</dt><dd>{durationWords(atUs - sentAt)}</dd></div>
           )}
           <div><dt>event</dt><dd>{detail.event}</dd></div>
         </dl>
         {detail.fate === null ? null : <p class="bad">{detail.fate}</p>}
         <div class="actions">
           {cause === null ? null : <button type="button" onClick={() => goTo(cause)}>Go to its cause</button>}
-          {selected.run.hasEnded ? <button type="button" class="strong" onClick={branchHere}>Change the future…</button> : null}
+          {selected.run.hasEnded ? <button type="button" class="strong" onClick={branchHere}>Branch from here…</button> : null}
         </div>
       </header>
       {findingsBeside(selected.run.summary.findings, detail.event).map((finding, index) => (

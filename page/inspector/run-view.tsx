@@ -1,4 +1,4 @@
-/** The run itself, while no event is looked at: what it was about, what was found, what went wrong on purpose. */
+/** The summary of a run, shown while no event is selected: description, findings and injected faults. */
 import type { JSX } from 'preact';
 import type { RunSummary } from '../../src/server/explorer/api.ts';
 import { durationWords, momentWords } from '../diagram/time-scale.ts';
@@ -55,8 +55,8 @@ function Faults({ explorer, summary }: { readonly explorer: Explorer; readonly s
   const { faults, endUs } = summary;
   if (faults.length === 0) return null;
   const show = (beginUs: number, until: number): void => {
-    const air = Math.max((until - beginUs) * 0.5, endUs * 0.02);
-    explorer.look({ from: beginUs - air, to: until + air });
+    const margin = Math.max((until - beginUs) * 0.5, endUs * 0.02);
+    explorer.look({ from: beginUs - margin, to: until + margin });
   };
   return (
     <section>

@@ -1,4 +1,4 @@
-/** A node's state before and after a step: what changed stands open, and the whole of it can be opened below. */
+/** A node's state before and after a step. Changes are expanded; the full state is collapsed below them. */
 import type { JSX } from 'preact';
 import type { NodeState } from '../../src/server/explorer/api.ts';
 import { compareValues, countChanges } from './differences.ts';
@@ -63,7 +63,7 @@ interface SideProps {
   readonly value: Json;
 }
 
-/** The mark and the hidden word say what the colour says. */
+/** The sign and the hidden label repeat the meaning of the colour, for accessibility. */
 function Side({ mark, words, kind, value }: SideProps): JSX.Element {
   return (
     <div class={kind}>

@@ -1,4 +1,4 @@
-/** Any value as a tree whose branches open; bytes and long lists are cut short and say so. */
+/** A value as an expandable tree; bytes and long lists are truncated with a note. */
 import { useState } from 'preact/hooks';
 import type { JSX } from 'preact';
 import { isBranch, entriesOf, leafText, summaryText } from './values.ts';

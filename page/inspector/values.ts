@@ -1,8 +1,6 @@
 /**
- * Values of snapshots and messages, as the server writes them in JSON, and their words.
- *
- * Bytes come as `{"$bytes": hex}`, numbers that JSON has not as `{"$number": "NaN"}`, and large values by their digest and length
- * (src/kernel/blobs.ts); all three are told in a few words and not taken apart.
+ * Formats the JSON values of snapshots and messages. Bytes arrive as `{"$bytes": hex}`, non-finite numbers as `{"$number":
+ * "NaN"}`, and large values as digest and length (src/kernel/blobs.ts); all three are shown as leaves.
  */
 import { withTimerNames } from '../../src/report/timer-names.ts';
 

@@ -1,12 +1,12 @@
-/** How many events happened in each small part of a run, over all nodes: the curve of the overview. */
+/** Event counts over time for all nodes: the curve of the overview. */
 import type { RunOnPage } from '../state/run-on-page.ts';
 
 const partsMax = 600;
 
-/** So many that the curve has a few events in most of its parts. */
+/** Chosen so that most buckets have a few events. */
 const partsFor = (events: number): number => Math.min(partsMax, Math.max(60, Math.floor(events / 8)));
 
-/** Counts over [0, end], whatever filter is on, so that the strip stays what it is. */
+/** Counts over [0, end]. Ignores the filter, so that the overview is stable. */
 export function activityOf({ density, window, summary }: RunOnPage, end: number): Float64Array {
   const parts = partsFor(summary.events);
   const activity = new Float64Array(parts);

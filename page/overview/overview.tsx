@@ -1,8 +1,6 @@
 /**
- * The whole run in one strip: how much happened when, with faults and findings, and the stretch that the diagram shows.
- *
- * The stretch is moved by a drag and changed by its edges; a press elsewhere brings it there. For keyboards and readers of
- * screens it is a slider.
+ * The whole run in one strip: activity, faults, findings, and the visible range. Dragging moves the range, its edges resize it,
+ * and a press elsewhere moves it there. For keyboards and screen readers it is a slider.
  */
 import { computed, signal } from '@preact/signals';
 import type { Signal } from '@preact/signals';
@@ -20,7 +18,7 @@ const edgePixels = 7;
 
 type Grip = 'whole' | 'from' | 'to';
 
-/** Which part of the stretch is at a horizontal place; undefined beside it. */
+/** The part of the range at an x coordinate; undefined outside it. */
 function gripAt(x: number, width: number, { from, to }: TimeView, end: number): Grip | undefined {
   const [left, right] = [(from / end) * width, (to / end) * width];
   if (Math.abs(x - left) <= edgePixels) return 'from';
@@ -70,7 +68,7 @@ export function Overview({ explorer }: { readonly explorer: Explorer }): JSX.Ele
     event.stopPropagation();
   };
   return (
-    <canvas ref={canvas} class="overview" tabIndex={0} role="slider" aria-label="Stretch of time that is shown"
+    <canvas ref={canvas} class="overview" tabIndex={0} role="slider" aria-label="Visible time range"
       aria-valuemin={0} aria-valuemax={Math.round(end / 1e3)} aria-valuenow={Math.round((from + to) / 2e3)}
       aria-valuetext={`${momentWords(Math.max(from, 0), 1e4)} to ${momentWords(Math.min(to, end), 1e4)}`}
       onPointerDown={onPointerDown} onPointerMove={onPointerMove} onPointerUp={onPointerUp} onPointerCancel={onPointerUp}
@@ -78,7 +76,7 @@ export function Overview({ explorer }: { readonly explorer: Explorer }): JSX.Ele
   );
 }
 
-/** Paints the strip until the answer is called. */
+/** Paints the strip until the returned function is called. */
 function paintStrip(canvas: HTMLCanvasElement, explorer: Explorer, width: Signal<number>): () => void {
   const activity = computed(() => {
     const run = explorer.run.value;

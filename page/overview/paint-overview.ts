@@ -30,7 +30,7 @@ export function paintOverview(canvas: HTMLCanvasElement, state: OverviewState): 
   for (const { beginUs, endUs } of faults) context.fillRect(xOf(beginUs), 0, Math.max(2, xOf(endUs) - xOf(beginUs)), 5);
   context.globalAlpha = 1;
   if (activity !== undefined) paintCurve(context, activity, width);
-  paintStretch(context, Math.max(0, xOf(view.from)), Math.min(width, xOf(view.to)), width);
+  paintRange(context, Math.max(0, xOf(view.from)), Math.min(width, xOf(view.to)), width);
   const marks = [...findings.map(({ atUs }) => [atUs, 'bad'] as const), [partsAtUs, 'alert'] as const, [selectedAt, 'ink'] as const];
   for (const [at, name] of marks) {
     if (at === undefined) continue;
@@ -54,8 +54,8 @@ function paintCurve(context: CanvasRenderingContext2D, activity: Float64Array, w
   context.fill();
 }
 
-/** Veils what is not shown, and gives the rest a frame with two grips. */
-function paintStretch(context: CanvasRenderingContext2D, left: number, right: number, width: number): void {
+/** Dims the time outside the view, and frames the view with two handles. */
+function paintRange(context: CanvasRenderingContext2D, left: number, right: number, width: number): void {
   context.fillStyle = colour('ground');
   context.globalAlpha = 0.66;
   context.fillRect(0, 0, left, overviewHeight);

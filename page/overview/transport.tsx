@@ -1,6 +1,6 @@
-/** Steps through a run: back and forward, to the next finding, closer and further away. */
+/** Buttons to step through events, go to the next finding, and zoom. */
 import type { JSX } from 'preact';
-import { momentWords, stretchWords } from '../diagram/time-scale.ts';
+import { momentWords, rangeWords } from '../diagram/time-scale.ts';
 import { findingEvents } from '../state/explorer.ts';
 import type { Explorer } from '../state/explorer.ts';
 
@@ -13,7 +13,7 @@ export function Transport({ explorer }: { readonly explorer: Explorer }): JSX.El
       <Press name="Previous event" keys="←" press={() => explorer.step(-1)}>◀</Press>
       <Press name="Next event" keys="→" press={() => explorer.step(1)}>▶</Press>
       <output class="now" aria-label="Moment">
-        {at === undefined ? stretchWords(Math.max(from, 0), Math.min(to, explorer.endUs.value)) : momentWords(at)}
+        {at === undefined ? rangeWords(Math.max(from, 0), Math.min(to, explorer.endUs.value)) : momentWords(at)}
       </output>
       <button type="button" disabled={findings.length === 0} title="Next finding (N)" onClick={() => explorer.toFinding(1)}>
         {findings.length === 0 ? 'No findings' : <>Next finding<small>{findings.length}</small></>}

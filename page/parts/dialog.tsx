@@ -1,8 +1,4 @@
-/**
- * A dialog over the page: the browser's own, so that Escape closes it and focus stays inside and comes back.
- *
- * Focus begins at the title, which readers of screens hear, and goes on to the first field.
- */
+/** A native modal dialog, so that Escape closes it and focus is trapped and restored. Focus starts at the title, for screen readers. */
 import { useEffect, useRef } from 'preact/hooks';
 import type { ComponentChildren, JSX } from 'preact';
 
@@ -20,7 +16,7 @@ export function Dialog({ title, close, children }: DialogProps): JSX.Element {
     heading.current!.focus();
   }, []);
   const onClick = (event: MouseEvent): void => {
-    // Only the ground around the dialog is the dialog element itself.
+    // Only a click on the backdrop targets the dialog element itself.
     if (event.target === element.current) close();
   };
   return (

@@ -1,4 +1,4 @@
-/** How the run beside differs from the open one: both verdicts, and the first thing that was not the same. */
+/** Compares two runs: verdicts, figures, and the first difference of their traces. */
 import type { JSX } from 'preact';
 import type { RunSummary } from '../../src/server/explorer/api.ts';
 import { durationWords, momentWords } from '../diagram/time-scale.ts';
@@ -37,7 +37,7 @@ export function DifferenceWords({ explorer }: { readonly explorer: Explorer }): 
       {difference === undefined || at === undefined ? null : (
         <details><summary>In the traces</summary>{difference.words.map((line) => <p key={line} class="quiet">{line}</p>)}</details>
       )}
-      {explorer.isKept(beside) ? null : <SaveScenario explorer={explorer} run={beside} />}
+      {explorer.isStored(beside) ? null : <SaveScenario explorer={explorer} run={beside} />}
     </section>
   );
 }

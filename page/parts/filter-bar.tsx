@@ -1,4 +1,4 @@
-/** What is shown, by role and by kind of event; the kinds of messages are the legend of the diagram's colours as well. */
+/** Filters by role and event kind; the message kinds are also the diagram's legend. */
 import { useState } from 'preact/hooks';
 import type { JSX } from 'preact';
 import type { Explorer } from '../state/explorer.ts';
@@ -26,7 +26,7 @@ export function FilterBar({ explorer }: { readonly explorer: Explorer }): JSX.El
     explorer.filter.value = { ...filter, ...part };
   };
   return (
-    <div class="filters" role="toolbar" aria-label="What is shown">
+    <div class="filters" role="toolbar" aria-label="Filters">
       <div class="group" role="group" aria-label="Roles">
         {roles.map(([role, nodes]) => (
           <button key={role} type="button" class="chip" aria-pressed={!filter.hiddenRoles.has(role)}

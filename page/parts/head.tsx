@@ -1,4 +1,4 @@
-/** The head of the page: which run is open and how it ended, and the way to others. */
+/** The header: the open run, its verdict, and navigation. */
 import type { JSX } from 'preact';
 import type { Explorer } from '../state/explorer.ts';
 import type { Jobs } from '../state/jobs.ts';
@@ -16,7 +16,7 @@ interface HeadProps {
 
 export function Head({ explorer, jobs, search, openRuns, openHelp }: HeadProps): JSX.Element {
   const summary = explorer.run.value?.summary;
-  const trouble = explorer.trouble.value ?? (jobs.isLost.value ? 'The server does not answer. Is `orrery ui` still running?' : undefined);
+  const error = explorer.error.value ?? (jobs.isLost.value ? 'The server does not answer. Is `orrery ui` still running?' : undefined);
   const running = jobs.running.value.find(({ job }) => job !== jobs.watched.value);
   return (
     <header class="head">
@@ -26,7 +26,7 @@ export function Head({ explorer, jobs, search, openRuns, openHelp }: HeadProps):
         <Verdict verdict={summary.verdict} />
         {summary.isPartial ? <span class="alert">cut short</span> : null}
       </>}
-      {trouble === undefined ? null : <p class="trouble" role="alert">{trouble}</p>}
+      {error === undefined ? null : <p class="error" role="alert">{error}</p>}
       <span class="space" />
       {running === undefined ? null : (
         <button type="button" class="link" onClick={() => jobs.watch(running.job)}>{running.scenario} is running</button>

@@ -1,4 +1,4 @@
-/** A run that is being made: how far it is, its latest measures, what its nodes record, and a way to end it. */
+/** A run in progress: its latest measures and observations, and a cancel button. */
 import type { JSX } from 'preact';
 import { durationWords, momentWords } from '../diagram/time-scale.ts';
 import type { Jobs } from '../state/jobs.ts';
@@ -11,15 +11,15 @@ export function JobView({ jobs }: { readonly jobs: Jobs }): JSX.Element | null {
   const isCancelled = jobs.cancelled.value.has(job.job);
   const isUnderWay = state === 'waiting' || state === 'running';
   return (
-    <section class="job" aria-label="Run under way" aria-live="off">
+    <section class="job" aria-label="Run in progress" aria-live="off">
       <header>
         <h3>{branchOf === null ? scenario : `Branch of ${branchOf}`} <small>seed {seed}</small></h3>
         {isUnderWay
-          ? <button type="button" disabled={isCancelled} onClick={cancel}>{isCancelled ? 'Ending…' : 'Cancel'}</button>
+          ? <button type="button" disabled={isCancelled} onClick={cancel}>{isCancelled ? 'Cancelling…' : 'Cancel'}</button>
           : <button type="button" onClick={() => jobs.watch(undefined)}>Close</button>}
       </header>
       {rounds === null ? null : <progress aria-label="Rounds" value={round ?? 0} max={rounds} />}
-      {rounds === null && isUnderWay ? <progress aria-label="Under way" /> : null}
+      {rounds === null && isUnderWay ? <progress aria-label="In progress" /> : null}
       <dl class="facts">
         <div><dt>state</dt><dd>{state}</dd></div>
         {rounds === null ? null : <div><dt>round</dt><dd>{round ?? 0} of {rounds}</dd></div>}

@@ -1,6 +1,6 @@
 /**
- * A button that simulates the run once more in this very browser, and what came of it: the verdict, and whether the trace is the
- * same, bit for bit. That is said of one run: whoever shows another one gives another `key`.
+ * Repeats the run in the browser, and shows the verdict and whether the trace is identical. The result belongs to one run, so
+ * the caller must pass a different `key` for each.
  */
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { JSX } from 'preact';
@@ -19,7 +19,7 @@ export function RepeatHere({ explorer, run }: { readonly explorer: Explorer; rea
   const ending = useRef<AbortController>(undefined);
   useEffect(() => () => ending.current?.abort(), []);
   const begin = async (): Promise<void> => {
-    setRepetition({ kind: 'running', words: 'begins' });
+    setRepetition({ kind: 'running', words: 'starting' });
     const { signal } = (ending.current = new AbortController());
     const { text, trace } = await run.source.scenario(run.summary.run);
     const reason = await explorer.simulator.prepare(text);
@@ -55,7 +55,7 @@ export function RepeatHere({ explorer, run }: { readonly explorer: Explorer; rea
 function Outcome({ end, expected }: { readonly end: SimulationEnd; readonly expected: string | null }): JSX.Element {
   if (end.kind === 'refused') return <p role="status">A browser cannot run it: {end.messages.join('; ')}.</p>;
   const { trace, verdict, events, findings: [finding] } = end.verdict;
-  const comparison = trace === expected ? <b class="good">the same trace</b> : <b class="bad">another trace</b>;
+  const comparison = trace === expected ? <b class="good">the same trace</b> : <b class="bad">a different trace</b>;
   return (
     <p role="status">
       <Verdict verdict={verdict} /> after {events.toLocaleString('en')} events

@@ -1,4 +1,4 @@
-/** A branch that this page has made is gone with it: its scenario can be saved, and run anywhere else. */
+/** Saves the scenario of a branch that exists only in this page. */
 import type { JSX } from 'preact';
 import type { Explorer } from '../state/explorer.ts';
 import type { RunOnPage } from '../state/run-on-page.ts';
@@ -17,7 +17,7 @@ export function SaveScenario({ explorer, run }: { readonly explorer: Explorer; r
   };
   return (
     <p class="quiet">
-      This page made the branch, and forgets it when it is closed.{' '}
+      This branch is lost when the page closes.{' '}
       <button type="button" class="link" onClick={() => void explorer.attempt(undefined, save)}>Save it as {fileName}</button> to run it
       anywhere: <code>{run.summary.replay}</code>
     </p>

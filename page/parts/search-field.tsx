@@ -1,4 +1,4 @@
-/** One field for a word: as it is typed it filters by kind and node, and with Enter it searches what events say. */
+/** The search field: typing filters by kind and node, and Enter searches the contents of events. */
 import type { JSX } from 'preact';
 import type { Explorer } from '../state/explorer.ts';
 import type { Search } from '../state/search.ts';
@@ -16,7 +16,7 @@ export function SearchField({ explorer, search }: { readonly explorer: Explorer;
   };
   return (
     <form role="search" onSubmit={submit}>
-      {text === '' ? null : <button type="submit" class="link">search what events say ↵</button>}
+      {text === '' ? null : <button type="submit" class="link">search event contents ↵</button>}
       <input type="search" id="filter-text" placeholder="Filter by kind or node" value={text} aria-label="Filter by kind or node"
         onInput={({ currentTarget }) => filter(currentTarget.value)} />
     </form>

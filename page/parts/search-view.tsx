@@ -21,7 +21,7 @@ export function SearchView({ explorer, search }: { readonly explorer: Explorer; 
           {excerpt === '' ? null : <div class="quiet">{excerpt}</div>}
         </li>
       ))}</ol>
-      {after === null ? null : <button type="button" class="link" onClick={() => void search.more()}>search on</button>}
+      {after === null ? null : <button type="button" class="link" onClick={() => void search.more()}>continue search</button>}
     </section>
   );
 }

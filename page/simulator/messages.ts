@@ -1,8 +1,8 @@
-/** What the page and the worker that simulates for it say to each other: questions by their numbers, and what comes of each. */
+/** Messages between the page and its simulator worker: numbered requests and their responses. */
 import type { BrowserProgress } from '../../src/browser/messages.ts';
 import type { BranchRequest } from '../../src/server/explorer/api.ts';
 
-/** A run as the page knows it: what it simulates is the same run, record by record. */
+/** What the page needs to reproduce a run exactly. */
 export interface KnownRun {
   readonly run: string;
   /** Its resolved scenario. */
@@ -16,21 +16,21 @@ export type Wanted =
   | { readonly kind: 'prepare'; readonly text: string }
   /** Answered with a `SimulationEnd`. */
   | { readonly kind: 'repeat'; readonly text: string }
-  /** Answered with the name of the branch, which can be asked about from then on. */
+  /** Answered with the name of the branch, for later requests. */
   | { readonly kind: 'branch'; readonly of: KnownRun; readonly request: BranchRequest }
-  /** A question about a run that was simulated here: a path of src/server/explorer/api.ts, answered as that says. */
+  /** A request about a locally simulated run: a path of src/server/explorer/api.ts. */
   | { readonly kind: 'ask'; readonly path: string };
 
 export type ToWorker = { readonly id: number } & (Wanted | { readonly kind: 'cancel' });
 
 export interface SimulationProgress extends BrowserProgress {
-  /** Whether it is still the original that is simulated, to branch from it. */
+  /** Whether the original run is still being simulated, before the branch. */
   readonly isOriginal: boolean;
 }
 
 export type FromWorker = { readonly id: number } & (
   | { readonly kind: 'progress'; readonly progress: SimulationProgress }
   | { readonly kind: 'answer'; readonly answer: unknown }
-  /** Why there is no answer, for people. */
+  /** The error message. */
   | { readonly kind: 'refused'; readonly message: string }
 );

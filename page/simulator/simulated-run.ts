@@ -1,4 +1,4 @@
-/** A run that was simulated in this page and is kept in its memory, ready to be asked about as one in a folder. */
+/** A run in the page's memory, with the same interface as a stored one. */
 import { sha256Pure } from '../../src/crypto/digest.ts';
 import { ed25519Pure } from '../../src/crypto/ed25519.ts';
 import { withoutFiles } from '../../src/browser/simulation.ts';

@@ -1,7 +1,6 @@
 /**
- * Branches that are made in the page: the run itself is simulated first, then the same with something changed.
- *
- * From the first one come the identities of its messages, by which a change names them, and what the branch is compared with.
+ * Makes branches in the page: simulates the original, then the changed scenario. The original provides the message identities
+ * that edits refer to, and the trace to compare with.
  */
 import { sha256Pure } from '../../src/crypto/digest.ts';
 import type { SimulationEnd } from '../../src/browser/messages.ts';
@@ -18,7 +17,7 @@ import type { ShownRun } from '../../src/server/explorer/shown-run.ts';
 import type { KnownRun, SimulationProgress } from './messages.ts';
 import { simulatedRun } from './simulated-run.ts';
 
-/** Runs that are kept, each with no more bytes of its trace than this; the oldest are forgotten first. */
+/** Limits on the runs in memory and on the trace size of each; the oldest run is evicted first. */
 const runsMax = 4;
 const traceBytesMax = 256 * 1_048_576;
 
@@ -29,7 +28,7 @@ interface Kept {
 
 export type Tell = (progress: SimulationProgress) => void;
 
-const tooLong = 'The run has a longer trace than this page can hold. Have the branch kept as a run folder: then the server runs it.';
+const tooLong = 'The run has a longer trace than this page can hold. Tick "Keep it as a run folder" to run it on the server.';
 
 const noBranch: BranchWords = { of: null, edits: [] };
 
@@ -38,7 +37,7 @@ export class SimulatedRuns implements NamedRuns {
   readonly #kept = new Map<string, Kept>();
   #branches = 0;
 
-  /** Gives the reason why the scenario cannot be run here, or null. */
+  /** Returns the reason why the scenario cannot be run here, or null. */
   async prepare(text: string): Promise<string | null> {
     const opened = this.#simulation.open(text);
     if (opened.kind === 'refused') return opened.messages.join('; ');
@@ -46,7 +45,7 @@ export class SimulatedRuns implements NamedRuns {
     return null;
   }
 
-  /** Runs a scenario and keeps nothing of it but how it ended. */
+  /** Runs a scenario and keeps only its result. */
   repeat(text: string, signal: AbortSignal, tell: Tell): Promise<SimulationEnd> {
     return this.#simulation.run(this.#request(text), signal, (message) => {
       if (message.kind === 'progress') tell({ ...message.progress, isOriginal: true });
@@ -57,7 +56,7 @@ export class SimulatedRuns implements NamedRuns {
     return { kind: 'run', scenario, replayLine: 'npx orrery run branch.yaml' } as const;
   }
 
-  /** Makes a branch, and gives its name. Throws `RequestRefused` with what is in the way. */
+  /** Makes a branch and returns its name. Throws `RequestRefused`. */
   async branch(of: KnownRun, request: BranchRequest, signal: AbortSignal, tell: Tell): Promise<string> {
     const original = await this.#original(of, signal, tell);
     const { text, edits } = changedText(original, await original.scenario(), request);
@@ -67,7 +66,7 @@ export class SimulatedRuns implements NamedRuns {
     return name;
   }
 
-  /** The run to branch from, as it was simulated here before or is now. */
+  /** The run to branch from, cached or newly simulated. */
   async #original({ run: name, text, trace }: KnownRun, signal: AbortSignal, tell: Tell): Promise<ShownRun> {
     const kept = this.#kept.get(name);
     if (kept !== undefined && (trace === null || kept.run.standing.trace === trace)) {
@@ -77,7 +76,7 @@ export class SimulatedRuns implements NamedRuns {
     const run = await this.#simulate(text, signal, (progress) => tell({ ...progress, isOriginal: true }));
     if (signal.aborted) throw new RequestRefused(409, 'The branch was cancelled before it began.');
     if (trace !== null && run.standing.trace !== trace) {
-      throw new RequestRefused(409, `${name} was made by other code than that of this page, which gets another run from its scenario`);
+      throw new RequestRefused(409, `${name} was made by other code: this page gets a different trace from its scenario`);
     }
     this.#keep(name, { run, branch: noBranch });
     return run;
@@ -117,7 +116,7 @@ export class SimulatedRuns implements NamedRuns {
     return this.#named(name).branch;
   }
 
-  /** Answers a question about runs that were simulated here. */
+  /** Answers a request about runs that were simulated here. */
   answer(path: string): Promise<unknown> {
     const { pathname, searchParams } = new URL(path, 'http://page/');
     const [, name = '', ...rest] = pathname.split('/').filter((word) => word !== '').map(decodeURIComponent);

@@ -1,5 +1,5 @@
 /// <reference types="vite/client" />
-/** The page's side of its simulator: asks the worker, which begins with the first question and stays for the next ones. */
+/** The client of the simulator worker, which starts at the first request and is reused. */
 import type { SimulationEnd } from '../../src/browser/messages.ts';
 import type { BranchRequest } from '../../src/server/explorer/api.ts';
 import type { FromWorker, KnownRun, SimulationProgress, ToWorker, Wanted } from './messages.ts';
@@ -13,7 +13,7 @@ export class PageSimulator {
   #worker: Worker | undefined;
   #asked = 0;
 
-  /** Gets ready for a scenario; gives the reason why it cannot be run here, or null. */
+  /** Prepares for a scenario; returns the reason why it cannot be run here, or null. */
   prepare(text: string): Promise<string | null> {
     return this.#ask({ kind: 'prepare', text });
   }
@@ -23,17 +23,17 @@ export class PageSimulator {
     return this.#ask({ kind: 'repeat', text }, asking);
   }
 
-  /** Makes a branch of a run whose scenario was prepared, and gives its name. */
+  /** Makes a branch of a run whose scenario was prepared, and returns its name. */
   branch(of: KnownRun, request: BranchRequest, asking: Asking): Promise<string> {
     return this.#ask({ kind: 'branch', of, request }, asking);
   }
 
-  /** Answers a question about runs that were simulated here, as the server does about those in folders. */
+  /** Answers a request about runs that were simulated here, as the server does about those in folders. */
   json<Answer>(path: string): Promise<Answer> {
     return this.#ask({ kind: 'ask', path });
   }
 
-  /** The same for questions that are answered in bytes. */
+  /** The same for requests that are answered in bytes. */
   async bytes(path: string): Promise<ArrayBuffer> {
     return (await this.#ask<Uint8Array<ArrayBuffer>>({ kind: 'ask', path })).buffer;
   }
@@ -51,10 +51,10 @@ export class PageSimulator {
         else reject(new Error(data.message));
       }, over);
       worker.addEventListener('error', ({ message }) => {
-        // One that broke answers nothing more; the next question gets another one.
+        // A failed worker no longer responds; the next request starts a new one.
         worker.terminate();
         if (this.#worker === worker) this.#worker = undefined;
-        reject(new Error(`The simulator of this page broke: ${message}`));
+        reject(new Error(`The simulator of this page failed: ${message}`));
       }, over);
       send({ id, ...wanted });
       signal?.addEventListener('abort', () => send({ id, kind: 'cancel' }), over);

@@ -1,4 +1,4 @@
-/** The worker in which the page simulates, so that it stays awake meanwhile. Runs follow one another; questions are answered between. */
+/** The worker that simulates, so that the page stays responsive. Runs are sequential; requests are answered in between. */
 import type { FromWorker, ToWorker } from './messages.ts';
 import { SimulatedRuns } from './simulated-runs.ts';
 import type { Tell } from './simulated-runs.ts';
@@ -34,7 +34,7 @@ addEventListener('message', ({ data }: MessageEvent<ToWorker>) => {
   const cancellation = new AbortController();
   cancellations.set(id, cancellation);
   const tell: Tell = (progress) => say({ id, kind: 'progress', progress });
-  // Whatever is thrown is for people: what is refused says so in words, and a bug is one that they can report.
+  // Every error is shown to the user, whether it is a refusal or a bug.
   answerTo(data, cancellation.signal, tell)
     .then((answer) => say({ id, kind: 'answer', answer }), (error: unknown) => {
       say({ id, kind: 'refused', message: error instanceof Error ? error.message : String(error) });

@@ -1,13 +1,13 @@
-/** The part of the address behind `#`: what is looked at, so that a link shows the same to somebody else. */
+/** Encodes runs, selection and view in the URL fragment, so that links can be shared. */
 import type { TimeView } from '../diagram/time-scale.ts';
 
 export interface Place {
   readonly run?: string;
   /** The run that is shown beside it. */
   readonly beside?: string;
-  /** Sequence number of the event that is looked at. */
+  /** Sequence number of the selected event. */
   readonly event?: number;
-  /** Whether the event is one of the run beside. */
+  /** Whether the event belongs to the compared run. */
   readonly isBeside?: boolean;
   readonly view?: TimeView;
 }
@@ -37,6 +37,6 @@ export function writePlace({ run, beside, event, isBeside, view }: Place): strin
   if (beside !== undefined) words.set('beside', beside);
   if (event !== undefined) words.set(isBeside === true ? 'event-beside' : 'event', String(event));
   if (view !== undefined) words.set('time', `${Math.max(0, Math.round(view.from))}-${Math.max(1, Math.round(view.to))}`);
-  // Slashes may stand in a hash as they are, and names of runs are easier to read with them.
+  // Slashes are valid in a fragment, and keep the names of runs readable.
   return `#${words.toString().replaceAll('%2F', '/')}`;
 }

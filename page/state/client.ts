@@ -1,21 +1,19 @@
 /**
- * Asks the server, in the words of its contract (src/server/explorer/api.ts).
- *
- * Server and page come from one package, so answers are believed to be what their types say. Every request shows the
- * token of the page's own address.
+ * The client of the server's API (src/server/explorer/api.ts). Server and page ship together, so responses are not validated.
+ * Every request sends the token from the page's URL.
  */
 import type {
   BranchRequest, Hunt, HuntList, HuntRequest, Job, LiveMessage, RunList, ScenarioList, Session, StartRequest,
 } from '../../src/server/explorer/api.ts';
 import { RunSource, runPath } from './run-source.ts';
-import type { Carrier } from './run-source.ts';
+import type { ApiTransport } from './run-source.ts';
 
-/** What the server refuses, or that it does not answer, in words for people. */
+/** A refused or failed request, with a message for the user. */
 export class Refused extends Error {
   override readonly name = 'Refused';
 }
 
-export class Client implements Carrier {
+export class Client implements ApiTransport {
   readonly #token: string;
   /** The runs that the server has. */
   readonly source = new RunSource(this);
@@ -35,7 +33,7 @@ export class Client implements Carrier {
   startHunt = (request: HuntRequest): Promise<Hunt> => this.#send('hunts', posted(request));
   stopHunt = (hunt: string): Promise<Hunt> => this.#send(`hunts/${hunt}`, { method: 'DELETE' });
 
-  /** Hears how jobs go on, again and again until the page is closed; `lost` is told when nobody speaks any more. */
+  /** Subscribes to the progress of jobs, and reconnects as needed; `lost` receives the state of the connection. */
   listen(heard: (message: LiveMessage) => void, lost: (isLost: boolean) => void): void {
     const address = new URL(`api/live?token=${encodeURIComponent(this.#token)}`, document.baseURI);
     address.protocol = address.protocol === 'https:' ? 'wss:' : 'ws:';

@@ -1,8 +1,6 @@
 /**
- * What is known of the event that is looked at, fetched when it changes.
- *
- * While the next one is on its way the last one stays, so that stepping quickly does not flicker, and requests that nobody
- * waits for any more are given up.
+ * Loads the details of the selected event. The previous details stay until new ones arrive, so that fast stepping does not
+ * flicker. Obsolete requests are aborted.
  */
 import { effect, signal, untracked } from '@preact/signals';
 import type { Chart, EventDetail } from '../../src/server/explorer/api.ts';
@@ -17,7 +15,7 @@ export interface EventOnPage {
   readonly chart: Chart | undefined;
 }
 
-export class EventKeeper {
+export class EventLoader {
   readonly event = signal<EventOnPage | undefined>();
   readonly #explorer: Explorer;
   readonly #charts = new Map<string, Promise<Chart | undefined>>();
@@ -26,7 +24,7 @@ export class EventKeeper {
     this.#explorer = explorer;
   }
 
-  /** Follows what is looked at until the answer is called. */
+  /** Follows the selection until the returned function is called. */
   follow(): () => void {
     return effect(() => {
       const selected = this.#explorer.selected.value;
@@ -35,7 +33,7 @@ export class EventKeeper {
         return undefined;
       }
       const giveUp = new AbortController();
-      // What is read of the run changes while that goes on; the event does not.
+      // A growing run changes its signals, but the event stays the same.
       void untracked(() => this.#fetch(selected, giveUp.signal));
       return () => giveUp.abort();
     });
@@ -48,14 +46,14 @@ export class EventKeeper {
       const chart = await this.#chartOf(source, run, detail.role);
       if (given.aborted) return;
       this.event.value = { selected, detail, chart };
-      // Of an event that the page does not hold nobody knew the time until now.
+      // The time of an event outside the loaded range was unknown until now.
       if (this.#explorer.selectedAt() === undefined) this.#explorer.look(revealing(this.#explorer.view.value, detail.atUs));
     } catch (error) {
-      if (!given.aborted) this.#explorer.trouble.value = error instanceof Error ? error.message : String(error);
+      if (!given.aborted) this.#explorer.error.value = error instanceof Error ? error.message : String(error);
     }
   }
 
-  /** A chart is asked for once; a role whose chart cannot be had is shown without. */
+  /** Each chart is requested once, and omitted if it is unavailable. */
   #chartOf(source: RunSource, run: string, role: string): Promise<Chart | undefined> {
     const name = `${run} ${role}`;
     let chart = this.#charts.get(name);

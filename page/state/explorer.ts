@@ -1,8 +1,6 @@
 /**
- * What the page shows at the moment, and everything that a person can do with it.
- *
- * One run is open, and perhaps another one beside it; both share one stretch of time and one filter. An event is named by its
- * run and sequence number, so that a link to it holds.
+ * The page's state and the user's actions. One run is open, optionally with a second for comparison; they share the time range
+ * and the filter. An event is identified by run and sequence number, so links to it stay valid.
  */
 import { batch, computed, signal } from '@preact/signals';
 import type { ColourName } from '../../src/report/theme.ts';
@@ -40,11 +38,11 @@ export class Explorer {
   readonly scroll = signal(0);
   readonly filter = signal<EventFilter>(noFilter);
   readonly selected = signal<Selected | undefined>();
-  /** Something that did not work, for people. */
-  readonly trouble = signal<string | undefined>();
-  /** What is being fetched, for people. */
+  /** The current error message. */
+  readonly error = signal<string | undefined>();
+  /** The current loading message. */
   readonly busy = signal<string | undefined>();
-  /** Counted when a run is opened or grows, and not while the page holds one stretch of a long run after another. */
+  /** Recounted when a run is opened or grows, but not when another range of a long run is loaded. */
   readonly kinds = computed(() => {
     const run = this.run.value;
     if (run === undefined) return [];
@@ -56,9 +54,9 @@ export class Explorer {
   /** The end of the longer run. */
   readonly endUs = computed(() => Math.max(this.run.value?.summary.endUs ?? 1, this.beside.value?.summary.endUs ?? 1));
 
-  /** Kinds keep their colours while runs of one scenario are shown. Only when one has grown to twice its length they are given anew. */
+  /** Kinds keep their colours across runs of one scenario. Colours are reassigned when a run doubles in length. */
   #coloured = { scenario: '', events: 0, colours: new Map<string, ColourName>() };
-  /** How many runs were asked for. */
+  /** Counts calls of `open`, to detect obsolete ones. */
   #openings = 0;
 
   constructor(client: Client, simulator: PageSimulator) {
@@ -66,33 +64,33 @@ export class Explorer {
     this.simulator = simulator;
   }
 
-  /** Does something that may be refused, and shows the words if it is. */
+  /** Runs an action, and shows its error if it fails. */
   async attempt<Result>(doing: string | undefined, work: () => Promise<Result>): Promise<Result | undefined> {
     batch(() => {
-      this.trouble.value = undefined;
+      this.error.value = undefined;
       this.busy.value = doing;
     });
     try {
       return await work();
     } catch (error) {
-      this.trouble.value = error instanceof Error ? error.message : String(error);
+      this.error.value = error instanceof Error ? error.message : String(error);
       return undefined;
     } finally {
       this.busy.value = undefined;
     }
   }
 
-  /** Opens what an address names. A run that has just been made may stand in the place of the one that is open; it is read `anew`. */
-  async open({ run, beside, event, isBeside, view }: Place & { readonly run: string }, anew = false): Promise<void> {
+  /** Opens what an address names. `reload` fetches the open run again, since a new run may have replaced it. */
+  async open({ run, beside, event, isBeside, view }: Place & { readonly run: string }, reload = false): Promise<void> {
     const opening = (this.#openings += 1);
     const { source } = this.client;
     await this.attempt(`Opening ${run}`, async () => {
-      const isOpen = !anew && this.run.value?.summary.run === run;
+      const isOpen = !reload && this.run.value?.summary.run === run;
       const opened = isOpen ? this.run.value! : await RunOnPage.open(source, run, this.filter);
       const other = beside === undefined ? undefined : await RunOnPage.open(source, beside, this.filter);
       const isComparable = other !== undefined && nodeIdsOf(opened) === nodeIdsOf(other);
       const difference = isComparable ? await source.difference(run, other.summary.run) : undefined;
-      // Who has asked for another run meanwhile wants that one, however long this one took.
+      // A later request takes precedence.
       if (opening !== this.#openings) return;
       batch(() => {
         this.run.value = opened;
@@ -118,14 +116,14 @@ export class Explorer {
     if (run?.summary.run === name && finding !== undefined) this.select(run, finding.event, finding.atUs);
   }
 
-  /** The event that is looked at, if it is one of this run. */
-  lookedAt(run: string): { readonly event?: number } {
+  /** The selected event, if it is one of this run. */
+  selectionIn(run: string): { readonly event?: number } {
     const selected = this.selected.value;
     return selected?.run.summary.run === run ? { event: selected.event } : {};
   }
 
-  /** Whether the server has a run: others are gone with the page. */
-  isKept({ source }: RunOnPage): boolean {
+  /** Whether the server stores the run; other runs exist only in this page. */
+  isStored({ source }: RunOnPage): boolean {
     return source === this.client.source;
   }
 
@@ -156,7 +154,7 @@ export class Explorer {
     }
   }
 
-  /** Fetches what is in view, and again where somebody has gone on while events were on their way. */
+  /** Fetches the events in view, and repeats if the view moved meanwhile. */
   async #fetchInView(run: RunOnPage): Promise<void> {
     for (let view: TimeView | undefined; view !== this.view.value && !run.holds(this.view.value);) {
       view = this.view.value;
@@ -167,14 +165,14 @@ export class Explorer {
   fit = (): void => this.look({ from: 0, to: this.endUs.value });
   pan = (share: number): void => this.look(panView(this.view.value, share));
 
-  /** Zooms about a moment, or about the event that is looked at, or the middle. */
+  /** Zooms about a moment, or about the selected event, or the middle. */
   zoom(factor: number, about?: number): void {
     const { from, to } = this.view.value;
     const at = about ?? this.selectedAt();
     this.look(zoomView(this.view.value, factor, at !== undefined && at >= from && at <= to ? at : (from + to) / 2));
   }
 
-  /** The moment of the event that is looked at, where it is held. */
+  /** The time of the selected event, if it is loaded. */
   selectedAt(): number | undefined {
     const selected = this.selected.value;
     if (selected === undefined) return undefined;
@@ -183,7 +181,7 @@ export class Explorer {
     return place === none ? undefined : columns.atUs[place]!;
   }
 
-  /** Looks at an event, and moves it into view if it is not there. */
+  /** Selects an event and moves it into view. */
   select(run: RunOnPage, event: number, atUs?: number): void {
     batch(() => {
       this.selected.value = { run, event };
@@ -192,7 +190,7 @@ export class Explorer {
     });
   }
 
-  /** Goes to the next shown event, of the same node if asked; without one that is looked at, to the first in view. */
+  /** Selects the next visible event, optionally of the same node; without a selection, the first in view. */
   step(direction: Direction, onSameNode = false): void {
     const run = this.selected.value?.run ?? this.run.value;
     if (run === undefined) return;
@@ -206,7 +204,7 @@ export class Explorer {
     else if (!run.isWhole) void this.#stepOutside(run, direction, node === undefined ? undefined : run.summary.nodes[node]!.id);
   }
 
-  /** Asks for the next event where the page does not hold it; a filter cannot be minded there. */
+  /** Requests the next event outside the loaded range; the filter does not apply there. */
   async #stepOutside(run: RunOnPage, direction: Direction, node: string | undefined): Promise<void> {
     const from = this.selected.value?.event;
     if (from === undefined) return;
@@ -215,7 +213,7 @@ export class Explorer {
     if (typeof next?.event === 'number') this.select(run, next.event);
   }
 
-  /** Goes to the event at which the next promise was found broken; after the last one to the first. */
+  /** Selects the event of the next finding, wrapping around at the end. */
   toFinding(direction: Direction): void {
     const run = this.selected.value?.run ?? this.run.value;
     const events = findingEvents(run?.summary);

@@ -1,8 +1,6 @@
 /**
- * Follows a run that still goes on, as long as it is the one that is shown, and opens it anew when it has ended or another one
- * has begun in its place.
- *
- * Whoever looks at the whole run or at its latest moments goes on to do so; any other view stays where it is.
+ * Polls the open run while it is in progress, and reopens it when it ends or is replaced. A view that includes the end of the
+ * run follows it; any other view stays.
  */
 import { lowerBound, none, placeOf } from '../trace/trace-window.ts';
 import type { Explorer, Selected } from './explorer.ts';
@@ -11,7 +9,7 @@ import type { RunOnPage } from './run-on-page.ts';
 const msBetween = 500;
 const msAfterTrouble = 5_000;
 
-/** How long the page rests after it was brought up to date, in times of what that took. */
+/** The pause after an update, as a multiple of the update's duration. */
 const restPerWork = 5;
 
 export async function follow(explorer: Explorer, run: RunOnPage): Promise<void> {
@@ -21,29 +19,29 @@ export async function follow(explorer: Explorer, run: RunOnPage): Promise<void> 
     if (explorer.run.value !== run) return;
     const beganMs = performance.now();
     const endBefore = explorer.endUs.value;
-    const anew = await run.grow().catch((error: unknown) => error as Error);
+    const successor = await run.grow().catch((error: unknown) => error as Error);
     if (explorer.run.value !== run) return;
-    if (anew instanceof Error) {
-      said = explorer.trouble.value = anew.message;
+    if (successor instanceof Error) {
+      said = explorer.error.value = successor.message;
       restMs = msAfterTrouble;
       continue;
     }
-    if (said !== undefined && explorer.trouble.value === said) explorer.trouble.value = undefined;
+    if (said !== undefined && explorer.error.value === said) explorer.error.value = undefined;
     said = undefined;
-    if (anew !== undefined) return openAnew(explorer, anew);
-    goAlong(explorer, endBefore);
+    if (successor !== undefined) return reopen(explorer, successor);
+    followEnd(explorer, endBefore);
     restMs = Math.max(msBetween, (performance.now() - beganMs) * restPerWork);
   }
 }
 
-/** The end of the run has moved on, and with it whoever looks at it. */
-function goAlong(explorer: Explorer, endBefore: number): void {
+/** Moves a view that included the old end of the run to the new end. */
+function followEnd(explorer: Explorer, endBefore: number): void {
   const { from, to } = explorer.view.value;
   const by = explorer.endUs.value - endBefore;
   if (by > 0 && to >= endBefore) explorer.look({ from: from <= 0 ? from : from + by, to: to + by });
 }
 
-async function openAnew(explorer: Explorer, run: string): Promise<void> {
+async function reopen(explorer: Explorer, run: string): Promise<void> {
   const [view, selected] = [explorer.view.value, explorer.selected.value];
   const isWhole = view.from <= 0 && view.to >= explorer.endUs.value;
   await explorer.open({ run, ...(isWhole ? {} : { view }) }, true);
@@ -52,7 +50,7 @@ async function openAnew(explorer: Explorer, run: string): Promise<void> {
   if (event !== none) explorer.select(opened!, event);
 }
 
-/** The number that an event has now. Those of a live run are counted anew when all that its nodes have said is known. */
+/** The current number of an event. Events of a live run are renumbered once all journals are complete. */
 function sameEvent({ run: before, event }: Selected, after: RunOnPage): number {
   const { columns } = before.window.value;
   const place = placeOf(columns.event, event);

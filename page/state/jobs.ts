@@ -1,7 +1,6 @@
 /**
- * Runs that are being made at the moment, by the server or by this page, as they go on.
- *
- * What was begun here is opened: a scenario as soon as there is anything to see of it, a branch beside its original when it has ended.
+ * Tracks runs in progress, on the server or in this page. Runs started here open automatically: a scenario as soon as it has
+ * events, a branch beside its original when it ends.
  */
 import { batch, computed, signal } from '@preact/signals';
 import type { BranchRequest, Job, LiveMessage, StartRequest } from '../../src/server/explorer/api.ts';
@@ -14,20 +13,20 @@ const observationsMax = 200;
 export class Jobs {
   readonly #explorer: Explorer;
   readonly #jobs = signal<ReadonlyMap<string, Job>>(new Map());
-  /** Jobs that were begun on this page, and those of them that have not been opened yet. */
+  /** Jobs that were started on this page, and those of them that have not been opened yet. */
   readonly #begun = new Set<string>();
   readonly #awaited = new Set<string>();
   /** Jobs that repeat a failure of a hunt. */
   readonly #failures = new Set<string>();
-  /** How runs of the page's own are cancelled. */
+  /** The cancel functions of local runs. */
   readonly #own = new Map<string, () => void>();
-  /** What nodes of the job that is watched recorded, the newest first. */
+  /** Observations of the watched job, the newest first. */
   readonly observations = signal<readonly Observation[]>([]);
   /** The job whose progress is shown. */
   readonly watched = signal<string | undefined>();
-  /** Jobs whose end was asked for; it takes a moment. */
+  /** Jobs whose cancellation was requested. */
   readonly cancelled = signal<ReadonlySet<string>>(new Set());
-  /** Whether the server has fallen silent. */
+  /** Whether the connection to the server is lost. */
   readonly isLost = signal(false);
   readonly job = computed(() => this.#jobs.value.get(this.watched.value ?? ''));
   /** Jobs that have not ended. */
@@ -67,8 +66,8 @@ export class Jobs {
     await this.#explorer.attempt(undefined, async () => this.#keep(await this.#explorer.client.cancel(job)));
   }
 
-  /** Shows how a run of the page's own goes on, which `cancel` ends; once it has begun it may change without. */
-  keepOwn(job: Job, cancel?: () => void): void {
+  /** Adds or updates a local run. Only the first call needs `cancel`. */
+  updateLocal(job: Job, cancel?: () => void): void {
     if (cancel !== undefined) {
       this.#own.set(job.job, cancel);
       this.watch(job.job);
@@ -76,8 +75,8 @@ export class Jobs {
     this.#jobs.value = new Map(this.#jobs.value).set(job.job, job);
   }
 
-  /** A run of the page's own is over. */
-  dropOwn(job: string): void {
+  /** Removes a finished local run. */
+  removeLocal(job: string): void {
     this.#own.delete(job);
     const jobs = new Map(this.#jobs.value);
     jobs.delete(job);
@@ -87,7 +86,7 @@ export class Jobs {
     });
   }
 
-  /** Shows how a job goes on. */
+  /** Shows the progress of a job. */
   watch(job: string | undefined): void {
     batch(() => {
       this.watched.value = job;
@@ -102,7 +101,7 @@ export class Jobs {
     this.#begun.add(job.job);
     this.#awaited.add(job.job);
     this.watch(job.job);
-    // It may have been heard of already, and even have ended, before the answer came.
+    // The websocket may have reported the job, and even its end, before the response arrived.
     if (!this.#jobs.value.has(job.job)) this.#keep(job);
     else this.#openIfAwaited(this.#jobs.value.get(job.job)!);
     return true;
@@ -123,11 +122,11 @@ export class Jobs {
   #openIfAwaited({ job, state, run, branchOf }: Job): void {
     const isOver = state === 'ended' || state === 'refused';
     if (isOver && run !== null && this.watched.value === job && this.#begun.has(job)) this.watch(undefined);
-    // A scenario can be looked at while it grows; a branch is compared with its original when both have ended.
+    // A scenario can be viewed while it grows; a branch is compared with its original when both have ended.
     const opensEarly = branchOf === null && !this.#failures.has(job);
     if (run === null || !(isOver || opensEarly) || !this.#awaited.delete(job)) return;
     if (this.#failures.delete(job)) void this.#explorer.openAtFinding(run);
     else if (branchOf === null) void this.#explorer.open({ run }, true);
-    else void this.#explorer.open({ run: branchOf, beside: run, ...this.#explorer.lookedAt(branchOf) });
+    else void this.#explorer.open({ run: branchOf, beside: run, ...this.#explorer.selectionIn(branchOf) });
   }
 }

@@ -1,8 +1,6 @@
 /**
- * A colour for each kind of event, so that the waves of a protocol show in the diagram.
- *
- * The kinds that come most often get the colours of the palette that readers tell apart best. A colour belongs to a name, so
- * that two runs that stand side by side agree.
+ * Assigns a colour to each kind of event. The most frequent kinds get the most distinct colours. Colours are keyed by name, so
+ * that compared runs agree.
  */
 import type { ColourName } from '../../src/report/theme.ts';
 import { eventSources } from '../../src/server/explorer/event-columns.ts';

@@ -1,8 +1,6 @@
 /**
- * Branches that this page makes by itself: its own simulator runs them, and the server is asked for nothing.
- *
- * What such a branch needs of the server is fetched before, when somebody begins to think about one. They show beside their
- * original as those that the server makes, and are gone with the page.
+ * Branches that run in the page's own simulator. What they need from the server is fetched when the branch dialog opens. They
+ * are shown beside their original, and are lost when the page closes.
  */
 import type { BranchRequest, Job } from '../../src/server/explorer/api.ts';
 import type { KnownRun, SimulationProgress } from '../simulator/messages.ts';
@@ -27,10 +25,10 @@ export class PageBranches {
     this.#source = new RunSource(explorer.simulator);
   }
 
-  /** Gets ready for branches of a run, so that nothing has to be fetched for them any more. */
+  /** Prepares for branches of a run, so that nothing has to be fetched for them any more. */
   async prepare({ source, summary: { run, world, isPartial } }: RunOnPage): Promise<Readiness> {
     if (world !== 'sim') return { reason: 'it ran live' };
-    if (isPartial) return { reason: 'it was cut short, and would go on here' };
+    if (isPartial) return { reason: 'it was interrupted, and would run further here' };
     try {
       const { text, trace } = await source.scenario(run);
       const reason = await this.#explorer.simulator.prepare(text);
@@ -40,7 +38,7 @@ export class PageBranches {
     }
   }
 
-  /** Begins a branch, and shows it beside its original when it has ended. */
+  /** Starts a branch, and shows it beside its original when it has ended. */
   begin(original: RunOnPage, of: KnownRun, request: BranchRequest): void {
     const cancellation = new AbortController();
     const { scenario, seed } = original.summary;
@@ -48,14 +46,14 @@ export class PageBranches {
       job: `page-${(this.#begun += 1)}`, scenario, seed, world: 'sim', branchOf: of.run, state: 'running',
       message: repeating, events: 0, atUs: 0, round: null, rounds: null, measures: {}, run: null, verdict: null,
     };
-    this.#jobs.keepOwn(job, () => cancellation.abort());
-    const onProgress = (progress: SimulationProgress): void => this.#jobs.keepOwn({ ...job, ...jobPart(progress) });
+    this.#jobs.updateLocal(job, () => cancellation.abort());
+    const onProgress = (progress: SimulationProgress): void => this.#jobs.updateLocal({ ...job, ...jobPart(progress) });
     void this.#explorer.attempt(undefined, async () => {
       try {
         const branch = await this.#explorer.simulator.branch(of, request, { signal: cancellation.signal, onProgress });
         await this.#show(original, of.run, branch);
       } finally {
-        this.#jobs.dropOwn(job.job);
+        this.#jobs.removeLocal(job.job);
       }
     });
   }

@@ -4,8 +4,8 @@ import type { ComponentChildren } from 'preact';
 import { printableLines } from '../../src/kernel/plain-words.ts';
 import { withTimerNames } from '../../src/report/timer-names.ts';
 
-/** Makes every text that stands in an element printable, from now on. What is typed into fields stays as it is. */
-export function printTextsOnly(): void {
+/** Installs a hook that prepares the text of every element. The values of input fields are unchanged. */
+export function installTextHook(): void {
   const next = options.vnode;
   options.vnode = (node) => {
     const props = node.props as { children?: ComponentChildren };

@@ -1,8 +1,7 @@
 /**
- * One run as the page shows it: what is known of it, the events that are held, and which of them are shown.
- *
- * A run of up to `eventsHeldMax` events is held whole. Of a longer one the page holds the stretch that is looked at, once that
- * is short enough, and counts of the whole. A run that still goes on grows here, too.
+ * A run on the page: its summary, the loaded events, and which are visible. A run of up to `eventsHeldMax` events is loaded
+ * completely. For a longer one the page loads overall counts, and the events in view once there are few enough. A run in
+ * progress grows here too.
  */
 import { batch, computed, signal } from '@preact/signals';
 import type { ReadonlySignal, Signal } from '@preact/signals';
@@ -17,13 +16,13 @@ import { traceWindow } from '../trace/trace-window.ts';
 import type { TraceWindow } from '../trace/trace-window.ts';
 import type { RunSource } from './run-source.ts';
 
-/** As many as the server gives at once; 43 bytes each. */
+/** The server's limit for one response; 43 bytes each. */
 export const eventsHeldMax = 200_000;
 
 const densityBucketsMax = 2_000;
 
 export class RunOnPage {
-  /** Who has the run. */
+  /** The server, or the page's simulator. */
   readonly source: RunSource;
   readonly window: Signal<TraceWindow>;
   readonly shown: ReadonlySignal<ShownEvents>;
@@ -42,7 +41,7 @@ export class RunOnPage {
   }
 
   static async open(source: RunSource, run: string, filter: Signal<EventFilter>): Promise<RunOnPage> {
-    // Events first: of a run that goes on the summary then knows all of their kinds.
+    // Fetch events first, so that the summary of a growing run has all their kinds.
     const columns = await source.events(run, { limit: eventsHeldMax });
     const summary = await source.run(run);
     const isWhole = columns.total <= columns.count;
@@ -55,7 +54,7 @@ export class RunOnPage {
     return this.#summary.value;
   }
 
-  /** Counts of the whole run, where it is not held whole. */
+  /** Counts of the whole run, where it is not fully loaded. */
   get density(): Density | undefined {
     return this.#density.value;
   }
@@ -64,19 +63,16 @@ export class RunOnPage {
     return this.density === undefined;
   }
 
-  /** Whether the run has ended. One that goes on can `grow`. */
+  /** Whether the run has ended. One in progress can `grow`. */
   get hasEnded(): boolean {
     return this.summary.verdict !== null;
   }
 
-  /**
-   * Takes what has happened since. Where the run has ended, or another one has begun in its place, it stays as it is, and the
-   * answer is the name by which to open it anew.
-   */
+  /** Loads new events. If the run has ended or was replaced, changes nothing and returns the name to reopen. */
   async grow(): Promise<string | undefined> {
     const { run } = this.summary;
     const { columns } = this.window.peek();
-    // The last event that is held is asked for once more: another run has another one there, or none.
+    // Request the last loaded event again, to detect a replaced run.
     const held = Math.max(0, columns.count - 1);
     const more = await this.source.events(run, { from: columns.event[held] ?? 0, limit: this.isWhole ? eventsHeldMax : 1 });
     const summary = await this.source.run(run);
@@ -94,7 +90,7 @@ export class RunOnPage {
     return undefined;
   }
 
-  /** Whether all events of a stretch of time are held. */
+  /** Whether all events of a time range are loaded. */
   holds({ from, to }: TimeView): boolean {
     const { fromUs, toUs } = this.window.value;
     return this.isWhole || (Math.max(from, 0) >= fromUs && Math.min(to, this.summary.endUs) <= toUs);
@@ -116,7 +112,7 @@ export class RunOnPage {
     }
   }
 
-  /** About how many events a stretch of time has, by the counts of the whole run. */
+  /** About how many events a time range has, by the counts of the whole run. */
   countIn({ from, to }: TimeView): number {
     if (this.density === undefined) return this.window.value.columns.count;
     const { fromUs, toUs, buckets, nodes, counts } = this.density;
@@ -130,7 +126,7 @@ export class RunOnPage {
   }
 }
 
-/** Until when none is missing of events that end before their run does: others may have happened at the moment of the last one. */
+/** The time up to which a truncated list of events is complete: more events may share the time of its last one. */
 function knownUntil({ count, atUs }: EventColumns): number {
   return (count === 0 ? 0 : atUs[count - 1]!) - 1;
 }

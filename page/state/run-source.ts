@@ -1,21 +1,17 @@
-/**
- * Where runs come from that the page shows: the server, which has them in folders, or this page's own simulator.
- *
- * Both answer the same questions in the same words (src/server/explorer/api.ts), so diagram and inspector know no difference.
- */
+/** A source of runs: the server, or the page's simulator. Both implement src/server/explorer/api.ts. */
 import type {
   Chart, Difference, EventDetail, Found, NextEvent, RunSummary, ScenarioText,
 } from '../../src/server/explorer/api.ts';
 import { decodeDensity, decodeEvents } from '../../src/server/explorer/event-columns.ts';
 import type { Density, EventColumns } from '../../src/server/explorer/event-columns.ts';
 
-/** Carries a question to whoever has the runs: a path of the contract below `/api`. */
-export interface Carrier {
+/** Sends a request, given as a path below `/api`, to a source of runs. */
+export interface ApiTransport {
   json<Answer>(path: string, signal?: AbortSignal): Promise<Answer>;
   bytes(path: string): Promise<ArrayBuffer>;
 }
 
-/** Where from and which way to the next event, on one node or any. */
+/** The start and direction of a search for the next event, optionally on one node. */
 interface NextWanted {
   readonly from: number;
   readonly direction: 'forward' | 'back';
@@ -33,31 +29,31 @@ interface EventRange {
 type Parameters = Readonly<Record<string, string | number | undefined>>;
 
 export class RunSource {
-  readonly #carrier: Carrier;
+  readonly #transport: ApiTransport;
 
-  constructor(carrier: Carrier) {
-    this.#carrier = carrier;
+  constructor(transport: ApiTransport) {
+    this.#transport = transport;
   }
 
-  run = (run: string): Promise<RunSummary> => this.#carrier.json(runPath(run));
+  run = (run: string): Promise<RunSummary> => this.#transport.json(runPath(run));
   event = (run: string, event: number, signal: AbortSignal): Promise<EventDetail> =>
-    this.#carrier.json(`${runPath(run)}/events/${event}`, signal);
+    this.#transport.json(`${runPath(run)}/events/${event}`, signal);
   next = (run: string, wanted: NextWanted): Promise<NextEvent> =>
-    this.#carrier.json(`${runPath(run)}/next${query({ ...wanted, to: 'event' })}`);
-  chart = (run: string, role: string): Promise<Chart> => this.#carrier.json(`${runPath(run)}/charts/${encodeURIComponent(role)}`);
+    this.#transport.json(`${runPath(run)}/next${query({ ...wanted, to: 'event' })}`);
+  chart = (run: string, role: string): Promise<Chart> => this.#transport.json(`${runPath(run)}/charts/${encodeURIComponent(role)}`);
   difference = (run: string, other: string): Promise<Difference> =>
-    this.#carrier.json(`${runPath(run)}/difference${query({ with: other })}`);
-  scenario = (run: string): Promise<ScenarioText> => this.#carrier.json(`${runPath(run)}/scenario`);
+    this.#transport.json(`${runPath(run)}/difference${query({ with: other })}`);
+  scenario = (run: string): Promise<ScenarioText> => this.#transport.json(`${runPath(run)}/scenario`);
 
   search = (run: string, wanted: { readonly text: string; readonly after?: number; readonly limit: number }): Promise<Found> =>
-    this.#carrier.json(`${runPath(run)}/search${query(wanted)}`);
+    this.#transport.json(`${runPath(run)}/search${query(wanted)}`);
 
   async events(run: string, range: EventRange): Promise<EventColumns> {
-    return decodeEvents(await this.#carrier.bytes(`${runPath(run)}/events${query({ ...range })}`));
+    return decodeEvents(await this.#transport.bytes(`${runPath(run)}/events${query({ ...range })}`));
   }
 
   async density(run: string, range: { readonly fromUs: number; readonly toUs: number; readonly buckets: number }): Promise<Density> {
-    return decodeDensity(await this.#carrier.bytes(`${runPath(run)}/density${query(range)}`));
+    return decodeDensity(await this.#transport.bytes(`${runPath(run)}/density${query(range)}`));
   }
 }
 

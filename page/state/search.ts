@@ -1,4 +1,4 @@
-/** Looks for a word in what events say, which the server alone knows, a page of results at a time. */
+/** Searches the contents of events, one page of results at a time. */
 import { signal } from '@preact/signals';
 import type { Found } from '../../src/server/explorer/api.ts';
 import type { Explorer } from './explorer.ts';
@@ -10,7 +10,7 @@ export interface SearchResults {
   readonly run: RunOnPage;
   readonly text: string;
   readonly events: Found['events'];
-  /** Where to go on; null when all was searched. */
+  /** Where to continue; null when the search is complete. */
   readonly after: number | null;
 }
 

@@ -8,10 +8,10 @@ const dark = matchMedia('(prefers-color-scheme: dark)');
 /** The theme that the reader's system asks for. */
 export const theme = signal<ThemeName>(dark.matches ? 'dark' : 'light');
 
-/** The value of a colour in the theme of the moment. */
+/** The value of a colour in the current theme. */
 export const colour = (name: ColourName): string => colourOf(name, theme.value);
 
-/** Gives the variables to the page, now and whenever the system changes its mind. */
+/** Sets the CSS variables, now and whenever the system's theme changes. */
 export function followTheme(): void {
   const sheet = new CSSStyleSheet();
   sheet.replaceSync(`:root { color-scheme: light dark; ${themeDeclarations('light')} }

@@ -1,4 +1,4 @@
-/** Which events are shown: by role, by kind, and by a word in a kind or a node's name. What is hidden is not walked to either. */
+/** Filters events by role, by kind, and by text in a kind or node name. Stepping skips hidden events. */
 import { withTimerNames } from '../../src/report/timer-names.ts';
 import type { RunSummary } from '../../src/server/explorer/api.ts';
 import type { EventColumns } from '../../src/server/explorer/event-columns.ts';

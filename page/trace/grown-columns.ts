@@ -1,8 +1,8 @@
-/** The columns of a run that has gone on: what the page held, and what has come since, which begins with the last event held. */
+/** Appends new events to the columns of a growing run. The new events start with the last one already loaded. */
 import { eventColumnsFor } from '../../src/server/explorer/event-columns.ts';
 import type { EventColumns } from '../../src/server/explorer/event-columns.ts';
 
-/** Whether events go on from those that are held, or belong to another run. */
+/** Whether the new events continue the loaded ones; otherwise they belong to another run. */
 export function continues(held: EventColumns, more: EventColumns): boolean {
   const last = held.count - 1;
   if (last < 0) return true;

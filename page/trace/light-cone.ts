@@ -1,10 +1,7 @@
 /**
- * What could have influenced an event, and what it could influence: its past and future by Lamport,
- * "Time, Clocks, and the Ordering of Events in a Distributed System" (1978).
- *
- * On each node the past is everything up to one event, and the future everything from one event on,
- * so a cone is two numbers a node. One pass backwards and one forwards find them, since causes stand
- * before what they caused. A message that never came influenced nobody.
+ * The causal past and future of an event (Lamport, "Time, Clocks, and the Ordering of Events in a Distributed System", 1978).
+ * On each node the past is a prefix of its events and the future a suffix, so a cone is two numbers per node. One backward and
+ * one forward pass find them, since causes precede effects. A lost message has no effects.
  */
 import { eventSources } from '../../src/server/explorer/event-columns.ts';
 import { none } from './trace-window.ts';
@@ -47,7 +44,7 @@ export function chainOfCauses({ cause }: TraceWindow, about: number, countMax: n
   return chain;
 }
 
-/** What the event's own step brought about, in order, at most `countMax`. */
+/** The direct effects of the event's step, in order, at most `countMax`. */
 export function directEffects({ columns, cause }: TraceWindow, about: number, countMax: number): number[] {
   const effects: number[] = [];
   for (let place = about + 1; place < columns.count && effects.length < countMax; place += 1) {

@@ -1,4 +1,4 @@
-/** Walks from event to event over those that are shown. */
+/** Steps through the visible events. */
 import { none } from './trace-window.ts';
 import type { TraceWindow } from './trace-window.ts';
 

@@ -1,22 +1,20 @@
 /**
- * The events that the page holds of a run: the server's columns, and what drawing and walking need besides.
- *
- * An event is named here by its place in the columns; `placeOf` finds that of a sequence number. Events stand in the order in
- * which they happened, so times never decrease and a moment is found by bisection. An arrow is told by its end: the
- * columns know when and where its message was sent.
+ * The loaded events of a run: the server's columns, with indexes for drawing and stepping. An event's "place" is its index in
+ * the columns; `placeOf` finds it from a sequence number. Times never decrease, so binary search finds a time. An arrow is
+ * stored at its arrival, with the time and node of its sending.
  */
 import { eventSources } from '../../src/server/explorer/event-columns.ts';
 import type { EventColumns } from '../../src/server/explorer/event-columns.ts';
 
-/** Stands for "no such event" among places. */
+/** The index that means "no such event". */
 export const none = -1;
 
 export interface TraceWindow {
   readonly columns: EventColumns;
-  /** The stretch of time that the events cover, in µs. */
+  /** The time range that the events cover, in µs. */
   readonly fromUs: number;
   readonly toUs: number;
-  /** Place of the event that caused each one; `none` where nobody did, or where it lies outside. */
+  /** The index of each event's cause; `none` if it has none, or the cause is not loaded. */
   readonly cause: Int32Array;
   /** For each block of events the earliest moment at which any of its messages was sent. */
   readonly earliestSent: Float64Array;
@@ -25,12 +23,12 @@ export interface TraceWindow {
 const blockEvents = 512;
 const [message, lost] = [eventSources.indexOf('message'), eventSources.indexOf('lost')];
 
-/** Whether the event at a place is the end of a message, be it that it never came. */
+/** Whether the event is the arrival or loss of a message. */
 export function isMessage({ source, cause }: EventColumns, place: number): boolean {
   return (source[place] === message || source[place] === lost) && cause[place]! >= 0;
 }
 
-/** Takes the columns of an answer and works out the rest, once. */
+/** Builds the indexes for the columns of a response. */
 export function traceWindow(columns: EventColumns, fromUs: number, toUs: number): TraceWindow {
   const { count, event, cause, causeAtUs } = columns;
   const places = new Int32Array(count);

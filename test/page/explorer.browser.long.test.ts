@@ -175,7 +175,7 @@ describe.skipIf(chromiumPath === undefined)(`the explorer and the simulator${rea
     await page.keyboard.press('b');
     await page.getByLabel('This TokenPassed never arrives').check();
     await page.getByText('since this browser cannot: it takes roles from files').waitFor();
-    await page.getByRole('button', { name: 'Run on' }).click();
+    await page.getByRole('button', { name: 'Run branch' }).click();
     const comparison = page.getByLabel('Two runs');
     await comparison.waitFor();
     const words = await comparison.innerText();
@@ -193,7 +193,7 @@ describe.skipIf(chromiumPath === undefined)(`the explorer and the simulator${rea
     await page.getByLabel('seed', { exact: true }).fill('2');
     await page.getByLabel('overrides').fill('ring.laps=1000000');
     await page.getByRole('button', { name: 'Start', exact: true }).click();
-    const job = page.getByLabel('Run under way');
+    const job = page.getByLabel('Run in progress');
     await expect.poll(() => job.innerText(), patience).toMatch(/running.*token-taken/su);
     await page.getByRole('img', { name: 'Space-time diagram of careful-ring/2.tmp' }).waitFor();
     await job.getByRole('button', { name: 'Cancel' }).click();
@@ -239,14 +239,14 @@ describe.skipIf(chromiumPath === undefined)(`the simulator of the page${reason}`
     await page.keyboard.press('Enter');
     const found = page.getByLabel('Found');
     const opened = found.getByRole('button', { name: 'RoundOpened' }).first();
-    const more = found.getByRole('button', { name: 'search on' });
+    const more = found.getByRole('button', { name: 'continue search' });
     // A slow machine ends a search early, and goes on with it when it is asked; the button may be gone by then.
     for (await found.waitFor(); !(await opened.isVisible());) await more.click({ timeout: 1_000 }).catch(() => {});
     await opened.click();
-    await page.getByRole('button', { name: 'Change the future…' }).click();
-    await page.getByText('This browser runs it, and forgets it with the page.').waitFor();
+    await page.getByRole('button', { name: 'Branch from here…' }).click();
+    await page.getByText('This browser runs it; it is lost when the page closes.').waitFor();
     asked.length = 0;
-    await page.getByRole('button', { name: 'Run on' }).click();
+    await page.getByRole('button', { name: 'Run branch' }).click();
     const comparison = page.getByLabel('Two runs');
     await comparison.waitFor();
     expect(await comparison.innerText()).toMatch(/above\s+forgetful\/1\s+pass\s+below\s+.*RoundOpened round=2.* is lost\s+stalled/su);

@@ -2,7 +2,7 @@
 import { signal } from '@preact/signals';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { Client } from '../../page/state/client.ts';
-import { EventKeeper } from '../../page/state/event-on-page.ts';
+import { EventLoader } from '../../page/state/event-on-page.ts';
 import { Explorer } from '../../page/state/explorer.ts';
 import { follow } from '../../page/state/following.ts';
 import { eventsHeldMax, RunOnPage } from '../../page/state/run-on-page.ts';
@@ -64,7 +64,7 @@ const open = (): Promise<RunOnPage> => RunOnPage.open(served.source, name, signa
 
 it('an event is asked for once, however often its run grows', async () => {
   const run = (explorer.run.value = await open());
-  const leave = new EventKeeper(explorer).follow();
+  const leave = new EventLoader(explorer).follow();
   explorer.select(run, 7);
   for (let growths = 0; growths < 3; growths += 1) {
     served.events += 10;
@@ -110,10 +110,10 @@ it('that the server did not answer is said until it answers again', async () => 
   const following = follow(explorer, run);
   served.refusal = 'The server does not answer.';
   await vi.advanceTimersByTimeAsync(1_000);
-  expect(explorer.trouble.value).toBe(served.refusal);
+  expect(explorer.error.value).toBe(served.refusal);
   served.refusal = undefined;
   await vi.advanceTimersByTimeAsync(10_000);
-  expect(explorer.trouble.value).toBeUndefined();
+  expect(explorer.error.value).toBeUndefined();
   explorer.run.value = undefined;
   await vi.advanceTimersByTimeAsync(10_000);
   await following;

@@ -3,7 +3,7 @@ import { fc } from '@fast-check/vitest';
 import { describe, expect, it } from 'vitest';
 import { faultTint } from '../../page/diagram/paint-axis.ts';
 import { layOutRows, nodeNear } from '../../page/diagram/rows.ts';
-import { axisMarks, clampView, durationWords, momentWords, revealing, stretchWords, zoomView } from '../../page/diagram/time-scale.ts';
+import { axisMarks, clampView, durationWords, momentWords, revealing, rangeWords, zoomView } from '../../page/diagram/time-scale.ts';
 import { branchRequest } from '../../page/dialogs/edits.ts';
 import type { EditFields } from '../../page/dialogs/edits.ts';
 import { compareValues, countChanges } from '../../page/inspector/differences.ts';
@@ -41,7 +41,7 @@ describe('the stretch of time', () => {
     const { step, marks } = axisMarks({ from: 340_100_000, to: 342_600_000 }, 300_000);
     expect(marks.map((mark) => momentWords(mark, step))).toEqual(['340.5 s', '341.0 s', '341.5 s', '342.0 s', '342.5 s']);
     expect([340, 12_400, 3_200_000].map(durationWords)).toEqual(['340 µs', '12.4 ms', '3.2 s']);
-    expect(stretchWords(1_000_000, 2_000_000)).toBe('1.00 – 2.00 s');
+    expect(rangeWords(1_000_000, 2_000_000)).toBe('1.00 – 2.00 s');
   });
 });
 
