@@ -5,9 +5,9 @@ import { withoutFiles } from '../../src/browser/simulation.ts';
 import type { RunInMemory } from '../../src/run/run-in-memory.ts';
 import { simulatedCast } from '../../src/run/simulated-cast.ts';
 import { ShownRun } from '../../src/server/explorer/shown-run.ts';
-import type { RoledScenario } from '../../src/server/explorer/shown-run.ts';
+import type { ScenarioWithRoles } from '../../src/server/explorer/shown-run.ts';
 
-export function simulatedRun(recorded: RunInMemory, scenarioText: string, roled: RoledScenario): ShownRun {
+export function simulatedRun(recorded: RunInMemory, scenarioText: string, roled: ScenarioWithRoles): ShownRun {
   const contents = {
     standing: recorded.verdict, scenarioText,
     trace: recorded.chain('trace'), observations: recorded.chain('observations'), events: recorded.events(),

@@ -9,7 +9,7 @@ export class PortRefused extends Error {
 }
 
 const wordsByCode: Readonly<Record<string, string>> = {
-  EADDRINUSE: 'somebody listens there already',
+  EADDRINUSE: 'it is already in use',
   EACCES: 'permission is denied',
 };
 
@@ -18,7 +18,7 @@ export function listening(server: Server, port: number): Promise<number> {
   return new Promise((done, failed) => {
     server.once('error', (error: NodeJS.ErrnoException) => {
       const words = wordsByCode[error.code ?? ''] ?? error.message;
-      failed(new PortRefused(`port ${port} of 127.0.0.1 cannot be had: ${words}; --port 0 takes a free one`));
+      failed(new PortRefused(`port ${port} of 127.0.0.1 is not available: ${words}; --port 0 takes a free one`));
     });
     server.listen(port, '127.0.0.1', () => done((server.address() as AddressInfo).port));
   });

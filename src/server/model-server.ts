@@ -37,10 +37,10 @@ export async function serveModel(loaded: LoadedModel, of: CheckedFile, port: num
 
 function answer(request: IncomingMessage, response: ServerResponse, loaded: LoadedModel, of: CheckedFile): void {
   if (!isAskedByLoopbackName(request)) {
-    return show(response, 421, refusalPage('This server answers at 127.0.0.1 and localhost alone.'));
+    return show(response, 421, refusalPage('This server answers only at 127.0.0.1 and localhost.'));
   }
   if (request.method !== 'GET' && request.method !== 'HEAD') {
-    return show(response, 405, refusalPage('There is nothing here but pages to read.'));
+    return show(response, 405, refusalPage('Only GET and HEAD are allowed here.'));
   }
   const path = request.url?.split('?')[0] ?? '/';
   const numbers = pathNumbers(path);

@@ -52,7 +52,7 @@ describe('orrery ui', () => {
     taken.close();
     expect({ exitCode, words }).toEqual({
       exitCode: 2,
-      words: [`orrery: port ${port} of 127.0.0.1 cannot be had: somebody listens there already; --port 0 takes a free one`],
+      words: [`orrery: port ${port} of 127.0.0.1 is not available: it is already in use; --port 0 takes a free one`],
     });
   });
 });

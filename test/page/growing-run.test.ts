@@ -7,7 +7,7 @@ import { Explorer } from '../../page/state/explorer.ts';
 import { follow } from '../../page/state/following.ts';
 import { eventsHeldMax, RunOnPage } from '../../page/state/run-on-page.ts';
 import { noFilter } from '../../page/trace/event-filter.ts';
-import { densityFor, eventColumnsFor, nobody } from '../../src/server/explorer/event-columns.ts';
+import { densityFor, eventColumnsFor, noCause } from '../../src/server/explorer/event-columns.ts';
 import { syntheticSummary } from './synthetic-run.ts';
 
 const name = 'synthetic/1.tmp';
@@ -43,7 +43,7 @@ class GrowingRun extends Client {
       columns.event[place] = from + place;
       columns.atUs[place] = (from + place) * usBetween + this.delayUs;
     });
-    columns.cause.fill(nobody);
+    columns.cause.fill(noCause);
     this.events += this.meanwhile;
     return bytes.buffer;
   }

@@ -4,7 +4,7 @@
  * For tests of what the page computes and draws, where the simulator would only take its time.
  */
 import type { RunSummary } from '../../src/server/explorer/api.ts';
-import { eventColumnsFor, eventSources, nobody } from '../../src/server/explorer/event-columns.ts';
+import { eventColumnsFor, eventSources, noCause } from '../../src/server/explorer/event-columns.ts';
 import type { EventColumns } from '../../src/server/explorer/event-columns.ts';
 
 const kinds = ['RoundOpened', 'UpdateSubmitted', 'Heartbeat', 'trained', 'start'] as const;
@@ -64,7 +64,7 @@ export function syntheticEvents(count: number): { readonly bytes: Uint8Array<Arr
     columns.node[place] = node;
     columns.kind[place] = kinds.indexOf(kind);
     columns.source[place] = eventSources.indexOf(source);
-    columns.cause[place] = cause === undefined ? nobody : places.get(cause)! * 2;
+    columns.cause[place] = cause === undefined ? noCause : places.get(cause)! * 2;
     columns.causeAtUs[place] = cause?.atUs ?? 0;
     columns.causeNode[place] = cause?.node ?? 0;
   }

@@ -6,7 +6,7 @@ import { chainOfCauses, directEffects, lightCone } from '../../page/trace/light-
 import { nearestShown, nextShown } from '../../page/trace/steps.ts';
 import { forEachMessage, isMessage, lowerBound, none, placeOf, traceWindow } from '../../page/trace/trace-window.ts';
 import type { TraceWindow } from '../../page/trace/trace-window.ts';
-import { eventColumnsFor, eventSources, nobody } from '../../src/server/explorer/event-columns.ts';
+import { eventColumnsFor, eventSources, noCause } from '../../src/server/explorer/event-columns.ts';
 import { syntheticEvents, syntheticSummary } from './synthetic-run.ts';
 
 const nodes = 4;
@@ -17,12 +17,12 @@ const smallTraces = fc.array(fc.record({ node: fc.nat(nodes - 1), back: fc.nat(6
 function windowOf(events: readonly { readonly node: number; readonly back: number }[]): TraceWindow {
   const { columns } = eventColumnsFor(events.length, events.length);
   for (const [place, { node, back }] of events.entries()) {
-    const cause = back === 0 || back > place ? nobody : place - back;
+    const cause = back === 0 || back > place ? noCause : place - back;
     columns.event.set([place * 3], place);
     columns.atUs.set([place * 10], place);
     columns.node.set([node], place);
     columns.source.set([eventSources.indexOf('message')], place);
-    columns.cause.set([cause === nobody ? nobody : cause * 3], place);
+    columns.cause.set([cause === noCause ? noCause : cause * 3], place);
     columns.causeAtUs.set([cause * 10], place);
     columns.causeNode.set([events[cause]?.node ?? 0], place);
   }

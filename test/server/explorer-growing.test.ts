@@ -62,7 +62,7 @@ describe('a run that goes on', () => {
     expect(detail).toMatchObject({ event: latest, stateRefusal: null });
     const body = { event: latest, edits: [{ kind: 'reseed', salt: 1 }] };
     const branch = client.json(`${pathOf(job.run)}/branches`, { method: 'POST', body });
-    await expect(branch).rejects.toThrow('409: ring/1.tmp still goes on');
+    await expect(branch).rejects.toThrow('409: ring/1.tmp is still running');
 
     await client.json(`jobs/${job.job}`, { method: 'DELETE' });
     expect(await client.ended(job)).toMatchObject({ run: 'ring/1', verdict: 'interrupted' });

@@ -38,5 +38,5 @@ it('nodes of a live run are heard while they run, and their states are folded fr
   expect(detail.after!.active.length).toBeGreaterThan(0);
   const edits = [{ kind: 'reseed', salt: 1 }];
   const branch = client.json(`${path}/branches`, { method: 'POST', body: { event: events.event[row], edits } });
-  await expect(branch).rejects.toThrow('ran live, and no live run happens twice');
+  await expect(branch).rejects.toThrow('ran live, and a live run cannot be repeated');
 });

@@ -146,7 +146,7 @@ describe('a branch of a run', () => {
     await client.ended(await start('ring.yaml', { seed: 8 }));
     const [event] = await eventsOf('ring/8', 'TokenPassed');
     const asked = (edits: unknown): Promise<Job> => branch('ring/8', { event: event!, edits } as BranchRequest);
-    await expect(asked([{ kind: 'drop', event: 0 }])).rejects.toThrow('event 0 is no message that came');
+    await expect(asked([{ kind: 'drop', event: 0 }])).rejects.toThrow('event 0 is not a delivered message');
     await expect(asked([{ kind: 'kill', node: 'ring-member-99' }])).rejects.toThrow('the run has no node ring-member-99');
     await expect(asked([])).rejects.toThrow('400: the request is not understood');
     await expect(branch('ring/99', { event: 0, edits: [{ kind: 'reseed', salt: 1 }] })).rejects.toThrow('422: ');

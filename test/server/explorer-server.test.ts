@@ -56,7 +56,7 @@ describe('the explorer', () => {
 
   it('says which port is taken', async () => {
     const serving = serveExplorer({ explorer: client.explorer, pageFiles: async () => new Map(), port: Number(client.address.port) });
-    await expect(serving).rejects.toThrow(`port ${client.address.port} of 127.0.0.1 cannot be had: somebody listens there already`);
+    await expect(serving).rejects.toThrow(`port ${client.address.port} of 127.0.0.1 is not available: it is already in use`);
   });
 
   it('says why its page cannot be shown, instead of showing nothing', async () => {
@@ -97,7 +97,7 @@ it('a run that crashed shows the state before the step that broke down, and what
   const { findings } = await client.json<RunSummary>('runs/fragile%2F1');
   const detail = await client.json<EventDetail>(`runs/fragile%2F1/events/${findings[0]!.event}`);
   expect(detail).toMatchObject({ before: { active: ['waiting'], snapshot: { context: { inputs: 2 } } }, after: null });
-  expect(detail.stateRefusal).toMatch(/^The step broke down: .*too much/u);
+  expect(detail.stateRefusal).toMatch(/^The step threw: .*too much/u);
 });
 
 describe('a folder that cannot be looked at', () => {

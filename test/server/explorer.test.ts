@@ -126,8 +126,8 @@ describe('one event', () => {
 
   it('is refused in words where a record is none', async () => {
     const command = records.find(({ kind }) => kind === 'commands')!;
-    await expect(detail(command.sequence)).rejects.toThrow(`record ${command.sequence} of the trace is no event; the one before it is`);
-    await expect(detail(10 ** 9)).rejects.toThrow('is no event');
+    await expect(detail(command.sequence)).rejects.toThrow(`record ${command.sequence} of the trace is not an event; the one before it is`);
+    await expect(detail(10 ** 9)).rejects.toThrow('is not an event');
   });
 });
 

@@ -2,7 +2,7 @@
 import { eventsPerBlock } from '../../run/folder/event-format.ts';
 import type { EventBlock } from '../../run/folder/event-format.ts';
 import type { EventReader } from '../../run/folder/event-reader.ts';
-import { densityFor, eventColumnsFor, nobody } from './event-columns.ts';
+import { densityFor, eventColumnsFor, noCause } from './event-columns.ts';
 import type { EventColumns } from './event-columns.ts';
 import type { ShownRun } from './shown-run.ts';
 
@@ -61,9 +61,9 @@ function copyRows(block: EventBlock, from: number, rows: number, columns: EventC
 function addCauses(events: EventReader, nodePlaces: Uint32Array, { count, cause, causeAtUs, causeNode }: EventColumns): void {
   // Backwards, because most causes lie just before their events, often in the block that is already loaded.
   for (let index = count - 1; index >= 0; index -= 1) {
-    const place = cause[index] === nobody ? undefined : events.placeOf(cause[index]!);
+    const place = cause[index] === noCause ? undefined : events.placeOf(cause[index]!);
     if (place === undefined) {
-      cause[index] = nobody;
+      cause[index] = noCause;
       continue;
     }
     const block = events.block(Math.floor(place / eventsPerBlock));

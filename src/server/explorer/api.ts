@@ -60,14 +60,14 @@ export const RunName = Schema.String.check(Schema.isMaxLength(1_000));
 export type RunName = typeof RunName.Type;
 
 export const Refusal = Schema.Struct({
-  message: Schema.String.annotate(about('What is wrong and what to do, for people.')),
+  message: Schema.String.annotate(about('What is wrong and what to do.')),
 });
 export type Refusal = typeof Refusal.Type;
 
 export const Session = Schema.Struct({
   version: Schema.String.annotate(about('Of Orrery.')),
   run: Schema.NullOr(RunName).annotate(about('The run that `orrery ui` was given; null where there is none to open.')),
-  refusal: Schema.NullOr(Schema.String).annotate(about('Why there is none to open, for people.')),
+  refusal: Schema.NullOr(Schema.String).annotate(about('Why there is none to open.')),
 });
 export type Session = typeof Session.Type;
 
@@ -75,11 +75,11 @@ export type Session = typeof Session.Type;
 export const RunEntry = Schema.Struct({
   run: RunName,
   scenario: Schema.String, seed: Count, world: World,
-  verdict: Schema.NullOr(Verdict).annotate(about('Null while the run goes on: ask again, and there is more of it.')),
+  verdict: Schema.NullOr(Verdict).annotate(about('Null while the run is in progress; later requests return more events.')),
   isPartial: Schema.Boolean.annotate(about('Whether it was cut short.')),
   events: Count,
   endUs: Micros,
-  branchOf: Schema.NullOr(RunName).annotate(about('Null too where another run has taken the place of that one.')),
+  branchOf: Schema.NullOr(RunName).annotate(about('The original of a branch; null if another run has replaced it.')),
   finding: optional(Schema.String).annotate(about('The property of its most severe finding, if that has one.')),
 });
 export type RunEntry = typeof RunEntry.Type;
@@ -93,14 +93,14 @@ export type RunList = typeof RunList.Type;
 /** A life of a node, from its start to its end. */
 export const Life = Schema.Struct({
   startUs: Micros,
-  endUs: Micros.annotate(about('The end of the run where it outlived that.')),
+  endUs: Micros.annotate(about('The end of the run, if the node was still up.')),
   end: Schema.Literals(['lives', 'finished', 'killed', 'power lost'] as const),
 });
 
 export const RunNode = Schema.Struct({
   id: NodeName,
   role: Schema.String,
-  lie: Schema.NullOr(Schema.String).annotate(about('The adversary that it is, such as `ipm`; null where it is honest.')),
+  lie: Schema.NullOr(Schema.String).annotate(about('Its Byzantine behaviour, such as `ipm`; null for an honest node.')),
   lives: Schema.Array(Life),
 });
 export type RunNode = typeof RunNode.Type;
@@ -109,8 +109,8 @@ export const FaultBand = Schema.Struct({
   id: Schema.String,
   words: Schema.String,
   beginUs: Micros,
-  endUs: Micros.annotate(about('The same as `beginUs` for what is over at once.')),
-  nodes: Schema.Array(NodeName).annotate(about('Whom it hit; of a link both of its ends where they are named.')),
+  endUs: Micros.annotate(about('The same as `beginUs` for a fault without duration.')),
+  nodes: Schema.Array(NodeName).annotate(about('The affected nodes; for a link, both ends if they are named.')),
   hits: Count,
 });
 export type FaultBand = typeof FaultBand.Type;
@@ -119,10 +119,10 @@ export const Fact = Schema.Struct({ event: Sequence, atUs: Micros, node: NodeNam
 
 export const RunFinding = Schema.Struct({
   class: Verdict,
-  property: Schema.String.annotate(about('Empty where none is concerned, as by a crash.')),
+  property: Schema.String.annotate(about('Empty if no property is involved, as in a crash.')),
   atUs: Micros,
   node: NodeName.annotate(about('Empty where no single node is concerned.')),
-  event: Sequence.annotate(about('The event at which it showed.')),
+  event: Sequence.annotate(about('The event at which it was detected.')),
   message: Schema.String,
   facts: Schema.Array(Fact),
 });
@@ -131,22 +131,22 @@ export type RunFinding = typeof RunFinding.Type;
 export const RunSummary = Schema.Struct({
   ...RunEntry.fields,
   about: Schema.String,
-  messages: Schema.NullOr(Count).annotate(about('Null while the run goes on.')),
-  nodes: Schema.Array(RunNode).annotate(about('`node` of the columns is a place in this list.')),
+  messages: Schema.NullOr(Count).annotate(about('Null while the run is in progress.')),
+  nodes: Schema.Array(RunNode).annotate(about('`node` of the columns is an index into this list.')),
   kinds: Schema.Array(Schema.String)
-    .annotate(about('Message kinds, timers and what hosts say. `kind` of the columns is a place in this list.')),
+    .annotate(about('Message kinds, timers and host events. `kind` of the columns is an index into this list.')),
   faults: Schema.Array(FaultBand).annotate(about('In the order in which they began.')),
-  findings: Schema.Array(RunFinding).annotate(about('The weightiest first.')),
+  findings: Schema.Array(RunFinding).annotate(about('The most severe first.')),
   edits: Schema.Array(Schema.String).annotate(about('What makes it differ from the run that it branched off, in words; else empty.')),
   notes: Schema.Array(Schema.String).annotate(about('What cannot be shown of it and why, a sentence each.')),
-  replay: Schema.String.annotate(about('The line to paste that repeats it.')),
+  replay: Schema.String.annotate(about('The command that repeats it.')),
 });
 export type RunSummary = typeof RunSummary.Type;
 
 /** A node's state between two events. */
 export const NodeState = Schema.Struct({
   active: Schema.Array(Schema.String).annotate(about('Ids of the states of its chart that are active, outermost first (see `Chart`).')),
-  snapshot: Schema.Json.annotate(about('All that it holds. Bytes are `{"$bytes": hex}`, and NaN is `{"$number": "NaN"}`.')),
+  snapshot: Schema.Json.annotate(about('The full state. Bytes are `{"$bytes": hex}`, and NaN is `{"$number": "NaN"}`.')),
 });
 export type NodeState = typeof NodeState.Type;
 
@@ -157,17 +157,17 @@ export const EventDetail = Schema.Struct({
   role: Schema.String,
   kind: Schema.String,
   source: Schema.Literals(eventSources),
-  from: Schema.NullOr(NodeName).annotate(about('Who sent it, where it is a message.')),
+  from: Schema.NullOr(NodeName).annotate(about('The sender of a message.')),
   cause: Schema.NullOr(Sequence).annotate(about('The event whose step sent, armed or asked for it.')),
   words: Schema.String.annotate(about('What it is, in words.')),
-  wallUs: Schema.NullOr(Schema.Finite).annotate(about('What the clock of the node said. Null for what is lost.')),
+  wallUs: Schema.NullOr(Schema.Finite).annotate(about('The local clock of the node; null for a lost message.')),
   input: Schema.Json.annotate(about('What the node was given, or the message that was lost; values as in a snapshot.')),
-  commands: Schema.Array(Schema.Json).annotate(about('What it asked for in this step, in order; the type is in `type`.')),
+  commands: Schema.Array(Schema.Json).annotate(about('The commands of this step, in order; the type is in `type`.')),
   arrivals: Schema.Array(Schema.NullOr(Sequence))
-    .annotate(about('For each command: the event as which a sent message came, or was lost; null for any other, and where none is near.')),
+    .annotate(about('For each command: the arrival or loss of its message; null for other commands, or if none was found nearby.')),
   before: Schema.NullOr(NodeState).annotate(about('Null before a start.')),
   after: Schema.NullOr(NodeState),
-  stateRefusal: Schema.NullOr(Schema.String).annotate(about('Why `before` and `after` are both null, for people.')),
+  stateRefusal: Schema.NullOr(Schema.String).annotate(about('Why `before` and `after` are both null.')),
   fate: Schema.NullOr(Schema.String).annotate(about('What became of a message that is lost.')),
 });
 export type EventDetail = typeof EventDetail.Type;
@@ -188,10 +188,10 @@ export type NextEvent = typeof NextEvent.Type;
 export const Found = Schema.Struct({
   events: Schema.Array(Schema.Struct({
     event: Sequence, atUs: Micros, node: NodeName, kind: Schema.String,
-    excerpt: Schema.String.annotate(about('The text around the word that was sought; empty where none was.')),
+    excerpt: Schema.String.annotate(about('The text around the match; empty without a search text.')),
   })),
   after: Schema.NullOr(Sequence)
-    .annotate(about('Ask with this `after` to go on, even where nothing was found yet; null when all was searched.')),
+    .annotate(about('Pass this `after` to continue, even if nothing was found yet; null when all was searched.')),
 });
 export type Found = typeof Found.Type;
 
@@ -225,7 +225,7 @@ export type Chart = typeof Chart.Type;
 /** The first record in which the traces of two runs differ. */
 export const Difference = Schema.Struct({
   event: Schema.NullOr(Sequence).annotate(about('The last event that both runs share; null where they share none.')),
-  atUs: Schema.NullOr(Micros).annotate(about('When they part; null where they are the same to the end.')),
+  atUs: Schema.NullOr(Micros).annotate(about('When they diverge; null where they are the same to the end.')),
   words: Schema.Array(Schema.String).annotate(about('What differs: a line for both, one for this run, one for the other.')),
 });
 export type Difference = typeof Difference.Type;
@@ -233,11 +233,11 @@ export type Difference = typeof Difference.Type;
 /** A change that a branch makes. Random draws that it does not affect stay the same. */
 export const Edit = Schema.Union([
   Schema.Struct({ kind: Schema.Literal('drop'), event: Sequence })
-    .annotate(about('The message that came as this event never comes.')),
+    .annotate(about('Drops the message of this event.')),
   Schema.Struct({ kind: Schema.Literal('delay'), event: Sequence, delayUs: Micros })
-    .annotate(about('The message that came as this event comes later.')),
+    .annotate(about('Delays the message of this event.')),
   Schema.Struct({ kind: Schema.Literal('kill'), node: NodeName, restartAfterUs: optional(Micros) })
-    .annotate(about('For ever, unless it is restarted.')),
+    .annotate(about('Permanent, unless it is restarted.')),
   Schema.Struct({ kind: Schema.Literal('power off'), node: NodeName, restartAfterUs: optional(Micros) })
     .annotate(about('As `kill`, but other nodes get no notice.')),
   Schema.Struct({ kind: Schema.Literal('pause'), node: NodeName, forUs: Micros }),
@@ -245,7 +245,7 @@ export const Edit = Schema.Union([
     .annotate(about('Frames one way take longer by this, to the end of the run unless a time is given.')),
   Schema.Struct({ kind: Schema.Literal('cut'), nodes: Schema.Array(NodeName), forUs: optional(Micros) })
     .annotate(about('A partition between these nodes and all others.')),
-  Schema.Struct({ kind: Schema.Literal('reseed'), salt: Schema.Int }).annotate(about('Random draws from this event on are made anew.')),
+  Schema.Struct({ kind: Schema.Literal('reseed'), salt: Schema.Int }).annotate(about('Random draws change from this event on.')),
 ]);
 export type Edit = typeof Edit.Type;
 
@@ -268,7 +268,7 @@ export const ScenarioEntry = Schema.Struct({
   file: Schema.String.annotate(about('As it is given to `orrery run`.')),
   name: Schema.String,
   about: Schema.String,
-  problem: Schema.NullOr(Schema.String).annotate(about('Why it cannot be run, for people.')),
+  problem: Schema.NullOr(Schema.String).annotate(about('Why it cannot be run.')),
   isShrunk: optional(Schema.Boolean).annotate(about('True for a `.shrunk.yaml` file of `orrery shrink`.')),
 });
 export type ScenarioEntry = typeof ScenarioEntry.Type;
@@ -291,7 +291,7 @@ export const Job = Schema.Struct({
   branchOf: Schema.NullOr(RunName),
   state: Schema.Literals(['waiting', 'running', 'ended', 'refused'] as const)
     .annotate(about('`refused` never ran or broke down, and `message` says why. A cancelled run has ended, interrupted.')),
-  message: Schema.String.annotate(about('For people; empty while there is nothing to say.')),
+  message: Schema.String.annotate(about('A message for the user; may be empty.')),
   events: Count, atUs: Micros,
   round: Schema.NullOr(Count), rounds: Schema.NullOr(Count),
   measures: Schema.Record(Schema.String, Schema.Finite).annotate(about('The latest value of each, such as `accuracy`.')),
@@ -325,7 +325,7 @@ export type Hunt = typeof Hunt.Type;
 export const HuntList = Schema.Struct({ hunts: Schema.Array(Hunt).annotate(about('The newest first.')) });
 export type HuntList = typeof HuntList.Type;
 
-/** An observation by a node, or by the world about one, in a run that goes on. */
+/** An observation by a node, or by the world about one, in a run in progress. */
 export const LiveObservation = Schema.Struct({ atUs: Micros, node: NodeName, kind: Schema.String, words: Schema.String });
 
 /**

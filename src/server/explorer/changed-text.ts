@@ -6,7 +6,7 @@ import type { Change } from '../../analysis/time-travel/branch.ts';
 import { frameOfEvent } from '../../analysis/time-travel/frame-of-event.ts';
 import type { BranchRequest, Edit } from './api.ts';
 import { RequestRefused } from './request-refused.ts';
-import type { RoledScenario, ShownRun } from './shown-run.ts';
+import type { ScenarioWithRoles, ShownRun } from './shown-run.ts';
 
 export interface ChangedText {
   readonly text: string;
@@ -15,7 +15,7 @@ export interface ChangedText {
 }
 
 /** Throws `RequestRefused` for changes that are not possible. Invalid values are reported when the text is read. */
-export function changedText(run: ShownRun, { scenario, registry }: RoledScenario, { event, edits }: BranchRequest): ChangedText {
+export function changedText(run: ShownRun, { scenario, registry }: ScenarioWithRoles, { event, edits }: BranchRequest): ChangedText {
   const place = run.events.placeOf(event);
   if (place === undefined) throw new RequestRefused(404, `there is no event ${event}`);
   const atUs = run.events.at(place).at + 1;
@@ -25,13 +25,13 @@ export function changedText(run: ShownRun, { scenario, registry }: RoledScenario
 
 function changeOf(edit: Edit, { events, records, nodes }: ShownRun, registry: Registry): Change {
   const named = 'nodes' in edit ? edit.nodes : 'node' in edit ? [edit.node] : 'from' in edit ? [edit.from, edit.to] : [];
-  const stranger = named.find((node) => !nodes.includes(node));
-  if (stranger !== undefined) throw new RequestRefused(422, `the run has no node ${stranger}`);
+  const unknownNode = named.find((node) => !nodes.includes(node));
+  if (unknownNode !== undefined) throw new RequestRefused(422, `the run has no node ${unknownNode}`);
   const frameOf = (sequence: number): string => {
     const place = events.placeOf(sequence);
     const event = place === undefined ? undefined : events.at(place);
     if (event?.origin === 'message') return frameOfEvent(events, records, registry, event);
-    throw new RequestRefused(422, `event ${sequence} is no message that came, so it can be neither dropped nor delayed`);
+    throw new RequestRefused(422, `event ${sequence} is not a delivered message, so it cannot be dropped or delayed`);
   };
   switch (edit.kind) {
     case 'drop':

@@ -7,7 +7,7 @@
  */
 
 /**
- * The type of an event for its node. `lost` is no input: it is a message that never arrived, at the time when
+ * The type of an event for its node. `lost` is not an input: it is a message that never arrived, at the time when
  * it was lost.
  */
 export const eventSources = ['world', 'message', 'timer', 'save', 'task', 'start', 'lost'] as const;
@@ -36,7 +36,7 @@ export interface EventColumns {
 }
 
 /** The value in the column of causes for an event without one. */
-export const nobody = -1;
+export const noCause = -1;
 
 /** The number of events of each node in each interval of time. */
 export interface Density {

@@ -46,7 +46,7 @@ async function inputDetail(opened: ShownRun, event: StoredEvent, common: Common)
       arrivals: arrivalsOf(opened.events, event, step.commands as unknown as readonly Value[]),
       before: stateOf(step.before),
       after: stateOf(step.after),
-      stateRefusal: step.thrown === '' ? null : `The step broke down: ${step.thrown}`,
+      stateRefusal: step.thrown === '' ? null : `The step threw: ${step.thrown}`,
     };
   } catch (error) {
     if (!(error instanceof FolderRefused)) throw error;
@@ -112,7 +112,7 @@ function lostDetail(opened: ShownRun, event: StoredEvent, common: Common): Event
   const message = sent.find((one) => isNamed(one, identity))?.message;
   return {
     ...common, fate,
-    words: `${event.kind} that never came: ${fate}`,
+    words: `${event.kind} that never arrived: ${fate}`,
     wallUs: null,
     input: message === undefined ? null : toJson(message),
     commands: [], arrivals: [], before: null, after: null, stateRefusal: null,

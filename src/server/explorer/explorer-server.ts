@@ -42,20 +42,20 @@ const requestTimeoutMs = 10_000;
 export async function serveExplorer({ explorer, pageFiles, port }: ExplorerServerOptions): Promise<ExplorerServer> {
   const token = randomBytes(24).toString('base64url');
   const right = digestOf(token);
-  const isShown = (text: string): boolean => timingSafeEqual(digestOf(text), right);
+  const isToken = (text: string): boolean => timingSafeEqual(digestOf(text), right);
   const files = pageFiles();
   files.catch(() => {}); // Requests for the page report the error.
   const server = createServer({ requestTimeout: requestTimeoutMs, headersTimeout: requestTimeoutMs }, (request, response) => {
     void answer(request, response, (path, query) => {
       if (!path.startsWith('/api/')) return filesAnswer(files, path, request.method);
-      if (!isShown(tokenIn(request))) throw new RequestRefused(401, 'open the whole address that orrery ui printed, with its token');
+      if (!isToken(tokenIn(request))) throw new RequestRefused(401, 'open the whole address that orrery ui printed, with its token');
       return apiAnswer(explorer, request, path, query);
     });
   });
   const taken = await listening(server, port);
   const closeLive = serveLive(server, explorer, (request) => {
     const asked = askedOf(request);
-    return asked?.pathname === '/api/live' && isAskedByLoopbackName(request) && isShown(asked.searchParams.get('token') ?? '');
+    return asked?.pathname === '/api/live' && isAskedByLoopbackName(request) && isToken(asked.searchParams.get('token') ?? '');
   });
   return {
     address: `http://127.0.0.1:${taken}/?token=${token}`,
@@ -79,15 +79,15 @@ async function answer(
   make: (path: string, query: URLSearchParams) => Promise<Content>,
 ): Promise<void> {
   try {
-    if (!isAskedByLoopbackName(request)) throw new RequestRefused(421, 'this server answers at 127.0.0.1 and localhost alone');
+    if (!isAskedByLoopbackName(request)) throw new RequestRefused(421, 'this server answers only at 127.0.0.1 and localhost');
     const asked = askedOf(request);
-    if (asked === null) throw new RequestRefused(400, 'that is no address');
+    if (asked === null) throw new RequestRefused(400, 'the URL is not valid');
     send(response, 200, await make(asked.pathname, asked.searchParams), policy);
   } catch (error) {
     const [status, message] = refusalOf(error);
     if (response.headersSent) return;
     const refusal: Refusal = { message };
-    // A request for a page is answered for a person, not for a program.
+    // Errors of page requests are plain text; those of the API are JSON.
     const isForProgram = request.url?.startsWith('/api/') === true;
     const [type, bytes] = isForProgram ? ['application/json', JSON.stringify(refusal)] : ['text/plain; charset=utf-8', message];
     send(response, status, { type, bytes }, policy);
@@ -98,7 +98,7 @@ function refusalOf(error: unknown): [number, string] {
   if (error instanceof RequestRefused) return [error.status, error.message];
   if (error instanceof FolderRefused) return [422, error.message];
   if (error instanceof TraceRefused) return [422, `the trace of the run cannot be read there: ${error.message}`];
-  return [500, `Orrery itself broke: ${error instanceof Error ? error.message : String(error)}`];
+  return [500, `internal error of Orrery: ${error instanceof Error ? error.message : String(error)}`];
 }
 
 /** The page may load its own files only. */
@@ -108,7 +108,7 @@ const policy = [
 ].join('; ');
 
 async function filesAnswer(files: Promise<ReadonlyMap<string, PageFile>>, path: string, method = 'GET'): Promise<Content> {
-  if (method !== 'GET' && method !== 'HEAD') throw new RequestRefused(405, 'there is nothing here but files to read');
+  if (method !== 'GET' && method !== 'HEAD') throw new RequestRefused(405, 'only GET and HEAD are allowed here');
   const all = await files.catch((error: Error) => error);
   if (all instanceof Error) throw new RequestRefused(503, `the files of this page are missing: ${all.message}`);
   const found = all.get(path === '/' ? '/index.html' : path);
@@ -129,7 +129,7 @@ function decoded(word: string): string {
   try {
     return decodeURIComponent(word);
   } catch {
-    throw new RequestRefused(400, 'the path is not well encoded');
+    throw new RequestRefused(400, 'the path has an invalid percent-encoding');
   }
 }
 

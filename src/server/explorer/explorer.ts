@@ -10,7 +10,7 @@ import type { Query } from './query.ts';
 import { RequestRefused } from './request-refused.ts';
 import { RunMaker } from './run-maker.ts';
 import type { RunEngine } from './run-maker.ts';
-import { RunShelf } from './run-shelf.ts';
+import { RunCatalogue } from './run-catalogue.ts';
 import { summaryOf } from './run-summary.ts';
 import { scenariosIn } from './scenario-list.ts';
 
@@ -26,7 +26,7 @@ const listedRuns = { otherwise: 200, max: 10_000 };
 export class Explorer {
   readonly jobs = new JobBoard();
   readonly #root: string;
-  readonly #shelf: RunShelf;
+  readonly #catalogue: RunCatalogue;
   readonly #runs: NamedRuns;
   readonly #maker: RunMaker;
   readonly #hunts: Hunts;
@@ -34,25 +34,25 @@ export class Explorer {
 
   constructor({ engine, root, version }: ExplorerOptions) {
     this.#root = root;
-    const shelf = new RunShelf(root, engine);
-    this.#shelf = shelf;
-    this.#runs = { open: (name) => shelf.open(name), branchOf: (name) => shelf.branchOf(shelf.folderOf(name)) };
-    this.#maker = new RunMaker(engine, shelf, root);
+    const catalogue = new RunCatalogue(root, engine);
+    this.#catalogue = catalogue;
+    this.#runs = { open: (name) => catalogue.open(name), branchOf: (name) => catalogue.branchOf(catalogue.folderOf(name)) };
+    this.#maker = new RunMaker(engine, catalogue, root);
     this.#hunts = new Hunts(root, engine);
     this.#session = { version, run: null, refusal: 'No run was named.' };
   }
 
-  /** Opens the run that the page shows first, which may still go on. Rejects with `FolderRefused`. */
+  /** Opens the run that the page shows first, which may be in progress. Rejects with `FolderRefused`. */
   async open(folder: string): Promise<RunEntry> {
-    const growing = this.#shelf.growingFor(folder);
+    const growing = this.#catalogue.growingFor(folder);
     if (growing !== undefined) return this.#begin(growing);
-    const name = this.#shelf.nameOf(folder);
+    const name = this.#catalogue.nameOf(folder);
     return this.#begin(summaryOf(name, await this.#runs.open(name), this.#runs.branchOf(name)));
   }
 
   /** Opens a run that is being written now, if there is one. */
   openGrowing(): RunEntry | undefined {
-    const [growing] = this.#shelf.growing();
+    const [growing] = this.#catalogue.growing();
     return growing === undefined ? undefined : this.#begin(growing);
   }
 
@@ -70,7 +70,7 @@ export class Explorer {
   close(): void {
     this.jobs.close();
     this.#hunts.close();
-    this.#shelf.close();
+    this.#catalogue.close();
   }
 
   /**
@@ -83,7 +83,7 @@ export class Explorer {
       case 'GET session':
         return this.#session;
       case 'GET runs':
-        return name === undefined ? this.#shelf.list(query.number('limit', listedRuns)) : this.#answerRun(name, rest, query);
+        return name === undefined ? this.#catalogue.list(query.number('limit', listedRuns)) : this.#answerRun(name, rest, query);
       case 'POST runs':
         if (name === undefined) break;
         if (rest.join('/') === 'branches') return this.#start(await this.#maker.branch(name, decode(BranchRequest, body)));
@@ -103,16 +103,16 @@ export class Explorer {
       case 'DELETE hunts':
         return this.#hunts.stop(name ?? '');
     }
-    throw new RequestRefused(404, `there is nothing to ${method} at ${words.join('/')}`);
+    throw new RequestRefused(404, `there is no route ${method} /api/${words.join('/')}`);
   }
 
   /** A run may end, and its final folder replace the temporary one, during a request. */
   async #answerRun(asked: string, rest: readonly string[], query: Query): Promise<unknown> {
-    const name = this.#shelf.nameNow(asked);
+    const name = this.#catalogue.nameNow(asked);
     try {
       return await answerAboutRuns(this.#runs, name, rest, query);
     } catch (error) {
-      const later = this.#shelf.nameNow(asked);
+      const later = this.#catalogue.nameNow(asked);
       if (later === name) throw error;
       return answerAboutRuns(this.#runs, later, rest, query);
     }

@@ -8,9 +8,9 @@ import { sha256Node } from '../../platform/sha256.ts';
 import type { StoredScenario } from '../../run/stored-scenario.ts';
 import type { OpenedRun } from './opened-run.ts';
 import { ShownRun } from './shown-run.ts';
-import type { RunCast, RunStanding } from './shown-run.ts';
+import type { RunCast, RunStatus } from './shown-run.ts';
 
-/** A run that goes on, simulated or live. */
+/** A run in progress, simulated or live. */
 export interface GrowingRun {
   /** The run up to now. */
   now(): OpenedRun | Promise<OpenedRun>;
@@ -37,7 +37,7 @@ export class GrowingFiles implements GrowingRun {
     if (this.#shown !== undefined && (file === undefined || this.#shown.stamp === stamp)) return this.#shown.run;
     const { progress, scenario, close, ...opened } = openUnfinished(this.#folder, sha256Node);
     const { header } = opened.trace.reader;
-    const standing: RunStanding = {
+    const standing: RunStatus = {
       ...unended, world: 'sim', scenario: nameIn(header.scenario), seed: header.seed,
       events: progress.inputs, virtualSeconds: progress.at / microsPerSecond, findings: progress.findings,
     };

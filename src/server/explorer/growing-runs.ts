@@ -19,9 +19,9 @@ import type { RunEntry } from './api.ts';
 import { GrowingFiles, unended } from './growing-files.ts';
 import type { GrowingRun } from './growing-files.ts';
 import { castIn } from './opened-run.ts';
-import type { OpenedRun, RunSupplies } from './opened-run.ts';
+import type { OpenedRun, RunDependencies } from './opened-run.ts';
 import { ShownRun } from './shown-run.ts';
-import type { RunStanding } from './shown-run.ts';
+import type { RunStatus } from './shown-run.ts';
 
 interface Followed {
   readonly run: Promise<GrowingRun>;
@@ -32,13 +32,13 @@ interface Followed {
 }
 
 export class GrowingRuns {
-  readonly #supplies: RunSupplies;
+  readonly #dependencies: RunDependencies;
   readonly #followed = new Map<string, Followed>();
   /** The inode of the folder that was last read at a path. */
   readonly #latest = new Map<string, number>();
 
-  constructor(supplies: RunSupplies) {
-    this.#supplies = supplies;
+  constructor(dependencies: RunDependencies) {
+    this.#dependencies = dependencies;
   }
 
   /** Opens a folder that is being written, as soon as it has something to show. Rejects with `FolderRefused`. */
@@ -86,7 +86,7 @@ export class GrowingRuns {
 
   async #begin(folder: string): Promise<GrowingRun> {
     const isLive = await begun(folder);
-    const cast = castIn(folder, this.#supplies);
+    const cast = castIn(folder, this.#dependencies);
     return isLive ? new GrowingJournals(folder, await cast.scenario()) : new GrowingFiles(folder, cast);
   }
 
@@ -140,12 +140,12 @@ async function begun(folder: string): Promise<boolean> {
     if (existsSync(join(folder, runFiles.roster))) return true;
     await new Promise((done) => setTimeout(done, waitedMs));
   }
-  throw new FolderRefused(`${folder} has nothing in it that could be looked at yet`, folder);
+  throw new FolderRefused(`${folder} has no events to show yet`, folder);
 }
 
-// A live run that goes on: its nodes write journals, which are read as they grow.
+// A live run in progress: its nodes write journals, which are read as they grow.
 
-const lateNote = 'What a node writes down late stands late here; everything is in its place when the run has ended.';
+const lateNote = 'Events that a node journals late appear late here; the order is corrected when the run ends.';
 const fullNote = 'It has become too long to be followed any further; all of it can be seen when it has ended.';
 
 /** Minimum time between two readings: a person could not see more frequent changes. */
@@ -185,7 +185,7 @@ export class GrowingJournals implements GrowingRun {
     if (isFirst) await followed.look();
     const { scenario: { name, seed, world } } = this.#stored;
     const { memory, counters, now, cast } = followed;
-    const standing: RunStanding = {
+    const standing: RunStatus = {
       ...unended, world, scenario: name, seed,
       events: counters.inputs, messages: counters.messages, virtualSeconds: now / microsPerSecond, findings: followed.findings(),
       notes: followed.isFull ? [lateNote, fullNote] : [lateNote],

@@ -16,7 +16,7 @@ import { Ledger } from '../../analysis/results/ledger.ts';
 import { defaultLedger, huntIdOf, huntSummaryOf, readHunts, storeRecentHunt } from '../../report/hunt/recent.ts';
 import type { HuntSummary } from '../../report/hunt/summary.ts';
 import type { Hunt, HuntRequest } from './api.ts';
-import type { RunSupplies } from './opened-run.ts';
+import type { RunDependencies } from './opened-run.ts';
 import { RequestRefused } from './request-refused.ts';
 import { storedResultsIn } from './stored-results.ts';
 
@@ -36,14 +36,14 @@ interface StartedHunt {
 
 export class Hunts {
   readonly #root: string;
-  readonly #supplies: RunSupplies;
+  readonly #dependencies: RunDependencies;
   /** The hunt that is running or has broken down. One that has ended is read from its file. */
   #current: StartedHunt | undefined;
   #isClosed = false;
 
-  constructor(root: string, supplies: RunSupplies) {
+  constructor(root: string, dependencies: RunDependencies) {
     this.#root = root;
-    this.#supplies = supplies;
+    this.#dependencies = dependencies;
   }
 
   /** The newest first; of repeated hunts only the latest. */
@@ -65,7 +65,7 @@ export class Hunts {
     const seeds = huntSeeds(range);
     if (typeof seeds === 'string') throw new RequestRefused(422, `seeds ${range}: ${seeds}`);
     if (seeds.length > seedsMax) throw new RequestRefused(422, `the page hunts at most ${seedsMax} seeds; use orrery hunt for more`);
-    const { systems, dataFolder } = this.#supplies;
+    const { systems, dataFolder } = this.#dependencies;
     // As for a single run, overrides that arrive over HTTP may not change the command of a program.
     const planned = await planHunt({ files: [join(this.#root, file)], overrides: set, seeds, systems, dataFolder, isForeign: true });
     if (planned.kind === 'refused') throw new RequestRefused(422, planned.messages.join('\n'));
@@ -103,7 +103,7 @@ export class Hunts {
       // One processor is left for the server and the browser.
       const jobs = Math.max(1, availableParallelism() - 1);
       const { eachEntry } = await conductHunt(hunt.plan, {
-        ledger, jobs, dataFolder: this.#supplies.dataFolder, again: false, signal: hunt.cancellation.signal,
+        ledger, jobs, dataFolder: this.#dependencies.dataFolder, again: false, signal: hunt.cancellation.signal,
         memoryMebibytes: memoryOfOneJob(jobs), timeMsMax: runMsMax, timeMsBudget: Infinity,
         onProgress: () => {},
         onEntry: (entry) => hunt.tallier.add(entry),

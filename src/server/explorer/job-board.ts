@@ -7,7 +7,7 @@
 import type { Job, LiveMessage } from './api.ts';
 import { RequestRefused } from './request-refused.ts';
 
-/** The work of a job. It resolves with the run to open, or rejects with an error whose message is for people. */
+/** The work of a job. It resolves with the run to open, or rejects with an error whose message is for the user. */
 export type Work = (signal: AbortSignal, report: Report) => Promise<Pick<Job, 'run' | 'verdict'>>;
 
 export interface Report {
@@ -25,7 +25,7 @@ interface Entry {
   job: Job;
   readonly work: Work;
   readonly cancellation: AbortController;
-  toldMs: number;
+  reportedMs: number;
 }
 
 /** Maximum number of remembered jobs, and of waiting ones. */
@@ -36,7 +36,7 @@ const msBetweenReports = 100;
 
 export class JobBoard {
   readonly #entries = new Map<string, Entry>();
-  readonly #hearers = new Set<(message: LiveMessage) => void>();
+  readonly #listeners = new Set<(message: LiveMessage) => void>();
   #count = 0;
   #isBusy = false;
 
@@ -45,20 +45,20 @@ export class JobBoard {
   }
 
   /** Reports the state of each job, and then each change. Returns the function that ends the subscription. */
-  hear(hearer: (message: LiveMessage) => void): () => void {
-    for (const { job } of this.#entries.values()) hearer({ type: 'job', job });
-    this.#hearers.add(hearer);
-    return () => void this.#hearers.delete(hearer);
+  subscribe(listener: (message: LiveMessage) => void): () => void {
+    for (const { job } of this.#entries.values()) listener({ type: 'job', job });
+    this.#listeners.add(listener);
+    return () => void this.#listeners.delete(listener);
   }
 
   start(title: JobTitle, work: Work): Job {
     const waiting = this.list().filter(({ state }) => state === 'waiting').length;
-    if (waiting >= waitingMax) throw new RequestRefused(429, `${waiting} runs wait already; cancel some of them first`);
+    if (waiting >= waitingMax) throw new RequestRefused(429, `${waiting} runs are already waiting; cancel some of them first`);
     const job: Job = {
       job: String((this.#count += 1)), ...title,
       state: 'waiting', message: '', events: 0, atUs: 0, round: null, rounds: null, measures: {}, run: null, verdict: null,
     };
-    this.#entries.set(job.job, { job, work, cancellation: new AbortController(), toldMs: 0 });
+    this.#entries.set(job.job, { job, work, cancellation: new AbortController(), reportedMs: 0 });
     const oldest = [...this.#entries.values()].find(({ job: { state } }) => state === 'ended' || state === 'refused');
     if (this.#entries.size > entriesMax && oldest !== undefined) this.#entries.delete(oldest.job.job);
     this.#tell({ type: 'job', job });
@@ -77,7 +77,7 @@ export class JobBoard {
 
   /** Ends all jobs without waiting. A queued job never begins, because its run would replace an earlier one. */
   close(): void {
-    this.#hearers.clear();
+    this.#listeners.clear();
     for (const { job } of this.#entries.values()) if (job.state === 'waiting' || job.state === 'running') this.cancel(job.job);
   }
 
@@ -109,8 +109,8 @@ export class JobBoard {
   #progress(entry: Entry, change: Partial<Job>): void {
     entry.job = { ...entry.job, ...change };
     const nowMs = performance.now();
-    if (nowMs - entry.toldMs < msBetweenReports) return;
-    entry.toldMs = nowMs;
+    if (nowMs - entry.reportedMs < msBetweenReports) return;
+    entry.reportedMs = nowMs;
     this.#tell({ type: 'job', job: entry.job });
   }
 
@@ -120,6 +120,6 @@ export class JobBoard {
   }
 
   #tell(message: LiveMessage): void {
-    for (const hearer of this.#hearers) hearer(message);
+    for (const listener of this.#listeners) listener(message);
   }
 }

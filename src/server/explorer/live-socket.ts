@@ -6,16 +6,16 @@ import type { Explorer } from './explorer.ts';
 /** Unsent bytes of a page that does not read, above which its connection is closed. */
 const waitingBytesMax = 16 * 1_048_576;
 
-/** Accepts websockets for which `mayHear` is true; returns the function that ends them all. */
-export function serveLive(server: Server, { jobs }: Explorer, mayHear: (request: IncomingMessage) => boolean): () => void {
+/** Accepts websockets for which `isAuthorized` is true; returns the function that ends them all. */
+export function serveLive(server: Server, { jobs }: Explorer, isAuthorized: (request: IncomingMessage) => boolean): () => void {
   const sockets = new WebSocketServer({ noServer: true, maxPayload: 1_024, perMessageDeflate: false });
   server.on('upgrade', (request, stream, head) => {
     stream.on('error', () => {}); // An error of a closed connection needs no action.
-    if (!mayHear(request)) {
+    if (!isAuthorized(request)) {
       return void stream.end('HTTP/1.1 401 Unauthorized\r\nConnection: close\r\nContent-Length: 0\r\n\r\n');
     }
     sockets.handleUpgrade(request, stream, head, (socket) => {
-      const end = jobs.hear((message) => {
+      const end = jobs.subscribe((message) => {
         if (socket.bufferedAmount > waitingBytesMax) socket.terminate();
         else socket.send(JSON.stringify(message));
       });

@@ -18,7 +18,7 @@ export interface ObservationFeed {
 }
 
 export function observationFeed(job: string, tell: (message: LiveMessage) => void): ObservationFeed {
-  let toldMs = 0;
+  let reportedMs = 0;
   let waiting: Told[] = [];
   const end = (): void => {
     if (waiting.length > 0) tell({ type: 'observations', job, observations: waiting });
@@ -29,8 +29,8 @@ export function observationFeed(job: string, tell: (message: LiveMessage) => voi
     observe: ({ at, node, kind, data }) => {
       if (waiting.length < toldMax) waiting.push({ atUs: at, node, kind, words: observationWords(kind, data) });
       const nowMs = performance.now();
-      if (nowMs - toldMs < msBetween) return;
-      toldMs = nowMs;
+      if (nowMs - reportedMs < msBetween) return;
+      reportedMs = nowMs;
       end();
     },
   };

@@ -15,7 +15,7 @@ import { ShownRun } from './shown-run.ts';
 import type { RunCast } from './shown-run.ts';
 
 /** What is needed besides a run's own folder to continue the run. */
-export interface RunSupplies {
+export interface RunDependencies {
   readonly systems: readonly SystemDefinition[];
   /** The search path for data files, separated as in PATH. */
   readonly dataFolder: string | undefined;
@@ -24,7 +24,7 @@ export interface RunSupplies {
 export type OpenedRun = ShownRun<StoredScenario>;
 
 /** The scenario of a run folder and its nodes, each loaded at the first request. */
-export function castIn(path: string, { systems, dataFolder }: RunSupplies): RunCast<StoredScenario> {
+export function castIn(path: string, { systems, dataFolder }: RunDependencies): RunCast<StoredScenario> {
   let loaded: Promise<StoredScenario> | undefined;
   let cast: ReturnType<RunCast<StoredScenario>['cast']> | undefined;
   const scenario = (): Promise<StoredScenario> => (loaded ??= loadAgain({ path }, systems, dataFolder));
@@ -32,13 +32,13 @@ export function castIn(path: string, { systems, dataFolder }: RunSupplies): RunC
 }
 
 /** Throws `FolderRefused`. */
-export function openStoredRun(folder: string, supplies: RunSupplies): OpenedRun {
+export function openStoredRun(folder: string, dependencies: RunDependencies): OpenedRun {
   const stored = openRunFolder(folder, { sha256: sha256Node, acceptPartial: true });
   try {
     const { path, trace, observations, verdict: standing, scenario: scenarioText } = stored;
-    if (trace === null) throw new FolderRefused(`the run in ${folder} has no trace, so there is nothing to look at`, folder);
+    if (trace === null) throw new FolderRefused(`the run in ${folder} has no trace, so it cannot be shown`, folder);
     const events = new EventReader(new FileSource(eventsPath(path)));
-    return new ShownRun({ standing, scenarioText, trace, observations, events }, castIn(path, supplies), () => stored.close());
+    return new ShownRun({ standing, scenarioText, trace, observations, events }, castIn(path, dependencies), () => stored.close());
   } catch (error) {
     stored.close();
     throw error;

@@ -1,4 +1,4 @@
-/** The error for a request that cannot be answered: an HTTP status, and the reason for people. */
+/** The error for a request that cannot be answered: an HTTP status, and the reason for the user. */
 export class RequestRefused extends Error {
   static override readonly name = 'RequestRefused';
   override readonly name = 'RequestRefused';

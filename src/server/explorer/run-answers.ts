@@ -40,7 +40,7 @@ export async function answerAboutRun(run: ShownRun, words: readonly string[], qu
     case 'charts/:it':
       return answerChart(run, which);
     default:
-      throw new RequestRefused(404, 'there is no such question about a run');
+      throw new RequestRefused(404, 'there is no such route for a run');
   }
 }
 
@@ -52,7 +52,7 @@ const rangeOf = (query: Query) => {
 function eventNamed({ events }: ShownRun, text: string): StoredEvent {
   const place = events.placeOf(wholeNumber('an event', text));
   if (place !== undefined) return events.at(place);
-  throw new RequestRefused(404, `record ${text} of the trace is no event; the one before it is ${eventUpTo(events, Number(text))}`);
+  throw new RequestRefused(404, `record ${text} of the trace is not an event; the one before it is ${eventUpTo(events, Number(text))}`);
 }
 
 function answerDensity(run: ShownRun, query: Query): Promise<Uint8Array<ArrayBuffer>> {
@@ -60,7 +60,7 @@ function answerDensity(run: ShownRun, query: Query): Promise<Uint8Array<ArrayBuf
   const [fromUs, toUs] = [query.number('fromUs', { otherwise: 0 }), query.number('toUs', { otherwise: lastUs })];
   if (toUs < fromUs) throw new RequestRefused(400, 'toUs is before fromUs');
   const buckets = query.number('buckets', { max: Math.floor(densityCountsMax / run.nodes.length) });
-  if (buckets === 0) throw new RequestRefused(400, 'buckets is a whole number from 1 on');
+  if (buckets === 0) throw new RequestRefused(400, 'buckets must be at least 1');
   return densityBytes(run, fromUs, toUs, buckets);
 }
 

@@ -22,13 +22,13 @@ import type { BranchRequest, Job, StartRequest } from './api.ts';
 import { changedText } from './changed-text.ts';
 import type { Report, Work } from './job-board.ts';
 import { observationFeed } from './observation-feed.ts';
-import type { OpenedRun, RunSupplies } from './opened-run.ts';
+import type { OpenedRun, RunDependencies } from './opened-run.ts';
 import { RequestRefused } from './request-refused.ts';
-import type { RunShelf } from './run-shelf.ts';
+import type { RunCatalogue } from './run-catalogue.ts';
 import { foreignCommand } from '../../scenario/foreign-command.ts';
 
 /** Executes runs, in any world. */
-export interface RunEngine extends RunSupplies {
+export interface RunEngine extends RunDependencies {
   readonly executeScenario: (scenario: ResolvedScenario, registry: Registry, options: RunOptions) => Promise<RunResult>;
   readonly writeReport?: ReportWriter;
   /** The command to paste that starts a scenario again. */
@@ -49,7 +49,7 @@ interface ChangedRun {
 
 export class RunMaker {
   readonly #engine: RunEngine;
-  readonly #shelf: RunShelf;
+  readonly #catalogue: RunCatalogue;
   /** The folder with scenarios and `runs`. */
   readonly #root: string;
   /**
@@ -58,9 +58,9 @@ export class RunMaker {
    */
   #memory = { roles: '', tasks: taskMemory() };
 
-  constructor(engine: RunEngine, shelf: RunShelf, root: string) {
+  constructor(engine: RunEngine, catalogue: RunCatalogue, root: string) {
     this.#engine = engine;
-    this.#shelf = shelf;
+    this.#catalogue = catalogue;
     this.#root = root;
   }
 
@@ -84,10 +84,10 @@ export class RunMaker {
 
   /** A run's scenario with changes. Throws `RequestRefused` where they are not possible. */
   async #changed(name: string, run: OpenedRun, request: BranchRequest): Promise<ChangedRun> {
-    if (run.standing.verdict === null) throw new RequestRefused(409, `${name} still goes on, and can be branched when it has ended`);
+    if (run.standing.verdict === null) throw new RequestRefused(409, `${name} is still running, and can be branched when it has ended`);
     if (run.standing.world !== 'sim') {
-      const words = `${name} ran live, and no live run happens twice: re-create it in the simulator and branch from that`;
-      throw new RequestRefused(409, `${words} (orrery run FILE --from-journal ${relative('.', this.#shelf.folderOf(name))})`);
+      const words = `${name} ran live, and a live run cannot be repeated: re-create it in the simulator and branch from that`;
+      throw new RequestRefused(409, `${words} (orrery run FILE --from-journal ${relative('.', this.#catalogue.folderOf(name))})`);
     }
     const stored = await run.scenario();
     const { text, edits } = changedText(run, stored, request);
@@ -99,14 +99,14 @@ export class RunMaker {
 
   /** Plans a branch of a run. Throws `RequestRefused` where it is not possible. */
   async branch(name: string, request: BranchRequest): Promise<Planned> {
-    const run = await this.#shelf.open(name);
+    const run = await this.#catalogue.open(name);
     const { stored, edits } = await run.use(() => this.#changed(name, run, request));
     const { scenario } = stored;
     const { trace } = run.standing;
     const work: Work = async (signal, report) => {
       // The folder is chosen only now: it does not exist until the branch has run, and another branch may be
       // queued before this one.
-      const folder = freeFolder(this.#shelf.folderOf(name));
+      const folder = freeFolder(this.#catalogue.folderOf(name));
       const replayLine = `npx orrery run ${relative('.', join(folder, runFiles.scenario))}`;
       const end = await this.#execute(stored, signal, report, { folder, replayLine });
       writeBranchFile(folder, { trace, of: name, edits });
@@ -138,13 +138,13 @@ export class RunMaker {
       const { verdict, folder } = await executeScenario(scenario, registry, {
         ...place, scenarioFile: file, files, signal, twice: false, taskMemory: this.#memoryOf(scenario, file),
         onProgress: ({ virtualUs, events, round, rounds, measures }) => {
-          growing ??= place.folder === undefined ? null : this.#shelf.nameOf(`${place.folder}.tmp`);
+          growing ??= place.folder === undefined ? null : this.#catalogue.nameOf(`${place.folder}.tmp`);
           report.job({ atUs: virtualUs, events, round, rounds, measures, run: growing });
         },
         onObservation: feed.observe,
         ...(writeReport === undefined ? {} : { writeReport }),
       });
-      return { run: folder === null ? null : this.#shelf.nameOf(folder), verdict: verdict.verdict };
+      return { run: folder === null ? null : this.#catalogue.nameOf(folder), verdict: verdict.verdict };
     } catch (error) {
       if (error instanceof SectionRefused) throw new RequestRefused(422, error.message);
       throw error;

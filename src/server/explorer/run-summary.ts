@@ -15,7 +15,7 @@ import type { EventReader } from '../../run/folder/event-reader.ts';
 import type { VerdictFile } from '../../run/folder/verdict-file.ts';
 import type { FaultBand, RunEntry, RunFinding, RunNode, RunSummary } from './api.ts';
 import { eventUpTo } from './shown-run.ts';
-import type { RunStanding, ShownRun } from './shown-run.ts';
+import type { RunStatus, ShownRun } from './shown-run.ts';
 
 /** The difference between a branch and its original. */
 export interface BranchWords {
@@ -23,7 +23,7 @@ export interface BranchWords {
   readonly edits: readonly string[];
 }
 
-export function entryOf(run: string, standing: RunStanding, branchOf: string | null): RunEntry {
+export function entryOf(run: string, standing: RunStatus, branchOf: string | null): RunEntry {
   const { scenario, seed, world, events, partial, virtualSeconds, verdict } = standing;
   const endUs = Math.round(virtualSeconds * microsPerSecond);
   const finding = standing.findings[0]?.property ?? '';
@@ -36,7 +36,7 @@ export function summaryOf(run: string, opened: ShownRun, { of, edits }: BranchWo
   const entry = entryOf(run, standing, of);
   const scenario = storedScenarioOf(reader.header.scenario);
   const notes = scenario === undefined ? ['The scenario in its trace is of another version, so faults are not shown.'] : [];
-  if (standing.partial === true) notes.push('It was cut short, and what is here ends there.');
+  if (standing.partial === true) notes.push('The run was cut short, so its trace is incomplete.');
   return {
     ...entry,
     about: scenario?.about ?? '',
@@ -60,13 +60,13 @@ function findingOf(events: EventReader, { at, event, facts = [], ...finding }: V
 }
 
 function nodesOf({ nodes, events }: ShownRun, scenario: StoredScenario | undefined, endUs: Micros): RunNode[] {
-  const lies = new Map((scenario?.wrap ?? []).flatMap(({ as, nodes: liars }) => liars.map((id) => [id, as])));
+  const behaviours = new Map((scenario?.wrap ?? []).flatMap(({ as, nodes: ids }) => ids.map((id) => [id, as])));
   const starts = Map.groupBy(events.tail.starts, ({ node }) => node);
   const ends = Map.groupBy(events.tail.ends, ({ node }) => node);
   return nodes.map((id) => ({
     id,
     role: parseNodeId(id)?.role ?? '',
-    lie: lies.get(id) ?? null,
+    lie: behaviours.get(id) ?? null,
     lives: livesOf((starts.get(id) ?? []).map(({ at }) => at), ends.get(id) ?? [], endUs),
   }));
 }
@@ -92,8 +92,8 @@ function livesOf(starts: readonly Micros[], ends: EventReader['tail']['ends'], e
 const recordsMax = { ended: 1_000_000, unended: 10_000 };
 
 function faultsOf({ observations, events, standing }: ShownRun, scenario: StoredScenario, endUs: Micros): FaultBand[] {
-  const liars = new Set(scenario.wrap.flatMap(({ nodes }) => nodes));
-  const times = new FaultTimes(scenario, endUs, liars);
+  const byzantine = new Set(scenario.wrap.flatMap(({ nodes }) => nodes));
+  const times = new FaultTimes(scenario, endUs, byzantine);
   for (const { fault, ...hits } of events.tail.hits) times.struck(fault, hits);
   let left = standing.verdict === null ? recordsMax.unended : recordsMax.ended;
   if (times.isWaiting && observations !== null) {

@@ -17,11 +17,11 @@ import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { NodeStates } from '../../analysis/time-travel/node-states.ts';
 import { TraceRecords } from '../../analysis/time-travel/trace-records.ts';
 
-type ToldAlways = 'scenario' | 'seed' | 'world' | 'events' | 'virtualSeconds' | 'partial' | 'findings' | 'replay' | 'trace';
+type AlwaysKnown = 'scenario' | 'seed' | 'world' | 'events' | 'virtualSeconds' | 'partial' | 'findings' | 'replay' | 'trace';
 
 /** The verdict of a run, or its progress so far. */
-export interface RunStanding extends Pick<VerdictFile, ToldAlways> {
-  /** null while the run goes on, as are its messages. */
+export interface RunStatus extends Pick<VerdictFile, AlwaysKnown> {
+  /** null while the run is in progress, as are its messages. */
   readonly verdict: VerdictFile['verdict'] | null;
   readonly messages: number | null;
   /** Notes for the viewer, one sentence each. */
@@ -29,7 +29,7 @@ export interface RunStanding extends Pick<VerdictFile, ToldAlways> {
 }
 
 export interface RunContents {
-  readonly standing: RunStanding;
+  readonly standing: RunStatus;
   /** The resolved scenario as YAML text. */
   readonly scenarioText: string;
   readonly trace: StoredTrace;
@@ -38,19 +38,19 @@ export interface RunContents {
 }
 
 /** The scenario of a run with its roles. */
-export interface RoledScenario {
+export interface ScenarioWithRoles {
   readonly scenario: ResolvedScenario;
   readonly registry: Registry;
 }
 
 /** The input for folding; both reject with `FolderRefused` where some of it is not available. */
-export interface RunCast<Scenario extends RoledScenario> {
+export interface RunCast<Scenario extends ScenarioWithRoles> {
   scenario(): Promise<Scenario>;
   cast(): Promise<ReadonlyMap<NodeId, NodeSpecification>>;
 }
 
-export class ShownRun<Scenario extends RoledScenario = RoledScenario> implements RunContents {
-  readonly standing: RunStanding;
+export class ShownRun<Scenario extends ScenarioWithRoles = ScenarioWithRoles> implements RunContents {
+  readonly standing: RunStatus;
   readonly scenarioText: string;
   readonly trace: StoredTrace;
   readonly observations: StoredTrace | null;

@@ -2,7 +2,7 @@
  * Finds runs by name: those in the working folder, and folders that the user named.
  *
  * A name can never lead to another folder. The most recently viewed runs stay open; one whose folder was
- * written anew meanwhile is opened again.
+ * written again meanwhile is opened again.
  */
 import { existsSync, readFileSync, readdirSync, realpathSync, statSync } from 'node:fs';
 import { dirname, join, relative, resolve, sep } from 'node:path';
@@ -15,7 +15,7 @@ import type { VerdictFile } from '../../run/folder/verdict-file.ts';
 import type { RunEntry, RunList } from './api.ts';
 import { GrowingRuns, growingEntry } from './growing-runs.ts';
 import { openStoredRun } from './opened-run.ts';
-import type { OpenedRun, RunSupplies } from './opened-run.ts';
+import type { OpenedRun, RunDependencies } from './opened-run.ts';
 import { RequestRefused } from './request-refused.ts';
 import { entryOf } from './run-summary.ts';
 import type { BranchWords } from './run-summary.ts';
@@ -30,19 +30,19 @@ interface Held {
   readonly stamp: string;
 }
 
-export class RunShelf {
+export class RunCatalogue {
   readonly #root: string;
-  readonly #supplies: RunSupplies;
+  readonly #dependencies: RunDependencies;
   /** Folders that the user named, by name. */
   readonly #named = new Map<string, string>();
   readonly #held = new Map<string, Held>();
   readonly #growing: GrowingRuns;
 
   /** `root` is the folder that contains `runs`. */
-  constructor(root: string, supplies: RunSupplies) {
+  constructor(root: string, dependencies: RunDependencies) {
     this.#root = resolve(root, 'runs');
-    this.#supplies = supplies;
-    this.#growing = new GrowingRuns(supplies);
+    this.#dependencies = dependencies;
+    this.#growing = new GrowingRuns(dependencies);
   }
 
   /** Gives a run folder a name, by which later requests find it. */
@@ -62,7 +62,7 @@ export class RunShelf {
     if (!name.endsWith('.tmp') || existsSync(this.folderOf(name))) return name;
     const place = this.#growing.end(this.folderOf(name));
     if (place === undefined) {
-      throw new RequestRefused(410, `the run ${name} was given up before its end, and nothing is left of it`);
+      throw new RequestRefused(410, `the run ${name} was aborted, and its folder was removed`);
     }
     return this.nameOf(place);
   }
@@ -98,7 +98,7 @@ export class RunShelf {
       return held.run;
     }
     this.#drop(name);
-    const run = openStoredRun(folder, this.#supplies);
+    const run = openStoredRun(folder, this.#dependencies);
     this.#held.set(name, { run, stamp });
     if (this.#held.size > openMax) this.#drop(this.#held.keys().next().value!);
     return run;
