@@ -30,7 +30,7 @@ const schemaPattern = /^https:\/\/vega\.github\.io\/schema\/vega-lite\/v6(?:\.\d
 
 /** Reads reports/charts/NAME.json. Throws `ChartRefused` for an invalid specification. */
 export async function readChart(name: string): Promise<ChartSpecification> {
-  if (!/^[a-z0-9]+(?:-[a-z0-9]+)*$/u.test(name)) throw new ChartRefused(`"${name}" is no name of a chart`);
+  if (!/^[a-z0-9]+(?:-[a-z0-9]+)*$/u.test(name)) throw new ChartRefused(`"${name}" is not a valid chart name`);
   const file = new URL(`../../reports/charts/${name}.json`, import.meta.url);
   let text: string;
   try {
@@ -120,7 +120,7 @@ export async function drawCompiled(compiled: vega.Spec, tables: ChartTables, nam
   }
 }
 
-/** vega numbers its clip paths over the life of the process; here the numbers begin anew in each drawing. */
+/** vega numbers its clip paths over the life of the process; here the numbers begin again in each drawing. */
 function withNamesOf(name: string, svg: string): string {
   const numbers = new Map<string, number>();
   return svg.replaceAll(/(?<=id="|url\(#)((?:clip|gradient_)\d+)/gu, (counted) => {

@@ -39,7 +39,7 @@ export async function comparisonCharts(a: RunMaterial, b: RunMaterial): Promise<
   });
   const delivery = await chart('compared-delay', { delays: overlaid(a.tables.deliveryDelays, b.tables.deliveryDelays) }, {
     name: 'compared-delay', title: 'Delay from sending to handling', span: 'half',
-    caption: 'The dot is the median, the bar holds eight frames of ten.',
+    caption: 'The dot is the median, the bar covers 80 % of the frames.',
   });
   return [
     { title: 'Timelines', charts: strips.flat() },

@@ -61,7 +61,7 @@ const rowsOf = (quality: string): readonly Row[] => [
   ['id', ({ id }) => id],
   ['trace', ({ trace }) => trace.slice(0, 16)],
   ['model', ({ modelHash }) => modelHash?.slice(0, 16) ?? '–'],
-  ['line to paste', ({ replay }) => replay],
+  ['command', ({ replay }) => replay],
 ];
 
 function verdictTable(left: ComparedRun, right: ComparedRun): VNode {
@@ -101,7 +101,7 @@ function traceWords(left: ComparedRun, right: ComparedRun): string {
       for (const chain of ['trace', 'observations'] as const) {
         const difference = firstDifference(first[chain]!.reader, second[chain]!.reader);
         if (difference?.part === 'header') {
-          return `The traces are of different runs (their headers differ at ${difference.path}), so where they part says nothing.`;
+          return `The traces are of different runs (their headers differ at ${difference.path}), so they are not compared.`;
         }
         if (difference !== undefined) {
           const [head, a, b] = describeDifference(difference).map(withTimerNames);

@@ -53,7 +53,7 @@ export function modelPage(view: ModelView): ServedPage {
       </div>
       <div>
         <section><h2>Promises</h2>${propertyTable(view)}</section>
-        <section><h2>The way here</h2>
+        <section><h2>Path to this state</h2>
           <ol class="way">${way.map((step) => html`<li><a href=${`/${step.numbers}`}>${step.text}</a></li>`)}</ol>
         </section>
       </div>
@@ -76,16 +76,16 @@ export function firstStatesPage(model: string, about: string, states: readonly F
 
 /** A page that explains an error. */
 export function refusalPage(message: string): ServedPage {
-  return pageOf('Nothing to see', html`
+  return pageOf('Page not available', html`
     <header class="head">
-      <h1>Nothing to see</h1><p class="about">${message}</p><p><a href="/">To the first state</a></p>
+      <h1>Page not available</h1><p class="about">${message}</p><p><a href="/">To the first state</a></p>
     </header>
   ` as VNode);
 }
 
 function possible({ actions }: ModelView): VNode {
   return html`
-    <section><h2>What may happen</h2>
+    <section><h2>Possible steps</h2>
       ${actions.length === 0 ? html`<p class="lead">Nothing: the path ends here.</p>` : null}
       <ul class="actions">${actions.map(actionItem)}</ul>
     </section>

@@ -16,7 +16,7 @@ export const nodeMetricsFile = ({ definition }: NodeMetrics): string => `${slugO
 export const fieldWords = (field: string): string => field.replaceAll(/[A-Z]/gu, (letter) => ` ${letter.toLowerCase()}`);
 
 export function nodeMetricsOf(metrics: NodeMetrics): VNode {
-  const { fields, liars, definition: { noun, shown } } = metrics;
+  const { fields, byzantine, definition: { noun, shown } } = metrics;
   const order = shown.find(({ field }) => fields.includes(field));
   const merit = ({ data }: LatestOfNode): number => {
     const value = order === undefined ? 0 : (numberIn(data, order.field) ?? Number.NaN) * (order.better === 'higher' ? 1 : -1);
@@ -26,7 +26,7 @@ export function nodeMetricsOf(metrics: NodeMetrics): VNode {
   const counts = new Set(fields.filter((field) => all.every(({ data }) => Number.isInteger(data[field] ?? 0))));
   const row = ({ node, rounds, round, data }: LatestOfNode): unknown => html`
     <tr>
-      <td>${node}${liars.has(node) ? ' (Byzantine)' : ''}</td><td class="number">${rounds}</td><td class="number">${round}</td>
+      <td>${node}${byzantine.has(node) ? ' (Byzantine)' : ''}</td><td class="number">${rounds}</td><td class="number">${round}</td>
       ${fields.map((field) => html`<td class="number">${numberText(numberIn(data, field), counts.has(field))}</td>`)}
     </tr>`;
   const gap = html`<tr><td colspan=${fields.length + 3}>… ${grouped(all.length - worstShown - bestShown)} more …</td></tr>`;

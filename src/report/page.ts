@@ -66,7 +66,7 @@ export async function pageOf({ title, head, sections }: PageContent): Promise<st
       </head>
       <body>
         <main dangerouslySetInnerHTML=${{ __html: main }}></main>
-        <footer><p>Written by Orrery. This page is one file and asks the network for nothing.</p></footer>
+        <footer><p>Written by Orrery. This page is one file and makes no network requests.</p></footer>
         ${scripts.map((script) => inlineScript(script))}
       </body>
     </html>

@@ -39,7 +39,7 @@ export interface ReportRequest {
   readonly onRead?: ReadingWatch;
 }
 
-/** Writes the report of a finished run anew, and returns the paths of the written files. Throws `FolderRefused`. */
+/** Writes the report of a finished run again, and returns the paths of the written files. Throws `FolderRefused`. */
 export async function reportOnFolder({ folder, systems, out, svgFolder, csvFolder, onRead }: ReportRequest): Promise<string[]> {
   const material = await readFinishedRun(folder, systems, 'any', onRead);
   const page = out ?? join(folder, runFiles.report);

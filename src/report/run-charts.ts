@@ -58,7 +58,7 @@ function timelinePlan({ timeline }: RunTables): Plan {
   return {
     name: 'timeline', title: 'What happened when', tables: { timeline },
     caption:
-      'Faults, leaders, rounds and findings. A bar lasts, a stroke is a moment; a round reaches from its first opening ' +
+      'Faults, leaders, rounds and findings. A bar is a period, a tick is an instant; a round lasts from its first opening ' +
       'to its first closing.',
   };
 }
@@ -125,7 +125,7 @@ function networkPlans({ trafficByTime, trafficByKind, deliveryDelays, rejected }
     },
     {
       name: 'delivery-delay', title: 'Delay from sending to handling', span: 'half', tables: { delays: deliveryDelays },
-      caption: 'The bar holds eight frames of ten, the dot is the median, the stroke the 99th percentile.',
+      caption: 'The bar covers 80 % of the frames, the dot is the median, the tick the 99th percentile.',
     },
     { name: 'rejected', title: 'Rejected', span: 'half', tables: { rejected }, caption: 'What nodes refused, by reason.' },
   ];
@@ -142,6 +142,6 @@ function livesPlan({ lives, nodesLeftOut }: RunTables): Plan {
 function observationsPlan({ observationsByTime }: RunTables): Plan {
   return {
     name: 'observations', title: 'Observations by time', tables: { observations: observationsByTime },
-    caption: 'What nodes recorded, a row a kind; the stronger the colour, the more often.',
+    caption: 'Observations, with one row for each kind; the stronger the colour, the more often.',
   };
 }

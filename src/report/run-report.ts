@@ -105,7 +105,7 @@ function sectionsOf({ verdict, scenario, scenarioText, tables }: RunMaterial, ch
     },
     { title: 'Nodes', charts: charts.nodes },
     { title: 'Observations', charts: charts.observations, body: observationsOf(tables) },
-    { title: 'Scenario', lead: 'Run as a file, this text is the same run again.', body: scenarioBody(scenarioText) },
+    { title: 'Scenario', lead: 'Run this text as a scenario file to repeat the run.', body: scenarioBody(scenarioText) },
   ];
 }
 

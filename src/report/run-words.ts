@@ -24,12 +24,12 @@ const verdictMeanings: Readonly<Record<VerdictClass, string>> = {
   pass: 'Everything that was promised held, and every fault was hit.',
   invalid: 'The run could not be judged.',
   fail: 'A promise was broken.',
-  crash: 'A part of the program contradicted itself.',
-  stalled: 'Something that was promised never came, and nodes had not finished.',
+  crash: 'The program threw an error or failed an assertion.',
+  stalled: 'A promised event never happened, and nodes had not finished.',
   vacuous: 'Nothing was broken, but something that the run should have shown never happened.',
-  nondeterministic: 'The same run, taken twice, was not the same.',
+  nondeterministic: 'Two executions of the same run differed.',
   bounded: 'The search ended at its bound.',
-  interrupted: 'The run was cut short; what it did not show means nothing.',
+  interrupted: 'The run was cut short, so its results are incomplete.',
 };
 
 /** Green for a pass, orange for a failure, ochre for a result that is only incomplete. */
@@ -117,7 +117,7 @@ function placeOf({ at, event, node }: Finding): string {
 
 /** The expectations of the scenario, line by line, with their results. */
 export function promisesOf({ expect }: StoredScenario, verdict: VerdictFile): VNode {
-  return table(['promise', 'what came of it'], expect.map((expectation) => {
+  return table(['promise', 'result'], expect.map((expectation) => {
     const name = promiseName(expectation);
     const [words, tone] = outcomeOf(expectation, name, verdict);
     return html`<tr><td class="wide">${name.startsWith(expectation.kind) ? '' : `${expectation.kind}: `}${name}</td>
@@ -141,7 +141,7 @@ function outcomeOf({ kind }: Expectation, name: string, verdict: VerdictFile): [
 /** The effects of each fault. */
 export function faultsOf({ faults }: RunTables, verdict: VerdictFile): VNode {
   const missing = Object.entries(verdict.faultHits).filter(([id, hits]) => hits === 0 && !faults.some((fault) => fault.id === id));
-  return table(['fault', 'what it does', 'began', 'ended', 'hits'], [
+  return table(['fault', 'effect', 'began', 'ended', 'hits'], [
     ...faults.map(({ id, words, beginUs, endUs, hits }) => html`<tr><td>${id}</td><td class="wide">${words}</td>
       <td class="number">${toSecondsText(beginUs)} s</td>
       <td class="number">${endUs > beginUs ? `${toSecondsText(endUs)} s` : 'at once'}</td><td class="number">${grouped(hits)}</td></tr>`),
@@ -152,7 +152,7 @@ export function faultsOf({ faults }: RunTables, verdict: VerdictFile): VNode {
 
 /** Every kind of observation with its description. */
 export function observationsOf({ observationsByKind }: RunTables): VNode {
-  return table(['kind', 'what it says', 'count', 'first', 'last'], recordsOf(observationsByKind).map((row) => html`
+  return table(['kind', 'description', 'count', 'first', 'last'], recordsOf(observationsByKind).map((row) => html`
     <tr><td><code>${row['kind']}</code></td><td class="wide">${row['about']}</td>
       <td class="number">${grouped(Number(row['count']))}</td>
       <td class="number">${Number(row['first_s']).toFixed(3)} s</td><td class="number">${Number(row['last_s']).toFixed(3)} s</td></tr>`));

@@ -85,6 +85,6 @@ describe('what cannot be drawn is refused in words', () => {
   });
 
   it.each(['nothing-of-the-kind', '../package', 'a/b', ''])('the name "%s"', async (name) => {
-    await expect(readChart(name)).rejects.toThrow(name === 'nothing-of-the-kind' ? 'there is no chart' : 'is no name of a chart');
+    await expect(readChart(name)).rejects.toThrow(name === 'nothing-of-the-kind' ? 'there is no chart' : 'is not a valid chart name');
   });
 });

@@ -6,15 +6,17 @@ import { makeNodeId } from '../../src/kernel/ids.ts';
 import { nodeMetricsOf } from '../../src/report/node-metrics-words.ts';
 import { binsOf, NodeMetrics } from '../../src/report/run-tables/node-metrics.ts';
 
-function metricsOf(rows: readonly (readonly [worker: number, round: number, loss: number])[], liars: readonly string[] = []): NodeMetrics {
-  const metrics = new NodeMetrics(roundReport.nodeMetrics!, new Set(liars));
+function metricsOf(
+  rows: readonly (readonly [worker: number, round: number, loss: number])[], byzantine: readonly string[] = [],
+): NodeMetrics {
+  const metrics = new NodeMetrics(roundReport.nodeMetrics!, new Set(byzantine));
   for (const [worker, round, loss] of rows) {
     metrics.observation({ at: 0, node: makeNodeId('worker', worker), kind: 'client-trained', data: { round, loss } });
   }
   return metrics;
 }
 
-it('counts the later of two records of a round, and keeps liars and NaN out of distributions', () => {
+it('counts the later of two records of a round, and keeps Byzantine nodes and NaN out of distributions', () => {
   const metrics = metricsOf([[0, 1, 7], [0, 1, 0], [1, 1, 10], [2, 1, 99], [3, 1, Number.NaN], [0, 2, 4], [0, -1, 5]], ['worker-02']);
   expect(metrics.spreadTable('loss').rows).toEqual([[1, 2, 0, 1, 5, 9, 10], [2, 1, 4, 4, 4, 4, 4]]);
   expect(metrics.latestTable().rows.slice(0, 3))

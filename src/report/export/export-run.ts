@@ -83,7 +83,7 @@ export async function exportRun({ folder, format, systems, beginUnixUs, onRead }
       scenario: stored.scenario,
       nodes: stored.trace.header.nodes,
       endUs: Math.round(verdict.virtualSeconds * microsPerSecond),
-      liars: new Set(stored.scenario.wrap.flatMap(({ nodes }) => nodes)),
+      byzantine: new Set(stored.scenario.wrap.flatMap(({ nodes }) => nodes)),
       measures: [...vocabulary.measures.values()],
       keyFields: keyFieldsOf(vocabulary),
     };
@@ -105,7 +105,7 @@ export async function exportRun({ folder, format, systems, beginUnixUs, onRead }
 function numbersOf(
   { observations }: StoredRun, about: RunAbout, { folder, format, systems }: Pick<ExportRequest, 'folder' | 'format' | 'systems'>,
 ): RunNumbers {
-  const readers = nodeMetricsReaders(systems, about.liars);
+  const readers = nodeMetricsReaders(systems, about.byzantine);
   for (const observation of observationsIn(observations)) for (const reader of readers) reader.observation(observation);
   const metrics = readers.filter(({ fields }) => fields.length > 0);
   if (metrics.length === 0 && (format === 'csv' || about.measures.length === 0)) {

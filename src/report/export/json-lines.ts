@@ -13,7 +13,7 @@ import type { FormatWriter, TracedEvent, TracedStep } from './traced-steps.ts';
 /** Changes when a field changes its meaning or is removed. */
 const formatVersion = 1;
 
-/** What stands before each value in the line of a step. */
+/** The prefix of each value in the line of a step. */
 const before = literals({
   step: '{"kind":"step","step":', at: ',"atUs":', node: ',"node":', event: ',"event":',
   cause: ',"cause":{"step":', waitedFor: ',"waitedFor":', causingFrame: ',"frame":',

@@ -30,7 +30,7 @@ interface Trace {
   spans: number;
 }
 
-/** What is kept of a step until its line is written: short words, where its messages may be large. */
+/** What is kept of a step until its line is written: short labels, since its messages may be large. */
 interface Span extends Pick<TracedStep, 'mark' | 'cause'> {
   readonly name: string;
   readonly given: string;
@@ -39,7 +39,7 @@ interface Span extends Pick<TracedStep, 'mark' | 'cause'> {
 
 const traceOf = ({ note }: StepMark): Trace | undefined => note as Trace | undefined;
 
-/** What stands before each value of a span. A test compares the result with the spans of live nodes (node/telemetry/otlp-span). */
+/** The prefix of each value of a span. A test compares the result with the spans of live nodes (node/telemetry/otlp-span). */
 const before = literals({
   spanId: '","spanId":"',
   parent: '","parentSpanId":"',
@@ -157,7 +157,7 @@ export class OtlpWriter implements FormatWriter {
   }
 }
 
-/** What stands before the spans of a node. */
+/** The prefix of a node's spans. */
 function resourceHead(node: NodeId, { verdict }: RunAbout): string {
   const role = parseNodeId(node)?.role ?? 'world';
   const attributes = attributesOf({

@@ -28,7 +28,7 @@ export function literals<Name extends string>(texts: Readonly<Record<Name, strin
 
 const cachedNamesMax = 16_384;
 const cachedNameLengthMax = 200;
-/** Fewer, because texts in values include those that never repeat. */
+/** A lower limit, because many texts in values never repeat. */
 const quotedNamesMax = 4_096;
 
 /** Caches the literal of `form(name)`, for names that repeat: keys, kinds, node ids. */

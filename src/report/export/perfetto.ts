@@ -23,7 +23,7 @@ export class PerfettoWriter implements FormatWriter {
 
   constructor(about: RunAbout) {
     this.#about = about;
-    this.#faults = new FaultTimes(about.scenario, about.endUs, about.liars);
+    this.#faults = new FaultTimes(about.scenario, about.endUs, about.byzantine);
     for (const node of about.nodes) this.#tracks.node(node);
     for (const measure of about.measures) {
       const track = this.#tracks.add(measure.name, this.#tracks.group('measures'), 'numbers');
@@ -60,7 +60,7 @@ export class PerfettoWriter implements FormatWriter {
       .annotateText('said', observationWords(name, data))
       .describe(eventTypes.instant, ofNode, 'observation', name)
       .endEvent();
-    if (this.#about.liars.has(node)) return;
+    if (this.#about.byzantine.has(node)) return;
     for (const { measure, track } of this.#measures.get(name) ?? []) {
       const value = numberIn(data, measure.field);
       if (value !== undefined && Number.isFinite(value)) this.#tracks.count(track, at, value);

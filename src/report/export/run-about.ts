@@ -16,16 +16,16 @@ export interface RunAbout {
   /** The date of the run's time 0 for formats with dates, in µs since 1970. */
   readonly beginUnixUs: Micros;
   /** Byzantine nodes; their own observations do not count as measures of the run. */
-  readonly liars: ReadonlySet<NodeId>;
+  readonly byzantine: ReadonlySet<NodeId>;
   readonly measures: readonly Measure[];
   /** Names of the fields that identify messages: round, term, attempt. */
   readonly keyFields: ReadonlySet<string>;
 }
 
-/** What the formats of numbers are written from. */
+/** The input of the numeric export formats. */
 export interface RunNumbers {
   readonly about: RunAbout;
-  /** They have read the whole run, and found numbers in it. */
+  /** The readers that found metrics in the run. */
   readonly metrics: readonly NodeMetrics[];
   readonly observations: Iterable<SeenObservation>;
 }

@@ -25,7 +25,7 @@ export function* tensorboardEvents({ about, metrics, observations }: RunNumbers)
   const sources = metrics.map((source) => ({ ...source.definition, source, fields: source.fields, ends: new Map<number, Micros>() }));
   for (const observation of observations) {
     const { at, node, kind, data } = observation;
-    if (!about.liars.has(node)) for (const measure of about.measures) addMeasure(file, measure, observation, lastSteps);
+    if (!about.byzantine.has(node)) for (const measure of about.measures) addMeasure(file, measure, observation, lastSteps);
     for (const { noun, roundField, fields, ends } of sources.filter((one) => one.kind === kind)) {
       const round = roundIn(data, roundField);
       if (round === undefined) continue;

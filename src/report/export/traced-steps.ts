@@ -12,7 +12,7 @@ import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { MessageDefinition } from '../../protocols/define.ts';
 import { FrameLedger } from '../run-tables/frame-ledger.ts';
-import type { FollowedFrame, FrameWitness } from '../run-tables/frame-ledger.ts';
+import type { FollowedFrame, FrameListener } from '../run-tables/frame-ledger.ts';
 import { isMap } from '../run-tables/reading.ts';
 import type { Output } from './output.ts';
 import { StepCauses } from './step-causes.ts';
@@ -109,7 +109,7 @@ interface NodeSteps {
   place: number;
 }
 
-class StepBuilder implements FrameWitness {
+class StepBuilder implements FrameListener {
   readonly #ledger: FrameLedger;
   readonly #writer: FormatWriter;
   readonly #openMax: number;

@@ -1,8 +1,8 @@
 /**
- * Coverage of statecharts for people: the parts of the roles' charts that no run of a hunt exercised.
+ * Coverage of statecharts for the user: the parts of the roles' charts that no run of a hunt exercised.
  *
  * The hunt's own table has a summary of a few lines for each role; `--coverage` writes everything. Missing
- * coverage is no failure: a transition that no run took may be one that no run can take.
+ * coverage is not a failure: a transition that no run took may be one that no run can take.
  */
 import { counted } from '../../kernel/plain-words.ts';
 import type { RoleTally, TransitionTally } from '../../host/intent.ts';
@@ -50,7 +50,7 @@ export function neverTaken({ states, transitions, points }: RoleTally): string[]
 function oneSided({ name, runs, guard }: TransitionTally): string[] {
   if (guard === null) return [];
   if (guard.seenTrue > 0 && guard.seenFalse === 0) return [`guard ${guard.name} never false: ${name}`];
-  return runs === 0 && guard.seenFalse === 0 ? [`guard ${guard.name} never asked: ${name}`] : [];
+  return runs === 0 && guard.seenFalse === 0 ? [`guard ${guard.name} never evaluated: ${name}`] : [];
 }
 
 /** The lines of the hunt's table. */

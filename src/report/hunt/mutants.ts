@@ -38,10 +38,10 @@ export function mutantLines({ hunted, declared, all, role }: MutantReport): stri
     ...hunted.map((one) => `${one.killing === null ? 'survived' : 'killed  '} ${one.mutant.name}${deathWords(one)}`),
     `${role}: ${counted(all.length, 'mutant')}, ${hunted.length} hunted, `
       + `${hunted.length - survivors.length} killed, `
-      + `${survivors.length} survived, ${missed.length} of them where no run comes to the place`,
+      + `${survivors.length} survived, ${missed.length} of them in code that no run reaches`,
     ...section('killed by', byProperty(hunted)),
     ...section('survived', survivors.filter(({ reached }) => reached).map(({ mutant }) => mutant.name)),
-    ...section('survived, since no run comes to the place', missed.map(({ mutant }) => mutant.name)),
+    ...section('survived, since no run reaches the code', missed.map(({ mutant }) => mutant.name)),
     ...section('declared equivalent', [...declared].map(([name, reason]) => `${name}: ${reason}`)),
   ];
 }

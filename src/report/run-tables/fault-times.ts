@@ -50,21 +50,21 @@ interface Hits {
 export class FaultTimes implements RunReader {
   readonly #scenario: StoredScenario;
   readonly #endUs: Micros;
-  readonly #liars: ReadonlySet<string>;
+  readonly #byzantine: ReadonlySet<string>;
   readonly #triggered = new Map<string, Micros>();
   readonly #hits = new Map<string, Hits>();
   /** Effects that charts show as a state of the node, such as pauses; effects on single frames are only counted. */
   readonly lastingHits: FaultHit[] = [];
 
   /** `endUs` is the end of the run; observations of Byzantine nodes trigger nothing. */
-  constructor(scenario: StoredScenario, endUs: Micros, liars: ReadonlySet<string>) {
+  constructor(scenario: StoredScenario, endUs: Micros, byzantine: ReadonlySet<string>) {
     this.#scenario = scenario;
     this.#endUs = endUs;
-    this.#liars = liars;
+    this.#byzantine = byzantine;
   }
 
   observation({ at, node, kind, data }: SeenObservation): void {
-    if (this.#liars.has(node)) return;
+    if (this.#byzantine.has(node)) return;
     for (const { id, trigger } of this.#scenario.faults) {
       if (trigger.kind !== 'record' || trigger.record !== kind || this.#triggered.has(id)) continue;
       const fits = Object.entries(trigger.where).every(([field, value]) => data[field] === value);

@@ -43,12 +43,12 @@ export interface FollowedFrame {
   readonly to: string;
   /** When it was sent. */
   readonly at: Micros;
-  /** What the witness wants to find with the frame when it arrives. */
+  /** Data that the listener attaches to the frame until it arrives. */
   note: unknown;
 }
 
 /** Receives the events of each frame. */
-export interface FrameWitness {
+export interface FrameListener {
   /** `bytes` computes the size that links charge; it must be called at once or never. */
   sent(kind: string, at: Micros, bytes: () => number, frame: FollowedFrame, message: ValueMap): void;
   arrived(kind: string, delayUs: Micros, frame: FollowedFrame): void;
@@ -56,30 +56,30 @@ export interface FrameWitness {
   ended(kind: string, frame: FollowedFrame): void;
 }
 
-interface OnTheWay extends FollowedFrame, SentMessage {
+interface InTransit extends FollowedFrame, SentMessage {
   /** The sequence number of the record of its sending. */
   readonly sequence: number;
   /** Kept until the frame is indexed by its content. */
   message: ValueMap | undefined;
-  entry: Entry<OnTheWay> | undefined;
+  entry: Entry<InTransit> | undefined;
 }
 
 export class FrameLedger implements RunReader {
   readonly #definitions: ReadonlyMap<string, MessageDefinition>;
-  readonly #witness: FrameWitness;
+  readonly #listener: FrameListener;
   readonly #incarnations = new Map<string, number>();
   /** The blobs that each connection has transferred, by sender and receiver. */
   readonly #carried = new Map<string, readonly string[]>();
   /** All frames in transit by their sequence numbers, the oldest first. */
-  readonly #onTheWay = new Map<number, OnTheWay>();
-  #byContent: FramesByContent<OnTheWay> | undefined;
+  readonly #onTheWay = new Map<number, InTransit>();
+  #byContent: FramesByContent<InTransit> | undefined;
   #wereAllIndexed = true;
   /** Frames that were sent before this record have a copy of their message. */
   #copiedUntil = 0;
 
-  constructor(definitions: ReadonlyMap<string, MessageDefinition>, witness: FrameWitness) {
+  constructor(definitions: ReadonlyMap<string, MessageDefinition>, listener: FrameListener) {
     this.#definitions = definitions;
-    this.#witness = witness;
+    this.#listener = listener;
   }
 
   record(record: TraceRecord): void {
@@ -96,12 +96,12 @@ export class FrameLedger implements RunReader {
     if (!isMap(message)) return;
     const kind = String(message['kind']);
     const incarnation = this.#incarnations.get(from) ?? 0;
-    const frame: OnTheWay = { kind, from, to, at, incarnation, sequence, message, entry: undefined, note: undefined };
+    const frame: InTransit = { kind, from, to, at, incarnation, sequence, message, entry: undefined, note: undefined };
     if (this.#onTheWay.size >= framesOnTheWayMax) this.#forgetOldest();
     if (sequence >= this.#copiedUntil + 2 * recordsUntilCopy) this.#copyMessages(sequence - recordsUntilCopy);
     this.#onTheWay.set(sequence, frame);
     if (this.#byContent !== undefined) addTo(this.#byContent, frame);
-    this.#witness.sent(kind, at, () => this.#bytesOf(frame, this.#definitions.get(kind), message), frame, message);
+    this.#listener.sent(kind, at, () => this.#bytesOf(frame, this.#definitions.get(kind), message), frame, message);
   }
 
   #copyMessages(until: number): void {
@@ -113,7 +113,7 @@ export class FrameLedger implements RunReader {
   }
 
   /** The size that links charge for a message. No connection transfers a blob twice (simulator/streams). */
-  #bytesOf({ from, to }: OnTheWay, definition: MessageDefinition | undefined, message: ValueMap): number {
+  #bytesOf({ from, to }: InTransit, definition: MessageDefinition | undefined, message: ValueMap): number {
     let bytes = encode(message).length + envelopeBytes + (definition?.signed === true ? signatureBytes : 0);
     if (!namesBlobs(message)) return bytes;
     const direction = `${from}>${to}`;
@@ -142,7 +142,7 @@ export class FrameLedger implements RunReader {
     const frame = sending === undefined ? this.#index().withMessage(from, node, message) : this.#onTheWay.get(sending);
     if (frame === undefined) return; // A second copy.
     this.#forget(frame);
-    this.#witness.arrived(frame.kind, at - frame.at, frame);
+    this.#listener.arrived(frame.kind, at - frame.at, frame);
   }
 
   #fate({ frame: sending }: TraceRecord, fate: string, identity: string): void {
@@ -150,10 +150,10 @@ export class FrameLedger implements RunReader {
     const frame = sending === undefined ? this.#index().withIdentity(identity, this.#wereAllIndexed) : this.#onTheWay.get(sending);
     if (frame === undefined) return;
     this.#forget(frame);
-    this.#witness.ended(frame.kind, frame);
+    this.#listener.ended(frame.kind, frame);
   }
 
-  #index(): FramesByContent<OnTheWay> {
+  #index(): FramesByContent<InTransit> {
     if (this.#byContent !== undefined) return this.#byContent;
     this.#byContent = new FramesByContent(this.#definitions);
     for (const frame of this.#onTheWay.values()) addTo(this.#byContent, frame);
@@ -168,14 +168,14 @@ export class FrameLedger implements RunReader {
     }
   }
 
-  #forget({ sequence, entry }: OnTheWay): void {
+  #forget({ sequence, entry }: InTransit): void {
     this.#onTheWay.delete(sequence);
     if (entry === undefined) this.#wereAllIndexed = false;
     else this.#byContent!.remove(entry);
   }
 }
 
-function addTo(index: FramesByContent<OnTheWay>, frame: OnTheWay): void {
+function addTo(index: FramesByContent<InTransit>, frame: InTransit): void {
   frame.entry = index.add(frame, frame.message!);
   frame.message = undefined;
 }

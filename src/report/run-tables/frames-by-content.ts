@@ -4,7 +4,7 @@
  *
  * An arrival belongs to the oldest frame with the same sender, receiver, kind and declared key or, where no
  * protocol describes the kind, the same content. A fate names the identity of its frame (host/frames), which
- * is computed anew here.
+ * is computed again here.
  */
 import { KeyCounts } from '../../host/occurrences.ts';
 import { equalBytes } from '../../kernel/bytes.ts';
@@ -36,7 +36,7 @@ interface Path<Frame> {
   /** The life of the sender to which `counts` belongs. */
   incarnation: number;
   counts: KeyCounts;
-  /** By their names, and of each name in the order of their sending: finding a frame takes as long however many are lost. */
+  /** By name, then in order of sending, so that lookup time does not depend on the number of lost frames. */
   readonly entries: Map<string | number, Entry<Frame>[]>;
 }
 

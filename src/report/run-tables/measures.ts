@@ -14,13 +14,13 @@ export interface MeasuredTable {
 }
 
 export class Measures implements RunReader {
-  readonly #liars: ReadonlySet<string>;
+  readonly #byzantine: ReadonlySet<string>;
   readonly #rows = new Map<Measure, Record<string, Cell>[]>();
   readonly #byKind = new Map<string, Measure[]>();
 
   /** Observations of Byzantine nodes are ignored. */
-  constructor(measures: Iterable<Measure>, liars: ReadonlySet<string>) {
-    this.#liars = liars;
+  constructor(measures: Iterable<Measure>, byzantine: ReadonlySet<string>) {
+    this.#byzantine = byzantine;
     for (const measure of measures) {
       this.#rows.set(measure, []);
       this.#byKind.set(measure.kind, [...(this.#byKind.get(measure.kind) ?? []), measure]);
@@ -28,7 +28,7 @@ export class Measures implements RunReader {
   }
 
   observation({ at, node, kind, data }: SeenObservation): void {
-    if (this.#liars.has(node)) return;
+    if (this.#byzantine.has(node)) return;
     for (const measure of this.#byKind.get(kind) ?? []) {
       const value = numberIn(data, measure.field);
       if (value === undefined || !Number.isFinite(value)) continue;

@@ -34,7 +34,7 @@ export const lifeRowsMax = 60;
 /** Additional data for `NodeLives` besides the run itself. */
 export interface LivesContext {
   readonly nodes: readonly NodeId[];
-  readonly liars: ReadonlySet<NodeId>;
+  readonly byzantine: ReadonlySet<NodeId>;
   readonly endUs: Micros;
   /** How systems report their leader. */
   readonly leaderships: readonly LeadershipDefinition[];
@@ -85,7 +85,7 @@ export class NodeLives implements RunReader {
 
   #ownSpans(node: NodeId, moments: readonly Moment[]): LifeSpan[] {
     const spans: LifeSpan[] = [];
-    const { endUs, liars } = this.#context;
+    const { endUs, byzantine } = this.#context;
     let since: { state: NodeState; at: Micros } | undefined;
     let leadsSince: Micros | undefined;
     const close = (at: Micros): void => {
@@ -101,7 +101,7 @@ export class NodeLives implements RunReader {
       else follow(at);
       if (change === 'leads' || change === 'follows') continue;
       close(at);
-      if (change === 'start') since = { state: liars.has(node) ? 'adversary' : 'up', at };
+      if (change === 'start') since = { state: byzantine.has(node) ? 'adversary' : 'up', at };
       else if (change === 'killed') since = { state: 'down', at };
     }
     follow(endUs);

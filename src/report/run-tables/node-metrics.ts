@@ -22,7 +22,7 @@ export interface LatestOfNode {
   readonly data: ValueMap;
 }
 
-/** A round, where the field has one. A stored run may have anything there. */
+/** The round in a field, if valid; a stored run is untrusted. */
 export function roundIn(data: ValueMap, field: string): number | undefined {
   const round = numberIn(data, field);
   return round !== undefined && Number.isSafeInteger(round) && round >= 0 ? round : undefined;
@@ -30,16 +30,16 @@ export function roundIn(data: ValueMap, field: string): number | undefined {
 
 export class NodeMetrics implements RunReader {
   readonly definition: NodeMetricsDefinition;
-  readonly liars: ReadonlySet<string>;
+  readonly byzantine: ReadonlySet<string>;
   readonly #fields = new Set<string>();
   readonly #latest = new Map<string, LatestOfNode>();
   readonly #rounds = new Map<number, Map<string, ValueMap>>();
   #held = 0;
   #stride = 1;
 
-  constructor(definition: NodeMetricsDefinition, liars: ReadonlySet<string>) {
+  constructor(definition: NodeMetricsDefinition, byzantine: ReadonlySet<string>) {
     this.definition = definition;
-    this.liars = liars;
+    this.byzantine = byzantine;
   }
 
   /** A node that restarts may record a round twice; the later observation counts. */
@@ -52,7 +52,7 @@ export class NodeMetrics implements RunReader {
     }
     const before = this.#latest.get(node) ?? { round: -1, rounds: 0 };
     if (round >= before.round) this.#latest.set(node, { node, round, rounds: before.rounds + (round > before.round ? 1 : 0), data });
-    if (!this.liars.has(node) && round % this.#stride === 0) this.#hold(round, node, data);
+    if (!this.byzantine.has(node) && round % this.#stride === 0) this.#hold(round, node, data);
   }
 
   /** When too much is held, every other round is dropped. */
@@ -90,21 +90,21 @@ export class NodeMetrics implements RunReader {
 
   /** The histogram of the last value of each honest node. */
   histogramTable(field: string): Table {
-    const honest = [...this.#latest.values()].filter(({ node }) => !this.liars.has(node));
+    const honest = [...this.#latest.values()].filter(({ node }) => !this.byzantine.has(node));
     return tableOf(['from', 'to', 'nodes'], binsOf(sortedValues(honest.map(({ data }) => data), field)));
   }
 
   latestTable(): Table {
     const { fields } = this;
     const rows = this.latest().map(({ node, round, rounds, data }) =>
-      [node, this.liars.has(node), rounds, round, ...fields.map((field) => numberIn(data, field) ?? null)]);
+      [node, this.byzantine.has(node), rounds, round, ...fields.map((field) => numberIn(data, field) ?? null)]);
     return { columns: ['node', 'byzantine', 'rounds', 'last_round', ...fields], rows };
   }
 }
 
 /** A reader for each system that defines such numbers. */
-export function nodeMetricsReaders(systems: readonly SystemDefinition[], liars: ReadonlySet<string>): NodeMetrics[] {
-  return systems.flatMap(({ report }) => (report?.nodeMetrics === undefined ? [] : [new NodeMetrics(report.nodeMetrics, liars)]));
+export function nodeMetricsReaders(systems: readonly SystemDefinition[], byzantine: ReadonlySet<string>): NodeMetrics[] {
+  return systems.flatMap(({ report }) => (report?.nodeMetrics === undefined ? [] : [new NodeMetrics(report.nodeMetrics, byzantine)]));
 }
 
 function sortedValues(records: Iterable<ValueMap>, field: string): Float64Array {

@@ -13,10 +13,10 @@ const worldKinds: Readonly<Record<string, string>> = {
   'world-save-acknowledged': 'a disk acknowledged a save',
   'world-restored': 'a node came back and read its disk',
   'world-killed': 'a life of a node ended',
-  'world-left': 'a node left in order',
+  'world-left': 'a node shut down cleanly',
   'world-fault-hit': 'a fault changed something',
-  'world-frame-fate': 'a frame did not simply arrive',
-  'world-rejected': 'a node refused what it was told',
+  'world-frame-fate': 'a frame was not delivered normally',
+  'world-rejected': 'a node rejected an input',
 };
 
 interface KindCount {

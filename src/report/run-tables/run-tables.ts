@@ -35,7 +35,7 @@ export interface RunTables {
   readonly ofSystems: readonly SystemChart[];
   /** The tables of the known systems that are shown as text, where they have rows. */
   readonly listings: readonly { readonly title: string; readonly lead: string; readonly table: Table }[];
-  /** Of the systems whose nodes recorded any. */
+  /** One entry for each system whose nodes recorded metrics. */
   readonly nodeMetrics: readonly NodeMetrics[];
   readonly trafficByTime: Table;
   readonly trafficByKind: Table;
@@ -69,18 +69,18 @@ export interface RunSource {
 export function runTablesOf({ verdict, scenario, trace, observations }: RunSource, registry: Registry): RunTables {
   const endUs = Math.round(verdict.virtualSeconds * microsPerSecond);
   const vocabulary = vocabularyOfStored(registry, scenario);
-  const liars = new Set(scenario.wrap.flatMap(({ nodes }) => nodes));
+  const byzantine = new Set(scenario.wrap.flatMap(({ nodes }) => nodes));
   const { nodes } = trace.header;
   const traffic = new Traffic(endUs);
-  const faultTimes = new FaultTimes(scenario, endUs, liars);
+  const faultTimes = new FaultTimes(scenario, endUs, byzantine);
   const { systems } = registry;
-  const lives = new NodeLives({ nodes, liars, endUs, leaderships: systems.flatMap(({ leadership }) => leadership ?? []) });
+  const lives = new NodeLives({ nodes, byzantine, endUs, leaderships: systems.flatMap(({ leadership }) => leadership ?? []) });
   const reports = systems.flatMap(({ report }) =>
     (report === undefined ? [] : [{ ...report, reader: report.read() }]));
-  const measures = new Measures(vocabulary.measures.values(), liars);
+  const measures = new Measures(vocabulary.measures.values(), byzantine);
   const counts = new ObservationCounts(vocabulary.records, endUs);
   const ledger = new FrameLedger(messagesByKind(vocabulary), traffic);
-  const nodeMetrics = nodeMetricsReaders(systems, liars);
+  const nodeMetrics = nodeMetricsReaders(systems, byzantine);
   const readers = [ledger, faultTimes, lives, ...reports.map(({ reader }) => reader), measures, counts, ...nodeMetrics];
   const { traceReadUntilUs } = readRun({ trace, observations }, readers);
   const faults = faultTimes.inOrder();

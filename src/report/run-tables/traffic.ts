@@ -8,7 +8,7 @@ import { compareText } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { tableOf } from '../../kernel/table.ts';
 import type { Table } from '../../kernel/table.ts';
-import type { FrameWitness } from './frame-ledger.ts';
+import type { FrameListener } from './frame-ledger.ts';
 import { milliseconds, seconds } from './reading.ts';
 
 /** Kinds that have a colour of their own. */
@@ -33,7 +33,7 @@ interface KindTotals {
   readonly delaysUs: Micros[];
 }
 
-export class Traffic implements FrameWitness {
+export class Traffic implements FrameListener {
   readonly #widthUs: Micros;
   readonly #kinds = new Map<string, KindTotals>();
 

@@ -63,7 +63,7 @@ async function studyChart(summary: StudySummary, words: ChartWords, index: numbe
 /** The reasons why some settings have no point; empty where all of them have one. */
 function missingWords({ estimates }: StudySummary, column: string): string {
   const isWhole = estimates.every(({ measure, missing, failed }) => measure.column !== column || missing + failed === 0);
-  return isWhole ? '' : ' Where runs never came to the figure, or failed, their number stands in the place of a mean of the others.';
+  return isWhole ? '' : ' Where runs failed or never reached the figure, their count is shown instead of a mean.';
 }
 
 /** Rows of four names fit a chart's width; without opaque symbols the legend would be as pale as the bands. */

@@ -20,7 +20,7 @@ export interface ResultsKind {
 const studyNames = /^(?:table\.csv|runs\.csv|small\.csv|study\.html|study\.resolved\.yaml|index\.md|charts|[a-z0-9.-]+\.svg)$/u;
 const studyResults: ResultsKind = { what: 'a study', names: studyNames };
 
-/** Refuses a path that is no folder, or a folder with files that no study (or hunt) wrote. Throws `FolderRefused`. */
+/** Refuses a path that is not a folder, or a folder with files that no study (or hunt) wrote. Throws `FolderRefused`. */
 export function refuseForeignFolder(path: string, { what, names }: ResultsKind = studyResults): void {
   const found = orRefuse('look at', path, () => lstatSync(path, { throwIfNoEntry: false }));
   if (found === undefined) return;

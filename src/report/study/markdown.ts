@@ -20,7 +20,7 @@ export function studyMarkdown(summary: StudySummary, charts: readonly PageChart[
     `${plan.cells.length} cells × ${plan.seeds.length} seeds (${seedsText(plan.seeds)}) of \`${plan.scenarioFile}\`; verdicts: ${ends}. ` +
       'Figures are means over seeds ± half of their 95 % intervals. All numbers: [table.csv](table.csv).',
     ...figures,
-    ...(notes.length === 0 ? [] : ['## To be known first', notes.map((note) => `- ${escaped(note)}`).join('\n')]),
+    ...(notes.length === 0 ? [] : ['## Caveats', notes.map((note) => `- ${escaped(note)}`).join('\n')]),
     ...tables,
     '## Make it again',
     `\`\`\`sh\n${command}\n\`\`\``,

@@ -45,12 +45,12 @@ function notes({ unread, failures }: StudySummary): PageSection[] {
   if (hidden > 0) lines.push(`… and ${hidden} more runs that failed.`);
   if (lines.length === 0) return [];
   const body = html`<ul>${lines.map((line) => html`<li>${line}</li>`)}</ul>` as VNode;
-  return [{ title: 'To be known first', body }];
+  return [{ title: 'Caveats', body }];
 }
 
 function howTo({ plan, verdicts }: StudySummary, command: string): PageSection {
   const ends = Object.entries(verdicts).map(([verdict, count]) => `${verdict} ${count}`).join(', ');
   const size = `${plan.cells.length} cells × ${plan.seeds.length} seeds (${seedsText(plan.seeds)}) of ${plan.scenarioFile}`;
   const body = html`<p>${size}; verdicts: ${ends}.</p><pre><code>${command}</code></pre>`;
-  return { title: 'How to make it again', body: html`<div>${body}</div>` as VNode };
+  return { title: 'How to reproduce it', body: html`<div>${body}</div>` as VNode };
 }

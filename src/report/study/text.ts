@@ -4,7 +4,7 @@ import type { Cell } from '../../analysis/study/grid.ts';
 import type { CellEstimate, StudySummary } from '../../analysis/study/summary.ts';
 import { estimateText } from './numbers.ts';
 
-/** `rule=krum liars=8: accuracy 0.853 ± 0.012 · passed 1` */
+/** `rule=krum byzantine=8: accuracy 0.853 ± 0.012 · passed 1` */
 export function cellLines({ plan, estimates }: StudySummary): string[] {
   const byCell = new Map<Cell, string[]>(plan.cells.map((cell) => [cell, []]));
   for (const estimate of estimates) byCell.get(estimate.cell)!.push(measureText(estimate));

@@ -43,7 +43,7 @@ const about: RunAbout = {
   verdict: { scenario: 'talk', seed: 1, world: 'sim', trace: 'a'.repeat(64) } as RunAbout['verdict'],
   scenario: { name: 'talk', about: '', roles: [], nodes: { worker: [0, 1] }, sections: {}, faults: [], expect: [], wrap: [] },
   nodes: ['worker-00', 'worker-01'],
-  endUs: 1_000_000, beginUnixUs: 0, liars: new Set(), measures: [], keyFields: new Set(['step']),
+  endUs: 1_000_000, beginUnixUs: 0, byzantine: new Set(), measures: [], keyFields: new Set(['step']),
 };
 
 it.each([

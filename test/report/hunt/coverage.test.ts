@@ -31,7 +31,7 @@ describe('coverage', () => {
       'off → broken on press if isWorn',
       'on → off on glare if isBright',
       'guard isSwitch never false: on → off on saved if isSwitch',
-      'guard isBright never asked: on → off on glare if isBright',
+      'guard isBright never evaluated: on → off on glare if isBright',
       'buggify point dim',
     ]);
     expect(coverageShares(tally).guards).toEqual({ taken: 0, of: 3 });
@@ -74,11 +74,11 @@ describe('a hunt of mutants', () => {
   it('says what killed each, and who survived and why', () => {
     const lines = mutantLines(report);
     expect(lines[0]).toBe(`killed   ${first!.name} — fail "the lamp is lit" at lamp (dusk, seed 4)`);
-    expect(lines).toContain('planted: 9 mutants, 3 hunted, 1 killed, 2 survived, 1 of them where no run comes to the place');
+    expect(lines).toContain('planted: 9 mutants, 3 hunted, 1 killed, 2 survived, 1 of them in code that no run reaches');
     expect(lines).toContain('       1  fail: the lamp is lit');
     expect(lines.slice(-6)).toEqual([
       '  survived:', `    ${second!.name}`,
-      '  survived, since no run comes to the place:', `    ${third!.name}`,
+      '  survived, since no run reaches the code:', `    ${third!.name}`,
       '  declared equivalent:', '    planted: x: nobody sees it',
     ]);
   });

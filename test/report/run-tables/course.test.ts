@@ -35,9 +35,9 @@ const scenario: StoredScenario = {
 
 /** Shows a small run to the readers of lives and faults. */
 function courseOf() {
-  const liars = new Set(['worker-01']);
-  const lives = new NodeLives({ nodes, liars, endUs, leaderships: [learning.leadership!] });
-  const faults = new FaultTimes(scenario, endUs, liars);
+  const byzantine = new Set(['worker-01']);
+  const lives = new NodeLives({ nodes, byzantine, endUs, leaderships: [learning.leadership!] });
+  const faults = new FaultTimes(scenario, endUs, byzantine);
   const observe = (at: number, node: string, kind: string, data: ValueMap = {}): void => {
     lives.observation({ at, node, kind, data });
     faults.observation({ at, node, kind, data });

@@ -88,7 +88,7 @@ describe('the files of a study', () => {
     expect(heat!.tables['table']!.rows.map((row) => row.at(-1))).toEqual(['3', '1 of 3 never', '1 of 3 failed', '4']);
     const files = await studyFiles(await request());
     expect(files.get('charts/1-last-tick.svg')).toContain('low: 1 of 3 never');
-    expect(files.get('study.html')).toContain('Where runs never came to the figure, or failed, their number stands in the place');
+    expect(files.get('study.html')).toContain('Where runs failed or never reached the figure, their count is shown instead');
   });
 
   it('are the same bytes for the same study, whatever time its runs took', async () => {
