@@ -3,7 +3,7 @@
  * traces.
  *
  * A browser lacks what lies outside of a scenario's text: roles from files, and data sets from files. Task
- * results are cached from run to run, so that a run that differs late from the last one trains anew only from
+ * results are cached from run to run, so that a run that differs late from the last one trains again only from
  * there.
  */
 import { systems } from '../actors/systems.ts';
@@ -114,7 +114,7 @@ export class Simulation {
     return { begin: (task, input) => (task.small(input) ? inline : cached).begin(task, input) };
   }
 
-  /** What the scenario needs and a browser lacks, for people. */
+  /** Messages that say what the scenario needs and a browser lacks. */
   #missingHere({ world, sections, recording }: ResolvedScenario): string | undefined {
     if (world !== 'sim') return `its nodes run in the world ${world}, and a browser has no such network`;
     const files = Object.entries(sections).flatMap(([key, section]) => this.registry.sections.get(key)?.files?.(section) ?? []);

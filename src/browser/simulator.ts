@@ -32,7 +32,7 @@ export class BrowserSimulator {
         if (data.kind === 'progress') onProgress?.(data.progress);
         else resolve(data);
       }, over);
-      worker.addEventListener('error', ({ message }) => reject(new Error(`the simulator broke: ${message}`)), over);
+      worker.addEventListener('error', ({ message }) => reject(new Error(`the simulator failed: ${message}`)), over);
       send({ kind: 'run', ...request });
       signal?.addEventListener('abort', () => send({ kind: 'interrupt' }), over);
       if (signal?.aborted === true) send({ kind: 'interrupt' });
