@@ -11,6 +11,7 @@ const msAfterTrouble = 5_000;
 
 /** The pause after an update, as a multiple of the update's duration. */
 const restPerWork = 5;
+const restMsMax = 10_000;
 
 export async function follow(explorer: Explorer, run: RunOnPage): Promise<void> {
   let said: string | undefined;
@@ -30,7 +31,7 @@ export async function follow(explorer: Explorer, run: RunOnPage): Promise<void> 
     said = undefined;
     if (successor !== undefined) return reopen(explorer, successor);
     followEnd(explorer, endBefore);
-    restMs = Math.max(msBetween, (performance.now() - beganMs) * restPerWork);
+    restMs = Math.min(restMsMax, Math.max(msBetween, (performance.now() - beganMs) * restPerWork));
   }
 }
 
