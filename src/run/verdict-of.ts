@@ -94,5 +94,5 @@ function folderCommands(verdict: VerdictClass, folder: string): [string, string]
 
 /** The Byzantine nodes, in a few words. */
 export function wrapWords({ as, role, nodes }: Wrap): string {
-  return `${nodes.length} of role ${role} lie as ${as}`;
+  return `${nodes.length} of role ${role} act as ${as}`;
 }
