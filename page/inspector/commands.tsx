@@ -1,6 +1,6 @@
 /** The commands of one step, in order; a sent message links to its arrival. */
 import type { JSX } from 'preact';
-import { withTimerNames } from '../../src/report/timer-names.ts';
+import { withTimerNames } from '../../src/kernel/timer-names.ts';
 import { durationWords } from '../diagram/time-scale.ts';
 import { ValueTree } from './value-tree.tsx';
 import { isBranch } from './values.ts';

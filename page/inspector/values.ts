@@ -2,7 +2,7 @@
  * Formats the JSON values of snapshots and messages. Bytes arrive as `{"$bytes": hex}`, non-finite numbers as `{"$number":
  * "NaN"}`, and large values as digest and length (src/kernel/blobs.ts); all three are shown as leaves.
  */
-import { withTimerNames } from '../../src/report/timer-names.ts';
+import { withTimerNames } from '../../src/kernel/timer-names.ts';
 
 export type Json = null | boolean | number | string | readonly Json[] | { readonly [key: string]: Json };
 

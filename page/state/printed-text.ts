@@ -2,7 +2,7 @@
 import { options } from 'preact';
 import type { ComponentChildren } from 'preact';
 import { printableLines } from '../../src/kernel/plain-words.ts';
-import { withTimerNames } from '../../src/report/timer-names.ts';
+import { withTimerNames } from '../../src/kernel/timer-names.ts';
 
 /** Installs a hook that prepares the text of every element. The values of input fields are unchanged. */
 export function installTextHook(): void {

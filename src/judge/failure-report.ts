@@ -8,6 +8,7 @@
 import type { Fact } from '../kernel/properties.ts';
 import { toSecondsText } from '../kernel/time.ts';
 import type { Micros } from '../kernel/time.ts';
+import { withTimerNames } from '../kernel/timer-names.ts';
 import type { Cause } from './causes.ts';
 import { counted, printable } from '../kernel/plain-words.ts';
 import { findingTitle } from './verdict.ts';
@@ -102,7 +103,7 @@ function listed<Item>(title: string, items: readonly Item[], max: number, text: 
 }
 
 function shortened(line: string): string {
-  const flat = printable(line);
+  const flat = printable(withTimerNames(line));
   return flat.length <= reportColumnsMax ? flat : `${flat.slice(0, reportColumnsMax - 1)}…`;
 }
 
@@ -110,7 +111,7 @@ function shortened(line: string): string {
 function wrapped(text: string, indent: string, linesMax: number): string[] {
   const lines: string[] = [];
   let line = '';
-  for (const word of printable(text).split(' ')) {
+  for (const word of printable(withTimerNames(text)).split(' ')) {
     const longer = line === '' ? word : `${line} ${word}`;
     if (line !== '' && longer.length > reportColumnsMax) {
       lines.push(line);

@@ -17,7 +17,7 @@ import { comparisonCharts } from './comparison-charts.ts';
 import { pageOf } from './page.ts';
 import type { RunMaterial } from './run-report.ts';
 import { toneOf } from './run-words.ts';
-import { withTimerNames } from './timer-names.ts';
+import { withTimerNames } from '../kernel/timer-names.ts';
 import { openRunFolder } from '../run/folder/open.ts';
 import type { VerdictFile } from '../run/folder/verdict-file.ts';
 import { parseSource } from '../scenario/source.ts';

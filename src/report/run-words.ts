@@ -15,7 +15,7 @@ import { clockOf } from './chart.ts';
 import { recordsOf } from './table.ts';
 import type { RunTables } from './run-tables/run-tables.ts';
 import type { StoredScenario } from './run-tables/stored-scenario.ts';
-import { withTimerNames } from './timer-names.ts';
+import { withTimerNames } from '../kernel/timer-names.ts';
 
 type Finding = VerdictFile['findings'][number];
 

@@ -29,7 +29,7 @@ const input: FailureReportInput = {
   faults: [{ id: 'massacre', words: 'kills five workers', hits: 1 }],
   ancestors: [
     { sequence: 4_711, at: 12_345_678, node: 'aggregator-01', event: 'Vote' },
-    { sequence: 4_690, at: 12_300_000, node: 'aggregator-00', event: 'timer' },
+    { sequence: 4_690, at: 12_300_000, node: 'aggregator-00', event: 'xstate.after.lease.keeper.granted' },
   ],
   trace: 'ab'.repeat(32),
   id: '0123456789ab',
@@ -55,7 +55,7 @@ describe('a failure report', () => {
         '  massacre (1 hit): kills five workers',
         'led there by:',
         '  12.345678 s  event 4711  aggregator-01 was given Vote',
-        '  12.300000 s  event 4690  aggregator-00 was given timer',
+        '  12.300000 s  event 4690  aggregator-00 was given timer lease of granted',
         `trace ${'ab'.repeat(32)}`,
         'id 0123456789ab, 9999 events in 20.000000 s of virtual time',
         'to replay:',

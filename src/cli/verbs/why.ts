@@ -26,6 +26,7 @@ import { progressLine } from '../progress.ts';
 import type { Surroundings, WhyFlags } from '../surroundings.ts';
 import { faultWords } from '../../faults/naming.ts';
 import { counted, printableJson } from '../../kernel/plain-words.ts';
+import { withTimerNames } from '../../kernel/timer-names.ts';
 import { startBackendOnNode } from '../../platform/backend.ts';
 import { installNodeTripwires } from '../../platform/tripwires.ts';
 import { SectionRefused } from '../../protocols/define.ts';
@@ -122,7 +123,7 @@ function explanationLines(explanation: Explanation, { scenario }: Subject): stri
     ...scenario.faults.map((fault) => [fault.id, faultWords(fault)] as const),
     ...scenario.wrap.map((wrap) => [wrap.id, wrapWords(wrap)] as const),
   ]);
-  return whyLines(explanation, { scenario: scenario.name, seed: scenario.seed, faults });
+  return whyLines(explanation, { scenario: scenario.name, seed: scenario.seed, faults }).map(withTimerNames);
 }
 
 const secondsSince = (fromMs: number, { terminal }: Surroundings): string => ((terminal.nowMs() - fromMs) / 1_000).toFixed(3);

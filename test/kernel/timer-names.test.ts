@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { withTimerNames } from '../../src/report/timer-names.ts';
+import { withTimerNames } from '../../src/kernel/timer-names.ts';
 
 it.each([
   ['xstate.after.lease.keeper.granted', 'timer lease of granted'],
