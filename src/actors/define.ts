@@ -147,7 +147,7 @@ export function act<Context extends object, Event extends { type: string }>(
     return [next, { commands: effects.commands ?? noCommands }, undefined];
   };
   const isAsync = decide.constructor.name === 'AsyncFunction';
-  assert(!isAsync, 'an action is `async`: it has to decide at once, and asks by `compute` for what takes time');
+  assert(!isAsync, 'an action is `async`: actions must be synchronous; use `compute` for slow work');
   const neverCalled = () => assert(false, 'xstate resolves this action and never calls it');
   return Object.assign(neverCalled, { type: actType, decide, resolve, execute }) as unknown as RoleAction<Context, Event>;
 }
@@ -217,8 +217,8 @@ export function defineRole(definition: RoleDefinition): RoleDefinition {
   const { name } = definition;
   assert(typeof name === 'string', 'a role has no name: write defineRole({ name: \'my-role\', … })');
   assert(roleNamePattern.test(name), `role "${name}" is not in lower-case with dashes`);
-  assert(typeof definition.protocols === 'object', `the role "${name}" says nothing of its protocols: write protocols: [] for none`);
+  assert(typeof definition.protocols === 'object', `the role "${name}" does not list its protocols: write protocols: [] for none`);
   const kinds = definition.protocols.flatMap((protocol) => protocol.messages.map((message) => message.kind));
-  assert(new Set(kinds).size === kinds.length, `role ${definition.name} speaks two protocols with one message kind`);
+  assert(new Set(kinds).size === kinds.length, `role ${definition.name} uses two protocols that define the same message kind`);
   return Object.freeze(definition);
 }

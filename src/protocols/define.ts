@@ -60,7 +60,7 @@ export function defineMessage(
   { signed = false, largestBlob, blobsMax = Infinity, isUrgent = neverUrgent }: MessageOptions = {},
 ): MessageDefinition {
   assert(messageKindPattern.test(kind), `message "${kind}" is not in PascalCase`);
-  for (const field of key) assert(field in fields, `key field "${field}" of ${kind} is none of its fields`);
+  for (const field of key) assert(field in fields, `key field "${field}" of ${kind} is not one of its fields`);
   const schema: MessageDefinition['schema'] = Schema.Struct({ kind: Schema.Literal(kind), ...fields });
   const names = new Set(['kind', ...Object.keys(fields)]);
   return Object.freeze({ kind, fields: names, schema, accepts: acceptanceOf(schema), key, signed, largestBlob, blobsMax, isUrgent });
@@ -223,7 +223,7 @@ export function declaredKey(definition: MessageDefinition, message: ValueMap): s
   let text = '';
   for (const field of definition.key) {
     const value: Value | undefined = message[field];
-    if (typeof value !== 'string' && typeof value !== 'number') throw new InvariantViolation(`key field "${field}" is text or a number`);
+    if (typeof value !== 'string' && typeof value !== 'number') throw new InvariantViolation(`key field "${field}" must be text or a number`);
     text += text === '' ? `${field}=${value}` : ` ${field}=${value}`;
   }
   return text;

@@ -27,7 +27,7 @@ function quantity(
   pattern: RegExp,
   read: (text: string) => number | undefined,
   write: (value: number) => string,
-  unreadable = 'has more digits than its smallest unit, or is too large',
+  unreadable = 'is more precise than its smallest unit, or is too large',
 ) {
   const text = Schema.String.annotate({ expected: form, description: form }).check(
     Schema.isPattern(pattern, { expected: form }),

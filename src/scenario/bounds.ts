@@ -30,7 +30,7 @@ export function checkTogether(environment: Environment, faults: readonly Fault[]
   const lastStartUs = environment.startStaggerUs * Math.max(0, nodes.length - 1);
   if (lastStartUs > virtualTimeMaxUs) {
     const end = `after the end of the run: limits.virtualTime is ${spanText(virtualTimeMaxUs)}`;
-    context.report(['start', 'stagger'], `lets the last of ${nodes.length} nodes start ${end}`);
+    context.report(['start', 'stagger'], `makes the last of ${nodes.length} nodes start ${end}`);
   }
   checkClocks(environment, faults, context);
   checkSlowness(environment, faults, context);
@@ -82,11 +82,11 @@ function loadsOf(faults: readonly Fault[], what: keyof NodeLoad): Weight[] {
 function checkClocks({ clock }: Environment, faults: readonly Fault[], context: ResolveContext): void {
   const drifts = loadsOf(faults, 'driftPpm').map((drift) => ({ ...drift, size: Math.abs(drift.size) }));
   if (heaviest(drifts, clock.driftMaxPpm, (sum, ppm) => sum + ppm, context).size >= driftSumPpmMax) {
-    context.report(['faults'], `the drifts of all clock faults and of the clocks themselves stay below ${driftSumPpmMax}ppm together`);
+    context.report(['faults'], `the drifts of the clocks and of all clock faults must add up to less than ${driftSumPpmMax}ppm`);
   }
   const shiftUs = loadsOf(faults, 'jumpUs').reduce((sum, { size }) => sum + Math.abs(size), clock.skewMaxUs);
   if (shiftUs > shiftSumUsMax) {
-    context.report(['faults'], `the skew and all jumps of clocks together lead no farther than ${spanText(shiftSumUsMax)}`);
+    context.report(['faults'], `the clock skew and all clock jumps must add up to at most ${spanText(shiftSumUsMax)}`);
   }
 }
 

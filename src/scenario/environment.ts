@@ -124,15 +124,15 @@ type Report = (path: KeyPath, message: string) => void;
 export function resolveEnvironment(words: EnvironmentWords, report: Report): Environment {
   const network = words.network ?? {};
   const standard = profiles[network.profile ?? 'wan'];
-  if (network.bandwidth === 0) report(['network', 'bandwidth'], 'a bandwidth is more than 0');
-  if (words.device?.speed === 0) report(['device', 'speed'], 'a speed is more than 0');
+  if (network.bandwidth === 0) report(['network', 'bandwidth'], 'a bandwidth must be greater than 0');
+  if (words.device?.speed === 0) report(['device', 'speed'], 'a speed must be greater than 0');
   checkDrift(words.clock?.drift, ['clock', 'drift'], report);
   for (const key of ['retransmit', 'stallLimit', 'keepAlive', 'dialTimeout'] as const) {
     checkSpan(network[key], networkSpanUsMax, ['network', key], report);
   }
   checkSpan(words.device?.service, networkSpanUsMax, ['device', 'service'], report);
   checkSpan(words.disk?.save, networkSpanUsMax, ['disk', 'save'], report);
-  if (network.retransmit === 0) report(['network', 'retransmit'], 'a retransmission waits longer than 0us');
+  if (network.retransmit === 0) report(['network', 'retransmit'], 'the retransmission timeout must be longer than 0us');
   return {
     network: {
       latency: network.latency === undefined ? standard.latency : resolveLatency(network.latency, report),
@@ -185,7 +185,7 @@ function resolveLatency(words: LatencyForm, report: Report): Latency {
     const { names, median, sigma } = regions;
     const size = names.length;
     const square = size > 0 && median.length === size && median.every((row) => row.length === size);
-    if (!square) report([...path, 'regions', 'median'], `expected ${size} rows of ${size} durations, one a pair of regions`);
+    if (!square) report([...path, 'regions', 'median'], `expected ${size} rows of ${size} durations, one for each pair of regions`);
     if (new Set(names).size < names.length) report([...path, 'regions', 'names'], 'names a region twice');
     return { kind: 'regions', regions: names, medianUs: median, sigma };
   }

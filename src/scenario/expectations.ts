@@ -73,7 +73,7 @@ export function resolveExpectations(words: readonly ExpectationWords[], context:
   }
   if (!words.some((line) => line.sometimes !== undefined)) {
     const why = 'a run in which nothing had to happen proves nothing';
-    context.report(['expect'], `states no "sometimes": ${why}; \`${listedBy}\` lists what can be asked for`);
+    context.report(['expect'], `needs at least one "sometimes": ${why}; \`${listedBy}\` lists what can be asked for`);
   }
   return lines.flat();
 }
@@ -98,7 +98,7 @@ function resolveLine(line: ExpectationWords, path: KeyPath, context: ResolveCont
   if (kind === 'breaks') return [{ kind, phrase: promised }];
   const actual = property.kind;
   if (actual !== kind) {
-    context.report([...path, kind], `"${promised}" is promised ${actual}: write "${actual}: ${promised}"`);
+    context.report([...path, kind], `"${promised}" is a property of kind ${actual}: write "${actual}: ${promised}"`);
   }
   return [{ kind, phrase: promised }];
 }
@@ -120,7 +120,7 @@ function resolveMeasure(kind: PropertyKind, words: MeasureWords, path: KeyPath, 
   const bound = Number(match[3] === '%' ? `${match[2]}e-2` : match[2]);
   if (!Number.isFinite(bound)) context.report([...path, name], `expected ${boundForm}`);
   const within = words['within'];
-  if (within !== undefined && kind !== 'eventually') context.report([...path, 'within'], `means nothing under ${kind}`);
+  if (within !== undefined && kind !== 'eventually') context.report([...path, 'within'], `does not apply under ${kind}`);
   const countsRounds = measure.roundField !== undefined;
   const span = within === undefined ? {} : resolveWithin(within, countsRounds, [...path, 'within'], context);
   return [{ kind, measure: name, comparison: match[1] as Comparison, bound, ...span }];
@@ -135,11 +135,11 @@ function resolveWithin(
   const match = withinPattern.exec(text);
   assert(match !== null, 'the schema let a bound pass that its pattern refuses');
   if (match[1] !== undefined) {
-    if (!countsRounds) context.report(path, 'this measure counts no rounds: expected a duration such as 30s');
+    if (!countsRounds) context.report(path, 'this measure is not reported by round: expected a duration such as 30s');
     return { withinRounds: Number(match[1]) };
   }
   const withinUs = readQuantity(match[2]!, dimensions.duration);
-  if (withinUs === undefined) context.report(path, `"${text}" has more digits than a microsecond, or is too large`);
+  if (withinUs === undefined) context.report(path, `"${text}" is more precise than a microsecond, or is too large`);
   return { withinUs: withinUs ?? 0 };
 }
 

@@ -78,7 +78,7 @@ function kindOf(words: FaultWords, path: KeyPath, context: ResolveContext): AnyF
 function checkCompanions(words: FaultWords, { name, lasts }: AnyFaultKind, path: KeyPath, context: ResolveContext): void {
   if (words.for !== undefined && (lasts === 'none' || lasts === 'restart')) {
     const instead = lasts === 'restart' ? '; "restart: 2s" says when the nodes come back' : '';
-    context.report([...path, 'for'], `means nothing for ${name}${instead}`);
+    context.report([...path, 'for'], `does not apply to ${name}${instead}`);
   }
   if (words.for === undefined && lasts === 'for') context.report(path, `a ${name} needs "for", such as for: 3s`);
   checkSpan(words.for, limits.virtualTimeUsMax, [...path, 'for'], context.report);
@@ -86,7 +86,7 @@ function checkCompanions(words: FaultWords, { name, lasts }: AnyFaultKind, path:
     checkSpan(words.restart, limits.virtualTimeUsMax, [...path, 'restart'], context.report);
   }
   if (lasts === 'restart' && words.restart !== undefined && typeof words.restart !== 'number') {
-    context.report([...path, 'restart'], `beside ${name}, restart is a duration such as 2s`);
+    context.report([...path, 'restart'], `with ${name}, restart must be a duration such as 2s`);
   }
 }
 

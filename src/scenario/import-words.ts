@@ -40,7 +40,7 @@ export function importWords(error: unknown, files: readonly string[], isOwn: (fi
 function adviceOn(message: string, code: string | undefined, file: string): string {
   if (code === 'ERR_UNSUPPORTED_TYPESCRIPT_SYNTAX') {
     const advice = insteadOf.find(([pattern]) => pattern.test(message))?.[1];
-    return `: Node takes types away and compiles nothing${advice === undefined ? '' : `; ${advice}`}`;
+    return `: Node only strips types and does not compile TypeScript${advice === undefined ? '' : `; ${advice}`}`;
   }
   if (!/^Cannot use import statement outside a module|^Unexpected token 'export'/u.test(message)) return '';
   if (extname(file) === '.cts' || extname(file) === '.cjs') {

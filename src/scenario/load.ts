@@ -134,13 +134,13 @@ function adviceOf({ nodes, sections }: ResolvedScenario, registry: Registry): st
 function otherNames({ sections, measures, properties, records }: Registry): string[] {
   return [sections, measures, properties, records].flatMap((things) =>
     [...things.keys()].filter((name) => things.has(builtInName(name))).map((name) =>
-      `"${name}" means what your own role calls so; that of the built-in roles is "${builtInName(name)}" here.`));
+      `"${name}" refers to your own role's definition; the built-in one is called "${builtInName(name)}" here.`));
 }
 
 /** A flag that the file overrules must not be lost in silence. */
 function seedNotes(asked: number | undefined, used: number): string[] {
   if (asked === undefined || asked === used) return [];
-  return [`The scenario's own seed ${used} goes before --seed ${asked}; --set seed=${asked} replaces it.`];
+  return [`The scenario's own seed ${used} takes precedence over --seed ${asked}; --set seed=${asked} replaces it.`];
 }
 
 function refused(at: Problem['at'], path: string, message: string): Refused {
@@ -247,7 +247,7 @@ function unknownKinds(
       if (told.has(message)) continue;
       told.add(message);
       if (!isWrong) {
-        notes.push(`${who}: ${message}, so that it is never put to the test here.`);
+        notes.push(`${who}: ${message}, so it is never tested here.`);
         continue;
       }
       problems.push({
@@ -320,7 +320,7 @@ export function decodeText(bytes: Uint8Array): DecodedText {
   const isWhole = !label.startsWith('utf-16') || bytes.length % 2 === 0;
   if (label !== 'windows-1252' && isWhole) return { kind: 'text', text: new TextDecoder(label).decode(bytes) };
   if (!isWhole) return { kind: 'refused', message: 'is no UTF-8 text', at: {} };
-  if (bytes.subarray(0, 1_024).includes(0)) return { kind: 'refused', message: 'is no text', at: {} };
+  if (bytes.subarray(0, 1_024).includes(0)) return { kind: 'refused', message: 'is not text', at: {} };
   // The text as UTF-8 would have it is equal up to the first letter that is none.
   const again = new TextEncoder().encode(new TextDecoder('utf-8', { ignoreBOM: true }).decode(bytes));
   const first = again.findIndex((byte, index) => byte !== bytes[index]);
@@ -329,6 +329,6 @@ export function decodeText(bytes: Uint8Array): DecodedText {
   // Most such files come from Windows in Western Europe; the letter helps to find the place even where it is another one.
   const letter = new TextDecoder('windows-1252').decode(Uint8Array.of(byte));
   const sign = `0x${byte.toString(16).toUpperCase()}, which is "${letter}" in Windows-1252`;
-  const message = `is no UTF-8 text: here stands the byte ${sign}; save the file as UTF-8`;
+  const message = `is not UTF-8 text: found the byte ${sign}; save the file as UTF-8`;
   return { kind: 'refused', message, at: { line: lines.length, column: lines.at(-1)!.length + 1 } };
 }

@@ -87,7 +87,7 @@ function put(node: SourceNode, path: readonly string[], value: SourceNode, at: P
   if (node.kind === 'scalar' && typeof node.value === 'string' && depth === 2) {
     return put({ kind: 'map', at, entries: new Map([['name', { keyAt: at, node, isImplied: true }]]) }, path, value, at, depth);
   }
-  if (node.kind === 'scalar') throw new PathRefused(`there is nothing under a plain value to set "${step}" in`);
+  if (node.kind === 'scalar') throw new PathRefused(`cannot set "${step}" inside a value that is neither a map nor a list`);
   if (node.kind === 'list') return putIntoList(node, step, rest, value, at);
   const entries = new Map(node.entries);
   const old = entries.get(step);

@@ -114,7 +114,7 @@ async function started(definition: ProgramDefinition, folder: string, request: P
     await stopIdlePrograms();
     const lines = output.trimEnd().split('\n').slice(-12).map((line) => `\n  ${printable(line.slice(0, 200))}`);
     const isSilent = answer.fault.startsWith('ended with code 0');
-    const advice = isSilent ? `. A ${key} stays and answers requests: docs/trainers.md shows how` : '';
+    const advice = isSilent ? `. A ${key} must keep running and answer requests: docs/trainers.md shows how` : '';
     throw new SectionRefused(`"${command}" ${answer.fault}${advice}${lines.length > 1 ? lines.join('') : ''}`, [key]);
   }
   const { files: named } = answer.head;
@@ -135,7 +135,7 @@ function fromRunFolder(definition: ProgramDefinition, folder: string, runFolder:
   const parts = { stored, opening: { reply, output: '' } };
   if (process.env[trustVariable] !== '1') {
     const allowed = printable(`${trustVariable}=1 allows "${command}" in ${folder}`);
-    return { ...parts, pool: `The command of a run folder is not started unasked: ${allowed}` };
+    return { ...parts, pool: `The command of a run folder is not started without permission: ${allowed}` };
   }
   const before = Object.entries(reply.head['files'] ?? {});
   const now = digestsOf(before.map(([name]) => name), folder);

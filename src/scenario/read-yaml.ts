@@ -142,18 +142,18 @@ function isLater(next: Fault, before: Fault): boolean {
 }
 
 const faultTexts: Readonly<Record<string, string>> = {
-  BAD_INDENT: 'this line is indented unlike those that it belongs to',
-  TAB_AS_INDENT: 'tabs are not read as indentation: write spaces',
+  BAD_INDENT: 'this line is not indented like the rest of its block',
+  TAB_AS_INDENT: 'tabs are not allowed as indentation: write spaces',
   MULTILINE_IMPLICIT_KEY: 'expected a key, a colon and a space, such as name: my-scenario',
-  MULTIPLE_DOCS: 'a second document begins here, and a file holds one: put it into a file of its own',
-  TAG_RESOLVE_FAILED: 'tags (!name) are not read here: a text that begins with "!" stands in quotes',
+  MULTIPLE_DOCS: 'a second document begins here, but a file may hold only one: put it into a file of its own',
+  TAG_RESOLVE_FAILED: 'tags (!name) are not supported: text that begins with "!" must be quoted',
   MISSING_CHAR: 'something that was opened above is not closed, or a colon is missing',
-  UNEXPECTED_TOKEN: 'this does not go on from what stands before it: a text with such signs in it stands in quotes',
+  UNEXPECTED_TOKEN: 'unexpected text: text with special characters must be quoted',
 };
 
 function faultWords({ code, message, line, text }: Fault, mending: Mending | undefined): string {
   const isConflict = /^(?:<{7}|={7}|>{7})(?: |$)/u.test(text);
-  if (isConflict) return `"${text.slice(0, 7)}" is the mark of a merge conflict of git: keep one of both sides`;
+  if (isConflict) return `"${text.slice(0, 7)}" is a git merge conflict marker: keep one of the two sides`;
   const known = faultTexts[code] ?? firstLine(message);
   if (mending === undefined) return known;
   const { why, lines, shown } = mending;
@@ -180,7 +180,7 @@ function misreadNode(document: Document.Parsed, source: string): { code: string;
   const anchors = new Set<string>();
   visit(document, {
     Node(_key, node) {
-      if (isAlias(node) && !anchors.has(node.source)) return misread(node, 'a text that begins with "*" stands in quotes');
+      if (isAlias(node) && !anchors.has(node.source)) return misread(node, 'text that begins with "*" must be quoted');
       if ('anchor' in node && node.anchor !== undefined) anchors.add(node.anchor);
       return undefined;
     },
@@ -190,13 +190,13 @@ function misreadNode(document: Document.Parsed, source: string): { code: string;
       if (isScalar(value) && value.type === 'PLAIN' && value.range !== null && value.range !== undefined) {
         const [from, to] = value.range;
         const isBelow = source.slice(key.range![1], from).includes('\n');
-        if (isBelow && areKeys(source.slice(from, to))) return misread(value, 'a colon and a space part a key from its value');
+        if (isBelow && areKeys(source.slice(from, to))) return misread(value, 'a key must be followed by a colon and a space');
       }
       if (key.type !== 'PLAIN') return undefined;
       const name = source.slice(key.range![0], key.range![1]);
       const isMisread = /^[\u00A0\u2000-\u200A\u202F\u3000\u2010-\u2015\u2212•]|^-[^\s\d]|[\u00A0\u3000]$/u.test(name) ||
         (value === null && /^\d+\D{0,8}$|^[\p{L}_][\p{L}\p{N}_-]*:\S/u.test(name));
-      return isMisread ? misread(key, `"${name}" is no key`) : undefined;
+      return isMisread ? misread(key, `"${name}" is not a key`) : undefined;
     },
   });
   return found;

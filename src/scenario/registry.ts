@@ -119,7 +119,7 @@ class Shelf<T> {
   add(name: string, thing: T, identity: unknown, owner: string): void {
     const taken = this.#things.get(name);
     if (taken !== undefined && taken.identity !== identity) {
-      throw new RegistryClash(`the ${this.#what} "${name}" of ${owner} is already one of ${taken.owner}`);
+      throw new RegistryClash(`the ${this.#what} "${name}" of ${owner} is already defined by ${taken.owner}`);
     }
     if (taken === undefined) this.#things.set(name, { thing, identity, owner });
   }
@@ -161,7 +161,7 @@ function registryOf(
   const contribute = (from: Contribution, owner: string): void => {
     const { section } = from;
     if (section !== undefined && houseKeys.has(section.key)) {
-      throw new RegistryClash(`the section "${section.key}" of ${owner} has the name of a key of every scenario`);
+      throw new RegistryClash(`the section "${section.key}" of ${owner} has the name of a built-in scenario key`);
     }
     if (section !== undefined) sections.add(section.key, section, section, owner);
     for (const [kind, about] of Object.entries(from.records ?? {})) records.add(kind, about, about, owner);

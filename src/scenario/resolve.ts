@@ -185,7 +185,7 @@ class Resolver {
     const drawn = drawChaos(plan, context, fromUs);
     const taken = new Set(drawn.map(({ id }) => id));
     for (const [index, { id }] of written.entries()) {
-      if (taken.has(id)) this.#report(['faults', index, 'id'], `the id "${id}" is that of a fault which chaos draws`);
+      if (taken.has(id)) this.#report(['faults', index, 'id'], `the id "${id}" is already used by a fault that chaos draws`);
     }
     return [...written, ...drawn];
   }
@@ -194,11 +194,11 @@ class Resolver {
   #buggify({ buggify, chaos, world }: ScenarioWords): Pick<ResolvedScenario, 'buggify'> {
     const asked = chaos?.buggify;
     const where = this.#options.world ?? world ?? 'sim';
-    if (buggify !== undefined && asked !== undefined) this.#report(['buggify'], 'stands here and under chaos: one of both says it');
+    if (buggify !== undefined && asked !== undefined) this.#report(['buggify'], 'is set both here and under chaos: keep one of them');
     const share = buggify ?? asked ?? 0;
     if (share > 0 && where !== 'sim') {
       const path = buggify === undefined ? ['chaos', 'buggify'] : ['buggify'];
-      this.#report(path, `makes nodes behave awkwardly, which only the world sim may; this run is of the world ${where}`);
+      this.#report(path, `injects unusual behaviour into nodes, which works only in the world sim; this run uses the world ${where}`);
     }
     return share === 0 ? {} : { buggify: share };
   }
@@ -206,7 +206,7 @@ class Resolver {
   #recording({ recording, world }: ScenarioWords): Pick<ResolvedScenario, 'recording'> {
     if (recording === undefined) return {};
     const where = this.#options.world ?? world ?? 'sim';
-    if (where !== 'sim') this.#report(['recording'], `is re-created in the world sim alone; this run is of the world ${where}`);
+    if (where !== 'sim') this.#report(['recording'], `can be re-created only in the world sim; this run uses the world ${where}`);
     return { recording };
   }
 
@@ -223,7 +223,7 @@ class Resolver {
     }
     if (sum === 0) {
       const known = [...this.#registry.roles.keys()].join(', ');
-      this.#report(['nodes'], `has no nodes: expected numbers of some of ${known}`);
+      this.#report(['nodes'], `has no nodes: expected a count for at least one of ${known}`);
     }
     if (sum > limits.nodesMax) this.#report(['nodes'], `has ${sum} nodes; at most ${limits.nodesMax} are allowed`);
     return nodes;
@@ -236,7 +236,7 @@ class Resolver {
       const used = vocabulary.sections.get(key);
       const given = nodeAt(this.#root, [key]) !== undefined;
       if (used === undefined) {
-        if (given) this.#report([key], 'configures nobody: no node of this scenario has a role that reads this section');
+        if (given) this.#report([key], 'has no effect: no node of this scenario has a role that reads this section');
       } else if (given) {
         sections[key] = words[key] as ValueMap;
       } else {
@@ -255,17 +255,17 @@ class Resolver {
       if (words[name] === undefined || this.#registry.sections.has(name)) continue;
       const section = sections[key];
       if (section === undefined) this.#report([name], `belongs to the section ${key}, which no role of this scenario reads`);
-      else if (nodeAt(this.#root, [key, name]) !== undefined) this.#report([name], `stands here and under ${key}: keep one of them`);
+      else if (nodeAt(this.#root, [key, name]) !== undefined) this.#report([name], `is set both here and under ${key}: keep one of them`);
       else sections[key] = { ...section, [name]: words[name] as ValueMap };
     }
   }
 
   #virtualTime(words: ScenarioWords): number {
     const us = words.limits?.virtualTime ?? virtualTimeDefaultUs;
-    if (us === 0) this.#report(['limits', 'virtualTime'], 'a run lasts longer than 0us');
+    if (us === 0) this.#report(['limits', 'virtualTime'], 'a run must last longer than 0us');
     if (us > limits.virtualTimeUsMax) {
       const longest = writeQuantity(limits.virtualTimeUsMax, dimensions.duration);
-      this.#report(['limits', 'virtualTime'], `a run lasts at most ${longest}`);
+      this.#report(['limits', 'virtualTime'], `a run may last at most ${longest}`);
     }
     return us;
   }
@@ -279,7 +279,7 @@ class Resolver {
   #stalledAfter({ limits: given }: ScenarioWords): Micros | null {
     const us = given?.stalledAfter;
     if (us === undefined) return this.#options.stalledAfterUs === null ? null : stalledAfterDefaultUs;
-    if (us === 0) this.#report(['limits', 'stalledAfter'], 'is longer than 0us; off lets a run stand still until its end');
+    if (us === 0) this.#report(['limits', 'stalledAfter'], 'must be longer than 0us, or off to disable stall detection');
     return us;
   }
 
@@ -288,7 +288,7 @@ class Resolver {
     if ([...vocabulary.protocols.values()].some(({ transport }) => transport === 'datagram')) return;
     for (const key of ['duplicate', 'reorder', 'corrupt'] as const) {
       if (scenario.weather.network[key] > 0) {
-        this.#report(['network', key], 'cannot happen on a stream; no role of this scenario speaks a datagram protocol');
+        this.#report(['network', key], 'cannot happen on a stream; no role of this scenario uses a datagram protocol');
       }
     }
   }

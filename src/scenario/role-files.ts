@@ -46,12 +46,12 @@ async function importFile(path: string): Promise<ModuleExports | string> {
   const missing = await stat(path).then((found) => !found.isFile(), () => true);
   if (missing) {
     const near = fileNear(path);
-    return `does not exist${near === undefined ? '' : `; beside it stands ${basename(near)}`}`;
+    return `does not exist${near === undefined ? '' : `; did you mean ${basename(near)}?`}`;
   }
   const framesBefore = Error.stackTraceLimit;
   try {
     const found = moduleAt(path);
-    if (found === undefined) return 'has changed since this Orrery read it: start Orrery anew';
+    if (found === undefined) return 'has changed since this Orrery read it: restart Orrery';
     Error.stackTraceLimit = importFrames;
     findMovedModules();
     const module = (await import(found.address)) as ModuleExports;
@@ -106,7 +106,7 @@ function wrongWithExports(module: Readonly<Record<string, unknown>>, name: strin
   if (exported.length === 0) return 'exports nothing: write `export default defineRole({ … })`';
   const roles = exported.flatMap(([, value]) => (wrongWithRole(value) === undefined ? [(value as RoleDefinition).name] : []));
   if (roles.length > 0) return `exports no role "${name}", but ${[...new Set(roles)].map((role) => `"${role}"`).join(', ')}`;
-  if (exported.some(([, value]) => value instanceof Promise)) return 'exports a promise, and a role is made at once: leave out `async`';
+  if (exported.some(([, value]) => value instanceof Promise)) return 'exports a promise, but a role must be defined synchronously: leave out `async`';
   // What is a role but for one part is meant, under any name that it is exported by.
   const parts = module['default'] === undefined ? exported.map(([, value]) => wrongWithRole(value)!) : [];
   return parts.find((words) => !words.startsWith('has no role')) ?? wrong;
@@ -188,13 +188,13 @@ export function wrongWithRole(value: unknown): string | undefined {
     return 'has no role: its default export must come from defineRole';
   }
   const { protocols, knows, knowsKeysOf, tasks } = value;
-  if (!isListOf(knows, isText)) return 'has a role whose "knows" is no list of role names';
-  if (!isAbsentOr(knowsKeysOf, isRoleNames)) return 'has a role whose "knowsKeysOf" is no list of role names';
-  if (!isListOf(tasks, isTask)) return 'has a role whose "tasks" is no list of tasks';
-  if (!isListOf(protocols, isProtocol)) return 'has a role whose "protocols" is no list of protocols from defineProtocol';
-  if (!isAbsentOr(value['adversaries'], areAdversaries)) return 'has a role whose "adversaries" is no list from defineAdversary';
+  if (!isListOf(knows, isText)) return 'has a role whose "knows" is not a list of role names';
+  if (!isAbsentOr(knowsKeysOf, isRoleNames)) return 'has a role whose "knowsKeysOf" is not a list of role names';
+  if (!isListOf(tasks, isTask)) return 'has a role whose "tasks" is not a list of tasks';
+  if (!isListOf(protocols, isProtocol)) return 'has a role whose "protocols" is not a list of protocols from defineProtocol';
+  if (!isAbsentOr(value['adversaries'], areAdversaries)) return 'has a role whose "adversaries" is not a list from defineAdversary';
   const wrong = wrongPart(value);
-  return wrong === undefined ? undefined : `has a role whose "${wrong}" has not the right form`;
+  return wrong === undefined ? undefined : `has a role whose "${wrong}" has the wrong form`;
 }
 
 const areAdversaries = (value: unknown): boolean =>

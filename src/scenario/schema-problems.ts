@@ -36,7 +36,7 @@ export function decodeStrictly(schema: LooseSchema, value: unknown, path: KeyPat
     result = Parser.decodeUnknownResult(schema, strict)(value);
   } catch (error) {
     // A schema may throw by itself, and one that another copy of the library made refuses values in a form that this one does not know.
-    const advice = 'where a role file imports another copy of the package "effect" than Orrery does, "npm dedupe" leaves one';
+    const advice = 'if a role file and Orrery import different copies of the package "effect", run "npm dedupe"';
     const message = `cannot be read, because its schema fails: ${(error as Error).message} (${advice})`;
     return { kind: 'refused', problems: [{ path, message }] };
   }

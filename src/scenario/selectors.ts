@@ -40,7 +40,7 @@ export function resolveSelector(words: SelectorWords, place: SelectorPlace, cont
     for (const node of selectedBy(key, value, { ...place, path }, context)) nodes.add(node);
   }
   if (Object.keys(words).length === 0) {
-    context.report(place.path, 'selects nobody: expected {role: …}, {id: …}, {ids: […]}, {region: …} or all');
+    context.report(place.path, 'selects no node: expected {role: …}, {id: …}, {ids: […]}, {region: …} or all');
   }
   return { kind: 'nodes', nodes: inIdOrder(nodes) };
 }
@@ -58,7 +58,7 @@ function selectedBy(key: string, value: unknown, place: SelectorPlace, context: 
 function inRegion(region: string, path: KeyPath, context: ResolveContext): readonly NodeId[] {
   const { latency, startKey } = context;
   if (latency.kind !== 'regions') {
-    context.report(path, 'selects by region, and the network has none: network.latency.regions names them');
+    context.report(path, 'selects by region, but the network has none: define them in network.latency.regions');
     return [];
   }
   if (!latency.regions.includes(region)) {
@@ -66,7 +66,7 @@ function inRegion(region: string, path: KeyPath, context: ResolveContext): reado
     return [];
   }
   const nodes = allNodes(context).filter((node) => latency.regions[regionOf(latency, regionKey(startKey, node))] === region);
-  if (nodes.length === 0) context.report(path, `matches nothing: no node lives in ${region} with this seed`);
+  if (nodes.length === 0) context.report(path, `matches nothing: no node is in ${region} with this seed`);
   return nodes;
 }
 
@@ -75,7 +75,7 @@ function stateSelection(words: SelectorKeys, path: KeyPath, context: ResolveCont
   const byState = Object.entries(words).find(([key, value]) => !otherKeys.has(key) && isState(value));
   if (byState === undefined) return undefined;
   const [role, state] = byState as [string, string];
-  if (Object.keys(words).length > 1) context.report([...path, role], `a selection by state ("${state}") stands alone`);
+  if (Object.keys(words).length > 1) context.report([...path, role], `a selection by state ("${state}") cannot be combined with other selectors`);
   if (rolesNodes(role, [...path, role], context).length === 0) return nobody;
   const states = statesOf(role, context);
   if (!states.has(state)) {
@@ -124,7 +124,7 @@ function ofRole(role: string, value: OfRoleWords, place: SelectorPlace, context:
   if (typeof count === 'number') return drawn(role, count, nodes, place, context);
   const range = rangePattern.exec(String(value));
   if (range === null) {
-    context.report(place.path, `"${value}" is no range: expected a number, a range such as 3..7, all, or a state`);
+    context.report(place.path, `"${value}" is not a range: expected a number, a range such as 3..7, all, or a state`);
     return [];
   }
   const [first, last] = [Number(range[1]), Number(range[2])];
@@ -150,7 +150,7 @@ function drawn(
 ): readonly NodeId[] {
   const free = nodes.filter((node) => !place.taken.has(node));
   if (count > free.length) {
-    context.report(place.path, `asks for ${count} nodes of role ${role}, and there are only ${free.length}`);
+    context.report(place.path, `asks for ${count} nodes of role ${role}, but there are only ${free.length}`);
     return [];
   }
   return rankedByHash(free, childKey(context.key, `select ${place.drawName}`)).slice(0, count);

@@ -48,7 +48,7 @@ export function parseSource(text: string, file: string): Parsed {
     const { line, col } = lines.linePos(offset);
     return { file, line: Math.max(line, 1), column: Math.max(col, 1) };
   };
-  if (problem !== undefined) return broken(`this is no valid YAML: ${problem.words}`, { file, line: problem.line, column: problem.column });
+  if (problem !== undefined) return broken(`this is not valid YAML: ${problem.words}`, { file, line: problem.line, column: problem.column });
   const refused = refusedNode(document);
   if (refused !== undefined) return broken(refused.message, position(refused.offset));
   if (document.contents === null) return broken('is empty');
@@ -93,14 +93,14 @@ function refusedNode(document: Document.Parsed): { message: string; offset: numb
   };
   visit(document, {
     Node(_key, node, ancestors) {
-      if (isAlias(node)) return refuse(node, 'aliases (*name) are not read here: write the value out');
-      if (node.anchor !== undefined) return refuse(node, 'anchors (&name) are not read here: write the value out');
+      if (isAlias(node)) return refuse(node, 'aliases (*name) are not supported: write the value out');
+      if (node.anchor !== undefined) return refuse(node, 'anchors (&name) are not supported: write the value out');
       if (ancestors.length / 2 > limits.valueDepthMax) return refuse(node, tooDeepText);
       return undefined;
     },
     Pair(_key, pair) {
       if (isScalar(pair.key) && ['string', 'number', 'boolean'].includes(typeof pair.key.value)) return undefined;
-      return refuse(pair.key as Node, 'a key is a word');
+      return refuse(pair.key as Node, 'a key must be a plain word');
     },
   });
   return refused;
@@ -124,7 +124,7 @@ function faultyKey(
         seen.set(name, key.range?.[0] ?? 0);
         if (first === undefined && seen.size <= limits.scenarioKeysMax) continue;
         const message = first !== undefined
-          ? `this is no valid YAML: the key "${name}" stands here twice, first in line ${lineOf(first)}: keep one of both`
+          ? `this is not valid YAML: the key "${name}" appears twice, first in line ${lineOf(first)}: keep one of them`
           : `has more than ${limits.scenarioKeysMax} keys in one place`;
         faulty = { message, offset: key.range?.[0] ?? 0 };
         return visit.BREAK;

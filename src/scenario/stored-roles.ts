@@ -90,7 +90,7 @@ export function notesOnStoredRoles(roles: Readonly<Record<string, string>>, scen
   const said = `These roles are the copies that the run was made with, in ${relative('.', dirname(scenarioFile)) || '.'}: ${names}.`;
   if (!others.every(({ original }) => existsSync(original))) return [said];
   const words = others.map(({ name, original }) => `${name}: ${toWebForm(relative(dirname(scenarioFile), original))}`).join(', ');
-  return [said, `The project has others by now, which ${shellWord(`--set=roles={ ${words} }`)} takes.`];
+  return [said, `The project's files have changed since; to use them, pass ${shellWord(`--set=roles={ ${words} }`)}.`];
 }
 
 export interface CopiedFile {
@@ -205,8 +205,8 @@ function filesBehind(roleFiles: readonly string[], project: string): { found: Ma
   const refusalOf = (path: string): string | undefined => {
     if (!isInside(project, path)) return `outside of ${project}`;
     if (path.split(sep).includes('node_modules')) return 'a package';
-    if (!roleFiles.includes(path) && isSecret(basename(path))) return 'its name is that of a secret';
-    if (found.size >= limits.storedRoleFilesMax || statSync(path).size > bytesLeft) return 'there is too much of it';
+    if (!roleFiles.includes(path) && isSecret(basename(path))) return 'its name suggests a secret';
+    if (found.size >= limits.storedRoleFilesMax || statSync(path).size > bytesLeft) return 'it exceeds the limit on copies';
     return undefined;
   };
   const waiting = roleFiles.toReversed();

@@ -20,7 +20,7 @@ export function resolveTrigger(words: AtWords, path: KeyPath, virtualTimeMaxUs: 
   if (trigger.kind === 'time') {
     if (trigger.atUs > virtualTimeMaxUs) {
       const end = writeQuantity(virtualTimeMaxUs, dimensions.duration);
-      context.report(path, `lies after the end of the run: limits.virtualTime is ${end}`);
+      context.report(path, `is after the end of the run: limits.virtualTime is ${end}`);
     }
     return trigger;
   }
@@ -48,7 +48,7 @@ function momentOf(text: string, path: KeyPath, context: ResolveContext): Trigger
   const [, round, offset, time] = match;
   const span = offset ?? time;
   const spanUs = span === undefined ? 0 : readQuantity(span, dimensions.duration);
-  if (spanUs === undefined) context.report(path, `"${span}" has more digits than a microsecond, or is too large`);
+  if (spanUs === undefined) context.report(path, `"${span}" is more precise than a microsecond, or is too large`);
   const { progress } = context.vocabulary;
   if (round !== undefined && progress === undefined) {
     context.report(path, 'no role of this scenario counts rounds; write a time, such as 12s');

@@ -61,7 +61,7 @@ const replacing = (lines: readonly string[], index: number, line: string): reado
 const closeColon = /^(?<key>\s*(?:- +)*[\p{L}_][\p{L}\p{N}_.-]*)(?: *：\s*|:[\u00A0\u2000-\u200A\u202F\u3000]+|:(?=[^\s/:])| *=(?!=) *)/u;
 /** A key with its values in brackets, and no colon between them. */
 const openColon = /^(?<key>\s*(?:- +)*[\p{L}_][\p{L}\p{N}_.-]*) +(?=[{[].*[}\]]\s*(?:#.*)?$)/u;
-const whyColon = 'a colon and a space part a key from its value';
+const whyColon = 'a key must be followed by a colon and a space';
 
 /** The same lines with each tab of their indentation as two spaces. */
 function withSpaces(lines: readonly string[]): readonly string[] {
@@ -77,7 +77,7 @@ export function withoutTabs(lines: readonly string[]): readonly string[] {
 /** Whole files that were indented by tabs, or copied with the fence of a page around them. */
 function* ofWholeFile(lines: readonly string[], shown: number): Generator<Mending> {
   const spaced = withSpaces(lines);
-  if (spaced !== lines) yield { lines: spaced, sure: false, why: 'tabs are not read as indentation', shown };
+  if (spaced !== lines) yield { lines: spaced, sure: false, why: 'tabs are not allowed as indentation', shown };
   const parted = lines.map((line) => line.replace(closeColon, '$<key>: '));
   if (parted.some((line, index) => line !== lines[index])) yield { lines: parted, sure: true, why: whyColon, shown };
   if (lines.some((line) => line.startsWith('```'))) {
@@ -100,10 +100,10 @@ function* ofSigns(lines: readonly string[], index: number): Generator<Mending> {
   yield* mend(spaced.replace(openColon, '$<key>: '), whyColon);
   yield* mend(spaced.replace(/(?<=^\s*)\/\/+ */u, '# '), 'a comment begins with "#"');
   const plain = spaced.normalize('NFKC').replaceAll(/[“”„‟]/gu, '"').replaceAll(/[‘’‚‛]/gu, '\'');
-  yield* mend(plain, 'typographic signs are no signs of YAML');
+  yield* mend(plain, 'typographic punctuation is not YAML syntax');
 }
 
-const indented = 'a line is indented unlike those that it belongs to';
+const indented = 'a line is not indented like the rest of its block';
 
 /** A line that is indented unlike its neighbours. */
 function* ofIndentation(lines: readonly string[], index: number, { code }: LineFault): Generator<Mending> {
@@ -145,7 +145,7 @@ function* ofFlow(lines: readonly string[], index: number, { column }: LineFault)
     const whole = decimal['tail']!.length === 3 && !/[ [{:]0$/u.test(decimal['head']!);
     const after = line.slice(decimal['head']!.length + 1 + decimal['tail']!.length);
     const changed = `${decimal['head']}${whole ? '' : '.'}${decimal['tail']}${after}`;
-    yield { lines: replacing(lines, index, changed), sure: !whole, why: 'a comma parts values here, and a number has none', shown: index };
+    yield { lines: replacing(lines, index, changed), sure: !whole, why: 'a comma separates values here, so a number cannot contain one', shown: index };
   }
   const piece = /^[^,}\]]*/u.exec(rest)![0].trimEnd();
   if (piece === '') return;
@@ -231,8 +231,8 @@ function withBrackets(line: string): { readonly changed: string; readonly why: s
 
 function whyQuoted(value: string): string {
   const [first] = value;
-  if (reserved.test(value)) return `a text that begins with "${first}" stands in quotes`;
-  return value.includes(': ') ? 'a text with a colon in it stands in quotes' : 'a text with such signs in it stands in quotes';
+  if (reserved.test(value)) return `text that begins with "${first}" must be quoted`;
+  return value.includes(': ') ? 'text that contains a colon must be quoted' : 'text with special characters must be quoted';
 }
 
 /** A text in quotes; typographic ones around it go. */

@@ -32,7 +32,7 @@ export type WarmWords = typeof warmWords.Type;
 
 /** Reports what is wrong with the words for any seed, by paths below the key. */
 export function checkWarm({ until, starts, cold, seed }: WarmWords, virtualTimeMaxUs: Micros, report: ReportProblem): void {
-  if (until === 0) report(['until'], 'a start lasts longer than 0us; "cold: 100%" runs every seed from the cold');
+  if (until === 0) report(['until'], 'the shared start must last longer than 0us; "cold: 100%" runs every seed from the beginning');
   if (seed !== undefined && (starts !== undefined || cold !== undefined)) {
     report(['seed'], 'gives every run the same start: leave out "starts" and "cold", or "seed"');
   }

@@ -45,7 +45,7 @@ function houseWords(registry: Registry) {
       Schema.isPattern(/^[a-z0-9]+(?:-[a-z0-9]+)*$/u, { expected: 'a name in lower case with dashes' }),
       Schema.isMaxLength(80),
       Schema.makeFilter((name) => name !== 'latest', {
-        expected: 'another name than "latest", under which the newest run is found',
+        expected: 'a name other than "latest", which is reserved for the newest run',
       }),
     ).annotateKey({ description: 'Names the scenario and its run folders: lower case with dashes.' }),
     about: optional(Schema.String.annotate({ description: 'What the scenario shows, in a sentence or two.' })),
@@ -131,7 +131,7 @@ function makeSchema(registry: Registry): LooseSchema {
   const house = houseWords(registry);
   const sections = Object.fromEntries(
     [...registry.sections.values()].map(({ key, about, schema }) => {
-      assert(!Object.hasOwn(house, key), `the section "${key}" has the name of a key of every scenario`);
+      assert(!Object.hasOwn(house, key), `the section "${key}" has the name of a built-in scenario key`);
       return [key, optional(schema.annotate({ description: about }))];
     }),
   );

@@ -121,7 +121,7 @@ class EntryResolver {
     for (const option of given) {
       if (Object.hasOwn(reads, option)) continue;
       const known = Object.keys(reads).join(', ');
-      this.#report([option], `means nothing for ${name}, which reads ${known === '' ? 'no option' : known}`);
+      this.#report([option], `does not apply to ${name}, which reads ${known === '' ? 'no option' : known}`);
     }
     return { ...reads, ...Object.fromEntries(given.map((option) => [option, this.#words[option as OptionName]])) };
   }
@@ -129,7 +129,7 @@ class EntryResolver {
   #nodes(taken: ReadonlySet<NodeId>): readonly NodeId[] {
     const { count, who, ids } = this.#words;
     const ways = [count, who, ids].filter((way) => way !== undefined);
-    if (ways.length !== 1) this.#report([], 'expected exactly one of count, who and ids, which say whom it wraps');
+    if (ways.length !== 1) this.#report([], 'expected exactly one of count, who and ids, to select the nodes to wrap');
     if (ways.length !== 1 || count === 0) return [];
     const key = count !== undefined ? 'count' : who !== undefined ? 'who' : 'ids';
     const selector = ids === undefined ? { [this.#role]: (count ?? who)! } : { ids };
@@ -138,12 +138,12 @@ class EntryResolver {
     const report: ResolveContext['report'] = (_, ...words) => this.#context.report([...this.#path, key], ...words);
     const selection = resolveSelector(selector, place, { ...this.#context, report });
     if (selection.kind === 'state') {
-      this.#report([key], `"${who}" is a state; whom an adversary wraps is decided before the run: expected a range such as 3..7, or all`);
+      this.#report([key], `"${who}" is a state; Byzantine nodes are chosen before the run: expected a range such as 3..7, or all`);
       return [];
     }
     const ofRole = new Set(this.#context.nodes.get(this.#role) ?? []);
     const foreign = selection.nodes.find((node) => !ofRole.has(node));
-    if (foreign !== undefined) this.#report([key], `${foreign} is no node of role ${this.#role}`);
+    if (foreign !== undefined) this.#report([key], `${foreign} is not a node of role ${this.#role}`);
     return [...selection.nodes].sort(compareNodeIds);
   }
 }
@@ -155,7 +155,7 @@ function checkTolerance(role: string, expect: readonly Expectation[], { vocabula
   if (fragile === undefined) return;
   report(
     ['wrap', role],
-    `${fragile.name} tolerates no ${role} that lies (${fragile.tolerates.byzantine}): say under expect what this breaks, ` +
+    `${fragile.name} does not tolerate a Byzantine ${role} (${fragile.tolerates.byzantine}): say under expect what this breaks, ` +
       'such as "breaks: one model per round"',
   );
 }

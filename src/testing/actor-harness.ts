@@ -94,7 +94,7 @@ export class ActorHarness {
   }
 
   #give(event: InputEvent, identity: string, commands: StepCommand[] = []): void {
-    assert(this.#node.running, `${this.self} is down: restart() opens its next life`);
+    assert(this.#node.running, `${this.self} is down: call restart() first`);
     this.#asked.commands = commands;
     this.#node.handle({ ...this.#stamp(identity), event });
   }
@@ -107,7 +107,7 @@ export class ActorHarness {
     this.#script.add('hear', from, message);
     const bytes = encode(message);
     const received = decodeMessage(bytes);
-    assert(received !== undefined, 'a message is a map with a kind');
+    assert(received !== undefined, 'a message must be an object with a kind');
     const frame = { from, incarnation: 0, to: this.self, message: received, bytes };
     const definition = this.role.protocols.flatMap(({ messages }) => messages).find(({ kind }) => kind === message.kind);
     const proof = definition?.signed === true

@@ -45,7 +45,7 @@ export function faultsOf(
   const nodes = inIdOrder(choice.nodes ?? everybody);
   const vocabulary = vocabularyOf(registry, present.map(([role]) => role));
   const kinds = choice.kinds ?? drawnFaultKinds.filter((kind) => nodes.length > 1 || !betweenNodes.has(kind));
-  assert(nodes.length > 0 && kinds.length > 0, 'there is a node to strike and a kind of fault to strike it with');
+  assert(nodes.length > 0 && kinds.length > 0, 'generating faults needs at least one node and one kind of fault');
   const latestMs = Math.max(1, Math.min(untilMs, Math.floor(scenario.virtualTimeMaxUs / 1_000) - 1));
   const drawing = new FaultDrawing(nodes, vocabulary, Math.max(1, lastingMsMax));
   const moment = fc.integer({ min: 1, max: latestMs }).map((ms) => ({ at: `${ms}ms` }));

@@ -46,7 +46,7 @@ export async function keepFailure(failure: ScenarioFailed, options: KeepOptions)
   const inUse = givenRoles.filter(({ name }) => run.scenario.nodes[name] !== undefined);
   const notes = [
     ...inUse.map(({ name }) => noteOnRole(name, run.scenario.roles[name])),
-    ...(cause === undefined ? [] : ['What the test requires of the run besides its verdict stands in the test alone.']),
+    ...(cause === undefined ? [] : ['This file does not include the assertions that the test makes beyond the verdict.']),
   ];
   const shrunk = cause === undefined && options.shrinkMsMax > 0 ? await smaller(run, options.shrinkMsMax) : undefined;
   const scenario = shrunk === undefined ? run.scenario : withStory(shrunk);
@@ -80,7 +80,7 @@ async function smaller({ scenario, registry, files }: ScenarioRun, timeMsMax: nu
 }
 
 function sizeChange({ before, after, removals }: Shrunk): string {
-  const end = removals === null ? ', until its time was over' : ', of which nothing can go';
+  const end = removals === null ? ', when time ran out' : ', none of which can be removed';
   const from = `${counted(before.faults, 'fault')} and ${counted(before.nodes, 'node')}`;
   return `from ${from} to ${after.faults} and ${after.nodes}${end}`;
 }

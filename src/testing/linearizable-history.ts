@@ -86,7 +86,7 @@ function operationsOf<Operation, Result>(
       continue;
     }
     // Undefined marks a pending operation, so a return without a value would be read as no return.
-    assert(event.result !== undefined, () => `${client} was given undefined: the result of what gives nothing back is null`);
+    assert(event.result !== undefined, () => `${client} was given undefined: use null for an operation without a result`);
     Object.assign(own, { result: event.result, to: at });
   }
   const happened = all.filter((operation) => !failed.has(operation));

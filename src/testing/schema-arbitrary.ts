@@ -58,7 +58,7 @@ class Compiler {
   readonly #names = new Map<SchemaAST.AST, string>();
   readonly #depth = { depthIdentifier: fc.createDepthIdentifier(), maxDepth: depthMax };
   tie: (name: string) => Anything = (name) => {
-    throw new InvariantViolation(`${name} is tied before there is anything to tie it to`);
+    throw new InvariantViolation(`${name} is referenced before it is defined`);
   };
 
   compile(ast: SchemaAST.AST): Anything {
@@ -110,7 +110,7 @@ class Compiler {
       case 'TemplateLiteral':
         return drawnByEffect(ast);
       case 'Never':
-        throw new InvariantViolation('a schema that no value satisfies has nothing to draw');
+        throw new InvariantViolation('cannot generate a value for a schema that accepts none');
     }
   }
 
@@ -237,7 +237,7 @@ function passing(drawn: Anything, passes: (value: unknown) => boolean, ast: Sche
     refusals += 1;
     const of = String(ast.annotations?.['identifier'] ?? ast._tag);
     assert(refusals < refusalsMax, () =>
-      `a check of the schema ${of} refused ${refusalsMax} drawn values in a row: say what it lets pass by its annotation ` +
+      `a check of the schema ${of} refused ${refusalsMax} drawn values in a row: describe what it accepts in its annotation ` +
       'arbitraryConstraint, or give an arbitrary for that field');
     return false;
   });

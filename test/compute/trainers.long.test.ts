@@ -52,7 +52,7 @@ test('a run folder with missing or damaged answers says so, and does not start i
   project.write(answer, '{"format":2}\n');
   expect(await replayed()).toContain('a later Orrery, in format 2');
   rmSync(answer);
-  expect(await replayed()).toContain('is not started unasked: ORRERY_TRUST_RUN=1 allows');
+  expect(await replayed()).toContain('is not started without permission: ORRERY_TRUST_RUN=1 allows');
   rmSync('run/answers', { recursive: true });
   expect(await replayed()).toContain('answers/opening is missing');
   expect(project.starts()).toHaveLength(1);

@@ -9,7 +9,7 @@ import { stopIdlePrograms } from '../../src/platform/programs/program-pool.ts';
 
 test.each([
   [{ trainer: 'no-such-python train.py' }, /training\.trainer.*ended with code 127.*not found/u],
-  [{ trainer: 'true' }, /ended with code 0\. A trainer stays and answers requests/u],
+  [{ trainer: 'true' }, /ended with code 0\. A trainer must keep running and answer requests/u],
   [{ trainer: 'echo \'{"orrery":2}\'' }, /speaks version 2 of the protocol/u],
   [{ model: 'cnn' }, /training\.model.*leave out either model or trainer/u],
 ])('%j fails with a clear message', async (training, message) => {

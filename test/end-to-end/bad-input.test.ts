@@ -41,9 +41,9 @@ describe('a scenario that is wrong', () => {
     ['an unknown key', 'loss: 0.5%', 'los: 0.5%', /small\.yaml:5:\d+: network\.los: unknown key "los"; did you mean "loss"\?/u],
     ['a wrong unit', 'roundTimeout: 4s', 'roundTimeout: 4 parsecs', /small\.yaml:4:\d+: training\.roundTimeout: /u],
     ['a selector that matches nothing', 'worker: 1 }', 'worker: 50..60 }', /matches nothing: no worker has an index in 50\.\.60/u],
-    ['more kills than nodes', 'worker: 1 }', 'worker: 7 }', /asks for 7 nodes of role worker, and there are only 6/u],
+    ['more kills than nodes', 'worker: 1 }', 'worker: 7 }', /asks for 7 nodes of role worker, but there are only 6/u],
     ['a round beyond the last', 'round 2', 'round 5', /cannot fire: round 5 lies outside 1 to 4/u],
-    ['broken YAML', 'nodes: {', 'nodes: {{', /small\.yaml:\d+:\d+: this is no valid YAML/u],
+    ['broken YAML', 'nodes: {', 'nodes: {{', /small\.yaml:\d+:\d+: this is not valid YAML/u],
     ['an unknown role', 'client: 1', 'clinet: 1', /unknown role "clinet"; did you mean "client"\?/u],
     [
       'more aggregators than a committee has', 'aggregator: 3', 'aggregator: 33',
@@ -64,7 +64,7 @@ describe('a scenario that is wrong', () => {
     ],
     [
       'an aggregator that lies where nothing is said to break', 'network:', 'wrap:\n  aggregator: { count: 1, as: twins }\nnetwork:',
-      /small\.yaml:6:\d+: wrap\.aggregator: .* tolerates no aggregator that lies .*: say under expect what this breaks/u,
+      /small\.yaml:6:\d+: wrap\.aggregator: .* does not tolerate a Byzantine aggregator .*: say under expect what this breaks/u,
     ],
   ])('%s', async (_what, from, to, message) => {
     const folder = temporaryFolder();
@@ -122,7 +122,7 @@ describe('data that is not there or damaged', () => {
     const folder = temporaryFolder();
     const file = writeScenario(folder);
     const result = await orreryHere(['run', file, ...onMnist], { folder });
-    expectOneMessage(firstMessage(result), /no data folder is set: ORRERY_DATA=FOLDER names it/u);
+    expectOneMessage(firstMessage(result), /no data folder is set: set ORRERY_DATA=FOLDER/u);
     expect(contents(folder)).toEqual(['small.yaml']);
   });
 

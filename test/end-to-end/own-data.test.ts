@@ -53,7 +53,7 @@ test('a data folder goes before the folder of the scenario, which says so, and t
   const file = writeScenario(folder, smallText.replace('model: bowl', 'dataset: "csv:places.csv", model: softmax'));
   const used = async (...flags: readonly string[]): Promise<string> => {
     const { stderr } = await orreryHere(['run', file, '--no-report', ...flags], { folder, environment: { ORRERY_DATA: 'data' } });
-    expect(stderr.includes('Another one stands beside the scenario')).toBe(flags.length === 0);
+    expect(stderr.includes('To use the one next to the scenario')).toBe(flags.length === 0);
     return readFileSync(join(folder, 'runs', 'small', '1', 'data', 'places.csv'), 'utf8');
   };
   expect(await used()).toBe(inData);
@@ -100,5 +100,5 @@ test('a run starts from the model of another, whose digest is part of what it is
   appendFileSync(join(data, 'start.safetensors'), 'x');
   const spoiled = await orreryHere(['run', file, '--quiet', '--no-report', '--set', 'training.start=start.safetensors'], surroundings);
   expect(spoiled.exitCode).toBe(2);
-  expect(spoiled.stderr).toMatch(/training\.start: start\.safetensors: there are 1 bytes behind the last tensor/u);
+  expect(spoiled.stderr).toMatch(/training\.start: start\.safetensors: there are 1 bytes after the last tensor/u);
 });

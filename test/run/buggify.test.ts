@@ -58,12 +58,12 @@ describe('a scenario with buggify points', () => {
   it.each([
     [
       'both', 'buggify: 40%\nchaos: { until: 5s, atOnce: { worker: all }, buggify: 40% }',
-      'buggify: stands here and under chaos: one of both says it',
+      'buggify: is set both here and under chaos: keep one of them',
     ],
     ['a share above 100%', 'buggify: 140%', 'buggify: "140%" lies outside 0% to 100%'],
     [
       'another world', 'world: memory\nbuggify: 40%',
-      'buggify: makes nodes behave awkwardly, which only the world sim may; this run is of the world memory',
+      'buggify: injects unusual behaviour into nodes, which works only in the world sim; this run uses the world memory',
     ],
   ])('is refused with %s', async (_, words, message) => {
     await expect(load(text(words))).rejects.toThrow(message);

@@ -65,7 +65,7 @@ describe('the key', () => {
   });
 
   test.each([
-    ['warm.until=0s', 'warm.until: a start lasts longer'], ['warm.until=10s', 'warm.until: leaves the seeds no time'],
+    ['warm.until=0s', 'warm.until: the shared start must last longer'], ['warm.until=10s', 'warm.until: leaves the seeds no time'],
     ['warm.seed=1', 'warm.seed: gives every run the same start'], ['warm.starts=65', 'warm.starts: '],
   ])('refuses %s', (set, words) => expect(problemsOf(text, [set], registry)).toEqual([expect.stringContaining(words)]));
 });

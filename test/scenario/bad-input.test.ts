@@ -30,7 +30,7 @@ describe('bad input is named with file, line, key and the nearest right word', (
       'a region where there is none',
       'kill: { worker: 5 }',
       'kill: { region: eu }',
-      'selects by region, and the network has none: network.latency.regions names them',
+      'selects by region, but the network has none: define them in network.latency.regions',
     ],
     ['a key that nobody knows', 'faults:', 'environment: {}\nfaults:', 'base.yaml:6:1: environment: unknown key "environment"'],
     ['a number without unit', '4s', '4', 'base.yaml:4:38: training.roundTimeout: 4 has no unit: expected a duration'],
@@ -46,7 +46,7 @@ describe('bad input is named with file, line, key and the nearest right word', (
       'more kills than nodes',
       'worker: 5',
       'worker: 41',
-      'kill.worker: asks for 41 nodes of role worker, and there are only 40',
+      'kill.worker: asks for 41 nodes of role worker, but there are only 40',
     ],
     ['a range that matches nothing', 'worker: 5', 'worker: 50..60', 'matches nothing: no worker has an index in 50..60'],
     [
@@ -63,7 +63,7 @@ describe('bad input is named with file, line, key and the nearest right word', (
       'round 21',
       'base.yaml:7:21: faults.massacre.at: cannot fire: round 21 lies outside 1 to 20',
     ],
-    ['a time beyond the end', 'round 5', '2h', 'lies after the end of the run: limits.virtualTime is 1h'],
+    ['a time beyond the end', 'round 5', '2h', 'is after the end of the run: limits.virtualTime is 1h'],
     [
       'an unknown observation',
       'round 5',
@@ -89,21 +89,21 @@ describe('bad input is named with file, line, key and the nearest right word', (
       'a phrase of another kind',
       'sometimes: a round closed',
       'always: a round closed',
-      'is promised sometimes: write "sometimes: a round',
+      'is a property of kind sometimes: write "sometimes: a round',
     ],
     ['an unknown measure', 'accuracy:', 'acuracy:', 'unknown measure "acuracy"; did you mean "accuracy"?'],
     ['an unreadable bound', '>= 0.90', 'about 0.9', 'expected a comparison such as ">= 0.90" or "< 5%"'],
-    ['no sometimes', '  - sometimes: a round closed without full attendance\n', '', 'states no "sometimes"'],
+    ['no sometimes', '  - sometimes: a round closed without full attendance\n', '', 'needs at least one "sometimes"'],
     ['a missing name', 'name: base\n', '', 'base.yaml:1:1: name: is missing'],
     ['duplication on streams', 'loss: 0.5%', 'duplicate: 1%', 'network.duplicate: cannot happen on a stream'],
     ['no nodes at all', '{ bootstrap: 3, aggregator: 1, worker: 40, client: 2 }', '{ worker: 0 }', 'nodes: has no nodes'],
-    ['a run without end', 'faults:', 'limits: { virtualTime: 9999h }\nfaults:', 'limits.virtualTime: a run lasts at most '],
-    ['a run that is stalled at once', 'faults:', 'limits: { stalledAfter: 0s }\nfaults:', 'limits.stalledAfter: is longer than 0us'],
+    ['a run without end', 'faults:', 'limits: { virtualTime: 9999h }\nfaults:', 'limits.virtualTime: a run may last at most '],
+    ['a run that is stalled at once', 'faults:', 'limits: { stalledAfter: 0s }\nfaults:', 'limits.stalledAfter: must be longer than 0us'],
     [
       'a section for nobody',
       'bootstrap: 3, aggregator: 1, worker: 40, client: 2',
       'gossiper: 3',
-      'training: configures nobody',
+      'training: has no effect',
     ],
     [
       'a latency of two kinds',
@@ -117,7 +117,7 @@ describe('bad input is named with file, line, key and the nearest right word', (
     ['nothing instead of a value', 'rounds: 20', 'rounds: ', 'training.rounds: expected a number, got nothing'],
     ['a number out of range', 'rounds: 20', 'rounds: 2000', 'training.rounds: expected a value between 1 and 1000, got 2000'],
     ['a seed that is too large', 'name: base', 'name: base\nseed: 9007199254740993', 'seed: expected an integer'],
-    ['digits beyond the microsecond', '4s', '0.5us', 'training.roundTimeout: "0.5us" has more digits'],
+    ['digits beyond the microsecond', '4s', '0.5us', 'training.roundTimeout: "0.5us" is more precise'],
     [
       'two promises in a line',
       'always: one model per round',
@@ -125,9 +125,9 @@ describe('bad input is named with file, line, key and the nearest right word', (
       'expect.0: expected exactly one of',
     ],
     ['a measure without a name', 'accuracy: ">= 0.90", ', '', 'expect.2.eventually: expected exactly one measure: accuracy'],
-    ['a time bound elsewhere', 'eventually:', 'always:', 'expect.2.always.within: means nothing under always'],
+    ['a time bound elsewhere', 'eventually:', 'always:', 'expect.2.always.within: does not apply under always'],
     ['an index twice', 'worker: 40', 'worker: [1, 1, 2, 3, 4, 5]', 'nodes.worker: names an index twice'],
-    ['a bandwidth of nothing', 'loss: 0.5%', 'bandwidth: 0 bit/s', 'network.bandwidth: a bandwidth is more than 0'],
+    ['a bandwidth of nothing', 'loss: 0.5%', 'bandwidth: 0 bit/s', 'network.bandwidth: a bandwidth must be greater than 0'],
     ['an upside-down range', 'loss: 0.5%', 'latency: { uniform: { min: 3ms, max: 2ms } }', 'min is larger than max'],
   ])('%s', (_what, from, to, message) => {
     expect(problemsOf(changed(from, to)).join('\n')).toContain(message);
@@ -140,9 +140,9 @@ describe('bad input is named with file, line, key and the nearest right word', (
     ['{ id: a, at: 1s, kill: { worker: 1 }, for: 3s }', '"restart: 2s" says when the nodes come back'],
     ['{ id: a, at: 1s, pause: { worker: 1 } }', 'a pause needs "for"'],
     ['{ id: a, at: 1s, restart: 2s }', 'alone, restart names the nodes'],
-    ['{ id: a, at: 1s, kill: { worker: 1 }, restart: { worker: 1 } }', 'beside kill, restart is a duration'],
-    ['{ id: a, at: 1s, kill: {} }', 'selects nobody'],
-    ['{ id: a, at: 1s, kill: { aggregator: leader, worker: 1 } }', 'a selection by state ("leader") stands alone'],
+    ['{ id: a, at: 1s, kill: { worker: 1 }, restart: { worker: 1 } }', 'with kill, restart must be a duration'],
+    ['{ id: a, at: 1s, kill: {} }', 'selects no node'],
+    ['{ id: a, at: 1s, kill: { aggregator: leader, worker: 1 } }', 'a selection by state ("leader") cannot be combined with other selectors'],
     ['{ id: a, at: 1s, partition: [{ worker: 0..9 }] }', 'expected at least two sides'],
     ['{ id: a, at: 1s, partition: [{ worker: 0..9 }, { worker: 9..12 }] }', 'worker-09 is on two sides'],
     ['{ id: a, at: 1s, partition: [all, rest] }', 'the other sides hold every node'],
@@ -169,13 +169,13 @@ describe('bad input is named with file, line, key and the nearest right word', (
   });
 
   it.each([
-    ['a: [1, 2\nb: 3', /^base\.yaml:2:1: this is no valid YAML: /u],
-    ['a: 1\na: 2', /^base\.yaml:2:1: this is no valid YAML: the key "a" stands here twice, first in line 1: keep one of both$/u],
+    ['a: [1, 2\nb: 3', /^base\.yaml:2:1: this is not valid YAML: /u],
+    ['a: 1\na: 2', /^base\.yaml:2:1: this is not valid YAML: the key "a" appears twice, first in line 1: keep one of them$/u],
     ['a: &x 1\nb: *x', /^base\.yaml:1:\d+: anchors/u],
     ['a: !secret 1', /tag/iu],
     ['- 1', /^base\.yaml:1:1: expected keys and values/u],
     ['', /is empty$/u],
-    ['a: 1\n---\nb: 2', /no valid YAML/u],
+    ['a: 1\n---\nb: 2', /not valid YAML/u],
     ['['.repeat(100_000), /^base\.yaml:1:1: nests deeper than 32 levels$/u],
     ['- '.repeat(100_000), /nests deeper than 32 levels$/u],
     [`a: ${'x'.repeat(1_100_000)}`, /is larger than 1048576 bytes$/u],
@@ -188,7 +188,7 @@ describe('bad input is named with file, line, key and the nearest right word', (
   it('counts rounds only where a measure does', () => {
     const text = changed('client: 2', 'client: 2, gossiper: 2').replace('accuracy: ">= 0.90"', 'reach: ">= 90%"');
     expect(problemsOf(text)).toHaveLength(1);
-    expect(problemsOf(text)[0]).toContain('expect.2.eventually.within: this measure counts no rounds: expected a duration');
+    expect(problemsOf(text)[0]).toContain('expect.2.eventually.within: this measure is not reported by round: expected a duration');
   });
 
   it('names all that is wrong, in the order of the file', () => {

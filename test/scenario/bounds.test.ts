@@ -47,7 +47,7 @@ describe('bounds of what comes together', () => {
   it('jumps of clocks add up', () => {
     const jumping = (index: number) => `{ id: a${index}, at: 1s, clock: { nodes: all, jump: -400000h } }`;
     expect(problemsOf(withFaults(2, jumping))).toEqual([]);
-    expect(problemsOf(withFaults(3, jumping)).join('\n')).toContain('lead no farther than 1000000h');
+    expect(problemsOf(withFaults(3, jumping)).join('\n')).toContain('add up to at most 1000000h');
   });
 
   it('slow-downs of one node multiply, of different nodes do not', () => {
@@ -92,7 +92,7 @@ describe('faults that cannot fire', () => {
 
 describe('a file of another kind', () => {
   it('may not take the name under which the newest run is found', () => {
-    expect(problemsOf(baseText.replace('name: base', 'name: latest')).join('\n')).toContain('expected another name than "latest"');
+    expect(problemsOf(baseText.replace('name: base', 'name: latest')).join('\n')).toContain('expected a name other than "latest"');
   });
 
   it('with a megabyte of flat keys is refused without comparing each with all others', () => {

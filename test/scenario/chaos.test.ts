@@ -145,14 +145,14 @@ describe('words of chaos that cannot be drawn', () => {
     ['nobody', 'atOnce: {}', /chaos\.atOnce: names no role/u],
     ['a range without a unit', 'atOnce: { worker: all }, lasting: 1..3', /chaos\.lasting: expected a range of durations/u],
     ['a range backwards', 'atOnce: { worker: all }, strikes: 9..3', /chaos\.strikes: .*ends before it begins/u],
-    ['no strike', 'atOnce: { worker: all }, strikes: 0..3', /chaos\.strikes: at least 1 fault is drawn/u],
+    ['no strike', 'atOnce: { worker: all }, strikes: 0..3', /chaos\.strikes: at least 1 fault must be drawn/u],
     ['more dead than struck', 'atOnce: { aggregator: 1 }, dead: { aggregator: 2 }', /chaos\.dead\.aggregator: lets 2 die/u],
     ['dead of another role', 'atOnce: { aggregator: 1 }, dead: { worker: 2 }', /chaos\.dead\.worker: atOnce does not name/u],
-    ['dead without a crash', 'atOnce: { worker: all }, dead: { worker: 1 }, kinds: [pause]', /chaos\.dead: nobody can die/u],
+    ['dead without a crash', 'atOnce: { worker: all }, dead: { worker: 1 }, kinds: [pause]', /chaos\.dead: no node can die/u],
     ['a state', 'atOnce: { aggregator: 2 }, aim: { aggregator: leadr }', /chaos\.aim\.aggregator: .*did you mean "leader"\?/u],
-    ['a state of one', 'atOnce: { aggregator: 1 }, aim: { aggregator: leader }', /atOnce has to allow 2/u],
+    ['a state of one', 'atOnce: { aggregator: 1 }, aim: { aggregator: leader }', /atOnce must allow 2/u],
     ['an observation', 'atOnce: { worker: all }, at: [round-opend]', /chaos\.at\.0: unknown observation .*did you mean "round-opened"\?/u],
-    ['a kind twice', 'atOnce: { worker: all }, kinds: [kill, kill]', /chaos\.kinds\.1: "kill" stands here twice/u],
+    ['a kind twice', 'atOnce: { worker: all }, kinds: [kill, kill]', /chaos\.kinds\.1: "kill" appears twice/u],
   ])('%s', (_, words, message) => {
     const problems = problemsOf(textWith(`{ until: 9s, ${words} }`));
     expect(problems).toHaveLength(1);
@@ -162,7 +162,7 @@ describe('words of chaos that cannot be drawn', () => {
 
   it.each([
     ['no end', 'swarm: 50%', /chaos\.until: is missing/u],
-    ['a late end', 'until: 2h', /chaos\.until: lies after the end of the run/u],
+    ['a late end', 'until: 2h', /chaos\.until: is after the end of the run/u],
     ['an end before the first fault', 'until: 150ms', /chaos\.until: leaves no time/u],
   ])('%s', (_, words, message) => {
     expect(problemsOf(textWith(`{ ${words}, atOnce: { worker: all } }`))).toEqual([expect.stringMatching(message)]);
@@ -171,7 +171,7 @@ describe('words of chaos that cannot be drawn', () => {
   it('an id that a drawn fault has', () => {
     const id = faultsOf(1)[0]!.id;
     const text = textWith(wide, `faults:\n  - { id: ${id}, at: 1s, kill: { client: 1 } }\n`);
-    expect(problemsOf(text)).toEqual([expect.stringContaining(`the id "${id}" is that of a fault which chaos draws`)]);
+    expect(problemsOf(text)).toEqual([expect.stringContaining(`the id "${id}" is already used by a fault that chaos draws`)]);
   });
 
   it('all kinds can be named', () => {

@@ -41,7 +41,7 @@ const cases: Readonly<Record<string, readonly [text: string, ...said: string[]]>
   'unexported.ts': ["import { b } from './other.ts';\nexport default b;\n", "does not provide an export named 'b' (unexported.ts:1)"],
   'enum.ts': [
     'enum Phase { idle }\nexport default Phase;\n',
-    'enum is not supported in strip-only mode (enum.ts:1): Node takes types away', 'object of constants',
+    'enum is not supported in strip-only mode (enum.ts:1): Node only strips types', 'object of constants',
   ],
   'namespace.ts': ['namespace N { export const x = 1; }\nexport default N;\n', '(namespace.ts:1)', 'a file of their own'],
   'parameter.ts': ['class P { constructor(private x: number) {} }\nexport default P;\n', '(parameter.ts:1)', 'declare the field'],
@@ -58,9 +58,9 @@ const cases: Readonly<Record<string, readonly [text: string, ...said: string[]]>
   ],
   'half.ts': [
     `${define}export default defineRole({ name: 'mine', machine: ${chart('b')} });\n`,
-    'says nothing of its protocols', '(half.ts:2)',
+    'does not list its protocols', '(half.ts:2)',
   ],
-  'promise.ts': ['export default (async () => ({}))();\n', 'exports a promise, and a role is made at once'],
+  'promise.ts': ['export default (async () => ({}))();\n', 'exports a promise, but a role must be defined synchronously'],
   'action.ts': [`${define}\nexport const go = act(async () => ({}));\n`, 'an action is `async`', '(action.ts:3)'],
   'common/role.ts': [
     "import { other } from '../other.ts';\nexport default other;\n",

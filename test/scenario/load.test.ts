@@ -94,14 +94,14 @@ describe('loading a scenario file', () => {
     ['does not exist', undefined, 'base.yaml:12:10: roles.auditor: ./auditor.ts does not exist'],
     ['throws', 'throw new Error("no such luck\\nat all");', './auditor.ts cannot be imported: no such luck'],
     ['has no role', 'export default 3;', './auditor.ts has no role: its default export must come from defineRole'],
-    ['has a hole among its protocols', ownRole.replace("about:", 'protocols: [null], about:'), 'whose "protocols" is no list of protocols'],
+    ['has a hole among its protocols', ownRole.replace("about:", 'protocols: [null], about:'), 'whose "protocols" is not a list of protocols'],
     ['has a protocol without messages', ownRole.replace('about:', "protocols: [{ name: 'x' }], about:"), 'whose "protocols"'],
-    ['has a hole among its tasks', ownRole.replace("about:", 'tasks: [undefined], about:'), 'whose "tasks" is no list of tasks'],
-    ['knows numbers', ownRole.replace("about:", 'knows: [1], about:'), 'whose "knows" is no list of role names'],
-    ['knows the keys of numbers', ownRole.replace("about:", 'knowsKeysOf: [1], about:'), 'whose "knowsKeysOf" is no list of role names'],
-    ['has a hole among its phrases', ownRole.replace("about:", 'phrases: [null], about:'), 'whose "phrases" has not the right form'],
-    ['has records of numbers', ownRole.replace("about:", 'records: { said: 3 }, about:'), 'whose "records" has not the right form'],
-    ['has an empty section', ownRole.replace("about:", 'section: {}, about:'), 'whose "section" has not the right form'],
+    ['has a hole among its tasks', ownRole.replace("about:", 'tasks: [undefined], about:'), 'whose "tasks" is not a list of tasks'],
+    ['knows numbers', ownRole.replace("about:", 'knows: [1], about:'), 'whose "knows" is not a list of role names'],
+    ['knows the keys of numbers', ownRole.replace("about:", 'knowsKeysOf: [1], about:'), 'whose "knowsKeysOf" is not a list of role names'],
+    ['has a hole among its phrases', ownRole.replace("about:", 'phrases: [null], about:'), 'whose "phrases" has the wrong form'],
+    ['has records of numbers', ownRole.replace("about:", 'records: { said: 3 }, about:'), 'whose "records" has the wrong form'],
+    ['has an empty section', ownRole.replace("about:", 'section: {}, about:'), 'whose "section" has the wrong form'],
     ['has a chart that is none', ownRole.replace("about:", 'machine: {}, about:'), 'has no role'],
     ['has another name', ownRole.replace("'auditor'", "'author'"), 'defines the role "author", not "auditor"'],
   ])('a role file that %s', async (_what, content, message) => {
@@ -121,7 +121,7 @@ describe('loading a scenario file', () => {
     }
     const { problems } = await load(`${baseText}roles: { first: ./first.ts, second: ./second.ts }\n`);
     expect(problems).toEqual([
-      'base.yaml:12:1: roles: the measure "reach" of role second is already one of role first',
+      'base.yaml:12:1: roles: the measure "reach" of role second is already defined by role first',
     ]);
   });
 
@@ -131,13 +131,13 @@ describe('loading a scenario file', () => {
       return loaded.kind === 'refused' ? problemText(loaded.problems[0]!) : '';
     };
     expect(await problemOf(join(folder, 'absent.yaml'))).toMatch(/absent\.yaml: does not exist$/u);
-    expect(await problemOf(folder)).toMatch(/is a folder, and a scenario file was expected$/u);
+    expect(await problemOf(folder)).toMatch(/is a folder, but a scenario file was expected$/u);
     writeFileSync(join(folder, 'verdict.json'), '{}');
     expect(await problemOf(folder)).toMatch(/; it is a run, which `orrery replay \S+` repeats$/u);
     writeFileSync(join(folder, 'grid.yaml'), 'name: grid\nscenario: calm.yaml\naxes: {}\nseeds: 3\n');
     expect(await problemOf(join(folder, 'grid.yaml'))).toMatch(/grid\.yaml: is a study: `orrery study \S+grid\.yaml` runs it$/u);
     writeFileSync(join(folder, 'bytes.yaml'), new Uint8Array([0xff, 0xfe, 0x00]));
-    expect(await problemOf(join(folder, 'bytes.yaml'))).toMatch(/is no UTF-8 text$/u);
+    expect(await problemOf(join(folder, 'bytes.yaml'))).toMatch(/is not UTF-8 text$/u);
     writeFileSync(join(folder, 'large.yaml'), 'x'.repeat(1_048_577));
     expect(await problemOf(join(folder, 'large.yaml'))).toMatch(/is larger than 1048576 bytes$/u);
   });
@@ -180,7 +180,7 @@ describe('data files', () => {
       return read.kind === 'refused' ? problemText(read.problems[0]!) : '';
     };
     expect(await problem(folder)).toContain('base.yaml:4:1: training: needs the data file images.gz, which is not in the data folder');
-    expect(await problem(undefined)).toContain('no data folder is set: ORRERY_DATA=FOLDER names it');
+    expect(await problem(undefined)).toContain('no data folder is set: set ORRERY_DATA=FOLDER');
     expect(await problem([folder, join(folder, 'other')].join(delimiter))).toContain('in none of the data folders');
   });
 
@@ -198,7 +198,7 @@ describe('data files', () => {
     expect(await read('own/table.csv')).toMatchObject({ files: new Map([['own/table.csv', Buffer.from('first')]]) });
     for (const outside of ['../second/own/table.csv', join(second, 'own/table.csv'), 'own//table.csv']) {
       const refused = await read(outside);
-      expect(refused.kind === 'refused' && refused.problems[0]!.message).toMatch(/which is no path under a data folder$/u);
+      expect(refused.kind === 'refused' && refused.problems[0]!.message).toMatch(/which is not a path under a data folder$/u);
     }
   });
 
@@ -219,7 +219,7 @@ describe('data files', () => {
     }
     expect(await readText()).toContain(`images.gz, which is not in the data folder ${data}; nor is it in ${named} or ${beside}`);
     mkdirSync(join(beside, 'images.gz'));
-    expect(await readText()).toContain('which is no file');
+    expect(await readText()).toContain('which is not a file');
   });
 
   it('that somebody publishes are named with the way to get them', async () => {
@@ -228,7 +228,7 @@ describe('data files', () => {
     const asking60k = createRegistry(systemsOf(roles.slice(0, 4).map((role) => ({ ...role, protocols: [asks] }))));
     const read = await readDataFiles(resolved(baseText), asking60k, place, undefined);
     expect(read.kind === 'refused' && read.problems.map(({ message }) => message)).toEqual(
-      wanted.map(() => expect.stringContaining('`orrery data fetch mnist-60k` brings it')),
+      wanted.map(() => expect.stringContaining('`orrery data fetch mnist-60k` downloads it')),
     );
   });
 });

@@ -114,7 +114,7 @@ export default defineRole({
 `);
   const file = join(folder, 'keeping.yaml');
   writeFileSync(file, 'name: keeping\nroles: { keeper: ./keeper.ts }\nnodes: { keeper: 1 }\nexpect: [{ sometimes: it ended }]\n');
-  const reason = 'which no role declares under "records", so that it is never put to the test here.';
+  const reason = 'which no role declares under "records", so it is never tested here.';
   expect(await loadScenario({ file, overrides: [], systems })).toMatchObject({
     kind: 'loaded', notes: [`./keeper.ts: the property "one answer" watches "answer-given", ${reason}`],
   });

@@ -34,12 +34,12 @@ describe('the registry', () => {
     [
       'a measure',
       () => [worker, defineRole({ ...worker, name: 'other', measures: [{ ...training.measures[0]! }] })],
-      /the measure "accuracy" of role other is already one of protocol training/u,
+      /the measure "accuracy" of role other is already defined by protocol training/u,
     ],
     [
       'a section',
       () => [defineRole({ ...worker, name: 'other', section: { ...training.section!, key: 'faults' } })],
-      /has the name of a key of every scenario/u,
+      /has the name of a built-in scenario key/u,
     ],
   ])('refuses %s of a name that is taken', (_what, definitions, message) => {
     expect(() => createRegistry(systemsOf(definitions()))).toThrow(RegistryClash);

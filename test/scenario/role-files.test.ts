@@ -24,7 +24,7 @@ describe('a role file', () => {
     writeFileSync(path, 'export default 1;\n');
     expect(await importRole(path, 'mine')).toMatch(/^has no role/u);
     writeFileSync(path, 'export default 2;\n');
-    expect(await importRole(path, 'mine')).toBe('has changed since this Orrery read it: start Orrery anew');
+    expect(await importRole(path, 'mine')).toBe('has changed since this Orrery read it: restart Orrery');
   });
 
   it('is told apart by what it imports by path, however far away, and by nothing else', () => {

@@ -135,7 +135,7 @@ describe('a typing mistake is answered with what to write', () => {
     ['an open brace', 'loss: 0.5% }', 'loss: 0.5%', '"{" is not closed; write in line 5: network: { profile: wan, loss: 0.5% }'],
     [
       'an open brace above other braces', 'client: 2 }', 'client: 2',
-      'base.yaml:4:1: this is no valid YAML: "{" is not closed; write in line 3: nodes: {',
+      'base.yaml:4:1: this is not valid YAML: "{" is not closed; write in line 3: nodes: {',
     ],
     ['an open bracket within braces', 'profile: wan', 'profile: [wan', '"[" is not closed; write: network: { profile: [wan, loss: 0.5%] }'],
     [
@@ -145,7 +145,7 @@ describe('a typing mistake is answered with what to write', () => {
     ['an open quotation mark', 'A scenario that is right.', '"A scenario', 'a quotation mark is not closed; write: about: "A scenario"'],
     [
       'a tag', 'A scenario that is right.', '!important',
-      'tags (!name) are not read here: a text that begins with "!" stands in quotes; write: about: "!important"',
+      'tags (!name) are not supported: text that begins with "!" must be quoted; write: about: "!important"',
     ],
     ['a role alone', 'kill: { worker: 5 }', 'kill: worker', 'write kill: { worker: all }'],
   ])('%s', (_, from, to, message) => {
@@ -157,18 +157,18 @@ describe('a typing mistake is answered with what to write', () => {
   it.each([
     [
       '  loss: 0.5%', '   loss: 0.5%',
-      'a line is indented unlike those that it belongs to; write in line 14, behind 2 spaces: loss: 0.5%',
+      'a line is not indented like the rest of its block; write in line 14, behind 2 spaces: loss: 0.5%',
     ],
     [
       '  loss: 0.5%', ' loss: 0.5%',
-      'base.yaml:14:1: this is no valid YAML: a line is indented unlike those that it belongs to; write, behind 2 spaces: loss: 0.5%',
+      'base.yaml:14:1: this is not valid YAML: a line is not indented like the rest of its block; write, behind 2 spaces: loss: 0.5%',
     ],
     [
       '  loss: 0.5%', '\tloss: 0.5%',
-      'base.yaml:14:1: this is no valid YAML: tabs are not read as indentation; write, behind 2 spaces: loss: 0.5%',
+      'base.yaml:14:1: this is not valid YAML: tabs are not allowed as indentation; write, behind 2 spaces: loss: 0.5%',
     ],
-    ['faults:', '---\nfaults:', 'base.yaml:15:1: this is no valid YAML: a second document begins here, and a file holds one'],
-    ['faults:', '<<<<<<< HEAD\nfaults:', 'base.yaml:15:1: this is no valid YAML: "<<<<<<<" is the mark of a merge conflict of git'],
+    ['faults:', '---\nfaults:', 'base.yaml:15:1: this is not valid YAML: a second document begins here, but a file may hold only one'],
+    ['faults:', '<<<<<<< HEAD\nfaults:', 'base.yaml:15:1: this is not valid YAML: "<<<<<<<" is a git merge conflict marker'],
   ])('%j', (from, to, message) => {
     expect(problemsOf(inBlocks.replace(from, to)).join('\n')).toContain(message);
   });
@@ -183,7 +183,7 @@ describe('a typing mistake is answered with what to write', () => {
   it('behind many others that could be read, and in a large file', () => {
     const slips = Array.from({ length: 100 }, (_, index) => `note-${index}: one: two\n`).join('');
     const text = `${slips}${'# a comment that fills the file\n'.repeat(5_000)}last: [1\n`;
-    expect(problemsOf(text)).toEqual(['base.yaml:5102:1: this is no valid YAML: "[" is not closed; write in line 5101: last: [1]']);
+    expect(problemsOf(text)).toEqual(['base.yaml:5102:1: this is not valid YAML: "[" is not closed; write in line 5101: last: [1]']);
   });
 });
 

@@ -113,11 +113,11 @@ describe('words that are wrong', () => {
     ],
     [
       'an option that means nothing', 'worker: { as: zero, count: 1, factor: 2 }',
-      'wrap.worker.factor: means nothing for zero, which reads no option',
+      'wrap.worker.factor: does not apply to zero, which reads no option',
     ],
     [
       'an option of another', 'worker: { as: ipm, count: 1, lag: 2 }',
-      'wrap.worker.lag: means nothing for ipm, which reads factor, patience',
+      'wrap.worker.lag: does not apply to ipm, which reads factor, patience',
     ],
     ['an unknown option', 'worker: { as: ipm, count: 1, facter: 2 }', 'unknown key "facter"', 'did you mean "factor"?'],
     [
@@ -127,7 +127,7 @@ describe('words that are wrong', () => {
     ['an option without its unit', 'worker: { as: ipm, count: 1, patience: 3 }', 'wrap.worker.patience: 3 has no unit'],
     [
       'a state', 'worker: { as: zero, who: training }',
-      'wrap.worker.who: "training" is a state; whom an adversary wraps is decided before the run',
+      'wrap.worker.who: "training" is a state; Byzantine nodes are chosen before the run',
     ],
     ['a word that is no state', 'worker: { as: zero, who: sleepy }', 'unknown state or tag of role worker "sleepy"'],
     [
@@ -139,10 +139,10 @@ describe('words that are wrong', () => {
       'a node twice', 'worker: [{ as: zero, who: 1..3 }, { as: ipm, ids: [worker-02] }]',
       'wrap.worker.1: worker-02 is wrapped twice',
     ],
-    ['too many', 'worker: { as: zero, count: 41 }', 'wrap.worker.count: asks for 41 nodes of role worker, and there are only 40'],
+    ['too many', 'worker: { as: zero, count: 41 }', 'wrap.worker.count: asks for 41 nodes of role worker, but there are only 40'],
     [
       'too many together', 'worker: [{ as: zero, who: 0..37 }, { as: ipm, count: 3 }]',
-      'asks for 3 nodes of role worker, and there are only 2',
+      'asks for 3 nodes of role worker, but there are only 2',
     ],
     ['a range of nobody', 'worker: { as: zero, who: 50..60 }', 'no worker has an index in 50..60'],
     ['an unknown node', 'worker: { as: zero, ids: [worker-40] }', 'unknown node "worker-40"'],
@@ -150,7 +150,7 @@ describe('words that are wrong', () => {
     ['a number that is not whole', 'worker: { as: zero, count: 1.5 }', 'wrap.worker.count: expected an integer, got 1.5'],
     [
       'a node of another role', 'worker: { as: zero, ids: [client-00] }',
-      'wrap.worker.ids: client-00 is no node of role worker',
+      'wrap.worker.ids: client-00 is not a node of role worker',
     ],
     ['no adversary at all', 'worker: { count: 3 }', 'wrap.worker.as: is missing'],
   ])('%s', (_, wrap, message, nearest = '') => {
@@ -175,7 +175,7 @@ describe('words that are wrong', () => {
 
   it('label flipping where there are no labels', () => {
     const text = withWrap('worker: { as: label-flip, count: 1 }').replace('softmax', 'bowl');
-    expect(problems(text)).toEqual([expect.stringMatching(/wrap\.worker\.as: the bowl has no labels to flip/u)]);
+    expect(problems(text)).toEqual([expect.stringMatching(/wrap\.worker\.as: the quadratic model has no labels to flip/u)]);
     expect(problems(text, ['training.model=mlp'])).toEqual([]);
   });
 
@@ -191,7 +191,7 @@ describe('words that are wrong', () => {
   it('a role that may not lie, unless the scenario says what that breaks; nobody lies where nobody is wrapped', () => {
     const text = withWrap('aggregator: { as: twins, count: 1 }');
     expect(problems(text)).toEqual([expect.stringMatching(
-      /^base\.yaml:5:\d+: wrap\.aggregator: \S+ tolerates no aggregator that lies \(.+\): say under expect what this breaks, such as /u,
+      /^base\.yaml:5:\d+: wrap\.aggregator: \S+ does not tolerate a Byzantine aggregator \(.+\): say under expect what this breaks, such as /u,
     )]);
     expect(problems(breaking(text))).toEqual([]);
     expect(problems(text, ['wrap.aggregator.count=0'])).toEqual([]);

@@ -68,7 +68,7 @@ test('a rule that fails in a later round stops the training with its message', a
 });
 
 test('an attack without the honest workers that it needs is refused', async () => {
-  await expect(run({}, { as: 'mimic', victim: 12 })).rejects.toThrow('13 must stay honest, and 15 workers − 3 liars = 12');
+  await expect(run({}, { as: 'mimic', victim: 12 })).rejects.toThrow('13 must stay honest, and 15 workers − 3 Byzantine = 12');
   await expect(run({}, { as: 'min-max', count: 14 })).rejects.toThrow('2 must stay honest');
 });
 

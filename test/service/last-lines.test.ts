@@ -6,7 +6,7 @@ import { writeCountingRole } from '../end-to-end/scenario-files.ts';
 import { command } from '../support/live-run.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
-/** What is said of a node that does something else than to count to three. */
+/** What is said of a node that does something other than to count to three. */
 async function crashOf(world: 'memory' | 'tcp', instead: string): Promise<string> {
   const folder = temporaryFolder();
   const scenario = writeCountingRole(folder, `context.said < 2 ? context.said + 1 : ${instead}`);

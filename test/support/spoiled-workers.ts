@@ -1,5 +1,5 @@
 /**
- * Workers that send something else than what they learned: what a committee must refuse or prove.
+ * Workers that send something other than what they learned: what a committee must refuse or prove.
  *
  * Only the named workers are spoiled; all others are honest. What a worker says is signed by its own
  * key as always, so that a lie is as provable as the truth.
@@ -51,7 +51,7 @@ export function workersThatSpoil(spoiled: readonly NodeId[], { value, extraBytes
 /** What a worker is about to say when it submits: a frame to its server and, if it has one, to its witness. */
 export type Saying = SendCommand & { readonly message: UpdateSubmitted | UpdateClaimed };
 
-/** Workers of which some say something else than honest ones when they submit an update. */
+/** Workers of which some say something other than honest ones when they submit an update. */
 export function workersThatSay(
   lying: readonly NodeId[],
   instead: (honest: readonly Saying[], context: WorkerContext) => readonly { readonly to: NodeId; readonly message: Message }[],

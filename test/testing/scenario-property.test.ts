@@ -42,7 +42,7 @@ describe('drawn faults', () => {
         expect(fault['for']).toMatch(/^\dms$/u);
       }
     }
-    expect(() => faultsOf(loaded, { kinds: [] })).toThrow(/a kind of fault to strike it with/u);
+    expect(() => faultsOf(loaded, { kinds: [] })).toThrow(/one kind of fault/u);
   });
 
   it('leave out what takes two nodes where there is one', async () => {
@@ -67,7 +67,7 @@ describe('a scenario as a property', () => {
     const faults = { kinds: ['kill', 'pause', 'slow'] as const, untilMs: 800 };
     const error = await assertScenario({ scenario: calm, roles, faults, keepIn: folder }, { seed: 4 }).catch((thrown: Error) => thrown);
     expect(String(error)).toMatch(/calm ends in fail: "each total is given once": .* were both given \d/u);
-    expect(String(error)).toMatch(/made smaller: from .* to 1 and \d, of which nothing can go/u);
+    expect(String(error)).toMatch(/made smaller: from .* to 1 and \d, none of which can be removed/u);
     expect(String(error)).toMatch(/again: \{ seed: 4, path: "[\d:]+", endOnFailure: true \}/u);
     // Test runners print errors with all that they list, and their causes.
     expect(inspect(error).length).toBeLessThan(2_500);
@@ -94,7 +94,7 @@ describe('a scenario as a property', () => {
     const options = { scenario, roles: [counter, counterClient], faults };
     const error = await assertScenario({ ...options, require, keepIn: folder }, { seed: 2 }).catch((thrown: Error) => thrown);
     expect(String(error)).toMatch(/calm ends in (?:pass|vacuous), and is not as required: a client had to repeat itself/u);
-    expect(String(error)).toContain('stands in the test alone');
+    expect(String(error)).toContain('does not include the assertions');
     const [name] = readdirSync(folder);
     const kept = await runScenario(join(folder, name!), { roles: options.roles });
     expect(kept.observations.some(({ kind }) => kind === 'increment-repeated')).toBe(true);

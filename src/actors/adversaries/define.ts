@@ -110,7 +110,7 @@ const namePattern = /^[a-z][a-z0-9]*(?:-[a-z][a-z0-9]*)*$/u;
 export function defineAdversary<Memory extends Value>(definition: AdversaryDefinition<Memory>): AdversaryDefinition {
   const { name, tap, overhears } = definition;
   assert(namePattern.test(name), `adversary "${name}" is not in lower-case with dashes`);
-  assert((tap === 'own') === (overhears.length === 0), `adversary ${name} has a tap without anything to overhear, or the reverse`);
+  assert((tap === 'own') === (overhears.length === 0), `adversary ${name} must have both a tap and messages to overhear, or neither`);
   return Object.freeze(definition) as unknown as AdversaryDefinition;
 }
 

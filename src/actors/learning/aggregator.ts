@@ -21,7 +21,7 @@ export const aggregator = defineRole({
   agreements: aggregatorAgreements,
   buggifyPoints: {
     ...seatPoints,
-    'lead given up': 'a leader leaves the lead to others although nothing is wrong',
+    'lead given up': 'a leader steps down although nothing is wrong',
     'checkpoint each round': 'a checkpoint is taken at a round that has no need of one',
     'round overdue early': 'a leader asks for parts after an eighth of the time',
     'part requested again early': 'a leader asks for parts again after an eighth of the time',

@@ -311,7 +311,7 @@ export const worker = defineRole({
   tasks: roleTasks,
   section: workerSection,
   buggifyPoints: {
-    'share dropped': 'a restarted worker takes no notice of the share on its disk',
+    'share dropped': 'a restarted worker ignores the shard on its disk',
     'heartbeat late': 'the next heartbeat comes after twice the time',
     'asked again early': 'a request is repeated after an eighth of the time',
     ...presencePoints,

@@ -75,11 +75,11 @@ const nothing = { own: false, honest: false, labels: 'given' } as const;
 /** All attacks, in the order in which they are listed to people. */
 export const attacks: readonly AttackDefinition[] = [
   {
-    name: 'sign-flip', about: 'its own update, turned round',
+    name: 'sign-flip', about: 'its own update, negated',
     usual: { name: 'sign-flip', factor: 1 }, needs: { ...nothing, own: true },
   },
   {
-    name: 'scaling', about: 'its own update, many times over',
+    name: 'scaling', about: 'its own update, scaled up',
     usual: { name: 'scaling', factor: 10 }, needs: { ...nothing, own: true },
   },
   { name: 'gaussian', about: 'normal noise', usual: { name: 'gaussian', mean: 0, deviation: 1 }, needs: nothing },
@@ -89,7 +89,7 @@ export const attacks: readonly AttackDefinition[] = [
     usual: { name: 'non-finite', share: 0.01 }, needs: { ...nothing, own: true },
   },
   {
-    name: 'ipm', about: 'the mean of the honest updates, turned round',
+    name: 'ipm', about: 'the mean of the honest updates, negated',
     usual: { name: 'ipm', tau: 100 }, needs: { ...nothing, honest: true },
   },
   {

@@ -205,7 +205,7 @@ function notesOf(
 ): string[] {
   const notes: string[] = [];
   const lost = cells.rows - kept.rows.length;
-  if (encoding === 'Windows-1252') notes.push('It is no UTF-8 text and was read as Windows-1252.');
+  if (encoding === 'Windows-1252') notes.push('It is not UTF-8 text and was read as Windows-1252.');
   const isObvious = outputs.length > 1 || /^(?:label|labels|class|target)$/iu.test(columns[label]!);
   if (!isObvious) notes.push(`The column ${quoted(columns[label]!)} is what is learned.`);
   if (lost > 0) {
@@ -219,7 +219,7 @@ function notesOf(
   const { remarks } = cells;
   if (remarks !== undefined)
     notes.push(
-      `Lines that are no rows are left out: ${remarks.count}, the first of them ${cells.lineInWords(remarks.firstLine)}.`,
+      `Lines that are not rows are left out: ${remarks.count}, the first of them ${cells.lineInWords(remarks.firstLine)}.`,
     );
   for (const { column, why } of leftOut) if (why !== 'as asked') notes.push(`${quoted(column)} is left out: ${why}.`);
   if (surplus.length > 0) notes.push(`Columns that the first file lacks are left out: ${fewOf(surplus)}.`);
@@ -232,12 +232,12 @@ function notesOf(
     );
   }
   if (single.length > 0 && trainingRows === cells.rows) {
-    notes.push(`The test set lacks the classes that have one row alone: ${single.slice(0, 10).map(quoted).join(', ')}.`);
+    notes.push(`The test set lacks the classes that have only one row: ${single.slice(0, 10).map(quoted).join(', ')}.`);
   }
   const clients = client === undefined ? [] : (cells.texts[client]?.texts ?? []);
   for (const texts of [classes.names, clients, ...features.map((feature) => feature.texts)]) {
     for (const names of nearlyEqual(texts))
-      notes.push(`${names.map(quoted).join(' and ')} are taken for different things: write them alike if they are the same.`);
+      notes.push(`${names.map(quoted).join(' and ')} are treated as different values: spell them alike if they are the same.`);
   }
   for (const { column, at } of features.filter(({ kind }) => kind === 'number')) {
     if (!countsRows(cells, at)) continue;

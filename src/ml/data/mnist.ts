@@ -33,7 +33,7 @@ const hex = (value: number): string => `0x${value.toString(16).padStart(8, '0')}
 
 function requireLength(file: NamedFile, expectedBytes: number): void {
   if (file.bytes.length === expectedBytes) return;
-  const what = file.bytes.length < expectedBytes ? 'is cut short' : 'has bytes behind its end';
+  const what = file.bytes.length < expectedBytes ? 'is cut short' : 'has trailing bytes';
   throw new DatasetRefused(file.name, `the file ${what}: ${expectedBytes} bytes expected, ${file.bytes.length} found`);
 }
 

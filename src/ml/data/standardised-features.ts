@@ -41,7 +41,7 @@ export function checkedSplit({ name, labels }: LabelledTable, split: (labels: Ui
     throw new DatasetRefused(name, `${labels.length} rows are too few: a fifth is for testing, so ${rowsMin} are needed`);
   }
   const parts = split(labels);
-  if (parts.test.length === 0) throw new DatasetRefused(name, 'every class has one row alone, so that none can be tested');
+  if (parts.test.length === 0) throw new DatasetRefused(name, 'every class has only one row, so that none can be tested');
   return parts;
 }
 

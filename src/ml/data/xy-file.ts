@@ -29,7 +29,7 @@ export function parseXy({ name, bytes }: NamedFile, { shape, classes }: Expected
   refuseIf(features < 1 || features > sampleSideMax, `it has ${features} features; 1 to ${sampleSideMax} are possible`);
   refuseIf(rows < 1 || rows > samplesMax, `it has ${rows} rows; 1 to ${samplesMax} are possible`);
   const expectedBytes = headerBytes + 4 * rows * (features + 1);
-  const what = bytes.length < expectedBytes ? 'is cut short' : 'has bytes behind its end';
+  const what = bytes.length < expectedBytes ? 'is cut short' : 'has trailing bytes';
   refuseIf(bytes.length !== expectedBytes, `the file ${what}: ${expectedBytes} bytes expected, ${bytes.length} found`);
   const wanted = shape.channels * shape.height * shape.width;
   refuseIf(features !== wanted, `it has ${features} features, and this data set has ${wanted}`);

@@ -61,7 +61,7 @@ export class LayerWords {
       const sign = word.indexOf('=');
       const name = sign < 0 ? names[position] : word.slice(0, sign);
       if (name === undefined || !names.includes(name)) {
-        this.#refuse(`"${word}" is no setting of ${this.kind}, which takes ${names.join(', ') || 'none'}`);
+        this.#refuse(`"${word}" is not a setting of ${this.kind}, which takes ${names.join(', ') || 'none'}`);
       }
       if (this.#given.has(name)) this.#refuse(`${name} is given twice`);
       this.#given.set(name, word.slice(sign + 1));

@@ -70,7 +70,7 @@ function refusePickled(bytes: Uint8Array): void {
   const isPickle = bytes[0] === 0x80 && [2, 3, 4, 5].includes(bytes[1] ?? 0);
   if (bytes[lengthBytes] === 0x7b || !(isZip || isPickle)) return;
   const convert = 'safetensors.torch.save_file(torch.load("model.pt", weights_only=True), "model.safetensors")';
-  refuse(`this is ${isZip ? 'a zip archive' : 'a pickle'}, as torch.save writes (.pt), and no safetensors file; convert it: ${convert}`);
+  refuse(`this is ${isZip ? 'a zip archive' : 'a pickle'}, as torch.save writes (.pt), not a safetensors file; convert it: ${convert}`);
 }
 
 export function headerOf(bytes: Uint8Array): Header {
@@ -85,7 +85,7 @@ export function headerOf(bytes: Uint8Array): Header {
   const text = headerText(bytes.subarray(lengthBytes, lengthBytes + headerBytes));
   if (!text.startsWith('{')) refuse('the header does not begin with "{"');
   const json = text.slice(0, text.lastIndexOf('}') + 1);
-  if (json.length + trailingSpaces(text) !== text.length) refuse('the header is padded with something else than spaces');
+  if (json.length + trailingSpaces(text) !== text.length) refuse('the header is padded with something other than spaces');
   const entries = parsedJson(json);
   requireUniqueNames(json);
   return { bytes: headerBytes, entries };
@@ -95,7 +95,7 @@ function headerText(bytes: Uint8Array): string {
   try {
     return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes);
   } catch {
-    return refuse('the header is no UTF-8 text');
+    return refuse('the header is not UTF-8 text');
   }
 }
 
@@ -111,7 +111,7 @@ function parsedJson(json: string): Readonly<Record<string, unknown>> {
   try {
     return JSON.parse(json) as Record<string, unknown>;
   } catch {
-    return refuse('the header is no JSON');
+    return refuse('the header is not JSON');
   }
 }
 
@@ -165,7 +165,7 @@ const isCount = (value: unknown): value is number => Number.isSafeInteger(value)
 
 function placedTensor(name: string, entry: unknown): PlacedTensor {
   const called = `tensor ${quotedName(name)}`;
-  if (typeof entry !== 'object' || entry === null) refuse(`${called} is described by no object`);
+  if (typeof entry !== 'object' || entry === null) refuse(`${called} is not described by an object`);
   const { dtype, shape, data_offsets: offsets, ...others } = entry as Readonly<Record<string, unknown>>;
   const [unknown] = Object.keys(others);
   if (unknown !== undefined) refuse(`${called} has an unknown field ${quotedName(unknown)}`);
@@ -191,11 +191,11 @@ function requireNoHoles(tensors: readonly PlacedTensor[], dataBytes: number): vo
     end = tensor.end;
   }
   if (end > dataBytes) refuse(`the file is cut short: its tensors have ${end} bytes, and ${dataBytes} are there`);
-  if (end < dataBytes) refuse(`there are ${dataBytes - end} bytes behind the last tensor`);
+  if (end < dataBytes) refuse(`there are ${dataBytes - end} bytes after the last tensor`);
 }
 
 function metadataOf(entry: unknown): Metadata {
   if (entry === undefined) return {};
   const isText = typeof entry === 'object' && entry !== null && Object.values(entry).every((value) => typeof value === 'string');
-  return isText ? (entry as Metadata) : refuse(`"${metadataName}" maps names to something else than text`);
+  return isText ? (entry as Metadata) : refuse(`"${metadataName}" maps names to something other than text`);
 }

@@ -219,11 +219,11 @@ export function titleOf(rule: AggregationRule): string {
   return `${title} after ${rule.preAggregate.map(({ name }) => name).join(' and ')}`;
 }
 
-/** Why a rule cannot serve that many updates, in words with the arithmetic; undefined when it can. */
-export function refusalOf(rule: AggregationRule, updates: number): string | undefined {
+/** Why a rule cannot serve that many updates, in words with the arithmetic; undefined when it can. The default `noun` is in traces. */
+export function refusalOf(rule: AggregationRule, updates: number, noun: string = 'liar'): string | undefined {
   const { least, arithmetic } = needOf(rule);
   if (updates >= least) return undefined;
-  const among = rule.name === 'mean' ? 'of' : `with ${counted(rule.byzantine, 'liar')} among`;
+  const among = rule.name === 'mean' ? 'of' : `with ${counted(rule.byzantine, noun)} among`;
   return `${titleOf(rule)} ${among} ${counted(updates, 'update')}: it needs ${arithmetic}`;
 }
 

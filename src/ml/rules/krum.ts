@@ -17,7 +17,7 @@ import { lowestScores, meanAt } from './geometry.ts';
 export function krumScores(updates: readonly Float32Array[], byzantine: number): Float64Array {
   const count = updates.length;
   const neighbours = count - byzantine - 2;
-  assert(count >= 2 * byzantine + 3, () => `Krum with ${byzantine} liars needs more than ${count} updates`);
+  assert(count >= 2 * byzantine + 3, () => `Krum with ${byzantine} Byzantine workers needs more than ${count} updates`);
   const distances = pairwiseSquaredDistances(updates);
   return Float64Array.from(updates, (_, row) => {
     const others = new Float64Array(count - 1);

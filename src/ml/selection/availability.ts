@@ -65,7 +65,7 @@ function timeOf(where: string, cell: string, separator: Separator): number {
   const seconds = /^[\d\s.,'+e-]+$/iu.test(cell) ? writtenNumber(cell, shown === 'comma' ? 'comma' : 'point') : Number.NaN;
   const timeUs = readQuantity(cell, dimensions.duration) ?? Math.round(seconds * 1_000_000);
   if (Number.isSafeInteger(timeUs) && timeUs >= 0) return timeUs;
-  throw new DatasetRefused(where, `${quoted(cell)} is no time since the first round: write seconds, or a duration such as 90s or 2h`);
+  throw new DatasetRefused(where, `${quoted(cell)} is not a time since the first round: write seconds, or a duration such as 90s or 2h`);
 }
 
 function workerIndexOf(where: string, cell: string, workers: number): number {

@@ -30,7 +30,7 @@ export interface RuleInput {
   /** Given where `readsRound` says so. */
   readonly round?: number;
   readonly strategy?: Strategy;
-  /** Given where a strategy moves the model by something else than the aggregate. */
+  /** Given where a strategy moves the model by something other than the aggregate. */
   readonly lastAggregate?: Float32Array | undefined;
 }
 

@@ -15,7 +15,7 @@ export const gossipProtocol = defineProtocol({
   },
   messages: gossipMessages,
   records: {
-    'gossiper-started': 'a gossiper began a life in which it has heard nothing',
+    'gossiper-started': 'a gossiper started or restarted, knowing no rumours',
     'rumour-heard': 'a node heard a rumour, or told it itself: whose it is, its number there, and by what it came',
   },
   section: gossipSection,

@@ -204,11 +204,11 @@ export const checkpointTaken = happened('the committee took a checkpoint', ['che
 export const raftObservations = {
   'vote-granted': 'a vote is on disk and was sent, or is a candidate\'s own',
   'leader-elected': 'a member has the votes of a majority and leads a term',
-  'leader-stepped-down': 'a leader gave up its place, and why',
+  'leader-stepped-down': 'a leader stepped down, and why',
   'entry-stored': 'an entry of the log is on a member\'s disk',
   'entry-committed': 'a member learned that an entry is decided',
-  'member-restored': 'a member read its disk at the beginning of a life',
-  'member-returned': 'a member that may have lost its memory learned from the others where all stand',
+  'member-restored': 'a member read its disk on starting',
+  'member-returned': 'a member that may have lost its memory learned the state of the others',
   'checkpoint-saved': 'a member has a checkpoint of its own on disk',
   'checkpoint-installed': 'a member has a checkpoint of its leader on disk',
 } as const;

@@ -172,7 +172,7 @@ export function firstState<State extends Checkpoint>(
   self: NodeId, members: readonly NodeId[], life: number, checkpoint: State,
 ): RaftState<never, State> {
   const all = inIdOrder(members);
-  assert(all.includes(self), `${self} is no member of its committee`);
+  assert(all.includes(self), `${self} is not a member of its committee`);
   return {
     self,
     members: all,

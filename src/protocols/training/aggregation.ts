@@ -159,7 +159,7 @@ function loaded(named: Extract<RobustRule, { name: 'file' }>, model: Model, upda
 
 /** Throws `SectionRefused`, with the arithmetic, for a rule that could not even serve the updates of all workers. */
 export function refuseUnservable(words: AggregationWords, workers: number): void {
-  const refusal = refusalOf(ruleOf(words), workers);
+  const refusal = refusalOf(ruleOf(words), workers, 'Byzantine worker');
   if (refusal !== undefined) throw new SectionRefused(refusal, ['byzantine']);
 }
 
@@ -179,7 +179,7 @@ export function aggregationAdvice(words: AggregationWords & { readonly quorum: n
     .map(([word, reader]) => `training.${word} changes nothing: only ${reader === 'file' ? 'a rule of your own' : reader} reads it.`);
   if (rule.name === 'mean') return advice;
   if (rule.byzantine === 0 && !used.every((name) => blindToByzantine.has(name))) {
-    advice.push(`training.aggregate ${words.aggregate} is told of no liar: training.byzantine says against how many it is to hold.`);
+    advice.push(`training.aggregate ${words.aggregate} assumes no Byzantine workers: set training.byzantine to the number to tolerate.`);
   }
   const [least, quorum] = [leastUpdates(rule), quorumOf(words.quorum, workers)];
   if (least > quorum && least <= workers) {

@@ -69,7 +69,7 @@ export function writeCheckpoint(checkpoint: Checkpoint, modelFile: Uint8Array, n
 /** The content of a file, or what is wrong with it, as the end of a sentence. */
 export function readCheckpoint(file: Uint8Array): ReadCheckpoint | string {
   const found = /^orrery checkpoint (\d+)\n/u.exec(new TextDecoder().decode(file.subarray(0, 32)))?.[1];
-  if (found === undefined) return 'is no checkpoint of Orrery';
+  if (found === undefined) return 'is not an Orrery checkpoint';
   if (found !== String(format)) return `has format ${found}, and this version of Orrery reads format ${format}`;
   if (file.length < headerStart) return 'is damaged: it ends before its header';
   let at = headerStart;

@@ -156,7 +156,7 @@ export function tableAdvice(said: ReadingWords): readonly string[] {
   for (const { what, formats, words } of wordsOfFormats) {
     const idle = words.find((word) => said[word] !== undefined);
     if (idle === undefined || formats.some((format) => format === ownName(dataset)?.format)) continue;
-    return [`training.${idle} speaks of ${what}, and training.dataset is ${dataset}: it changes nothing.`];
+    return [`training.${idle} applies to ${what}, but training.dataset is ${dataset}: it changes nothing.`];
   }
   if (partitionBy === undefined || partition === 'column') return [];
   return [`training.partition is ${partition}, so ${partitionBy} does not divide the samples: training.partition: column does that.`];

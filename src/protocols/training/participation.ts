@@ -46,7 +46,7 @@ function refuseIdleWords({ fraction, workers, by, stragglerPenalty, availability
     throw new SectionRefused('a selection has to say how many train in a round, as in fraction: 10% or workers: 20', ['selection']);
   }
   if (stragglerPenalty !== undefined && by !== 'oort') {
-    throw new SectionRefused('a random selection takes no notice of stragglers: add by: oort', ['selection', 'stragglerPenalty']);
+    throw new SectionRefused('a random selection ignores stragglers: add by: oort', ['selection', 'stragglerPenalty']);
   }
 }
 

@@ -41,7 +41,7 @@ export const resumeFiles = ({ resume }: Words): readonly string[] => (resume ===
 
 export function notesOnResume({ resume }: Words, { files }: Pick<PrepareInput, 'files'>): readonly string[] {
   if (resume === undefined || files.has(namesIn(resume).checkpoint)) return [];
-  return ['The earlier run has no checkpoint: the training continues from its model and round, and any other state begins anew.'];
+  return ['The earlier run has no checkpoint: the training continues from its model and round, and any other state is reset.'];
 }
 
 /** The settings that give the states of server and workers their meaning. Checkpoints hold this text, so it is part of their format. */

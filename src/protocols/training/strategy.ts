@@ -79,7 +79,7 @@ export function prepareStrategy(
     if (fault !== undefined) throw new SectionRefused(fault, [key]);
   }
   if (words.clientTest === 1) throw new SectionRefused('holding out 100% leaves nothing to train on; 20% is usual', ['clientTest']);
-  if (words.clientTest && model.name === 'bowl') throw new SectionRefused('the bowl has no data to hold out', ['clientTest']);
+  if (words.clientTest && model.name === 'bowl') throw new SectionRefused('the quadratic model has no data to hold out', ['clientTest']);
   if ((words.strategy ?? words.serverRate ?? words.serverRateSchedule ?? words.personal) === undefined) return {};
   const { name, ...given } = choiceOf(words);
   if (typeof name !== 'string') throw new SectionRefused('a strategy needs its name, as in { name: fedprox, mu: 0.1 }', ['strategy']);

@@ -86,53 +86,53 @@ export function readChaos(words: ChaosWords, virtualTimeMaxUs: Micros, context: 
 
 function checkTimes({ until, lasting, strength, strikes }: ChaosWords, virtualTimeMaxUs: Micros, { report }: ResolveContext): void {
   if (until > virtualTimeMaxUs) {
-    report(['chaos', 'until'], `lies after the end of the run: limits.virtualTime is ${spanText(virtualTimeMaxUs)}`);
+    report(['chaos', 'until'], `is after the end of the run: limits.virtualTime is ${spanText(virtualTimeMaxUs)}`);
   }
-  if (lasting.min < 1) report(['chaos', 'lasting'], 'a fault lasts longer than 0us');
-  if (strikes.min < 1) report(['chaos', 'strikes'], 'at least 1 fault is drawn: expected a range such as 4..12');
+  if (lasting.min < 1) report(['chaos', 'lasting'], 'a fault must last longer than 0us');
+  if (strikes.min < 1) report(['chaos', 'strikes'], 'at least 1 fault must be drawn: expected a range such as 4..12');
   if (until < chaosFromUs + lasting.min) {
     report(['chaos', 'until'], `leaves no time for a fault of ${spanText(lasting.min)}: the first begins after ${spanText(chaosFromUs)}`);
   }
   checkSpan(strength.delay, networkSpanUsMax, ['chaos', 'strength', 'delay'], report);
   checkSpan(strength.jump, limits.virtualTimeUsMax, ['chaos', 'strength', 'jump'], report);
   checkDrift(strength.drift, ['chaos', 'strength', 'drift'], report);
-  if (strength.drift < 0) report(['chaos', 'strength', 'drift'], 'is the greatest error either way, and has no sign');
+  if (strength.drift < 0) report(['chaos', 'strength', 'drift'], 'is the largest drift in either direction: write it without a sign');
 }
 
 function checkKinds({ kinds: given, dead = {} }: ChaosWords, kinds: readonly ChaosKind[], { report }: ResolveContext): void {
   if (kinds.length === 0) report(['chaos', 'kinds'], 'is empty, so nothing would be drawn');
   for (const [index, kind] of (given ?? []).entries()) {
-    if (given!.indexOf(kind) < index) report(['chaos', 'kinds', index], `"${kind}" stands here twice`);
+    if (given!.indexOf(kind) < index) report(['chaos', 'kinds', index], `"${kind}" appears twice`);
   }
   if (Object.keys(dead).length > 0 && !kinds.some(stopsNodes)) {
     const deadly = chaosKinds().filter(stopsNodes).map(({ name }) => name);
-    report(['chaos', 'dead'], `nobody can die: kinds has neither ${deadly.join(' nor ')}`);
+    report(['chaos', 'dead'], `no node can die: kinds has neither ${deadly.join(' nor ')}`);
   }
 }
 
 function checkRoles({ atOnce, dead = {}, aim = {} }: ChaosWords, context: ResolveContext): void {
   const { report } = context;
-  if (Object.keys(atOnce).length === 0) report(['chaos', 'atOnce'], 'names no role, so no node would be struck');
+  if (Object.keys(atOnce).length === 0) report(['chaos', 'atOnce'], 'names no role, so no node would get a fault');
   for (const [role, count] of Object.entries(atOnce)) {
     const there = context.nodes.get(role)?.length ?? 0;
     if (there === 0) report(['chaos', 'atOnce', role], `matches nothing: this scenario has no node of role ${role}`);
     else if (typeof count === 'number' && count > there) {
-      report(['chaos', 'atOnce', role], `asks for ${count} nodes of role ${role}, and there are only ${there}`);
+      report(['chaos', 'atOnce', role], `asks for ${count} nodes of role ${role}, but there are only ${there}`);
     }
   }
   for (const [role, count] of Object.entries(dead)) {
     const limit = atOnce[role];
-    if (limit === undefined) report(['chaos', 'dead', role], `atOnce does not name the role ${role}, so none of its nodes is struck`);
+    if (limit === undefined) report(['chaos', 'dead', role], `atOnce does not name the role ${role}, so none of its nodes gets a fault`);
     else if (typeof limit === 'number' && count! > limit) {
-      report(['chaos', 'dead', role], `lets ${count} die, and atOnce lets only ${limit} be struck at one time`);
+      report(['chaos', 'dead', role], `lets ${count} die, but atOnce allows faults on only ${limit} at a time`);
     }
   }
   for (const [role, state] of Object.entries(aim)) {
     const limit = atOnce[role];
     const path = ['chaos', 'aim', role];
-    if (limit === undefined) report(path, `atOnce does not name the role ${role}, so none of its nodes is struck`);
-    else if (limit === 1) report(path, 'may strike two at one time, an old and a new holder of the state: atOnce has to allow 2');
-    else if (/^(?:all|\d.*)$/u.test(state!)) report(path, `"${state}" is no state: expected one of the role's chart`);
+    if (limit === undefined) report(path, `atOnce does not name the role ${role}, so none of its nodes gets a fault`);
+    else if (limit === 1) report(path, 'may affect two nodes at a time, the old and the new holder of the state: atOnce must allow 2');
+    else if (/^(?:all|\d.*)$/u.test(state!)) report(path, `"${state}" is not a state: expected a state of the role's statechart`);
     else resolveSelector({ [role]: state! }, { path: ['chaos', 'aim'], drawName: '', taken: new Set() }, context);
   }
 }

@@ -82,7 +82,7 @@ export async function readDataFiles(
 async function readRecordingFile(path: string): Promise<Uint8Array | string> {
   try {
     const bytes = await readFile(path);
-    return decodeRecording(bytes) === undefined ? 'is no recording of this version' : bytes;
+    return decodeRecording(bytes) === undefined ? 'is not a recording that this version can read' : bytes;
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     if (code === undefined) throw error;
@@ -137,7 +137,7 @@ function notesOf(files: ReadonlyMap<string, Uint8Array>): string[] {
   return [...files].flatMap(([name, bytes]) => {
     const known = knownDataFile(name);
     if (known === undefined || isPublished(known, bytes)) return [];
-    return [`${name} is not the published file (${known.about}): its checksum is another.`];
+    return [`${name} is not the published file (${known.about}): its checksum differs.`];
   });
 }
 
@@ -146,7 +146,7 @@ async function readDataFile(
   name: string, { mounted, named, folders, beside }: DataPlaces, advice: string, isOptional: boolean,
 ): Promise<FoundFile | string | undefined> {
   if (isAbsolute(name) || shownName(name).split('/').some((part) => part === '' || part === '..')) {
-    return 'which is no path under a data folder';
+    return 'which is not a path under a data folder';
   }
   if (mounted !== undefined && name.startsWith(`${mounted.name}/`)) {
     const read = await readUnder(mounted.folder, name.slice(mounted.name.length + 1));
@@ -162,13 +162,13 @@ async function readDataFile(
     const mayHide = isOwn && dataFolders.includes(folder) && resolve(folder) !== resolve(beside);
     const other = mayHide ? await readUnder(beside, name) : undefined;
     if (other === undefined || typeof other === 'string' || equalBytes(other.bytes, read.bytes)) return read;
-    const note = `${shownName(name)} is read from ${folder}. Another one stands beside the scenario, which "dataFolder: ." takes.`;
+    const note = `${shownName(name)} is read from ${folder}. To use the one next to the scenario, set "dataFolder: .".`;
     return { ...read, notes: [note, ...read.notes] };
   }
   if (isOptional) return undefined;
   const own = new Set([...first, ...last].map((folder) => resolve(folder)));
   const nor = isOwn ? `; nor is it in ${[...own].join(' or ')}` : '';
-  if (dataFolders.length === 0) return `and no data folder is set: ORRERY_DATA=FOLDER names it${advice}${nor}`;
+  if (dataFolders.length === 0) return `and no data folder is set: set ORRERY_DATA=FOLDER${advice}${nor}`;
   const which = dataFolders.length === 1 ? 'not in the data folder' : 'in none of the data folders';
   return `which is ${which} ${dataFolders.join(', ')}${advice}${nor}`;
 }
@@ -192,7 +192,7 @@ async function readRegularFile(path: string): Promise<Uint8Array | string | unde
     const file = await open(path, constants.O_RDONLY | constants.O_NONBLOCK);
     try {
       const stats = await file.stat();
-      if (!stats.isFile()) return `which is no file: ${path}${stats.isDirectory() ? ' (a folder of data is written with a final /)' : ''}`;
+      if (!stats.isFile()) return `which is not a file: ${path}${stats.isDirectory() ? ' (a folder of data is written with a final /)' : ''}`;
       if (stats.size > fileBytesMax) return `which is larger than 1 GiB: ${path}`;
       return await file.readFile();
     } finally {
@@ -209,5 +209,5 @@ async function readRegularFile(path: string): Promise<Uint8Array | string | unde
 function fetchAdvice(name: string, wanted: readonly string[]): string {
   const whole = datasets.filter(({ files }) => files.includes(name) && files.every((file) => wanted.includes(file)));
   const [largest] = whole.toSorted((a, b) => b.files.length - a.files.length);
-  return largest === undefined ? '' : `; \`orrery data fetch ${largest.name}\` brings it`;
+  return largest === undefined ? '' : `; \`orrery data fetch ${largest.name}\` downloads it`;
 }

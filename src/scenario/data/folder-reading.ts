@@ -34,10 +34,10 @@ interface Listed {
 export async function readFolder(parent: string, { path, format, size }: FolderRequest): Promise<FoundFile | string | undefined> {
   const root = join(parent, path);
   try {
-    if (!(await stat(root)).isDirectory()) return `which is no folder: ${root}`;
+    if (!(await stat(root)).isDirectory()) return `which is not a folder: ${root}`;
     const { files, strays } = await listFolder(root, format);
     if (files.length === 0) return `which has no ${wanted[format]}${strays.length === 0 ? '' : `, only ${fewOf(strays)}`}: ${root}`;
-    const notes = strays.length === 0 ? [] : [`${path}: What is no ${wanted[format]} is left out: ${fewOf(strays)}.`];
+    const notes = strays.length === 0 ? [] : [`${path}: Anything that is not a ${wanted[format]} is left out: ${fewOf(strays)}.`];
     if (format !== 'images') {
       if (files.reduce((sum, { bytes }) => sum + bytes, 0) > bytesMax) return `which is larger than 1 GiB: ${root}`;
       return { bytes: packFolder(files.map((file) => ({ name: file.name, bytes: readFileSync(file.path) }))), notes };

@@ -111,7 +111,7 @@ describe.each(['leader-dies-mid-commit', 'rolling-restarts'])('centered clipping
 
 });
 
-test('clipping so narrowly, it learns something else than the mean of the same updates', async () => {
+test('clipping so narrowly, it learns something other than the mean of the same updates', async () => {
   const hashes = ['0.2', '1e6'].map(async (radius) => {
     const set = [...clipping, `training.clippingRadius=${radius}`];
     return (await verdictOf('scenarios/leader-dies-mid-commit.yaml', 3, 'surrogate', { set })).modelHash;

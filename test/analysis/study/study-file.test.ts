@@ -30,7 +30,7 @@ const wrongStudies: readonly (readonly [what: string, changes: object, message: 
   ],
   [
     'an axis through nothing', axis([1], 'name.first'),
-    /^study\.yaml:8:9: name\.first: there is nothing under a plain value to set "first" in$/u,
+    /^study\.yaml:8:9: name\.first: cannot set "first" inside a value that is neither a map nor a list$/u,
   ],
   ['an axis without values', axis([]), /^study\.yaml:7:5: axes\.ticks\.values: has no values, so nothing would run$/u],
   ['a value twice', axis([1, 1]), /axes\.ticks\.values\.1: the value "1" is listed twice$/u],
@@ -87,7 +87,7 @@ describe('a study that cannot be', () => {
     const folder = temporaryFolder();
     const of = async (file: string) => ((await plannedStudy(file)) as { messages: string[] }).messages[0];
     expect(await of(join(folder, 'none.yaml'))).toMatch(/none\.yaml: does not exist$/u);
-    expect(await of(folder)).toMatch(/: is a folder, and a study file was expected$/u);
+    expect(await of(folder)).toMatch(/: is a folder, but a study file was expected$/u);
     writeFileSync(join(folder, 'calm.yaml'), 'name: calm\nnodes: { worker: 3 }\n');
     expect(await of(join(folder, 'calm.yaml'))).toMatch(/calm\.yaml: is a scenario: `orrery run \S+calm\.yaml` runs it$/u);
     writeFileSync(join(folder, 'list.yaml'), '- 1\n');

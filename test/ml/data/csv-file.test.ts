@@ -159,7 +159,7 @@ describe('numbers', () => {
 
   test('that are fractions are never taken for thousands because of what stands before them', () => {
     expect(() => parse('address;x;label\n10.100.200.100;0.123;a\n10.100.200.101;0.456;b\n')).toThrow(
-      /^own\.csv:2: column "x" holds "0\.123", which is no number that fits, where a comma marks decimals/u,
+      /^own\.csv:2: column "x" holds "0\.123", which is not a valid number, where a comma marks decimals/u,
     );
     expect(rowsOf('address;x;label\n10.100.200.100;0.123;a\n10.100.200.101;0.456;b\n', { ignore: ['address'] })[0]).toEqual([0.123, 'a']);
     expect(rowsOf('version;x;label\n1.1;0,5;a\n1.2;0,7;b\n', { categories: ['version'] })[1]).toEqual([1, 0.7, 'b']);
@@ -210,8 +210,8 @@ describe('classes', () => {
   test('that are nearly equal are pointed out', () => {
     const { notes } = parse('x,label\n1,<=50K\n2,>50K\n4,<=50K.\n3,>50k\n1,<=50K\n2,>50K\n4,<=50K.\n3,>50k').reading;
     expect(notes).toEqual([
-      '"<=50K" and "<=50K." are taken for different things: write them alike if they are the same.',
-      '">50K" and ">50k" are taken for different things: write them alike if they are the same.',
+      '"<=50K" and "<=50K." are treated as different values: spell them alike if they are the same.',
+      '">50K" and ">50k" are treated as different values: spell them alike if they are the same.',
     ]);
   });
 
@@ -222,7 +222,7 @@ describe('classes', () => {
 });
 
 test('a class of one row is told, because it cannot be tested', () => {
-  expect(parse(`${five}3,3,c\n`).reading.notes).toEqual(['The test set lacks the classes that have one row alone: "c".']);
+  expect(parse(`${five}3,3,c\n`).reading.notes).toEqual(['The test set lacks the classes that have only one row: "c".']);
 });
 
 describe('rows without a value', () => {
@@ -288,7 +288,7 @@ describe('columns of texts', () => {
     ]);
     const children = 'children,label\n0,a\n1,b\n2,a\n3+,b\n0,a\n';
     expect(() => parse(children)).toThrow(
-      /^own\.csv:5: column "children" holds "3\+", which is no number that fits: .*training\.categories: \["children"\]\)$/u,
+      /^own\.csv:5: column "children" holds "3\+", which is not a valid number: .*training\.categories: \["children"\]\)$/u,
     );
     expect(rowsOf(children, { categories: ['children'] })[3]).toEqual([0, 0, 0, 1, 'b']);
     expect(() => parse(pets, { ignore: ['wings'] })).toThrow('own.csv: there is no column "wings"');
@@ -313,7 +313,7 @@ test('text that is no UTF-8 is Windows-1252, which is said', () => {
   expect(parse(bytes).reading).toMatchObject({
     encoding: 'Windows-1252',
     classes: [{ name: 'b' }, { name: 'café' }],
-    notes: ['It is no UTF-8 text and was read as Windows-1252.'],
+    notes: ['It is not UTF-8 text and was read as Windows-1252.'],
   });
 });
 
@@ -387,7 +387,7 @@ describe('what is wrong is said with file and line', () => {
     ['a long row', five.replace('5,6', '5,six,7'), /^own\.csv:4: 4 fields, but the table has 3 columns$/u],
     ['a long row between semicolons', inTurn(';').replace('5;6', '5;6;7'), /^own\.csv:4: 4 fields, but the table has 3 columns$/u],
     ['a decimal comma between commas', five.replace('5,6', '5,6,7'), /4 fields, but the table has 3 columns: put numbers with a/u],
-    ['text for a number', five.replace('6', 'six'), /^own\.csv:4: column "y" holds "six", which is no number that fits/u],
+    ['text for a number', five.replace('6', 'six'), /^own\.csv:4: column "y" holds "six", which is not a valid number/u],
     ['a hexadecimal number', five.replace('6', '0x6'), /holds "0x6"/u],
     ['a number beyond float32', five.replace('6', '1e39'), /holds "1e39"/u],
     ['an infinite number', five.replace('6', 'Infinity'), /holds "Infinity"/u],
@@ -403,7 +403,7 @@ describe('what is wrong is said with file and line', () => {
   });
 
   test('bytes that are no text, and a damaged gzip file', () => {
-    expect(() => parse(Uint8Array.from({ length: 500 }, (_, index) => (index * 7) % 256))).toThrow('own.csv: is no text');
+    expect(() => parse(Uint8Array.from({ length: 500 }, (_, index) => (index * 7) % 256))).toThrow('own.csv: is not text');
     expect(() => parse(gzipSync(five).subarray(0, 20))).toThrow('own.csv: the gzip file is damaged');
   });
 

@@ -66,7 +66,7 @@ describe('a bad MNIST file is refused under its name', () => {
     ['labels for images', labels, labels, imagesName, 'magic number is 0x00000801'],
     ['images for labels', images, images, labelsName, 'magic number is 0x00000803'],
     ['cut images', images.subarray(0, 20), labels, imagesName, 'cut short: 26 bytes expected, 20 found'],
-    ['long labels', images, new Uint8Array([...labels, 1]), labelsName, 'behind its end'],
+    ['long labels', images, new Uint8Array([...labels, 1]), labelsName, 'trailing bytes'],
     ['too few labels', images, idx(0x801, [9], [0, 1, 2, 3, 4, 5, 6, 7, 8]), labelsName, '9 labels for 10 images'],
     ['a label of 10', images, idx(0x801, [10], [0, 1, 2, 3, 4, 5, 6, 7, 8, 10]), labelsName, 'label 9 is 10'],
     ['no pixels', idx(0x803, [10, 0, 1], []), labels, imagesName, 'outside 1 to'],
@@ -133,7 +133,7 @@ describe('.xy files', () => {
   test.each([
     ['no header', new Uint8Array(15), '15 bytes are fewer'],
     ['a cut file', xy(30, 5, features), 'cut short: 636 bytes expected, 616 found'],
-    ['a long file', xy(30, 5, [...features, 0, 1, 0, 1, 1, 1]), 'behind its end'],
+    ['a long file', xy(30, 5, [...features, 0, 1, 0, 1, 1, 1]), 'trailing bytes'],
     ['absurd rows', xy(30, 2 ** 60, []), 'rows; 1 to'],
     ['no features', xy(0, 5, [0, 1, 0, 1, 1]), 'it has 0 features'],
     ['another table', xy(1, 5, [0, 0, 0, 0, 0, 0, 1, 0, 1, 1]), 'it has 1 features, and this data set has 30'],

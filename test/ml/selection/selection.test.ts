@@ -58,7 +58,7 @@ describe('availability', () => {
     ['worker,from,to\n', 'there are no rows'],
     ['worker,from,to\n3,0,1', 'a.csv:2: "3" is none of worker-0 to worker-2'],
     ['worker,from,to\n0,2,1', 'not after its start'],
-    ['worker,from,to\n0,-1,1', '"-1" is no time'],
+    ['worker,from,to\n0,-1,1', '"-1" is not a time'],
     ['worker,from,to\n0,0,1,5', 'more fields'],
     ['worker;from;to\n0;0;1.200', 'a fraction or thousands'],
     ['device,from,to\nphone,0,1\nPhone,2,3', 'may be one device'],

@@ -61,12 +61,12 @@ describe('the rule of a section', () => {
 
 describe('a rule that could not even serve the updates of all workers', () => {
   it.each([
-    ['krum', 18, 'Krum with 18 liars among 38 updates: it needs 2 · 18 + 3 = 39'],
-    ['multi-krum', 18, 'Multi-Krum with 18 liars among 38 updates: it needs 2 · 18 + 3 = 39'],
-    ['median', 19, 'the median with 19 liars among 38 updates: it needs 2 · 19 + 1 = 39'],
-    ['trimmed-mean', 19, 'the trimmed mean with 19 liars among 38 updates: it needs 2 · 19 + 1 = 39'],
-    ['geometric-median', 19, 'the geometric median with 19 liars among 38 updates: it needs 2 · 19 + 1 = 39'],
-    ['centered-clipping', 19, 'centered clipping with 19 liars among 38 updates: it needs 2 · 19 + 1 = 39'],
+    ['krum', 18, 'Krum with 18 Byzantine workers among 38 updates: it needs 2 · 18 + 3 = 39'],
+    ['multi-krum', 18, 'Multi-Krum with 18 Byzantine workers among 38 updates: it needs 2 · 18 + 3 = 39'],
+    ['median', 19, 'the median with 19 Byzantine workers among 38 updates: it needs 2 · 19 + 1 = 39'],
+    ['trimmed-mean', 19, 'the trimmed mean with 19 Byzantine workers among 38 updates: it needs 2 · 19 + 1 = 39'],
+    ['geometric-median', 19, 'the geometric median with 19 Byzantine workers among 38 updates: it needs 2 · 19 + 1 = 39'],
+    ['centered-clipping', 19, 'centered clipping with 19 Byzantine workers among 38 updates: it needs 2 · 19 + 1 = 39'],
   ])('%s with %i liars is refused, with the arithmetic', (aggregate, byzantine, message) => {
     const refusal = refusalOf({ aggregate, byzantine }, 38);
     expect([refusal?.message, refusal?.path]).toEqual([message, ['byzantine']]);
@@ -74,7 +74,7 @@ describe('a rule that could not even serve the updates of all workers', () => {
     expect(refusalOf({ aggregate, byzantine: byzantine - 1 }, 38)).toBeUndefined();
   });
 
-  it('is never the mean, which is told of no liar', () => {
+  it('is never the mean, which assumes no Byzantine workers', () => {
     expect(refusalOf({ aggregate: 'mean', byzantine: 39 }, 3)).toBeUndefined();
   });
 });
@@ -85,7 +85,7 @@ describe('advice', () => {
   });
 
   it('asks against how many liars a rule is to hold', () => {
-    expect(adviceFor({ aggregate: 'krum' })).toEqual([expect.stringMatching(/krum is told of no liar/u)]);
+    expect(adviceFor({ aggregate: 'krum' })).toEqual([expect.stringMatching(/krum assumes no Byzantine workers/u)]);
   });
 
   it.each([['krum', 12, 27], ['krum', 13, 29], ['krum', 14, 31], ['median', 13, 27], ['median', 14, 29]])(
@@ -98,9 +98,9 @@ describe('advice', () => {
 });
 
 it.each([
-  [{ aggregate: 'bulyan', byzantine: 10 }, 40, 'Bulyan with 10 liars among 40 updates: it needs 4 · 10 + 3 = 43'],
+  [{ aggregate: 'bulyan', byzantine: 10 }, 40, 'Bulyan with 10 Byzantine workers among 40 updates: it needs 4 · 10 + 3 = 43'],
   [{ aggregate: 'median', preAggregate: 'bucketing', byzantine: 10 }, 40, '2 · 10 + 1 = 21 buckets of 2, hence 2 · 20 + 1 = 41'],
-  [{ preAggregate: 'nnm', byzantine: 20 }, 40, 'the average after nnm with 20 liars among 40 updates: it needs 2 · 20 + 1 = 41'],
+  [{ preAggregate: 'nnm', byzantine: 20 }, 40, 'the average after nnm with 20 Byzantine workers among 40 updates: it needs 2 · 20 + 1 = 41'],
   [{ aggregate: 'dnc', dncFilter: 4, byzantine: 10 }, 40, '⌊4 · 10⌋ + 1 = 41'],
   [{ aggregate: 'mda', byzantine: 30 }, 100, 'searches 2^30 subsets'],
   [{ preAggregate: 'nnm' }, 3_000, 'distances, and the limit is'],

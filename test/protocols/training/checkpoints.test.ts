@@ -57,7 +57,7 @@ it('takes model and round of a folder without a checkpoint, and says so', () => 
 it.each<[RegExp, Record<string, Uint8Array>, ValueMap?]>([
   [/neither checkpoint nor model.safetensors/u, {}],
   [/measures.csv is missing/u, { 'model.safetensors': modelFile }],
-  [/is no checkpoint/u, { checkpoint: modelFile }],
+  [/is not an Orrery checkpoint/u, { checkpoint: modelFile }],
   [/has format 2, and this version of Orrery reads format 1/u, { checkpoint: checkpoint.with(18, 0x32) }],
   [/ends before its header/u, { checkpoint: checkpoint.slice(0, 22) }],
   [/header cannot be read/u, { checkpoint: checkpoint.with(90, 0) }],

@@ -21,7 +21,7 @@ it.each<[ReadingWords, string]>([
 });
 
 it('words without effect are pointed out', () => {
-  expect(tableAdvice({ dataset: 'csv:a', imageSize: 8 })).toEqual([expect.stringContaining('training.imageSize speaks of images')]);
+  expect(tableAdvice({ dataset: 'csv:a', imageSize: 8 })).toEqual([expect.stringContaining('training.imageSize applies to images')]);
   expect(tableAdvice({ dataset: 'csv:a', partition: 'iid', partitionBy: 'site' })).toEqual([expect.stringContaining('does not divide')]);
   expect(tableAdvice({ dataset: 'csv:a', partition: 'column', partitionBy: 'site' })).toEqual([]);
 });

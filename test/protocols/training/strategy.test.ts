@@ -34,14 +34,14 @@ test.each<[object, string]>([
   [{ rateSchedule: 'step' }, 'write { name: step, factor: NUMBER, every: NUMBER }'],
   [{ serverRateSchedule: { name: 'cosine', every: 2 } }, 'has no key "every": expected to, rounds, warmup'],
   [{ clientTest: '100%' }, 'leaves nothing to train on'],
-  [{ clientTest: '20%' }, 'the bowl has no data'],
+  [{ clientTest: '20%' }, 'the quadratic model has no data'],
 ])('%o is refused', (words, message) => {
   expect(() => new Rounds(words)).toThrow(message);
 });
 
 test.each<[unknown, string]>([
   [() => 1, 'its default export is a function'],
-  [{ aggregate: () => 1 }, '"aggregate" is no part of a strategy'],
+  [{ aggregate: () => 1 }, '"aggregate" is not part of a strategy'],
   [{ broadcast: 'c' }, 'broadcast is "c"; expected one of the names in serverState'],
   [{ personal: () => JSON.parse('') }, 'personal threw SyntaxError'],
 ])('the definition %o is refused where its file is named', (own, words) => {

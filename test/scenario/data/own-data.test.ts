@@ -106,7 +106,7 @@ describe('arrays that NumPy and safetensors wrote', () => {
     [{ dataset: 'numpy:x.npy' }, 'training.label names an array, a .npy file, or a column'],
     [{ dataset: 'numpy:x.npy', label: 'y.npy', testData: 'x.npy' }, 'training.testLabel names them'],
     [{ dataset: 'safetensors:torch.pt' }, 'this is a file of torch.save'],
-    [{ dataset: 'numpy:rgb.png' }, 'this is no NumPy file'],
+    [{ dataset: 'numpy:rgb.png' }, 'this is not a NumPy file'],
   ])('%j is refused: %s', async (words, message) => {
     await expect(read({ dataset: forms, ...words })).rejects.toThrow(message);
   });
@@ -220,7 +220,7 @@ describe('images that Pillow wrote', () => {
     const folder = folderWith({ ...greys('train', 'bus'), 'p/bus/._0.png': '', 'p/bus/Thumbs.db': '', 'p/bus/a.gif': '' });
     symlinkSync('..', join(folder, 'p/bus/up'));
     const { files, notes } = await read({ dataset }, folder);
-    expect([files, notes]).toEqual([clean.files, 'p: What is no PNG or JPEG image is left out: "bus/a.gif".']);
+    expect([files, notes]).toEqual([clean.files, 'p: Anything that is not a PNG or JPEG image is left out: "bus/a.gif".']);
   });
 
   it('of mixed sizes and colours become 3 × 32 × 32, which is said', async () => {

@@ -7,7 +7,7 @@ const krumFamily: ReadonlySet<string> = new Set(['krum', 'multi-krum', 'bulyan']
 function lacking(needed: number, wrapped: Wrapped | undefined, reason: string): string | undefined {
   if (wrapped === undefined || wrapped.liars === 0 || wrapped.nodes - wrapped.liars >= needed) return undefined;
   const { nodes, liars } = wrapped;
-  return `${reason}, so ${needed} must stay honest, and ${nodes} workers − ${liars} liars = ${nodes - liars}`;
+  return `${reason}, so ${needed} must stay honest, and ${nodes} workers − ${liars} Byzantine = ${nodes - liars}`;
 }
 
 const withoutSpread: AdversaryDefinition['refuses'] = (_, wrapped) => lacking(2, wrapped, 'the attack compares honest updates');

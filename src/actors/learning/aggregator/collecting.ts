@@ -152,7 +152,7 @@ export const giveUpPart = step((draft, event) => {
   if (event.type !== 'computeFailed') return;
   const { workers } = draft.context;
   const making = present(draft.context.making, 'the part that could not be made');
-  assert(event.key === making.key, 'another task failed than the one that makes the part');
+  assert(event.key === making.key, 'the failed task is not the one that makes the part');
   patch(draft, { making: null });
   draft.commands.push(record('task-failed', { task: event.task, round: making.round, reason: event.reason }));
   if (event.reason === deviceFailed) return;

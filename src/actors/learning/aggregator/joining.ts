@@ -172,7 +172,7 @@ function dismiss(draft: Draft, worker: NodeId): void {
 export const noteUncut = step((draft, event) => {
   if (event.type !== 'computeFailed') return;
   const { task, key, reason } = event;
-  assert(isCut(task), 'another task failed than one that cuts a share');
+  assert(isCut(task), 'the failed task does not cut a shard');
   const owners = task === cutTask ? [workerOfCut(key)] : draft.context.workers.rows.filter(isBeingCut).map(({ node }) => node);
   for (const worker of owners) {
     draft.commands.push(record('task-failed', { task, worker, reason }));

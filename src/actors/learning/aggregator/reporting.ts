@@ -75,7 +75,7 @@ export const isEvaluation = ({ event }: Step): boolean =>
 /** A model was evaluated, or could not be; where the device alone failed, the newest model is evaluated after a while. */
 export const reportRound = step((draft, event) => {
   if (event.type !== 'computed' && event.type !== 'computeFailed') return;
-  assert(event.task === evaluateTask, 'another task ended than an evaluation');
+  assert(event.task === evaluateTask, 'the finished task is not an evaluation');
   const { evaluating: round, evaluated } = draft.context;
   const mayTryAgain = event.type === 'computeFailed' && event.reason === deviceFailed;
   patch(draft, { evaluating: 0, evaluated: mayTryAgain ? evaluated : Math.max(evaluated, round) });
@@ -135,7 +135,7 @@ export const noteFailure = step((draft, event) => {
   const { task, key, reason } = event;
   const { merging, drawing, agreement } = draft.context;
   const isAwaited = merging === null ? task === firstWeightsTask || key === drawing?.key : key === merging.key;
-  assert(isAwaited, 'another task failed than the leader waits for');
+  assert(isAwaited, 'the failed task is not the one that the leader waits for');
   if (reason === deviceFailed) {
     draft.commands.push(record('task-failed', { task, reason }));
     return settle(draft, giveUpLead(agreement, deviceFailed));

@@ -120,7 +120,7 @@ export const failVerification = step((draft, event) => {
   if (event.type !== 'computeFailed') return;
   const { agreement } = draft.context;
   const verifying = present(draft.context.verifying, 'the entry that could not be recomputed');
-  assert(event.key === verifying.key, 'another task failed than the one that recomputes the entry');
+  assert(event.key === verifying.key, 'the failed task is not the one that recomputes the entry');
   patch(draft, { verifying: null });
   draft.commands.push(record('task-failed', { task: event.task, reason: event.reason }));
   if (event.reason !== deviceFailed) settle(draft, dispute(agreement, verifying.index, verifying.term, event.reason));

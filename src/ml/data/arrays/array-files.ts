@@ -31,14 +31,14 @@ export function arraysOf(file: NamedFile, expected: 'numpy' | 'safetensors', gun
   }
   if (bytes[8] === 0x7b) return tensorsOf(file);
   if (new TextDecoder().decode(bytes.subarray(0, 40)).includes('git-lfs')) {
-    throw new DatasetRefused(name, 'this is a pointer of Git LFS: `git lfs pull` brings the file');
+    throw new DatasetRefused(name, 'this is a Git LFS pointer: `git lfs pull` downloads the file');
   }
-  throw other(bytes[0] === 0x80 ? 'this is a pickle, which is not read' : `this is no ${expected === 'numpy' ? 'NumPy' : expected} file`);
+  throw other(bytes[0] === 0x80 ? 'this is a pickle, which is not read' : `this is not a ${expected === 'numpy' ? 'NumPy' : expected} file`);
 }
 
 /** Throws `DatasetRefused`. */
 export function npyArray({ name, bytes }: NamedFile): StoredArray {
-  if (!isNpy(bytes) || bytes.length < 12) throw new DatasetRefused(name, 'this is no .npy file: write it with numpy.save');
+  if (!isNpy(bytes) || bytes.length < 12) throw new DatasetRefused(name, 'this is not a .npy file: write it with numpy.save');
   const version = bytes[6]!;
   if (version < 1 || version > 3) throw new DatasetRefused(name, `version ${version} of the .npy format is unknown; 1 to 3 are read`);
   const [headerAt, length] = version === 1 ? [10, viewOf(bytes).getUint16(8, true)] : [12, viewOf(bytes).getUint32(8, true)];
@@ -57,7 +57,7 @@ export function npyArray({ name, bytes }: NamedFile): StoredArray {
   const { each, ...values } = npyValues(name, code, data, endian !== '>');
   const needed = valuesIn(shape) * each;
   if (data.length !== needed) {
-    const cause = data.length < needed ? 'the file is cut short' : 'several arrays belong into one file by numpy.savez';
+    const cause = data.length < needed ? 'the file is cut short' : 'use numpy.savez to save several arrays in one file';
     throw new DatasetRefused(name, `${values.type} [${shape.join(', ')}] has ${needed} bytes, and ${data.length} are there: ${cause}`);
   }
   return { place: name, shape, strides: stridesOf(shape, order === 'True' ? 'Fortran' : 'C'), ...values };

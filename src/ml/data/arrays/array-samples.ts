@@ -164,7 +164,7 @@ function classOf({ part: { outputs, labels }, index }: Row): string {
   const only = outputs[0]!;
   if (outputs.length === 1) {
     if (only.type === 'text' || Number.isInteger(numberIn(only, index))) return textIn(only, index);
-    throw new DatasetRefused(only.place, `the label of sample ${index} is ${textIn(only, index)}, which is no class: ${regressionHint}`);
+    throw new DatasetRefused(only.place, `the label of sample ${index} is ${textIn(only, index)}, which is not a class: ${regressionHint}`);
   }
   const values = outputs.map((array) => numberIn(array, index));
   const hot = values.indexOf(1);

@@ -98,7 +98,7 @@ function splitFolders(whole: ImageFolder, given: ImageFolder | undefined, notes:
   const isAmong = (names: readonly string[]): boolean => tops.some((top) => names.includes(top.toLowerCase()));
   if (!isAmong(trainNames) || (tops.length > 1 && !isAmong(testNames))) return [whole, given];
   const [train, test] = [inner(trainNames), given ?? inner(testNames)];
-  if (train === undefined) throw new DatasetRefused(whole.path, 'its training images are in no folders by class, as in train/cat/1.png');
+  if (train === undefined) throw new DatasetRefused(whole.path, 'its training images are not in one folder per class, as in train/cat/1.png');
   const unused = tops.filter((top) => ![train.path, test?.path].includes(`${whole.path}/${top}`));
   notes.push(`${train.path} is for training, and ${test?.path ?? 'a fifth of it'} for testing.`);
   if (unused.length > 0) notes.push(`Folders that are left out: ${fewOf(unused)}.`);
@@ -109,7 +109,7 @@ function imagesIn({ path, entries }: ImageFolder, byClient: boolean, { missing }
   const images: Image[] = [];
   const [loose, broken]: [string[], string[]] = [[], []];
   for (const entry of entries) {
-    const { name, bytes, size, problem = 'it is no image' } = entry;
+    const { name, bytes, size, problem = 'it is not an image' } = entry;
     const folders = foldersOf(entry);
     const label = folders[byClient ? 1 : 0];
     if (label === undefined) loose.push(name);
@@ -120,7 +120,7 @@ function imagesIn({ path, entries }: ImageFolder, byClient: boolean, { missing }
   if (images.length === 0) {
     throw new DatasetRefused(path, `no image can be read from a folder of its class, as in ${path}/${byClient ? 'site-1/' : ''}cat/1.png`);
   }
-  if (loose.length > 0) notes.push(`Images in no folder of a class are left out: ${fewOf(loose)}.`);
+  if (loose.length > 0) notes.push(`Images outside a class folder are left out: ${fewOf(loose)}.`);
   if (broken.length > 0) notes.push(`Images that cannot be decoded are left out: ${fewOf(broken)}.`);
   return images;
 }

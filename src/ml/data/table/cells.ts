@@ -87,7 +87,7 @@ export class ColumnTexts {
   }
 }
 
-/** Lines that are no rows of the table. */
+/** Lines that are not rows of the table. */
 export interface Remarks {
   count: number;
   readonly firstLine: number;

@@ -118,7 +118,7 @@ function mixedColumn(cells: TableCells, at: number, text: number): DatasetRefuse
   const mark = /\d[.,]\d/u.test(texts[text]!) ? `, where a ${decimal} marks decimals (training.decimal says otherwise)` : '';
   return new DatasetRefused(
     cells.placeOf(lines[text]!),
-    `column ${name} holds ${quoted(texts[text]!)}, which is no number that fits${mark}: ${fix}`,
+    `column ${name} holds ${quoted(texts[text]!)}, which is not a valid number${mark}: ${fix}`,
   );
 }
 
@@ -129,7 +129,7 @@ function textsOf(cells: TableCells, at: number, texts: ColumnTexts): Omit<Featur
   if (texts.others > 0 || codes.length > categoriesMax)
     return `it holds more than ${texts.others > 0 ? texts.texts.length : categoriesMax} different texts`;
   if (codes.length < 2) return codes.length === 0 ? 'it is empty' : `it says ${quoted(texts.texts[codes[0]! - 1]!)} in every row`;
-  if (codes.length === filled && filled > 4) return 'it holds another text in every row';
+  if (codes.length === filled && filled > 4) return 'it holds a different text in every row';
   const ordered = codes.sort((a, b) => compareText(texts.texts[a - 1]!, texts.texts[b - 1]!));
   const isPair = ordered.length === 2;
   return {

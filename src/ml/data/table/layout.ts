@@ -50,7 +50,7 @@ export function layoutOf(name: string, pieces: () => Iterable<string>, asked: st
     .filter((separator) => told === undefined || separators[separator] === told)
     .map((separator) => ({ separator, rows: read(separator).filter(({ fields }) => told === undefined || !/^sep=/iu.test(fields[0]!)) }));
   if (readings[0] === undefined)
-    throw new DatasetRefused(`${name}:1`, `${quoted(told!)} is no separator that is known: comma, semicolon, tab, "|" or spaces`);
+    throw new DatasetRefused(`${name}:1`, `${quoted(told!)} is not a known separator: comma, semicolon, tab, "|" or spaces`);
   if (readings.every(({ rows }) => rows.length === 0)) throw problem ?? new DatasetRefused(name, 'is empty; a table was expected');
   const naming = readings.find(({ rows }) => rows.some(({ fields }) => fields.length > 1 && namesAny(fields, names)));
   const { separator, rows } = naming ?? mostRegular(readings);

@@ -39,7 +39,7 @@ export function openText(file: NamedFile, gunzip: (bytes: Uint8Array) => Uint8Ar
   const known = foreign.find(([head]) => beginsWith(bytes, head));
   if (known !== undefined) throw new DatasetRefused(file.name, known[1]);
   const label = labelOf(bytes);
-  if (label === 'windows-1252' && controlShare(bytes) > 0.01) throw new DatasetRefused(file.name, 'is no text');
+  if (label === 'windows-1252' && controlShare(bytes) > 0.01) throw new DatasetRefused(file.name, 'is not text');
   const encoding = label === 'utf-8' ? 'UTF-8' : label === 'windows-1252' ? 'Windows-1252' : 'UTF-16';
   return { encoding, packed, pieces: () => decoded(bytes, label) };
 }

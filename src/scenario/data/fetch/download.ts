@@ -90,7 +90,7 @@ async function attemptOnce(request: DownloadRequest): Promise<void> {
     if (error instanceof DownloadRefused || error instanceof AttemptFailed) throw error;
     // Errors of the network hide their system call in a cause; one that shows it is of the disk.
     if ((error as NodeJS.ErrnoException).syscall !== undefined) throw new DownloadRefused(`${part} cannot be written: ${reasonOf(error)}`);
-    throw new AttemptFailed(silence.ended ? `nothing came for ${request.silenceMsMax / 1_000} s` : reasonOf(error));
+    throw new AttemptFailed(silence.ended ? `no data arrived for ${request.silenceMsMax / 1_000} s` : reasonOf(error));
   } finally {
     silence.stop();
   }
@@ -128,7 +128,7 @@ async function beginningOf(response: Response, known: KnownPart, { url, part }: 
   await response.body?.cancel();
   if (status === 206 || status === 416) {
     await rm(part, { force: true });
-    throw new AttemptFailed('the server does not go on where the file was cut, so it is begun anew');
+    throw new AttemptFailed('the server cannot resume the download, so it starts again');
   }
   const words = `${status} ${said(response.statusText)}`.trim();
   if (passing.has(status)) throw new AttemptFailed(`the server answered ${words}`);

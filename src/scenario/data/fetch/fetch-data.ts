@@ -34,7 +34,7 @@ export async function fetchDataFile(file: KnownDataFile, options: FetchOptions):
   const there = await readFile(path).catch(nothingThere);
   if (there !== undefined) {
     if (isPublished(file, there)) return 'there already';
-    throw new DownloadRefused(`${path} is there already and is not the published file: move it away first`);
+    throw new DownloadRefused(`${path} already exists and is not the published file: move it away first`);
   }
   await makeFolder(dirname(path));
   const part = `${path}.part`;

@@ -118,7 +118,7 @@ describe('a download', () => {
 
   it('gives up on a server that says nothing, and on one that is not there', async () => {
     const mute = await fetchFrom([() => undefined], { attemptsMax: 1, silenceMsMax: 50 });
-    expect(words(mute.error)).toMatch(/nothing came for 0.05 s/u);
+    expect(words(mute.error)).toMatch(/no data arrived for 0.05 s/u);
     const nobody = await fetchFrom([status(200)], { attemptsMax: 1, url: 'http://127.0.0.1:1/data' });
     expect(words(nobody.error)).toMatch(/could not be fetched in 1 attempts/u);
   });

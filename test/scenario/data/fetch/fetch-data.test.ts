@@ -68,7 +68,7 @@ describe('fetching a data file', () => {
     expect([right.result, right.server.asked]).toEqual(['there already', []]);
     writeFileSync(join(folder, 'inner/data.bin'), 'a split of my own');
     const other = await fetchTo(folder, [file(bytes, '"1"')]);
-    expect(other.result).toMatch(/is there already and is not the published file/u);
+    expect(other.result).toMatch(/already exists and is not the published file/u);
     expect(readFileSync(join(folder, 'inner/data.bin'), 'utf8')).toBe('a split of my own');
   });
 
