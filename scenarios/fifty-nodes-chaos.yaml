@@ -4,7 +4,7 @@ about: Fifty nodes on slow devices train a surrogate for a minute of virtual tim
 draws: 2
 nodes: { bootstrap: 3, aggregator: 5, worker: 40, client: 2 }
 training:
-  model: bowl
+  model: quadratic
   dimensions: 64
   rounds: 4
   quorum: 50%

@@ -9,6 +9,6 @@ faults:
   - { id: bad-lines, at: 1s, link: { from: { aggregator: all }, to: { aggregator: all }, loss: 10%, break: 0.5% } }
 expect:
   - always: one model per round
-  - always: one decree at each index
+  - always: one log entry at each index
   - sometimes: the committee took a checkpoint
   - eventually: training finished

@@ -12,6 +12,6 @@ faults:
   - { id: second-crash, at: round 6 + 30ms, powerOff: { aggregator: 0..1 }, restart: 2s }
 expect:
   - always: one model per round
-  - always: one decree at each index
+  - always: one log entry at each index
   - sometimes: a member restored from its peers
   - eventually: training finished

@@ -5,7 +5,7 @@ draws: 2
 nodes: { bootstrap: 1, aggregator: 3, worker: 10000, client: 1 }
 start: { stagger: 50us }
 training:
-  model: bowl
+  model: quadratic
   dimensions: 64
   rounds: 10
   selection: { fraction: 1% }

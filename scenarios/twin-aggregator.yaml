@@ -5,7 +5,7 @@ about: >-
   When the halves are cut apart, both have three votes. Raft tolerates no such liar, so one round gets two models.
 draws: 1
 nodes: { bootstrap: 3, aggregator: 5, worker: 40, client: 2 }
-training: { model: bowl, rounds: 20, quorum: 30% }
+training: { model: quadratic, rounds: 20, quorum: 30% }
 network: { profile: wan }
 wrap:
   aggregator: { ids: [aggregator-04], as: twins, sides: [[aggregator-00, aggregator-01], [aggregator-02, aggregator-03]] }
@@ -17,7 +17,7 @@ faults:
 limits: { virtualTime: 2m }
 expect:
   - breaks: one model per round
-  - breaks: one decree at each index
+  - breaks: one log entry at each index
   - breaks: a leader has the votes of a majority
   - breaks: a committed entry is on the disks of a majority
   - breaks: every counted update was sent for that round by an admitted worker, once

@@ -12,7 +12,7 @@ about: Workers that are admitted while a round is open count in it, where it can
 seed: 1
 draws: 1
 nodes: { bootstrap: 1, aggregator: 5, worker: 6, client: 1 }
-training: { model: bowl, dimensions: 8, rounds: 3, quorum: 50%, joinTimeout: 2s, roundTimeout: off }
+training: { model: quadratic, dimensions: 8, rounds: 3, quorum: 50%, joinTimeout: 2s, roundTimeout: off }
 network: { profile: wan }
 faults:
   - { id: late, at: 20ms, kill: { worker: 3..5 }, restart: 6500ms }

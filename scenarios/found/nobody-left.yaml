@@ -11,7 +11,7 @@ about: All workers leave, and the leader dies before the client hears of the las
 seed: 17
 draws: 1
 nodes: { bootstrap: 1, aggregator: 3, worker: 4, client: 1 }
-training: { model: bowl, dimensions: 8, rounds: 9, quorum: 50%, joinTimeout: 3s, roundTimeout: 2s }
+training: { model: quadratic, dimensions: 8, rounds: 9, quorum: 50%, joinTimeout: 3s, roundTimeout: 2s }
 worker: { leaveAfterRound: 2 }
 client: { stopAfterRound: 2 }
 network: { profile: wan }

@@ -28,8 +28,20 @@ const textOfForm = (form: string, pattern: RegExp) =>
 /** The command that prints all phrases. */
 const listedBy = 'orrery doctor --properties';
 
-/** The names of properties, and every declared kind of observation. */
-const phrasesOf = ({ properties, records }: Registry): string[] => [...new Set([...properties.keys(), ...records.keys()])];
+/** Second names of built-in properties, each with the name that traces and verdicts use. */
+const aliases: ReadonlyMap<string, string> = new Map([['one log entry at each index', 'one decree at each index']]);
+
+/** The name that a phrase refers to. A scenario's own property takes precedence over an alias. */
+function canonicalName({ properties, records }: Registry, phrase: string): string {
+  const name = aliases.get(phrase);
+  return name !== undefined && properties.has(name) && !properties.has(phrase) && !records.has(phrase) ? name : phrase;
+}
+
+/** The names of properties, their aliases, and every declared kind of observation. */
+function phrasesOf({ properties, records }: Registry): string[] {
+  const usable = [...aliases].filter(([, name]) => properties.has(name)).map(([alias]) => alias);
+  return [...new Set([...properties.keys(), ...usable, ...records.keys()])];
+}
 
 /** The property of a name; without one, that an observation of this kind is made, `sometimes` or `eventually`. */
 export function propertyOfPhrase({ properties, records }: Registry, phrase: string, asked: PropertyKind | 'breaks'): Property | undefined {
@@ -90,17 +102,18 @@ function resolveLine(line: ExpectationWords, path: KeyPath, context: ResolveCont
     assert(kind !== 'breaks', 'the schema lets only a phrase break');
     return resolveMeasure(kind, promised, [...path, kind], context);
   }
-  const property = propertyOfPhrase(context.vocabulary, promised, kind);
+  const phrase = canonicalName(context.vocabulary, promised);
+  const property = propertyOfPhrase(context.vocabulary, phrase, kind);
   if (property === undefined) {
     reportUnknown(context, [...path, kind], 'phrase', promised, phrasesOf(context.vocabulary));
     return [];
   }
-  if (kind === 'breaks') return [{ kind, phrase: promised }];
+  if (kind === 'breaks') return [{ kind, phrase }];
   const actual = property.kind;
   if (actual !== kind) {
     context.report([...path, kind], `"${promised}" is a property of kind ${actual}: write "${actual}: ${promised}"`);
   }
-  return [{ kind, phrase: promised }];
+  return [{ kind, phrase }];
 }
 
 function resolveMeasure(kind: PropertyKind, words: MeasureWords, path: KeyPath, context: ResolveContext): Expectation[] {

@@ -319,7 +319,7 @@ export function decodeText(bytes: Uint8Array): DecodedText {
   const label = labelOf(bytes);
   const isWhole = !label.startsWith('utf-16') || bytes.length % 2 === 0;
   if (label !== 'windows-1252' && isWhole) return { kind: 'text', text: new TextDecoder(label).decode(bytes) };
-  if (!isWhole) return { kind: 'refused', message: 'is no UTF-8 text', at: {} };
+  if (!isWhole) return { kind: 'refused', message: 'is not UTF-8 text', at: {} };
   if (bytes.subarray(0, 1_024).includes(0)) return { kind: 'refused', message: 'is not text', at: {} };
   // The text as UTF-8 would have it is equal up to the first letter that is none.
   const again = new TextEncoder().encode(new TextDecoder('utf-8', { ignoreBOM: true }).decode(bytes));

@@ -124,7 +124,8 @@ function expected(path: KeyPath, ast: AST.AST, actual: unknown): SchemaProblem {
 
 function literalsOf(ast: AST.AST): string[] {
   if (AST.isUnion(ast)) return ast.types.flatMap(literalsOf);
-  return AST.isLiteral(ast) && typeof ast.literal === 'string' ? [ast.literal] : [];
+  const written = AST.isLiteral(ast) ? AST.toEncoded(ast) : ast;
+  return AST.isLiteral(written) && typeof written.literal === 'string' ? [written.literal] : [];
 }
 
 /** What else than its literals a union takes, in words. */

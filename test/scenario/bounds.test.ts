@@ -40,7 +40,7 @@ describe('bounds of what comes together', () => {
   it('drifts of many faults and of the clocks add up', () => {
     const drifting = (index: number) => `{ id: a${index}, at: 1s, clock: { nodes: all, drift: 100000ppm } }`;
     expect(problemsOf(withFaults(9, drifting))).toEqual([]);
-    expect(problemsOf(withFaults(10, drifting)).join('\n')).toContain('stay below 1000000ppm together');
+    expect(problemsOf(withFaults(10, drifting)).join('\n')).toContain('add up to less than 1000000ppm');
     expect(problemsOf(withFaults(9, drifting).replace('faults:', 'clock: { drift: 100000ppm }\nfaults:'))).toHaveLength(1);
   });
 

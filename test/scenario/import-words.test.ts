@@ -88,5 +88,5 @@ it('say what is wrong, where, and what to write', async () => {
   const said = JSON.parse(stdout) as Record<string, string>;
   const wrong = Object.entries(cases).filter(([file, [, ...words]]) => words.some((part) => !String(said[file]).includes(part)));
   expect(Object.fromEntries(wrong.map(([file]) => [file, said[file]]))).toEqual({});
-  expect(said['Syntax.ts']).toBe('does not exist; beside it stands syntax.ts');
+  expect(said['Syntax.ts']).toBe('does not exist; did you mean syntax.ts?');
 });

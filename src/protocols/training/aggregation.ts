@@ -147,7 +147,7 @@ function loaded(named: Extract<RobustRule, { name: 'file' }>, model: Model, upda
   const { id, exports } = input.module(named.file);
   try {
     const rule = { ...named, module: id, least: leastOfOwnRule(named, exports) };
-    const refusal = refusalOf(rule, updates);
+    const refusal = refusalOf(rule, updates, 'Byzantine worker');
     if (refusal !== undefined) throw new SectionRefused(refusal, ['byzantine']);
     const count = Math.min(updates, Math.max(rule.least, 4 * rule.byzantine + 3, 50));
     tryOwnRule(rule, exports, { count, dimensions: parameterCount(model), hasSenders: !hasBuckets(rule) });

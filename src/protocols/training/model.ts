@@ -20,7 +20,8 @@ export type { Batch, DataShape, FirstTensor, Gradients, Prediction, Trainable, W
 const fileForm = 'the path of a TypeScript file';
 
 export const ModelWord = Schema.Union([
-  Schema.Literals(['mlp', 'softmax', 'cnn', 'bowl']),
+  // Traces name the quadratic model by its alias `bowl`, so both spellings give the same run.
+  Schema.Union([...Schema.Literals(['mlp', 'softmax', 'cnn', 'bowl']).members, Schema.Literal('quadratic').transform('bowl')]),
   Schema.String.annotate({ expected: fileForm, description: fileForm }).check(Schema.isPattern(/\.[cm]?[jt]s$/u, { expected: fileForm })),
   Schema.Struct({
     layers: LayersModel.fields.layers.annotateKey({ description: 'Layers in order, such as [dense 128, relu, dropout 0.2, dense 10].' }),

@@ -83,7 +83,7 @@ describe('what is no such file is refused in words', () => {
     ['a byte order mark', fileOf(`\u{feff}${one(whole)}`), /does not begin with "\{"/u],
     ['padding of line ends', fileOf(`${one(whole)}\n`), /padded with something other/u],
     ['no JSON', fileOf('{"a":}'), /is not JSON/u],
-    ['no UTF-8', fileOf(one(whole)).with(10, 0xff), /no UTF-8/u],
+    ['no UTF-8', fileOf(one(whole)).with(10, 0xff), /not UTF-8/u],
     ['a name twice', fileOf(`{"a":${whole},"a":${whole}}`), /two entries called "a"/u],
     ['a name twice, written differently', fileOf(String.raw`{"a":${whole},"\u0061":${whole}}`), /two entries called/u],
     ['a field twice', fileOf(one('{"dtype":"F16","dtype":"F32","shape":[3],"data_offsets":[0,12]}')), /two entries called "dtype"/u],
