@@ -1,10 +1,10 @@
 /**
- * The stage on which canaries play: what their small roles have in common.
+ * Helpers that the small roles of the canaries share.
  *
  * A canary is a bug that was planted on purpose, so that the hunt can be seen to find it, name it and
  * make it small. Every canary has a section with one switch: `planted: false` is its healthy twin, and
  * passes the same hunt. A role here is one chart with a single working state, which hands every event to
- * a pure function; that is enough for stories of a page, and no way to write larger ones.
+ * a pure function; that is enough for a one-page role, but not for larger ones.
  */
 import * as Schema from 'effect/Schema';
 import type { AnyStateMachine } from 'xstate';
@@ -19,7 +19,7 @@ import { satisfied } from '../src/kernel/properties.ts';
 import type { SectionDefinition } from '../src/protocols/define.ts';
 import { withDefault } from '../src/protocols/quantities.ts';
 
-/** Whatever a role here is given, `restored` first. Fields are read by the kind that the event has. */
+/** Any event that a role here receives, `restored` first. Fields are read by the kind that the event has. */
 export type Heard = Stamp & {
   readonly type: string;
   readonly from: NodeId;
@@ -76,7 +76,7 @@ export function nodesOf(input: StartInput, role: string): readonly NodeId[] {
   return inIdOrder((input.config['known'] as Record<string, readonly NodeId[]>)[role]!);
 }
 
-/** A promise that must always hold, folded over one kind of observation or several. */
+/** A property that must always hold, folded over one kind of observation or several. */
 export function always<State extends ValueMap>(
   name: string,
   watches: readonly string[],
@@ -86,7 +86,7 @@ export function always<State extends ValueMap>(
   return { name, kind: 'always', watches, start, observe };
 }
 
-/** A promise that something happens at least once. */
+/** A property that something happens at least once. */
 export function sometimes(name: string, kind: string): Property<null> {
   return { name, kind: 'sometimes', watches: [kind], start: () => null, observe: () => satisfied };
 }

@@ -3,12 +3,12 @@
  *
  * The algorithm is that of Attiya, Bar-Noy and Dolev, "Sharing Memory Robustly in Message-Passing
  * Systems" (1995), in its form for many writers. Each value bears a version: a count, and the server
- * that wrote it, so that versions of two servers are never equal. Whoever a client asks leads the
+ * that wrote it, so that versions of two servers are never equal. The server that a client asks leads the
  * operation through two phases:
  *
  * 1. Ask for the versions of a majority. One of them has the latest value that was completed.
  * 2. Have a majority record a value: for a put the new one under a higher version, for a get the latest
- *    that was found, so that nobody who asks later finds an older one.
+ *    that was found, so that no later get finds an older one.
  *
  * A server leads one operation at a time and leaves other requests waiting. The model and its counts
  * are those of Stateright 0.31.0, examples/linearizable-register.rs: 544 states for two servers and two clients.

@@ -4,12 +4,12 @@
  * The algorithm is that of Lamport's "Paxos Made Simple" (2001). Read its two phases backwards:
  *
  * - Phase 2. The leader of a ballot asks the servers to accept its proposal. Once a majority has, the
- *   proposal is decided, whether or not anybody notices.
- * - Phase 1. A server that wants to lead first asks for promises under a new, higher ballot. Whoever
+ *   proposal is decided, whether or not any server notices.
+ * - Phase 1. A server that wants to lead first asks for promises under a new, higher ballot. A server that
  *   promises will accept nothing of lower ballots any more, and tells what it accepted last. A majority
- *   of promises contains somebody of every earlier majority; so the leader learns of whatever may
- *   have been decided, and proposes that: of several, the one of the highest ballot. Only if nobody
- *   accepted anything it is free to propose the value of its own client.
+ *   of promises contains a member of every earlier majority; so the leader learns of any value that may
+ *   have been decided, and proposes that: of several, the one of the highest ballot. Only if no server
+ *   accepted anything is it free to propose the value of its own client.
  *
  * Here every request of a client begins a ballot, each server proposes once, and a server that does not
  * know of a decision leaves questions unanswered. Clients must see a linearizable register. The model
@@ -108,7 +108,7 @@ const propose: Decide = ({ context, event }) => {
   };
 };
 
-/** Somebody leads a higher ballot: promise to accept nothing below it. */
+/** Another server leads a higher ballot: promise to accept nothing below it. */
 const promise: Decide = ({ context, event }) => {
   if (event.type !== 'Prepare') return {};
   const { round, leader } = event.message;
@@ -145,7 +145,7 @@ const accept: Decide = ({ event }) => {
 const takeAcceptance: Decide = ({ context, event }) =>
   event.type === 'Accepted' ? { context: { acceptedBy: inIdOrder(new Set([...context.acceptedBy, event.from])) } } : {};
 
-/** A majority has accepted: everybody may know, and the client first. */
+/** A majority has accepted: tell the client, then the other servers. */
 const tellDecision: Decide = ({ context }) => {
   const { ballot } = context;
   const proposal = present(context.proposal, 'the proposal of a leader');

@@ -3,7 +3,7 @@
  *
  * The registers of this folder (single-copy-register.ts, abd.ts, paxos.ts) have this client in common.
  * Client number c puts its letter at server c and gets from server c + 1, counted round the servers, and
- * asks nobody twice. It is the client of Stateright's register examples, so that counts can be compared.
+ * asks no server twice. It is the client of Stateright's register examples, so that counts can be compared.
  */
 import * as Schema from 'effect/Schema';
 import { act, defineRole, record, roleSetup, send } from '../src/actors/define.ts';
@@ -17,7 +17,7 @@ import { defineMessage, defineProtocol } from '../src/protocols/define.ts';
 
 // Words.
 
-/** What a register holds; null before anybody wrote. */
+/** What a register holds; null before the first write. */
 export type Held = string | null;
 
 export type RegisterRequest = { kind: 'Put'; request: string; value: string } | { kind: 'Get'; request: string };

@@ -1,5 +1,5 @@
 /**
- * Round commit: three aggregators agree on the model of a round, whatever happens to them.
+ * Round commit: three aggregators agree on the model of a round despite crashes and partitions.
  *
  * The members of a committee elect a leader, and what the leader proposes is decided once a majority
  * has it on disk (Raft). This model holds no second description of that: it calls the functions of
@@ -7,7 +7,7 @@
  * what can happen to three of them. A member may stand for election, a leader may propose the model of
  * round 1, any message may arrive next, a member may crash with any number of its last saves kept and
  * begin its next life, and the network may cut a member off, all at any moment, within the numbers
- * that the parameters give. In every state the protocol's own promises are judged.
+ * that the parameters give. In every state the protocol's own properties are judged.
  *
  *     orrery check examples/round-commit.ts --symmetry                        everything at once: some minutes
  *     orrery check examples/round-commit.ts --symmetry --set terms=2          seconds
@@ -17,7 +17,7 @@
  *
  * What is left out:
  * - Time stands still. A member stands whenever the numbers allow, without asking for pre-votes: they
- *   change nothing at whoever answers them, and only hold candidates back. Heartbeats happen `heartbeats`
+ *   change nothing at the member that answers them, and only hold candidates back. Heartbeats happen `heartbeats`
  *   times; without any, only a later leader sends again what a cut or crash has lost.
  * - A crash and a cut are one step each, at the moment of their end. As long as a member is dead or cut
  *   off it takes no input, which every member may do at any time; what was on its way to or from it is
@@ -53,11 +53,11 @@ import type { Plant, Seat } from './round-commit/seat.ts';
 
 const parameters = {
   begins: {
-    about: 'with a committee that nobody leads yet, or one whose first member leads term 1',
+    about: 'with a committee that has no leader yet, or one whose first member leads term 1',
     default: 'led', oneOf: ['fresh', 'led'],
   },
   members: { about: 'how many members the committee has', default: 3, min: 1, max: 5 },
-  terms: { about: 'the last term in which anybody stands for election', default: 3, min: 1, max: 9 },
+  terms: { about: 'the last term in which a member stands for election', default: 3, min: 1, max: 9 },
   candidacies: { about: 'how often members stand for election; 15 for as often as the terms allow', default: 15, min: 0, max: 15 },
   proposals: { about: 'how often a leader proposes a model of round 1; 15 for each leader one', default: 15, min: 0, max: 15 },
   crashes: { about: 'how often a member crashes', default: 1, min: 0, max: 15 },
@@ -76,7 +76,7 @@ const parameters = {
 /** Values of the parameters. */
 export type RoundCommitValues = ParameterValues<typeof parameters>;
 
-/** How tests have it otherwise. */
+/** Overrides for tests. */
 export interface Alterations {
   /** A bug to be found. */
   readonly plant?: Plant;
@@ -126,7 +126,7 @@ function boundsOf({ network, disks, ...numbers }: RoundCommitValues): CommitteeB
   return { ...numbers, network: network as Network, disks: disks as 'prompt' | 'late' };
 }
 
-/** What the protocol promises for ever. */
+/** The invariants of the protocol. */
 function promises(committee: Committee): readonly ModelProperty<State>[] {
   return roundCommitProtocol.invariants.map(({ name }) => ({
     name,

@@ -2,7 +2,7 @@
  * A register of which every server has its own copy: right with one server, wrong with two.
  *
  * A server writes what it is told to and answers at once. With one server that is linearizable. With
- * two a client that put at one of them and gets from the other is told that nobody has put anything:
+ * two a client that put at one of them and gets from the other is told that the register is empty:
  * `orrery check examples/single-copy-register.ts --set servers=2` finds it in four deliveries.
  * The model and its counts are those of Stateright 0.31.0, examples/single-copy-register.rs.
  */
@@ -34,7 +34,7 @@ const read = act<ServerContext, ServerEvent>(({ context, event }) => {
 
 export const singleCopyServer = defineRole({
   name: 'single-copy-server',
-  about: 'Holds a copy of its own and tells nobody else.',
+  about: 'Holds a copy of its own and tells no other server.',
   protocols: [registerProtocol],
   knows: [],
   tasks: [],

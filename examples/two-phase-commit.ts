@@ -13,7 +13,7 @@
  *
  * After Gray and Lamport, "Consensus on Transaction Commit" (ACM TODS 31(1), 2006), §3 and its TLA+
  * appendix. Stateright's example of the same name explores the same states: 288 for three managers,
- * 8,832 for five. No promise is made here that a decision ever falls: without the coordinator nobody
+ * 8,832 for five. Termination is not checked: without the coordinator no manager
  * decides anything, and that is what the protocol is known for.
  */
 import { defineModel } from '../src/checker/model-file.ts';
@@ -86,7 +86,7 @@ function whatMayHappen(managers: number): (state: State) => readonly Action[] {
   const all = 2 ** managers - 1;
   const decideToCommit: Action = { what: 'decide to commit' };
   const decideToAbort: Action = { what: 'decide to abort' };
-  // Actions are values that nobody changes, so each is made once.
+  // Actions are immutable, so each is made once.
   const ofEach = numbered(managers).map((manager): Readonly<Record<string, Action>> => ({
     hear: { what: 'hear', manager },
     prepare: { what: 'prepare', manager },
@@ -130,7 +130,7 @@ function afterwards({ stageOf, decision, saidPrepared, heardPrepared }: State, a
   }
 }
 
-/** What is promised; `awaits` says for the reduction whose step it takes before a promise can change its mind. */
+/** What is promised; `awaits` says for the reduction whose step it takes before a property can change its result. */
 function promises(managers: number): readonly ModelProperty<State>[] {
   return [
     {
@@ -202,7 +202,7 @@ function interchangeable(managers: number): Symmetry<State> {
 
 /**
  * What each kind of action depends on and changes. That a manager is prepared, commits or aborts are
- * three variables beside its stage, so that promises and other actions can say which of them they await.
+ * three variables beside its stage, so that properties and other actions can say which of them they await.
  */
 function whatDependsOnWhat(managers: number): Reduction<State, Action> {
   const groups: ActionGroup[] = [

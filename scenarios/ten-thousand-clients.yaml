@@ -11,7 +11,7 @@ training:
   selection: { fraction: 1% }
   roundTimeout: 1s
   joinTimeout: 30s
-  # Most workers are idle, and their signs of life would be most of the run.
+  # Most workers are idle, and their heartbeats would be most of the run.
   heartbeatEvery: 1m
   retryAfter: 10s
 membership: { announceEvery: 1m, presenceTimeout: 3m }

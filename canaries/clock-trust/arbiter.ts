@@ -1,8 +1,8 @@
 /**
- * Clock trust: a lease ends by the wall clock of whoever holds it, and that clock is wrong.
+ * Clock trust: a lease ends by the wall clock of its holder, and that clock is wrong.
  *
- * An arbiter grants a lease for one second and, a little later, the next one to somebody else. A holder
- * counts its lease by time since it asked. Planted, it compares the end that it was told with its own wall
+ * An arbiter grants a lease for one second and, a little later, the next one to another node. A holder
+ * counts its lease by time since it asked. With the bug, it compares the end that it was told with its own wall
  * clock, which may have been set back.
  */
 import { defineRole, record, send } from '../../src/actors/define.ts';

@@ -1,7 +1,7 @@
 /**
  * Double count: a voter whose answer is late sends its ballot again, and the box counts it twice.
  *
- * A box remembers which ballots it has. Planted, it counts whatever arrives.
+ * A box remembers which ballots it has. With the bug, it counts every ballot that arrives.
  */
 import { defineRole, record, send } from '../../src/actors/define.ts';
 import { factOf, satisfied, violated } from '../../src/kernel/properties.ts';
@@ -23,7 +23,7 @@ const countedOnce = always(
 
 export const ballotProtocol = defineProtocol({
   name: 'ballots',
-  about: 'Voters put ballots into a box and repeat what nobody answers.',
+  about: 'Voters put ballots into a box and repeat those that get no answer.',
   version: 1,
   transport: 'stream',
   tolerates: { crash: 'of voters', byzantine: 'none' },

@@ -1,4 +1,4 @@
-/** Casts eight ballots, one after another, each until it is taken. The story is in box.ts. */
+/** Casts eight ballots, one after another, each until it is taken. See box.ts. */
 import { defineRole, record, send } from '../../src/actors/define.ts';
 import { chartOf, nodesOf } from '../stage.ts';
 import { ballotProtocol } from './box.ts';

@@ -1,7 +1,7 @@
 /**
  * Equivocation accepted: a proposer that exists twice tells one acceptor this and another one that.
  *
- * Acceptors tell each other what they were told, and accept what a majority of them heard. Planted, each
+ * Acceptors tell each other what they were told, and accept what a majority of them heard. With the bug, each
  * accepts what it was told first.
  */
 import { defineRole, record, send } from '../../src/actors/define.ts';
@@ -45,7 +45,7 @@ type Context = {
   readonly told: Told; readonly accepted: readonly number[];
 };
 
-/** Notes what somebody heard in a round, and accepts what a majority heard. */
+/** Notes what an acceptor heard in a round, and accepts what a majority heard. */
 function note({ self, others, told, accepted }: Context, who: NodeId, round: number, value: number) {
   const name = `round ${round}`;
   if (told[name]?.[who] !== undefined) return {};

@@ -1,4 +1,4 @@
-/** Proposes a drawn value a round, six times. The story is in acceptor.ts. */
+/** Proposes a drawn value a round, six times. See acceptor.ts. */
 import { defineRole, send } from '../../src/actors/define.ts';
 import { choose } from '../../src/kernel/draws.ts';
 import type { NodeId } from '../../src/kernel/ids.ts';

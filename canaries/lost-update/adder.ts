@@ -1,4 +1,4 @@
-/** Reads the total, thinks for a moment, writes it back one higher; five times. The story is in till.ts. */
+/** Reads the total, thinks for a moment, writes it back one higher; five times. See till.ts. */
 import { defineRole, send } from '../../src/actors/define.ts';
 import type { IssuedCommand } from '../../src/actors/define.ts';
 import { chartOf, nodesOf } from '../stage.ts';

@@ -1,7 +1,7 @@
 /**
  * Lost update: two adders read the same total, and the second one writes over what the first one wrote.
  *
- * A till compares what a writer has seen with what there is (compare and set). Planted, it does not look.
+ * A till compares what a writer has seen with what there is (compare and set). With the bug, it does not look.
  */
 import { defineRole, record, send } from '../../src/actors/define.ts';
 import { factOf, satisfied, violated } from '../../src/kernel/properties.ts';

@@ -1,7 +1,7 @@
 /**
  * Missing time-out: a customer whose order was lost with a broken connection waits for ever.
  *
- * A broken connection loses what was on its way, and nobody resends it but the customer. Planted, it
+ * A broken connection loses what was on its way, and only the customer can resend it. With the bug, it
  * has no time-out and never asks again.
  */
 import { defineRole, send } from '../../src/actors/define.ts';

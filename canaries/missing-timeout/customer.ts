@@ -1,4 +1,4 @@
-/** Places twenty orders, each after the one before was served. The story is in counter.ts. */
+/** Places twenty orders, each after the one before was served. See counter.ts. */
 import { defineRole, record, send } from '../../src/actors/define.ts';
 import { chartOf, isPlanted, nodesOf } from '../stage.ts';
 import { counterProtocol } from './counter.ts';

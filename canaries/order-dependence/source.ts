@@ -1,4 +1,4 @@
-/** Tells four drawn numbers to every summer. The story is in summer.ts. */
+/** Tells four drawn numbers to every summer. See summer.ts. */
 import { defineRole, send } from '../../src/actors/define.ts';
 import { uniform } from '../../src/kernel/draws.ts';
 import type { NodeId } from '../../src/kernel/ids.ts';
@@ -25,7 +25,7 @@ export default defineRole({
         return { context: { place: place + 1 }, commands: summers.map((node) => send(node, { kind: 'NumberTold', place, number })) };
       },
     },
-    // Whoever leaves takes what is on its way along, so it stays until the last number has arrived.
+    // A node that exits loses its messages in flight, so it stays until the last number has arrived.
     done: ({ place }) => place > numbersOfSource + 4,
   }),
 });

@@ -2,7 +2,7 @@
  * Order dependence: summers add what they hear in the order in which they hear it, and floating-point
  * numbers come to another sum in another order.
  *
- * A summer adds in the order of ids when it has everything. Planted, it adds at once.
+ * A summer adds in the order of ids when it has everything. With the bug, it adds at once.
  */
 import { defineRole, record } from '../../src/actors/define.ts';
 import { compareText } from '../../src/kernel/ids.ts';

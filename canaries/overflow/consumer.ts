@@ -1,4 +1,4 @@
-/** Tells the meter seven drawn amounts. The story is in meter.ts. */
+/** Tells the meter seven drawn amounts. See meter.ts. */
 import { defineRole, send } from '../../src/actors/define.ts';
 import { choose } from '../../src/kernel/draws.ts';
 import { chartOf, nodesOf } from '../stage.ts';

@@ -1,7 +1,7 @@
 /**
- * Overflow: a meter that adds in 32 bits turns over, in the few runs whose amounts are large.
+ * Overflow: a meter that adds in 32 bits wraps around, in the few runs whose amounts are large.
  *
- * A total is a whole number below 2^53. Planted, `| 0` cuts it to 32 bits.
+ * A total is a whole number below 2^53. With the bug, `| 0` cuts it to 32 bits.
  */
 import { defineRole, record } from '../../src/actors/define.ts';
 import { factOf, satisfied, violated } from '../../src/kernel/properties.ts';

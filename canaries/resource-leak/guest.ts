@@ -1,4 +1,4 @@
-/** Comes and goes eight times in a life; a life that ends in between leaves without a word. The story is in lobby.ts. */
+/** Enters and leaves eight times; a guest that crashes in between does not sign out. See lobby.ts. */
 import { defineRole, send } from '../../src/actors/define.ts';
 import { chartOf, nodesOf } from '../stage.ts';
 import { lobbyProtocol } from './lobby.ts';

@@ -1,7 +1,7 @@
 /**
- * Resource leak: a lobby remembers every visit, and a guest that fell over never says goodbye.
+ * Resource leak: a lobby remembers every visit, and a guest that crashed never signs out.
  *
- * A lobby has one entry a guest. Planted, it has one a visit, and forgets a visit only when it is told.
+ * A lobby has one entry a guest. With the bug, it has one a visit, and forgets a visit only when it is told.
  */
 import { defineRole, record } from '../../src/actors/define.ts';
 import { factOf, satisfied, violated } from '../../src/kernel/properties.ts';
@@ -24,7 +24,7 @@ export const lobbyProtocol = defineProtocol({
     defineMessage('LobbyEntered', { visit: CountSchema }, ['visit']),
     defineMessage('LobbyLeft', { visit: CountSchema }, ['visit']),
   ],
-  records: { 'lobby-entered': 'somebody came, and the lobby holds so many' },
+  records: { 'lobby-entered': 'a guest entered, with the number of entries in the lobby' },
   section: switchOf('lobby', 'A lobby for guests.'),
   invariants: [bounded],
   phrases: [sometimes('a guest came', 'lobby-entered')],

@@ -1,7 +1,7 @@
 /**
  * Split brain: a candidate that hears no objection leads, and so does another one on the other side of a cut.
  *
- * A leader needs the votes of a majority. Planted, silence counts as consent.
+ * A leader needs the votes of a majority. With the bug, silence counts as consent.
  */
 import { defineRole, record, send } from '../../src/actors/define.ts';
 import { uniform } from '../../src/kernel/draws.ts';

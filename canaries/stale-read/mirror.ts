@@ -1,8 +1,8 @@
 /**
- * Stale read after a restart: the mirror has every write on its disk, and opens with an older picture of it.
+ * Stale read after a restart: the mirror has every write on its disk, and opens with an older snapshot of it.
  *
- * Each write is acknowledged when its record is saved; a picture of the whole is saved every fifth write.
- * A mirror that starts reads picture and records. Planted, it reads the picture alone.
+ * Each write is acknowledged when its record is saved; a full snapshot is saved every fifth write.
+ * A mirror that starts reads snapshot and records. With the bug, it reads only the snapshot.
  */
 import { defineRole, record, save, send } from '../../src/actors/define.ts';
 import type { NodeId } from '../../src/kernel/ids.ts';

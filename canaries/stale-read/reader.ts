@@ -1,4 +1,4 @@
-/** Writes a version, reads it back, twenty times. The story is in mirror.ts. */
+/** Writes a version, reads it back, twenty times. See mirror.ts. */
 import { defineRole, record, send } from '../../src/actors/define.ts';
 import { chartOf, nodesOf } from '../stage.ts';
 import { mirrorProtocol } from './mirror.ts';

@@ -1,4 +1,4 @@
-/** Asks twelve questions, one after another. The story is in desk.ts. */
+/** Asks twelve questions, one after another. See desk.ts. */
 import { defineRole, record, send } from '../../src/actors/define.ts';
 import { chartOf, isPlanted, nodesOf } from '../stage.ts';
 import { deskProtocol } from './desk.ts';

@@ -1,7 +1,7 @@
 /**
- * Unbounded retry: a caller that is not answered asks twice as often each time, and buries the desk.
+ * Unbounded retry: a caller that is not answered asks twice as often each time, and overloads the desk.
  *
- * A caller repeats a question a few times at most and then comes back later. Planted, each repetition
+ * A caller repeats a question a few times at most and then comes back later. With the bug, each repetition
  * doubles, so that a desk that was away for two seconds comes back to thousands of questions.
  */
 import { defineRole, send } from '../../src/actors/define.ts';

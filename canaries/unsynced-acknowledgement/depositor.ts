@@ -1,4 +1,4 @@
-/** Gives forty deposits, one after another, each until it is kept. The story is in safe.ts. */
+/** Gives forty deposits, one after another, each until it is kept. See safe.ts. */
 import { defineRole, record, send } from '../../src/actors/define.ts';
 import { chartOf, nodesOf } from '../stage.ts';
 import { safeProtocol } from './safe.ts';

@@ -1,8 +1,8 @@
 /**
  * Unsynced acknowledgement: a deposit is acknowledged while its record is on its way to the disk.
  *
- * A safe says that it has a deposit when its record is saved. Planted, it says so at once, and a crash in
- * between takes the deposit.
+ * A safe says that it has a deposit when its record is saved. With the bug, it says so at once, and a crash in
+ * between loses the deposit.
  */
 import { defineRole, record, save, send } from '../../src/actors/define.ts';
 import type { NodeId } from '../../src/kernel/ids.ts';

@@ -1,4 +1,4 @@
-/** The role `counter` as a scenario names it: one file, one default export. The story is in counter.ts. */
+/** The role `counter` as a scenario names it: one file, one default export. See counter.ts. */
 import { counter } from './counter.ts';
 
 export default counter;

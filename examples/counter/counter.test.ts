@@ -1,5 +1,5 @@
 /**
- * How somebody tests a role of his own: the counter, by examples, by properties, against a model, and in
+ * How to test a role of your own: the counter, by examples, by properties, against a model, and in
  * whole scenarios. docs/testing.md tells what happens here. In an installed package the imports of
  * src/testing read `orrery/testing`.
  */

@@ -3,10 +3,10 @@
  *
  * A client asks for one increment at a time and repeats it until it is answered. The counter keeps its
  * total, and for each client the last answer, on its disk before it answers, so that no increment is
- * lost and none counts twice, whoever crashes. `hastyCounter` is its twin with a mistake that is easily
+ * lost and none counts twice, whichever node crashes. `hastyCounter` is its twin with a mistake that is easily
  * made: it answers before its disk has kept anything.
  *
- * The file reads as one story: words, promises, the two charts, and the roles. docs/testing.md tests it.
+ * In order: messages, properties, the two charts, and the roles. docs/testing.md tests it.
  */
 import * as Schema from 'effect/Schema';
 import { act, defineRole, record, reject, roleSetup, save, send } from '../../src/actors/define.ts';
@@ -61,7 +61,7 @@ export const counterProtocol = defineProtocol({
   about: 'Increments, repeated until they are answered.',
   version: 1,
   transport: 'stream',
-  tolerates: { crash: 'all: whoever comes back goes on', byzantine: 'none' },
+  tolerates: { crash: 'all: a restarted node continues', byzantine: 'none' },
   messages: [
     defineMessage('IncrementAsked', { life: CountSchema, request: CountSchema }, ['life', 'request']),
     defineMessage('IncrementAnswered', { life: CountSchema, request: CountSchema, total: CountSchema }, ['life', 'request']),
@@ -132,7 +132,7 @@ const answerWhatIsKept = act<CounterContext, CounterEvent>(({ context, event }) 
 function counterRole(hasty: boolean) {
   return defineRole({
     name: 'counter',
-    about: 'Counts, and forgets nothing that it has told anybody.',
+    about: 'Counts, and forgets nothing that it has acknowledged.',
     protocols: [counterProtocol],
     knows: ['counter-client'],
     tasks: [],

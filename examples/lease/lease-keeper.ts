@@ -1,4 +1,4 @@
-/** The role `lease-keeper` as a scenario names it: one file, one default export. The story is in lease.ts. */
+/** The role `lease-keeper` as a scenario names it: one file, one default export. See lease.ts. */
 import { leaseKeeper } from './lease.ts';
 
 export default leaseKeeper;

@@ -3,7 +3,7 @@
  *
  * Borrowers ask for the lease, hold it for a while and give it back; between themselves they chat, as
  * members of a network do, which has nothing to do with the lease. Each lending has a number of its
- * own, so that nobody can take an old lease for a new one. With `lease.answer: beforeSaving` the
+ * own, so that no node can mistake an old lease for a new one. With `lease.answer: beforeSaving` the
  * keeper makes the classic mistake: it lends before its save is acknowledged, and a crash in between
  * makes it lend the same number again. docs/why.md asks why.
  */
@@ -49,7 +49,7 @@ const section = {
 
 // Promises.
 
-/** A fact as it stands in the state of a property. */
+/** A fact as it is in the state of a property. */
 type Taken = { sequence: number; at: number; node: NodeId; words: string };
 
 const oneBorrower: Property<{ held: { [lease: string]: Taken } }> = {

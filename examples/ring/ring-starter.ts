@@ -1,4 +1,4 @@
-/** The role `ring-starter` as a scenario names it: one file, one default export. The story is in ring.ts. */
+/** The role `ring-starter` as a scenario names it: one file, one default export. See ring.ts. */
 import { ringStarter } from './ring.ts';
 
 export default ringStarter;

@@ -6,7 +6,7 @@
  * a repeated token is recognised and not passed on twice. The starter puts the tokens on the ring and
  * is done when each has made its laps.
  *
- * The file reads as one story: words, promises, the chart that both roles share, and the two roles.
+ * In order: messages, properties, the chart that both roles share, and the two roles.
  * It is the load of the benchmarks and the framework's first user, of which the framework knows
  * nothing.
  */

@@ -30,7 +30,7 @@ export type Delivery = {
   readonly what: 'deliver';
   readonly from: number;
   readonly to: number;
-  /** Where the message stands in its channel, if it does, and its number. */
+  /** Where the message is in its channel, if it does, and its number. */
   readonly position: number;
   readonly message: number;
   readonly crash: Interruption | null;

@@ -2,7 +2,7 @@
  * The states of a committee and what may happen in them.
  *
  * A state is a list of numbers: the seats of the members, the channels between any two, what the
- * promises remember, and what may still happen how often. A member takes one input at a time; where
+ * properties remember, and what may still happen how often. A member takes one input at a time; where
  * disks are prompt, its disk answers all saves of that input before anything else happens to it, unless
  * it crashes in between.
  */
@@ -19,7 +19,7 @@ import { emptyChannel, inputs, Parts } from './parts.ts';
 import type { NumberedReaction } from './parts.ts';
 import type { Seat, SeatOptions } from './seat.ts';
 
-/** A number that stands for no bound, where the terms are bound enough: nobody stands or proposes twice in one. */
+/** A number that stands for no bound, where the terms are bound enough: no member stands or proposes twice in one. */
 export const uncounted = 15;
 const isBoundedByTerms = (name: Spent): boolean => name === 'candidacies' || name === 'proposals';
 
@@ -40,7 +40,7 @@ export class Committee {
   /** Places of members, and how many numbers a state has. */
   readonly #places: readonly number[];
   readonly width: number;
-  /** The ways between any two members, and where their channels stand in a state. */
+  /** The ways between any two members, and where their channels are in a state. */
   readonly channels: readonly { readonly from: number; readonly to: number; readonly at: number }[];
 
   constructor(members: readonly NodeId[], bounds: CommitteeBounds, options: SeatOptions) {
@@ -74,7 +74,7 @@ export class Committee {
     return now.with(this.width - 1, state[this.width - 1]!);
   }
 
-  /** What a committee does that nothing happens to. */
+  /** What a committee does without faults. */
   #firstStep(state: State): Exclude<Action, Cut> | undefined {
     const possible = this.#places.flatMap((place) => [...this.#savesOf(state, place), ...this.#deliveriesTo(state, place)]);
     return possible.find((action) => action.what === 'save' || action.crash === null);
@@ -93,7 +93,7 @@ export class Committee {
     return this.parts.channel(state[this.channelAt(from, to)]!).map((message) => this.parts.message(message));
   }
 
-  /** Where the channel between two members stands in a state. */
+  /** Where the channel between two members is in a state. */
   channelAt(from: number, to: number): number {
     return this.members.length + from * (this.members.length - 1) + (to > from ? to - 1 : to);
   }
@@ -147,7 +147,7 @@ export class Committee {
     return waits ? [{ what: 'save', member }] : [];
   }
 
-  /** What a late disk may lead to but an answer. That it never answers needs no step. */
+  /** What a late disk may cause, other than an answer. That it never answers needs no step. */
   #diskTroubleOf(state: State, member: number): readonly DiskTrouble[] {
     if (this.#isPrompt) return [];
     const { state: seat, pending } = this.seatAt(state, member);
@@ -191,7 +191,7 @@ export class Committee {
       const { pending } = this.seatAt(state, member);
       for (let kept = this.#keepsDisk ? 0 : -1; kept <= pending.length; kept += 1) possible.push({ what: 'crash', member, kept });
     }
-    // Whatever a cut does to datagrams, they may meet without it: none has to arrive.
+    // A partition adds no behaviour for datagrams: any of them may be lost anyway.
     if (this.#isStream && this.left(state, 'cuts') > 0) possible.push({ what: 'cut', member });
     return possible;
   }

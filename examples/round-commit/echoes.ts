@@ -1,10 +1,10 @@
 /**
- * A network of echoes: whatever was said once may be heard at any time, any number of times, or never.
+ * A network of echoes: a message that was sent once may be delivered at any time, any number of times, or never.
  *
  * What is on its way is then the set of everything that was ever said, as in D. Ongaro's specification
  * of Raft in TLA+ and L. Lamport's of Paxos. Members can come to all that they can come to over datagrams
  * that are late, lost or cut off, and hardly to more; but whether something was heard already makes no
- * state, and what somebody would only say in answer, without changing, counts as said at once.
+ * state, and what a member would only say in answer, without changing, counts as said at once.
  *
  * Two things may happen at any moment that heartbeats and pre-votes bring about in a run, and that the
  * other networks leave out or count. They make refusals, and what can only be refused, superfluous (left-out.ts):
@@ -12,7 +12,7 @@
  * - a leader hears that a follower lacks some of its entries, and sends them again.
  *
  * All of it rests on terms that never go back, which is looked at in every step. So disks have to
- * keep what they acknowledged, and nobody has to remember elections of terms that all members have left.
+ * keep what they acknowledged, and no property has to remember elections of terms that all members have left.
  */
 import { assert } from '../../src/kernel/assert.ts';
 import type { CrashVector } from '../../src/protocols/raft/member.ts';
@@ -35,7 +35,7 @@ export class Echoes {
 
   /**
    * What a member may hear at any time: refusals that tell of a later term, or of lives in which others have
-   * lost their memory, as far as anybody knows of them.
+   * lost their memory, as far as any member knows of them.
    */
   newsTo(to: number, state: State, committee: Committee): readonly { readonly from: number; readonly message: number }[] {
     const states = Array.from(committee.members.keys(), (place) => committee.seatAt(state, place).state);

@@ -1,5 +1,5 @@
 /**
- * What a network of echoes leaves out, and a look at whether it may.
+ * What a network of echoes leaves out, and a check that this is sound.
  *
  * A refusal can teach no more than a later term, which lives have lost their memory, or that something
  * has to be sent again, and all that may be heard at any time there. What can only be refused, now and
@@ -24,9 +24,9 @@ function isRefusal(message: RoundCommitMessage): boolean {
 /** Whether a message from `from` can teach a member nothing, now or later, that it may not hear anyhow. */
 function teachesNothing({ term, votedFor }: RoundCommitState, from: NodeId, message: RoundCommitMessage): boolean {
   if (isRefusal(message)) return true;
-  // Members ask where others stand, and are told, whatever the term.
+  // Members ask where others stand, and are told, in any term.
   if (message.kind === 'StandingRequested' || message.kind === 'StandingTold') return false;
-  // Terms only grow, and nobody votes twice in one.
+  // Terms only grow, and no member votes twice in one.
   const isVotedAway = message.kind === 'VoteRequested' && message.term === term && votedFor !== null && votedFor !== from;
   return message.term < term || isVotedAway;
 }
@@ -56,7 +56,7 @@ export class LeftOut {
     return true;
   }
 
-  /** Takes notice of a member's seat. */
+  /** Registers a member's seat. */
   see(place: number, seat: number): void {
     if (this.#seats[place]!.has(seat)) return;
     this.#seats[place]!.add(seat);

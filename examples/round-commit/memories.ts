@@ -1,8 +1,8 @@
 /**
- * What the promises of protocols/round-commit remember of a path, as numbers.
+ * What the properties of protocols/round-commit remember of a path, as numbers.
  *
- * Promises are judged at every observation, as in a run. What they remember is part of a state, so that
- * a promise that breaks by what happened long ago is found, too. Once one is broken, nothing more is
+ * Properties are judged at every observation, as in a run. What they remember is part of a state, so that
+ * a property that breaks by what happened long ago is found, too. Once one is broken, nothing more is
  * judged: the exploration ends there.
  */
 import { toHex } from '../../src/kernel/bytes.ts';
@@ -17,11 +17,11 @@ import type { Reaction } from './seat.ts';
 
 const promises = roundCommitProtocol.invariants;
 
-/** Whether a promise speaks of elections alone; whoever is observed by it is in the term that is spoken of. */
+/** Whether a property is only about elections; each member that it observes is in the observed term. */
 const electionKinds: ReadonlySet<string> = new Set(['vote-granted', 'leader-elected', 'member-returned']);
 const isOfElections = promises.map(({ watches }) => watches.every((kind) => electionKinds.has(kind)));
 
-/** Of each promise what it remembers, and which of them does not hold, if any. */
+/** Of each property what it remembers, and which of them does not hold, if any. */
 export type Memory = {
   readonly remembered: readonly Value[];
   readonly broken: { readonly promise: string; readonly because: string } | null;
@@ -86,7 +86,7 @@ export class Memories {
   }
 }
 
-/** What a promise remembers of terms from `term` on; it keeps them by name (invariants.ts). */
+/** What a property remembers of terms from `term` on; it keeps them by name (invariants.ts). */
 function sinceTerm(value: Value, term: number): Value {
   if (typeof value !== 'object' || value === null || Array.isArray(value) || value instanceof Uint8Array) return value;
   const isEarlier = (name: string): boolean => name.startsWith('term ') && Number(name.slice('term '.length)) < term;
@@ -102,7 +102,7 @@ export function keyOfMemory({ remembered, broken }: Memory): string {
 /** The memory after one more observation. */
 function judged(memory: Memory, observation: Observation): Memory {
   if (memory.broken !== null) return memory;
-  // A promise changes what it remembers in place.
+  // A property changes what it remembers in place.
   const remembered = structuredClone(memory.remembered) as Value[];
   for (const [index, promise] of promises.entries()) {
     if (!promise.watches.includes(observation.kind)) continue;
@@ -112,7 +112,7 @@ function judged(memory: Memory, observation: Observation): Memory {
   return { remembered, broken: null };
 }
 
-/** What a promise remembers but for who said it first and in which words, on which nothing depends. */
+/** What a property remembers but for who said it first and in which words, on which nothing depends. */
 function withoutWords(value: Value): Value {
   if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return value;
   if (Array.isArray(value)) return value.map(withoutWords);

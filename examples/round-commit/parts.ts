@@ -16,7 +16,7 @@ import { outdatedIn, steppedBackTo, withPlainNumber, withPlainNumbers } from './
 import { Memories } from './memories.ts';
 import { Numbering, PairTable } from './numbering.ts';
 import {
-  acknowledgeSave, beat, canonicalSeat, crash, plainState, hear, proposeTo, refuseSave, resign, restart, roundDecree, stand, tryAgain,
+  acknowledgeSave, beat, canonicalSeat, crash, plainState, hear, proposeTo, refuseSave, resign, restart, roundCommand, stand, tryAgain,
 } from './seat.ts';
 import type { Reaction, Seat, SeatOptions } from './seat.ts';
 
@@ -161,7 +161,7 @@ export class Parts {
     if (input === inputs.save) return acknowledgeSave(seat, this.#options);
     if (input === inputs.stand) return stand(seat, this.#options);
     if (input === inputs.beat) return beat(seat, this.#options);
-    if (input === inputs.propose) return proposeTo(seat, roundDecree(seat.state.term), this.#options);
+    if (input === inputs.propose) return proposeTo(seat, roundCommand(seat.state.term), this.#options);
     if (input === inputs.restart) return restart(seat, this.#options);
     if (input === inputs.refuse) return refuseSave(seat, this.#options);
     if (input === inputs.saveAgain) return tryAgain(seat, this.#options);

@@ -2,7 +2,7 @@
  * The members of a committee trade names.
  *
  * Ids of members are compared for equality alone, but for the order in which a member speaks to the
- * others, and on different channels that order makes no difference. So whatever a committee can do, it
+ * others, and on different channels that order makes no difference. So anything a committee can do, it
  * can do with other names, and states that differ by names count as one with `--symmetry`.
  */
 import type { Renaming, Symmetry } from '../../src/checker/model.ts';
@@ -106,7 +106,7 @@ export class MemberSymmetry {
     return (this.#values[index] ??= new ValueRenaming(newNames, ['members', 'grantedBy', 'votes']));
   }
 
-  /** A value with new names, and with what stands in the order of members in their new order. */
+  /** A value with new names, and with what is in the order of members in their new order. */
   #inOrder(value: Value, renaming: Renaming): Value {
     const oldNumberOf = this.#oldNumbers(renaming);
     const ordered = (one: Value): Value => {

@@ -12,7 +12,7 @@ import type { NodeId } from '../../src/kernel/ids.ts';
 import { isVoteKey, newestVote } from '../../src/protocols/raft/disk-records.ts';
 import type { VoteRecord } from '../../src/protocols/raft/disk-records.ts';
 import { standForElection } from '../../src/protocols/raft/elections.ts';
-import type { Decree, RoundCommitMessage } from '../../src/protocols/round-commit/messages.ts';
+import type { LogCommand, RoundCommitMessage } from '../../src/protocols/round-commit/messages.ts';
 import type { RaftCommand } from '../../src/protocols/raft/member.ts';
 import type { Outcome, RoundCommitState } from '../../src/protocols/round-commit/committee.ts';
 import type { CommitteeOptions } from '../../src/protocols/round-commit/options.ts';
@@ -54,8 +54,8 @@ export function modelNumber(number: number): { digest: string; bytes: number } {
 
 export const blobOf = ({ digest, bytes }: { digest: string; bytes: number }) => ({ blob: digest, bytes });
 
-/** The decree that closes round 1 with a model. */
-export function roundDecree(model: number, round = 1): Decree {
+/** The command that closes round 1 with a model. */
+export function roundCommand(model: number, round = 1): LogCommand {
   return { kind: 'roundClosed', round, model: modelNumber(model), attendance: 1, admitted: 1 };
 }
 
@@ -117,7 +117,7 @@ export function tryAgain(seat: Seat, options: SeatOptions): Reaction {
   return decide(seat, saveAgain, options);
 }
 
-/** Leaves the lead to others, because the disk does not answer. */
+/** Steps down, because the disk does not answer. */
 export function resign(seat: Seat, options: SeatOptions): Reaction {
   return decide(seat, (state) => giveUpLead(state, 'diskStuck'), options);
 }
@@ -131,7 +131,7 @@ export function beat(seat: Seat, options: SeatOptions, nowUs = 0): Reaction {
   return decide(seat, (state) => heartbeatDue(state, options, nowUs), options);
 }
 
-export function proposeTo(seat: Seat, decree: Decree, options: SeatOptions): Reaction {
+export function proposeTo(seat: Seat, decree: LogCommand, options: SeatOptions): Reaction {
   const model = 'model' in decree ? blobOf(decree.model) : null;
   return decide(seat, (state) => propose(state, decree, null, model), options);
 }
@@ -171,7 +171,7 @@ export function plainState(state: RoundCommitState): RoundCommitState {
 
 /**
  * The canonical form of a seat: equal for seats that behave alike for ever. Tickets are compared for
- * equality only, so they are numbered anew; versions of the vote are compared with each other only, so
+ * equality only, so they are renumbered; versions of the vote are compared with each other only, so
  * they count from the one on disk, and of that the older slot is never read again unless the newer one
  * is damaged, which is not explored; a follower only repeats the number of a frame in its answer; of
  * a dead member only the disk is left.

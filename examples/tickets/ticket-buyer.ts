@@ -1,4 +1,4 @@
-/** The role `ticket-buyer` as a scenario names it: one file, one default export. The story is in tickets.ts. */
+/** The role `ticket-buyer` as a scenario names it: one file, one default export. See tickets.ts. */
 import { ticketBuyer } from './tickets.ts';
 
 export default ticketBuyer;

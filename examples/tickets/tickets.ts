@@ -4,7 +4,7 @@
  * The offices replicate one book (protocols/raft): which number was sold last, and to whom. A buyer asks any office for one
  * ticket at a time, and repeats that at the next office until it is answered.
  *
- * The file reads as one story: the book, the promises, the offices, the buyers. It is the shortest way to consensus
+ * In order: the book, the properties, the offices, the buyers. It is the shortest way to consensus
  * in a protocol of one's own.
  */
 import * as Schema from 'effect/Schema';
@@ -44,7 +44,7 @@ const book = replicated<Sale, Book>({
   },
 });
 
-// The promises.
+// The properties.
 
 const eachTicketOnce: Property<Record<string, string>> = {
   name: 'each ticket is sold once',

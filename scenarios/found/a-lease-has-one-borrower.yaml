@@ -6,7 +6,7 @@
 # There: npx orrery run examples/lease/lease.yaml --seed 12
 # Here: npx orrery run scenarios/found/a-lease-has-one-borrower.yaml
 # 7 removals tried, none fails the same way: 6 pass, 1 fail in another way.
-# Mended: the keeper of examples/lease took the answer to the save of a return for that of the lending after it.
+# Fixed: the keeper of examples/lease took the answer to the save of a return for that of the lending after it.
 name: lease-shrunk
 about: '"a lease has one borrower" is broken: lease-borrower-04 and lease-borrower-07 hold lease 9.'
 seed: 12

@@ -1,11 +1,11 @@
 # yaml-language-server: $schema=../../scenario.schema.json
 # "a round that closes before its time counts every worker that is not suspected" was broken at 11.222380 s, aggregator-03.
-# worker-05 comes late. aggregator-02, which serves nobody yet, learns first that round 3 is decided, opens round 4 without
-# a word, because nobody is concerned, and offers an empty and complete part. Only then the committee admits worker-05, and
+# worker-05 comes late. aggregator-02, which serves no worker yet, learns first that round 3 is decided, opens round 4 without
+# a message, because no worker is affected, and offers an empty and complete part. Only then the committee admits worker-05, and
 # aggregator-02 is to serve it. aggregator-03 leads, learns of both, and closes round 4 from the parts that are offered: the
 # newcomer takes part from round 5 on, as it should.
-# Mended: the promise was wrong. It counted a round as open from the first `round-opened` on, which a member that serves
-# nobody does not say; now from the decision of the round before on, as the log has it.
+# Fixed: the property was wrong. It counted a round as open from the first `round-opened` on, which a member that serves
+# no worker does not observe; now from the decision of the round before on, as the log has it.
 # Found in test/analysis/mutation/scenarios/shorthanded.yaml with seed 5 and chaos.buggify=100%, and made smaller by
 # `orrery shrink`: from 4 faults and 14 nodes to 2 faults and 7 nodes.
 # 10 removals tried, none fails the same way: 9 pass, 1 cannot be run.

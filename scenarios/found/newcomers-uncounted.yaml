@@ -3,9 +3,9 @@
 # Three workers begin, and worker-01 dies in round 2. Until it is suspected the round stays open, the other members have
 # offered their parts, and worker-03 to worker-05 are admitted. Now six take part, of whom three are a quorum; two are in the
 # parts. The newcomers train and their updates are taken, but a member that had offered a complete part made no other.
-# Mended: a part is made anew when an update is in that it does not hold. With a time-out of rounds it had cost only that
+# Fixed: a part is made again when an update is in that it does not hold. With a time-out of rounds it had cost only that
 # time: the leader then asks for what there is.
-# Found when the promise of scenarios/found/admitted-while-round-open.yaml was looked into, and written by hand: a stall is
+# Found when the property of scenarios/found/admitted-while-round-open.yaml was looked into, and written by hand: a stall is
 # a coarse shape of failure, and `orrery shrink` came to another one, a single worker that dies.
 name: newcomers-uncounted
 about: Workers that are admitted while a round is open count in it, where it cannot close without them.

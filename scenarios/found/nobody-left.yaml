@@ -1,9 +1,9 @@
 # yaml-language-server: $schema=../../scenario.schema.json
-# The run ended as stalled: a training in which nobody took part any more never ended, and its client could not end it.
-# All workers leave after round 2, whose leader dies. The next one knows that nobody takes part, and gathered workers as at the
-# beginning, without a limit. The client wants to stop after round 2, but hears of a round only when it is reported: whoever
+# The run ended as stalled: a training in which no worker took part any more never ended, and its client could not end it.
+# All workers leave after round 2, whose leader dies. The next one knows that no worker takes part, and gathered workers as at the
+# beginning, without a limit. The client wants to stop after round 2, but hears of a round only when it is reported: the member that
 # reported it is dead, and no other round will come.
-# Mended: where everybody has left, and too few workers have asked to take part within joinTimeout, the leader ends the training.
+# Fixed: where all workers have left, and too few workers have asked to take part within joinTimeout, the leader ends the training.
 # Found as test/analysis/mutation/scenarios/leaving-soon.yaml with seed 17 and buggify=100%. `orrery shrink` came to another stall,
 # a single aggregator that dies, so this is the scenario whole.
 name: nobody-left

@@ -25,9 +25,9 @@ export interface RoleDefinition {
   readonly machine: AnyStateMachine;
   /** Protocols that it speaks; their sections become its configuration, under their keys. */
   readonly protocols: readonly ProtocolDefinition[];
-  /** Roles whose addresses stand in its configuration, as `config.known[role]`. */
+  /** Roles whose addresses are in its configuration, as `config.known[role]`. */
   readonly knows: readonly string[];
-  /** Roles whose public keys stand in its configuration, as `config.publicKeys[node]`: 64 hexadecimal digits. */
+  /** Roles whose public keys are in its configuration, as `config.publicKeys[node]`: 64 hexadecimal digits. */
   readonly knowsKeysOf?: readonly string[];
   readonly tasks: readonly TaskDefinition[];
   /** Whether a run is over once every living node of this role has reached a final state. */
@@ -133,7 +133,7 @@ export interface ActFunction {
  * It has the form of xstate 5.33.3's built-in actions (assign, emit): a function with a `type`, a
  * `resolve` that gives [snapshot, params, further actions], and an `execute`. xstate's own
  * enqueueActions builds an action object for each change and command and derives the state value
- * anew; without it a step of the ring's member takes 8.6 µs instead of 10.5. test/host/step.test.ts
+ * again; without it a step of the ring's member takes 8.6 µs instead of 10.5. test/host/step.test.ts
  * holds the form.
  */
 export function act<Context extends object, Event extends { type: string }>(
@@ -157,7 +157,7 @@ const noCommands: readonly IssuedCommand[] = [];
 /** The context that an action leaves behind; undefined where it did not touch it. */
 export function contextAfter<Context extends object>(before: Context, { context, wholeContext }: Effects<Context>): Context | undefined {
   if (wholeContext !== undefined || context === undefined) return wholeContext;
-  // A second spread would define each field anew, where this only stores into it.
+  // A second spread would define each field again, where this only stores into it.
   const after = { ...before };
   for (const key in context) {
     if (key === '__proto__') return { ...before, ...context };

@@ -2,7 +2,7 @@
  * How a system is described to the framework.
  *
  * A system is a network of roles that belong together, with its adversaries. The framework runs, breaks,
- * judges and deploys roles, and knows no system by name: what it has to know of one stands in this
+ * judges and deploys roles, and knows no system by name: what it has to know of one is in this
  * definition, as data. Systems that ship are listed in systems.ts; a scenario's own roles need none.
  *
  * What a definition says of observation kinds holds for every role that records them, a user's own included.
@@ -50,7 +50,7 @@ export interface LeadershipDefinition {
 
 /** What the report of a run shows of a system beside what it shows of every run. */
 export interface ReportDefinition {
-  /** Values of a section that stand in the head, under the section's name. */
+  /** Values of a section that are in the head, under the section's name. */
   readonly facts?: { readonly section: string; readonly keys: readonly string[] };
   readonly charts: readonly ReportChart[];
   /** Begins to read the observations of a run. */

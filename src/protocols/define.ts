@@ -1,7 +1,7 @@
 /**
  * What a protocol is made of.
  *
- * A protocol has a folder: `messages.ts` (words), `rules.ts` (pure arithmetic), `invariants.ts` (promises), `options.ts`
+ * A protocol has a folder: `messages.ts` (words), `rules.ts` (pure arithmetic), `invariants.ts` (properties), `options.ts`
  * (what a scenario may set) where there is something of each, and `protocol.ts`, which ties them into the definition
  * below. protocols/raft has no definition of its own: it is a part of protocols that replicate a log.
  */
@@ -36,7 +36,7 @@ export interface MessageDefinition {
   /** How many blobs it names at most, where its fields do not say so because it shows frames of others. */
   readonly blobsMax: number;
   /**
-   * Whether a message passes frames of its protocol that were sent before it and wait for their blobs: a sign of life is
+   * Whether a message passes frames of its protocol that were sent before it and wait for their blobs: a heartbeat is
    * not to wait for a model. One that names blobs itself never passes; urgent ones keep their order among themselves.
    */
   readonly isUrgent: (message: ValueMap) => boolean;
@@ -102,7 +102,7 @@ export interface SectionDefinition {
   /** The key under which roles find it in their configuration; `key` where it is left out. */
   readonly configures?: string;
   readonly about: string;
-  /** Decodes what stands in the file, with defaults for what does not. */
+  /** Decodes what is in the file, with defaults for what does not. */
   readonly schema: Schema.Codec<unknown, unknown>;
   /** Names of the data files that the decoded section asks for; the caller reads them. */
   readonly files?: (section: ValueMap) => readonly string[];
@@ -194,16 +194,16 @@ export interface ProtocolDefinition {
   readonly tolerates: {
     readonly crash: string;
     readonly byzantine: string;
-    /** Roles that may be Byzantine without breaking a promise of this protocol. */
+    /** Roles that may be Byzantine without breaking a property of this protocol. */
     readonly liars?: readonly string[];
   };
   readonly messages: readonly MessageDefinition[];
   /** Observation kinds that its roles record, each with what it says. */
   readonly records: Readonly<Record<string, string>>;
   readonly section?: SectionDefinition;
-  /** Promises that hold in every scenario that uses the protocol. */
+  /** Properties that hold in every scenario that uses the protocol. */
   readonly invariants: readonly Property[];
-  /** Promises that a scenario may ask for by name. */
+  /** Properties that a scenario may ask for by name. */
   readonly phrases: readonly Property[];
   readonly measures: readonly Measure[];
   readonly outcome?: RunOutcome;
@@ -223,7 +223,7 @@ export function declaredKey(definition: MessageDefinition, message: ValueMap): s
   let text = '';
   for (const field of definition.key) {
     const value: Value | undefined = message[field];
-    if (typeof value !== 'string' && typeof value !== 'number') throw new InvariantViolation(`key field "${field}" must be text or a number`);
+    if (typeof value !== 'string' && typeof value !== 'number') throw new InvariantViolation(`key field "${field}" needs text or a number`);
     text += text === '' ? `${field}=${value}` : ` ${field}=${value}`;
   }
   return text;

@@ -48,7 +48,7 @@ export const SignedFrameSchema = Schema.Struct({
 const domain = 'orrery signed frame v1';
 
 /**
- * What is signed: the canonical bytes of everything but the signature. The message stands in it as
+ * What is signed: the canonical bytes of everything but the signature. The message is in it as
  * its own canonical bytes, which a host has at hand, and which nest no deeper than the message does.
  */
 export function bytesToSign(

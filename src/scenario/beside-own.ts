@@ -1,5 +1,5 @@
 /**
- * Built-in roles beside those that a scenario brings along: whose names are whose.
+ * Resolves name clashes between built-in roles and a scenario's own roles.
  *
  * A user's names come first, so that a new built-in system breaks no file that was written before it. A
  * built-in role whose name is taken is left out. Anything else of built-in roles whose name is taken (a
@@ -53,7 +53,7 @@ class OwnNames {
   }
 }
 
-/** The built-in roles that can stand beside a scenario's own, under names that are free. */
+/** The built-in roles that can be used with a scenario's own, under names that are free. */
 export function besideOwn(builtin: readonly RoleDefinition[], own: readonly RoleDefinition[]): readonly RoleDefinition[] {
   if (own.length === 0) return builtin;
   const names = new OwnNames(own);
@@ -128,7 +128,7 @@ class Renaming {
     return Object.fromEntries(Object.entries(records).map(([kind, about]) => [this.#kinds.get(kind) ?? kind, about]));
   }
 
-  /** The same promise about the same observations, which it sees under the names that it knows. */
+  /** The same property about the same observations, which it sees under the names that it knows. */
   #property(property: Property): Property {
     const named = this.#named('property', property);
     if (!property.watches.some((kind) => this.#kinds.has(kind))) return named;

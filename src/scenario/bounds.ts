@@ -24,7 +24,7 @@ const shiftSumUsMax = 3_600_000_000_000_000;
 
 const spanText = (us: number): string => writeQuantity(us, dimensions.duration);
 
-/** Checks when nodes start, and what all faults come to together. */
+/** Checks when nodes start, and the combined effect of all faults. */
 export function checkTogether(environment: Environment, faults: readonly Fault[], virtualTimeMaxUs: number, context: ResolveContext): void {
   const nodes = allNodes(context);
   const lastStartUs = environment.startStaggerUs * Math.max(0, nodes.length - 1);
@@ -49,7 +49,7 @@ interface Weight {
   readonly size: number;
 }
 
-/** What weights of some node come to at the worst moment, and the node; `add` joins two of them. */
+/** The largest combined weight on any node at any moment, and that node; `add` joins two of them. */
 function heaviest(weights: readonly Weight[], start: number, add: (sum: number, size: number) => number, context: ResolveContext) {
   const ofNode = new Map<NodeId, Weight[]>();
   for (const weight of weights) {
@@ -71,7 +71,7 @@ function heaviest(weights: readonly Weight[], start: number, add: (sum: number, 
   return worst;
 }
 
-/** What faults take of something that a node can bear, each with the nodes that it strikes. */
+/** The load that each fault adds, with the nodes that it affects. */
 function loadsOf(faults: readonly Fault[], what: keyof NodeLoad): Weight[] {
   return faults.flatMap((fault) => {
     const size = faultKindOf(fault.effect).load?.(fault.effect)[what];

@@ -21,7 +21,7 @@ export type DecodedSource =
   | { readonly kind: 'decoded'; readonly value: unknown; readonly root: SourceNode }
   | { readonly kind: 'refused'; readonly problems: readonly Problem[] };
 
-/** A file with more refused values than these has another fault than how they are typed. */
+/** A file with more refused values than these has a bigger problem than typing mistakes. */
 const mendedMax = 1_000;
 
 /** A refused value with what it may mean. */
@@ -79,7 +79,7 @@ function refusedValue(root: SourceNode, { path, isWord = false }: SchemaProblem)
   return node === undefined || path.length === 0 ? [] : [{ path, readings: readingsOf(node, plainValue(node), isWord) }];
 }
 
-/** `rounds: 1000`, as it would stand in the file. */
+/** `rounds: 1000`, as it would be in the file. */
 function writtenAs(path: KeyPath, value: SourceValue): string {
   const key = path.at(-1)!;
   const text = stringify(value, { lineWidth: 0, collectionStyle: 'flow' }).trim();
@@ -102,7 +102,7 @@ function withValue(node: SourceNode, [step, ...rest]: KeyPath, value: SourceValu
   return { ...node, entries };
 }
 
-/** A value as a tree whose every place is that of what stood there. */
+/** A value as a tree whose nodes all have the position of the value that it replaces. */
 function sourceOf(value: SourceValue, at: SourceNode['at']): SourceNode {
   if (Array.isArray(value)) return { kind: 'list', at, items: value.map((item: SourceValue) => sourceOf(item, at)) };
   if (typeof value !== 'object' || value === null) return { kind: 'scalar', at, value: value as null };

@@ -1,5 +1,5 @@
 /**
- * The standing conditions in a scenario's words: `network`, `device`, `disk`, `clock`, `start`.
+ * The environment keys of a scenario: `network`, `device`, `disk`, `clock`, `start`.
  *
  * One topic from both sides: the schemas of the words, the environment that they mean, and the words of
  * a given environment. A key that is left out has the value of its profile or default below.

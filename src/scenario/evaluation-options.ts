@@ -42,9 +42,9 @@ function wrappingIds({ wrap }: ResolvedScenario): string[] {
 
 /** What must show: every fault, and every kind of adversary. */
 function declaredFaults(scenario: ResolvedScenario): DeclaredFault[] {
-  const liars = wrappingIds(scenario).map((id) => ({ id, drawn: false }));
+  const wrapped = wrappingIds(scenario).map((id) => ({ id, drawn: false }));
   // Shrinking names frames one by one, and one that is not sent any more must not make a run vacuous.
-  return [...liars, ...scenario.faults.map(({ id, drawn, effect }) => ({ id, drawn: drawn || faultKindOf(effect).fromStart === true }))];
+  return [...wrapped, ...scenario.faults.map(({ id, drawn, effect }) => ({ id, drawn: drawn || faultKindOf(effect).fromStart === true }))];
 }
 
 function judged(expectation: Expectation, vocabulary: Registry): JudgedExpectation {

@@ -1,7 +1,7 @@
 /**
  * `expect`: phrases by name, measures with a bound, and breaks that must happen.
  *
- * `always: one model per round` asks for a promise that a protocol or role has put into the
+ * `always: one model per round` asks for a property that a protocol or role has put into the
  * registry; `eventually: { accuracy: ">= 0.90", within: 20 rounds }` bounds one of its measures.
  */
 import * as Schema from 'effect/Schema';

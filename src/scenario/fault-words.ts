@@ -1,7 +1,7 @@
 /**
- * The words of faults: what may stand under `faults`, `reseed` and `at`.
+ * The words of faults: what may be under `faults`, `reseed` and `at`.
  *
- * The words of each kind of fault stand in its definition (faults/kinds). Which keys go together, and
+ * The words of each kind of fault are in its definition (faults/kinds). Which keys go together, and
  * what they mean for the nodes of a scenario, is decided in faults.ts. `at` and `id` go with exactly one effect.
  */
 import * as Schema from 'effect/Schema';
@@ -69,7 +69,7 @@ function selectorSchemas(roleNames: readonly string[]): SelectorSchemas {
   };
 }
 
-/** The schema of one fault: the words of every kind, and what stands beside them. */
+/** The schema of one fault: the words of every kind, and what is beside them. */
 export function faultWords(roleNames: readonly string[]) {
   const selectors = selectorSchemas(roleNames);
   return Schema.Struct({
@@ -89,7 +89,7 @@ export const reseedWords = Schema.Struct({
   salt: described(Schema.Int.check(Schema.isGreaterThanOrEqualTo(0)), 'The new salt.'),
 });
 
-/** One fault as it stands in the file, with the words of its kind under the kind's name. */
+/** One fault as it is in the file, with the words of its kind under the kind's name. */
 export interface FaultWords {
   readonly id: string;
   readonly at?: AtWords;

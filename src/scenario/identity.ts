@@ -59,7 +59,7 @@ export function scenarioId(scenario: ResolvedScenario, roleFiles: readonly strin
 /**
  * Names a live network by twelve hexadecimal digits, which all of its nodes have in common. They follow from the
  * keys of the roster and from what a person wrote into the scenario, its paths left out (`wordsWithoutPaths`), and so
- * outlast an upgrade from node to node: code is no part of them, nor are defaults, which code may change.
+ * outlast an upgrade from node to node: code is not part of them, nor are defaults, which code may change.
  */
 export function networkId(words: ValueMap, seed: number, peers: readonly Pick<Peer, 'id' | 'publicKey'>[]): string {
   return toHex(sha256Node(encode([words, seed, peers.map(({ id, publicKey }) => [id, publicKey])]))).slice(0, 12);

@@ -29,7 +29,7 @@ export function importWords(error: unknown, files: readonly string[], isOwn: (fi
   const { code, message } = error instanceof Error ? (error as NodeJS.ErrnoException) : { code: undefined, message: String(error) };
   const missing = missingWords(message, path);
   if (missing !== undefined) return missing;
-  // Code that cannot be read takes no part in the stack, where the file stands that imports it.
+  // Code that cannot be parsed is not in the stack trace; the file that imports it is.
   const place = error instanceof SyntaxError
     ? (placeOf(error, (file) => files.includes(file)) ?? placeOfSyntax(files))
     : placeOf(error, isOwn);
@@ -93,7 +93,7 @@ export function fileNear(path: string): string | undefined {
   try {
     const names = readdirSync(dirname(path), { withFileTypes: true }).filter((entry) => entry.isFile()).map(({ name }) => name);
     const wanted = basename(path);
-    // Node completes no endings, as compilers do.
+    // Unlike compilers, Node does not add file extensions.
     const modules = names.filter((name) => /\.[cm]?[tj]s$/u.test(name));
     const near = modules.find((name) => name.startsWith(`${wanted}.`)) ?? nearestWord(wanted, modules);
     return near === undefined ? undefined : join(dirname(path), near);
@@ -125,7 +125,7 @@ function placeOf(error: unknown, isOwn: (file: string) => boolean): Place | unde
 /** Files that are looked through for a mistake of syntax; each takes a start of Node. */
 const checkedFilesMax = 20;
 
-/** The place where Node stops to understand one of these files, from its own check of a file. */
+/** The place where Node fails to parse one of these files, from its own check of a file. */
 function placeOfSyntax(files: readonly string[]): Place | undefined {
   for (const file of files.slice(0, checkedFilesMax)) {
     const { status, stderr } = spawnSync(process.execPath, ['--check', file], { encoding: 'utf8', timeout: 10_000 });

@@ -7,7 +7,7 @@
  */
 import * as Schema from 'effect/Schema';
 import { present } from '../kernel/assert.ts';
-import { houseKeys } from './registry.ts';
+import { builtInKeys } from './registry.ts';
 import type { Registry } from './registry.ts';
 import { scenarioSchema } from './words.ts';
 
@@ -49,11 +49,11 @@ class OwnRoles {
   scenario(schema: Json): Json {
     const { properties, ...rest } = schema;
     const known = Object.entries(properties as Json).map(([key, value]) =>
-      [key, houseKeys.has(key) ? this.#opened(value) : { anyOf: [this.#opened(value), { type: 'object' }] }]);
+      [key, builtInKeys.has(key) ? this.#opened(value) : { anyOf: [this.#opened(value), { type: 'object' }] }]);
     return { ...rest, properties: Object.fromEntries(known), additionalProperties: { type: 'object' } };
   }
 
-  /** Promises and measures of its own stand beside the known ones, which editors go on offering. */
+  /** Properties and measures of its own are beside the known ones, which editors go on offering. */
   definition(name: string, definition: Json): Json {
     if (name === 'Phrase') return { anyOf: [definition, { type: 'string' }] };
     if (name === 'BoundedMeasure') return { ...definition, additionalProperties: { type: 'string' } };

@@ -1,5 +1,5 @@
 /**
- * A scenario file from disk, with the roles that it brings along: the Node side of src/scenario.
+ * A scenario file from disk, with the roles that it supplies: the Node side of src/scenario.
  *
  * Reads the file, imports the role files that it names, relative to it, and resolves its words.
  * Mistakes in any of them come back as problems; nothing is thrown for them and nothing is written.
@@ -44,7 +44,7 @@ export interface LoadRequest extends ResolveOptions {
   /** Values from another file, put in after the flags. */
   readonly changes?: readonly Change[];
   readonly systems: readonly SystemDefinition[];
-  /** Roles at hand, in the place of built-in ones and of role files of the same names. */
+  /** Roles at hand, in place of built-in ones and of role files of the same names. */
   readonly givenRoles?: readonly RoleDefinition[];
   /** For a text from elsewhere: why a module that it names may not be imported. */
   readonly refuseModule?: ((written: string) => string | undefined) | undefined;
@@ -62,7 +62,7 @@ export type Loaded =
       readonly root: SourceNode;
       /** The file's own keys and values, with every change and without any default. */
       readonly words: ValueMap;
-      /** Where a key stands in the file, for problems that only show later. */
+      /** Where a key is in the file, for problems that only show later. */
       readonly place: (path: KeyPath) => Pick<Problem, 'at' | 'path'>;
       /** What the user should know although nothing is wrong, a sentence each. */
       readonly notes: readonly string[];
@@ -134,7 +134,7 @@ function adviceOf({ nodes, sections }: ResolvedScenario, registry: Registry): st
 function otherNames({ sections, measures, properties, records }: Registry): string[] {
   return [sections, measures, properties, records].flatMap((things) =>
     [...things.keys()].filter((name) => things.has(builtInName(name))).map((name) =>
-      `"${name}" refers to your own role's definition; the built-in one is called "${builtInName(name)}" here.`));
+      `"${name}" refers to what your own role defines; the built-in one is called "${builtInName(name)}" here.`));
 }
 
 /** A flag that the file overrules must not be lost in silence. */
@@ -222,7 +222,7 @@ function pathOfText(node: SourceNode, text: string): KeyPath | undefined {
   return undefined;
 }
 
-/** Observation kinds by which a run would be judged, and which cannot come: mistakes, and what may be none. */
+/** Observation kinds by which a run would be judged, but which can never occur: certain and possible mistakes. */
 function unknownKinds(
   { roles: files, nodes, expect }: ResolvedScenario, { roles, own, records }: Registry, file: string, root: SourceNode,
 ): { readonly problems: readonly Problem[]; readonly notes: readonly string[] } {
@@ -243,7 +243,7 @@ function unknownKinds(
   for (const name of inUse) {
     const who = files[name] ?? `the role ${name}`;
     for (const { message, nearest, isWrong } of unknownKindsOf(present(roles.get(name), `the role "${name}"`), known)) {
-      // Roles that speak one protocol have its promises in common.
+      // Roles that speak one protocol have its properties in common.
       if (told.has(message)) continue;
       told.add(message);
       if (!isWrong) {
@@ -321,7 +321,7 @@ export function decodeText(bytes: Uint8Array): DecodedText {
   if (label !== 'windows-1252' && isWhole) return { kind: 'text', text: new TextDecoder(label).decode(bytes) };
   if (!isWhole) return { kind: 'refused', message: 'is not UTF-8 text', at: {} };
   if (bytes.subarray(0, 1_024).includes(0)) return { kind: 'refused', message: 'is not text', at: {} };
-  // The text as UTF-8 would have it is equal up to the first letter that is none.
+  // The text as UTF-8 would have it is equal up to the first invalid byte.
   const again = new TextEncoder().encode(new TextDecoder('utf-8', { ignoreBOM: true }).decode(bytes));
   const first = again.findIndex((byte, index) => byte !== bytes[index]);
   const lines = new TextDecoder('utf-8').decode(bytes.subarray(0, first)).split('\n');

@@ -5,7 +5,7 @@ import { editDistance } from '../kernel/misspelt.ts';
 /** Longer words are cut before they are compared, so that hostile input costs little. */
 const comparedLengthMax = 80;
 
-/** Fewer letters stand in many words that have nothing to do with them. */
+/** Shorter strings occur in many unrelated words. */
 const partLengthMin = 5;
 
 /**

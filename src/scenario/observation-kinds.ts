@@ -1,12 +1,12 @@
 /**
  * Whether observations that properties watch can come, and whether those that nodes record are meant by one.
  *
- * A misspelt kind would let a broken promise pass in silence. But a role need not declare what it records, and a
+ * A misspelt kind would let a broken property pass in silence. But a role need not declare what it records, and a
  * property may well watch an undeclared kind: such programs are right and go on working. So a watched kind that no
- * role declares is refused where it is a declared one with a slip in it, and where the code of the scenario's roles has
+ * role declares is refused where it is a declared one with a typo in it, and where the code of the scenario's roles has
  * it nowhere else and works out no kind, since nothing can record it then. Invariants come with every role that speaks
  * their protocol, though, and another role may record what they watch: where that one is not in the scenario, that is
- * said, and no more. A recorded kind that no role declares is refused where it is one with a slip in it that a promise or a
+ * said, and no more. A recorded kind that no role declares is refused where it is one with a typo in it that a property or a
  * measure waits for; any other is a note of the role's own, and harmless.
  */
 import type { RoleDefinition } from '../actors/define.ts';
@@ -41,7 +41,7 @@ export interface UnknownKind {
   readonly isWrong: boolean;
 }
 
-/** What is known where a role is held against the observations of its scenario. */
+/** What is known where a role is checked against the observations of its scenario. */
 export interface KindsKnown {
   /** All kinds that roles declare. */
   readonly declared: readonly string[];

@@ -50,7 +50,7 @@ export function withOverride(root: SourceNode, override: string): Overridden {
   }
 }
 
-/** A value for one path of a scenario that stands in another file, which knows its own place. */
+/** A value for one path of a scenario that is in another file, which knows its own place. */
 export interface Change {
   readonly path: readonly string[];
   readonly value: SourceNode;

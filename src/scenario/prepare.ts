@@ -26,7 +26,7 @@ export interface Supplies {
   readonly sha256: Sha256;
   /** The Ed25519 public key of a node, 32 bytes; asked only for nodes whose keys some role knows. */
   readonly publicKeyOf: (node: NodeId) => Uint8Array;
-  /** The role that honest nodes run in the place of a registered one: the same, watched for coverage. */
+  /** The role that honest nodes run in place of a registered one: the same, watched for coverage. */
   readonly honestRole?: (role: RoleDefinition) => RoleDefinition;
 }
 
@@ -126,7 +126,7 @@ function wrappingsOf(
   }));
 }
 
-/** A section names its own keys; in the scenario they stand under the section's. */
+/** A section names its own keys; in the scenario they are under the section's. */
 function underKey<T>(key: string, prepareSection: () => T): T {
   try {
     return prepareSection();

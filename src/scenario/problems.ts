@@ -25,7 +25,7 @@ export interface Problem {
   readonly message: string;
   /** The nearest right word, when there is one. */
   readonly nearest?: string;
-  /** What may be written instead, as it would stand in the file. */
+  /** What may be written instead, as it would be in the file. */
   readonly write?: string;
 }
 

@@ -4,7 +4,7 @@
  * The program's first reply becomes one of the scenario's data files, with the digests of the program's own files. It thereby
  * enters the run's id and reaches the section's `prepare`; and every holder of the files finds the program by `programOf`.
  *
- * A command in a run folder is another person's until the user says otherwise: such a run is served by its kept answers.
+ * A command in a run folder is untrusted until the user says otherwise: such a run is served by its kept answers.
  */
 import { readFileSync, statSync } from 'node:fs';
 import { basename, dirname, relative, resolve, sep } from 'node:path';

@@ -1,5 +1,5 @@
 /**
- * Asks the YAML parser, and asks again where a text has what people type otherwise than YAML wants it.
+ * Parses YAML, and retries with corrections for common typing mistakes.
  *
  * A text that is right is parsed once. Else the lines at the first error are corrected as
  * typed-lines.ts guesses, as long as the parser gets further by it; lines keep their numbers. Nothing
@@ -29,11 +29,11 @@ export interface YamlRead extends Omit<Read, 'fault'> {
   readonly problem?: { readonly line: number; readonly column: number; readonly words: string };
 }
 
-/** Parses a text. What people type otherwise than YAML wants it is read where it has one meaning, and else answered with what to write. */
+/** Parses a text. An unambiguous typing mistake is corrected; any other is reported with what to write. */
 export function readYaml(text: string): YamlRead {
   let read = readOnce(text);
   if (read.fault === undefined) return read;
-  // Line ends of old Macs, and what stands behind a document that is the only one.
+  // Line ends of old Macs, and what follows a document that is the only one.
   if (/\r(?!\n)/u.test(text)) read = readOnce(text.replaceAll(/\r\n?/gu, '\n'));
   if (read.fault?.code === 'MULTIPLE_DOCS') {
     const alone = read.source.replace(/(?<=\n)---[ \t]*(?:#.*)?\r?\n?(?:\s|#.*|---|\.\.\.)*$/u, '');
@@ -65,7 +65,7 @@ function readOnce(source: string): Read {
 
 /** A longer text was not typed by hand; what is wrong with it is told in the parser's words. */
 const typedCharactersMax = 262_144;
-/** Characters that are parsed at most while it is tried out what was meant: enough for some hundred slips. */
+/** Characters that are parsed at most while it is tried out what was meant: enough for a few hundred typos. */
 const triedCharactersMax = 500_000;
 /** Lines that are parsed together at first. */
 const windowLines = 20;
@@ -167,10 +167,10 @@ function faultWords({ code, message, line, text }: Fault, mending: Mending | und
 const keyWithoutSpace =
   /^\s*[\p{L}_][\p{L}\p{N}_.-]*(?::[\u00A0\u2000-\u200A\u202F\u3000].*|(?::(?=[^\s/:])|(?<=[a-z]) *： *| = )(?:["'[{].*|\S+)\s*)$/iu;
 
-/** Whether each line is a key and a value that are parted otherwise than YAML wants it. A sentence may begin so; more words follow. */
+/** Whether each line is a key and a value with the wrong separator. A sentence may begin so; more words follow. */
 const areKeys = (text: string): boolean => text.split('\n').every((line) => keyWithoutSpace.test(line));
 
-/** What YAML reads without a word, and surely otherwise than it was meant. */
+/** Text that is valid YAML but clearly does not mean what was intended. */
 function misreadNode(document: Document.Parsed, source: string): { code: string; message: string; offset: number } | undefined {
   let found: { code: string; message: string; offset: number } | undefined;
   const misread = (node: Node, message: string): symbol => {

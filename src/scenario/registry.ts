@@ -46,7 +46,7 @@ export interface Registry {
   /** Observation kinds, each with what it says. */
   readonly records: ReadonlyMap<string, string>;
   readonly tasks: ReadonlyMap<string, TaskDefinition>;
-  /** Names of the roles that a scenario brings along. */
+  /** Names of the roles that a scenario supplies. */
   readonly own: ReadonlySet<string>;
   /** By path, the modules that sections name. Only a decoded scenario says which they are, so `importModules` adds them later. */
   readonly modules: Map<string, OwnModule>;
@@ -63,7 +63,7 @@ export class RegistryClash extends Error {
 }
 
 /** The keys of every scenario file, which no section may take. */
-export const houseKeys: ReadonlySet<string> = new Set([
+export const builtInKeys: ReadonlySet<string> = new Set([
   'name',
   'about',
   'seed',
@@ -86,7 +86,7 @@ export const houseKeys: ReadonlySet<string> = new Set([
   'limits',
 ]);
 
-/** Keys of every scenario that are younger than `houseKeys`, so that users' roles may have sections of these names. */
+/** Keys of every scenario that are younger than `builtInKeys`, so that users' roles may have sections of these names. */
 export type YoungerKey = 'dataFolder' | 'programFolder' | 'draws' | 'warm';
 
 /** How a scenario writes a younger key: a section of that name goes first, and the key is then `built-in-NAME`. */
@@ -138,7 +138,7 @@ class Shelf<T> {
 type Contribution = Pick<RoleDefinition, 'name' | 'section' | 'records' | 'invariants' | 'phrases' | 'measures'>;
 
 /**
- * Joins the contributions of roles and of their protocols. Names of `own` roles, which a scenario brings along, go before
+ * Joins the contributions of roles and of their protocols. Names of `own` roles, which a scenario supplies, go before
  * those of systems; what two of its own clash over is refused. Throws `RegistryClash`.
  */
 export function createRegistry(systems: readonly SystemDefinition[], own: readonly RoleDefinition[] = []): Registry {
@@ -160,7 +160,7 @@ function registryOf(
   const adversaries = new Shelf<AdversaryDefinition>('adversary');
   const contribute = (from: Contribution, owner: string): void => {
     const { section } = from;
-    if (section !== undefined && houseKeys.has(section.key)) {
+    if (section !== undefined && builtInKeys.has(section.key)) {
       throw new RegistryClash(`the section "${section.key}" of ${owner} has the name of a built-in scenario key`);
     }
     if (section !== undefined) sections.add(section.key, section, section, owner);
@@ -260,7 +260,7 @@ export function vocabularyOf(registry: Registry, roleNames: Iterable<string>): R
 const vocabularies = new WeakMap<Registry, Map<string, Registry>>();
 const vocabulariesMax = 64;
 
-/** A registry with other roles in the place of its own, each as built in or as a scenario's as it was. */
+/** A registry with other roles in place of its own, each as built in or as a scenario's as it was. */
 export function withRoles(
   { systems, roles, own, modules }: Registry,
   change: (roles: readonly RoleDefinition[]) => readonly RoleDefinition[],

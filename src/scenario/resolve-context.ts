@@ -1,4 +1,4 @@
-/** What every part of a scenario is resolved against: the nodes, the vocabulary, and where to complain. */
+/** What every part of a scenario is resolved against: the nodes, the vocabulary, and where to report problems. */
 import type { Latency } from '../faults/environment.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import type { DrawKey } from '../kernel/draws.ts';
@@ -10,7 +10,7 @@ import type { KeyPath, ReportProblem } from './problems.ts';
 export interface ResolveContext {
   /** Node ids of each role, in id order. */
   readonly nodes: ReadonlyMap<string, readonly NodeId[]>;
-  /** What the roles of this scenario bring; nothing else may be spoken of. */
+  /** What the roles of this scenario bring; nothing else may be named. */
   readonly vocabulary: Registry;
   readonly sections: Readonly<Record<string, ValueMap>>;
   /** Seed and salt of the run. */

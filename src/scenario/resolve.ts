@@ -87,7 +87,7 @@ export function resolveScenario(root: SourceNode, registry: Registry, options: R
   return new Resolver(decoded.root, registry, options).resolve(decoded.value as ScenarioWords & Record<string, unknown>);
 }
 
-/** Decodes an opened file once, and resolves it for any seed in the place of its own, as a hunt does. */
+/** Decodes an opened file once, and resolves it for any seed in place of its own, as a hunt does. */
 export function resolverOfSeeds(root: SourceNode, registry: Registry): (seed: number) => Resolution {
   const decoded = decodeSource(scenarioSchema(registry), withSeed(root, 1));
   if (decoded.kind === 'refused') return () => decoded;

@@ -1,7 +1,7 @@
 /**
  * A scenario after all its words have been understood: pure data, ready to run.
  *
- * Everything that decides a run stands here; the trace header carries its canonical bytes.
+ * Everything that decides a run is here; the trace header carries its canonical bytes.
  */
 import type { OptionValues } from '../actors/adversaries/options.ts';
 import type { ValueMap } from '../kernel/codec.ts';

@@ -1,7 +1,7 @@
 /**
  * Role files: the role of a name that one exports, and the digest by which its code is told apart.
  *
- * A role file is code that a scenario brings along, so what it imports from beside it belongs to it: a
+ * A role file is code that a scenario supplies, so what it imports from beside it belongs to it: a
  * run that was made with another `protocol.ts` is another run. What it imports from Orrery is named by
  * the code's own digest (see identity.ts), and packages are identified by their installation. Nothing here runs.
  */
@@ -106,8 +106,8 @@ function wrongWithExports(module: Readonly<Record<string, unknown>>, name: strin
   if (exported.length === 0) return 'exports nothing: write `export default defineRole({ … })`';
   const roles = exported.flatMap(([, value]) => (wrongWithRole(value) === undefined ? [(value as RoleDefinition).name] : []));
   if (roles.length > 0) return `exports no role "${name}", but ${[...new Set(roles)].map((role) => `"${role}"`).join(', ')}`;
-  if (exported.some(([, value]) => value instanceof Promise)) return 'exports a promise, but a role must be defined synchronously: leave out `async`';
-  // What is a role but for one part is meant, under any name that it is exported by.
+  if (exported.some(([, value]) => value instanceof Promise)) return 'exports a promise instead of a role: leave out `async`';
+  // An export with only one invalid part is taken as the intended role, under any name.
   const parts = module['default'] === undefined ? exported.map(([, value]) => wrongWithRole(value)!) : [];
   return parts.find((words) => !words.startsWith('has no role')) ?? wrong;
 }
@@ -119,7 +119,7 @@ interface FoundModule {
   readonly digest?: string;
 }
 
-/** A module as it is now; undefined where this process holds it as it was, and cannot have it anew. */
+/** A module as it is now; undefined where this process has cached an older version and cannot reload it. */
 function moduleAt(path: string): FoundModule | undefined {
   const stored = storedRolesAt(path);
   const file = (stored === undefined ? undefined : unchangedOriginal(path, stored)) ?? path;

@@ -89,7 +89,7 @@ function problemsOf(issue: Issue, path: KeyPath, root: unknown, depth: number): 
 function unexpectedKey(path: KeyPath, ast: AST.AST): SchemaProblem {
   const key = String(path.at(-1));
   const known = keysOf(ast);
-  // `rounds` at the left margin is meant to stand under `training`.
+  // `rounds` at the left margin is meant to be under `training`.
   const inside = AST.isObjects(ast) ? ast.propertySignatures.filter(({ type }) => keysOf(type).includes(key)) : [];
   const nearest = inside.length === 1 ? `${String(inside[0]!.name)}.${key}` : nearestWord(key, known);
   return withNearest({ path, message: `unknown ${nounOf(ast) ?? 'key'} "${key}"` }, nearest);
@@ -128,7 +128,7 @@ function literalsOf(ast: AST.AST): string[] {
   return AST.isLiteral(written) && typeof written.literal === 'string' ? [written.literal] : [];
 }
 
-/** What else than its literals a union takes, in words. */
+/** Describes what a union accepts besides its literals. */
 function otherForms(ast: AST.AST): string[] {
   return AST.isUnion(ast) ? ast.types.filter((type) => literalsOf(type).length === 0).map((type) => `or ${formOf(type)}`) : [];
 }

@@ -26,7 +26,7 @@ export interface SelectorPlace {
 }
 
 const rangePattern = /^(\d+)\.\.(\d+)$/u;
-const nobody: Selection = { kind: 'nodes', nodes: [] };
+const noNodes: Selection = { kind: 'nodes', nodes: [] };
 
 /** The selection that a selector means; a selector that matches nothing is reported. */
 export function resolveSelector(words: SelectorWords, place: SelectorPlace, context: ResolveContext): Selection {
@@ -45,7 +45,7 @@ export function resolveSelector(words: SelectorWords, place: SelectorPlace, cont
   return { kind: 'nodes', nodes: inIdOrder(nodes) };
 }
 
-/** Keys of a selector that are no roles. */
+/** Keys of a selector that are not roles. */
 const otherKeys: ReadonlySet<string> = new Set(['id', 'ids', 'region']);
 
 function selectedBy(key: string, value: unknown, place: SelectorPlace, context: ResolveContext): readonly NodeId[] {
@@ -70,17 +70,17 @@ function inRegion(region: string, path: KeyPath, context: ResolveContext): reado
   return nodes;
 }
 
-/** A selection by state, which must stand alone. */
+/** A selection by state, which cannot be combined with others. */
 function stateSelection(words: SelectorKeys, path: KeyPath, context: ResolveContext): Selection | undefined {
   const byState = Object.entries(words).find(([key, value]) => !otherKeys.has(key) && isState(value));
   if (byState === undefined) return undefined;
   const [role, state] = byState as [string, string];
-  if (Object.keys(words).length > 1) context.report([...path, role], `a selection by state ("${state}") cannot be combined with other selectors`);
-  if (rolesNodes(role, [...path, role], context).length === 0) return nobody;
+  if (Object.keys(words).length > 1) context.report([...path, role], `a selection by state ("${state}") must be the only selector`);
+  if (rolesNodes(role, [...path, role], context).length === 0) return noNodes;
   const states = statesOf(role, context);
   if (!states.has(state)) {
     reportUnknown(context, [...path, role], `state or tag of role ${role}`, state, states);
-    return nobody;
+    return noNodes;
   }
   return { kind: 'state', role, state };
 }
@@ -119,7 +119,7 @@ function ofRole(role: string, value: OfRoleWords, place: SelectorPlace, context:
   const nodes = rolesNodes(role, place.path, context);
   if (nodes.length === 0) return [];
   if (value === 'all') return nodes;
-  // A number in quotes is one, since no state is called so.
+  // A quoted number is a number, since no state has such a name.
   const count = /^[1-9]\d{0,5}$/u.test(String(value)) ? Number(value) : value;
   if (typeof count === 'number') return drawn(role, count, nodes, place, context);
   const range = rangePattern.exec(String(value));

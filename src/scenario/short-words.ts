@@ -4,7 +4,7 @@
  * partition.
  *
  * Works on the plain values of a file and changes no meaning; numbers of nodes never come back, because
- * they would be drawn anew.
+ * they would be drawn again.
  */
 import { faultKindNamed } from '../faults/registry.ts';
 import { compareText, makeNodeId, parseNodeId } from '../kernel/ids.ts';
@@ -27,7 +27,7 @@ export function shortFault(fault: PlainWords, nodes: readonly NodeId[]): PlainWo
   return Object.fromEntries(entries);
 }
 
-/** A trigger without what is nothing: no fields to match, no time to wait. */
+/** A trigger without its empty parts: no fields to match, no time to wait. */
 function shortMoment(at: PlainValue): PlainValue {
   if (typeof at !== 'object' || at === null || Array.isArray(at)) return at;
   return Object.fromEntries(

@@ -20,13 +20,13 @@ export type SourceNode = (
   | { readonly kind: 'map'; readonly entries: ReadonlyMap<string, SourceEntry> }
 ) & {
   readonly at: Position;
-  /** As it stands in the file, where that is short and no text: `007`, `[draft]`; behind a key without a value its comment. */
+  /** As it is in the file, where that is short and no text: `007`, `[draft]`; behind a key without a value its comment. */
   readonly written?: string;
 };
 
 export interface SourceEntry {
   readonly keyAt: Position;
-  /** The word that stood in the place of this map before an override set a key under it. */
+  /** The word that stood in place of this map before an override set a key under it. */
   readonly isImplied?: true;
   readonly node: SourceNode;
 }
@@ -48,7 +48,9 @@ export function parseSource(text: string, file: string): Parsed {
     const { line, col } = lines.linePos(offset);
     return { file, line: Math.max(line, 1), column: Math.max(col, 1) };
   };
-  if (problem !== undefined) return broken(`this is not valid YAML: ${problem.words}`, { file, line: problem.line, column: problem.column });
+  if (problem !== undefined) {
+    return broken(`this is not valid YAML: ${problem.words}`, { file, line: problem.line, column: problem.column });
+  }
   const refused = refusedNode(document);
   if (refused !== undefined) return broken(refused.message, position(refused.offset));
   if (document.contents === null) return broken('is empty');
@@ -107,7 +109,7 @@ function refusedNode(document: Document.Parsed): { message: string; offset: numb
 }
 
 /**
- * A key that stands twice, or one too many. The parser's own search compares each key with all that
+ * A duplicate key, or one too many. The parser's own search compares each key with all that
  * stand before it, which takes minutes for a large map.
  */
 function faultyKey(
@@ -184,7 +186,7 @@ export function nodeAt(root: SourceNode, path: KeyPath): SourceNode | undefined 
   return node;
 }
 
-/** The place of the last key of a path that stands in the file; the value's place for list items. */
+/** The place of the last key of a path that is in the file; the value's place for list items. */
 export function positionOf(root: SourceNode, path: KeyPath): Position {
   let node: SourceNode = root;
   let at = root.at;

@@ -186,7 +186,7 @@ function commonFolder(paths: readonly string[]): string {
   return folder;
 }
 
-/** Names under which people keep what others may not see. */
+/** File names that usually hold secrets. */
 const secretPattern = new RegExp([
   String.raw`^\.|^id_|secret|credential|passw(?:or)?d|passphrase|token|private|api[-_]?key|service[-_]?account`,
   String.raw`(?:^|[._-])env(?:[._-]|$)|\.(?:pem|key|p12|pfx|jks|kdbx)$`,

@@ -25,12 +25,12 @@ export interface Mending {
   readonly shown: number;
 }
 
-/** Spaces that look like one and are none to YAML. */
+/** Characters that look like spaces but are not spaces in YAML. */
 const otherSpaces = /[\u00A0\u1680\u2000-\u200A\u202F\u205F\u3000]/gu;
 const indentOf = (line: string): number => /^ */u.exec(line)![0].length;
 const isBlank = (line: string | undefined): boolean => line === undefined || /^\s*(?:#.*)?$/u.test(line);
 
-/** A line that begins with a key: what stands before its value, and the value without a comment behind it. */
+/** A line that begins with a key: what is before its value, and the value without a comment behind it. */
 const keyed = /^(?<head>\s*(?:- +)*(?:"[^"]*"|'[^']*'|[\p{L}\p{N}_$][^:#{}[\]"']*?) *: +)(?<value>\S.*?)(?<end>(?: +#.*)?)$/u;
 const item = /^(?<head>\s*(?:- +)+)(?<value>\S.*?)(?<end>(?: +#.*)?)$/u;
 const beginsWithKey = /^\s*(?:- +)*[\p{L}\p{N}_$][\p{L}\p{N}_$.-]*:(?:\s|$)/u;
@@ -57,7 +57,7 @@ export function* mendings(lines: readonly string[], fault: LineFault): Generator
 
 const replacing = (lines: readonly string[], index: number, line: string): readonly string[] => lines.with(index, line);
 
-/** A key that is parted from its value by another sign than a colon with a space behind it. */
+/** A key that is separated from its value by something other than a colon and a space. */
 const closeColon = /^(?<key>\s*(?:- +)*[\p{L}_][\p{L}\p{N}_.-]*)(?: *：\s*|:[\u00A0\u2000-\u200A\u202F\u3000]+|:(?=[^\s/:])| *=(?!=) *)/u;
 /** A key with its values in brackets, and no colon between them. */
 const openColon = /^(?<key>\s*(?:- +)*[\p{L}_][\p{L}\p{N}_.-]*) +(?=[{[].*[}\]]\s*(?:#.*)?$)/u;
@@ -74,7 +74,7 @@ export function withoutTabs(lines: readonly string[]): readonly string[] {
   return lines.some((line) => line.startsWith('\t')) && lines.some((line) => /^ +\S|^ +\t/u.test(line)) ? lines : withSpaces(lines);
 }
 
-/** Whole files that were indented by tabs, or copied with the fence of a page around them. */
+/** Whole files that were indented by tabs, or copied with a Markdown code fence around them. */
 function* ofWholeFile(lines: readonly string[], shown: number): Generator<Mending> {
   const spaced = withSpaces(lines);
   if (spaced !== lines) yield { lines: spaced, sure: false, why: 'tabs are not allowed as indentation', shown };
@@ -145,7 +145,7 @@ function* ofFlow(lines: readonly string[], index: number, { column }: LineFault)
     const whole = decimal['tail']!.length === 3 && !/[ [{:]0$/u.test(decimal['head']!);
     const after = line.slice(decimal['head']!.length + 1 + decimal['tail']!.length);
     const changed = `${decimal['head']}${whole ? '' : '.'}${decimal['tail']}${after}`;
-    yield { lines: replacing(lines, index, changed), sure: !whole, why: 'a comma separates values here, so a number cannot contain one', shown: index };
+    yield { lines: replacing(lines, index, changed), sure: !whole, why: 'a number cannot contain a comma here', shown: index };
   }
   const piece = /^[^,}\]]*/u.exec(rest)![0].trimEnd();
   if (piece === '') return;

@@ -1,5 +1,5 @@
 /**
- * Values as people type them: what a scenario's schema may have been meant to be given where it refuses what stands there.
+ * Values as people type them: guesses at what was meant by a value that the schema refuses.
  *
  * Readings are guesses; the caller tries them against the schema, which keeps its one form of everything. A sure one is
  * simply read, since nothing else can be meant; any other one is what a message says to write. Nothing here knows a key.
@@ -21,7 +21,7 @@ export function readingsOf(node: SourceNode, plain: SourceValue, isWord: boolean
     : plain === null ? [sure({}), sure([]), ...(written === undefined ? [] : [doubtful(written)])]
     : Array.isArray(plain) ? ofList(plain as readonly SourceValue[])
     : ofMap(plain as Readonly<Record<string, SourceValue>>);
-  // A number, a truth or a list may be the beginning of a name or a sentence.
+  // A number, a boolean or a list may be the beginning of a name or a sentence.
   const asText = plain === null || typeof plain === 'string' || written === undefined ? [] : [sure(written)];
   const seen = new Set([JSON.stringify(plain)]);
   return [...asText, ...readings].filter(({ value }) => {
@@ -75,7 +75,7 @@ function flowOf(text: string): Reading[] {
   return [sure(Object.fromEntries(pairs.map((pair) => [pair![1]!, isNumber.test(pair![2]!) ? Number(pair![2]) : pair![2]!])))];
 }
 
-/** A number without what a quantity needs; 0 means the same in every unit. */
+/** A number without a unit; 0 means the same in every unit. */
 function ofNumber(value: number, written: string): Reading[] {
   if (value === 0) return ['0s', '0%', '0 B', '0 bit/s', '0ppm', '0 FLOP/s'].map(sure);
   const share = value > 0 && value < 1 ? `${Number((value * 100).toPrecision(12))}%` : `${written}%`;

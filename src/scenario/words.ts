@@ -35,7 +35,7 @@ const NodesOfRole = Schema.Union([
 ]).annotate({ description: 'A number of nodes, or their indices.' });
 
 /** The keys that every scenario file may have, independent of its roles. */
-function houseWords(registry: Registry) {
+function builtInWords(registry: Registry) {
   const roleNames = [...registry.roles.keys()];
   const ofRoles = Object.fromEntries(
     [...registry.roles.values()].map(({ name, about }) => [name, optional(NodesOfRole).annotate({ description: about })]),
@@ -90,11 +90,11 @@ function houseWords(registry: Registry) {
   };
 }
 
-type HouseFields = ReturnType<typeof houseWords>;
-type House = Schema.Struct<Omit<HouseFields, 'nodes' | 'expect' | 'wrap' | 'chaos' | 'faults'>>['Type'];
+type BuiltInFields = ReturnType<typeof builtInWords>;
+type BuiltIn = Schema.Struct<Omit<BuiltInFields, 'nodes' | 'expect' | 'wrap' | 'chaos' | 'faults'>>['Type'];
 
-/** A decoded file. Sections stand beside the built-in keys. */
-export type ScenarioWords = House & {
+/** A decoded file. Sections are beside the built-in keys. */
+export type ScenarioWords = BuiltIn & {
   readonly nodes: Readonly<Record<string, number | readonly number[]>>;
   readonly wrap?: WrapWords;
   readonly faults?: readonly FaultWords[];
@@ -128,10 +128,10 @@ export function scenarioSchema(registry: Registry): LooseSchema {
 }
 
 function makeSchema(registry: Registry): LooseSchema {
-  const house = houseWords(registry);
+  const builtIn = builtInWords(registry);
   const sections = Object.fromEntries(
     [...registry.sections.values()].map(({ key, about, schema }) => {
-      assert(!Object.hasOwn(house, key), `the section "${key}" has the name of a built-in scenario key`);
+      assert(!Object.hasOwn(builtIn, key), `the section "${key}" has the name of a built-in scenario key`);
       return [key, optional(schema.annotate({ description: about }))];
     }),
   );
@@ -143,5 +143,5 @@ function makeSchema(registry: Registry): LooseSchema {
   };
   const lifted = [...registry.sections.values()].flatMap(({ topLevel = {} }) => Object.entries(topLevel));
   const ofSections = Object.fromEntries(lifted.map(([key, schema]) => [key, optional(schema)]));
-  return Schema.Struct({ ...house, ...ofSections, ...sections, ...younger }) as unknown as LooseSchema;
+  return Schema.Struct({ ...builtIn, ...ofSections, ...sections, ...younger }) as unknown as LooseSchema;
 }

@@ -78,7 +78,7 @@ class EntryResolver {
     this.#context = context;
   }
 
-  /** Adds whom it wraps to `taken`. */
+  /** Adds the wrapped nodes to `taken`. */
   resolve(taken: Set<NodeId>): Wrap {
     const adversary = present(this.#context.vocabulary.adversaries.get(this.#words.as), 'the adversary that the schema let pass');
     this.#checkRole(adversary);

@@ -10,7 +10,7 @@ export function yamlText(content: unknown): string {
   const document = isDocument(content) ? content : new Document(content, { aliasDuplicateObjects: false });
   visit(document, {
     Scalar(_key, scalar) {
-      // Escapes stand in double quotes alone. Lines of a text may stand below one another.
+      // Only double quotes allow escapes. Multi-line text may be written as a block.
       if (typeof scalar.value === 'string' && !isPrintable(scalar.value.replaceAll('\n', ''))) scalar.type = 'QUOTE_DOUBLE';
     },
   });

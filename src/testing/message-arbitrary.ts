@@ -43,7 +43,7 @@ export function hostileMessagesOf(protocol: ProtocolDefinition, choice: Pick<Mes
   }));
 }
 
-/** A frame without a kind is no message: worlds drop it before any node handles it. */
+/** A frame without a kind is not a message: worlds drop it before any node handles it. */
 const hasKind = (value: unknown, kind: string): boolean =>
   typeof value === 'object' && value !== null && (value as { kind?: unknown }).kind === kind;
 

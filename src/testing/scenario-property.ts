@@ -45,7 +45,7 @@ export interface ScenarioPropertyOptions extends Omit<RunOptions, 'seed' | 'set'
 
 const shrinkMsDefault = 20_000;
 
-/** A single run with random faults need not exercise every property, so `vacuous` is no failure here. */
+/** A single run with random faults need not exercise every property, so `vacuous` is not a failure here. */
 const acceptedByDefault: readonly VerdictClass[] = ['pass', 'vacuous'];
 
 /** A run whose verdict was not accepted. */
@@ -72,7 +72,7 @@ export async function casesOf(property: ScenarioPropertyOptions): Promise<fc.Arb
   const loaded = await scenarioOf(options.scenario, options);
   const lists = faults === undefined ? fc.constant([]) : isArbitrary(faults) ? faults : faultsOf(loaded, faults);
   return fc.record({
-    // A smaller seed is no simpler case: shrinking keeps the seed and simplifies the other values.
+    // A smaller seed is not a simpler case: shrinking keeps the seed and simplifies the other values.
     seed: seeds ?? fc.noShrink(fc.noBias(fc.nat())),
     set: fc.record({ ...settings }, { noNullPrototype: true }),
     faults: lists,

@@ -155,7 +155,7 @@ class Compiler {
     return fc.tuple(named, ...others).map(([own, ...more]) => Object.assign({}, ...more, own) as unknown);
   }
 
-  /** Members that do not recurse stand first, because fast-check uses the first one at its greatest depth. */
+  /** Members that do not recurse are first, because fast-check uses the first one at its greatest depth. */
   #union(ast: SchemaAST.Union): Anything {
     const deeper = (member: SchemaAST.AST): number => (leadsDeeper(member) ? 1 : 0);
     const members = [...ast.types].sort((a, b) => deeper(a) - deeper(b)).map((member) => this.compile(member));

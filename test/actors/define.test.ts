@@ -107,7 +107,7 @@ describe('a role', () => {
   });
 
   it('speaks no two protocols with one message kind', () => {
-    expect(() => roleOf(machine, { protocols: [speaking('one'), speaking('two')] })).toThrow('two protocols that define the same message kind');
+    expect(() => roleOf(machine, { protocols: [speaking('one'), speaking('two')] })).toThrow('define the same message kind');
     expect(roleOf(machine, { protocols: [speaking('one')] }).protocols).toHaveLength(1);
   });
 

@@ -142,7 +142,7 @@ describe('bad input is named with file, line, key and the nearest right word', (
     ['{ id: a, at: 1s, restart: 2s }', 'alone, restart names the nodes'],
     ['{ id: a, at: 1s, kill: { worker: 1 }, restart: { worker: 1 } }', 'with kill, restart must be a duration'],
     ['{ id: a, at: 1s, kill: {} }', 'selects no node'],
-    ['{ id: a, at: 1s, kill: { aggregator: leader, worker: 1 } }', 'a selection by state ("leader") cannot be combined with other selectors'],
+    ['{ id: a, at: 1s, kill: { aggregator: leader, worker: 1 } }', 'a selection by state ("leader") must be the only selector'],
     ['{ id: a, at: 1s, partition: [{ worker: 0..9 }] }', 'expected at least two sides'],
     ['{ id: a, at: 1s, partition: [{ worker: 0..9 }, { worker: 9..12 }] }', 'worker-09 is on two sides'],
     ['{ id: a, at: 1s, partition: [all, rest] }', 'the other sides hold every node'],

@@ -60,7 +60,7 @@ const cases: Readonly<Record<string, readonly [text: string, ...said: string[]]>
     `${define}export default defineRole({ name: 'mine', machine: ${chart('b')} });\n`,
     'does not list its protocols', '(half.ts:2)',
   ],
-  'promise.ts': ['export default (async () => ({}))();\n', 'exports a promise, but a role must be defined synchronously'],
+  'promise.ts': ['export default (async () => ({}))();\n', 'exports a promise instead of a role'],
   'action.ts': [`${define}\nexport const go = act(async () => ({}));\n`, 'an action is `async`', '(action.ts:3)'],
   'common/role.ts': [
     "import { other } from '../other.ts';\nexport default other;\n",

@@ -94,7 +94,7 @@ describe('loading a scenario file', () => {
     ['does not exist', undefined, 'base.yaml:12:10: roles.auditor: ./auditor.ts does not exist'],
     ['throws', 'throw new Error("no such luck\\nat all");', './auditor.ts cannot be imported: no such luck'],
     ['has no role', 'export default 3;', './auditor.ts has no role: its default export must come from defineRole'],
-    ['has a hole among its protocols', ownRole.replace("about:", 'protocols: [null], about:'), 'whose "protocols" is not a list of protocols'],
+    ['has a hole among its protocols', ownRole.replace("about:", 'protocols: [null], about:'), '"protocols" is not a list of protocols'],
     ['has a protocol without messages', ownRole.replace('about:', "protocols: [{ name: 'x' }], about:"), 'whose "protocols"'],
     ['has a hole among its tasks', ownRole.replace("about:", 'tasks: [undefined], about:'), 'whose "tasks" is not a list of tasks'],
     ['knows numbers', ownRole.replace("about:", 'knows: [1], about:'), 'whose "knows" is not a list of role names'],

@@ -3,7 +3,7 @@ import * as Schema from 'effect/Schema';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { seedKey } from '../../src/kernel/draws.ts';
-import { houseKeys } from '../../src/scenario/registry.ts';
+import { builtInKeys } from '../../src/scenario/registry.ts';
 import { rankedByHash } from '../../src/scenario/selectors.ts';
 import { scenarioJsonSchema } from '../../src/scenario/json-schema.ts';
 import { decodeStrictly } from '../../src/scenario/schema-problems.ts';
@@ -174,7 +174,7 @@ describe('drawn selections', () => {
 it('sections may take none of the keys of the house, but for one that came later', () => {
   const { properties } = (scenarioJsonSchema(registry)['$defs'] as { Scenario: { properties: Record<string, unknown> } }).Scenario;
   const keys = Object.keys(properties).filter((key) => !registry.sections.has(key));
-  expect(keys.sort()).toEqual([...houseKeys, 'dataFolder', 'programFolder', 'draws', 'warm'].sort());
+  expect(keys.sort()).toEqual([...builtInKeys, 'dataFolder', 'programFolder', 'draws', 'warm'].sort());
 });
 
 it('tells of a schema that fails by itself, as one does that another copy of its library made', () => {

@@ -67,7 +67,7 @@ describe('the copies of role files', () => {
   it('are none where they would be too large, or the role itself is not of the project', () => {
     const root = temporaryFolder();
     write(root, { 'project/package.json': '{}', 'project/large.ts': ' '.repeat(limits.storedRoleBytesMax + 1), 'other.ts': '' });
-    for (const [file, why] of [['project/large.ts', 'too much'], ['other.ts', 'outside of']] as const) {
+    for (const [file, why] of [['project/large.ts', 'exceeds the limit'], ['other.ts', 'outside of']] as const) {
       const copies = copiesOfRoles({ role: join(root, file) }, join(root, 'run'), join(root, 'project', 'x.yaml'));
       expect(copies).toEqual({ files: [], paths: {}, notes: [expect.stringContaining(why)] });
     }

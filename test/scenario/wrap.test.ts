@@ -191,7 +191,7 @@ describe('words that are wrong', () => {
   it('a role that may not lie, unless the scenario says what that breaks; nobody lies where nobody is wrapped', () => {
     const text = withWrap('aggregator: { as: twins, count: 1 }');
     expect(problems(text)).toEqual([expect.stringMatching(
-      /^base\.yaml:5:\d+: wrap\.aggregator: \S+ does not tolerate a Byzantine aggregator \(.+\): say under expect what this breaks, such as /u,
+      /^base\.yaml:5:\d+: wrap\.aggregator: \S+ does not tolerate a Byzantine aggregator \(.+\): say under expect what this breaks, such/u,
     )]);
     expect(problems(breaking(text))).toEqual([]);
     expect(problems(text, ['wrap.aggregator.count=0'])).toEqual([]);

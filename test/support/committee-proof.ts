@@ -1,7 +1,7 @@
 /** Checks of examples/round-commit, where else they begin, and the bugs that they must find. */
 import { roundCommit } from '../../examples/round-commit.ts';
 import type { Alterations, RoundCommitValues } from '../../examples/round-commit.ts';
-import { blobOf, modelNumber, roundDecree } from '../../examples/round-commit/seat.ts';
+import { blobOf, modelNumber, roundCommand } from '../../examples/round-commit/seat.ts';
 import type { Plant, SeatOptions } from '../../examples/round-commit/seat.ts';
 import { wholeExploration } from '../../src/checker/exploration.ts';
 import { ModelCheck } from '../../src/checker/model-check.ts';
@@ -71,7 +71,7 @@ export function freshCommittee(count: number): CommitteeWorld {
 function figure8(): CommitteeWorld {
   const world = freshCommittee(3);
   const held = (index: number, term: number): HeldEntry => ({
-    index, term, decree: roundDecree(term, index), model: blobOf(modelNumber(term)),
+    index, term, decree: roundCommand(term, index), model: blobOf(modelNumber(term)),
     evidence: null, verified: true, stored: true, disputed: false,
   });
   const logs = [[held(1, 1), held(2, 2)], [held(1, 1)], [held(1, 1), held(2, 3)]];

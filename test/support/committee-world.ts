@@ -11,7 +11,7 @@ import type { NodeId } from '../../src/kernel/ids.ts';
 import { makeNodeId } from '../../src/kernel/ids.ts';
 import { limits } from '../../src/kernel/limits.ts';
 import type { Observation } from '../../src/kernel/properties.ts';
-import type { Decree, RoundCommitMessage } from '../../src/protocols/round-commit/messages.ts';
+import type { LogCommand, RoundCommitMessage } from '../../src/protocols/round-commit/messages.ts';
 import { askStandings, electionTimedOut } from '../../src/protocols/round-commit/committee.ts';
 import type { RoundCommitState } from '../../src/protocols/round-commit/committee.ts';
 import { roundCommitMessages } from '../../src/protocols/round-commit/messages.ts';
@@ -146,7 +146,7 @@ export class CommitteeWorld {
     this.#take(node, decide(this.seat(node), askStandings, this.options));
   }
 
-  propose(node: NodeId, decree: Decree): void {
+  propose(node: NodeId, decree: LogCommand): void {
     this.#take(node, proposeTo(this.seat(node), decree, this.options));
   }
 

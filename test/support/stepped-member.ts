@@ -6,7 +6,7 @@
 import { present } from '../../src/kernel/assert.ts';
 import type { Message } from '../../src/kernel/contract.ts';
 import type { NodeId } from '../../src/kernel/ids.ts';
-import type { Decree, Evidence } from '../../src/protocols/round-commit/messages.ts';
+import type { LogCommand, Evidence } from '../../src/protocols/round-commit/messages.ts';
 import { configurationWith, emptyDisk } from '../actors/learning/configurations.ts';
 import { SteppedAggregator } from './stepped-aggregator.ts';
 import { blobNamed } from './stepped-actor.ts';
@@ -19,7 +19,7 @@ export const update = (round: number, digit = 'a', samples = 200): Message =>
   ({ kind: 'UpdateSubmitted', round, update: blobNamed(digit), samples });
 export const modelNamed = (digit: string) => ({ digest: digit.repeat(64), bytes: 64 });
 
-const beginning: readonly Decree[] = [
+const beginning: readonly LogCommand[] = [
   { kind: 'termBegun' },
   { kind: 'trainingBegun', model: modelNamed('0') },
   { kind: 'workersAdmitted', workers, among: workers.length },
@@ -30,7 +30,7 @@ export const indexOfFirstRound = beginning.length + 1;
 type Frame = {
   readonly sequence: number;
   readonly previousIndex: number;
-  readonly decrees?: readonly Decree[];
+  readonly decrees?: readonly LogCommand[];
   readonly evidence?: Evidence;
   readonly commitIndex?: number;
   readonly version?: number;

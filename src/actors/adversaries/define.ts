@@ -39,7 +39,7 @@ export interface Given {
 /** What an adversary makes of one event or command. What is left out stays as it was. */
 export interface Turn<Memory> {
   readonly memory?: Memory;
-  /** What copies learn in the place of the event; left out, the copy learns the event itself. */
+  /** What copies learn in place of the event; left out, the copy learns the event itself. */
   readonly give?: readonly Given[];
   /** What leaves the node. In the place of a command of a copy; beside what copies will want. */
   readonly say?: readonly AdversaryCommand[];

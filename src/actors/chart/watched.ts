@@ -43,7 +43,7 @@ export class ChartMarks implements ChartWatch {
   /** By transition: 1 for a guard that was seen true, 2 for one that was seen false, 3 for both. */
   answers: Uint8Array;
   starts = 0;
-  /** How often each enabled buggify point fired; 0 for one that was passed in vain. */
+  /** How often each enabled buggify point fired; 0 for one that was reached but never fired. */
   readonly points = new Map<string, number>();
   /** First words of the keys of its saves, such as `vote` and `log`. */
   readonly saves = new Set<string>();
@@ -97,7 +97,7 @@ export function watchedRole(role: RoleDefinition): WatchedRole {
   return Object.freeze({ ...defineRole({ ...role, machine }), watch });
 }
 
-/** Puts a listener in the place of a transition's guard; it answers as the guard does. */
+/** Puts a listener in place of a transition's guard; it answers as the guard does. */
 function listenToGuard(machine: AnyStateMachine, definition: AnyTransitionDefinition, index: number, watch: ChartMarks): void {
   const { guard } = definition;
   if (guard === undefined) return;

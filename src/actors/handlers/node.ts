@@ -51,9 +51,9 @@ export interface RoleNode<T extends RoleTypes> extends Speaker<T['messages'], T[
   readonly state: Frozen<T['state']>;
   /** Replaces some fields of the state. */
   set(changes: Partial<Frozen<T['state']>>): void;
-  /** Starts a timer, or starts it anew, to fire once. */
+  /** Starts a timer, or starts it again, to fire once. */
   after<Given extends number | string>(delay: Delay<Given>, timer: T['timer']): void;
-  /** Starts a timer, or starts it anew, to fire until it is cancelled. */
+  /** Starts a timer, or starts it again, to fire until it is cancelled. */
   every<Given extends number | string>(period: Delay<Given>, timer: T['timer']): void;
   cancel(timer: T['timer']): void;
   /** Writes a record, which `start` gets after a restart. Null removes it. */

@@ -1,7 +1,7 @@
 /**
  * The bootstrap: all nodes know its address, and it tells them the addresses of others.
  *
- * It keeps what it hears in memory only; after a restart announcements and exchanges fill it anew. In
+ * It keeps what it hears in memory only; after a restart announcements and exchanges fill it again. In
  * an exchange it tells every other bootstrap the digest of its view, and is sent what the other knows
  * where they differ (anti-entropy by pull, with checksums: A. Demers et al., "Epidemic algorithms for
  * replicated database maintenance", PODC 1987). Which nodes count as present is decided when a node

@@ -187,7 +187,7 @@ const avoidAggregator = act<ClientContext, ClientEvent>(({ context }) => ({
   context: { avoided: [...context.avoided, toAggregator(context)] },
 }));
 
-/** Another aggregator answers this: turn to it. Whom it names may be dead, so this is no answer yet. */
+/** Another aggregator answers this: turn to it. Whom it names may be dead, so this is not an answer yet. */
 const turnTo = act<ClientContext, ClientEvent>(({ context, event }) =>
   event.type === 'Redirected' ? { context: { aggregator: event.message.to, unheard: 0, redirects: context.redirects + 1 } } : {});
 

@@ -65,7 +65,7 @@ export function presenceRegion<Context extends WithPresence & object, Event exte
   const noteAcknowledged = act<Context, Event>(({ context }) => {
     const { presence } = context;
     const patch = { presence: { ...presence, unanswered: 0 } } as Partial<Context>;
-    // Only the first one of a life is worth a word; afterwards it is routine.
+    // Only the first one after a start is observed.
     const isFirst = presence.announcement === presence.unanswered;
     return { context: patch, commands: isFirst ? [record('presence-registered', { life: presence.life })] : [] };
   });

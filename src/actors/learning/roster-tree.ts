@@ -53,7 +53,7 @@ function childFor({ borders }: Branch<Row>, node: NodeId): number {
   return low;
 }
 
-/** The tree with this row in the place of its node's, or added. */
+/** The tree with this row in place of its node's, or added. */
 export function putRow<R extends Row>(tree: RosterTree<R>, row: R): RosterTree<R> {
   const next = putBelow(tree, row);
   return isTooWide(next) ? branchOf(halvesOf(next)) : next;

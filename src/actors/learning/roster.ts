@@ -33,7 +33,7 @@ export function rowOf<R extends Row>(roster: Roster<R>, node: NodeId): R | undef
   return typeof index === 'number' ? roster.rows[index] : undefined; // Nothing that an object inherits is a number.
 }
 
-/** The roster with this row in the place of its node's, or added. */
+/** The roster with this row in place of its node's, or added. */
 export function withRow<R extends Row>(roster: Roster<R>, row: R): Roster<R> {
   const rows = roster.rows.slice();
   const known = roster.place[row.node];

@@ -1,7 +1,7 @@
 /**
  * The worker: it takes a share of the data, trains on it, and submits what it learned.
  *
- * Three regions run beside each other: `presence` makes it known, `heart` says that it lives, and
+ * Three regions run beside each other: `presence` makes it known, `heart` says that it is alive, and
  * `work` is what it does. Whichever aggregator opens a round for it serves it from then on.
  */
 import { membershipProtocol } from '../../protocols/membership/protocol.ts';

@@ -12,7 +12,7 @@ import { ownsKey } from '../../protocols/raft/storage.ts';
 import { stampOf } from '../define.ts';
 import { perhapsSooner, periodMs } from '../delays.ts';
 
-/** Messages that may make a follower wait for its leader anew. */
+/** Messages that may make a follower wait for its leader again. */
 const messagesThatRestart = ['PreVoteAnswered', 'VoteRequested', 'EntriesAppended', 'CheckpointSent'] as const;
 const otherMessages = [
   'PreVoteRequested', 'VoteAnswered', 'EntriesAnswered', 'EntriesStored', 'StandingRequested', 'StandingTold',
@@ -31,7 +31,7 @@ const toFollower = { guard: 'isFollower', target: 'follower' } as const;
 const toAsking = { guard: 'isAsking', target: 'asking' } as const;
 const toCandidate = { guard: 'isCandidate', target: 'candidate' } as const;
 const toLeader = { guard: 'leadsNow', target: 'leader' } as const;
-/** Asks, anew perhaps, who would vote for it. */
+/** Starts or repeats the pre-vote. */
 const toElection = { target: 'waiting', actions: 'standForElection' } as const;
 /** So long a follower waits for its leader, and a member that asks waits for answers. */
 const askInTime = { electionWait: toElection } as const;
@@ -41,7 +41,7 @@ export const seatRegion = {
   on: onMessages,
   states: {
     restoring: { on: { restored: { target: 'waiting', actions: 'restoreSeat' } } },
-    /** Never stays: it leads to the state of the present standing, whose waits begin anew. A candidate alone becomes a leader. */
+    /** A transient state: it leads to the state of the present standing, whose waits begin again. A candidate alone becomes a leader. */
     waiting: { always: [toReturning, toFollower, toAsking, toCandidate] },
     returning: {
       entry: 'askWhereAllStand',
@@ -98,7 +98,7 @@ const questionsPerElectionTimeout = 2;
 /** Delays of the regions, but for saveAgain. */
 export function seatDelays<Context>(optionsOf: (context: Context) => RaftOptions) {
   return {
-    // Figure 2 and §5.2: drawn anew each time, so that members rarely stand at one time.
+    // Figure 2 and §5.2: drawn again each time, so that members rarely stand at one time.
     electionWait: ({ context, event }: Step<Context>) => {
       const { dice } = stampOf(event);
       return perhapsSooner((optionsOf(context).electionTimeout / 1_000) * (1 + uniform(dice, 'election')), dice, 'election early');

@@ -16,7 +16,7 @@ export const attackFields = {
   mean: number(-64, 64),
   /** Standard deviation of a coordinate. */
   deviation: number(0, 1e6),
-  /** Share of the coordinates that are no finite numbers; there is always one. */
+  /** Share of the coordinates that are not finite numbers; there is always one. */
   share: number(0, 1),
   /** How many times the mean of the honest updates is taken. */
   tau: number(0, 1e6),

@@ -24,15 +24,16 @@ export function fangAgainstTrimming(honest: readonly Float32Array[], stream: Str
   }));
 }
 
-/** Against Krum: all liars send −λ · sign(μ). λ is halved from the paper's upper bound until Krum selects it or it is under `lambdaMin`. */
-export function fangAgainstKrum(honest: readonly Float32Array[], liars: number): { update: Float32Array; isSelected: boolean } {
+/** Against Krum: attackers send −λ · sign(μ). λ is halved from the paper's upper bound until Krum selects it or it is under `lambdaMin`. */
+export function fangAgainstKrum(honest: readonly Float32Array[], byzantine: number): { update: Float32Array; isSelected: boolean } {
   const signs = meanOf(honest).map(Math.sign);
   const rows = distanceRows(honest);
   /** The n − f − 2 least distances of a row, after the 0 of its own update. */
   const nearest = (row: Iterable<number>): Float64Array => Float64Array.from(row).sort().subarray(1, Math.max(2, honest.length - 1));
-  const scoreOf = (row: Float64Array, fromLiars: number): number => sumOf(nearest([...row, ...new Float64Array(liars).fill(fromLiars)]));
+  const scoreOf = (row: Float64Array, fromByzantine: number): number =>
+    sumOf(nearest([...row, ...new Float64Array(byzantine).fill(fromByzantine)]));
   const tightest = Math.min(...rows.map((row) => sumOf(nearest(row).map(Math.sqrt))));
-  const bound = (tightest / Math.max(1, honest.length - liars - 1) + Math.max(...honest.map(normOf))) / Math.sqrt(signs.length);
+  const bound = (tightest / Math.max(1, honest.length - byzantine - 1) + Math.max(...honest.map(normOf))) / Math.sqrt(signs.length);
   for (let lambda = bound; ; lambda /= 2) {
     const forged = signs.map((sign) => -Math.fround(lambda) * sign);
     const distances = squaredDistancesFrom(forged, honest);

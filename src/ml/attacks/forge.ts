@@ -3,7 +3,7 @@
  *
  * An adversary whose update is to be counted stays within what a merge accepts. So the results of
  * all attacks are clamped, except the one that tests these limits, and the result says so. What is missing for an attack is
- * `TaskRefused`, in words.
+ * `TaskRefused`.
  */
 import { childKey, numberedKey, seedKey } from '../../kernel/draws.ts';
 import { TaskRefused } from '../../kernel/tasks.ts';

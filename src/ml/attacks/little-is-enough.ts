@@ -13,9 +13,9 @@ import { deviationOf, meanOf } from './honest-moments.ts';
  * = ⌊n/2 + 1⌋ − f. Undefined where there is none: adversaries that are a majority need no s, and
  * without honest workers there is nothing to hide among.
  */
-export function largestHiddenZ(workers: number, liars: number): number | undefined {
-  const supporters = Math.floor(workers / 2 + 1) - liars;
-  const honest = workers - liars;
+export function largestHiddenZ(workers: number, byzantine: number): number | undefined {
+  const supporters = Math.floor(workers / 2 + 1) - byzantine;
+  const honest = workers - byzantine;
   if (supporters < 1 || honest <= supporters) return undefined;
   return inverseNormal((honest - supporters) / honest);
 }

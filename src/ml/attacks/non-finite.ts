@@ -9,7 +9,7 @@ import type { Stream } from '../streams.ts';
 /** The quiet NaN without payload, +Infinity, −Infinity: as bits, because a language may store any NaN as NaN. */
 const planted = [0x7fc0_0000, 0x7f80_0000, 0xff80_0000] as const;
 
-/** A copy of `own` in which about that share of the coordinates, and one at least, is no finite number. */
+/** A copy of `own` in which about that share of the coordinates, and one at least, is not a finite number. */
 export function nonFinite(own: Float32Array, share: number, stream: Stream): Float32Array {
   assert(own.length > 0, 'an update has a coordinate');
   const update = own.slice();

@@ -141,7 +141,7 @@ interface Classes {
   readonly labels: Uint8Array;
 }
 
-/** The classes: the different texts of the label column. Whole numbers stand in their order, all others in that of their characters. */
+/** The classes: the different texts of the label column. Whole numbers are in their order, all others in that of their characters. */
 function classesOf(cells: TableCells, { label }: Layout, rows: Uint32Array): Classes {
   const { texts } = cells.texts[label]!;
   const counts = new Map<number, number>();
@@ -193,7 +193,7 @@ function rowReader(cells: TableCells, { features, width }: Columns, rows: Uint32
   };
 }
 
-/** So many numbers that stand in one row each are no names of classes. */
+/** This many numbers that each occur in only one row are not class names. */
 const amountClassesMin = 10;
 
 /** What the user should know of a table that is read. */

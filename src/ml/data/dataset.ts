@@ -71,7 +71,7 @@ export interface NamedFile {
   readonly bytes: Uint8Array;
 }
 
-/** A data file or encoded dataset that cannot be used: what it is called, and why, in words. */
+/** A data file or encoded dataset that cannot be used: what it is called, and why. */
 export class DatasetRefused extends Error {
   static override readonly name = 'DatasetRefused';
   override readonly name = 'DatasetRefused';
@@ -110,7 +110,7 @@ export function featuresPerSample(dataset: Dataset): number {
 }
 
 /**
- * How many samples an encoded dataset of this length holds when each has so many features of a byte.
+ * How many samples an encoded dataset of this length holds when each has this many features of a byte.
  * A length alone does not tell the layouts apart, so that numbers count four times: enough for the
  * estimate of a task's work, and for nothing else.
  */

@@ -81,7 +81,7 @@ export const datasets: readonly DatasetDefinition[] = [
   },
 ];
 
-/** The dataset of a name, `csv:FILE` and its kin among them, which alone heed the options; undefined when there is none. */
+/** The dataset of a name, `csv:FILE` and similar names included, which alone use the options; undefined when there is none. */
 export function findDataset(name: string, options: OwnOptions = {}): DatasetDefinition | undefined {
   const own = ownName(name);
   return own === undefined ? datasets.find((dataset) => dataset.name === name) : ownDataset(own.format, own.path, options);

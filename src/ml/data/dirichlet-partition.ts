@@ -37,7 +37,7 @@ function timesOf(key: DrawKey, { labels, classes }: Labels, alpha: number): Floa
   return times;
 }
 
-/** The owner of each sample, as an index into `workers`, which stand in id order; the smaller id wins a tie. */
+/** The owner of each sample, as an index into `workers`, which are in id order; the smaller id wins a tie. */
 export function ownersByDirichlet(
   seed: number,
   workers: readonly NodeId[],

@@ -59,5 +59,5 @@ export function sourcesOf(format: OwnFormat, path: string, { testData, given, im
   return [source(path, false), ...(testData === undefined ? [] : [source(ownName(testData)?.path ?? testData, true)])];
 }
 
-/** Whether a word names a file with one array, in the place of an array of the data set's own file. */
+/** Whether a word names a file with one array, in place of an array of the data set's own file. */
 export const isArrayFile = (word: string | undefined): word is string => word !== undefined && /\.npy$/iu.test(word);

@@ -15,7 +15,7 @@ import type { LabelledTable } from './standardised-features.ts';
 import type { TableReading } from './table/reading.ts';
 import { quoted } from './table/values.ts';
 
-/** One of the files of a data set. Those for training stand first. */
+/** One of the files of a data set. Those for training are first. */
 export interface DataFile extends NamedFile {
   readonly isTest: boolean;
 }

@@ -1,7 +1,7 @@
 /**
  * A folder of data as one file, so that it has one digest and is stored, replayed and compared like any data file.
  *
- * The name says which folder is meant and how it is read: `pets.orrery-images-32x32`. Images stand in it as pixels, so a
+ * The name says which folder is meant and how it is read: `pets.orrery-images-32x32`. Images are in it as pixels, so a
  * stored run does not depend on a decoder. Layout: "ORDF", u32 version, u32 length of the index, the index as JSON, the contents.
  */
 import * as Schema from 'effect/Schema';

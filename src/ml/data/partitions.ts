@@ -12,7 +12,7 @@
  * `dirichlet` those of workers that would otherwise have none. Ranges of sorted data have borders, which
  * move for all when the number of workers changes; that is in the nature of `sorted` and `similarity`.
  *
- * `given` is no rule: the data name the client of each sample, and a sample never moves to another worker.
+ * `given` is not a rule: the data name the client of each sample, and a sample never moves to another worker.
  */
 import * as Schema from 'effect/Schema';
 import { assert } from '../../kernel/assert.ts';
@@ -78,7 +78,7 @@ export function samplesOfShare(division: Division, data: Labels, worker: NodeId)
   return samplesOfShares(division, data).get(worker)!;
 }
 
-/** The owner of each sample, as an index into the workers, which stand in id order; beyond them where its worker is absent. */
+/** The owner of each sample, as an index into the workers, which are in id order; beyond them where its worker is absent. */
 function ownersOf({ partition, seed, workers }: Division, data: Labels): Uint32Array {
   switch (partition.name) {
     case 'iid':

@@ -80,7 +80,7 @@ function lowestOf(wins: readonly number[], count: number, highest: Uint32Array):
   return wins.filter((sample) => highest[sample]! <= bound).sort((a, b) => highest[a]! - highest[b]! || b - a).slice(0, count);
 }
 
-/** The owner of each sample, as an index into `workers`, which stand in id order. */
+/** The owner of each sample, as an index into `workers`, which are in id order. */
 export function ownersByHash(seed: number, workers: readonly NodeId[], samples: number): Uint32Array {
   const key = childKey(seedKey(seed, 0), 'sharding');
   const keys = workers.map((worker) => childKey(key, worker));

@@ -5,7 +5,7 @@
  * round (R. Freivalds, "Probabilistic machines can use less running time", 1977). It is linear, so the
  * fingerprints of parts add up to that of their total. A wrong total passes with a probability of about
  * 2^−31; a single wrong coordinate is always seen, except for an error that is a multiple of p. The
- * factors are no secret, so this finds mistakes, and not an adversary who computes with them.
+ * factors are not secret, so this finds mistakes, and not an adversary who computes with them.
  */
 import { assert, assertInteger } from '../../kernel/assert.ts';
 import { childKey, numberedKey, philox, seedKey } from '../../kernel/draws.ts';
@@ -16,7 +16,7 @@ export const fingerprintPrime = 2_147_483_647;
 
 const primeRange = 2_147_483_648; // 2^31, which is 1 modulo the prime.
 const halfRange = 65_536; // 2^16
-/** So many products of 2^16 and a little over 2^31 add up exactly: 32 · 2^47 = 2^52. */
+/** This many products of 2^16 and a little over 2^31 add up exactly: 32 · 2^47 = 2^52. */
 const exactProducts = 32;
 
 /** The factors that were asked for last: all members of a committee fingerprint one round with the same. */

@@ -14,7 +14,7 @@ export const coordinateMax = 64;
 /** All samples of one merge together stay below this. */
 export const mergedSamplesMax = 131_072;
 
-/** An update that cannot be merged, and why, in words. */
+/** An update that cannot be merged, and why. */
 export class UpdateRefused extends Error {
   static override readonly name = 'UpdateRefused';
   override readonly name = 'UpdateRefused';
@@ -86,7 +86,7 @@ export function sumUpdates(updates: Iterable<WeightedUpdate>, dimensions: number
 const stripLength = 1_024;
 
 /**
- * Adds the coordinates from `begin` to `end` of the updates `first` to `first + 3`, as far as there are so many;
+ * Adds the coordinates from `begin` to `end` of the updates `first` to `first + 3`, as far as they exist;
  * false as soon as one is unfit. With samples below the limit no sum of these integers reaches 2^53, so
  * each is exact. floor(x + 1/2) is round(x) for every x that comes of a float32, and faster.
  */

@@ -4,7 +4,7 @@
  * Layout, little-endian: a header of four words (format, coordinates, samples, divisor), one byte for
  * the width of each block of 64 coordinates, zeros up to a whole word, then the blocks in 32-bit words.
  * Every coordinate is divided by the divisor, the greatest that it, all others and the samples have in
- * common, and stands in two's complement of its block's width, the least that holds the block. (Binary
+ * common, and is in two's complement of its block's width, the least that holds the block. (Binary
  * packing: D. Lemire, L. Boytsov, "Decoding billions of integers per second through vectorization",
  * 2015.) A sum has one spelling, and no other is accepted.
  */
@@ -22,7 +22,7 @@ const blockCoordinates = 64;
 const widthMax = 54;
 const wordRange = 4_294_967_296; // 2^32
 
-/** Bytes that are no packed sum, or not the one that was expected, and why, in words. */
+/** Bytes that are not a packed sum, or not the one that was expected, and why. */
 export class PackedSumRefused extends Error {
   static override readonly name = 'PackedSumRefused';
   override readonly name = 'PackedSumRefused';
@@ -104,7 +104,7 @@ function readHeader(bytes: Uint8Array, dimensions: number): Header {
   return { words, samples, divisor, widths };
 }
 
-/** The length of the longest sum of so many coordinates. */
+/** The length of the longest sum of this many coordinates. */
 export function packedSumBytesMax(dimensions: number): number {
   return 4 * (bodyStartOf(dimensions) + wordsOfBits(widthMax * dimensions));
 }

@@ -31,7 +31,7 @@ export const imageSideMax = 128;
 const convolved = (side: number): number => side - filterSide + 1;
 const pooled = (side: number): number => Math.floor(side / poolSide);
 
-/** What a convolution with so many filters and its pooling make of an image. */
+/** What a convolution with this many filters and its pooling make of an image. */
 export function stageOutput({ height, width }: ImageShape, filters: number): ImageShape {
   return { channels: filters, height: pooled(convolved(height)), width: pooled(convolved(width)) };
 }

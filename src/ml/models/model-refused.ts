@@ -1,4 +1,4 @@
-/** A user's model that cannot be used, and why, in words. `path` is the key under `model` that is wrong. */
+/** A user's model that cannot be used, and why. `path` is the key under `model` that is wrong. */
 export class ModelRefused extends Error {
   static override readonly name = 'ModelRefused';
   override readonly name = 'ModelRefused';

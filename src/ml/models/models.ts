@@ -39,7 +39,7 @@ export const CnnModel = Schema.Struct({
 });
 
 /** The surrogate: a quadratic model that replaces training when only the protocol is under test. */
-export const BowlModel = Schema.Struct({ name: Schema.Literal('bowl'), dimensions: size(1_000_000) });
+export const QuadraticModel = Schema.Struct({ name: Schema.Literal('bowl'), dimensions: size(1_000_000) });
 
 /** What a user's model knows of its data. Where numbers are predicted, `classes` counts them. */
 const Fitted = Schema.Struct({
@@ -95,12 +95,12 @@ export type FileModel = typeof FileModel.Type;
 export const ProcessModel = Schema.Struct({ name: Schema.Literal('process'), trainer: Schema.optionalKey(Schema.String), ...listed });
 export type ProcessModel = typeof ProcessModel.Type;
 
-export const Model = Schema.Union([MlpModel, SoftmaxModel, CnnModel, BowlModel, LayersModel, FileModel, ProcessModel]);
+export const Model = Schema.Union([MlpModel, SoftmaxModel, CnnModel, QuadraticModel, LayersModel, FileModel, ProcessModel]);
 export type Model = typeof Model.Type;
 /** The built-in networks. */
 export type NetworkModel = typeof MlpModel.Type | typeof SoftmaxModel.Type | typeof CnnModel.Type;
 /** Every model that learns from data. */
-export type DataModel = Exclude<Model, typeof BowlModel.Type>;
+export type DataModel = Exclude<Model, typeof QuadraticModel.Type>;
 
 /** One tensor of a model. `fanIn` is how many inputs feed one of its outputs. */
 export interface TensorDefinition extends ListedTensor {

@@ -16,7 +16,7 @@ export const quadraticSamplesPerWorker = 200;
 /** Coordinates of the start lie within ±1; those of a worker's optimum within this. */
 const disagreement = 0.25;
 
-function bowlStream(seed: number, name: string): Stream {
+function quadraticStream(seed: number, name: string): Stream {
   return streamOf(childKey(childKey(seedKey(seed, 0), 'bowl'), name));
 }
 
@@ -38,7 +38,7 @@ let drawnWords = 0;
 function drawnVector(dimensions: number, seed: number, name: string, reach: number): Float32Array {
   const known = drawn.get(name);
   if (known?.seed === seed && known.vector.length === dimensions) return known.vector;
-  const stream = bowlStream(seed, name);
+  const stream = quadraticStream(seed, name);
   const vector = new Float32Array(dimensions);
   for (let index = 0; index < dimensions; index += 1) vector[index] = between(stream, -reach, reach);
   if (drawnWords >= drawnWordsMax) {

@@ -11,7 +11,7 @@ import { compareText } from '../../kernel/ids.ts';
 import { floatsOfBytes } from '../floats.ts';
 import type { Metadata, NamedTensor } from './safetensors.ts';
 
-/** Bytes that are no safetensors file of float32, in words. */
+/** Bytes that are not a safetensors file of float32, in words. */
 export class SafetensorsRefused extends Error {
   static override readonly name = 'SafetensorsRefused';
   override readonly name = 'SafetensorsRefused';
@@ -35,7 +35,7 @@ const otherTypes: ReadonlySet<unknown> = new Set(
 /** Longer names of a file are cut where they are quoted. */
 const quotedMax = 60;
 
-/** A name of a file as it stands in messages. */
+/** A name of a file as it is in messages. */
 export function quotedName(name: string): string {
   return JSON.stringify(name.length > quotedMax ? `${name.slice(0, quotedMax)}…` : name);
 }
@@ -99,7 +99,7 @@ function headerText(bytes: Uint8Array): string {
   }
 }
 
-/** Counted from the end: a pattern would begin anew at every space of a hostile header. */
+/** Counted from the end: a pattern would begin again at every space of a hostile header. */
 function trailingSpaces(text: string): number {
   let spaces = 0;
   while (spaces < text.length && text[text.length - 1 - spaces] === ' ') spaces += 1;

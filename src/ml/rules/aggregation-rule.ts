@@ -123,20 +123,20 @@ export function aggregationRuleOf(name: AggregationRuleName, settings: Aggregati
     case 'mean':
       return { name };
     case 'geometric-median': {
-      const { byzantine: liars, smoothing: floor, smoothingIterations: steps } = settings;
-      return { name, byzantine: liars, smoothing: floor, smoothingIterations: steps };
+      const { byzantine: tolerated, smoothing: floor, smoothingIterations: steps } = settings;
+      return { name, byzantine: tolerated, smoothing: floor, smoothingIterations: steps };
     }
     case 'centered-clipping': {
-      const { byzantine: liars, clippingRadius: radius, clippingIterations: steps } = settings;
-      return { name, byzantine: liars, clippingRadius: radius, clippingIterations: steps };
+      const { byzantine: tolerated, clippingRadius: radius, clippingIterations: steps } = settings;
+      return { name, byzantine: tolerated, clippingRadius: radius, clippingIterations: steps };
     }
     case 'dnc': {
-      const { byzantine: liars, dncFilter: filter = 1, dncCoordinates: coordinates = 10_000, dncIterations: steps = 1 } = settings;
-      return { name, byzantine: liars, dncFilter: filter, dncCoordinates: coordinates, dncIterations: steps };
+      const { byzantine: tolerated, dncFilter: filter = 1, dncCoordinates: coordinates = 10_000, dncIterations: steps = 1 } = settings;
+      return { name, byzantine: tolerated, dncFilter: filter, dncCoordinates: coordinates, dncIterations: steps };
     }
     case 'monna': {
-      const { byzantine: liars, trustedWorker } = settings;
-      return { name, byzantine: liars, ...(trustedWorker === undefined ? {} : { trustedWorker }) };
+      const { byzantine: tolerated, trustedWorker } = settings;
+      return { name, byzantine: tolerated, ...(trustedWorker === undefined ? {} : { trustedWorker }) };
     }
     default:
       return { name, byzantine: settings.byzantine };
@@ -152,9 +152,9 @@ interface Need {
 const atLeast = (least: number): Need => ({ least, arithmetic: `at least ${least}` });
 const larger = (a: Need, b: Need): Need => (b.least > a.least ? b : a);
 
-function linear(factor: number, liars: number, more: number): Need {
-  const least = factor * liars + more;
-  return { least, arithmetic: `${factor} · ${liars} + ${more} = ${least}` };
+function linear(factor: number, tolerated: number, more: number): Need {
+  const least = factor * tolerated + more;
+  return { least, arithmetic: `${factor} · ${tolerated} + ${more} = ${least}` };
 }
 
 /** Krum and Bulyan have the conditions of their papers, FLTrust has none, and most others need an honest majority. */
@@ -179,7 +179,7 @@ function needOfLastStep(rule: RobustRule): Need {
   }
 }
 
-/** Each liar may spoil a bucket of its own, so bucketing lowers n and leaves f. */
+/** Each Byzantine worker may spoil a bucket of its own, so bucketing lowers n and leaves f. */
 function needOf(rule: AggregationRule): Need {
   if (rule.name === 'mean') return atLeast(1);
   return (rule.preAggregate ?? []).reduceRight((need: Need, step): Need => {
@@ -287,7 +287,7 @@ export function aggregateUpdates(
   }
 }
 
-/** Whether the input of a merge must name the round: a rule with a seed draws anew in each. */
+/** Whether the input of a merge must name the round: a rule with a seed draws again in each. */
 export function readsRound(rule: AggregationRule): boolean {
   return 'seed' in rule;
 }

@@ -3,7 +3,7 @@
  *
  * D. Yin, Y. Chen, K. Ramchandran, P. Bartlett, "Byzantine-Robust Distributed Learning: Towards Optimal
  * Statistical Rates", ICML 2018, definition 1. Every update counts once, independent of its samples. A
- * median is no sum, so merging by it needs the updates themselves. merge.ts decides which updates are mergeable.
+ * median is not a sum, so merging by it needs the updates themselves. merge.ts decides which updates are mergeable.
  */
 import { reduceColumns } from './sorted-columns.ts';
 

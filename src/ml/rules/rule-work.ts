@@ -7,9 +7,9 @@ import { shiftsMax } from './sign-guard.ts';
 
 /** A processor does about 10⁹ of these operations a second, so this is a quarter of an hour for one round. */
 const operationsMax = 1e12;
-/** A table of the distances of so many updates has 32 MB. */
+/** A table of the distances of this many updates has 32 MB. */
 const comparedMax = 2_000;
-const mdaLiarsMax = 25;
+const mdaByzantineMax = 25;
 
 /** Comparisons to sort a column of that many numbers: n · ⌈log2(n + 1)⌉. */
 const sorting = (count: number): number => count * (32 - Math.clz32(count));
@@ -46,7 +46,7 @@ function workOfLastStep(rule: RobustRule, count: number, dimensions: number): nu
     case 'bulyan':
       return dimensions * (distances(count) + sorting(count)) + count * count * count;
     case 'mda':
-      return dimensions * (distances(count) + count) + (1 << Math.min(rule.byzantine, mdaLiarsMax)) * count;
+      return dimensions * (distances(count) + count) + (1 << Math.min(rule.byzantine, mdaByzantineMax)) * count;
     case 'monna':
       return dimensions * (sorting(count) + 7 * count);
     case 'meamed':
@@ -62,11 +62,11 @@ function workOfLastStep(rule: RobustRule, count: number, dimensions: number): nu
   }
 }
 
-/** Why running a rule so many `times` a round would take too long, with the arithmetic; undefined if it would not. */
+/** Why running a rule this many `times` a round would take too long, with the arithmetic; undefined if it would not. */
 export function excessOf(rule: RobustRule, updates: number, dimensions: number, times: number = 1): string | undefined {
   const { name, byzantine, preAggregate = [] } = rule;
-  if (name === 'mda' && byzantine > mdaLiarsMax) {
-    return `MDA with ${byzantine} liars searches 2^${byzantine} subsets a round, and the limit is 2^${mdaLiarsMax}: ` +
+  if (name === 'mda' && byzantine > mdaByzantineMax) {
+    return `MDA with ${byzantine} liars searches 2^${byzantine} subsets a round, and the limit is 2^${mdaByzantineMax}: ` +
       'lower byzantine, or take multi-krum';
   }
   const remedy = 'take fewer workers a round, or put bucketing first';

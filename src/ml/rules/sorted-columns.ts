@@ -28,7 +28,7 @@ export function reduceColumns(updates: readonly Float32Array[], reduce: (ordered
 
 /**
  * The bits of a float32 number as a signed integer that is in order where the numbers are, and back again: a
- * negative number has all bits but its sign turned round, for its magnitude counts downwards (M. Herf,
+ * negative number has all bits but its sign inverted, for its magnitude counts downwards (M. Herf,
  * "Radix Tricks", 2001). −0 comes before 0.
  */
 function orderedBits(bits: number): number {

@@ -84,7 +84,7 @@ function deviceIndexOf(where: string, name: string, known: Map<string, string>):
   throw new DatasetRefused(where, `${quoted(name)} and ${quoted(alike)} may be one device: write them alike, or more differently`);
 }
 
-/** The traces of a file for so many workers. Throws `DatasetRefused`. */
+/** The traces of a file for this many workers. Throws `DatasetRefused`. */
 export function parseAvailability(file: NamedFile, workers: number, gunzip: (bytes: Uint8Array) => Uint8Array): Availability {
   const text = openText(file, gunzip);
   const header = (Object.keys(separators) as Separator[]).map((one) => headerBy(file.name, text, one)).find((one) => one !== undefined);

@@ -25,7 +25,7 @@ export const firstHistory: OortHistory = { trials: [], percentile: 30, gained: 0
 
 /** The share of a selection that goes to untried workers. */
 const exploration = { first: 0.9, decay: 0.98, least: 0.3 } as const;
-/** Every so many rounds the percentile rises by a step if utility changed by at most `flat`, and falls if by at least `sharp`. */
+/** At this interval of rounds the percentile rises by a step if utility changed by at most `flat`, and falls if by at least `sharp`. */
 const pacer = { rounds: 20, step: 5, flat: 0.1, sharp: 5 } as const;
 const clippingPercentile = 90;
 const stalenessWeight = 0.1;

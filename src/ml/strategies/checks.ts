@@ -56,7 +56,7 @@ export function definitionIn(name: string, exports: Fields): StrategyDefinition 
   }
   for (const [key, value] of Object.entries(definition)) {
     if (!Object.hasOwn(parts, key)) {
-      throw new TaskRefused(`strategy ${name}: ${described(key)} is not part of a strategy; the parts are: ${Object.keys(parts).join(', ')}`);
+      throw new TaskRefused(`strategy ${name}: ${described(key)} is not part of a strategy; expected ${Object.keys(parts).join(', ')}`);
     }
     const [expected, accepts] = parts[key as keyof StrategyDefinition];
     if (value === undefined || accepts(value, definition)) continue;

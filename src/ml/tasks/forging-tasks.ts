@@ -2,7 +2,7 @@
  * The task of forging: what an adversary computes in place of an update. See attacks/attack.ts.
  *
  * It is a task like the honest ones, so that a forgery, too, is a pure function of its input, with
- * its own work and virtual time. Label flipping is no forgery: `learning/train` does it.
+ * its own work and virtual time. Label flipping is not a forgery: `learning/train` does it.
  */
 import * as Schema from 'effect/Schema';
 import { compareNodeIds } from '../../kernel/ids.ts';
@@ -24,7 +24,7 @@ import { defineLearningTask } from './task-definition.ts';
 import { Blob, integer, Round, Seed } from './task-inputs.ts';
 import { readVectors, writeVectors } from './vector-blobs.ts';
 
-/** `learning/forge`: gives `{ update }`, mimic's `victim`, and weakenings as notes. What an attack needs stands in attacks/attack.ts. */
+/** `learning/forge`: gives `{ update }`, mimic's `victim`, and weakenings as notes. What an attack needs is in attacks/attack.ts. */
 const ForgeInput = Schema.Struct({
   model: Model,
   seed: Seed,
@@ -39,7 +39,7 @@ const ForgeInput = Schema.Struct({
   workers: integer(1, limits.nodesMax),
   /** How many of them are Byzantine. */
   liars: integer(1, limits.nodesMax),
-  /** For attacks that try the rule out. `senders` are those of `honest`, and then the liars. */
+  /** For attacks that try the rule out. `senders` are those of `honest`, and then the Byzantine workers. */
   defence: Schema.optionalKey(Schema.Struct({
     rule: AggregationRule,
     weights: Blob,

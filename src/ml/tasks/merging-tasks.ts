@@ -3,7 +3,7 @@
  *
  * Alone, one merges all updates. In a committee each member sums the updates of its own workers, the
  * leader merges the sums, and the others apply the total and compare; every way gives the same weights,
- * bit for bit, because sums of integers are exact (see merge.ts). The robust rules are no sums and
+ * bit for bit, because sums of integers are exact (see merge.ts). The robust rules are not sums and
  * need all updates in one place (see rules/aggregation-rule.ts).
  */
 import type { BlobRef } from '../../kernel/blobs.ts';
@@ -26,7 +26,7 @@ import { defineLearningTask } from './task-definition.ts';
 import { ApplySumInput, MergeInput, MergeSumsInput, UpdatesInput } from './task-inputs.ts';
 import { readJoined } from './vector-blobs.ts';
 
-/** An update as it stands in an input. */
+/** An update as it is in an input. */
 interface NamedUpdate {
   readonly worker: string;
   readonly update: BlobRef;

@@ -51,7 +51,7 @@ export function aggregateByRule(
 
 /**
  * Merges the reports of a strategy. A rule's radius or trusted update fits changes of weights only, while the trimmed mean holds for
- * vectors of any meaning. FLTrust and SignGuard need not be told of liars, and then trim down to the median.
+ * vectors of any meaning. FLTrust and SignGuard work without `byzantine`, and then trim down to the median.
  */
 export function aggregateReports({ name, byzantine }: RobustRule, reports: readonly Float32Array[]): Float32Array {
   const most = Math.floor((reports.length - 1) / 2);

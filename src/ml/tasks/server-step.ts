@@ -34,7 +34,7 @@ export function lastAggregateOf(strategy: Strategy, input: StepInput, context: T
   return input.state ? readState(strategy, input, context).at(-1) : undefined;
 }
 
-/** `aggregate` is the merged update of so many samples, followed by the merged report if there is one. */
+/** `aggregate` is the merged update of this many samples, followed by the merged report if there is one. */
 export function stepServer(
   strategy: Strategy, input: StepInput, aggregate: Float64Array, samples: number, context: TaskContext,
 ): NextModel {

@@ -2,7 +2,7 @@
  * What makes a function of src/ml a task: a schema for its input, an estimate of its work, and
  * refusals in words.
  *
- * The tasks themselves stand in training-tasks.ts and merging-tasks.ts, their inputs in task-inputs.ts.
+ * The tasks themselves are in training-tasks.ts and merging-tasks.ts, their inputs in task-inputs.ts.
  */
 import * as Result from 'effect/Result';
 import * as Schema from 'effect/Schema';

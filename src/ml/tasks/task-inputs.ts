@@ -1,7 +1,7 @@
 /**
  * What the learning tasks accept, as schemas: the contract between roles and src/ml.
  *
- * Parts of these values come from messages, so every bound that keeps a task finite stands here.
+ * Parts of these values come from messages, so every bound that keeps a task finite is here.
  * A model blob, an update and a position of the quadratic model are float32 vectors (see models.ts and floats.ts);
  * shards and test sets are encoded datasets (see dataset.ts).
  */

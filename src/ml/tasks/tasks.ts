@@ -1,7 +1,7 @@
 /**
  * The learning tasks: what a role may `compute`, as pure functions of values and blobs.
  *
- * This is the list only. Every error in an input or a blob becomes `TaskRefused`, in words.
+ * This is the list only. Every error in an input or a blob becomes `TaskRefused`.
  */
 import { forgeTask } from './forging-tasks.ts';
 import { applySumTask, inspectUpdatesTask, mergeSumsTask, mergeTask, sumUpdatesTask } from './merging-tasks.ts';

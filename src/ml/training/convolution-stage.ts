@@ -59,7 +59,7 @@ export class ConvolutionStage {
   }
 
   /**
-   * Takes the gradient by the output of one image of the last forward pass. Adds to `gradients`, which stand in the order
+   * Takes the gradient by the output of one image of the last forward pass. Adds to `gradients`, which are in the order
    * of the parameters, and writes the gradient by the image unless `inputGradient` is 0.
    */
   backward(image: number, outputGradient: number, gradients: number, inputGradient: number): void {

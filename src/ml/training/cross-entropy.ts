@@ -2,7 +2,7 @@
  * Softmax cross-entropy over a batch of scores, and its gradient, in plain arithmetic.
  *
  * A batch has a few hundred scores, so this costs microseconds next to the products; and with the
- * kernel's exp and log it has the same bits on every engine. Scores stand in columns: the score of
+ * kernel's exp and log it has the same bits on every engine. Scores are in columns: the score of
  * class c for sample s is at c · line + s.
  */
 import { exp, log } from '../../kernel/arithmetic.ts';

@@ -112,7 +112,7 @@ export class KernelMemory {
     ({ kernels: this.kernels, memory: this.#memory } = instance ??= start());
   }
 
-  /** Sets so many bytes aside, all of them 0. */
+  /** Sets this many bytes aside, all of them 0. */
   allocate(bytes: number): number {
     const at = this.#end;
     this.#end = Math.ceil((at + bytes) / alignment) * alignment;

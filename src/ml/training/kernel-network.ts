@@ -17,10 +17,10 @@ export interface DenseLayer {
   readonly output: number;
 }
 
-/** The kernels take so many columns at once; the last ones of a batch may belong to no sample. */
+/** The kernels take this many columns at once; the last ones of a batch may belong to no sample. */
 const columnsAtOnce = 8;
 export const columnsFor = (samples: number): number => Math.ceil(samples / columnsAtOnce) * columnsAtOnce;
-/** So many samples `multiplyRows` turns at once. */
+/** The number of samples that `multiplyRows` transposes at once. */
 export const panelColumns = 16;
 
 export class KernelNetwork {
@@ -33,7 +33,7 @@ export class KernelNetwork {
   readonly rows: number;
   readonly #samples: SampleRows;
   readonly #sampleRows: number;
-  /** Room for `panelColumns` of `rows`, turned. */
+  /** Space for `panelColumns` of `rows`, transposed. */
   readonly #panel: number;
 
   /** `batch` is the most samples that it will see at once. */
@@ -64,7 +64,7 @@ export class KernelNetwork {
     });
   }
 
-  /** Scores of these samples: those of a class stand in a row of `columnsFor` the samples. Valid until the next call. */
+  /** Scores of these samples: those of a class are in a row of `columnsFor` the samples. Valid until the next call. */
   scoresOf(samples: Uint32Array): Float32Array {
     const { memory: { kernels }, layers, parameters } = this;
     const columns = columnsFor(samples.length);

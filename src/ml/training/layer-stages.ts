@@ -18,7 +18,7 @@ export interface Pass {
   readonly random: Stream | undefined;
 }
 
-/** Where a layer's values stand in the memory. */
+/** Where a layer's values are in the memory. */
 export interface Site {
   readonly memory: KernelMemory;
   readonly layer: Layer;
@@ -35,7 +35,7 @@ export interface Site {
   readonly passesBack: boolean;
   /** A tensor of the layer and its gradient, which is 0 before the backward pass. Both places are 0 if it has no such tensor. */
   tensor(name: string): readonly [values: number, gradient: number];
-  /** Sets so many rows aside. */
+  /** Sets this many rows aside. */
   matrix(rows: number): number;
 }
 

@@ -20,7 +20,7 @@ export interface Objective {
   evaluate(weights: Float32Array, samples: Uint32Array): BatchLoss;
 }
 
-/** A model whose parameters and gradients stand in the memory of the kernels, where an optimiser moves them. */
+/** A model whose parameters and gradients are in the memory of the kernels, where an optimiser moves them. */
 export interface LoadedModel {
   readonly memory: KernelMemory;
   readonly parameters: number;

@@ -1,5 +1,5 @@
 /**
- * Promises of gossip. A node keeps what it has heard in memory, so it hears everything anew after each restart.
+ * Properties of gossip. A node keeps what it has heard in memory, so it hears everything again after each restart.
  *
  * Rumours that are told right before a run's end have not reached all nodes yet: `everybodyHears` is judged at
  * the end, and wants some time after the last one.

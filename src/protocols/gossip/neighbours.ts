@@ -13,7 +13,7 @@ import type { NodeId } from '../../kernel/ids.ts';
 import { present } from '../../kernel/assert.ts';
 
 /**
- * Draws `count` others out of `nodes`, which are of one role and stand in id order; all of them, in
+ * Draws `count` others out of `nodes`, which are of one role and are in id order; all of them, in
  * that order, where there are no more.
  *
  * Numbers are drawn below a power of two, and a number that belongs to no node is drawn again. So a
@@ -29,7 +29,7 @@ export function drawNeighbours(dice: Dice, self: NodeId, nodes: readonly NodeId[
   const drawn = new Set<NodeId>();
   for (let draw = 0; drawn.size < count; draw += 1) {
     const number = choose(dice, `neighbour ${draw}`, numbers);
-    // Where no node was removed, each stands at its number.
+    // Where no node was removed, each is at its number.
     const node = last === nodes.length - 1 ? nodes.at(number) : known(nodes, makeNodeId(role, number));
     if (node !== undefined && node !== self) drawn.add(node);
   }

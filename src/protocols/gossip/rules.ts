@@ -47,7 +47,7 @@ export function missingThere(
   return missing;
 }
 
-/** The first texts, as many as may stand in one frame; one at least. */
+/** The first texts, as many as may be in one frame; one at least. */
 function fitting(texts: readonly string[]): readonly string[] {
   let bytes = 0;
   const tooMany = texts.findIndex((text, index) => (bytes += text.length) > textBytesPerFrameMax && index > 0);

@@ -1,5 +1,5 @@
 /**
- * The promise that bootstraps come to agree on which nodes are present, judged from the views that they record.
+ * The property that bootstraps come to agree on which nodes are present, judged from the views that they record.
  *
  * Bootstraps learn of a change at different moments, so what matters is how long they differ: the
  * promise is kept by a run at whose end they agree, or have differed for no more than a few exchanges,
@@ -12,7 +12,7 @@ import { irrelevant, satisfied, unmet } from '../../kernel/properties.ts';
 import { inIdOrder } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 
-/** So many exchanges may pass until bootstraps agree again, and until a silent one no longer counts. */
+/** This many exchanges may pass until bootstraps agree again, and until a silent one no longer counts. */
 const exchangesOfGrace = 5;
 
 /** The view that a bootstrap recorded last. */

@@ -1,4 +1,4 @@
-/** Promises of membership. A bootstrap keeps what it knows in memory, so it starts anew after each restart. */
+/** Properties of membership. A bootstrap keeps what it knows in memory, so it starts again after each restart. */
 import type { Property } from '../../kernel/properties.ts';
 import { factOf, irrelevant, satisfied, violated } from '../../kernel/properties.ts';
 import type { PeerEntry } from './messages.ts';
@@ -50,7 +50,7 @@ export const peerExpired: Property<null> = {
   observe: () => satisfied,
 };
 
-/** A bootstrap that had died began a further life. */
+/** A bootstrap that had died restarted. */
 export const bootstrapReturned: Property<{ started: { [bootstrap: string]: boolean } }> = {
   name: 'a bootstrap returned',
   kind: 'sometimes',

@@ -11,7 +11,7 @@ export const membershipProtocol = defineProtocol({
   version: 1,
   transport: 'stream',
   tolerates: {
-    crash: 'all bootstraps but one; a bootstrap that comes back learns anew from announcements and exchanges',
+    crash: 'all bootstraps but one; a bootstrap that comes back learns again from announcements and exchanges',
     byzantine: 'nodes that lie about themselves alone; a bootstrap that lies about addresses is believed',
     liars: ['worker', 'client'],
   },

@@ -36,7 +36,7 @@ export function isPresent(peer: KnownPeer, nowUs: Micros, presenceTimeoutUs: Mic
 /**
  * Silence after which a present peer should have been heard of again, in µs; null when no peer expires.
  * It stands a quarter of the way from one announcement's period to the time-out, so that a lost frame
- * is no delay yet, and three quarters are left to ask other bootstraps.
+ * is not a delay yet, and three quarters are left to ask other bootstraps.
  */
 export function overdueAfterUs({ announceEvery, presenceTimeout }: MembershipOptions): Micros | null {
   if (presenceTimeout === null) return null;
@@ -51,7 +51,7 @@ export function isOverdue(peer: KnownPeer, nowUs: Micros, options: MembershipOpt
 }
 
 /**
- * Present peers of a role, for the asker's try number `attempt`, from 1. Those heard of in time stand before
+ * Present peers of a role, for the asker's try number `attempt`, from 1. Those heard of in time are before
  * those that are overdue and may be dead, either in the order of `peers`. When one answer cannot name
  * them all, each next attempt is told of the next ones, and after the last again of the first.
  */

@@ -1,5 +1,5 @@
 /**
- * How strongly the silence of a node speaks against it: the φ accrual failure detector.
+ * How strongly a node's silence suggests that it has failed: the φ accrual failure detector.
  *
  * N. Hayashibara, X. Défago, R. Yared, T. Katayama, "The φ Accrual Failure Detector", SRDS 2004:
  * φ(t) = −log10(1 − F(t)), F being the normal distribution of the times between two beats. φ = 1 errs

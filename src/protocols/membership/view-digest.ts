@@ -20,7 +20,7 @@ const utf8 = new TextEncoder();
 const viewsRememberedMax = 16;
 const digestOfLines = rememberedByText(viewsRememberedMax, (lines) => toHex(sha256Pure(utf8.encode(lines)).subarray(0, digestBytes)));
 
-/** The digest of some peers that stand in id order: the first eight bytes of SHA-256 over their ids, one a line. */
+/** The digest of some peers that are in id order: the first eight bytes of SHA-256 over their ids, one a line. */
 export function viewDigest(peers: readonly { readonly node: NodeId }[]): string {
   return digestOfLines(peers.map(({ node }) => node).join('\n'));
 }

@@ -3,7 +3,7 @@
  * the log, and how they travel and are stored. state-machine.ts makes all of this from a command's schema and one
  * function, for users who need no more.
  *
- * A log of `{ index, term, decree }` whose leader also tells who serves clients has `decree` as a field of its entries,
+ * A log of `{ index, term, command }` whose leader also tells who serves clients has `command` as a field of its entries,
  * and `bulletin` as a field of its members' state; Raft carries both and reads neither.
  */
 import type { Value, ValueMap } from '../../kernel/codec.ts';
@@ -13,7 +13,7 @@ import type { Checkpoint, Entry, HeldEntry, RaftState } from './member.ts';
 /** The fields of a held entry that are the user's. */
 export type FieldsOf<Held extends HeldEntry> = Omit<Held, keyof HeldEntry>;
 
-/** A checkpoint as its records hold it: what stands in its header, and what is too long for one, each at most 1 KiB. */
+/** A checkpoint as its records hold it: what is in its header, and what is too long for one, each at most 1 KiB. */
 export type CheckpointParts = { readonly header: object; readonly rows: readonly Value[] };
 
 export interface LogContents<State extends RaftState = RaftState> {

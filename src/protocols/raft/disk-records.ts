@@ -1,7 +1,7 @@
 /**
  * The records of a member's disk, but for its checkpoints: term and vote, and the log.
  *
- * Term and vote stand in two slots in turns, so that a torn write leaves the version before. Each
+ * Term and vote are in two slots in turns, so that a torn write leaves the version before. Each
  * entry of the log is a record of its own that also names the term before it: a chain, so that a
  * leftover of a replaced tail is never taken for the continuation of what replaced it.
  */

@@ -136,7 +136,7 @@ function countVote(turn: Turn, from: NodeId, nowUs: Micros): void {
 /**
  * Becomes leader, with an entry of its term, by which everything before it is decided, too (§8). It goes
  * out once it is on disk; until then what the user announces, or else the next heartbeat, says who leads
- * (Leaders 1). Entries that the member never verified are no part of its log.
+ * (Leaders 1). Entries that the member never verified are not part of its log.
  */
 function lead(turn: Turn, nowUs: Micros): void {
   const { term, grantedBy, members, self } = turn.state;

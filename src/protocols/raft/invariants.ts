@@ -1,7 +1,7 @@
 /**
  * What Raft promises (Figure 3 of the paper), judged by what members record; and what a scenario may ask to have happened.
  *
- * Log Matching and Leader Completeness are no properties of their own here: members record what they store and what they
+ * Log Matching and Leader Completeness are not properties of their own here: members record what they store and what they
  * know to be decided, and a log that broke one of the two decides two commands at one index, or one without a majority.
  *
  * Keys of states are words, never bare numbers: objects with integer-like keys iterate in an order of
@@ -17,7 +17,7 @@ import { majorityOf } from './rules.ts';
 const nameOfTerm = (term: number): string => `term ${term}`;
 const nameOfIndex = (index: number): string => `entry ${index}`;
 
-/** A fact as it stands in the state of a property. */
+/** A fact as it is in the state of a property. */
 type Said = { sequence: number; at: number; node: NodeId; words: string };
 
 type Elected = { readonly term: number; readonly votes: readonly NodeId[]; readonly members: number };
@@ -108,7 +108,7 @@ function commandIn(data: ValueMap): string {
 const textOf = (value: Value): string => (typeof value === 'object' ? JSON.stringify(decode(encode(value))) : String(value));
 
 /** State Machine Safety. */
-export const oneDecreeAtEachIndex: Property<{ decided: { [index: string]: Decided } }> = {
+export const oneEntryAtEachIndex: Property<{ decided: { [index: string]: Decided } }> = {
   name: 'one decree at each index',
   kind: 'always',
   watches: ['entry-committed'],
@@ -214,9 +214,12 @@ export const raftObservations = {
 } as const;
 
 export const raftInvariants: readonly Property[] = [
-  oneLeaderATerm, oneVoteATerm, leaderHasMajority, oneDecreeAtEachIndex, decidedIsStored, newestCheckpointRestored,
+  oneLeaderATerm, oneVoteATerm, leaderHasMajority, oneEntryAtEachIndex, decidedIsStored, newestCheckpointRestored,
 ];
 
 export const raftPhrases: readonly Property[] = [
   leaderElectedAgain, leaderSteppedDown, restoredFromDisk, restoredFromPeers, checkpointInstalled, checkpointTaken,
 ];
+
+/** The former name of `oneEntryAtEachIndex`. */
+export { oneEntryAtEachIndex as oneDecreeAtEachIndex };

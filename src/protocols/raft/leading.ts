@@ -56,7 +56,7 @@ const unansweredMax = 1.5;
 
 /**
  * The same as a heartbeat. A follower whose line is busy has nothing to answer to until the blobs are there, and is told
- * beside it that the leader lives; its answer has the next heartbeat be a frame again, which shows what was lost.
+ * beside it that the leader is alive; its answer has the next heartbeat be a frame again, which shows what was lost.
  */
 function beat(turn: Turn, { heartbeatEvery }: RaftOptions, nowUs: Micros): void {
   for (const follower of turn.state.followers) {

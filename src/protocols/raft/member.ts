@@ -23,7 +23,7 @@ import { majorityOf } from './rules.ts';
  */
 export type Standing = 'returning' | 'follower' | 'asking' | 'candidate' | 'leader';
 
-/** One place in the replicated log, as it travels; the command stands in fields of its own beside these. Indices count from 1. */
+/** One place in the replicated log, as it travels; the command is in fields of its own beside these. Indices count from 1. */
 export type Entry = { readonly index: number; readonly term: number };
 
 /** An entry of the log as one member holds it. */
@@ -34,7 +34,7 @@ export type HeldEntry = Entry & {
   readonly stored: boolean;
 };
 
-/** What the entries up to one add up to, in place of these entries: Raft's snapshot (§7). The state stands in fields beside these. */
+/** What the entries up to one add up to, in place of these entries: Raft's snapshot (§7). The state is in fields beside these. */
 export type Checkpoint = { readonly index: number; readonly term: number };
 
 /**
@@ -151,7 +151,7 @@ export type RaftCommand = SendCommand | SaveCommand | RecordCommand | RejectComm
 export interface Outcome<State extends RaftState = RaftState> {
   readonly state: State;
   readonly commands: readonly RaftCommand[];
-  /** Whether the wait for an election begins anew (Figure 2, Rules for Servers, Followers). */
+  /** Whether the wait for an election begins again (Figure 2, Rules for Servers, Followers). */
   readonly heard?: boolean;
 }
 
@@ -165,7 +165,7 @@ export interface RaftOptions {
 }
 
 /**
- * The state of a member that knows nothing but the other members and has yet to read its disk. `members` may stand in any
+ * The state of a member that knows nothing but the other members and has yet to read its disk. `members` may be in any
  * order; `life` counts the incarnations of this member from 0.
  */
 export function firstState<State extends Checkpoint>(

@@ -94,7 +94,7 @@ export interface AddedFields {
 const CrashVectorSchema = Schema.Array(CountSchema).check(Schema.isMaxLength(membersMax));
 const lastEntry = { lastIndex: CountSchema, lastTerm: CountSchema };
 
-/** Whether a leader's frame says nothing of the log: it tells that the leader lives, while blobs are on their way to a member. */
+/** Whether a leader's frame says nothing of the log: it tells that the leader is alive, while blobs are on their way to a member. */
 function isSignOfLife(message: ValueMap): boolean {
   const { previousIndex, entries } = message as unknown as EntriesAppended;
   return previousIndex === 0 && entries.length === 0;

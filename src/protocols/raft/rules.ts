@@ -73,7 +73,7 @@ export function storedIndex(state: RaftState): number {
 
 /**
  * Where the log ends that a member stands for election with and measures candidates by. Entries that
- * it has not recomputed are no part of it: they are like frames that have not arrived.
+ * it has not recomputed are not part of it: they are like frames that have not arrived.
  */
 export function lastOf(state: RaftState): LogPosition {
   const lastIndex = verifiedIndex(state);

@@ -52,7 +52,7 @@ function noteSteppedDown(turn: Turn, reason: string): void {
 /** How many election time-outs a disk may take for one answer. */
 const patienceTimeouts = 2;
 
-/** Takes notice of how long the disk has been silent. To be called at what comes regularly: beats and words of others. */
+/** Tracks how long the disk has been silent. Call it on regular events: heartbeats and messages. */
 export function watchDisk(turn: Turn, { electionTimeout }: Pick<RaftOptions, 'electionTimeout'>, nowUs: Micros): void {
   const { diskWait } = turn.state;
   if (!awaitsDisk(turn.state)) {

@@ -11,7 +11,7 @@ export type ServerState = { readonly state?: BlobRef; readonly broadcast?: BlobR
 /** All that a round hands to the next. `history` is what selection by utility knows of the workers. */
 export type Carried = ServerState & { readonly history?: BlobRef; readonly best?: Best };
 
-/** The workers of a round. Draw 1 selects them; each later draw adds workers in the place of missing ones. */
+/** The workers of a round. Draw 1 selects them; each later draw adds workers in place of missing ones. */
 export type Selection = {
   readonly round: number;
   readonly draw: number;

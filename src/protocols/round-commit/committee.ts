@@ -1,5 +1,5 @@
 /**
- * A member of the committee: a Raft member whose log entries hold decrees.
+ * A member of the committee: a Raft member whose log entries hold commands.
  *
  * An entry that names a model is saved and acknowledged only after the application has recomputed that model from the
  * evidence that came with it. Beside its log a leader announces who serves workers.
@@ -17,7 +17,7 @@ import { defined, serverStateOf } from './carried.ts';
 import type { ServerState } from './carried.ts';
 import { firstLedger, rowsOf, workersIn } from './ledger.ts';
 import { namesModel, roundCommitMessages } from './messages.ts';
-import type { Bulletin, CheckpointState, Decree, EntriesAppended, Entry, Evidence } from './messages.ts';
+import type { Bulletin, CheckpointState, LogCommand, EntriesAppended, Entry, Evidence } from './messages.ts';
 
 /** An entry of the log as one member holds it; the strategy's state comes with the model. */
 export type HeldEntry = RaftEntry & Entry & ServerState & {
@@ -32,7 +32,7 @@ export type HeldEntry = RaftEntry & Entry & ServerState & {
 export type RoundCommitState = RaftState<HeldEntry, CheckpointState> & { readonly bulletin: Bulletin };
 export type Outcome = RaftOutcome<RoundCommitState>;
 
-const fieldsOf = (decree: Decree, evidence: Evidence | null, model: BlobRef | null, server: ServerState = {}): FieldsOf<HeldEntry> =>
+const fieldsOf = (decree: LogCommand, evidence: Evidence | null, model: BlobRef | null, server: ServerState = {}): FieldsOf<HeldEntry> =>
   ({ decree, evidence, model, disputed: false, ...serverStateOf(server) });
 
 /**
@@ -78,7 +78,7 @@ export const committeeLog: LogContents<RoundCommitState> = {
     ({ evidence: entries.length === 0 ? [] : entries.flatMap((entry) => evidenceOf(entry, commitIndex)) }),
   heard({ leader, bulletin: known }, from, frame) {
     const { bulletin } = frame as EntriesAppended;
-    // A sign of life passes frames that were sent before it, and these bring an older list of who serves.
+    // A heartbeat passes frames that were sent before it, and these bring an older list of who serves.
     return { bulletin: leader === from && known.version > bulletin.version ? known : bulletin };
   },
 
@@ -110,9 +110,9 @@ export function isRoundCommitKind(kind: string): boolean {
   return kinds.has(kind);
 }
 
-/** Proposes a decree, while this member leads. `model` is the blob of the model that it names. */
+/** Proposes a command, while this member leads. `model` is the blob of the model that it names. */
 export function propose(
-  state: RoundCommitState, decree: Decree, evidence: Evidence | null, model: BlobRef | null, server: ServerState = {},
+  state: RoundCommitState, decree: LogCommand, evidence: Evidence | null, model: BlobRef | null, server: ServerState = {},
 ): Outcome {
   return proposeFields(state, fieldsOf(decree, evidence, model, server));
 }

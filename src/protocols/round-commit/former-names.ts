@@ -12,7 +12,7 @@ import type * as member from '../raft/member.ts';
 import type * as turns from '../raft/turn.ts';
 import * as committee from './committee.ts';
 import type { HeldEntry, Outcome, RoundCommitState } from './committee.ts';
-import type { Bulletin, CheckpointState, Decree, Entry, Evidence } from './messages.ts';
+import type { Bulletin, CheckpointState, LogCommand, Entry, Evidence } from './messages.ts';
 
 export type { Follower, LogPosition, OwedSave, RaftCommand as RoundCommitCommand, Standing, Standpoint } from '../raft/member.ts';
 export type SavingCheckpoint = member.SavingCheckpoint<CheckpointState>;
@@ -55,14 +55,14 @@ export { EvidenceSchema, roundCommitMessages, workersPerCheckpointMax, workersPe
 // What had other parameters.
 export const electionTimedOut = (state: RoundCommitState, _nowUs: Micros): Outcome => committee.electionTimedOut(state);
 export const propose = (
-  state: RoundCommitState, decree: Decree, evidence: Evidence | null, model: BlobRef | null, _nowUs: Micros,
+  state: RoundCommitState, decree: LogCommand, evidence: Evidence | null, model: BlobRef | null, _nowUs: Micros,
 ): Outcome => committee.propose(state, decree, evidence, model);
 export const publish = (state: RoundCommitState, bulletin: Bulletin, _nowUs: Micros): Outcome => committee.publish(state, bulletin);
 export const verify = (state: RoundCommitState, index: number, term: number, model: BlobRef | null, _nowUs: Micros): Outcome =>
   committee.verify(state, index, term, model);
 export const takeSaved = (state: RoundCommitState, key: string, ticket: string, _options: object, nowUs: Micros): Outcome =>
   committee.takeSaved(state, key, ticket, nowUs);
-export const appendEntry = (turn: Turn, decree: Decree, evidence: Evidence | null, model: BlobRef | null): void =>
+export const appendEntry = (turn: Turn, decree: LogCommand, evidence: Evidence | null, model: BlobRef | null): void =>
   append(turn, { decree, evidence, model, disputed: false });
 export const chunkRecords = (checkpoint: CheckpointState, version: number): readonly (readonly [string, Value])[] =>
   checkpoints.rowsRecords(checkpoint, version, committee.committeeLog);

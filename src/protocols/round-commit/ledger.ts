@@ -1,7 +1,7 @@
 /**
- * The state that decrees add up to: the round, its model, who takes part, whether the training ended.
+ * The state that commands add up to: the round, its model, who takes part, whether the training ended.
  *
- * It is a fold over decided entries that gives the same on every member. A decree that came too late
+ * It is a fold over decided entries that gives the same on every member. A command that came too late
  * or twice (a round closed by two leaders, a worker admitted again) decides nothing.
  */
 import type { Value } from '../../kernel/codec.ts';

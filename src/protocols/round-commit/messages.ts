@@ -1,8 +1,8 @@
 /**
  * Messages of round commit: those of Raft (protocols/raft), with the entries of a committee of aggregators.
  *
- * What the committee decides is small and names what is large: the model of a round stands in an entry by its SHA-256 only.
- * How a member comes to hold that model is evidence, which travels beside the entry and is no part of what is decided.
+ * What the committee decides is small and names what is large: the model of a round is in an entry by its SHA-256 only.
+ * How a member comes to hold that model is evidence, which travels beside the entry and is not part of what is decided.
  */
 import * as Schema from 'effect/Schema';
 import type { BlobRef } from '../../kernel/blobs.ts';
@@ -21,8 +21,8 @@ import { orList, workersPerCheckpointMax, workersPerFrameMax } from './sizes.ts'
 
 export { workersPerCheckpointMax, workersPerFrameMax };
 
-/** Workers that one decree admits: with their ids the record of an entry stays below 1 KiB. */
-export const workersPerDecreeMax = 32;
+/** Workers that one command admits: with their ids the record of an entry stays below 1 KiB. */
+export const workersPerEntryMax = 32;
 
 /** The name of a model: SHA-256 of its bytes in lower-case hexadecimal, and its length. */
 export type ModelName = { readonly digest: string; readonly bytes: number };
@@ -40,7 +40,7 @@ export type RoundFindings = {
   readonly earlyEnd?: EarlyEnd;
 };
 
-export type Decree =
+export type LogCommand =
   /** Decides nothing: a new leader commits one to learn what earlier terms committed (Raft §8). */
   | { readonly kind: 'termBegun' }
   /** The training begins with this model, as round 0 unless it is resumed. */
@@ -63,17 +63,17 @@ export type Decree =
   /** The training ends before its last round. */
   | { readonly kind: 'trainingStopped'; readonly reason: string };
 
-/** Whether a decree names a model, which every member recomputes before it acknowledges the entry. */
-export function namesModel(decree: Decree): boolean {
+/** Whether a command names a model, which every member recomputes before it acknowledges the entry. */
+export function namesModel(decree: LogCommand): boolean {
   return decree.kind === 'trainingBegun' || decree.kind === 'roundClosed';
 }
 
 export type RemovalReason = 'left' | 'emptyShare' | 'equivocation';
 
 /** One place in the replicated log, as it travels. */
-export type Entry = RaftEntry & { readonly decree: Decree };
+export type Entry = RaftEntry & { readonly decree: LogCommand };
 
-/** The part of a mean that one member collected, in one of its lives, as it stands in the evidence of a round. */
+/** The part of a mean that one member collected, in one of its lives, as it is in the evidence of a round. */
 export type CollectedPart = {
   readonly member: NodeId;
   readonly life: number;
@@ -87,7 +87,7 @@ export type WeightedUpdate = { readonly worker: NodeId; readonly update: BlobRef
 /**
  * What a member recomputes the model of an entry from before it acknowledges the entry:
  * - `sums`: the sum of all parts, which added to the model before gives the model of the round;
- * - `updates`: all updates by name, for rules that are no sums; their bytes travel apart;
+ * - `updates`: all updates by name, for rules that are not sums; their bytes travel apart;
  * - `model`: the model itself with the strategy's state, for a member that comes late: others have recomputed it.
  */
 export type Evidence =
@@ -145,7 +145,7 @@ const ModelNameSchema = Schema.Struct({
   bytes: Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: limits.blobBytesMax })),
 });
 
-export const DecreeSchema = Schema.Union([
+export const LogCommandSchema = Schema.Union([
   Schema.Struct({ kind: Schema.Literal('termBegun') }),
   Schema.Struct({
     kind: Schema.Literal('trainingBegun'),
@@ -155,7 +155,7 @@ export const DecreeSchema = Schema.Union([
   Schema.Struct({ kind: Schema.Literal('workersSelected'), selection: SelectionSchema }),
   Schema.Struct({
     kind: Schema.Literal('workersAdmitted'),
-    workers: Schema.Array(NodeIdSchema).check(Schema.isMinLength(1), Schema.isMaxLength(workersPerDecreeMax)),
+    workers: Schema.Array(NodeIdSchema).check(Schema.isMinLength(1), Schema.isMaxLength(workersPerEntryMax)),
     among: CountSchema,
   }),
   Schema.Struct({
@@ -207,7 +207,7 @@ export const EvidenceSchema = Schema.Union([
 ]);
 
 export const roundCommitMessages = raftMessages({
-  entry: { decree: DecreeSchema },
+  entry: { decree: LogCommandSchema },
   checkpoint: {
     round: CountSchema,
     model: Schema.NullOr(BlobRefSchema),
@@ -223,3 +223,7 @@ export const roundCommitMessages = raftMessages({
   sentWith: { evidence: listOf(Schema.Struct({ index: CountSchema, evidence: EvidenceSchema }), entriesPerFrameMax) },
   largestBlob: { ofEntries: orList(largestSum, largestState), ofCheckpoint: orList(largestModel, largestState) },
 });
+
+/** Former names, kept as aliases. */
+export { LogCommandSchema as DecreeSchema, workersPerEntryMax as workersPerDecreeMax };
+export type Decree = LogCommand;

@@ -1,7 +1,7 @@
 /**
  * How large a training may be, and which version of round-commit and work-sharing it speaks.
  *
- * In version 1 lists of workers stand in frames, and a committee has at most 15 members. Version 2 adds lists that travel
+ * In version 1 lists of workers are in frames, and a committee has at most 15 members. Version 2 adds lists that travel
  * as blobs (worker-lists.ts) and larger committees. A network that fits version 1 speaks it, so that it can be upgraded
  * node by node.
  */
@@ -10,7 +10,7 @@ import type { LargestBlob } from '../define.ts';
 
 /** Workers whose ids and digests fit into one frame of 64 KiB. */
 export const workersPerFrameMax = 400;
-/** Workers ever admitted: a checkpoint with so many rows fits into one frame, too. */
+/** Workers ever admitted: a checkpoint with this many rows fits into one frame, too. */
 export const workersPerCheckpointMax = 2 * workersPerFrameMax;
 /** Workers of a training. */
 export const workersMax = 16_384;
@@ -19,7 +19,7 @@ export const logEntriesMax = 2_048;
 
 const membersOfVersion1Max = 15;
 
-/** Whether the lists of a training with so many workers travel as blobs. */
+/** Whether the lists of a training with this many workers travel as blobs. */
 export const listsAreBlobs = (workers: number): boolean => workers > workersPerFrameMax;
 
 const countOf = (config: ValueMap, role: string): number => (config['counts'] as Record<string, number> | undefined)?.[role] ?? 0;

@@ -30,7 +30,7 @@ interface ListTasks {
 type Writing = { readonly rows: readonly Row[] };
 type Reading = { readonly lists: readonly BlobRef[]; readonly only: readonly NodeId[] | null };
 
-/** Copying a byte counts as one operation, and a row has about so many. */
+/** Copying a byte counts as one operation, and a row has about this many. */
 const operationsPerRow = 80;
 
 function listTasks(name: string, schema: Schema.Struct<Schema.Struct.Fields>, columns: readonly string[], mayBeEmpty: boolean): ListTasks {

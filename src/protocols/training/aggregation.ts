@@ -97,7 +97,7 @@ type Input = PrepareInput & { readonly read: (written: BlobRef) => Uint8Array };
 /** Scenarios may use these at any size, as long as no step comes before them (docs/compatibility.md). */
 const unlimited: ReadonlySet<string> = new Set(['median', 'trimmed-mean', 'krum', 'multi-krum', 'geometric-median', 'centered-clipping']);
 
-/** The rule as the committee runs it on up to so many `updates` a round. Throws `SectionRefused` in words. */
+/** The rule as the committee runs it on up to this many `updates` a round. Throws `SectionRefused`. */
 export function prepareAggregation(words: AggregationWords, training: Training, updates: number, input: Input): AggregationRule {
   const rule = ruleOf(words);
   if (rule.name === 'mean' || (unlimited.has(rule.name) && rule.preAggregate === undefined)) return rule;

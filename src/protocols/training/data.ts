@@ -84,7 +84,7 @@ type DataWords = Schema.Struct<typeof dataWords>['Type'] & { readonly seed: numb
 /** The words that decide how data are read. */
 export type ReadingWords = Pick<DataWords, 'dataset'> & Partial<Pick<DataWords, keyof typeof ownWords | 'partition'>>;
 
-/** What a prepared section has in the place of these words. */
+/** What a prepared section has in place of these words. */
 export interface DataOptions {
   readonly partition: Partition;
   /** Both parts of the dataset; null for the quadratic model. */
@@ -96,7 +96,7 @@ export interface DataOptions {
 export const dataFiles = (words: ReadingWords & Pick<DataWords, 'model'>): readonly string[] =>
   words.model === 'bowl' ? [] : (findDataset(words.dataset, ownOptionsOf(words))?.files ?? []);
 
-/** Loads the data and writes them as blobs. The quadratic model has none. Throws `SectionRefused` in words. */
+/** Loads the data and writes them as blobs. The quadratic model has none. Throws `SectionRefused`. */
 export function prepareData(words: DataWords, input: PrepareInput): { readonly options: DataOptions; readonly train?: Dataset } {
   const partition = partitionOf(words, input.counts['worker'] ?? 1);
   if (words.model === 'bowl') return { options: { partition, train: null, test: null } };

@@ -1,7 +1,7 @@
 /**
- * Promises of training: what must hold in every run, and what scenarios may ask for by name.
+ * Properties of training: what must hold in every run, and what scenarios may ask for by name.
  *
- * They fold over what roles record. Rounds stand under keys with a letter, so that no object is
+ * They fold over what roles record. Rounds are under keys with a letter, so that no object is
  * indexed by integer-like keys, and what belongs to past rounds is forgotten where it may be.
  */
 import type { BlobRef } from '../../kernel/blobs.ts';

@@ -48,7 +48,7 @@ export const learningWords = {
 const LearningWords = Schema.Struct({ ...learningWords, seed: Schema.Int, momentum: Schema.Finite });
 type LearningWords = typeof LearningWords.Type;
 
-/** What a prepared section has in the place of these words. */
+/** What a prepared section has in place of these words. */
 export interface LearningOptions extends DataOptions {
   readonly model: Model;
   readonly rate: number;
@@ -86,7 +86,7 @@ export function learningAdvice(words: RateWords): readonly string[] {
   return [`A cnn seldom learns steadily at training.rate ${rate} with momentum ${momentum}; 0.03 with 0.9 does.`];
 }
 
-/** Loads what is learned, as blobs. Throws `SectionRefused` in words. */
+/** Loads what is learned, as blobs. Throws `SectionRefused`. */
 export function prepareLearning(words: LearningWords, input: PrepareInput): LearningOptions {
   const { options, train } = prepareData(words, input);
   if (train !== undefined && 'trainer' in words) {

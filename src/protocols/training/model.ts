@@ -41,7 +41,7 @@ export function modelModules({ model }: Pick<ModelWords, 'model'>): readonly str
   return typeof model === 'string' && isModulePath(model) ? [model] : [];
 }
 
-/** The model of a section, with the inputs and outputs of the data. Throws `SectionRefused` in words. */
+/** The model of a section, with the inputs and outputs of the data. Throws `SectionRefused`. */
 export function modelFor(words: ModelWords, data: Dataset, input: PrepareInput): DataModel {
   try {
     return fittedModel(words, data, input);

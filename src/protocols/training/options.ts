@@ -101,7 +101,7 @@ function refuseWhatCannotWork(words: Words, counts: PrepareInput['counts']): voi
   }
 }
 
-/** Makes `TrainingOptions` of the decoded section. Throws `SectionRefused` in words. */
+/** Makes `TrainingOptions` of the decoded section. Throws `SectionRefused`. */
 function prepareTraining(section: ValueMap, input: PrepareInput): ValueMap {
   const words = section as unknown as Words;
   refuseWhatCannotWork(words, input.counts);

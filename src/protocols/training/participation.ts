@@ -31,7 +31,7 @@ type Words = { readonly selection?: typeof SelectionWords.Type };
 export type SelectionOptions = Omit<typeof SelectionWords.Type, 'availability'> & { readonly availability?: BlobRef };
 export type ParticipationOptions = { readonly selection?: SelectionOptions };
 
-/** How many of so many workers a round asks for. */
+/** How many of this many workers a round asks for. */
 export function workersPerRound({ selection }: Words | ParticipationOptions, admitted: number): number {
   const { fraction, workers } = selection ?? {};
   return Math.min(admitted, fraction === undefined ? (workers ?? admitted) : Math.max(workers ?? 1, quorumOf(fraction, admitted)));

@@ -25,7 +25,7 @@ export function resumedStateOf(config: ValueMap, worker: NodeId): ValueMap | und
 
 const smallSections = new WeakMap<ValueMap, ValueMap>();
 
-/** The prepared section without the states of all workers, which would otherwise stand in the snapshot of every node. */
+/** The prepared section without the states of all workers, which would otherwise be in the snapshot of every node. */
 export function withoutResumedWorkers(section: ValueMap): ValueMap {
   if (section?.['resumedWorkers'] === undefined) return section;
   const { resumedWorkers: _, ...rest } = section;

@@ -58,7 +58,7 @@ export const strategyWords = {
 
 type StrategyWords = Schema.Struct.Type<typeof strategyWords>;
 
-/** What a prepared section has in the place of the word. */
+/** What a prepared section has in place of the word. */
 export interface StrategyOptions {
   readonly strategy?: Strategy;
 }
@@ -68,7 +68,7 @@ export function strategyModules({ strategies = {} }: Pick<StrategyWords, 'strate
   return Object.values(strategies);
 }
 
-/** Chooses and checks the strategy. Throws `SectionRefused` in words. */
+/** Chooses and checks the strategy. Throws `SectionRefused`. */
 export function prepareStrategy(
   words: StrategyWords, learning: LearningOptions & { readonly aggregate: AggregationRule }, input: PrepareInput,
   samplesIn: (data: BlobRef) => number,

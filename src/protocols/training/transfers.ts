@@ -44,7 +44,7 @@ export function sentNow(before: Transfer | null, bytes: number, nowUs: Micros): 
   return { firstUs: isCarried ? before.firstUs : nowUs, latestUs: nowUs, tries: (before?.tries ?? 0) + 1, bytes };
 }
 
-/** From a transfer that is so many times longer than the next one nothing follows for that: a share says little of a model. */
+/** A transfer this many times longer than the next one does not predict it: a share says little of a model. */
 const comparedMax = 2;
 
 /** The pace once a transfer was answered. */

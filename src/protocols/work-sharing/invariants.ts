@@ -1,5 +1,5 @@
 /**
- * Promises of shared work: what the model of a round may be learned from, and what it must be.
+ * Properties of shared work: what the model of a round may be learned from, and what it must be.
  *
  * They hold for every proposal of every leader, decided or not, and look at what workers said
  * themselves, so that no aggregator's own belief is taken for true.
@@ -35,7 +35,7 @@ type Counted = Cohorts & {
 };
 type Proposed = { readonly round: number; readonly complete: boolean; readonly updates: readonly { worker: string; update: string }[] };
 
-/** A worker that is told of a round anew may send again; more than these few are never asked for. */
+/** A worker that is told of a round again may send again; more than these few are never asked for. */
 const sentKept = 4;
 
 const proposalOf = ({ data }: Observation) => data as unknown as Proposed;
@@ -162,10 +162,10 @@ export const replacementsSelected: Property<null> = {
   observe: (_, { data }) => (Number(data['draw']) > 1 ? satisfied : unmet),
 };
 
-type Liars = { liars: { [node: string]: boolean } };
+type ByzantineNodes = { liars: { [node: string]: boolean } };
 
 /** A merging rule was tested: the update of a Byzantine worker was well-formed enough to be counted. */
-export const lieCounted: Property<Liars> = {
+export const lieCounted: Property<ByzantineNodes> = {
   name: 'a round counted the update of an adversary',
   kind: 'sometimes',
   watches: ['world-adversary-started', 'round-proposed'],

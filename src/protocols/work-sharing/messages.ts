@@ -49,7 +49,7 @@ export type PartOffered = {
 export type FailedWorkers = { readonly workers: number; readonly reason: string };
 /** Leader to member: offer what you have now, complete or not. */
 export type PartRequested = { kind: 'PartRequested'; term: number; version: number; round: number; attempt: number };
-/** Member to member, for rules that are no sums: I lack these updates. */
+/** Member to member, for rules that are not sums: I lack these updates. */
 export type UpdatesRequested = { kind: 'UpdatesRequested'; round: number; attempt: number; digests: readonly string[] };
 /** The answer, with those that are here. */
 export type UpdatesSent = { kind: 'UpdatesSent'; round: number; attempt: number; updates: readonly BlobRef[] };

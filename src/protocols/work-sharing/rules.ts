@@ -229,7 +229,7 @@ export function whyNoQuorum(
     readonly admitted: number;
     readonly share: number;
     readonly byzantine: number;
-    /** Whether the rule of merging can serve so many updates. */
+    /** Whether the rule of merging can serve this many updates. */
     readonly canServe: (updates: number) => boolean;
   },
 ): string | undefined {
@@ -239,7 +239,7 @@ export function whyNoQuorum(
   return wordsOf(`${unable} of ${admitted} workers cannot train: ${mostCommon(failed)}`);
 }
 
-/** Whether updates of so many workers close a round among those admitted. */
+/** Whether updates of this many workers close a round among those admitted. */
 export function hasQuorum(counted: number, admitted: number, share: number): boolean {
   return counted >= quorumOf(share, admitted);
 }

@@ -25,7 +25,7 @@ import { rankedByHash } from '../selectors.ts';
 /** How a seed strikes a role. */
 type Manner = 'anybody' | 'the same' | 'by state' | 'by state at observations';
 
-/** Whether it stands for as long as chaos does, and strikes only with a crash. */
+/** Whether it lasts as long as chaos does, and strikes only with a crash. */
 const stands = ({ begins }: ChaosKind): boolean => begins === 'with chaos';
 const mayAwait = ({ begins }: ChaosKind): boolean => begins === 'by observation too';
 

@@ -42,7 +42,7 @@ export function dataFileNames({ sections, recording }: ResolvedScenario, registr
 }
 
 /**
- * Reads every file that a section of the scenario names. `place` says where a key stands in the
+ * Reads every file that a section of the scenario names. `place` says where a key is in the
  * scenario file; `folders` are separated as in PATH, and undefined when none is set.
  */
 export async function readDataFiles(
@@ -192,7 +192,7 @@ async function readRegularFile(path: string): Promise<Uint8Array | string | unde
     const file = await open(path, constants.O_RDONLY | constants.O_NONBLOCK);
     try {
       const stats = await file.stat();
-      if (!stats.isFile()) return `which is not a file: ${path}${stats.isDirectory() ? ' (a folder of data is written with a final /)' : ''}`;
+      if (!stats.isFile()) return `which is not a file: ${path}${stats.isDirectory() ? ' (end the path of a data folder with /)' : ''}`;
       if (stats.size > fileBytesMax) return `which is larger than 1 GiB: ${path}`;
       return await file.readFile();
     } finally {

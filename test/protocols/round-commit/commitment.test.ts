@@ -2,13 +2,13 @@
 import { describe, expect, it } from 'vitest';
 import { committedAfter } from '../../../src/protocols/raft/rules.ts';
 import type { HeldEntry } from '../../../src/protocols/round-commit/committee.ts';
-import { blobOf, modelNumber, roundDecree } from '../../../examples/round-commit/seat.ts';
+import { blobOf, modelNumber, roundCommand } from '../../../examples/round-commit/seat.ts';
 import { CommitteeWorld, committeeOf } from '../../support/committee-world.ts';
 
 const [a, b, c, d, e] = committeeOf(5) as [string, string, string, string, string];
 
 const held = (index: number, term: number, model = 0): HeldEntry => ({
-  index, term, decree: model === 0 ? { kind: 'termBegun' } : roundDecree(model),
+  index, term, decree: model === 0 ? { kind: 'termBegun' } : roundCommand(model),
   evidence: null, verified: true, stored: true, model: model === 0 ? null : blobOf(modelNumber(model)), disputed: false,
 });
 
@@ -16,7 +16,7 @@ describe('a decision', () => {
   it('takes the disks of a majority, the leader among them', () => {
     const world = new CommitteeWorld(5);
     world.elect(a);
-    world.propose(a, roundDecree(1));
+    world.propose(a, roundCommand(1));
     world.save(a);
     for (const follower of [b, c]) {
       expect(world.state(a).commitIndex).toBe(1);
@@ -34,7 +34,7 @@ describe('a decision', () => {
   it('is known to a follower by what the others say, before the leader says so', () => {
     const world = new CommitteeWorld(5);
     world.elect(a);
-    world.propose(a, roundDecree(1));
+    world.propose(a, roundCommand(1));
     world.save(a);
     for (const follower of [b, c, d]) world.deliver(a, follower);
     for (const follower of [b, c]) world.save(follower);
@@ -51,7 +51,7 @@ describe('a decision', () => {
   it('is recorded with what was decided', () => {
     const world = new CommitteeWorld(3);
     world.elect(a);
-    world.propose(a, roundDecree(7));
+    world.propose(a, roundCommand(7));
     world.settle();
     const data = { index: 2, term: 1, decree: 'roundClosed', round: 1, model: '7'.padStart(64, '0'), members: 3 };
     expect(world.kinds('entry-committed').filter(({ data: { index } }) => index === 2)).toMatchObject([{ data }, { data }, { data }]);

@@ -4,7 +4,7 @@ import { giveUpLead, saveCheckpoint } from '../../../src/protocols/round-commit/
 import { firstLedger } from '../../../src/protocols/round-commit/ledger.ts';
 import type { RoundCommitMessage } from '../../../src/protocols/round-commit/messages.ts';
 import { CommitteeWorld } from '../../support/committee-world.ts';
-import { roundDecree } from '../../../examples/round-commit/seat.ts';
+import { roundCommand } from '../../../examples/round-commit/seat.ts';
 
 const [a, b, c] = ['aggregator-00', 'aggregator-01', 'aggregator-02'] as const;
 const noCrashes = [0, 0, 0];
@@ -36,7 +36,7 @@ describe('before an election', () => {
   it('whoever heard a leader within an election time-out refuses, and so does the leader', () => {
     const world = new CommitteeWorld(3);
     world.elect(a);
-    world.propose(a, roundDecree(1));
+    world.propose(a, roundCommand(1));
     world.settle();
     const { term } = world.state(a);
     world.timeOut(c);
@@ -144,7 +144,7 @@ describe('a member whose disk does not answer', () => {
   it('does not stand while an entry is not saved', () => {
     const world = new CommitteeWorld(3);
     world.elect(a);
-    world.propose(a, roundDecree(1));
+    world.propose(a, roundCommand(1));
     world.give(a, (state) => giveUpLead(state, 'test'));
     world.timeOut(a);
     expect(world.state(a)).toMatchObject({ standing: 'follower', term: 1, leader: null });
@@ -165,7 +165,7 @@ describe('a member whose disk does not answer', () => {
   it('leaves the lead to others after two election time-outs', () => {
     const world = new CommitteeWorld(3);
     world.elect(a);
-    world.propose(a, roundDecree(1));
+    world.propose(a, roundCommand(1));
     world.beat(a);
     expect(world.leaders()).toEqual([a]);
     later(world);
@@ -177,7 +177,7 @@ describe('a member whose disk does not answer', () => {
   it('is silent after as long, so that no leader takes it for one of a majority, and speaks again with its disk', () => {
     const world = new CommitteeWorld(3);
     world.elect(a);
-    world.propose(a, roundDecree(1));
+    world.propose(a, roundCommand(1));
     world.save(a);
     world.deliver(a, b);
     world.deliver(b, a);

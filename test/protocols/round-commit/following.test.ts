@@ -4,13 +4,13 @@ import type { HeldEntry } from '../../../src/protocols/round-commit/committee.ts
 import type { EntriesAppended, Entry } from '../../../src/protocols/round-commit/messages.ts';
 import { logKey } from '../../../src/protocols/raft/disk-records.ts';
 import { dispute, toVerify, verify } from '../../../src/protocols/round-commit/committee.ts';
-import { blobOf, modelNumber, roundDecree } from '../../../examples/round-commit/seat.ts';
+import { blobOf, modelNumber, roundCommand } from '../../../examples/round-commit/seat.ts';
 import { CommitteeWorld } from '../../support/committee-world.ts';
 
 const [a, b, c] = ['aggregator-00', 'aggregator-01', 'aggregator-02'] as const;
 const crashVector = [0, 0, 0];
 const plain = (index: number, term: number): Entry => ({ index, term, decree: { kind: 'termBegun' } });
-const round = (index: number, term: number, model: number): Entry => ({ index, term, decree: roundDecree(model) });
+const round = (index: number, term: number, model: number): Entry => ({ index, term, decree: roundCommand(model) });
 
 const held = ({ index, term, decree }: Entry): HeldEntry =>
   ({ index, term, decree, evidence: null, verified: true, stored: true, model: null, disputed: false });

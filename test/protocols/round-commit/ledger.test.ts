@@ -1,24 +1,24 @@
 import { describe, expect, it } from 'vitest';
-import type { CheckpointState, Decree } from '../../../src/protocols/round-commit/messages.ts';
+import type { CheckpointState, LogCommand } from '../../../src/protocols/round-commit/messages.ts';
 import {
   applyEntry, changedWorkers, countTakingPart, firstLedger, takesPart, takingPart,
 } from '../../../src/protocols/round-commit/ledger.ts';
-import { blobOf, modelNumber, roundDecree } from '../../../examples/round-commit/seat.ts';
+import { blobOf, modelNumber, roundCommand } from '../../../examples/round-commit/seat.ts';
 import type { HeldEntry } from '../../../src/protocols/round-commit/committee.ts';
 import { workersMax } from '../../../src/protocols/round-commit/sizes.ts';
 
 /** What decrees add up to, one entry each. */
-const ledgerOf = (...decrees: readonly Decree[]) =>
+const ledgerOf = (...decrees: readonly LogCommand[]) =>
   decrees.reduce((ledger, decree) => {
     const model = 'model' in decree ? blobOf(decree.model) : null;
     const index = ledger.index + 1;
     return applyEntry(ledger, { index, term: 1, decree, evidence: null, verified: true, stored: true, model, disputed: false });
   }, firstLedger());
 
-const begun = (model: number): Decree => ({ kind: 'trainingBegun', model: modelNumber(model) });
-const admitted = (among: number, ...workers: string[]): Decree => ({ kind: 'workersAdmitted', workers, among });
-const removed = (worker: string, reason: 'left' | 'equivocation' = 'left'): Decree => ({ kind: 'workerRemoved', worker, reason });
-const stopped = (reason: string): Decree => ({ kind: 'trainingStopped', reason });
+const begun = (model: number): LogCommand => ({ kind: 'trainingBegun', model: modelNumber(model) });
+const admitted = (among: number, ...workers: string[]): LogCommand => ({ kind: 'workersAdmitted', workers, among });
+const removed = (worker: string, reason: 'left' | 'equivocation' = 'left'): LogCommand => ({ kind: 'workerRemoved', worker, reason });
+const stopped = (reason: string): LogCommand => ({ kind: 'trainingStopped', reason });
 
 describe('the ledger', () => {
   it('counts every entry, and begins once', () => {
@@ -27,9 +27,9 @@ describe('the ledger', () => {
   });
 
   it('closes rounds one after another, each once, and none before the training began', () => {
-    const ledger = ledgerOf(begun(1), roundDecree(2, 1), roundDecree(3, 1), roundDecree(4, 3), roundDecree(5, 2));
+    const ledger = ledgerOf(begun(1), roundCommand(2, 1), roundCommand(3, 1), roundCommand(4, 3), roundCommand(5, 2));
     expect(ledger).toMatchObject({ round: 2, model: blobOf(modelNumber(5)), index: 5 });
-    expect(ledgerOf(roundDecree(2, 1))).toMatchObject({ round: 0, model: null });
+    expect(ledgerOf(roundCommand(2, 1))).toMatchObject({ round: 0, model: null });
   });
 
   it('keeps workers in the order of admission, whoever goes', () => {
@@ -52,7 +52,7 @@ describe('the ledger', () => {
   });
 
   it('stays as it is once the training is stopped', () => {
-    const ledger = ledgerOf(begun(1), stopped('a client asked'), roundDecree(2, 1), admitted(1, 'worker-00'), stopped('another'));
+    const ledger = ledgerOf(begun(1), stopped('a client asked'), roundCommand(2, 1), admitted(1, 'worker-00'), stopped('another'));
     expect(ledger).toMatchObject({ round: 0, stopReason: 'a client asked', workers: [], index: 5 });
   });
 
@@ -64,7 +64,7 @@ describe('the ledger', () => {
 
 it('ledgers that branch from one another answer as their rows do', () => {
   const names = ['worker-00', 'worker-01', 'worker-02'];
-  const decrees = names.flatMap((worker): Decree[] => [admitted(3, worker), { kind: 'workerRemoved', worker, reason: 'left' }]);
+  const decrees = names.flatMap((worker): LogCommand[] => [admitted(3, worker), { kind: 'workerRemoved', worker, reason: 'left' }]);
   const explore = (path: readonly CheckpointState[]): void => {
     const ledger = path.at(-1)!;
     for (const decree of path.length > 4 ? [] : decrees) {

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { EntriesAppended } from '../../../src/protocols/round-commit/messages.ts';
 import { entriesPerFrameMax } from '../../../src/protocols/raft/messages.ts';
 import { offerEvidence, propose, publish } from '../../../src/protocols/round-commit/committee.ts';
-import { blobOf, modelNumber, roundDecree } from '../../../examples/round-commit/seat.ts';
+import { blobOf, modelNumber, roundCommand } from '../../../examples/round-commit/seat.ts';
 import { CommitteeWorld } from '../../support/committee-world.ts';
 
 const [a, b, c] = ['aggregator-00', 'aggregator-01', 'aggregator-02'] as const;
@@ -20,12 +20,12 @@ const followerOf = (world: CommitteeWorld, node: string) => world.state(a).follo
 describe('a proposal', () => {
   it('is sent to everybody once it is on the own disk, with the model for whoever did not compute it', () => {
     const world = led();
-    world.propose(a, roundDecree(3));
+    world.propose(a, roundCommand(3));
     expect(frames(world, b)).toEqual([]);
     world.save(a);
     for (const other of [b, c]) {
       expect(frames(world, other)).toMatchObject([
-        { previousIndex: 1, previousTerm: 1, entries: [{ index: 2, term: 1, decree: roundDecree(3) }] },
+        { previousIndex: 1, previousTerm: 1, entries: [{ index: 2, term: 1, decree: roundCommand(3) }] },
       ]);
       expect(frames(world, other)[0]!.evidence).toEqual([{ index: 2, evidence: { kind: 'model', model: blobOf(modelNumber(3)) } }]);
     }
@@ -34,7 +34,7 @@ describe('a proposal', () => {
   it('takes the evidence that it was proposed with, or that was offered later', () => {
     const world = led();
     const evidence = { kind: 'updates' as const, updates: [] };
-    world.give(a, (state) => propose(state, roundDecree(3), evidence, blobOf(modelNumber(3))));
+    world.give(a, (state) => propose(state, roundCommand(3), evidence, blobOf(modelNumber(3))));
     expect(world.state(a).log.at(-1)).toMatchObject({ evidence, verified: true, stored: false });
     const model = { kind: 'model' as const, model: blobOf(modelNumber(3)) };
     expect(offerEvidence(world.state(a), 2, model).log.at(-1)!.evidence).toEqual(model);
@@ -43,7 +43,7 @@ describe('a proposal', () => {
   it('follows another without waiting for its answer', () => {
     const world = led();
     for (const model of [1, 2]) {
-      world.propose(a, roundDecree(model, model));
+      world.propose(a, roundCommand(model, model));
       world.save(a);
     }
     expect(frames(world, b).map(({ entries }) => entries.map(({ index }) => index))).toEqual([[2], [3]]);
@@ -53,7 +53,7 @@ describe('a proposal', () => {
 
   it('of a member that does not lead is none', () => {
     const world = led();
-    world.propose(b, roundDecree(3));
+    world.propose(b, roundCommand(3));
     world.give(b, (state) => publish(state, { version: 4, serving: [b] }));
     expect(world.state(b)).toMatchObject({ log: [{ index: 1 }], bulletin: { version: 0 } });
     expect(world.seat(b).pending).toEqual([]);
@@ -83,7 +83,7 @@ describe('a follower that lacks entries', () => {
 
   it('gets again what a broken connection lost, once a later frame shows it', () => {
     const world = led();
-    world.propose(a, roundDecree(1));
+    world.propose(a, roundCommand(1));
     world.save(a);
     world.breakConnections(b);
     world.settle();
@@ -96,7 +96,7 @@ describe('a follower that lacks entries', () => {
   it('makes the leader go back once, however many frames it refuses', () => {
     const world = led();
     world.cut([b]);
-    world.propose(a, roundDecree(1));
+    world.propose(a, roundCommand(1));
     world.settle();
     world.cut([]);
     for (let beats = 0; beats < 3; beats += 1) world.beat(a);

@@ -5,7 +5,7 @@ import type { RaftCommand } from '../../../src/protocols/raft/member.ts';
 import { logKey } from '../../../src/protocols/raft/disk-records.ts';
 import { standForElection } from '../../../src/protocols/raft/elections.ts';
 import { turnOf } from '../../../src/protocols/round-commit/committee.ts';
-import { modelNumber, removeKey, roundDecree } from '../../../examples/round-commit/seat.ts';
+import { modelNumber, removeKey, roundCommand } from '../../../examples/round-commit/seat.ts';
 import type { Plant } from '../../../examples/round-commit/seat.ts';
 import { CommitteeWorld, committeeOf } from '../../support/committee-world.ts';
 
@@ -33,7 +33,7 @@ describe('a member that may have lost its memory', () => {
     expect(world.state(b).standing).toBe('returning');
     world.timeOut(b);
     world.beat(a);
-    world.propose(a, roundDecree(1));
+    world.propose(a, roundCommand(1));
     world.saveAll(a);
     world.give(c, (state) => turnOf(state, standForElection));
     world.saveAll(c);
@@ -78,7 +78,7 @@ describe('a member that may have lost its memory', () => {
   it('votes only for logs that have what it may have promised, and stands only once it has that itself', () => {
     const world = distrusting(3);
     world.elect(a);
-    world.propose(a, roundDecree(1));
+    world.propose(a, roundCommand(1));
     world.settle();
     world.crash(b, 0, 20);
     world.restart(b);
@@ -160,7 +160,7 @@ describe('a whole committee', () => {
   it('comes back from its disks, with everything that was decided', () => {
     const world = distrusting(5);
     world.elect(a);
-    world.propose(a, roundDecree(1));
+    world.propose(a, roundCommand(1));
     world.settle();
     for (const node of world.members) world.crash(node);
     for (const node of world.members) world.restart(node);
@@ -171,7 +171,7 @@ describe('a whole committee', () => {
     world.nowUs += world.options.electionTimeout;
     world.elect(d);
     expect(world.leaders()).toEqual([d]);
-    expect(world.state(e).log.map(({ decree }) => decree)).toContainEqual(roundDecree(1));
+    expect(world.state(e).log.map(({ decree }) => decree)).toContainEqual(roundCommand(1));
     expect(world.state(e).commitIndex).toBe(3);
   });
 
@@ -235,7 +235,7 @@ describe('a promise that its maker forgot while it was on its way', () => {
   function lostEntry(plant?: Plant): CommitteeWorld {
     const world = distrusting(5, plant);
     world.elect(a);
-    world.propose(a, roundDecree(1));
+    world.propose(a, roundCommand(1));
     world.saveAll(a);
     exchange(world, a, c);
     world.crash(c, 0, 1);
@@ -246,7 +246,7 @@ describe('a promise that its maker forgot while it was on its way', () => {
     world.nowUs += world.options.electionTimeout;
     world.cut([b, c, e]);
     world.elect(b);
-    world.propose(b, roundDecree(2));
+    world.propose(b, roundCommand(2));
     world.settle();
     return world;
   }

@@ -36,6 +36,6 @@ describe('a member at the beginning', () => {
   });
 
   it('must be a member', () => {
-    expect(() => firstMember('aggregator-07', committeeOf(3), 0)).toThrow('no member');
+    expect(() => firstMember('aggregator-07', committeeOf(3), 0)).toThrow('not a member');
   });
 });

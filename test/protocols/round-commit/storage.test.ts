@@ -4,7 +4,7 @@ import type { ValueMap } from '../../../src/kernel/codec.ts';
 import { logKey } from '../../../src/protocols/raft/disk-records.ts';
 import { ownsKey } from '../../../src/protocols/raft/storage.ts';
 import { saveAgain, takeSaved, takeSaveFailed } from '../../../src/protocols/round-commit/committee.ts';
-import { blobOf, modelNumber, removeKey, roundDecree } from '../../../examples/round-commit/seat.ts';
+import { blobOf, modelNumber, removeKey, roundCommand } from '../../../examples/round-commit/seat.ts';
 import { CommitteeWorld } from '../../support/committee-world.ts';
 
 const [a, b] = ['aggregator-00', 'aggregator-01'] as const;
@@ -13,7 +13,7 @@ const [a, b] = ['aggregator-00', 'aggregator-01'] as const;
 function decided(): CommitteeWorld {
   const world = new CommitteeWorld(3);
   world.elect(a);
-  world.propose(a, roundDecree(7));
+  world.propose(a, roundCommand(7));
   world.settle();
   return world;
 }
@@ -52,7 +52,7 @@ describe('a restart', () => {
     expect(world.state(a)).toMatchObject({ life: 1, standing: 'follower', term: 1, votedFor: a, leader: null, commitIndex: 0 });
     expect(world.state(a).log).toMatchObject([
       { index: 1, decree: { kind: 'termBegun' }, verified: true, stored: true, model: null },
-      { index: 2, decree: roundDecree(7), verified: true, stored: true, model: blobOf(modelNumber(7)) },
+      { index: 2, decree: roundCommand(7), verified: true, stored: true, model: blobOf(modelNumber(7)) },
     ]);
     world.nowUs += world.options.electionTimeout;
     world.elect(a);
@@ -70,7 +70,7 @@ describe('a restart', () => {
 
   it('ends the log where a record is missing, and removes what is left behind it', () => {
     const world = decided();
-    world.propose(a, roundDecree(8, 2));
+    world.propose(a, roundCommand(8, 2));
     world.settle();
     const data = restartWith(world, b, (records) => removeKey(records as never, logKey(2)));
     expect(data).toMatchObject({ index: 1 });
@@ -80,7 +80,7 @@ describe('a restart', () => {
 
   it('never takes the leftover of a replaced tail for its continuation', () => {
     const world = decided();
-    world.propose(a, roundDecree(8, 2));
+    world.propose(a, roundCommand(8, 2));
     world.settle();
     const replaced = { index: 2, term: 3, previousTerm: 1, decree: { kind: 'termBegun' }, model: null };
     expect(restartWith(world, b, (records) => ({ ...records, [logKey(2)]: replaced }))).toMatchObject({ index: 2 });
@@ -111,7 +111,7 @@ describe('a restart', () => {
 describe('saves', () => {
   it('that a later save of the same key replaced do not count', () => {
     const world = decided();
-    world.propose(a, roundDecree(8, 2));
+    world.propose(a, roundCommand(8, 2));
     const entry = world.seat(a).pending[0]!;
     const state = world.state(a);
     expect(takeSaved(state, entry.key, 'another', 0)).toMatchObject({ state, commands: [] });
@@ -143,8 +143,8 @@ describe('saves', () => {
 
   it('that failed are tried again, and nothing else is', () => {
     const world = decided();
-    world.propose(a, roundDecree(8, 2));
-    world.propose(a, roundDecree(9, 3));
+    world.propose(a, roundCommand(8, 2));
+    world.propose(a, roundCommand(9, 3));
     const [first, second] = [world.seat(a).pending[0]!, world.seat(a).pending[1]!];
     const failed = takeSaveFailed(world.state(a), first.key, first.ticket);
     expect(failed.commands).toEqual([]);

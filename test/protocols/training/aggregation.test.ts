@@ -100,7 +100,8 @@ describe('advice', () => {
 it.each([
   [{ aggregate: 'bulyan', byzantine: 10 }, 40, 'Bulyan with 10 Byzantine workers among 40 updates: it needs 4 · 10 + 3 = 43'],
   [{ aggregate: 'median', preAggregate: 'bucketing', byzantine: 10 }, 40, '2 · 10 + 1 = 21 buckets of 2, hence 2 · 20 + 1 = 41'],
-  [{ preAggregate: 'nnm', byzantine: 20 }, 40, 'the average after nnm with 20 Byzantine workers among 40 updates: it needs 2 · 20 + 1 = 41'],
+  [{ preAggregate: 'nnm', byzantine: 20 }, 40,
+    'the average after nnm with 20 Byzantine workers among 40 updates: it needs 2 · 20 + 1 = 41'],
   [{ aggregate: 'dnc', dncFilter: 4, byzantine: 10 }, 40, '⌊4 · 10⌋ + 1 = 41'],
   [{ aggregate: 'mda', byzantine: 30 }, 100, 'searches 2^30 subsets'],
   [{ preAggregate: 'nnm' }, 3_000, 'distances, and the limit is'],

@@ -11,7 +11,7 @@ import { sha256Node } from '../../../src/platform/sha256.ts';
 import { committeeLog } from '../../../src/protocols/round-commit/committee.ts';
 import type { HeldEntry } from '../../../src/protocols/round-commit/committee.ts';
 import { applyEntry, firstLedger, quorumBaseOf } from '../../../src/protocols/round-commit/ledger.ts';
-import type { CheckpointState, Decree } from '../../../src/protocols/round-commit/messages.ts';
+import type { CheckpointState, LogCommand } from '../../../src/protocols/round-commit/messages.ts';
 import { noteTrialsTask, selectTask } from '../../../src/protocols/round-commit/selection-tasks.ts';
 import type { Drawn } from '../../../src/protocols/round-commit/selection-tasks.ts';
 import { earlyEndWords, progressAfter } from '../../../src/protocols/training/early-stopping.ts';
@@ -86,7 +86,7 @@ describe('the ledger', () => {
   const best = { metric: 'accuracy', round: 999_990, score: 0.123 } as const;
   const resumed = { round: 999_990, modelBefore: blob, carried: { state: blob, broadcast: blob, history: blob, best } };
   const selection = { round: 999_991, draw: 1, size: 2, count: 2, list: blob, atUs: 1e11 };
-  const after = (ledger: CheckpointState, ...decrees: Decree[]): CheckpointState =>
+  const after = (ledger: CheckpointState, ...decrees: LogCommand[]): CheckpointState =>
     decrees.reduce((one, decree) => applyEntry(one, { index: 1, term: 1, decree, model: blob } as HeldEntry), ledger);
   const selected = after(
     firstLedger(), { kind: 'trainingBegun', model: { digest: blob.blob, bytes: blob.bytes }, resumed },

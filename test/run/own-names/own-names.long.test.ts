@@ -118,7 +118,7 @@ expect:
 `);
   const run = join(folder, 'run');
   const { exitCode, verdict, words } = await command('run', file, '--out', run);
-  expect(words).toContain('"training" refers to your own role's definition; the built-in one is called "built-in-training" here.');
+  expect(words).toContain('"training" refers to what your own role defines; the built-in one is called "built-in-training" here.');
   expect({ exitCode, findings: verdict.findings }).toEqual({ exitCode: 0, findings: [] });
   expect(verdict.rounds).toBe(3);
   expect(await command('replay', run)).toMatchObject({ exitCode: 0, verdict: { trace: verdict.trace } });

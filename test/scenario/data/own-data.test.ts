@@ -99,7 +99,7 @@ describe('arrays that NumPy and safetensors wrote', () => {
     [{ label: 'objects' }, 'pickled Python objects'],
     [{ label: 'short' }, 'for each of the 6 samples'],
     [{ label: 'amounts' }, 'not one-hot: training.predict: numbers'],
-    [{ label: 'halves' }, 'no class: training.predict: numbers'],
+    [{ label: 'halves' }, 'not a class: training.predict: numbers'],
     [{ label: 4 }, 'there is no column "4"'],
     [{ partition: 'files' }, 'needs a folder with several files'],
     [{ testData: 'keras.npz' }, '(uint8 [2, 5, 6, 3]) does not fit forms.npz["x"] (int64 [6, 3])'],

@@ -1,4 +1,4 @@
-/** Equivocation: tells its witness another digest than that of the update which it sends. */
+/** Equivocation: gives its witness a digest that does not match the update that it sends. */
 import type { UpdateClaimed } from '../../../protocols/training/messages.ts';
 import { defineAdversary } from '../../adversaries/define.ts';
 

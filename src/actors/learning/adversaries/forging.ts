@@ -150,7 +150,7 @@ function attackOn({ attack, honest }: Memory, sources: readonly NodeId[]): Value
   return victim === undefined ? attack : { ...attack, victim: sources.includes(victim) ? sources.indexOf(victim) : null };
 }
 
-/** n and f of the round. Where workers are sampled, liars fill the rest of it, or else train in the same share as the honest. */
+/** n and f of the round. With sampling, attackers fill the rest of it, or else train in the same share as the honest. */
 function countsOf({ honest, liars, isSampled, roundSize }: Memory, heard: number): { workers: number; liars: number } {
   if (!isSampled || heard === 0) return { workers: honest.length + liars.length, liars: liars.length };
   const estimate = roundSize === null ? Math.round((liars.length * heard) / honest.length) : roundSize - heard;

@@ -16,7 +16,7 @@ export const labelFlip = defineAdversary<null>({
   copies: 1,
   reads: {},
   refuses({ training }) {
-    return training?.['model'] === 'bowl' ? 'the quadratic model has no labels to flip: expected another model, or another adversary' : undefined;
+    return training?.['model'] === 'bowl' ? 'the quadratic model has no labels to flip: use another model or adversary' : undefined;
   },
   start: () => null,
   speak(_, command) {

@@ -1,4 +1,4 @@
-/** Silence: joins, says that it lives, and never sends an update; a failure that looks like a slow worker. */
+/** Silence: joins, sends heartbeats, and never sends an update; a failure that looks like a slow worker. */
 import { defineAdversary } from '../../adversaries/define.ts';
 
 const keptBack: ReadonlySet<string> = new Set(['UpdateSubmitted', 'UpdateClaimed']);

@@ -15,7 +15,7 @@ import {
 import { committedAfter, entriesAfter, heldIndex } from '../../../protocols/raft/rules.ts';
 import { applyEntry, changedWorkers } from '../../../protocols/round-commit/ledger.ts';
 import type { HeldEntry, Outcome } from '../../../protocols/round-commit/committee.ts';
-import type { CheckpointState, Decree, Evidence, RoundCommitMessage } from '../../../protocols/round-commit/messages.ts';
+import type { CheckpointState, LogCommand, Evidence, RoundCommitMessage } from '../../../protocols/round-commit/messages.ts';
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import { workersPerCheckpointMax } from '../../../protocols/round-commit/sizes.ts';
 import { record } from '../../define.ts';
@@ -114,15 +114,15 @@ function closeRound(draft: Draft): void {
   if (leads(draft.context)) leadOn(draft);
 }
 
-/** Proposes a decree, while this member leads. */
-export function proposeDecree(
-  draft: Draft, decree: Decree, evidence: Evidence | null = null, model: BlobRef | null = null, server: ServerState = {},
+/** Proposes a command, while this member leads. */
+export function proposeCommand(
+  draft: Draft, decree: LogCommand, evidence: Evidence | null = null, model: BlobRef | null = null, server: ServerState = {},
 ): void {
   settle(draft, propose(draft.context.agreement, decree, evidence, model, server));
 }
 
-/** Whether a decree that matches is in the log and not applied yet. */
-export function isProposed({ agreement, ledger }: AggregatorContext, matches: (decree: Decree) => boolean): boolean {
+/** Whether a command that matches is in the log and not applied yet. */
+export function isProposed({ agreement, ledger }: AggregatorContext, matches: (decree: LogCommand) => boolean): boolean {
   return entriesAfter(agreement, ledger.index, heldIndex(agreement)).some(({ decree }) => matches(decree));
 }
 
@@ -180,9 +180,12 @@ export const tryToSaveAgain = step((draft) => settle(draft, saveAgain(draft.cont
 
 export const { stands, isCommitteeSave } = seat;
 
-/** Whether a message of the committee makes a follower wait for the leader anew (Figure 2, Followers). */
+/** Whether a message of the committee makes a follower wait for the leader again (Figure 2, Followers). */
 export const restartsElectionWait = ({ context, event }: Step): boolean => {
   if (!('from' in event) || !isRoundCommitKind(event.type)) return false;
   const { agreement, committee } = context;
   return receive(agreement, event.from, event.message as RoundCommitMessage, committee, event.mono).heard === true;
 };
+
+/** The former name of `proposeCommand`. */
+export { proposeCommand as proposeDecree };

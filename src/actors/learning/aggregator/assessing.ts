@@ -51,7 +51,7 @@ export const assess = step((draft, event) => {
   draft.commands.push(compute(noteTrialsTask.name, key, input));
 });
 
-/** What the decree of a round says beside its model. */
+/** What the command of a round says beside its model. */
 export function findingsOf({ options, ledger }: AggregatorContext, { state, broadcast, history, accuracy, loss }: Merged): RoundFindings {
   const named = defined({ state: state?.blob, broadcast: broadcast?.blob, history });
   if (options.earlyStopping === undefined) return named;

@@ -2,7 +2,7 @@
  * How far the workers of one aggregator are in the open round.
  *
  * The chart asks after every input. So that a heartbeat does not walk all workers, the answers are kept beside the newest
- * roster and carried over when one row changes. They follow from the roster alone: any other roster is counted anew.
+ * roster and carried over when one row changes. They follow from the roster alone: any other roster is counted again.
  */
 import type { CountedUpdate } from '../../../protocols/round-commit/messages.ts';
 import { isAwaited } from '../../../protocols/work-sharing/rules.ts';

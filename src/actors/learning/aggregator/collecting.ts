@@ -145,7 +145,7 @@ function updatesOf({ workers }: AggregatorContext, counted: readonly NodeId[]): 
 }
 
 /**
- * A part could not be made. Unless the device alone failed, and another try may do it, what the part was made of is
+ * A part could not be made. Unless only the device failed, and another try may do it, what the part was made of is
  * refused, so that the round goes on without it.
  */
 export const giveUpPart = step((draft, event) => {

@@ -120,7 +120,7 @@ export interface AggregatorContext extends WithPresence {
   } | null;
   /** Counts tasks, so that no two under way have one key. */
   readonly attempts: number;
-  /** Updates of late rounds, for rules that are no sums: its own workers', and what others gave. */
+  /** Updates of late rounds, for rules that are not sums: its own workers', and what others gave. */
   readonly held: readonly { readonly round: number; readonly update: BlobRef }[];
   /** Requests for updates, at most one a peer. */
   readonly fetches: Roster<Fetch>;
@@ -133,7 +133,7 @@ export interface AggregatorContext extends WithPresence {
   /** Only where lists are blobs: the checkpoints whose lists of workers are being written and read. */
   readonly writing?: ListedCheckpoint | null;
   readonly reading?: ListedCheckpoint | null;
-  /** Only there, too, in the place of `claims` and `applicants`, which users' code reads as rosters. */
+  /** Only there, too, in place of `claims` and `applicants`, which users' code reads as rosters. */
   readonly manyClaims?: RosterTree<Claim>;
   readonly manyApplicants?: RosterTree<Applicant>;
   /** Only where workers are selected: the draw that was read last, since when its round is known, and the one being read. */
@@ -240,7 +240,7 @@ export interface Draft {
   readonly commands: IssuedCommand[];
   /** The time of the input, on this node's monotonic clock. */
   readonly nowUs: Micros;
-  /** The chance of the input. */
+  /** The randomness of the input. */
   readonly dice: Dice;
 }
 

@@ -3,7 +3,7 @@
  *
  * The division follows from what is decided (who takes part) and from the leader's list of serving
  * members, so that every member computes the same division without further messages. A worker that is taken over
- * is asked for its update again; a share is cut anew from the same list of workers, to the same bytes.
+ * is asked for its update again; a share is cut again from the same list of workers, to the same bytes.
  */
 import type { NodeId } from '../../../kernel/ids.ts';
 import { present } from '../../../kernel/assert.ts';

@@ -1,5 +1,5 @@
 /**
- * How members get each other's updates, where the rule of merging is no sum and so needs them all.
+ * How members get each other's updates, where the rule of merging is not a sum and so needs them all.
  *
  * Parts and evidence name updates by digest. The leader needs them to merge, and each member to
  * recompute. They ask the member that served the worker for a few at a time, with one request a
@@ -135,7 +135,7 @@ function noteLacking(draft: Draft, { node, digests }: Fetch): void {
   if (missing.length > 0) patch(draft, { lacking: [...draft.context.lacking, ...missing.map((digest) => ({ node, digest }))] });
 }
 
-/** From time to time: requests that were not answered are given up, and all members may be asked anew. */
+/** From time to time: requests that were not answered are given up, and all members may be asked again. */
 export function fetchAgain(draft: Draft): void {
   const { fetches, options, lacking } = draft.context;
   const isLost = ({ askedUs }: Fetch): boolean => draft.nowUs - askedUs > options.resendAfter;

@@ -41,7 +41,7 @@ export function noteFailedWorkers(draft: Draft): void {
   if (options.selection === undefined) stopIfTooManyFailed(draft, countTakingPart(ledger), options.quorum);
 }
 
-/** The same, where a round needs this share of so many workers. */
+/** The same, where a round needs this share of this many workers. */
 export function stopIfTooManyFailed(draft: Draft, admitted: number, share: number): void {
   const { options, stopReason } = draft.context;
   const failed = offeredParts(draft.context).map((part) => part.failed).filter((workers) => workers !== undefined);

@@ -1,5 +1,5 @@
 /**
- * How workers come to take part, and go: requests, shares of the data, confirmations, departures.
+ * How workers join and leave: requests, shares of the data, confirmations, departures.
  *
  * Any member may be asked. The member that serves the worker answers. A worker that no member
  * serves yet is noted by the leader, and the other members name the leader to it. While the first
@@ -11,7 +11,7 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/tasks.ts';
 import { refusalOf } from '../../../ml/rules/aggregation-rule.ts';
 import { admissionOf, countTakingPart, takesPart } from '../../../protocols/round-commit/ledger.ts';
-import { workersPerDecreeMax } from '../../../protocols/round-commit/messages.ts';
+import { workersPerEntryMax } from '../../../protocols/round-commit/messages.ts';
 import type { JoinRequested } from '../../../protocols/training/messages.ts';
 import { quorumOf } from '../../../protocols/training/rules.ts';
 import { isUnderWay, paceAfter, sentNow } from '../../../protocols/training/transfers.ts';
@@ -20,7 +20,7 @@ import { beat, firstPulse } from '../../../protocols/membership/suspicion.ts';
 import { record, reject, send } from '../../define.ts';
 import { putRow, rowsIn, sizeOf } from '../roster-tree.ts';
 import { rosterOf, rowOf, withRow } from '../roster.ts';
-import { proposeDecree } from './agreement.ts';
+import { proposeCommand } from './agreement.ts';
 import { withWorker } from './attendance.ts';
 import { applicantsOf, isLarge, leads, patch, step } from './context.ts';
 import type { AggregatorContext, Applicant, Draft, Step } from './context.ts';
@@ -100,7 +100,7 @@ export function redirect(draft: Draft, from: NodeId): void {
 
 // Admission.
 
-/** Proposes that all applicants take part, in as few decrees as may be. */
+/** Proposes that all applicants take part, in as few log entries as possible. */
 export const admitApplicants = step((draft) => admit(draft));
 
 function admit(draft: Draft): void {
@@ -110,17 +110,17 @@ function admit(draft: Draft): void {
   const fresh = rowsIn(applicants).map(({ node }) => node).filter((node) => !proposed.has(node) && !takesPart(ledger, node));
   patch(draft, isLarge(draft.context) ? { manyApplicants: rosterOf<Applicant>([]) } : { applicants: rosterOf<Applicant>([]) });
   const among = ledger.workers.length + [...proposed, ...fresh].filter((node) => admissionOf(ledger, node) === undefined).length;
-  for (let first = 0; first < fresh.length; first += workersPerDecreeMax) {
-    proposeDecree(draft, { kind: 'workersAdmitted', workers: fresh.slice(first, first + workersPerDecreeMax), among });
+  for (let first = 0; first < fresh.length; first += workersPerEntryMax) {
+    proposeCommand(draft, { kind: 'workersAdmitted', workers: fresh.slice(first, first + workersPerEntryMax), among });
   }
 }
 
-/** Workers in decrees that are proposed and not decided yet. */
+/** Workers in commands that are proposed and not decided yet. */
 function proposedWorkers({ agreement, ledger }: AggregatorContext): readonly NodeId[] {
   return agreement.log.flatMap(({ index, decree }) => (index > ledger.index && decree.kind === 'workersAdmitted' ? decree.workers : []));
 }
 
-/** Whether so many workers may begin without the others: they are a quorum, and the rule of merging can serve them. */
+/** Whether this many workers may begin without the others: they are a quorum, and the rule of merging can serve them. */
 const enough = (count: number, { options, declaredWorkers }: AggregatorContext): boolean =>
   count >= quorumOf(options.quorum, declaredWorkers) && refusalOf(options.aggregate, count) === undefined;
 
@@ -166,7 +166,7 @@ function dismiss(draft: Draft, worker: NodeId): void {
 }
 
 /**
- * A share could not be cut. Where the device alone failed it is wanted still, and cut when this member looks around
+ * A share could not be cut. Where only the device failed it is wanted still, and cut when this member looks around
  * next; else it could not be cut from the same data again, and there is nothing to train on.
  */
 export const noteUncut = step((draft, event) => {
@@ -205,7 +205,7 @@ function heardOf({ commands, nowUs, context }: Draft, row: ServedWorker): Served
   return { ...row, suspected: false, opened: null, knownRound: 0, pulse: firstPulse(nowUs, context.options.heartbeatEvery ?? 1) };
 }
 
-/** A worker lives. What it says of its rounds shows whether it was ever told of the open one. */
+/** A worker is alive. What it says of its rounds shows whether it was ever told of the open one. */
 export const hearHeartbeat = step((draft, event) => {
   if (event.type !== 'HeartbeatSent') return;
   const { from, message } = event;

@@ -17,7 +17,7 @@ import type { AggregatorContext, Draft, OfferedPart, WatchedMember } from './con
 
 /**
  * A member begins to lead: all members serve, except the leader before it, whose silence was the
- * reason. One that lives after all says so by its next answer, and serves from the next round on.
+ * reason. One that is alive after all says so by its next answer, and serves from the next round on.
  */
 export function beginLeading(draft: Draft): void {
   const { agreement, committee, ledBy: silent } = draft.context;
@@ -30,7 +30,7 @@ export function beginLeading(draft: Draft): void {
   publishServing(draft);
 }
 
-/** A member leads no longer: what it held as leader is the next leader's to collect anew. */
+/** A member leads no longer: what it held as leader is the next leader's to collect again. */
 export function endLeading(draft: Draft): void {
   patch(draft, { watched: rosterOf<WatchedMember>([]), parts: rosterOf<OfferedPart>([]), merging: null, overdue: false });
 }

@@ -17,7 +17,7 @@ import { mergeFields } from '../../../protocols/training/strategy.ts';
 import { hasQuorum, partsNow } from '../../../protocols/work-sharing/rules.ts';
 import { compute, record, reject, send } from '../../define.ts';
 import { withRow } from '../roster.ts';
-import { isProposed, proposeDecree } from './agreement.ts';
+import { isProposed, proposeCommand } from './agreement.ts';
 import { evaluateTask, findingsOf, mergedWith } from './assessing.ts';
 import { hasAllRounds, isOver, leads, patch, seat, step } from './context.ts';
 import type { AggregatorContext, Merged, OfferedPart, Step } from './context.ts';
@@ -51,7 +51,7 @@ export const proposeBeginning = step((draft, event) => {
   const { weights } = event.result as unknown as { weights: BlobRef };
   const model = { digest: weights.blob, bytes: weights.bytes };
   const resumed = draft.context.options.resumed as Continuation | undefined;
-  proposeDecree(draft, { kind: 'trainingBegun', model, ...defined({ resumed }) }, null, weights);
+  proposeCommand(draft, { kind: 'trainingBegun', model, ...defined({ resumed }) }, null, weights);
 });
 
 /** Whether everything in this leader's log is decided, so that it knows all that was decided before it. */
@@ -99,7 +99,7 @@ export function makeQuorum({ ledger, options }: AggregatorContext, parts: readon
   return hasQuorum(counted, quorumBaseOf(ledger), options.quorum) && refusalOf(options.aggregate, counted) === undefined;
 }
 
-/** The updates of parts, for a rule that is no sum; undefined while one is on its way. */
+/** The updates of parts, for a rule that is not a sum; undefined while one is on its way. */
 function updatesOf(context: AggregatorContext, parts: readonly OfferedPart[]): readonly WeightedUpdate[] | undefined {
   return heldUpdates(context, parts.flatMap(({ counted }) => counted));
 }
@@ -119,7 +119,7 @@ export const roundIsComplete = ({ context }: Step): boolean => {
   return parts.length === serving.length && parts.every(({ complete }) => complete) && canMerge(context, parts);
 };
 
-/** Requests after which a round is closed without a member that lives and offers nothing. */
+/** Requests after which a round is closed without a member that is alive and offers nothing. */
 export const requestsAwaitedMax = 3;
 
 export const allHaveAnswered = ({ requests, agreement }: AggregatorContext, parts: readonly OfferedPart[]): boolean =>
@@ -145,7 +145,7 @@ export const requestParts = step((draft) => {
   const attempt = draft.context.requests + 1;
   const round = ledger.round + 1;
   const { term, bulletin, self } = agreement;
-  // Who takes part only grows fewer for good reasons, so a rule that cannot serve them all will serve no round.
+  // Participants are removed only for lasting reasons, so a rule that cannot serve them all will serve no round.
   const refusal = tooFewLeft(draft.context);
   patch(draft, { requests: attempt, overdue: true, ...(refusal === undefined ? {} : { stopReason: refusal }) });
   const attendance = countedIn(offeredParts(draft.context));
@@ -199,7 +199,8 @@ export const proposeRound = step((draft, event) => {
   patch(draft, { merging: null });
   compareClaims(draft, round, evidence);
   const findings = findingsOf(draft.context, merged);
-  proposeDecree(draft, { kind: 'roundClosed', round, model, attendance: updates.length, admitted, ...findings }, evidence, weights, merged);
+  const attendance = updates.length;
+  proposeCommand(draft, { kind: 'roundClosed', round, model, attendance, admitted, ...findings }, evidence, weights, merged);
 });
 
 function evidenceOf(parts: readonly OfferedPart[], { total, samples = 0 }: Merged): Evidence {
@@ -254,7 +255,7 @@ export const proposeStop = step((draft) => {
   const refusal = isAbandoned(draft.context) ? tooFewLeft(draft.context) : undefined;
   const reason = present(stopReason ?? refusal, 'the reason of a stop');
   patch(draft, { stopReason: reason });
-  proposeDecree(draft, { kind: 'trainingStopped', reason });
+  proposeCommand(draft, { kind: 'trainingStopped', reason });
 });
 
 /** Too few workers have come in time. At the beginning it waits for more; where all have left, the training is over. */

@@ -1,5 +1,5 @@
 /**
- * How a worker comes to take part no longer: it left, there is nothing for it to learn from, or two
+ * Why a worker is removed: it left, there is nothing for it to learn from, or two
  * frames that it signed prove that it told two aggregators different things.
  *
  * The member that serves the worker asks the leader until the committee has decided it.
@@ -23,7 +23,7 @@ import { areEquivocal, statementOf } from '../../../protocols/work-sharing/rules
 import { record, reject, send } from '../../define.ts';
 import { findRow, putRow } from '../roster-tree.ts';
 import { rowOf, withRow } from '../roster.ts';
-import { isProposed, proposeDecree } from './agreement.ts';
+import { isProposed, proposeCommand } from './agreement.ts';
 import { withWorker } from './attendance.ts';
 import { claimsOf, isLarge, leads, patch, step } from './context.ts';
 import type { AggregatorContext, Draft } from './context.ts';
@@ -45,7 +45,7 @@ function proposeRemoval(draft: Draft, worker: NodeId, reason: Reason): void {
   if (!takesPart(ledger, worker)) return;
   if (isLarge(draft.context) && draft.context.agreement.log.length >= logEntriesMax) return;
   if (isProposed(draft.context, (decree) => decree.kind === 'workerRemoved' && decree.worker === worker)) return;
-  proposeDecree(draft, { kind: 'workerRemoved', worker, reason });
+  proposeCommand(draft, { kind: 'workerRemoved', worker, reason });
 }
 
 /** What was asked for and is not decided yet is asked for again. */

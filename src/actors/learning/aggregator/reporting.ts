@@ -72,7 +72,7 @@ export const evaluate = step((draft) => {
 export const isEvaluation = ({ event }: Step): boolean =>
   (event.type === 'computed' || event.type === 'computeFailed') && event.task === evaluateTask && event.key.startsWith('evaluate-');
 
-/** A model was evaluated, or could not be; where the device alone failed, the newest model is evaluated after a while. */
+/** A model was evaluated, or could not be; where only the device failed, the newest model is evaluated after a while. */
 export const reportRound = step((draft, event) => {
   if (event.type !== 'computed' && event.type !== 'computeFailed') return;
   assert(event.task === evaluateTask, 'the finished task is not an evaluation');
@@ -128,7 +128,7 @@ export const noteStop = step((draft, event) => {
 
 /**
  * A task on which everything depends failed. One that was refused would be again, so that nothing can go on; where
- * the device alone failed, the lead is left to a member whose device may be sound.
+ * only the device failed, the lead is left to a member whose device may be sound.
  */
 export const noteFailure = step((draft, event) => {
   if (event.type !== 'computeFailed') return;

@@ -11,7 +11,7 @@ import type { Drawn, SelectInput } from '../../../protocols/round-commit/selecti
 import { workersPerRound } from '../../../protocols/training/participation.ts';
 import { quorumOf } from '../../../protocols/training/rules.ts';
 import { compute, record } from '../../define.ts';
-import { isProposed, proposeDecree } from './agreement.ts';
+import { isProposed, proposeCommand } from './agreement.ts';
 import { patch, step } from './context.ts';
 import type { Step } from './context.ts';
 import { stopIfTooManyFailed } from './failures.ts';
@@ -31,7 +31,7 @@ export const selectionIsDue = ({ context }: Step): boolean => {
   return allAreIn && !makeQuorum(context, parts);
 };
 
-/** The same once the round's time is over: what the members have is no quorum. */
+/** The same once the round's time is over: what the members have is not a quorum. */
 export const replacementsAreDue = (now: Step): boolean => {
   const { context } = now;
   if (openSelection(context.ledger) === undefined) return selectionIsDue(now);
@@ -74,7 +74,7 @@ export const proposeSelection = step((draft, event) => {
   const { list, count } = event.result as Drawn;
   const { round, atUs } = present(draft.context.drawing, 'the draw that ended');
   const { draw, size } = openSelection(draft.context.ledger) ?? { draw: 0, size: count };
-  proposeDecree(draft, { kind: 'workersSelected', selection: { round, draw: draw + 1, size, count, list, atUs } });
+  proposeCommand(draft, { kind: 'workersSelected', selection: { round, draw: draw + 1, size, count, list, atUs } });
 });
 
 /** A draw found too few. The round waits, unless waiting cannot help. */

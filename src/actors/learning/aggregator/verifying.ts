@@ -11,7 +11,7 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/tasks.ts';
 import { combineFingerprints } from '../../../ml/merging/fingerprint.ts';
 import type { ServerState } from '../../../protocols/round-commit/carried.ts';
-import type { CountedUpdate, Decree, ModelName } from '../../../protocols/round-commit/messages.ts';
+import type { CountedUpdate, LogCommand, ModelName } from '../../../protocols/round-commit/messages.ts';
 import type { HeldEntry } from '../../../protocols/round-commit/committee.ts';
 import { dispute, offerEvidence, toVerify, verify } from '../../../protocols/round-commit/committee.ts';
 import { takingPart } from '../../../protocols/round-commit/ledger.ts';
@@ -115,7 +115,7 @@ export const takeVerification = step((draft, event) => {
   conclude(draft, merged.weights, merged.fingerprint ?? null, merged);
 });
 
-/** An entry could not be recomputed: it is disputed, unless the device alone failed, and another try may do it. */
+/** An entry could not be recomputed: it is disputed, unless only the device failed, and another try may do it. */
 export const failVerification = step((draft, event) => {
   if (event.type !== 'computeFailed') return;
   const { agreement } = draft.context;
@@ -145,7 +145,7 @@ function differenceOf({ agreement }: AggregatorContext, said: ModelName, found: 
   return `${agreement.leader ?? 'the leader'} says ${said.digest.slice(0, 12)}, and it is ${found.blob.slice(0, 12)}`;
 }
 
-function wrongState(decree: Decree, found: ServerState): string | undefined {
+function wrongState(decree: LogCommand, found: ServerState): string | undefined {
   if (decree.kind !== 'roundClosed') return undefined;
   const part = (['state', 'broadcast'] as const).find((name) => decree[name] !== found[name]?.blob);
   if (part === undefined) return undefined;

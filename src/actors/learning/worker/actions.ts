@@ -78,7 +78,7 @@ export const avoidAggregator = act<WorkerContext, WorkerEvent>(({ context }) => 
   context: { avoided: [...context.avoided, toAggregator(context)] },
 }));
 
-/** Another aggregator answers this: turn to it. Whom it names may be dead, so this is no answer yet. */
+/** Another aggregator answers this: turn to it. Whom it names may be dead, so this is not an answer yet. */
 export const turnTo = act<WorkerContext, WorkerEvent>(({ context, event }) =>
   event.type === 'Redirected'
     ? { context: { aggregator: event.message.to, unheard: 0, wondering: false, redirects: context.redirects + 1 } }

@@ -33,7 +33,8 @@ export function arraysOf(file: NamedFile, expected: 'numpy' | 'safetensors', gun
   if (new TextDecoder().decode(bytes.subarray(0, 40)).includes('git-lfs')) {
     throw new DatasetRefused(name, 'this is a Git LFS pointer: `git lfs pull` downloads the file');
   }
-  throw other(bytes[0] === 0x80 ? 'this is a pickle, which is not read' : `this is not a ${expected === 'numpy' ? 'NumPy' : expected} file`);
+  if (bytes[0] === 0x80) throw other('this is a pickle, which is not read');
+  throw other(`this is not a ${expected === 'numpy' ? 'NumPy' : expected} file`);
 }
 
 /** Throws `DatasetRefused`. */

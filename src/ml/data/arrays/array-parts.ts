@@ -17,7 +17,7 @@ export interface ArrayPart {
   readonly inputs: StoredArray;
   /** Whether the inputs have a name that token ids have. */
   readonly namesTokens: boolean;
-  /** Columns of the inputs, from 0, that are no features. */
+  /** Columns of the inputs, from 0, that are not features. */
   readonly taken: ReadonlySet<number>;
   readonly labels: readonly StoredArray[];
   readonly clients: StoredArray | undefined;

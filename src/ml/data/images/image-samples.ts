@@ -1,7 +1,7 @@
 /**
  * The samples of images in folders by class. Classes are numbered in the order of their names, as by torchvision's ImageFolder.
  *
- * A folder holds CLASS/IMAGE, or CLIENT/CLASS/IMAGE under `partition: files`; either may stand in `train`, beside `test` or `val`.
+ * A folder holds CLASS/IMAGE, or CLIENT/CLASS/IMAGE under `partition: files`; either may be in `train`, beside `test` or `val`.
  */
 import { compareText } from '../../../kernel/ids.ts';
 import { classesMax, DatasetRefused } from '../dataset.ts';
@@ -98,7 +98,7 @@ function splitFolders(whole: ImageFolder, given: ImageFolder | undefined, notes:
   const isAmong = (names: readonly string[]): boolean => tops.some((top) => names.includes(top.toLowerCase()));
   if (!isAmong(trainNames) || (tops.length > 1 && !isAmong(testNames))) return [whole, given];
   const [train, test] = [inner(trainNames), given ?? inner(testNames)];
-  if (train === undefined) throw new DatasetRefused(whole.path, 'its training images are not in one folder per class, as in train/cat/1.png');
+  if (train === undefined) throw new DatasetRefused(whole.path, 'its training images need one folder per class, as in train/cat/1.png');
   const unused = tops.filter((top) => ![train.path, test?.path].includes(`${whole.path}/${top}`));
   notes.push(`${train.path} is for training, and ${test?.path ?? 'a fifth of it'} for testing.`);
   if (unused.length > 0) notes.push(`Folders that are left out: ${fewOf(unused)}.`);

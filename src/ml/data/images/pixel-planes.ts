@@ -6,7 +6,7 @@ export interface DecodedImage extends ImageSize {
   readonly data: Uint8ClampedArray;
 }
 
-/** One plane for an image without colour, else three. What is transparent lies on white. */
+/** One plane for an image without colour, else three. Transparent pixels get a white background. */
 export function planesOf({ data, height, width }: DecodedImage, size: ImageSize): Uint8Array {
   let isGrey = true;
   for (let at = 0; at < data.length && isGrey; at += 4) {
@@ -50,7 +50,7 @@ function scaledAndTransposed(plane: Uint8Array, from: number, to: number): Uint8
   return scaled;
 }
 
-/** Writes the planes of an image as so many channels. Grey is the luma of ITU-R BT.601. */
+/** Writes the planes of an image as this many channels. Grey is the luma of ITU-R BT.601. */
 export function writeChannels(planes: Uint8Array, area: number, channels: number, into: Float64Array): void {
   if (planes.length <= channels * area) {
     for (let at = 0; at < channels * area; at += planes.length) into.set(planes, at);

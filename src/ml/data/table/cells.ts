@@ -112,7 +112,7 @@ export class TableCells {
   readonly texts: (ColumnTexts | undefined)[];
   /** Numbers in each column. */
   readonly numbers: Uint32Array;
-  /** Lines left out because they are no rows: remarks and comments. */
+  /** Lines left out because they are not rows: remarks and comments. */
   remarks: Remarks | undefined;
   rows = 0;
   readonly #files: BegunFile[] = [];
@@ -154,7 +154,7 @@ export class TableCells {
     this.#files.push({ ...file, linesBefore: this.#lastLine });
   }
 
-  /** Takes a row in, unless nothing stands in it or it is no row of the table. Throws `DatasetRefused`. */
+  /** Takes a row in, unless it is empty or it is not a row of the table. Throws `DatasetRefused`. */
   add({ line: ownLine, fields }: Row): void {
     const { decimal, order, linesBefore, width: expected } = this.#files.at(-1)!;
     const line = linesBefore + ownLine;
@@ -178,7 +178,7 @@ export class TableCells {
     this.rows += 1;
   }
 
-  /** Takes a cell in that is no plain number, and gives its number if it has one. */
+  /** Takes a cell in that is not a plain number, and gives its number if it has one. */
   #addOdd(cell: string, column: number, line: number, decimal: Decimal): number {
     const texts = (this.texts[column] ??= new ColumnTexts(column === this.#client ? limits.nodesMax : textsMax));
     const isText = this.#isText[column] === true;

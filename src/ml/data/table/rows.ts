@@ -14,7 +14,7 @@ export interface Row {
 
 /** One row may be so long; an open quote would swallow the rest of the file. */
 const rowCharactersMax = 8 * 1024 * 1024;
-/** After so many misplaced quotes in an unfinished row nothing good is to come. */
+/** Parsing gives up after this many misplaced quotes in an unfinished row. */
 const problemsMax = 100;
 
 interface Parsed {
@@ -64,5 +64,5 @@ export function* rowsOf(name: string, pieces: Iterable<string>, separator: Separ
   if (last !== '') yield* read(last, true);
 }
 
-/** Whether nothing but spaces stands in some fields. */
+/** Whether some fields hold only spaces. */
 export const isBlank = (fields: readonly string[]): boolean => fields.every((field) => field === '' || field.trim() === '');

@@ -22,7 +22,7 @@ export interface ReadTable {
   /** The columns that are learned, and the one that names clients. */
   readonly outputs: readonly number[];
   readonly client: number | undefined;
-  /** The rows of the training files, which stand first. */
+  /** The rows of the training files, which are first. */
   readonly trainingRows: number;
   /** Columns of the first file that another one lacks, each with such a file. Test data need no clients. */
   readonly lacking: ReadonlyMap<number, string>;

@@ -1,7 +1,7 @@
 /**
  * The text of a table file, piece by piece: unpacked, decoded, and with one kind of line end.
  *
- * Spreadsheets write UTF-8 with and without a byte order mark, UTF-16, and Windows-1252. Bytes that are no UTF-8 are
+ * Spreadsheets write UTF-8 with and without a byte order mark, UTF-16, and Windows-1252. Bytes that are not UTF-8 are
  * taken for the last one, which is said (`encoding`). Pieces keep what is held in memory small, however large the file.
  */
 import { DatasetRefused } from '../dataset.ts';
@@ -32,7 +32,7 @@ const foreign: readonly (readonly [readonly number[], string])[] = [
 
 const beginsWith = (bytes: Uint8Array, head: readonly number[]): boolean => head.every((byte, index) => bytes[index] === byte);
 
-/** Opens the text of a file. Throws `DatasetRefused` for what is no text. */
+/** Opens the text of a file. Throws `DatasetRefused` for what is not text. */
 export function openText(file: NamedFile, gunzip: (bytes: Uint8Array) => Uint8Array): TableText {
   const packed = beginsWith(file.bytes, [0x1f, 0x8b]); // RFC 1952 §2.3.1
   const bytes = packed ? unpacked(file, gunzip) : file.bytes;
@@ -89,7 +89,7 @@ function* decoded(bytes: Uint8Array, label: string): Generator<string> {
   for (let at = 0; at < bytes.length; at += pieceBytes) {
     const isLast = at + pieceBytes >= bytes.length;
     let text = held + decoder.decode(bytes.subarray(at, at + pieceBytes), { stream: !isLast });
-    // What stands behind a carriage return decides whether it is a line end of its own.
+    // What follows a carriage return decides whether it is a line end of its own.
     held = !isLast && text.endsWith('\r') ? '\r' : '';
     if (held !== '') text = text.slice(0, -1);
     yield text.includes('\r') ? text.replaceAll(/\r\n?/gu, '\n') : text;

@@ -4,7 +4,7 @@
  * What has arrived stays in the part with the server's validator beside it (`PATH.part.etag`), so that a
  * later attempt, or a later process, asks for the rest only, and only of the same version (RFC 9110, §14.2
  * Range, §13.1.5 If-Range, which wants a strong validator). A server that answers with the whole file
- * begins it anew. Whether the bytes are the right ones is for the caller to check.
+ * begins it again. Whether the bytes are the right ones is for the caller to check.
  */
 import { open, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { setTimeout as wait } from 'node:timers/promises';
@@ -111,7 +111,7 @@ async function knownPart(part: string): Promise<KnownPart> {
 }
 
 function answerTo(url: string, { bytes, etag }: KnownPart, signal: AbortSignal): Promise<Response> {
-  // Packed on the way, lengths and ranges would be those of other bytes.
+  // With compression in transit, lengths and ranges would refer to the compressed bytes.
   const headers: Record<string, string> = { 'accept-encoding': 'identity' };
   if (etag !== undefined) Object.assign(headers, { range: `bytes=${bytes}-`, 'if-range': etag });
   return fetch(url, { headers, signal, redirect: 'follow' });
@@ -198,7 +198,7 @@ class SilenceGuard {
     this.heard();
   }
 
-  /** Something came: the time begins anew. */
+  /** Data arrived: restart the timeout. */
   heard(): void {
     clearTimeout(this.#timer);
     this.#timer = setTimeout(() => {

@@ -17,7 +17,7 @@ export interface FetchOptions extends Pick<DownloadRequest, 'signal' | 'onProgre
   readonly folder: string;
   /** A mirror that has the files under their names in a data folder; the publishers where undefined. */
   readonly mirror?: string;
-  /** How patient a download is; tests are less. */
+  /** Timeouts and retries of a download; tests shorten them. */
   readonly patience?: Pick<DownloadRequest, 'attemptsMax' | 'retryMs' | 'silenceMsMax'>;
 }
 
@@ -28,7 +28,7 @@ const usualPatience = { attemptsMax: 6, retryMs: 1_000, silenceMsMax: 30_000 } a
 /** How much longer than its publisher's a file may be that was packed again. */
 const slackBytes = 65_536;
 
-/** Fetches one file. Throws `DownloadRefused` in words, or `DownloadInterrupted`. */
+/** Fetches one file. Throws `DownloadRefused`, or `DownloadInterrupted`. */
 export async function fetchDataFile(file: KnownDataFile, options: FetchOptions): Promise<Fetched> {
   const path = join(options.folder, file.name);
   const there = await readFile(path).catch(nothingThere);
