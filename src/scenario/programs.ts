@@ -40,7 +40,7 @@ export interface Program {
 
 export interface OpenOptions {
   /** The user asked for a new run of this very file: the command is started even from a run folder, and no answer is read. */
-  readonly anew?: boolean;
+  readonly fresh?: boolean;
   readonly signal?: AbortSignal;
 }
 
@@ -84,13 +84,13 @@ export function programOfNodes(scenario: ResolvedScenario, registry: Registry, f
 
 /** Adds the first reply of the scenario's program to `files`, or says what is wrong. */
 export async function openProgram(
-  scenario: ResolvedScenario, registry: Registry, file: string, files: Map<string, Uint8Array>, { anew = false, signal }: OpenOptions,
+  scenario: ResolvedScenario, registry: Registry, file: string, files: Map<string, Uint8Array>, { fresh = false, signal }: OpenOptions,
 ): Promise<{ readonly path: KeyPath; readonly message: string } | undefined> {
   const definition = namedProgram(scenario, registry);
   if (definition === undefined) return undefined;
   const folder = folderOf(scenario, file);
   try {
-    const isStored = !anew && basename(file) === 'scenario.resolved.yaml';
+    const isStored = !fresh && basename(file) === 'scenario.resolved.yaml';
     const parts = isStored ? fromRunFolder(definition, folder, dirname(file))
       : await started(definition, folder, definition.opening({ files, gunzip: gunzipData }), signal);
     const bytes = concatBytes(headLine(parts.opening.reply.head), parts.opening.reply.body);

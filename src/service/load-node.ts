@@ -75,7 +75,7 @@ export async function loadNode(configuration: NodeConfiguration, { systems, data
   const problems = refusalsOf(loaded, file);
   const read = await readRoster(roster, scenario.nodes);
   if (read.kind === 'refused') problems.push(...read.problems);
-  const data = await readDataFiles(scenario, registry, place, dataFolders, { anew: true });
+  const data = await readDataFiles(scenario, registry, place, dataFolders, { fresh: true });
   if (data.kind === 'refused') problems.push(...data.problems);
   const { role: asker } = workOf(registry.systems).asker;
   if (configuration.start === 'demand' && (parseNodeId(id)?.role !== asker || registry.own.has(asker))) {

@@ -22,6 +22,7 @@ const checkedPaths: readonly string[] = [
   'src/platform',
   'src/run',
   'src/simulator',
+  'src/testing',
   'src/worlds',
 ];
 
@@ -48,8 +49,16 @@ const promisedSpellings: ReadonlyMap<string, string> = new Map([
   ['circleFrom', 'a key of model checking results'],
   ['Circles', 'an exported alias of LivenessSearch'],
   ['decree', 'a key of messages, observations and stored log entries'],
-  ['liars', 'a key of scenarios and of the input of adversaries'],
-  ['oneDecreeAtEachIndex', 'a property name in scenarios'],
+  ['Decree', 'an exported alias of LogCommand'],
+  ['DecreeSchema', 'an exported alias of LogCommandSchema'],
+  ['foundSomebody', 'a guard, by which coverage and mutation results name transitions'],
+  ['liar', 'part of a reason in traces'],
+  ['liars', 'a key of `tolerates` and of the input of adversaries'],
+  ['oneDecreeAtEachIndex', 'an exported alias of oneEntryAtEachIndex'],
+  ['proposeDecree', 'an exported alias of proposeCommand'],
+  ['somebodyTakesPart', 'an exported guard'],
+  ['tryAnew', 'an exported action'],
+  ['workersPerDecreeMax', 'an exported alias of workersPerEntryMax'],
   ['weather', 'a former key for the environment'],
 ]);
 
