@@ -16,12 +16,12 @@ import { SafetensorsRefused } from '../../ml/models/safetensors-reader.ts';
 import { SectionRefused } from '../define.ts';
 import type { PrepareInput } from '../define.ts';
 import { withDefault } from '../quantities.ts';
-import { dataFiles, dataWords, filePath, prepareData } from './data.ts';
-import type { DataOptions } from './data.ts';
+import { dataFiles, dataWords, filePath, prepareData } from '../data-options.ts';
+import type { DataOptions } from '../data-options.ts';
 import { modelFor, ModelWord } from './model.ts';
 import { modelOfTrainer } from './trainer.ts';
 
-export { notesOnData, tableAdvice } from './data.ts';
+export { notesOnData, tableAdvice } from '../data-options.ts';
 
 const integer = (minimum: number, maximum: number) => Schema.Int.check(Schema.isBetween({ minimum, maximum }));
 const about = (text: string) => ({ description: text });
@@ -88,7 +88,7 @@ export function learningAdvice(words: RateWords): readonly string[] {
 
 /** Loads what is learned, as blobs. Throws `SectionRefused`. */
 export function prepareLearning(words: LearningWords, input: PrepareInput): LearningOptions {
-  const { options, train } = prepareData(words, input);
+  const { options, train } = prepareData(words, input, input.counts['worker'] ?? 1);
   if (train !== undefined && 'trainer' in words) {
     const { model, weights } = modelOfTrainer(input, train);
     return { ...options, model, rate: rateOf(words), start: startOf(words, model, input) ?? input.write(bytesOfFloats(weights)) };

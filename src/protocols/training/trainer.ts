@@ -8,7 +8,7 @@ import { initializedModel, initializeRequest } from '../../ml/training/trainer-c
 import { SectionRefused } from '../define.ts';
 import type { PrepareInput, ProgramDefinition } from '../define.ts';
 import { DurationUs } from '../quantities.ts';
-import { loadParts } from './data.ts';
+import { loadParts } from '../data-options.ts';
 
 const commandForm = 'a command in one line, such as "python train.py"';
 const Command = Schema.String.annotate({ expected: commandForm })

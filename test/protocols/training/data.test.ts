@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { dataFiles, prepareData, requireFittingWords, tableAdvice } from '../../../src/protocols/training/data.ts';
-import type { ReadingWords } from '../../../src/protocols/training/data.ts';
+import { dataFiles, prepareData, requireFittingWords, tableAdvice } from '../../../src/protocols/data-options.ts';
+import type { ReadingWords } from '../../../src/protocols/data-options.ts';
 import type { PrepareInput } from '../../../src/protocols/define.ts';
 
 it.each<[ReadingWords, string[]]>([
@@ -28,5 +28,5 @@ it('words without effect are pointed out', () => {
 
 it('a given partition is among all workers of the scenario', () => {
   const words = { dataset: 'csv:a', partition: 'files', model: 'bowl', alpha: 1, gamma: 1, seed: 1 } as const;
-  expect(prepareData(words, { counts: { worker: 7 } } as unknown as PrepareInput).options.partition).toEqual({ name: 'given', workers: 7 });
+  expect(prepareData(words, {} as PrepareInput, 7).options.partition).toEqual({ name: 'given', workers: 7 });
 });

@@ -1,19 +1,19 @@
 /** What a scenario may set of the data of a training, and of their division among workers (docs/data.md). */
 import * as Schema from 'effect/Schema';
-import { present } from '../../kernel/assert.ts';
-import type { BlobRef } from '../../kernel/blobs.ts';
-import { printable } from '../../kernel/plain-words.ts';
-import { classesMax, DatasetRefused, encodeDataset, sampleSideMax } from '../../ml/data/dataset.ts';
-import type { Dataset, DatasetSplit } from '../../ml/data/dataset.ts';
-import { datasets, findDataset } from '../../ml/data/datasets.ts';
-import { ownFormats, ownName } from '../../ml/data/own-options.ts';
-import type { OwnFormat, OwnOptions } from '../../ml/data/own-options.ts';
-import { alphaBounds } from '../../ml/data/partitions.ts';
-import type { Partition } from '../../ml/data/partitions.ts';
-import { mergedSamplesMax } from '../../ml/merging/merge.ts';
-import { SectionRefused } from '../define.ts';
-import type { PrepareInput } from '../define.ts';
-import { withDefault } from '../quantities.ts';
+import { present } from '../kernel/assert.ts';
+import type { BlobRef } from '../kernel/blobs.ts';
+import { printable } from '../kernel/plain-words.ts';
+import { classesMax, DatasetRefused, encodeDataset, sampleSideMax } from '../ml/data/dataset.ts';
+import type { Dataset, DatasetSplit } from '../ml/data/dataset.ts';
+import { datasets, findDataset } from '../ml/data/datasets.ts';
+import { ownFormats, ownName } from '../ml/data/own-options.ts';
+import type { OwnFormat, OwnOptions } from '../ml/data/own-options.ts';
+import { alphaBounds } from '../ml/data/partitions.ts';
+import type { Partition } from '../ml/data/partitions.ts';
+import { mergedSamplesMax } from '../ml/merging/merge.ts';
+import { SectionRefused } from './define.ts';
+import type { PrepareInput } from './define.ts';
+import { withDefault } from './quantities.ts';
 
 const integer = (minimum: number, maximum: number) => Schema.Int.check(Schema.isBetween({ minimum, maximum }));
 const about = (text: string) => ({ description: text });
@@ -97,8 +97,10 @@ export const dataFiles = (words: ReadingWords & Pick<DataWords, 'model'>): reado
   words.model === 'bowl' ? [] : (findDataset(words.dataset, ownOptionsOf(words))?.files ?? []);
 
 /** Loads the data and writes them as blobs. The quadratic model has none. Throws `SectionRefused`. */
-export function prepareData(words: DataWords, input: PrepareInput): { readonly options: DataOptions; readonly train?: Dataset } {
-  const partition = partitionOf(words, input.counts['worker'] ?? 1);
+export function prepareData(
+  words: DataWords, input: PrepareInput, workers: number,
+): { readonly options: DataOptions; readonly train?: Dataset } {
+  const partition = partitionOf(words, workers);
   if (words.model === 'bowl') return { options: { partition, train: null, test: null } };
   const { train, test } = loadParts(words, input);
   return { options: { partition, train: input.write(encodeDataset(train)), test: input.write(encodeDataset(test)) }, train };
