@@ -50,6 +50,8 @@ export type PropertyKind = 'always' | 'sometimes' | 'eventually';
 export interface Property<State extends Value = Value> {
   /** The property as a sentence, as scenarios and verdicts show it. */
   readonly name: string;
+  /** A second name that scenarios may use under `expect`. Traces and verdicts use `name`. */
+  readonly alias?: string;
   readonly kind: PropertyKind;
   /** Observation kinds that it looks at. */
   readonly watches: readonly string[];

@@ -28,19 +28,16 @@ const textOfForm = (form: string, pattern: RegExp) =>
 /** The command that prints all phrases. */
 const listedBy = 'orrery doctor --properties';
 
-/** Second names of built-in properties, each with the name that traces and verdicts use. */
-const aliases: ReadonlyMap<string, string> = new Map([['one log entry at each index', 'one decree at each index']]);
-
 /** The name that a phrase refers to. A scenario's own property takes precedence over an alias. */
 function canonicalName({ properties, records }: Registry, phrase: string): string {
-  const name = aliases.get(phrase);
-  return name !== undefined && properties.has(name) && !properties.has(phrase) && !records.has(phrase) ? name : phrase;
+  if (properties.has(phrase) || records.has(phrase)) return phrase;
+  return [...properties].find(([, { property }]) => property.alias === phrase)?.[0] ?? phrase;
 }
 
 /** The names of properties, their aliases, and every declared kind of observation. */
 function phrasesOf({ properties, records }: Registry): string[] {
-  const usable = [...aliases].filter(([, name]) => properties.has(name)).map(([alias]) => alias);
-  return [...new Set([...properties.keys(), ...usable, ...records.keys()])];
+  const aliases = [...properties.values()].flatMap(({ property }) => property.alias ?? []);
+  return [...new Set([...properties.keys(), ...aliases, ...records.keys()])];
 }
 
 /** The property of a name; without one, that an observation of this kind is made, `sometimes` or `eventually`. */

@@ -18,7 +18,7 @@ export const membershipProtocol = defineProtocol({
   messages: membershipMessages,
   records: {
     'bootstrap-started': 'a bootstrap started, with no known peers',
-    'peer-known': 'a bootstrap learned of a node, of a new life of it, of its return or of its departure',
+    'peer-known': 'a bootstrap learned of a node, of its restart, of its return or of its departure',
     'view-held': 'a bootstrap, in each exchange: how many nodes it counts as present, and the digest of their ids',
     'peer-expired': 'a bootstrap removed a node that had not announced itself in time',
     'presence-registered': 'a bootstrap acknowledged the first announcement since a node started',

@@ -110,6 +110,7 @@ const textOf = (value: Value): string => (typeof value === 'object' ? JSON.strin
 /** State Machine Safety. */
 export const oneEntryAtEachIndex: Property<{ decided: { [index: string]: Decided } }> = {
   name: 'one decree at each index',
+  alias: 'one log entry at each index',
   kind: 'always',
   watches: ['entry-committed'],
   start: () => ({ decided: {} }),

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import * as former from '../../../src/protocols/round-commit/former-names.ts';
 import type { Outcome, RoundCommitState } from '../../../src/protocols/round-commit/former-names.ts';
 import { firstLedger } from '../../../src/protocols/round-commit/ledger.ts';
-import { blobOf, modelNumber, roundDecree } from '../../../examples/round-commit/seat.ts';
+import { blobOf, modelNumber, roundCommand } from '../../../examples/round-commit/seat.ts';
 import { committeeOptions } from '../../support/committee-world.ts';
 
 /** A committee of one, whose disk answers at once. */
@@ -17,8 +17,8 @@ it('elects, proposes, decides and stores', () => {
   const leader = settled(former.electionTimedOut(follower, 0));
   expect(leader.standing).toBe('leader');
   const model = blobOf(modelNumber(1));
-  const decided = settled(former.propose(leader, roundDecree(1), null, model, 0));
-  expect(former.committedAfter(decided, 1)).toMatchObject([{ index: 2, term: 1, decree: roundDecree(1), model }]);
+  const decided = settled(former.propose(leader, roundCommand(1), null, model, 0));
+  expect(former.committedAfter(decided, 1)).toMatchObject([{ index: 2, term: 1, decree: roundCommand(1), model }]);
   const published = former.publish(decided, { version: 1, serving: ['aggregator-00'] }, 0);
   expect(published.state.bulletin.version).toBe(1);
   expect(former.verify(published.state, 2, 1, model, 0).state).toEqual(published.state);
