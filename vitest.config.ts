@@ -3,8 +3,8 @@
  *
  * The seed of the order is printed first; `npm test -- --sequence.seed=N` takes the same order again.
  * A worker keeps what it has loaded from one file to the next, since to load and to compile the same
- * modules for each of them would cost a quarter of the time; so a test leaves no module as it would
- * harm another. test/run.mjs switches coverage on for the first project alone. Files named
+ * modules for each of them would cost a quarter of the time; so a test must restore any module
+ * state that it changes. test/run.mjs switches coverage on for the first project alone. Files named
  * *.long.test.ts take minutes and belong to vitest.long.config.ts.
  */
 import { fileURLToPath } from 'node:url';
@@ -12,17 +12,17 @@ import { configDefaults, defineConfig } from 'vitest/config';
 import { CountingReporter } from './test/support/reporter.ts';
 
 /**
- * The tests of the rooms whose code is pure. They reach nearly all of it, and count what they reach. Those that explore
- * thousands of states reach nothing more, and counting makes them take half as long again.
+ * The tests of the folders whose code is pure. They cover nearly all of it and run with coverage. Tests that explore
+ * thousands of states add no coverage, and collecting it makes them 50 % slower.
  */
-const pureRooms = 'test/{judge,kernel,protocols}/**/!(acceptance|echoes|proof|random).test.ts';
+const pureFolders = 'test/{judge,kernel,protocols}/**/!(acceptance|echoes|proof|random).test.ts';
 const exclude = [...configDefaults.exclude, 'test/**/*.long.test.ts'];
 
 export default defineConfig({
   test: {
     projects: [
-      { extends: true, test: { name: 'pure rooms', include: [pureRooms], exclude } },
-      { extends: true, test: { name: 'other rooms', include: ['test/**/*.test.ts'], exclude: [...exclude, pureRooms] } },
+      { extends: true, test: { name: 'pure folders', include: [pureFolders], exclude } },
+      { extends: true, test: { name: 'other folders', include: ['test/**/*.test.ts'], exclude: [...exclude, pureFolders] } },
     ],
     alias: [{ find: /^orrery$/u, replacement: fileURLToPath(new URL('src/index.ts', import.meta.url)) }],
     maxWorkers: 2,

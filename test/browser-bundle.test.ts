@@ -5,7 +5,7 @@
 import { build } from 'esbuild';
 import type { BuildFailure, BuildOptions } from 'esbuild';
 import { describe, expect, test } from 'vitest';
-import { browserEntries, pageBuilder, threadsFile, withoutNode } from './tidy/rooms.ts';
+import { browserEntries, pageBuilder, threadsFile, withoutNode } from './tidy/folders.ts';
 import { isUnder } from './tidy/import-rules.ts';
 import { readSources, repositoryRoot } from './tidy/sources.ts';
 

@@ -21,11 +21,11 @@ if (!isLong) {
   runCheck('type check', ['node_modules/typescript/bin/tsc', '-p', '.']);
   runCheck('lint', ['node_modules/oxlint/bin/oxlint', '--deny-warnings']);
 }
-// To count what runs makes simulations take half as long again, and vitest then starts every process
-// without its compiled code. So only those tests are counted that reach the pure rooms by themselves.
+// Coverage makes simulations 50 % slower and disables vitest's compile cache, so it is collected only
+// from the tests of the pure folders.
 const runs = isLong
   ? [['--config', 'vitest.long.config.ts']]
-  : [['--project', 'pure rooms', '--coverage'], ['--project', 'other rooms']].map((run) => [...run, '--passWithNoTests']);
+  : [['--project', 'pure folders', '--coverage'], ['--project', 'other folders']].map((run) => [...run, '--passWithNoTests']);
 let passed = 0;
 let failed = 0;
 for (const options of runs) {
@@ -44,7 +44,7 @@ function runCheck(name, args) {
   const result = spawnSync(process.execPath, args, { cwd: root, encoding: 'utf8', maxBuffer: 64 * 1024 * 1024 });
   if (result.status === 0) return;
   process.stdout.write(`${result.stdout ?? ''}${result.stderr ?? ''}`);
-  failures.push(`${name}: ${result.error?.message ?? 'its findings stand above'}`);
+  failures.push(`${name}: ${result.error?.message ?? 'its findings are above'}`);
 }
 
 /** Runs vitest; its reporter sends the counts over the channel (see test/support/reporter.ts). */
@@ -59,6 +59,6 @@ async function runTests(vitestOptions) {
   const [[code]] = await Promise.all([once(child, 'close'), once(child, 'disconnect')]);
   if (sent === undefined) failures.push('tests: the runner ended without having counted them');
   // The runner's exit code also covers what is not a test: the coverage threshold, above all.
-  else if (code !== 0 && sent.failed === 0) failures.push('coverage, or the runner itself: the reason stands above');
+  else if (code !== 0 && sent.failed === 0) failures.push('coverage, or the runner itself: the reason is above');
   return sent ?? { passed: 0, failed: 0 };
 }

@@ -12,7 +12,7 @@ import { findDeadFiles, findNodeBehind } from './tidy/import-graph.ts';
 import { checkImports } from './tidy/import-rules.ts';
 import { checkExplanations, checkLock, checkPins, dependenciesOf } from './tidy/package-rules.ts';
 import type { Manifest } from './tidy/package-rules.ts';
-import { browserEntries, pageBuilder } from './tidy/rooms.ts';
+import { browserEntries, pageBuilder } from './tidy/folders.ts';
 import { checkCode, checkText } from './tidy/shape-rules.ts';
 import { isCode, readSources, repositoryRoot } from './tidy/sources.ts';
 import { parseSource } from './tidy/syntax.ts';
@@ -38,13 +38,13 @@ function checkAll(check: (source: ParsedSource) => readonly Finding[]): Finding[
   return [...sources.values()].flatMap(check);
 }
 
-test('the rules see the project: its rooms, its tests, its launcher', () => {
+test('the rules see the project: its folders, its tests, its launcher', () => {
   for (const path of ['src/kernel/codec.ts', 'src/actors/define.ts', 'test/tidy.test.ts', 'bin/orrery.mjs']) {
     expect(sources.get(path)?.imports.length, path).toBeGreaterThan(0);
   }
 });
 
-test('imports keep to the rooms, and libraries to theirs', () => {
+test('imports keep to the folders, and libraries to theirs', () => {
   const dependencies = new Set(Object.keys({ ...manifest.dependencies, ...manifest.peerDependencies }));
   expectNone(checkAll((source) => checkImports(source, dependencies)));
 });
@@ -97,7 +97,7 @@ test('dependencies are pinned, explained and locked without a registry', () => {
   ]);
 });
 
-test('links in documents lead to files that there are', () => {
+test('links in documents lead to files that exist', () => {
   const documents = globSync('{*,{docs,examples,canaries,bench}/**/*}.md', { cwd: repositoryRoot });
   expect(documents).toContain('ARCHITECTURE.md');
   const link = /\]\((?!https?:|#)([^)\s#]+)/gu;

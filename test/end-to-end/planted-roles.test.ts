@@ -1,4 +1,4 @@
-/** Roles with a planted bug: what they read or keep outside of the treaty is caught and named. */
+/** Roles with a planted bug: what they read or keep outside of the actor contract is caught and named. */
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { orreryHere } from '../support/orrery-here.ts';

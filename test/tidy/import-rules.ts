@@ -1,10 +1,10 @@
 /**
- * Rules on single imports: directions between rooms, one library for one room, no Node in pure
- * rooms, whole relative paths, no barrels. The tables that they read are in rooms.ts.
+ * Rules on single imports: directions between folders, one library for one folder, no Node in pure
+ * folders, whole relative paths, no barrels. The tables that they read are in folders.ts.
  */
 import type { Finding } from './finding.ts';
 import { isNodeModule, resolveImport } from './import-graph.ts';
-import { libraryRules, pageBuilder, roomOf, rooms, threadsFile, withoutNode } from './rooms.ts';
+import { libraryRules, pageBuilder, folderOf, folders, threadsFile, withoutNode } from './folders.ts';
 import type { ImportFact, ParsedSource } from './syntax.ts';
 
 /** Whether a path is this file or lies in this folder. */
@@ -25,15 +25,15 @@ export function checkImports(source: ParsedSource, dependencies: ReadonlySet<str
 }
 
 function checkDirection({ path }: ParsedSource, { specifier, line }: ImportFact, target: string): Finding[] {
-  const from = roomOf(path);
-  const to = roomOf(target);
+  const from = folderOf(path);
+  const to = folderOf(target);
   const findings: Finding[] = [];
-  if (from !== undefined && from !== to && !rooms.get(from)!.includes(to ?? '')) {
-    const allowed = rooms.get(from)!;
+  if (from !== undefined && from !== to && !folders.get(from)!.includes(to ?? '')) {
+    const allowed = folders.get(from)!;
     findings.push({
       file: path,
       line,
-      what: `${from} imports ${specifier} from ${to ?? 'outside of every room'}`,
+      what: `${from} imports ${specifier} from ${to ?? 'outside of every folder'}`,
       instead: `import only from ${[from, ...allowed].join(', ')}, or pass it in as a port`,
     });
   }
@@ -49,7 +49,7 @@ function checkNode({ path }: ParsedSource, { specifier, line }: ImportFact): Fin
     findings.push({
       file: path,
       line,
-      what: `${specifier} in a room without Node`,
+      what: `${specifier} in a folder without Node`,
       instead: 'declare a port here and let src/run or src/cli pass it in',
     });
   }
@@ -76,8 +76,8 @@ function checkLibrary(
   }
   const rule = libraryRules.find(({ pattern }) => pattern.test(specifier));
   if (rule === undefined) {
-    const instead = 'give the library its one room in test/tidy/rooms.ts';
-    return [{ file: path, line, what: `${specifier} has no room`, instead }];
+    const instead = 'give the library its one folder in test/tidy/folders.ts';
+    return [{ file: path, line, what: `${specifier} has no folder`, instead }];
   }
   const isAllowed = rule.allowedIn.some((place) => path.startsWith(place));
   if (isAllowed) return [];

@@ -31,7 +31,7 @@ function plant(files: Readonly<Record<string, string>>): Map<string, ParsedSourc
 
 /** Each row: where, what is written there, and what must be said about it. */
 const planted: readonly (readonly [path: string, text: string, said: RegExp])[] = [
-  // Directions between rooms, for every kind of import.
+  // Directions between folders, for every kind of import.
   ['src/kernel/a.ts', "import { x } from '../ml/x.ts';", /:1: src\/kernel imports .* from src\/ml/u],
   ['src/protocols/a.ts', "import type { X } from '../actors/x.ts';", /src\/protocols imports .* from src\/actors/u],
   ['src/actors/a.ts', "const x = await import('../host/step.ts');", /src\/actors imports .* from src\/host/u],
@@ -41,18 +41,18 @@ const planted: readonly (readonly [path: string, text: string, said: RegExp])[] 
   ['src/node/a.ts', "import { x } from '../simulator/x.ts';", /src\/node imports .* from src\/simulator/u],
   ['src/simulator/a.ts', "import '../judge/trace.ts';", /src\/simulator imports .* from src\/judge/u],
   ['src/run/a.ts', "import { x } from '../../test/support/x.ts';", /src\/run imports .* from test\/support/u],
-  ['src/run/a.ts', "import x from '../../scenarios/x.ts';", /src\/run imports .* from outside of every room/u],
+  ['src/run/a.ts', "import x from '../../scenarios/x.ts';", /src\/run imports .* from outside of every folder/u],
   ['src/run/a.ts', "import { x } from './x';", /\.\/x has no ending/u],
-  // Node, and libraries out of their rooms.
-  ['src/host/a.ts', "import { x } from 'node:fs';", /node:fs in a room without Node/u],
-  ['src/run/execute.ts', "import { x } from 'node:fs';", /node:fs in a room without Node/u],
+  // Node, and libraries out of their folders.
+  ['src/host/a.ts', "import { x } from 'node:fs';", /node:fs in a folder without Node/u],
+  ['src/run/execute.ts', "import { x } from 'node:fs';", /node:fs in a folder without Node/u],
   ['src/run/a.ts', "import { x } from 'fs';", /fs is a module of Node; instead: write node:fs/u],
   ['src/run/a.ts', "import { x } from 'xstate';", /xstate outside of src\/actors\/, src\/host\/step\.ts/u],
   ['src/kernel/blobs.ts', "import { x } from 'cbor-x/encode';", /cbor-x\/encode outside of src\/kernel\/codec\.ts/u],
   ['src/run/a.ts', "import * as Effect from 'effect/Effect';", /effect\/Effect outside of src\/node/u],
   ['src/kernel/a.ts', "import * as Schema from 'effect/Schema';", /effect\/Schema outside of/u],
   ['src/run/a.ts', "import { x } from 'lodash';", /lodash is not installed with Orrery/u],
-  ['src/run/a.ts', "import { x } from 'left-pad';", /left-pad has no room/u],
+  ['src/run/a.ts', "import { x } from 'left-pad';", /left-pad has no folder/u],
   // Determinism.
   ['src/ml/a.ts', 'const x = 1;\nconst y = new Date(x);', /:2: Date where results must repeat; instead: read `at`/u],
   ['src/kernel/a.ts', 'export const f = (at: Date) => at;', /Date where results/u],
@@ -71,12 +71,12 @@ const planted: readonly (readonly [path: string, text: string, said: RegExp])[] 
   ['src/kernel/a.ts', 'const x = (1).toLocaleString();', /\.toLocaleString depends/u],
   ['src/kernel/a.ts', 'const x = new Intl.NumberFormat();', /Intl where/u],
   ['src/kernel/a.ts', 'const x = globalThis;', /globalThis where/u],
-  ['src/ml/a.ts', 'async function f() {}', /async in a room without promises/u],
-  ['src/ml/a.ts', 'const f = async () => 1;', /async in a room/u],
-  ['src/ml/a.ts', 'class A { async f() {} }', /async in a room/u],
-  ['src/ml/a.ts', 'export const x = 1; for await (const z of y) f(z);', /await in a room/u],
-  ['src/ml/a.ts', 'export type P = Promise<number>;', /Promise in a room/u],
-  ['src/ml/a.ts', 'start().then(f);', /\.then in a room/u],
+  ['src/ml/a.ts', 'async function f() {}', /async in a folder without promises/u],
+  ['src/ml/a.ts', 'const f = async () => 1;', /async in a folder/u],
+  ['src/ml/a.ts', 'class A { async f() {} }', /async in a folder/u],
+  ['src/ml/a.ts', 'export const x = 1; for await (const z of y) f(z);', /await in a folder/u],
+  ['src/ml/a.ts', 'export type P = Promise<number>;', /Promise in a folder/u],
+  ['src/ml/a.ts', 'start().then(f);', /\.then in a folder/u],
   // Charts.
   ['src/actors/a.ts', "import { raise } from 'xstate';", /xstate's raise in a chart/u],
   ['src/actors/a.ts', "const chart = { states: { a: { invoke: { src: 'x' } } } };", /xstate's invoke in a chart/u],

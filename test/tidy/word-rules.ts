@@ -5,17 +5,17 @@
  */
 import type { Finding } from './finding.ts';
 import { isUnder } from './import-rules.ts';
-import { threadsFile } from './rooms.ts';
+import { threadsFile } from './folders.ts';
 import type { NamedFact, ParsedSource } from './syntax.ts';
 
 /** Folders to which all rules of determinism apply. */
-const pureRooms = ['src/kernel', 'src/crypto', 'src/ml', 'src/protocols', 'src/actors', 'src/judge'];
+const pureFolders = ['src/kernel', 'src/crypto', 'src/ml', 'src/protocols', 'src/actors', 'src/judge'];
 
-/** Rooms that carry a run: the same words are banned, but a port may answer later. */
-const carryingRooms = ['src/host', 'src/faults', 'src/simulator'];
+/** Folders that execute a run: the same words are banned, but a port may answer later. */
+const runtimeFolders = ['src/host', 'src/faults', 'src/simulator'];
 
 /** The tripwires and their list must name what they guard; the threads file belongs to Node. */
-const carryingExceptions = new Set(['src/host/tripwires.ts', 'src/host/ambient.ts', threadsFile]);
+const runtimeExceptions = new Set(['src/host/tripwires.ts', 'src/host/ambient.ts', threadsFile]);
 
 /** Starting the numeric backend takes a promise: the one exception to these rules. */
 const mayWait = 'src/ml/backend.ts';
@@ -33,7 +33,7 @@ export const bannedNames: ReadonlyMap<string, string> = new Map([
   ['crypto', 'use the digest and vault ports; for chance, src/kernel/draws.ts'],
   ['process', portInstead],
   ['globalThis', portInstead],
-  ['require', 'import it, where its room allows that'],
+  ['require', 'import it, where its folder allows that'],
   ['fetch', portInstead],
   ['navigator', portInstead],
   ['Intl', 'write numbers and order text by hand; src/kernel/ids.ts orders ids'],
@@ -53,8 +53,8 @@ const allowedMath = new Set('abs min max floor ceil trunc round sign sqrt fround
 /** Functions of Math that src/kernel/arithmetic.ts has in a form that is equal everywhere. */
 const arithmeticInstead = 'use src/kernel/arithmetic.ts (exp, log, pow, sin, cos), whose bits are equal everywhere';
 
-/** Rooms whose comments name the node, process, file or user that they speak of. */
-const explicitRooms = [
+/** Folders whose comments name the node, process, file or user that they speak of. */
+const explicitFolders = [
   'src/actors',
   'src/analysis',
   'src/browser',
@@ -84,7 +84,7 @@ const withoutSubject = /\b(?:whoever|whatever|nobody|somebody)\b/giu;
 
 /** Findings on comments that leave open who or what they speak of. */
 export function checkComments({ path, comments }: ParsedSource): Finding[] {
-  if (!explicitRooms.some((room) => isUnder(path, room))) return [];
+  if (!explicitFolders.some((folder) => isUnder(path, folder))) return [];
   const instead = 'name the node, process, file or user that the sentence is about';
   return comments.flatMap(({ name: text, line }) =>
     [...text.matchAll(withoutSubject)].map(({ 0: word, index }) => {
@@ -96,10 +96,10 @@ export function checkComments({ path, comments }: ParsedSource): Finding[] {
 /** All findings on the words of one file. */
 export function checkWords(source: ParsedSource): Finding[] {
   const { path } = source;
-  const isPure = pureRooms.some((room) => isUnder(path, room));
-  const isCarrying = carryingRooms.some((room) => isUnder(path, room)) && !carryingExceptions.has(path);
+  const isPure = pureFolders.some((folder) => isUnder(path, folder));
+  const isRuntime = runtimeFolders.some((folder) => isUnder(path, folder)) && !runtimeExceptions.has(path);
   return [
-    ...(isPure || isCarrying ? [...checkNames(source), ...checkMath(source)] : []),
+    ...(isPure || isRuntime ? [...checkNames(source), ...checkMath(source)] : []),
     ...(isPure && path !== mayWait ? checkWaiting(source) : []),
     ...(isUnder(path, 'src/actors') && path !== 'src/actors/define.ts' ? checkCharts(source) : []),
   ];
@@ -150,8 +150,8 @@ function checkWaiting({ path, names, members, constructs }: ParsedSource): Findi
     ...names.filter(({ name }) => name === 'Promise'),
     ...members.filter(({ name }) => /\.(?:then|finally)$/u.test(name)),
   ];
-  const instead = 'issue a command and handle the event that answers it; this room decides at once';
-  return waits.map(({ name, line }) => ({ file: path, line, what: `${name} in a room without promises`, instead }));
+  const instead = 'issue a command and handle the event that answers it; this folder is synchronous';
+  return waits.map(({ name, line }) => ({ file: path, line, what: `${name} in a folder without promises`, instead }));
 }
 
 /** Names of xstate that reach for things a fold does not have. */
@@ -173,7 +173,7 @@ function checkCharts({ path, imports, members, keys, names }: ParsedSource): Fin
   ];
   const banned = uses.filter(({ name }) => bannedInCharts.has(name));
   const found = new Map(banned.map((use) => [`${use.name} ${use.line}`, use]));
-  const instead = 'speak through act, raise and send of src/actors/define.ts; slow work is a `compute`';
+  const instead = 'use act, raise and send of src/actors/define.ts; slow work is a `compute`';
   const what = (name: string) => `xstate's ${name} in a chart`;
   return [...found.values()].map(({ name, line }) => ({ file: path, line, what: what(name), instead }));
 }

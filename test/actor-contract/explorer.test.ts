@@ -1,5 +1,5 @@
 /**
- * The treaty under an explorer: the ring's roles, unchanged, in every order of deliveries, losses and
+ * The actor contract under an explorer: the ring's roles, unchanged, in every order of deliveries, losses and
  * time-outs within small budgets. The exact counts of states are the net that catches a change of
  * behaviour; whoever changes the ring on purpose counts anew.
  */

@@ -1,5 +1,5 @@
 /**
- * The treaty in real time: whatever a live world did, folding its journals gives the same commands
+ * The actor contract in real time: whatever a live world did, folding its journals gives the same commands
  * and the same snapshots, byte for byte.
  */
 import { describe, expect, it, vi } from 'vitest';

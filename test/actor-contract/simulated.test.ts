@@ -1,5 +1,5 @@
 /**
- * The treaty in the simulator: its journal folds to the commands of its trace and to the snapshots of
+ * The actor contract in the simulator: its journal folds to the commands of its trace and to the snapshots of
  * its checkpoint, directly and through the JSON of a run folder.
  */
 import { describe, expect, it } from 'vitest';

@@ -1,8 +1,8 @@
 /**
- * The rooms of the source and who may import whom, as data.
+ * The folders of the source and their allowed imports, as data.
  *
- * A path belongs to the room with the longest matching prefix. Rules that read these tables stand in
- * import-rules.ts. A new room or library is a new row here, with its reason.
+ * A path belongs to the folder with the longest matching prefix. Rules that read these tables are in
+ * import-rules.ts. A new folder or library is a new row here, with its reason.
  */
 
 /** What decides and computes: no clock, no chance of its own, no machine. */
@@ -14,8 +14,8 @@ const upToRun = [...upToScenario, 'src/compute', 'src/service', 'src/run'];
 const upToAnalysis = [...upToRun, 'src/analysis'];
 const everySource = [...upToAnalysis, 'src/report', 'src/server', 'src/deploy', 'src/browser', 'src/testing', 'src/cli'];
 
-/** Each room with the rooms that it may import; a room may always import itself. No import points up in this list. */
-export const rooms: ReadonlyMap<string, readonly string[]> = new Map([
+/** Each folder with the folders that it may import; a folder may always import itself. No import points up in this list. */
+export const folders: ReadonlyMap<string, readonly string[]> = new Map([
   ['src/kernel', []],
   ['src/crypto', ['src/kernel']],
   ['src/ml', ['src/kernel']],
@@ -51,11 +51,11 @@ export const rooms: ReadonlyMap<string, readonly string[]> = new Map([
   ['test/support', [...everySource, 'test', 'examples']],
 ]);
 
-/** The room of a path, or undefined for a file at the root. */
-export function roomOf(path: string): string | undefined {
+/** The folder of a path, or undefined for a file at the root. */
+export function folderOf(path: string): string | undefined {
   let found: string | undefined;
-  for (const room of rooms.keys()) {
-    if (path.startsWith(`${room}/`) && room.length > (found?.length ?? 0)) found = room;
+  for (const folder of folders.keys()) {
+    if (path.startsWith(`${folder}/`) && folder.length > (found?.length ?? 0)) found = folder;
   }
   return found;
 }
@@ -89,7 +89,7 @@ export interface LibraryRule {
   readonly instead: string;
 }
 
-const whereDataComesIn = everySource.filter((room) => !['src/kernel', 'src/crypto', 'src/judge'].includes(room));
+const whereDataComesIn = everySource.filter((folder) => !['src/kernel', 'src/crypto', 'src/judge'].includes(folder));
 
 /** The folders that may import each library. The first matching row decides; tests and benches are free. */
 export const libraryRules: readonly LibraryRule[] = [
@@ -119,8 +119,8 @@ export const libraryRules: readonly LibraryRule[] = [
   {
     // Its Schema, and the small data types in which Schema gives its answers.
     pattern: /^effect\/(?:Schema\w*|JsonSchema|Option|Result|Exit)$/u,
-    allowedIn: whereDataComesIn.map((room) => `${room}/`),
-    instead: 'check bytes and files where they come in; this room is given typed values',
+    allowedIn: whereDataComesIn.map((folder) => `${folder}/`),
+    instead: 'check bytes and files where they come in; this folder is given typed values',
   },
   {
     // Its generator draws values of schemas that fast-check has no arbitrary for.
@@ -131,7 +131,7 @@ export const libraryRules: readonly LibraryRule[] = [
   {
     pattern: /^(?:effect|@effect)(?:$|\/)/u,
     allowedIn: ['src/node/', 'src/cli/', 'src/testing/schema-arbitrary.ts'],
-    instead: "keep Effect's runtime at the rim (src/node, src/cli); import `effect/Schema` by its own path",
+    instead: "keep Effect's runtime in the outer layer (src/node, src/cli); import `effect/Schema` by its own path",
   },
   { pattern: /^commander$/u, allowedIn: ['src/cli/'], instead: 'parse arguments in src/cli' },
   {
