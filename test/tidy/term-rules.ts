@@ -8,22 +8,12 @@ import type { SourceFile } from './sources.ts';
 
 /** The folders and files that the rule applies to. */
 const checkedPaths: readonly string[] = [
+  'ARCHITECTURE.md',
+  'README.md',
   'bench',
-  'src/analysis',
-  'src/checker',
-  'src/compute',
-  'src/crypto',
-  'src/deploy',
-  'src/faults',
-  'src/host',
-  'src/judge',
-  'src/kernel',
-  'src/node',
-  'src/platform',
-  'src/run',
-  'src/simulator',
-  'src/testing',
-  'src/worlds',
+  'docs',
+  'page',
+  'src',
 ];
 
 /** Each pattern matches one whole word in lower case. */
@@ -70,6 +60,8 @@ export function checkTerms({ path, text }: SourceFile): Finding[] {
   if (!checkedPaths.some((place) => isUnder(path, place))) return [];
   // These files hold nothing but aliases.
   if (path.endsWith('/former-names.ts')) return [];
+  // The gallery is generated, and shows the names of studies and their axes.
+  if (isUnder(path, 'docs/gallery')) return [];
   let isFenced = false;
   return text.split('\n').flatMap((line, index) => {
     if (line.trimStart().startsWith('```')) isFenced = !isFenced;

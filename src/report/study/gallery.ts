@@ -17,7 +17,7 @@ function galleryIndex(studies: readonly StudySummary[], command: string): string
   const parts = [
     '# Gallery of studies',
     'Each of these is a file in [sims](../../sims): a scenario, what is varied, and the seeds. Every figure follows from those. ' +
-      'A test makes the small grid of each study anew and compares it with its `small.csv`, byte for byte.',
+      'A test makes the small grid of each study again and compares it with its `small.csv`, byte for byte.',
     studies.map(({ plan }) => `- [${plan.name}](${plan.name}/index.md): ${plan.about}`).join('\n'),
     '`npx orrery study FILE` makes one study, with a page whose charts can be asked for their numbers (`studies/NAME/study.html`). ' +
       'This makes all of them, and takes some minutes for each:',
