@@ -1,6 +1,6 @@
 /**
  * Orrery installed by npm into an empty folder, as users do it, and the steps of docs/getting-started.md there: from a tarball on the
- * oldest supported Node, and from a git address on the newest. Each is installed once, so the tests of one depend on their order.
+ * oldest supported Node, and from a git address on the newest. Each is installed once, and its tests share the project.
  *
  * What npm's cache holds is not fetched again; the rest comes from the registry that npm is configured with.
  */
@@ -10,7 +10,7 @@ import { cpSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, realpathSync
 import { tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { afterAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { exitCodes } from '../src/cli/exit-codes.ts';
 import { repositoryRoot } from './tidy/sources.ts';
 
@@ -108,21 +108,26 @@ function applyFixOfGuide(path: string): void {
 describe.each([
   ['a tarball', nodes.oldest, tarball, { template: 'learning', name: 'averaging', cause: 'Update' }],
   ['a git address', nodes.newest, gitAddress, { template: 'raft', name: 'bank', cause: 'Deposit' }],
-])('from %s on Node %s', { shuffle: false }, (_, version, sourceIn, { template, name, cause }) => {
+])('from %s on Node %s', (_, version, sourceIn, { template, name, cause }) => {
   const project = join(scratch, `project-${version}`);
   const shell = shellIn(project, version);
+  let [installed, tested] = ['', ''];
 
-  test('install and init make a project that passes its type check and its tests', () => {
+  beforeAll(() => {
     mkdirSync(project);
-    expect(shell('node --version')).toBe(`v${version}\n`);
     // Without --prefix, npm would install into a folder above that happens to have a package.json or node_modules.
-    expect(shell(`npm install --prefix . "${sourceIn(scratch)}"`).includes('EBADENGINE')).toBe(version === nodes.oldest);
+    installed = shell(`npm install --prefix . "${sourceIn(scratch)}"`);
     shell('npx --no-install orrery init --with-bug');
     shell('npm install');
     // Else npm's scripts and npx would run on the Node that Orrery brings.
     if (version === nodes.newest) rmSync(join(project, 'node_modules', '.bin', 'node'));
-    shell('npm run check');
-    expect(shell('npm test')).toContain('pass 2');
+    tested = shell('npm run check && npm test');
+  }, 1_200_000);
+
+  test('install and init make a project that passes its type check and its tests', () => {
+    expect(shell('node --version')).toBe(`v${version}\n`);
+    expect(installed.includes('EBADENGINE')).toBe(version === nodes.oldest);
+    expect(tested).toContain('pass 2');
   });
 
   test('run, hunt, shrink, why and ui show the bug as the guide does, and its fix ends it', async () => {
