@@ -22,15 +22,19 @@ export function findMovedModules(): void {
 }
 
 const resolveHook: ResolveHook = (specifier, context, next) => {
+  // `require` takes a path, and `import` a URL.
+  const found = (url: string): ReturnType<ResolveHook> =>
+    next(new Set(context.conditions).has('require') ? fileURLToPath(url) : url, context);
   const own = exportOfOrrery(specifier);
-  if (own !== undefined) return next(own, context);
+  if (own !== undefined) return found(own);
   const { parentURL } = context;
   if (parentURL?.startsWith('file:') !== true || !/^(?:\.{0,2}\/|file:)/u.test(specifier)) return next(specifier, context);
   const path = fileURLToPath(new URL(specifier, parentURL));
   const compiled = compiledExample(path);
-  if (compiled !== undefined) return next(compiled, context);
+  if (compiled !== undefined) return found(compiled);
   if (!isInside(sourceRoot, path) || existsSync(path)) return next(specifier, context);
-  return next(orreryModule(relative(sourceRoot, path)) ?? specifier, context);
+  const moved = orreryModule(relative(sourceRoot, path));
+  return moved === undefined ? next(specifier, context) : found(moved);
 };
 
 /** Node reads no TypeScript inside node_modules, so the package has a compiled copy of each example (build.mjs). */

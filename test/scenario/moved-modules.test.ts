@@ -1,0 +1,19 @@
+/** The import hook in a process of its own, because vitest resolves modules by itself. */
+import { execFileSync } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { temporaryFolder } from '../support/temporary-folder.ts';
+import { repositoryRoot } from '../tidy/sources.ts';
+
+const source = (path: string): string => JSON.stringify(join(repositoryRoot, 'src', path));
+
+test('a CommonJS file requires a module by its public name and by its former path', () => {
+  const file = join(temporaryFolder(), 'role.cjs');
+  writeFileSync(file, `
+    require(${source('scenario/moved-modules.ts')}).findMovedModules();
+    const names = ['orrery/checker/frontier', ${source('checker/waiting-states.ts')}];
+    process.stdout.write(names.map((name) => require(name) === require(${source('checker/frontier.ts')})).join());
+  `);
+  expect(execFileSync(process.execPath, [file], { encoding: 'utf8' })).toBe('true,true');
+});
