@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readFileSync, readdirSync, symlinkSync, writeFil
 import { join, resolve } from 'node:path';
 import { expect, test } from 'vitest';
 import { templateNames } from '../../src/cli/init-command.ts';
-import { installationFor } from '../../src/cli/verbs/init-manifest.ts';
+import { installationFor, manifestFor } from '../../src/cli/verbs/init-manifest.ts';
 import { orreryHere } from '../support/orrery-here.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
@@ -51,6 +51,21 @@ test('no file, link or value is overwritten', async () => {
   const again = await init(folder, '--with-bug');
   expect(again.stdout).toContain('written=0 kept=11');
   expect(again.stderr).toContain('No bug was planted');
+  expect(again.stderr).toContain('It should list node_modules/ runs/');
+});
+
+test('existing scripts keep their module type, and the checkout stays as it is', async () => {
+  const folder = project();
+  writeFileSync(join(folder, 'tool.js'), 'module.exports = 1;');
+  expect((await init(folder)).stderr).toContain('holds a CommonJS project');
+  expect(JSON.parse(read(folder, 'package.json'))).toEqual(installed);
+  expect(() => manifestFor(repositoryRoot, 'file:', 'a.yaml')).toThrow('the folder of Orrery itself');
+});
+
+test('package.json is not created through a dangling link', async () => {
+  const folder = temporaryFolder();
+  symlinkSync('elsewhere.json', join(folder, 'package.json'));
+  expect([(await init(folder)).exitCode, existsSync(join(folder, 'elsewhere.json'))]).toEqual([2, false]);
 });
 
 test.each([

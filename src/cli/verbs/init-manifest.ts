@@ -1,5 +1,5 @@
 /** The package.json of a project that `orrery init` writes, and how that project depends on Orrery. */
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { shellWord } from '../../kernel/plain-words.ts';
@@ -73,10 +73,13 @@ export function manifestFor(
   folder: string, orrery: string, scenario: string,
 ): { readonly text: string | undefined; readonly notes: readonly string[] } {
   const { manifest: before, indent } = readManifest(folder) ?? { manifest: {} as Manifest, indent: '  ' };
+  if (folder === packageRoot) {
+    throw new CommandRefused('This is the folder of Orrery itself. Name a new one for the project: "npx orrery init ../simulation".');
+  }
   // A new "type" would change the meaning of the .js files of an existing project.
-  if (before['type'] !== 'module' && ['type', 'main', 'bin', 'exports', 'scripts'].some((key) => key in before)) {
+  if (before['type'] !== 'module' && (['type', 'main', 'bin', 'exports', 'scripts'].some((key) => key in before) || hasScripts(folder))) {
     throw new CommandRefused(
-      `${join(folder, 'package.json')} describes a CommonJS project, and roles are ES modules. `
+      `${folder} holds a CommonJS project, and roles are ES modules. `
       + 'Run "npm pkg set type=module" there first, or use a new folder: "npx orrery init simulation".',
     );
   }
@@ -100,6 +103,9 @@ export function manifestFor(
     .map(([key, command]) => `Your script "${key}" is kept. To replace it: npm pkg set ${shellWord(`scripts.${key}=${command}`)}`);
   return { text: JSON.stringify(after) === JSON.stringify(before) ? undefined : `${JSON.stringify(after, null, indent)}\n`, notes };
 }
+
+const hasScripts = (folder: string): boolean =>
+  existsSync(folder) && statSync(folder).isDirectory() && readdirSync(folder).some((name) => name.endsWith('.js'));
 
 /** The keys of `table` keep their order and their values. */
 const withMissing = (table: Table | undefined, defaults: Table): Table => ({ ...table, ...defaults, ...table });

@@ -40,13 +40,16 @@ export function init(given: string, flags: InitFlags, { terminal }: Surroundings
     for (const [path, text] of files) outcomes.set(path, create(join(folder, path), text));
     const path = join(folder, 'package.json');
     outcomes.set('package.json', manifest.text === undefined ? 'kept' : existsSync(path) ? 'extended' : 'created');
-    if (manifest.text !== undefined) writeFileSync(path, manifest.text);
+    if (manifest.text !== undefined) writeFileSync(path, manifest.text, { flag: existsSync(path) ? 'w' : 'wx' });
   } catch (error) {
     throw new CommandRefused(`The project cannot be written to ${given} (${(error as Error).message}). Name a writable folder.`);
   }
 
   for (const [path, outcome] of outcomes) terminal.words(`  ${outcome.padEnd(8)} ${path}`);
   for (const note of [...manifest.notes, ...installation.notes]) terminal.words(note);
+  if (outcomes.get('.gitignore') === 'kept') {
+    terminal.words(`Your .gitignore is kept. It should list ${files.get('.gitignore')!.trim().replaceAll('\n', ' ')}`);
+  }
   const source = `src/${name}.ts`;
   if (flags.withBug === true) {
     terminal.words(outcomes.get(source) === 'kept' ? `No bug was planted, because ${source} exists.` : `There is a bug in ${source}.`);
