@@ -5,6 +5,7 @@
  * registry; `eventually: { accuracy: ">= 0.90", within: 20 rounds }` bounds one of its measures.
  */
 import * as Schema from 'effect/Schema';
+import { measureWords } from '../judge/measures.ts';
 import { assert } from '../kernel/assert.ts';
 import { satisfied } from '../kernel/properties.ts';
 import type { Property, PropertyKind } from '../kernel/properties.ts';
@@ -76,15 +77,25 @@ export type ExpectationWords = Readonly<Partial<Record<PropertyKind | 'breaks', 
 /** All expectations of a file; at least one `sometimes` must be among them. */
 export function resolveExpectations(words: readonly ExpectationWords[], context: ResolveContext): Expectation[] {
   const lines = words.map((line, index) => resolveLine(line, ['expect', index], context));
-  const phrases = lines.map(([one]) => (one !== undefined && 'phrase' in one ? one.phrase : undefined));
+  const phrases = lines.map(([one]) => one && ('phrase' in one ? one.phrase : measureWords(one.measure, one)));
   for (const [index, phrase] of phrases.entries()) {
     if (phrase !== undefined && phrases.indexOf(phrase) < index) context.report(['expect', index], `"${phrase}" is expected twice`);
   }
   if (!words.some((line) => line.sometimes !== undefined)) {
     const why = 'a run in which nothing had to happen proves nothing';
-    context.report(['expect'], `needs at least one "sometimes": ${why}; \`${listedBy}\` lists what can be asked for`);
+    const kind = exampleKind(context.vocabulary, phrases);
+    const example = kind === undefined ? '' : `, such as "- sometimes: ${kind}"`;
+    context.report(['expect'], `needs at least one "sometimes"${example}: ${why}; \`${listedBy}\` lists what can be asked for`);
   }
   return lines.flat();
+}
+
+/** A kind of observation that the scenario could expect: of its own roles, or else the opening of a round, or else any. */
+function exampleKind({ roles, own, records, properties, progress }: Registry, taken: readonly (string | undefined)[]): string | undefined {
+  const ownKinds = [...roles.values()].filter(({ name }) => own.has(name))
+    .flatMap((role) => [role, ...role.protocols].flatMap((part) => Object.keys(part.records ?? {})));
+  return [...ownKinds, progress?.opened, ...records.keys()]
+    .find((kind) => kind !== undefined && !properties.has(kind) && !taken.includes(kind));
 }
 
 function resolveLine(line: ExpectationWords, path: KeyPath, context: ResolveContext): Expectation[] {

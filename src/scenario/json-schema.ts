@@ -53,11 +53,14 @@ class OwnRoles {
     return { ...rest, properties: Object.fromEntries(known), additionalProperties: { type: 'object' } };
   }
 
-  /** Properties and measures of its own are beside the known ones, which editors go on offering. */
+  /** Properties, measures and adversaries of its own are beside the known ones, which editors go on offering. */
   definition(name: string, definition: Json): Json {
     if (name === 'Phrase') return { anyOf: [definition, { type: 'string' }] };
     if (name === 'BoundedMeasure') return { ...definition, additionalProperties: { type: 'string' } };
-    return this.#opened(definition) as Json;
+    const opened = this.#opened(definition) as Json;
+    if (name !== 'Adversary') return opened;
+    const properties = opened['properties'] as Json;
+    return { ...opened, properties: { ...properties, as: { anyOf: [properties['as'], { type: 'string' }] } } };
   }
 
   /** The same with any name where names of roles are keys: what is right for one of them is right for others. */

@@ -1,9 +1,10 @@
 /** What chaos draws: concrete faults within what was asked for, each draw by its name, and words that are refused. */
+import * as Schema from 'effect/Schema';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Fault } from '../../src/faults/faults.ts';
 import { toYaml } from '../../src/scenario/write.ts';
-import { chaosKinds, chaosKindsDefault } from '../../src/scenario/chaos/words.ts';
+import { chaosKinds, chaosKindsDefault, chaosWords } from '../../src/scenario/chaos/words.ts';
 import type { ChaosKind } from '../../src/scenario/chaos/words.ts';
 import { faultKind } from '../../src/scenario/fault-kinds.ts';
 import { problemsOf, resolved } from './reading.ts';
@@ -177,4 +178,10 @@ describe('words of chaos that cannot be drawn', () => {
   it('all kinds can be named', () => {
     expect(problemsOf(textWith(`{ until: 9s, atOnce: { worker: all }, kinds: [${namesOf(chaosKinds()).join(', ')}] }`))).toEqual([]);
   });
+});
+
+it.each([7, '4..12'])('strikes: %s is written as it was read', (strikes) => {
+  const schema = chaosWords(['worker']);
+  const read = Schema.decodeUnknownSync(schema)({ until: '5s', atOnce: { worker: 1 }, strikes });
+  expect(Schema.encodeSync(schema)(read)).toMatchObject({ strikes });
 });

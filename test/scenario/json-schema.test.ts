@@ -43,7 +43,7 @@ roles: { auditor: ./auditor.ts, keeper: ./keeper.ts }
 nodes: { auditor: 2, keeper: [0, 3], worker: 1 }
 keeping: { copies: 3 }
 training: { words: of my own }
-wrap: { keeper: { count: 1, as: twins } }
+wrap: { keeper: { count: 1, as: hoarder } }
 faults: [{ id: a, at: 3s, kill: { keeper: 1 }, restart: 1s }]
 expect:
   - always: nothing is lost

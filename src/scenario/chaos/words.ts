@@ -55,7 +55,8 @@ export const strikesMax = 1_000;
 const countForm = `a number up to ${strikesMax}, or a range such as 4..12`;
 const readCount = (text: string): number | undefined => (Number(text) <= strikesMax ? Number(text) : undefined);
 const oneCount = Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: strikesMax }, { expected: countForm })).pipe(
-  Schema.decodeTo(Schema.Struct({ min: Schema.Finite, max: Schema.Finite }), {
+  // The check leaves a true range to the other member of the union when it is encoded.
+  Schema.decodeTo(Schema.Struct({ min: Schema.Finite, max: Schema.Finite }).check(Schema.makeFilter(({ min, max }) => min === max)), {
     decode: Getter.transform((count: number) => ({ min: count, max: count })),
     encode: Getter.transform(({ max }: Range) => max),
   }),

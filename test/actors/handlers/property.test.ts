@@ -46,6 +46,11 @@ test('a kind of observation is a phrase, unless a property has its name', async 
   await expect(run([], { expect: [{ sometimes: 'answered' }, { eventually: 'answered' }] })).rejects.toThrow('is expected twice');
 });
 
+test('a scenario without a `sometimes` is shown one of its own, unless it expects that otherwise', async () => {
+  await expect(run([], { expect: [] })).rejects.toThrow('such as "- sometimes: answered"');
+  await expect(run([], { expect: [{ eventually: 'answered' }] })).rejects.toThrow('needs at least one "sometimes": ');
+});
+
 test('a fault begins at `observe`, or at its former name `record`', async () => {
   const from = (at: object): Promise<ScenarioRun> => run([], { faults: [{ id: 'end', at, kill: { ponger: 1 } }] });
   expect((await from({ observe: 'answered' })).trace).toBe((await from({ record: 'answered' })).trace);
