@@ -219,6 +219,7 @@ export function defineRole(definition: RoleDefinition): RoleDefinition {
   assert(roleNamePattern.test(name), `role "${name}" is not in lower-case with dashes`);
   assert(typeof definition.protocols === 'object', `the role "${name}" does not list its protocols: write protocols: [] for none`);
   const kinds = definition.protocols.flatMap((protocol) => protocol.messages.map((message) => message.kind));
-  assert(new Set(kinds).size === kinds.length, `role ${definition.name} uses two protocols that define the same message kind`);
+  const twice = kinds.find((kind, index) => kinds.indexOf(kind) < index);
+  assert(twice === undefined, `role ${name} uses two protocols that define the same message kind, ${twice}: rename it in one`);
   return Object.freeze(definition);
 }

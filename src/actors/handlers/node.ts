@@ -68,7 +68,7 @@ export interface RoleNode<T extends RoleTypes> extends Speaker<T['messages'], T[
   random(): number;
   /** The node's wall clock, with its skew and jumps. */
   now(): Micros;
-  /** Ends the node's work. The role has to say `concludes: true`. */
+  /** Ends the node's work: no handler runs again, but saves under way complete. The role has to say `concludes: true`. */
   finish(): void;
 }
 

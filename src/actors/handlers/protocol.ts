@@ -7,7 +7,7 @@ import { acceptanceOf } from '../../protocols/acceptance.ts';
 import { defineMessage, defineProtocol } from '../../protocols/define.ts';
 import type { Measure, ProtocolDefinition, SectionDefinition } from '../../protocols/define.ts';
 import { observe, send } from '../define.ts';
-import { checkCall, checkKeys, checkSchemas, unknownName, wrongFields } from './mistakes.ts';
+import { checkCall, checkKeys, checkSchemas, frozen, unknownName, wrongFields } from './mistakes.ts';
 
 export type Fields = Schema.Struct.Fields;
 /** The fields of each kind of message or observation. */
@@ -53,7 +53,10 @@ export function protocol<Messages extends Kinds, Observations extends Kinds = No
     checkSchemas(`the message ${kind}`, fields);
     if ('kind' in fields) throw new Error(`the message ${kind} has a field "kind", which holds the name of every message: rename it`);
   }
-  for (const [kind, fields] of Object.entries(observations)) checkSchemas(`the observation "${kind}"`, fields);
+  for (const [kind, fields] of Object.entries(observations)) {
+    checkSchemas(`the observation "${kind}"`, fields);
+    if (kind.startsWith('world-')) throw new Error(`the observation "${kind}" begins with "world-", as only the world's own do: rename it`);
+  }
   checkKeys(`the protocol "${name}" has no message`, keys, Object.keys(messages));
   const aboutOf = (fields: Fields): string => `an observation of ${name}, with ${Object.keys(fields).join(', ') || 'no field'}`;
   const definition: Protocol = {
@@ -96,14 +99,15 @@ export function commandsOf({ name, messages, fields }: Protocol): CheckedCommand
       if (accepts === undefined) throw unknownName(`the protocol "${name}" has no message`, kind, [...sent.keys()]);
       const message = { ...data, kind };
       if (!accepts(message)) throw wrongFields(`the message ${kind}`, fields.messages[kind]!, { ...data });
-      return send(to, message);
+      // It is encoded after the step, so a later change of a list in it would be sent too.
+      return send(to, frozen(message, kind));
     },
     observe(kind, data) {
       const accepts = observed.get(kind);
       if (accepts === undefined) throw unknownName(`the protocol "${name}" has no observation`, kind, [...observed.keys()]);
       const copy: ValueMap = { ...data };
       if (!accepts(copy)) throw wrongFields(`the observation "${kind}"`, fields.observations[kind]!, copy);
-      return observe(kind, copy);
+      return observe(kind, frozen(copy, kind));
     },
   };
 }

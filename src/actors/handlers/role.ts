@@ -109,7 +109,7 @@ function chartOf(name: string, parts: AnyParts): AnyStateMachine {
   const on = Object.fromEntries(Array.from(handlesOf(parts, events), ([type, handler, handle]) =>
     [type, { actions: actionOf(facts, handler, handle) }]));
   return roleSetup<HandlerContext, AnyEvent>()
-    .extend({ guards: { finished: ({ context }) => context.finished } })
+    .extend({ guards: { finished: ({ context }) => context.finished && Object.keys(context.saving).length === 0 } })
     .createMachine({
       id: name,
       context: ({ input }) => firstContext(name, parts, input),
@@ -146,6 +146,7 @@ function* handlesOf(parts: AnyParts, timers: RoleFacts['timers']): Generator<rea
       if (pending === undefined) return undefined;
       context.saving = without(context.saving, ticket as string);
       if (type === 'saved') commands.push(...pending.commands);
+      if (context.finished) return undefined;
       return on[type]?.({ key, value: pending.value, ...(reason === undefined ? {} : { reason }) }, node);
     }];
   }
@@ -159,12 +160,14 @@ function* handlesOf(parts: AnyParts, timers: RoleFacts['timers']): Generator<rea
 
 function actionOf(facts: RoleFacts, handler: string, handle: Handle): ReturnType<typeof act<HandlerContext, AnyEvent>> {
   return act<HandlerContext, AnyEvent>(({ context, event }) => {
+    // After `finish` a node only waits for its saves.
+    if (context.finished && !diskEvents.includes(event.type)) return {};
     const draft: Draft = { context: { ...context }, commands: [] };
     let returned: unknown;
     try {
       returned = handle(nodeOf(facts, draft, event), event, draft);
     } catch (error) {
-      throw explained(error, 'give new values to set({ … })');
+      throw explained(error, 'give new values to set({ … }) and send');
     }
     if (typeof returned === 'object' && returned !== null && 'then' in returned) throw asyncHandler(handler, facts.owner);
     if (typeof returned === 'object' && returned !== null && !Array.isArray(returned) && !('thenSend' in returned)) {

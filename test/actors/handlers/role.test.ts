@@ -1,5 +1,5 @@
 /** Roles of handlers, one node at a time. `npm run check` verifies the type errors that are marked here. */
-import { Count, Duration, protocol, replica, role, withDefault } from 'orrery';
+import { Count, Duration, protocol, replica, role, Schema, withDefault } from 'orrery';
 import type { RoleNode } from 'orrery';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { ping, pinger } from '../../../examples/ping/ping.ts';
@@ -64,6 +64,13 @@ describe.each(['compiled', 'reference'] as const)('under the %s stepper', (stepp
     expect(actor.restart().context['state']).toEqual({ restored: 2, log: [] });
     expect(actor.tell({ type: 'linkDown', peer: 'peer-00', reason: 'reset' }).rejected).toEqual(['lost peer-00']);
   });
+
+  test.each([['saved', 1], ['saveFailed', 0]] as const)('a node that finishes waits for %s, and runs no more handlers', (end, answers) => {
+    const actor = started(keeper).hear('peer-00', { kind: 'Ping', n: 1 }).fire('idle');
+    expect([actor.hear('peer-00', { kind: 'Ping', n: 2 }).commands, actor.timers, actor.finished]).toEqual([[], [], false]);
+    expect(actor[end]().sent).toHaveLength(answers);
+    expect([actor.finished, actor.context['state']]).toEqual([true, { restored: 7, log: [] }]);
+  });
 });
 
 test('the chart is compiled, and has one transition for each handler', () => {
@@ -71,6 +78,20 @@ test('the chart is compiled, and has one transition for each handler', () => {
   const { transitions, timers } = placesOf(pinger.machine);
   expect(transitions.map(({ name }) => name)).toEqual(['starting → running on restored', 'running on Pong', 'running on after ping']);
   expect(timers.map(({ name }) => name)).toEqual(['after ping at running']);
+});
+
+test.each(['sent', 'observed'])('a list cannot change after it was %s', (how) => {
+  const fields = { list: Schema.Array(Count) };
+  const changer = role('changer', {
+    protocol: protocol('lists', { messages: { List: fields }, observations: { listed: fields } }),
+    start(node) {
+      const list = [1];
+      if (how === 'sent') node.send('peer-00', 'List', { list });
+      else node.observe('listed', { list });
+      list.push(2);
+    },
+  });
+  expect(() => actorHarness(changer)).toThrow('cannot be changed in place');
 });
 
 type Node = RoleNode<typeof ping.fields & { state: { seen: number[] }; disk: object; known: never; timer: 'retry' }>;
@@ -122,5 +143,9 @@ test.each<[string, () => unknown]>([
   ['the field "n" of the message Ping is not a schema', () => protocol('a', { messages: { Ping: { n: Number } } })],
   // @ts-expect-error A missing field.
   ['needs a value for its field "n"', () => replica('a', { protocol: ping, schema: { n: Count }, state: {}, apply: {} })],
+  ['begins with "world-"', () => protocol('a', { messages: {}, observations: { 'world-killed': {} } })],
+  ['same message kind, VoteRequested', () => replica('a', {
+    protocol: protocol('poll', { messages: { VoteRequested: {} } }), schema: {}, state: {}, apply: { VoteRequested: () => ({}) },
+  })],
   ['"votes" holds a Map', () => role('a', { protocol: ping, state: { votes: new Map() } })],
 ])('a mistake in a definition: %s', (words, define) => expect(define).toThrow(words));
