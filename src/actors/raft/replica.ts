@@ -6,6 +6,7 @@
  * member that does not lead hands a client's message on to the leader. While there is none the message is lost, so clients
  * repeat what is not answered, and `apply` has to count a command once that is decided twice.
  */
+import { encode } from '../../kernel/codec.ts';
 import type { Value } from '../../kernel/codec.ts';
 import type { Message, StartInput } from '../../kernel/contract.ts';
 import { parseNodeId } from '../../kernel/ids.ts';
@@ -15,7 +16,7 @@ import type { Outcome, RaftOptions } from '../../protocols/raft/member.ts';
 import type { RaftMessage } from '../../protocols/raft/messages.ts';
 import { committedAfter } from '../../protocols/raft/rules.ts';
 import type { AppliedState, Replicated, ReplicaState } from '../../protocols/raft/state-machine.ts';
-import { act, roleSetup, send, stampOf } from '../define.ts';
+import { act, reject, roleSetup, send, stampOf } from '../define.ts';
 import type { IssuedCommand, RoleEvent } from '../define.ts';
 import { retryDelayMs } from '../delays.ts';
 import { diskRegion, seatDelays, seatGuards, seatRegion } from './seat.ts';
@@ -43,6 +44,8 @@ interface ReplicaContext<Command, State> {
 
 /** Entries between two checkpoints. */
 const entriesPerCheckpoint = 64;
+/** Canonical bytes of a command: with the rest of its entry it fits one record of 1 KiB. */
+const commandBytesMax = 900;
 
 export function replicaChart<Command extends Value, State extends Value, Asked extends Message>(replica: Replica<Command, State, Asked>) {
   type Context = ReplicaContext<Command, State>;
@@ -113,7 +116,9 @@ function actionsOf<Command extends Value, State extends Value, Asked extends Mes
       if (!('from' in event)) return unchanged(member);
       const asked = event.message as unknown as Asked;
       const commandFor = replica.asks[asked.kind as Asked['kind']] as (message: Asked) => Command;
-      if (member.standing === 'leader') return raft.propose(member, { command: commandFor(asked) });
+      const command = commandFor(asked);
+      if (encode(command).length > commandBytesMax) return unchanged(member, [reject('requestTooLarge', { from: event.from })]);
+      if (member.standing === 'leader') return raft.propose(member, { command });
       const isHandedOn = member.leader !== null && !member.members.includes(event.from);
       return unchanged(member, isHandedOn ? [send(member.leader!, asked)] : []);
     }),

@@ -3,7 +3,7 @@
  * command. actors/raft/replica.ts makes a role of it.
  *
  * The log then has `{ index, term, command }`, and a checkpoint `{ index, term, state }`. A command and a state name no
- * blobs, a command has less than 1 KiB in canonical bytes, and a state less than 60 KiB, because it travels in one frame.
+ * blobs, a command has at most 900 canonical bytes, and a state less than 60 KiB, because it travels in one frame.
  * Who needs more, or entries that members judge before they agree, writes LogContents (contents.ts), as round-commit does.
  */
 import * as Schema from 'effect/Schema';

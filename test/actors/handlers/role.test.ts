@@ -94,6 +94,13 @@ test.each(['sent', 'observed'])('a list cannot change after it was %s', (how) =>
   expect(() => actorHarness(changer)).toThrow('cannot be changed in place');
 });
 
+test('a replica rejects a request that would not fit a record of its log', () => {
+  const notes = protocol('notes', { messages: { Note: { text: Schema.String } } });
+  const actor = actorHarness(replica('board', { protocol: notes, schema: {}, state: {}, apply: { Note: () => ({}) } }));
+  const rejected = [800, 2_000].map((length) => actor.hear('peer-00', { kind: 'Note', text: 'a'.repeat(length) }).rejected);
+  expect(rejected).toEqual([[], ['requestTooLarge']]);
+});
+
 type Node = RoleNode<typeof ping.fields & { state: { seen: number[] }; disk: object; known: never; timer: 'retry' }>;
 
 test.each<[string, (node: Node) => void]>([
