@@ -6,7 +6,7 @@ const hosts = new Set(['ip4', 'ip6', 'dns', 'dns4', 'dns6']);
 /** The form of such an address, for messages. */
 export const tcpAddressForm = 'an address over TCP such as /ip4/192.0.2.1/tcp/4001 or /dns4/node.example.org/tcp/4001';
 
-/** True of a multiaddr that begins with a host and a TCP port; a peer id or a relay may follow. */
+/** Whether a text is a multiaddr that begins with a host and a TCP port; a peer id or a relay may follow. */
 export function isTcpAddress(text: string): boolean {
   if (/\s/u.test(text)) return false;
   try {

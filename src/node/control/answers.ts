@@ -52,7 +52,7 @@ export const workSchema = ({ name, quality }: WorkDefinition) => Schema.Struct({
   [quality.name]: nullable(Schema.Finite).annotate(about(quality.about)),
 }).annotate({ identifier: capitalized(name) });
 
-/** The answer about the work for the API. */
+/** Converts the state of the work to its API response. */
 export const workAnswer = ({ quality }: WorkDefinition, state: WorkState) =>
   ({ phase: state.phase, round: state.round, [quality.name]: state.quality }) as never;
 
@@ -68,8 +68,8 @@ export interface ControlledNode {
   work(): WorkState;
   /** Metrics in the text format of Prometheus. */
   metrics(): string;
-  /** Has the node start the work or join what runs already; returns the reason where it cannot. */
+  /** Starts the work, or joins it if it is already running; returns the reason if the node cannot. */
   startWork(): string | undefined;
-  /** Has the node stop the work. */
+  /** Stops the work; returns the reason if the node cannot. */
   stopWork(): string | undefined;
 }

@@ -11,7 +11,7 @@ import type { WorkDefinition } from '../../actors/system.ts';
 import { capitalized } from '../../kernel/plain-words.ts';
 import { healthSchema, peersSchema, statusSchema, workSchema } from './answers.ts';
 
-/** The health checks of a node, where some of them fail. */
+/** The error response when a health check fails; it lists all checks. */
 export class Unwell extends Schema.TaggedError<Unwell>()('Unwell', healthSchema.fields, { httpApiStatus: 503 }) {}
 
 export class Unauthorized extends Schema.TaggedError<Unauthorized>()('Unauthorized', { message: Schema.String }, { httpApiStatus: 401 }) {}
@@ -21,7 +21,7 @@ export class NotPossible extends Schema.TaggedError<NotPossible>()('NotPossible'
 
 const security = { bearer: HttpApiSecurity.bearer };
 
-/** Requests that read need the token when they come from another machine. */
+/** Read requests need the token unless the server listens on loopback only. */
 export class ReaderCheck extends HttpApiMiddleware.Service<ReaderCheck>()('orrery/ReaderCheck', { security, error: Unauthorized }) {}
 
 /** Requests that change something always need the token. */

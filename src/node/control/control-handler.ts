@@ -17,7 +17,7 @@ export interface ControlHandler {
 }
 
 export interface Guarding {
-  /** Undefined where the node has none: then no request can change anything. */
+  /** Undefined if the node has no token; all requests that change state are then refused. */
   readonly token: string | undefined;
   /** Whether requests that only read need the token, too. */
   readonly guardsReading: boolean;
@@ -45,7 +45,7 @@ const orUnwell = (health: Health): Effect.Effect<Health, Unwell> =>
 const orNotPossible = (refusal: string | undefined): Effect.Effect<void, NotPossible> =>
   refusal === undefined ? Effect.void : Effect.fail(new NotPossible({ message: refusal }));
 
-/** Makes the function that answers requests; the API finds its parts by their names. */
+/** Creates the request handler. Handlers are matched to the API's groups and endpoints by name. */
 export function controlHandler(node: ControlledNode, work: WorkDefinition, { token, guardsReading }: Guarding): ControlHandler {
   const controlApi = controlApiOf(work);
   const standing = () => workAnswer(work, node.work());

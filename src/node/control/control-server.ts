@@ -2,7 +2,7 @@
  * Serves the control API of a live node over HTTP.
  *
  * No request has a body, so none is read. On loopback the server answers only requests whose Host names this
- * machine: a page elsewhere whose name was made to point here (DNS rebinding) sends another Host.
+ * machine: a web page that uses DNS rebinding sends its own host name.
  */
 import { createServer } from 'node:http';
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';

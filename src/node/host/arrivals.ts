@@ -101,8 +101,7 @@ export class Arrivals {
     if (mailbox.full) return this.#refuse({ ...frame, kind: message.kind }, 'mailboxFull');
     const step = { node: from, incarnation, number: cause };
     const taken = mailbox.put({ kind: 'message', event: messageEvent(frame), frame: { incarnation, key, occurrence }, cause: step });
-    // From now on the actor's state decides about its blobs: one that the actor does not use is freed after
-    // its step.
+    // From now on the actor's state determines which blobs are kept: an unreferenced one can be freed after the step.
     this.#underWay.delete(message);
     await taken;
   }

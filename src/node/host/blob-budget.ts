@@ -1,10 +1,9 @@
 /**
  * Allots memory for blobs that messages have named and that this node has yet to fetch or to handle.
  *
- * Memory is reserved by the announced size, because a peer may send all of it, or send nothing and make
- * others wait. One peer gets at most half, so that the other half stays available for all others. A peer that
- * finds no room waits, and so do its next messages; room goes first to the peer that has waited longest since
- * it last got some.
+ * Memory is reserved by the announced size, because a peer may send all of it, or send nothing and make others wait. One peer gets at
+ * most half, so that the other half stays available for all others. If the budget is exhausted, a peer's messages wait; the least
+ * recently served peer is served first.
  */
 import type { NodeId } from '../../kernel/ids.ts';
 
@@ -16,7 +15,7 @@ interface Claim {
 
 interface Share {
   bytes: number;
-  /** How many grants to other peers there had been when this peer last got room. */
+  /** The sequence number of this peer's last grant, counted over all peers. */
   turn: number;
 }
 
@@ -32,7 +31,7 @@ export class BlobBudget {
   }
 
   /**
-   * Resolves to true when there is room for the bytes, which may be half of all at most; `leave` must follow.
+   * Resolves to true when the bytes (at most half of the budget) are reserved; the caller must then call `leave`.
    * Resolves to false when the peer is `gone` before that.
    */
   enter(peer: NodeId, bytes: number, gone: AbortSignal): Promise<boolean> {

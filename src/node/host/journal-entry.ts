@@ -1,9 +1,9 @@
 /**
  * The entries in the journal of a live node: the inputs of its actor, the commands, and their effects.
  *
- * Inputs are all that a fold needs; the rest is for comparison with the result of the fold, and for the
- * judge. Times are those of the run, in µs, on a clock that all processes of one machine share; an input has
- * the time of its stamp. An input is written before any of its commands takes effect.
+ * A replay (fold) needs only the inputs; the other entries are compared with its result, and read by the judge. Times are those of the
+ * run, in µs, on a clock that all processes of one machine share; an input has the time of its stamp. An input is written before any of
+ * its commands takes effect.
  */
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { Input, Message } from '../../kernel/contract.ts';
@@ -23,7 +23,7 @@ export type JournalEntry = { readonly at: Micros } & (
   | LifeEnded
 );
 
-/** The start of a life, and first entry of its journal. */
+/** The start of a life (one incarnation of a node, from start to stop or crash); the first entry of its journal. */
 export interface LifeBegun {
   readonly entry: 'life';
   readonly node: NodeId;

@@ -1,7 +1,7 @@
 /**
- * Runs one life of one node in real time: the hosted actor, and the parts that carry out its commands.
+ * Runs one life (incarnation) of one node in real time: the hosted actor, and the parts that carry out its commands.
  *
- * The host is the one of the simulator. The environment differs: the clock of the machine, a transport over
+ * The host is the same as in the simulator. The environment differs: the clock of the machine, a transport over
  * libp2p, a folder on disk, threads that compute. Each input is written to the journal before its step is
  * taken, and the effects of the step follow after it, in order.
  */
@@ -52,14 +52,14 @@ export interface LiveNodeOptions {
   readonly runner: TaskRunner;
   readonly signer: SignerPort;
   readonly sha256: Sha256;
-  /** The root key for draws about its frames, which is that of the scenario, so that faults affect the same frames. */
+  /** The root key for random draws. It is the scenario's key, so that faults affect the same frames as in the simulator. */
   readonly root: DrawKey;
   /** µs since the run began, on a clock that all processes of a machine share. */
   readonly now: () => Micros;
   /** Random numbers from the operating system. */
   readonly dice: () => Dice;
   readonly environment: Pick<Environment, 'network' | 'disk'>;
-  /** Names the code in the journal. */
+  /** Identifies the code version in the journal. */
   readonly code: string;
   readonly standing: Standing;
   readonly watcher?: NodeWatcher;
@@ -84,7 +84,7 @@ export class LiveNode {
   #transport: Transport | undefined;
   #ended = false;
   #wasKilled = false;
-  /** Settles when the orderly end of the node is complete, which takes some time. */
+  /** Settles when the node's graceful shutdown is complete. */
   #leaving: Promise<void> | undefined;
 
   constructor(options: LiveNodeOptions) {
@@ -255,7 +255,7 @@ export class LiveNode {
   }
 
   /**
-   * Ends the life in order: sends what waits, and completes all saves. Every caller's promise resolves when
+   * Shuts down gracefully: sends the queued frames, and completes all saves. Every caller's promise resolves when
    * that is done.
    */
   async stop(how: 'finished' | 'stopped' = 'stopped'): Promise<void> {

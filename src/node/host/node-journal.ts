@@ -25,10 +25,10 @@ export interface NodeCounters {
   readonly rejected: Map<string, number>;
 }
 
-/** Number of inputs between two snapshots: small enough to find where a fold took another course. */
+/** Number of inputs between two snapshots: small enough to find where a replay diverged. */
 const inputsPerState = 64;
 
-/** Rejections of unknown peers for one reason that are all written; after that, only each doubling of their number. */
+/** Rejections of unknown peers are journaled up to this count per reason; after that, only when the count is a power of two. */
 const strangersMax = 1_000;
 
 export class NodeJournal {
@@ -46,7 +46,7 @@ export class NodeJournal {
     this.#append(life);
   }
 
-  /** Answers of a dead node's disk or threads are dropped. */
+  /** Drops the entry if the journal is closed: saves and tasks may complete after the node has died. */
   #append(entry: WithoutTime<JournalEntry>, at = this.#now()): void {
     if (!this.#isOpen) return;
     const written = { at, ...entry } as JournalEntry;
@@ -131,7 +131,7 @@ export class NodeJournal {
     this.#isOpen = false;
   }
 
-  /** Ends the journal of a life that ends in order. */
+  /** Writes the final snapshot, if any, and the `end` entry. Not called for a killed node. */
   end(how: LifeEnded['how'], words: string, snapshot: Value | undefined): void {
     try {
       if (snapshot !== undefined) this.#append({ entry: 'state', snapshot });

@@ -2,7 +2,7 @@
  * The records of a live node: saved before they are acknowledged, and restored when it starts again.
  *
  * Each record is stored with its revision, so that a judge can compare restored records with acknowledged
- * ones. A removal leaves a mark for the same reason, until the journal has its acknowledgement.
+ * ones. A removal leaves a tombstone for the same reason, until the journal has its acknowledgement.
  */
 import type { DiskFault } from '../../faults/faults.ts';
 import type { BlobStore } from '../../kernel/blobs.ts';
@@ -17,7 +17,7 @@ import type { StepName } from './journal-entry.ts';
 import type { NodeJournal } from './node-journal.ts';
 import type { Inform } from './pending.ts';
 
-/** Marks that are removed together, because each commit waits for the disk. */
+/** Number of tombstones that are deleted in one batch, because each commit waits for the disk. */
 const marksAtOnce = 64;
 
 type Kept = { readonly revision: number; readonly value: Value } | { readonly revision: number; readonly gone: true };
@@ -40,7 +40,7 @@ export class NodeRecords {
   /** Values that are being saved. */
   readonly #saving = new Set<Value>();
   readonly #faults = new Map<string, DiskFault>();
-  /** The revision of each removal that left a mark, by key, and of those whose mark is no longer needed. */
+  /** The revision of each tombstone, by key; `#needless` has those that can be deleted. */
   readonly #removals = new Map<string, number>();
   readonly #needless = new Map<string, number>();
   #revision = 0;
@@ -84,7 +84,7 @@ export class NodeRecords {
     return rotting.length > 0;
   }
 
-  /** Removes the mark of a removal. Where that fails, the mark stays and the next start tries again. */
+  /** Deletes a tombstone. If that fails, the next start tries again. */
   #forget(key: string): void {
     const { blobs, journal } = this.#parts;
     this.#store.save(key, null, (ref) => blobs.get(ref)).catch(() => journal.rejected('diskFull'));
@@ -118,7 +118,7 @@ export class NodeRecords {
     ).catch(failed); // The journal may be full when the disk has acknowledged the save.
   }
 
-  /** The journal has the acknowledgement of a removal; its mark is removed together with others. */
+  /** Called when a removal's acknowledgement is in the journal; queues its tombstone for the next batch of deletions. */
   #acknowledged(removed: string, at: number): void {
     this.#needless.set(removed, at);
     if (this.#needless.size < marksAtOnce) return;

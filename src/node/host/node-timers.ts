@@ -3,7 +3,7 @@
  *
  * The host has the table of timers and drops stale firings; this file sets the machine's alarms for it. When
  * a clock changes its rate, every alarm is set again. After a busy period several timers may be due at once;
- * they fire in the order of their due times, which is not that of the platform.
+ * they fire in the order of their due times, which `setTimeout` does not guarantee.
  */
 import type { HostedNode } from '../../host/node.ts';
 import type { Timer } from '../../host/timers.ts';
@@ -44,7 +44,7 @@ export class NodeTimers {
     };
     const ring = (): void => {
       this.#ringDue();
-      // The platform counts from the beginning of the event loop's turn, and so fires early after a long one.
+      // `setTimeout` counts from the start of the event loop iteration, so it fires early after a long iteration.
       if (this.#alarms.get(timer.id) === alarm) alarm.wait = wait();
     };
     const alarm: Alarm = { timer, cause, wait: wait() };

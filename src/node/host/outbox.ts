@@ -1,7 +1,7 @@
 /**
  * The effects of one step, carried out in order once the step is over.
  *
- * All effects wait until the host has folded the input, so that the journal has the input before anything is
+ * All effects wait until the host has processed the input, so that the journal has the input before anything is
  * sent. A fault may wait for an observation: then all later effects are held until the fault injector has
  * handled it, because the node may have to die first.
  */

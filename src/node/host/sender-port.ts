@@ -164,7 +164,7 @@ export class SenderPort {
     if (next !== undefined) this.#later(next.at - now, () => this.#launchDue(channel));
   }
 
-  /** The delay that losses by a fault cause: the k-th retransmission waits rto · 2^k. */
+  /** The delay caused by injected packet loss: the k-th retransmission waits rto · 2^k. */
   #retransmissionWait(frame: Frame): Micros {
     const { loss, fault } = lossOf(this.#faults.rules, frame, 0);
     if (loss === 0) return 0;
@@ -224,7 +224,7 @@ export class SenderPort {
 //
 // By then the actor may no longer use them, so they are kept for as long as a peer may take to ask.
 
-/** Dialing a peer takes up to ten seconds, and a peer that reads nothing is given up after another ten. */
+/** Dialing a peer takes up to ten seconds, and a peer that reads nothing is disconnected after another ten. */
 const lentUs = 20_000_000;
 
 export class LentBlobs {

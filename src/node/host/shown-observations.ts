@@ -1,5 +1,5 @@
 /**
- * Shows the fault injector of a run what a node observes, and the states of its chart.
+ * Reports a node's observations and chart states to the fault injector.
  *
  * A fault may wait for an observation. Then all later effects in the outbox are held until the fault injector
  * has handled it, because the node may have to die first.
@@ -61,7 +61,7 @@ export class ShownObservations {
   }
 }
 
-// In which states the charts of a node are, by key and tag, as faults select nodes by state.
+// The keys and tags of the active states of a node's charts; faults select nodes by these.
 
 export function statesOf(charts: readonly Snapshot[]): string[] {
   const names = new Set<string>();

@@ -1,5 +1,5 @@
 /**
- * Simulates disk faults on a sound disk: damaged, full, slow or stalled.
+ * Simulates disk faults on a healthy disk: damaged, full, slow or stalled.
  *
  * Saves reach the store in the order in which they were requested. A save that a stalled or slow disk delays
  * is not yet in the store: a process that is killed meanwhile loses it, as with a real disk.
@@ -41,7 +41,7 @@ export class FaultyRecords implements RecordStore {
     return this.#stall !== undefined;
   }
 
-  /** From `true` to `false` saves wait, and are then carried out in order. */
+  /** While true, saves wait; they run in order when it is set to false. */
   set isStalled(stalls: boolean) {
     if (stalls === this.isStalled) return;
     this.#stall?.end();

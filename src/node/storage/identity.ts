@@ -1,9 +1,8 @@
 /**
  * A node's Ed25519 key: a PKCS#8 PEM file that only its owner may read.
  *
- * A key is made once and never overwritten: with another key the node would be a stranger to all others. So a
- * key file that is missing although the node has lived, that others can read or that holds another key than
- * expected is an error with an explanation, and a person decides.
+ * A key is made once and never overwritten: peers would reject a node with a different key. The operator gets an error with an
+ * explanation if the key file is missing although the node has run before, is readable by other users, or holds an unexpected key.
  */
 import { createPrivateKey, randomBytes } from 'node:crypto';
 import { closeSync, existsSync, fstatSync, fsyncSync, linkSync, openSync, readFileSync, rmSync, writeSync } from 'node:fs';
@@ -28,7 +27,7 @@ export interface IdentityOptions {
 /** The DER bytes before the 32 bytes of a secret (RFC 8410 §7). */
 const secretHead = fromHex('302e020100300506032b657004220420');
 
-/** Every key file is shorter; a longer file is something else. */
+/** Size limit; a larger file cannot be a key file. */
 const fileBytesMax = 4_096;
 
 /**
@@ -100,7 +99,7 @@ function readPrivately(path: string): string {
   }
 }
 
-/** The file gets its name only when it is complete, and only where no file has that name. */
+/** Writes a temporary file and links it into place, so the key file is never incomplete and never overwritten. */
 function writeKey(folder: string, path: string, secret: Uint8Array): void {
   const key = createPrivateKey({ key: Buffer.from(concatBytes(secretHead, secret)), format: 'der', type: 'pkcs8' });
   const unfinished = `${path}.unfinished`;

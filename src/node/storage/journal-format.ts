@@ -11,7 +11,7 @@ import { checksumOf } from './checksum.ts';
 /** The first line of each journal, with the number of the format. */
 export const journalHead = new TextEncoder().encode('orrery journal 1\n');
 
-/** Bytes before those of an entry. */
+/** Size of an entry's header: length and checksum. */
 export const frameHeadBytes = 8;
 
 /** Writes the head of an entry to `target`, at `offset`. */
@@ -20,7 +20,7 @@ export function writeFrameHead(target: Buffer, offset: number, bytes: Uint8Array
   target.writeUInt32LE(checksumOf(target.subarray(offset, offset + 4), bytes), offset + 4);
 }
 
-/** Whether bytes match the head of their frame. */
+/** Whether an entry's bytes match the checksum in its header. */
 export function fitsFrameHead(head: Buffer, bytes: Uint8Array): boolean {
   return checksumOf(head.subarray(0, 4), bytes) === head.readUInt32LE(4);
 }

@@ -3,7 +3,7 @@
  * killed.
  *
  * Memory holds a small part of the file, or one entry. Where the file ends within an entry, or an entry's
- * bytes were changed, the reader stops and reports it: behind such a place the next entry cannot be found.
+ * bytes were changed, the reader stops and reports it: after that point the next entry cannot be found.
  */
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { decode } from '../../kernel/codec.ts';
@@ -20,9 +20,9 @@ export interface JournalEnd {
   readonly entries: number;
   /** Bytes up to the end of the last whole entry. */
   readonly bytes: number;
-  /** The reason why the rest could not be read, for a person; empty where the file ends with a whole entry. */
+  /** A message that says why the rest could not be read; empty where the file ends with a whole entry. */
   readonly torn: string;
-  /** Bytes were changed, which a process that is killed in the middle of an entry cannot cause. */
+  /** Set if an entry is corrupt, as opposed to truncated by a process that was killed while writing it. */
   readonly isDamaged?: true;
 }
 

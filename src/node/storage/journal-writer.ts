@@ -20,7 +20,7 @@ export class FileJournalWriter implements JournalWriter {
   readonly #syncs: boolean;
   #buffer = Buffer.alloc(limits.journalBytesBeforeWrite);
   #used = 0;
-  /** Bytes of the file with whole entries. */
+  /** Length of the part of the file that holds complete entries, in bytes. */
   #written = 0;
   #isOpen = true;
 
@@ -59,7 +59,7 @@ export class FileJournalWriter implements JournalWriter {
     assert(this.#isOpen, () => `${this.#path} is flushed after it was closed`);
     if (this.#used === 0) return;
     orRefuseAs(JournalRefused, 'write', this.#path, () => {
-      // The system may take fewer bytes than requested, so the rest is written again.
+      // A write may be partial, so continue with the remaining bytes.
       for (let offset = 0; offset < this.#used; ) {
         offset += writeSync(this.#file, this.#buffer, offset, this.#used - offset, this.#written + offset);
       }

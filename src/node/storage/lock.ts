@@ -4,7 +4,7 @@
  *
  * Two runs with one path must not share DIR.tmp, and a killed run must not block it forever. So a lock holds
  * as long as its process lives. Where the system reports the start time of a process (Linux), a new process
- * with a reused number is recognized. Processes of other machines and containers cannot be seen and count as
+ * with a reused PID is recognized. Processes of other machines and containers cannot be seen and count as
  * ended; `isOfOtherMachine` reports where that is a guess.
  */
 import { readFileSync, readlinkSync, writeFileSync } from 'node:fs';
@@ -18,7 +18,7 @@ export interface LockOwner {
   readonly pid: number;
   /** The start time of the process, in the system's own unit; null where the system does not report it. */
   readonly started: string | null;
-  /** The machine or container in which the process number is valid; earlier versions do not write it. */
+  /** The machine or container in which the PID is valid; earlier versions do not write it. */
   readonly machine?: string;
 }
 
@@ -43,7 +43,7 @@ export function livingOwner(folder: string): LockOwner | undefined {
   if (owner === undefined || !isSignallable(owner.pid)) return undefined;
   const known = processAt(owner.pid);
   if (known === undefined) return owner;
-  // A killed process keeps its number until its parent reads its exit status, which may be never.
+  // A killed process keeps its PID until its parent reads its exit status, which may be never.
   if (known.state === 'Z' || known.state === 'X') return undefined;
   return owner.started === null || owner.started === known.started ? owner : undefined;
 }
@@ -57,7 +57,7 @@ export function isOfOtherMachine(folder: string): boolean {
 function readLock(folder: string): LockOwner | undefined {
   try {
     const { pid, started, machine } = JSON.parse(readFileSync(join(folder, lockFileName), 'utf8')) as Partial<LockOwner>;
-    // For the system, numbers below 1 mean groups of processes.
+    // kill(2) treats PIDs below 1 as process groups.
     if (!Number.isSafeInteger(pid) || pid! < 1) return undefined;
     return { pid: pid!, started: typeof started === 'string' ? started : null, ...(typeof machine === 'string' ? { machine } : {}) };
   } catch {

@@ -1,7 +1,7 @@
 /**
  * Merges the journals of all nodes of a run into one sequence, in order of time.
  *
- * The nodes of one machine share a clock, so that an effect never stands before its cause. Memory holds only
+ * The nodes of one machine share a clock, so that an effect never comes before its cause. Memory holds only
  * one entry of each life.
  */
 import { readdirSync } from 'node:fs';

@@ -93,7 +93,7 @@ class OpenNodeFolder implements NodeFolder {
 
 // Allows only one process at a time to open a node's folder.
 //
-// The lock is one of the operating system on an empty file. It ends with the process that holds it, however
+// It uses an operating system lock on an empty file. It ends with the process that holds it, however
 // that process ends, and also works between containers of one machine. Node has no such call, but SQLite
 // takes such a lock for each writer, so the file is opened as a database that is never written. A second file
 // (see lock.ts) only names the process, for messages.

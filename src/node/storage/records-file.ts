@@ -33,9 +33,8 @@ const tables = `
 `;
 
 /**
- * WAL and a sync at each commit make a commit survive a power loss
- * (https://sqlite.org/pragma.html#pragma_synchronous); macOS needs `fullfsync` for that. The size limit
- * shrinks the log after a large blob.
+ * WAL and a sync at each commit make a commit survive a power loss (https://sqlite.org/pragma.html#pragma_synchronous); macOS needs
+ * `fullfsync` for that. The size limit shrinks the WAL after a large blob.
  */
 const settings = `
   PRAGMA journal_mode = WAL;
@@ -107,7 +106,7 @@ function holdsRecords(path: string): boolean {
 
 /** The error for a damaged file, with advice. */
 export function damagedFile(path: string, why: string, cause?: unknown): RecordsRefused {
-  // The log of one file would damage another one that takes its place.
+  // A leftover WAL file would corrupt a database that replaces this one.
   const choices = 'restore it from a backup, or move it away and let the node start without its stored state';
   const advice = `${choices}, each time together with ${basename(path)}-wal`;
   return new RecordsRefused(`${path} is damaged (${why.replaceAll(/\s+/gu, ' ')}); it stays as it is: ${advice}`, path, cause);

@@ -19,7 +19,7 @@ import type { RecordStore, Restored } from './node-folder.ts';
 import { damagedFile, openRecordsFile } from './records-file.ts';
 import { SaveFailed } from './save-failed.ts';
 
-/** A save that waits for the commit of its turn. */
+/** A save that waits for the commit of its event loop iteration. */
 interface WaitingSave {
   readonly key: string;
   /** Canonical bytes; null removes the record. */
@@ -157,9 +157,9 @@ function isOfSqlite(error: unknown): error is Error & { readonly errcode: number
   return error instanceof Error && (error as NodeJS.ErrnoException).code === 'ERR_SQLITE_ERROR';
 }
 
-// Reads back all records of a node, and separates whole records from damaged ones.
+// Reads back all records of a node, and separates intact records from damaged ones.
 //
-// A record is whole when its checksum matches, its bytes are canonical, and each blob that it names exists
+// A record is intact when its checksum matches, its bytes are canonical, and each blob that it names exists
 // and has the digest by which it is named. Of a damaged record only the key is returned, because its contents
 // cannot be trusted.
 
@@ -170,7 +170,7 @@ interface RecordRow {
   readonly checksum: number;
 }
 
-/** All records in the order of their keys; `putBlob` receives each blob of the whole ones once. */
+/** All records in the order of their keys; `putBlob` receives each blob of the intact records once. */
 export function restoreRecords(database: DatabaseSync, putBlob: (bytes: Uint8Array) => void): Restored {
   const rows = database.prepare('SELECT key, value, checksum FROM records').all() as unknown as RecordRow[];
   const blobs = new BlobsOnDisk(database, putBlob);

@@ -1,4 +1,4 @@
-/** Makes the names in a folder durable: even a file that was synced itself can be gone after a power loss. */
+/** Syncs a folder's entries to disk. Without this, even a synced file can disappear after a power loss. */
 import { closeSync, fsyncSync, openSync } from 'node:fs';
 
 export function syncFolder(path: string): void {

@@ -11,7 +11,7 @@ const answers: Readonly<Record<string, MetricName>> = {
   computed: 'orrery_task_duration_seconds', computeFailed: 'orrery_task_duration_seconds',
 };
 
-/** Host events by name; every other input that is not a message is a timer, whose names belong to charts. */
+/** Host events by name; every other input that is not a message is a timer, and its name is defined by a chart. */
 const hostEvents = new Set(['restored', 'linkUp', 'linkDown', 'sendRefused', ...Object.keys(answers)]);
 
 export class MetricWatcher implements NodeWatcher {

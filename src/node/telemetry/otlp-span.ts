@@ -8,7 +8,7 @@ export type OtlpSpan = ScopeSpan['spans'][number];
 /** The instrumentation scope of the spans. */
 export const scope = { name: 'orrery' };
 
-/** An internal span, and one that ended without an error (opentelemetry-proto, trace.proto). */
+/** SPAN_KIND_INTERNAL, and STATUS_CODE_UNSET for a span without an error (opentelemetry-proto, trace.proto). */
 const internalKind = 1;
 const unsetStatus = 0;
 

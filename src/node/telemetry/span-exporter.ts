@@ -1,4 +1,4 @@
-/** Sends spans to a collector by OTLP over HTTP, in batches of some seconds; spans that cannot be sent are dropped. */
+/** Sends spans to a collector by OTLP over HTTP, in a batch every few seconds; spans that cannot be sent are dropped. */
 import * as Context from 'effect/Context';
 import * as Layer from 'effect/Layer';
 import * as ManagedRuntime from 'effect/ManagedRuntime';

@@ -32,9 +32,8 @@ export interface BlobExchangeParts {
 }
 
 /**
- * 8 kbit/s: the share of a line when many peers download a model at once. A receiver that gave up too soon
- * would request all of it again, without end. When a peer is gone, its connection ends earlier and with it
- * the wait.
+ * The lowest expected transfer rate, 8 kbit/s: one peer's share of a link when many download a model at once. A receiver that timed out
+ * too soon would restart the download forever. If a peer is gone, its connection closes and ends the wait earlier.
  */
 const bytesPerMsMin = 1;
 
@@ -57,7 +56,7 @@ export class BlobExchange {
     this.#parts = parts;
   }
 
-  /** All of them share one time limit, because the waiting message keeps others from being handled. */
+  /** Fetches blobs under one shared timeout, because the message that waits for them blocks later ones. */
   async fetch(peer: NodeId, refs: readonly BlobRef[]): Promise<void> {
     const signal = AbortSignal.timeout(blobsTimeoutMs(refs.reduce((sum, { bytes }) => sum + bytes, 0), this.#parts.limits));
     for (const ref of refs) await this.#bring(peer, ref, signal);
@@ -130,7 +129,7 @@ export class BlobExchange {
   }
 }
 
-/** The bytes of an answer; undefined where their number is not the requested one. */
+/** Reads a response; undefined if its length is not the requested one. */
 async function readWhole(stream: Stream, length: number, progressed: () => void): Promise<Uint8Array | undefined> {
   if (length === 0) return new Uint8Array(0);
   let whole: Uint8Array | undefined;

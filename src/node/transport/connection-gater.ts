@@ -60,7 +60,7 @@ class Handshakes {
   readonly #limits: TransportLimits;
   readonly #events: TransportEvents;
   readonly #rates: TokenBuckets;
-  /** Their number for each address. */
+  /** The number of pending handshakes per address. */
   readonly #counts = new Map<string, number>();
   readonly #open = new Map<MultiaddrConnection, string>();
 

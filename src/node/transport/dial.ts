@@ -44,7 +44,7 @@ export class DialFailed extends Error {
  */
 export async function dial(parts: DialParts, peer: KnownPeer, isHere: () => boolean): Promise<Connection | undefined> {
   const { limits, directory, mayTalk, turns, over } = parts;
-  // The time that this node itself needs first does not count against the peer.
+  // Start the timeout after getting a dial slot, so that local queueing does not count against the peer.
   await turns.begin(peer.rank);
   const signal = AbortSignal.any([over, AbortSignal.timeout(limits.dialTimeoutMs)]);
   let reason = 'unreachable';
@@ -85,13 +85,13 @@ async function addressesOf({ directory }: DialParts, { peerId, addresses }: Know
 async function attempt(
   { node }: DialParts, { peerId }: KnownPeer, multiaddrs: Multiaddr[], signal: AbortSignal, answered: () => void,
 ): Promise<Connection> {
-  // Addresses that libp2p remembers besides may be outdated.
+  // Replace the addresses in libp2p's peer store, which may be outdated.
   await node.peerStore.patch(peerId, { multiaddrs });
   const onProgress = ({ type }: { readonly type: string }): void => {
     if (type === 'upgrader:encrypt-outbound-connection') answered();
   };
   // Where both nodes dial at once through one relay, each of the two connections looks like the other.
-  // Without `force` libp2p ends one of them at each end, and so both.
+  // Without `force` libp2p closes a different one at each end, so both are lost.
   return node.dial(peerId, { signal, onProgress, force: true });
 }
 

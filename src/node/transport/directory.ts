@@ -15,10 +15,10 @@ import type { Roster } from './roster.ts';
 
 export const directoryStreamName = '/orrery/directory/1';
 
-/** A record with some twenty addresses has half of this size. */
+/** Size limit of a record; one with about twenty addresses takes half of it. */
 const recordBytesMax = 4_096;
 
-/** Maximum number of records in one answer, and of peers in one request. */
+/** Maximum number of peers looked up in one request, and (below) of connected peers that the request is sent to. */
 const recordsPerAnswerMax = 64;
 const askedMax = 3;
 
@@ -53,7 +53,7 @@ export class Directory {
   readonly #records = new Map<string, KnownRecord>();
   /** Peers that many others know, by peer id; they are asked first. */
   readonly #wellKnown = new Set<string>();
-  /** Peers that the next round of requests asks about, by peer id; that round, and the current or last one. */
+  /** The peers to look up in the next round of requests, by peer id. `#next` is that round; `#round` is the current or last one. */
   #wanted = new Map<string, PeerId>();
   #next: Promise<ReadonlySet<string>> | undefined;
   #round: Promise<ReadonlySet<string>> | undefined;

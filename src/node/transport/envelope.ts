@@ -14,7 +14,7 @@ import type { ArrivedFrame } from './transport.ts';
 /** The message, and room for the list: numbers, a signature, and a key of some thousand bytes. */
 export const envelopeBytesMax = limits.frameBytesMax + 4_096;
 
-/** The length of the list, in two bytes, the higher one first. */
+/** Size of the list's length prefix, which is big-endian. */
 const lengthBytes = 2;
 
 type SentFrame = Pick<Frame, 'incarnation' | 'key' | 'occurrence' | 'cause' | 'bytes' | 'signature'>;

@@ -1,5 +1,5 @@
 /**
- * Length-prefixed framing on a stream: four bytes of length, the highest first, and then the bytes.
+ * Length-prefixed framing on a stream: a 4-byte big-endian length, and then the bytes.
  *
  * The reader controls the pace. libp2p's own iterator buffers everything that arrives; here the stream is
  * paused while enough bytes wait, and then the sender has to wait too.

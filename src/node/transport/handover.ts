@@ -2,7 +2,7 @@
  * Passes on the frames of one stream, one after another.
  *
  * A frame may wait for a model that it names. Meanwhile the next frames are read, as far as a small buffer
- * allows. They wait in order, except that urgent ones pass, so that a peer does not seem dead while it sends
+ * allows. They wait in order, except that urgent ones skip the queue, so that a peer does not seem dead while it sends
  * something large.
  */
 import { limits } from '../../kernel/limits.ts';

@@ -17,7 +17,7 @@ import type { Reach } from './reach.ts';
 import { streamNameOf, versionAskedFor, versionsStreamName } from './versions.ts';
 import { clockStreamName } from './wall-clock.ts';
 
-/** A peer that leaves in order sends this after its last frame. */
+/** A peer that shuts down gracefully sends this after its last frame. */
 export const goodbyeStreamName = '/orrery/goodbye/1';
 
 /** Streams of one protocol that a peer may have open. One stream of frames may end while the next one begins. */

@@ -84,7 +84,7 @@ export interface NodeParts {
   readonly gater: ConnectionGater;
   readonly routing: PeerRouting;
   readonly limits: TransportLimits;
-  /** The ports from which a node dials that is reached through relays. */
+  /** The local ports for outgoing connections; set only if this node is reached through relays. */
   readonly ports: SharedPorts | undefined;
   /** Aborts when this node has ended. */
   readonly over: AbortSignal;
@@ -96,7 +96,7 @@ export type OwnServices = {
   readonly punching?: HolePunching;
 };
 
-/** The form in which libp2p reads the secret of a private network. */
+/** Creates libp2p's connection protector from the pre-shared key of a private network. */
 function protectorOf(networkKey: Uint8Array): NonNullable<Libp2pOptions['connectionProtector']> {
   assert(networkKey.length === 32, `the key of a private network has 32 bytes, got ${networkKey.length}`);
   return preSharedKey({ psk: new TextEncoder().encode(`/key/swarm/psk/1.0.0/\n/base16/\n${toHex(networkKey)}`) });
@@ -163,7 +163,7 @@ interface Components {
   readonly addressManager: { confirmObservedAddr(address: Multiaddr, kind: { readonly type: 'transport' }): void };
 }
 
-/** A service of libp2p. */
+/** A libp2p service that marks every listen address as confirmed. */
 export function publicAddresses({ events, addressManager }: Components): object {
   events.addEventListener('transport:listening', ({ detail: listener }) => {
     for (const address of listener.getAddrs()) addressManager.confirmObservedAddr(address, { type: 'transport' });

@@ -46,7 +46,7 @@ export class Link {
   #leaving: Connection | undefined;
   /** The time since which the peer's queue has been full; undefined when it is not. */
   #fullSince: number | undefined;
-  /** The side that was reported to need an upgrade, this node or the peer: further attempts would report it again. */
+  /** The sides (this node or the peer) already logged as needing an upgrade, so that retries do not repeat the message. */
   readonly #behind = new Set<string>();
   /** Limits the frames and streams of the peer; it outlives sessions, so that reconnecting does not reset it. */
   readonly #frames: TokenBucket;
@@ -82,7 +82,7 @@ export class Link {
     void this.connect();
   }
 
-  /** Refuses a frame when the queue is full, and gives up a peer whose queue has been full for long. */
+  /** Refuses a frame because the queue is full, and disconnects the peer if it has been full for `stallLimitMs`. */
   #refuse(frame: Frame): void {
     const { events, limits, now } = this.#parts;
     events.refused(frame, 'queueFull');
@@ -94,7 +94,7 @@ export class Link {
 
   /** Dials unless there is a connection or a dial in progress. Resolves when that is over, with or without success. */
   connect(): Promise<void> {
-    // A session that is ending, or its successor, comes first.
+    // Do not dial while a session exists, even one that is ending: a successor may be waiting.
     if (this.#session !== undefined) return Promise.resolve();
     this.#dialing ??= this.#dial().then(() => {
       this.#dialing = undefined;
@@ -153,8 +153,8 @@ export class Link {
   }
 
   /**
-   * Whether a peer that connects has lost the existing connection. Otherwise it would not have dialed, unless
-   * both dialed at once, and then the other connection is no older than a dial takes.
+   * Whether a new inbound connection means that the peer has lost the existing one. A connected peer dials only if both sides dialed at
+   * once, and then the existing connection is outbound and no older than the dial timeout.
    */
   #isReplacedBy(connection: Connection): boolean {
     if (connection.direction === 'outbound') return false;
@@ -235,7 +235,7 @@ export class Link {
     this.#sessionOf(connection)?.progressed(connection);
   }
 
-  /** The peer announces that it leaves in order. */
+  /** Called when the peer announces a graceful shutdown. */
   peerLeaves(connection: Connection): void {
     const session = this.#sessionOf(connection);
     if (session !== undefined) session.peerLeaves = true;
@@ -245,7 +245,7 @@ export class Link {
     return [this.#session, this.#next].find((session) => session?.connections.has(connection));
   }
 
-  /** Breaks the connection, with frames in transit. */
+  /** Aborts the connection; frames in transit are lost. */
   disconnect(reason: string): void {
     this.#next?.end(reason);
     this.#session?.end(reason);

@@ -73,7 +73,7 @@ export interface TransportLimits {
    * of a protocol.
    */
   readonly questionTimeoutMs: number;
-  /** From the failure of a bootstrap address, or the end of its connection, to the next attempt. */
+  /** Delay before a bootstrap address is dialed again after a failure or a closed connection. */
   readonly bootstrapRetryMs: number;
   /**
    * How long a node waits for an incoming connection before it asks peers to dial it; each further wait is
@@ -91,7 +91,7 @@ export interface TransportLimits {
   readonly blobPatienceMs: number;
   /** Maximum number of frames that wait for one peer. */
   readonly sendQueueFramesMax: number;
-  /** How long that queue may be full before the peer is given up. */
+  /** How long that queue may be full before the peer is disconnected. */
   readonly stallLimitMs: number;
   readonly blobBytesMax: number;
   /** Rate of frames from one peer. A faster peer is not disconnected, but read more slowly. */

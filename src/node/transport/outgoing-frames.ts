@@ -71,7 +71,7 @@ export class OutgoingFrames {
     for (const frame of frames) this.#parts.refused(frame);
   }
 
-  /** Writes once in a turn of the event loop: a write costs libp2p three times as much as a frame in it. */
+  /** Batches writes per event loop iteration: in libp2p the overhead of a write is three times the cost of a frame. */
   #pumpSoon(): void {
     if (this.#isPumpDue || this.#stream === undefined) return;
     this.#isPumpDue = true;

@@ -100,7 +100,7 @@ export class Reach {
     }
   }
 
-  /** Undefined where the peer gives no result. */
+  /** Asks a peer to dial this node and returns whether it succeeded; undefined if the peer gives no result. */
   async #isReachedBy(peer: PeerId): Promise<boolean | undefined> {
     const { node, limits } = this.#parts;
     const [connection] = node.getConnections(peer);

@@ -13,7 +13,7 @@ import type { Peer } from './transport.ts';
 
 export interface KnownPeer extends Peer {
   readonly peerId: PeerId;
-  /** Distance behind this node in the list of peers, which wraps around at its end. */
+  /** How many places after this node the peer comes in the list of peers, wrapping around at the end. */
   readonly rank: number;
 }
 

@@ -45,12 +45,12 @@ export class Session {
   /** The number of streams of frames that each connection has, in either direction, or had when it broke. */
   readonly #carrying = new Map<Connection, number>();
   readonly #outgoing = new Map<string, OutgoingFrames>();
-  /** For each protocol the end of its last incoming stream. */
+  /** For each protocol, a promise that resolves when its last incoming stream has been read. */
   readonly #incoming = new Map<string, Promise<void>>();
-  /** Resolves to whether its turn has come; frames of a session whose turn never comes are lost. */
+  /** Resolves to true when the session becomes the current one, or to false if it ends first; its frames are then lost. */
   readonly #begun = Promise.withResolvers<boolean>();
   readonly #over = new AbortController();
-  /** Whether the peer has announced that it leaves in order. */
+  /** Whether the peer has announced a graceful shutdown. */
   peerLeaves = false;
 
   constructor(parts: SessionParts) {

@@ -14,10 +14,10 @@ export interface DialPlan {
   readonly initiator: boolean;
 }
 
-/** `/ip4/192.0.2.1/tcp/4001` of an address that continues with a peer id. */
+/** Strips the peer id from an address, leaving for example `/ip4/192.0.2.1/tcp/4001`. */
 export const placeOf = (address: Multiaddr): string => address.toString().split('/p2p')[0]!;
 
-/** Ports that systems mostly do not assign by themselves (Linux assigns from 32,768). */
+/** A range below the ephemeral ports of most systems (those of Linux start at 32,768). */
 const [firstPort, portsCount] = [16_384, 16_384];
 
 const anyPort = (): number => firstPort + (crypto.getRandomValues(new Uint16Array(1))[0]! % portsCount);

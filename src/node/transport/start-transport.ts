@@ -207,7 +207,7 @@ export async function startTransport(options: TransportOptions): Promise<Transpo
   return transport;
 }
 
-/** The events of a node that can be silenced: a node that has left or died gets no more events. */
+/** Transport events that can be muted, so that a node that has stopped or died receives no more. */
 export interface HushedEvents extends TransportEvents {
   hush(): void;
 }

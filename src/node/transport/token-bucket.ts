@@ -41,7 +41,7 @@ export class TokenBucket {
     return true;
   }
 
-  /** Takes a token in any case; returns the milliseconds until it is available if there was none, else 0. */
+  /** Takes a token even if the bucket is empty; returns the milliseconds to wait until it is refilled, or 0. */
   borrow(): number {
     // The clock is read only when necessary: this runs for every frame.
     if (this.#tokens < 1) this.#fill();

@@ -39,12 +39,12 @@ export interface Transport {
    * `BlobsMissing` where the peer no longer has them, is gone, or takes too long.
    */
   fetch(peer: NodeId, blobs: readonly BlobRef[]): Promise<void>;
-  /** Breaks the connection to a peer at once, with frames in transit; both ends get `linkDown`. */
+  /** Aborts the connection to a peer; frames in transit are lost, and both ends get `linkDown`. */
   disconnect(peer: NodeId): void;
   /** Acts like a stopped process: peers get no handshake and no answer, and the data that they send waits. */
   pause(): void;
   resume(): void;
-  /** Sends the waiting frames, for a few seconds at most, and closes in order. */
+  /** Sends the waiting frames, for a few seconds at most, and closes gracefully. */
   close(): Promise<void>;
   /** Drops every connection, as the end of the process would. */
   abort(): Promise<void>;
@@ -62,7 +62,7 @@ export interface TransportEvents {
   /** There is a connection to a peer, dialed by either side. */
   linkUp(peer: NodeId): void;
   /**
-   * A connection has ended: `closed` by a peer that left in order, `reset` by one that did not, `broken` by
+   * A connection has ended: `closed` by a peer that shut down gracefully, `reset` by one that did not, `broken` by
    * `disconnect`, `keepAlive` or `stalled` when the peer was silent or read nothing, `replaced` when it
    * reconnected first. Or no connection could be made for a waiting frame: `refused`, `unreachable`,
    * `timeout`. The simulator uses the same terms; `version` is an additional one, for a peer with another

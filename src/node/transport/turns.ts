@@ -15,7 +15,7 @@ export class Turns {
     this.#free = count;
   }
 
-  /** Resolves when the action may start; `end` must follow. */
+  /** Resolves when the action may start; the caller must then call `end`. */
   begin(rank: number): Promise<void> {
     const turn = new Promise<void>((begin) => this.#waiting.push({ rank, begin }));
     this.#deal();

@@ -35,7 +35,7 @@ export class OtherVersion extends Error {
 /** The side that speaks the older version of a protocol. */
 export const behindOf = (peer: NodeId, { ours, theirs }: Versions): string => (theirs > ours.version ? 'this node' : peer);
 
-/** The message for a person about a peer that speaks another version. */
+/** The log message about a peer that speaks another version. */
 export function otherVersionWords(peer: NodeId, versions: Versions): string {
   const { ours, theirs } = versions;
   const found = `${peer} speaks version ${theirs} of the protocol ${ours.name}, and this node version ${ours.version}`;
