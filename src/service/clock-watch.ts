@@ -1,14 +1,14 @@
 /**
  * Warns when the clock of a node's machine is far off those of its peers.
  *
- * A single peer that differs may itself be wrong, and will find that out when it meets others. So the median
- * of all differences counts, and of two the smaller one.
+ * A single peer that differs may itself be wrong, and will find that out when it meets others. So the median offset is used; of two
+ * middle values, the one closer to zero.
  */
 import type { NodeId } from '../kernel/ids.ts';
 import { counted } from '../kernel/plain-words.ts';
 import type { NodeLog } from './node-log.ts';
 
-/** Clocks that are set by NTP agree much more closely. */
+/** The largest tolerated offset; clocks synchronized by NTP agree much more closely. */
 const toleratedMs = 2_000;
 
 export class ClockWatch {

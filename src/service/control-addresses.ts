@@ -32,8 +32,7 @@ export function readControlAddresses(place: string): ControlAddressesRead {
 const read = (nodes: readonly ControlledPlace[], tokenFile?: string): ControlAddressesRead => ({ kind: 'read', nodes, tokenFile });
 
 function ofFolder(folder: string): ControlAddressesRead {
-  // Its files have the ports inside pods. Another program may use such a port on this machine, and must not
-  // get the token.
+  // A Kubernetes deployment lists ports inside pods. On this machine another program may use such a port, and must not get the token.
   if (existsSync(join(folder, 'kustomization.yaml'))) {
     const advice = `forward the port of one, as ${join(folder, 'README.txt')} shows, and ask 127.0.0.1`;
     return { kind: 'refused', words: `${folder} is a deployment on Kubernetes, whose nodes cannot be reached from here: ${advice}` };

@@ -1,7 +1,4 @@
-/**
- * Lists the settings of a scenario that a live world cannot apply: it refuses the scenario, and does not run
- * something else.
- */
+/** Lists the settings of a scenario that a live world cannot apply, so that it is refused instead of run without them. */
 import type { AdversaryDefinition } from '../actors/adversaries/define.ts';
 import { faultWords } from '../faults/naming.ts';
 import { faultKindOf } from '../faults/registry.ts';

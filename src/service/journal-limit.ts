@@ -15,7 +15,7 @@ export class JournalLimit implements NodeWatcher {
   readonly #folder: string;
   readonly #bytesMax: number;
   readonly #renew: (writtenBytes: number) => void;
-  /** The nodes of a committee write about equally much, and must not all restart at the same moment. */
+  /** The journal limit of one life. It has jitter, because committee members write at similar rates and must not restart together. */
   readonly #lifeBytesMax: number;
   #life = 0;
   #entries = 0;
@@ -45,7 +45,7 @@ export class JournalLimit implements NodeWatcher {
 
   readonly settled = (): void => {};
 
-  /** Makes room for the current life, and always keeps the one before it. */
+  /** Deletes old journals to make room for the current life's; always keeps that of the previous life. */
   #removeOldest(): void {
     let leftBytes = this.#bytesMax / 2;
     for (let life = this.#life - 1; life >= 0; life -= 1) {

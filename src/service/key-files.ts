@@ -19,7 +19,7 @@ export type KeyFilesMade =
 
 export const keyFileOf = (node: NodeId): string => `${node}.pem`;
 
-/** The token for requests that read status and metrics. */
+/** The file with the token of the control servers. */
 export const tokenFile = 'control.token';
 
 /** Makes the token of a network, if its folder has none. */

@@ -14,7 +14,7 @@ import type { LogFields, LogLevel } from './node-log.ts';
 
 export const lastLinesMax = 20;
 
-/** Puts lines below the first line of an end's message, and before existing further lines. */
+/** Inserts log lines after the first line of the message with which a node ended. */
 export function withLastLines(words: string, lines: readonly string[]): string {
   if (lines.length === 0) return words;
   const [said, ...later] = words.split('\n');

@@ -147,7 +147,7 @@ function sectionsOf(
   return preparedSections(folder, key, (blobs) => prepareSections(scenario, registry, { files, gunzip: gunzipData }, blobs));
 }
 
-// Caches a scenario's prepared sections in a node's folder: drawing a data set takes longer than everything
+// Caches a scenario's prepared sections in a node's folder: generating a data set takes longer than everything
 // else that a node does before it listens.
 //
 // The file is only a cache. One from other code or another scenario, or a damaged one, is made again, and a
@@ -203,7 +203,7 @@ function readKept(file: string, key: string): Content | undefined {
   return kept?.key === key ? kept : undefined;
 }
 
-/** The file gets its name only when it is complete. If two processes write at once, the digest detects a mixture. */
+/** Writes a temporary file and renames it. If two processes write at once, the digest detects a mixture. */
 function keep(file: string, folder: string, content: Content): void {
   const bytes = encode(content as unknown as Value);
   const unfinished = `${file}.unfinished`;

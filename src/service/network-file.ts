@@ -1,6 +1,6 @@
 /**
  * Stores a live network in a file for the processes that host its nodes. It is prepared only once, since
- * drawing a data set takes longer than everything else that a node does before it listens.
+ * generating a data set takes longer than everything else that a node does before it listens.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import type { SystemDefinition } from '../actors/system.ts';

@@ -49,10 +49,7 @@ export interface NodeConfiguration {
   readonly start: 'now' | 'stay' | 'demand';
   /** The address that serves status, health and metrics over HTTP. */
   readonly control: ControlAddress | undefined;
-  /**
-   * The file with the token, which requests need that change something, and from other machines also requests
-   * that read.
-   */
+  /** The file with the token. Requests that change state need it, and so do reads unless the server listens on loopback only. */
   readonly tokenFile: string | undefined;
   readonly log: 'json' | 'text';
   readonly logLevel: 'debug' | 'info' | 'warn' | 'error';
@@ -107,7 +104,7 @@ async function openFile(file: string): Promise<OpenedFile> {
   return { kind: 'refused', problems: [{ at: parsed.root.at, path: '', message }] };
 }
 
-/** Parses the settings; undefined after a report where a required one is missing. */
+/** Parses the settings; reports a problem and returns undefined if a required one is missing. */
 function configurationOf(words: NodeWords, hostname: string, report: Report): NodeConfiguration | undefined {
   const id = idOf(words, hostname, report);
   const { scenario, roster } = words;

@@ -77,13 +77,10 @@ export function unknownVariables(environment: Environment): Problem[] {
     });
 }
 
-/**
- * Keys that are alternatives to each other: where a stronger layer sets one of them, the others are dropped
- * from the weaker layers.
- */
+/** Alternative ways to identify the node: `id` in a layer overrides `role` and `index` of earlier layers, and vice versa. */
 const sayWho: readonly string[] = ['id', 'role', 'index'];
 
-/** Merges layers into one tree; the last one is the strongest. */
+/** Merges layers into one tree; later layers take precedence. */
 export function joinLayers(layers: readonly Layer[], at: Position): SourceNode {
   const entries = new Map<string, SourceEntry>();
   for (const layer of layers) {

@@ -55,7 +55,7 @@ export class NodeLog {
   }
 }
 
-/** A line for people, from its beginning and its fields. */
+/** Formats a text log line from its prefix and its fields. */
 export function textLine(beginning: string, { frame, data = {} }: LogFields): string {
   const words = valuesOf(data).map(([key, text]) => ` ${key}=${text}`).join('');
   return printable(`${beginning}${words}${frame === undefined ? '' : ` [${frame}]`}`);

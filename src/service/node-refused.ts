@@ -18,7 +18,7 @@ const listenWords: Readonly<Record<string, string>> = {
 /** `listen EADDRINUSE: address already in use 127.0.0.1:4001`, which libp2p includes in a longer text. */
 const listenPattern = /\blisten (E[A-Z]+): .*? (\S+):(\d+)$/mu;
 
-/** The refusal for an error at the start of the node; undefined for a bug. */
+/** Converts a startup error to a `NodeRefused`; undefined for an unexpected error, which is a bug. */
 export function refusalOf(error: unknown): NodeRefused | undefined {
   if (error instanceof NodeFolderRefused) return new NodeRefused(error.message, { cause: error });
   const [, code = '', host, port] = listenPattern.exec(error instanceof Error ? error.message : '') ?? [];

@@ -1,5 +1,5 @@
 /**
- * Runs a live node as a service of this process, until its actor has finished or it is told to leave.
+ * Runs a live node as a service of this process, until its actor has finished or it is told to shut down.
  *
  * It has no fault injector, and its folder records what it does. A client can also be asked to start or stop
  * a training. Actors get no such requests: each request begins a new life of the client with that purpose.
@@ -84,7 +84,7 @@ export class NodeService {
     return this.#life?.node.endpoints?.relayed ?? [];
   }
 
-  /** Runs lives until the last one has ended; `signal` makes the node leave in order. Throws `NodeRefused`. */
+  /** Runs lives until the last one has ended; `signal` triggers a graceful shutdown. Throws `NodeRefused`. */
   async serve(signal: AbortSignal): Promise<LifeEnd> {
     const { start } = this.#parts.configuration;
     const rests = start !== 'now';
@@ -102,7 +102,7 @@ export class NodeService {
     }
   }
 
-  /** Waits for the purpose of the next life; undefined when the node is to leave. */
+  /** Waits for the purpose of the next life; undefined when the node must shut down. */
   async #asked(signal: AbortSignal): Promise<Purpose | undefined> {
     if (this.#next === undefined && !signal.aborted) {
       this.#phase = 'resting';
@@ -175,7 +175,7 @@ export class NodeService {
     if (this.#purpose !== undefined && this.#next === undefined) this.#ask(this.#purpose);
   }
 
-  /** Makes the node start the network's work, or join what runs already; returns the reason where it cannot. */
+  /** Starts the network's work, or joins it if it is already running; returns the reason if the node cannot. */
   startWork(): string | undefined {
     const refusal = this.#refusal();
     if (refusal !== undefined) return refusal;

@@ -63,5 +63,5 @@ const fields = {
 export const nodeSchema = Schema.Struct(fields);
 export type NodeWords = (typeof nodeSchema)['Type'];
 
-/** The same as it is written in a file, quantities with their units. */
+/** The configuration as written in a file, where quantities have units. */
 export type WrittenNodeWords = (typeof nodeSchema)['Encoded'];

@@ -3,7 +3,7 @@ import { closeSync, fstatSync, openSync, readFileSync } from 'node:fs';
 import { fromHex } from '../kernel/bytes.ts';
 import type { Problem } from '../scenario/problems.ts';
 
-/** Every secret file of Orrery is shorter; a longer file is something else. */
+/** Size limit; a larger file cannot be one of Orrery's secrets. */
 const fileBytesMax = 4_096;
 
 export type SecretRead =

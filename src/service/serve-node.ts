@@ -25,7 +25,7 @@ export interface ServeNodeOptions {
   /** The token of the control server. */
   readonly token: string | undefined;
   readonly traces: TraceSettings | undefined;
-  /** Makes the node leave in order. */
+  /** Triggers a graceful shutdown. */
   readonly signal: AbortSignal;
 }
 

@@ -7,15 +7,12 @@
  */
 import { setFlagsFromString } from 'node:v8';
 
-/**
- * How often garbage collection is thorough for a while, and for how long: about two collections fall into
- * that time.
- */
+/** How often `--optimize-for-size` is turned on, and for how long: enough for about two garbage collections. */
 const [everyMs, forMs] = [300_000, 60_000];
 
 /**
- * The option must not stay on: a thorough collection drops compiled code that refers to freed objects, and
- * with every collection thorough a node completes a tenth fewer rounds.
+ * The flag must not stay on: with it, a collection drops compiled code that refers to freed objects, and if every collection does so, a
+ * node completes 10 % fewer rounds.
  */
 export function spareMemory(): void {
   setInterval(() => {
