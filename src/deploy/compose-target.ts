@@ -16,7 +16,7 @@ export function composeFiles(plan: ComposePlan): DeploymentFiles {
   ]);
 }
 
-/** More containers than a bridge of Linux supports: it has 1,024 ports, one of them its own. */
+/** Maximum number of containers on a Linux bridge: it has 1,024 ports and reserves one. */
 const containersMax = 1_023;
 
 function readme(plan: ComposePlan): string {

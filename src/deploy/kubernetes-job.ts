@@ -9,14 +9,14 @@
 import type { Value } from '../kernel/codec.ts';
 
 export interface KubernetesHunt {
-  /** Name of the objects: a DNS label of at most 40 letters. */
+  /** Name of the objects: a DNS label of at most 40 characters. */
   readonly name: string;
   readonly image: string;
   /** Paths of the scenario files from the image's working folder. */
   readonly scenarios: readonly string[];
   readonly seeds: string;
   readonly overrides: readonly string[];
-  /** Pods in all, and at one time. */
+  /** The total number of pods, and the number that run at once. */
   readonly completions: number;
   readonly parallelism: number;
   /** Number of processors of one pod, all of which execute runs; its memory, as a quantity such as `4Gi`. */
@@ -39,10 +39,10 @@ const ledger = `${scratch}/ledger.sqlite`;
 /** The name of the only container, which failure policies refer to. */
 const container = 'orrery';
 
-/** Exit codes of a hunt that another attempt would only repeat: refused, found, vacuous, did not repeat. */
+/** Exit codes that a retry would not change: refused input, failure found, vacuous run, run that did not repeat. */
 const finalExitCodes = [2, 20, 23, 24];
 
-/** Further attempts for an index or the coordinator after another failure, such as a lost machine. */
+/** Retries of an index or of the coordinator after any other failure, such as a lost machine. */
 const triesMore = 5;
 
 /** How long a worker waits for work before it ends. */

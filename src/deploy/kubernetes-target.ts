@@ -18,7 +18,7 @@ export interface KubernetesTarget extends KubernetesHunt, ImageUse {
   readonly isCheckout: boolean;
 }
 
-/** Maximum length of object names: pods add their index, a dash and five letters, and the limit is 63 letters. */
+/** Maximum length of object names: pods add their index, a dash and five characters, and the limit is 63. */
 const nameLettersMax = 40;
 
 /** Turns a scenario's name into a DNS label (RFC 1123). */

@@ -37,11 +37,11 @@ export interface NetworkPlan extends ImageUse {
 export const nodePort = 4001;
 export const controlPort = 7070;
 
-/** The folders in a container for the common files, and for a node's token. */
+/** The folder in a container for the files that all nodes share. */
 export const configurationFolder = '/etc/orrery';
 export const sharedFiles = ['node.yaml', 'scenario.yaml', 'roster.json'] as const;
 
-/** How long a node may take to end in order, in seconds. */
+/** The grace period for a node's shutdown, in seconds. */
 export const stopSeconds = 30;
 
 /** The nodes of the roles with a duty. */
@@ -72,8 +72,7 @@ export function filesOfContainers(plan: NetworkPlan, hostOf: (node: NodeId) => s
     roster: 'roster.json',
     data: dataFolder,
     listen: [`/ip4/0.0.0.0/tcp/${nodePort}`],
-    // A container that ends is restarted, and a client would then ask for the result of its training for
-    // ever, so the node keeps running.
+    // Keep running when finished: a container that exits is restarted, so a client would request its training result endlessly.
     start: 'stay',
     ...commonWords(plan, placeOf),
     ...settings,
