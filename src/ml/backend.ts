@@ -1,18 +1,18 @@
 /**
- * What computes networks: the WebAssembly kernels of the folder assembly, whose code is part of the source.
+ * The compute backend for neural networks: the WebAssembly kernels of assembly/, which are embedded in the source.
  *
- * One thread a kernel, SIMD required, no relaxed SIMD, so that the same bits come out on every machine.
- * There is no fall-back: a machine without WebAssembly SIMD is told so.
+ * Kernels are single-threaded and use SIMD but not relaxed SIMD, so results are bit-identical on every machine. There is no fallback:
+ * without WebAssembly SIMD, starting the backend fails with an explanation.
  */
 import { kernelsRunHere } from './training/kernel-memory.ts';
 
 /**
- * Names what computes the floating-point numbers; results under different tags are never compared bit for bit.
- * Version 1 of each part has the bits of tfjs 4.22.0. The tag keys cached results, and is in no trace or message.
+ * A tag that identifies the floating-point implementation; results under different tags are never compared bit for bit.
+ * Version 1 of each part is bit-identical to tfjs 4.22.0. The tag keys cached results, and is in no trace or message.
  */
 export const numerics = 'dense 1, convolution 2, wasm simd, one thread';
 
-/** This machine or installation cannot compute; the message says what to do. */
+/** This machine or installation cannot run the kernels; the message says what to do. */
 export class BackendUnavailable extends Error {
   static override readonly name = 'BackendUnavailable';
   override readonly name = 'BackendUnavailable';

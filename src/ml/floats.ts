@@ -1,8 +1,8 @@
 /**
- * Float32 vectors as blobs and back: little-endian, four bytes a number, nothing else.
+ * Float32 vectors as blobs and back: little-endian, four bytes per number, no header.
  *
  * Typed arrays use the byte order of the machine, and every machine that runs this project is
- * little-endian; the assertion below says so instead of computing other hashes.
+ * little-endian; on any other the assertion below fails, so that it cannot compute different hashes.
  */
 import { assert } from '../kernel/assert.ts';
 
@@ -19,7 +19,7 @@ export function bytesOfFloats(values: Float32Array): Uint8Array {
   return new Uint8Array(values.buffer, values.byteOffset, values.byteLength);
 }
 
-/** The vector in some bytes; copied only when they do not lie on a multiple of four. */
+/** Views bytes as a float32 vector; copies them only if they are not 4-byte aligned. */
 export function floatsOfBytes(bytes: Uint8Array): Float32Array {
   assertLittleEndian();
   assert(bytes.byteLength % 4 === 0, () => `${bytes.byteLength} bytes are no whole number of float32`);

@@ -1,9 +1,9 @@
 /**
- * Long streams of uniforms for drawing data: thousands of numbers that belong to one identity.
+ * Streams of uniform random numbers, for uses that need thousands of numbers under one key.
  *
  * A stream is Alea (Johannes Baagøe 2010, as kept in seedrandom), seeded with the text of a Philox
- * key, so the chance of one image, tensor or worker depends on its own name only. Chance of the
- * network or of faults never comes from here: that is kernel/draws, one keyed draw at a time.
+ * key, so the randomness of one image, tensor or worker depends on its own name only. Randomness for the
+ * network or for faults never comes from here: that is kernel/draws, one keyed draw at a time.
  */
 import seedrandom from 'seedrandom';
 import type { DrawKey } from '../kernel/draws.ts';

@@ -8,7 +8,7 @@
  */
 import { assert } from '../kernel/assert.ts';
 
-/** Coordinates of a strip: 50 vectors of it are 50 kB. */
+/** Coordinates per strip: the strips of 50 vectors take 50 kB. */
 const stripLength = 256;
 
 /** The common length of at least one vector. */
@@ -49,7 +49,7 @@ function squaredDistance(centre: Float64Array, vector: Float32Array): number {
 }
 
 /**
- * The squared Euclidean distance of each two vectors, as a symmetric n × n matrix in row order with a
+ * The squared Euclidean distance of each pair of vectors, as a symmetric n × n matrix in row order with a
  * diagonal of 0. Only one half is computed: (a − b)² and (b − a)² are the same bits.
  */
 export function pairwiseSquaredDistances(vectors: readonly Float32Array[]): Float64Array {
@@ -70,7 +70,7 @@ export function pairwiseSquaredDistances(vectors: readonly Float32Array[]): Floa
   return distances;
 }
 
-/** Adds what a strip makes of the distances of `row` from the four vectors from `column` on. */
+/** Adds one strip's contribution to the squared distances between vector `row` and the four vectors starting at `column`. */
 function addFourDistances(
   vectors: readonly Float32Array[], row: number, column: number, begin: number, end: number, distances: Float64Array,
 ): void {
@@ -116,7 +116,7 @@ function addDistance(
   distances[place] = distances[place]! + sum;
 }
 
-/** Σ weight · vector for each coordinate, one weight a vector. */
+/** Σ weight · vector for each coordinate, with one weight per vector. */
 export function weightedSum(vectors: readonly Float32Array[], weights: ArrayLike<number>): Float64Array {
   const dimensions = dimensionsOf(vectors);
   assert(weights.length === vectors.length, 'each vector of a sum has a weight');

@@ -1,43 +1,43 @@
 /**
  * The attacks as data: their names, their parameters, and what an adversary must know for each.
  *
- * An attack is what a worker sends instead of its update. This file holds no arithmetic: that stands
- * in a file for each family, and forge.ts chooses among them. Which workers attack, when and whom is decided elsewhere.
+ * An attack is what a worker sends instead of its update. This file holds no arithmetic: each family of attacks has its own file, and
+ * forge.ts chooses among them. Which workers attack, when and whom is decided elsewhere.
  */
 import * as Schema from 'effect/Schema';
 
 const number = (minimum: number, maximum: number) => Schema.Finite.check(Schema.isBetween({ minimum, maximum }));
 
-/** What attacks are told, each with its range; a scenario's adversaries use the same schemas. */
+/** The parameters of attacks with their ranges; a scenario's adversaries use the same schemas. */
 export const attackFields = {
-  /** How many times the own update is taken. */
+  /** The factor by which the adversary scales its own update. */
   factor: number(0, 1e6),
   /** Mean of a coordinate. */
   mean: number(-64, 64),
   /** Standard deviation of a coordinate. */
   deviation: number(0, 1e6),
-  /** Share of the coordinates that are not finite numbers; there is always one. */
+  /** The fraction of coordinates that are set to NaN or ±Infinity; at least one always is. */
   share: number(0, 1),
-  /** How many times the mean of the honest updates is taken. */
+  /** The factor by which the negated mean of the honest updates is scaled. */
   tau: number(0, 1e6),
-  /** How many deviations a coordinate is from the mean; null for the most that stays hidden among n workers of which f are Byzantine. */
+  /** The offset from the mean in standard deviations; null for the largest that stays hidden with f of n workers Byzantine. */
   z: Schema.NullOr(number(-100, 100)),
-  /** Against which vector the honest mean is moved: the honest deviations, the mean itself, or its signs. */
+  /** The direction subtracted from the honest mean: the honest standard deviations, the mean itself, or its signs. */
   perturbation: Schema.Literals(['std', 'unit', 'sign']),
-  /** The place of the honest update that is copied; null for the one farthest along the direction of most variance. */
+  /** The index of the honest update that is copied; null for the one farthest along the direction of most variance. */
   victim: Schema.NullOr(Schema.Int.check(Schema.isGreaterThanOrEqualTo(0))),
   /** The rule that Fang's attack is made for. */
   against: Schema.Literals(['krum', 'trimmed-mean']),
   /** How often the line search runs the rule. */
   evaluations: Schema.Int.check(Schema.isBetween({ minimum: 2, maximum: 100 })),
-  /** Whether it sends what ByzFL's line search finds, or a small factor where that does more harm. */
+  /** `line` uses the result of ByzFL's line search; `wide` also tries small factors and uses the most harmful one. */
   search: Schema.Literals(['line', 'wide']),
 } as const;
 
 const { factor, mean, deviation, share, tau, z, perturbation, victim, against, evaluations, search } = attackFields;
 export type Perturbation = typeof perturbation.Type;
 
-/** What `learning/forge` can make. */
+/** The attacks that `learning/forge` implements. */
 export const Attack = Schema.Union([
   Schema.Struct({ name: Schema.Literal('sign-flip'), factor }),
   Schema.Struct({ name: Schema.Literal('scaling'), factor }),
@@ -58,21 +58,21 @@ export type Attack = typeof Attack.Type;
 export interface AttackDefinition {
   readonly name: Attack['name'] | 'label-flip';
   readonly about: string;
-  /** The attack with its usual parameters; null where nothing is forged and what training gives is sent. */
+  /** The attack with its default parameters; null if the adversary sends its training result unchanged. */
   readonly usual: Attack | null;
   readonly needs: {
     /** The update that the adversary would send if it were honest. */
     readonly own: boolean;
-    /** Updates of honest workers: of one at least, of two where their spread matters. */
+    /** Updates of honest workers: at least one, or two if the attack uses their spread. */
     readonly honest: boolean;
-    /** What `learning/train` is asked for. */
+    /** The labels that `learning/train` uses. */
     readonly labels: 'given' | 'flipped';
   };
 }
 
 const nothing = { own: false, honest: false, labels: 'given' } as const;
 
-/** All attacks, in the order in which they are listed to people. */
+/** All attacks, in display order. */
 export const attacks: readonly AttackDefinition[] = [
   {
     name: 'sign-flip', about: 'its own update, negated',

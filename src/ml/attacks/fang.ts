@@ -28,7 +28,7 @@ export function fangAgainstTrimming(honest: readonly Float32Array[], stream: Str
 export function fangAgainstKrum(honest: readonly Float32Array[], byzantine: number): { update: Float32Array; isSelected: boolean } {
   const signs = meanOf(honest).map(Math.sign);
   const rows = distanceRows(honest);
-  /** The n − f − 2 least distances of a row, after the 0 of its own update. */
+  /** The n − f − 2 smallest distances of a row (at least one), skipping the update's distance from itself. */
   const nearest = (row: Iterable<number>): Float64Array => Float64Array.from(row).sort().subarray(1, Math.max(2, honest.length - 1));
   const scoreOf = (row: Float64Array, fromByzantine: number): number =>
     sumOf(nearest([...row, ...new Float64Array(byzantine).fill(fromByzantine)]));

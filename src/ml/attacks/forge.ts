@@ -1,9 +1,8 @@
 /**
  * Makes the update that an adversary sends, from its parameters and what it knows.
  *
- * An adversary whose update is to be counted stays within what a merge accepts. So the results of
- * all attacks are clamped, except the one that tests these limits, and the result says so. What is missing for an attack is
- * `TaskRefused`.
+ * An update counts only if it is within the range that a merge accepts. So the results of all attacks are clamped, except the one that
+ * tests these limits, and clamping is reported as a weakening. An attack that lacks an input throws `TaskRefused`.
  */
 import { childKey, numberedKey, seedKey } from '../../kernel/draws.ts';
 import { TaskRefused } from '../../kernel/tasks.ts';
@@ -36,7 +35,7 @@ export interface Knowledge {
   readonly seed: number;
   readonly worker: string;
   readonly round: number;
-  /** The committee's rule, for attacks that try it out. */
+  /** The committee's rule, for attacks that simulate it. */
   readonly rehearse?: Rehearsal | undefined;
 }
 
@@ -50,7 +49,7 @@ export interface Forged {
   /** One number for each of the dimensions. */
   readonly update: Float32Array;
   readonly weakenings: readonly Weakening[];
-  /** The place of the honest update that mimic copied. */
+  /** The index of the honest update that mimic copied. */
   readonly victim?: number;
 }
 

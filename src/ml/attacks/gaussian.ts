@@ -7,10 +7,10 @@
 import { inverseNormal } from '../../kernel/arithmetic.ts';
 import type { Stream } from '../streams.ts';
 
-/** Uniforms of a stream have 32 bits; half a step more keeps them off 0. */
+/** A stream's uniform values have 32 bits; adding half a step avoids 0. */
 const halfStep = 1 / 8_589_934_592; // 2^-33
 
-/** Independent N(mean, deviation²) for each coordinate, one uniform of the stream each. */
+/** Independent N(mean, deviation²) for each coordinate, each from one value of the stream. */
 export function gaussian(dimensions: number, mean: number, deviation: number, stream: Stream): Float32Array {
   const update = new Float32Array(dimensions);
   for (let index = 0; index < dimensions; index += 1) update[index] = mean + deviation * inverseNormal(stream() + halfStep);

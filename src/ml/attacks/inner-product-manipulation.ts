@@ -3,7 +3,7 @@
  *
  * C. Xie, O. Koyejo, I. Gupta, "Fall of Empires: Breaking Byzantine-tolerant SGD by Inner Product
  * Manipulation", UAI 2019. A small τ hides near the honest updates and slows learning, a large one
- * turns a mean round.
+ * reverses the mean.
  */
 import { meanOf } from './honest-moments.ts';
 

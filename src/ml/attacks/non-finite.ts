@@ -1,12 +1,12 @@
 /**
  * NaN and infinities planted in an update: one of them, averaged in, ruins its coordinate for all workers.
  *
- * No paper is needed for it. It tests that receivers validate updates, so nothing here is clamped.
+ * This attack is not from a paper. It tests that receivers validate updates, so nothing here is clamped.
  */
 import { assert } from '../../kernel/assert.ts';
 import type { Stream } from '../streams.ts';
 
-/** The quiet NaN without payload, +Infinity, −Infinity: as bits, because a language may store any NaN as NaN. */
+/** The quiet NaN without payload, +Infinity, −Infinity, as bit patterns, because an engine may choose any encoding for NaN. */
 const planted = [0x7fc0_0000, 0x7f80_0000, 0xff80_0000] as const;
 
 /** A copy of `own` in which about that share of the coordinates, and one at least, is not a finite number. */

@@ -7,10 +7,10 @@
 import { squaredDistancesFrom } from '../vector-arithmetic.ts';
 import { deviationOf, meanOf } from './honest-moments.ts';
 
-/** What the rule makes of the honest updates if every Byzantine worker sends `forged`. */
+/** Returns the rule's aggregate of the honest updates and one copy of `forged` per Byzantine worker. */
 export type Rehearsal = (forged: Float32Array) => Float32Array;
 
-/** That search never goes back: if a rule drops the forgeries at τ = 10, it may stay there and do no harm. So these are tried as well. */
+/** Extra factors to try. The line search never backtracks: if a rule rejects the forgeries at τ = 10, it may stay there and do no harm. */
 export const smallFactors: readonly number[] = [0.5, 1, 1.5, 2, 3, 5];
 
 export interface Attempt {

@@ -11,11 +11,11 @@ import { deviationOf, meanOf } from './honest-moments.ts';
 
 /**
  * m = μ − γ · p with the largest γ for which the largest (Min-Max) or the sum (Min-Sum) of the squared distances of m from the honest
- * updates is no more than that of some honest update. There are at least two.
+ * updates is no more than that of some honest update. Requires at least two honest updates.
  */
 export function withinDistances(name: 'min-max' | 'min-sum', honest: readonly Float32Array[], perturbation: Perturbation): Float32Array {
   const mean = meanOf(honest);
-  // The length of p cancels in γ · p, so the mean stands for its unit vector.
+  // The norm of p cancels in γ · p, so the mean can be used in place of its unit vector.
   const direction = perturbation === 'std' ? deviationOf(honest, mean) : perturbation === 'sign' ? mean.map(Math.sign) : mean;
   const length = normOf(direction);
   if (length === 0) return new Float32Array(mean);

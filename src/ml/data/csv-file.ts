@@ -1,9 +1,9 @@
 /**
  * Tables from CSV files as spreadsheets, pandas, R and the archives of data sets write them.
  *
- * What separates fields, marks decimals and names columns is found out; what would be a guess is refused with the file, the
- * line, the value and the word that decides it. The file is read twice at most, in pieces: beside its own bytes, reading
- * takes 8 bytes a cell, 4 more in columns of texts, and some MB.
+ * The separator, decimal mark and header are detected. Ambiguous input is refused with the file, the line, the value and the option that
+ * resolves it. The file is read twice at most, in chunks. Besides the file itself, reading takes 8 bytes per cell, 4 more in text
+ * columns, and a few MB.
  */
 import { compareText } from '../../kernel/ids.ts';
 import { classesMax, DatasetRefused } from './dataset.ts';
@@ -105,7 +105,7 @@ interface KeptRows {
   readonly firstGapLine: number;
 }
 
-/** The rows that have all values that are needed. Throws `DatasetRefused` where the others are too many to be left out in silence. */
+/** The rows with all required values. Throws `DatasetRefused` if `missing` forbids dropping rows, or is unset and most would be dropped. */
 function keptRows(table: ReadTable, { features }: Columns, { missing, predict }: TableOptions): KeptRows {
   const { cells, layout: { label }, outputs, client, trainingRows } = table;
   const learned = outputs.map((at) => ({ at, gaps: gapsOf(cells.texts[at], predict === 'numbers') }));
@@ -141,7 +141,7 @@ interface Classes {
   readonly labels: Uint8Array;
 }
 
-/** The classes: the different texts of the label column. Whole numbers are in their order, all others in that of their characters. */
+/** The classes: the distinct values of the label column, sorted numerically if all are integers and as strings otherwise. */
 function classesOf(cells: TableCells, { label }: Layout, rows: Uint32Array): Classes {
   const { texts } = cells.texts[label]!;
   const counts = new Map<number, number>();
@@ -193,10 +193,10 @@ function rowReader(cells: TableCells, { features, width }: Columns, rows: Uint32
   };
 }
 
-/** This many numbers that each occur in only one row are not class names. */
+/** If more numeric labels than this occur only once, the column is probably a quantity and not a class. */
 const amountClassesMin = 10;
 
-/** What the user should know of a table that is read. */
+/** Notes for the user on how a table was read. */
 function notesOf(
   { cells, encoding, layout: { label, columns }, outputs, client, trainingRows, surplus }: ReadTable,
   { features, leftOut }: Columns,
@@ -248,7 +248,7 @@ function notesOf(
   return notes;
 }
 
-/** Names that differ in letter case, width, spaces, or a full stop alone. */
+/** Groups of names that differ only in case, character width, spaces, full stops or underscores. */
 function nearlyEqual(names: readonly string[]): (readonly string[])[] {
   const groups = new Map<string, string[]>();
   for (const name of names) {

@@ -1,15 +1,15 @@
 /**
- * Labelled samples in two binary layouts: what a dataset, a shard and a test set are made of.
+ * Labelled samples in two binary layouts: the encoding of datasets, shards and test sets.
  *
  * Both begin, little-endian, with magic "ORDS", u8 version, u8 flags, u16 classes, u32 samples, u32 channels,
- * u32 height, u32 width. Version 1 holds bytes: f32 mean, f32 deviation, one label byte a sample, then
+ * u32 height, u32 width. Version 1 holds bytes: f32 mean, f32 deviation, one label byte per sample, then
  * the pixels of each sample in [channels, height, width] order. Mean and deviation are those of the
  * training pixels on the scale [0, 1]; a model sees (pixel / 255 − mean) / deviation. They travel with
  * every shard, so that a worker needs nothing else. Version 2 holds numbers that a model sees as they
- * are: eight bytes of 0, one label byte a sample, zeros up to a multiple of four, then f32 values.
+ * are: eight bytes of 0, one label byte per sample, zeros up to a multiple of four, then f32 values.
  *
- * Flags add to either. 1: f32 targets follow. 2: a u32 owner for each sample follows, behind any targets.
- * 4: the values of version 2 are token ids, and the first four of its eight bytes are the u32 vocabulary.
+ * Flags extend the layouts. 1: f32 targets follow. 2: a u32 owner for each sample follows, after any targets.
+ * 4: the values of version 2 are token ids, and the first four of its eight bytes are the u32 vocabulary size.
  */
 import { assert } from '../../kernel/assert.ts';
 import { bytesOfFloats, floatsOfBytes } from '../floats.ts';
@@ -24,11 +24,11 @@ interface LabelledSamples {
   readonly labels: Uint8Array;
   /** Finite numbers to predict, samples × classes. */
   readonly targets?: Float32Array;
-  /** Of a training set whose partition is given: the client of each sample, from 0. */
+  /** The client index of each sample; only in a training set whose partition is `given`. */
   readonly owners?: Uint32Array;
 }
 
-/** Samples of bytes, as images have them. */
+/** Samples with one byte per value, such as images. */
 export interface PixelDataset extends LabelledSamples {
   /** Mean of the training pixels on the scale [0, 1]. */
   readonly mean: number;
@@ -48,14 +48,14 @@ export interface NumberDataset extends LabelledSamples {
 
 export type Dataset = PixelDataset | NumberDataset;
 
-/** What a partition of a dataset looks at. */
+/** The fields of a dataset that partitioning reads. */
 export type Labels = Pick<Dataset, 'labels' | 'classes' | 'targets' | 'owners'>;
 
 /** A training and a test set with the same shape, classes and statistics. */
 export interface DatasetSplit<Kind extends Dataset = Dataset> {
   readonly train: Kind;
   readonly test: Kind;
-  /** Of data of one's own: how they were scaled; undefined for what is as in the files. */
+  /** For user data: the scaling that was applied; undefined for values that are unscaled. */
   readonly scales?: { readonly features: Scale | undefined; readonly targets: Scale | undefined };
 }
 
@@ -65,13 +65,13 @@ export interface Scale {
   readonly deviations: Float64Array;
 }
 
-/** A file with its name, for what has to be said about it. */
+/** A file's contents, with its name for messages. */
 export interface NamedFile {
   readonly name: string;
   readonly bytes: Uint8Array;
 }
 
-/** A data file or encoded dataset that cannot be used: what it is called, and why. */
+/** Thrown for an unusable data file or encoded dataset, with its name and the reason. */
 export class DatasetRefused extends Error {
   static override readonly name = 'DatasetRefused';
   override readonly name = 'DatasetRefused';
@@ -95,30 +95,29 @@ const pixelLayout = 1;
 const numberLayout = 2;
 const flags = { targets: 1, owners: 2, tokens: 4 } as const;
 export const datasetHeaderBytes = 32;
-/** Channels, height or width of a sample, each at most. */
+/** Maximum number of channels, height or width of a sample. */
 export const sampleSideMax = 4_096;
-/** Samples of one dataset, at most. */
+/** Maximum number of samples in a dataset. */
 export const samplesMax = 10_000_000;
-/** Classes, or targets of one sample, at most. */
+/** Maximum number of classes, or of targets per sample. */
 export const classesMax = 256;
 /** Token ids are kept as float32, which holds every whole number below this. */
 export const vocabularyMax = 16_777_216;
 
-/** Values of one sample. */
+/** The number of values per sample. */
 export function featuresPerSample(dataset: Dataset): number {
   return dataset.channels * dataset.height * dataset.width;
 }
 
 /**
- * How many samples an encoded dataset of this length holds when each has this many features of a byte.
- * A length alone does not tell the layouts apart, so that numbers count four times: enough for the
- * estimate of a task's work, and for nothing else.
+ * Estimates the number of samples from an encoded dataset's length, assuming one byte per feature. The length does not reveal the
+ * layout, so float32 data are overcounted about four times. Use it only to estimate a task's work.
  */
 export function samplesInBytes(bytes: number, features: number): number {
   return Math.max(0, Math.floor((bytes - datasetHeaderBytes) / (features + 1)));
 }
 
-/** Bytes of labels and the zeros behind them, up to a multiple of four. */
+/** The size of the labels in bytes, padded to a multiple of four. */
 const paddedLabels = (samples: number): number => Math.ceil(samples / 4) * 4;
 
 export function encodeDataset(dataset: Dataset): Uint8Array {
@@ -251,7 +250,7 @@ export function pixelStatistics(pixels: Uint8Array): { readonly mean: number; re
   return { mean: Math.fround(mean), deviation: variance > 1e-12 ? Math.fround(Math.sqrt(variance)) : 1 };
 }
 
-/** What a model sees for each of the 256 pixel values. */
+/** The normalised model input for each of the 256 pixel values. */
 export function normalisedPixels(dataset: PixelDataset): Float32Array {
   const table = new Float32Array(256);
   for (let pixel = 0; pixel < 256; pixel += 1) table[pixel] = (pixel / 255 - dataset.mean) / dataset.deviation;

@@ -18,27 +18,27 @@ import { standardisedSplit } from './standardised-features.ts';
 import { parseXy } from './xy-file.ts';
 import type { ExpectedTable } from './xy-file.ts';
 
-/** Unpacks gzip; throws on bytes that are none. */
+/** Decompresses gzip data; throws on invalid input. */
 export type Gunzip = (bytes: Uint8Array) => Uint8Array;
 
 export interface DatasetInput {
-  /** Bytes of each file that the dataset named, as they lie on disk. */
+  /** Bytes of each file that the dataset named, as stored on disk. */
   readonly files: ReadonlyMap<string, Uint8Array>;
   readonly gunzip: Gunzip;
-  /** Seed of datasets that are drawn, and of the split of a table; the others do not look at it. */
+  /** The seed for generated datasets and for the split of user data; other datasets ignore it. */
   readonly seed: number;
 }
 
 export interface DatasetDefinition {
   readonly name: string;
   readonly about: string;
-  /** Files under the data folder, with "/" between folders; empty for a dataset that is drawn. */
+  /** Files under the data folder, with "/" between folders; empty for a generated dataset. */
   readonly files: readonly string[];
-  /** What the classes are called; left out where their numbers are their names, or a table has them. */
+  /** The class names; omitted if the indices are the names, or if the names come from the data. */
   readonly classNames?: readonly string[];
-  /** What was understood of data of one's own; left out for datasets of a fixed form. Throws as `load` does. */
+  /** The parsed samples of user data; omitted for built-in datasets. Throws as `load` does. */
   readonly samples?: (input: Omit<DatasetInput, 'seed'>) => OwnSamples;
-  /** Makes both sets. Throws `DatasetRefused` with the name of the file at fault. */
+  /** Builds the training and test sets. Throws `DatasetRefused` with the name of the file at fault. */
   load(input: DatasetInput): DatasetSplit;
 }
 
@@ -47,7 +47,7 @@ const trainLabels = 'train-labels-idx1-ubyte.gz';
 const t10kImages = 't10k-images-idx3-ubyte.gz';
 const t10kLabels = 't10k-labels-idx1-ubyte.gz';
 
-/** All datasets that have a name of their own, in the order in which they are listed to people. */
+/** The built-in datasets, in display order. */
 export const datasets: readonly DatasetDefinition[] = [
   {
     name: 'digits',
@@ -81,7 +81,7 @@ export const datasets: readonly DatasetDefinition[] = [
   },
 ];
 
-/** The dataset of a name, `csv:FILE` and similar names included, which alone use the options; undefined when there is none. */
+/** Looks up a dataset by name; undefined if there is none. Only user data, such as `csv:FILE`, use the options. */
 export function findDataset(name: string, options: OwnOptions = {}): DatasetDefinition | undefined {
   const own = ownName(name);
   return own === undefined ? datasets.find((dataset) => dataset.name === name) : ownDataset(own.format, own.path, options);

@@ -1,8 +1,8 @@
 /**
- * The dataset `digits`: 10,000 images of 28 × 28, drawn from a seed, so that nothing need be fetched.
+ * The dataset `digits`: 10,000 images of 28 × 28, generated from a seed, so that no download is needed.
  *
- * Each image is the outline of its class, bent, scaled, turned, sheared and shifted by its own keyed
- * stream, then inked with a pen of drawn thickness over pixel noise. Classes are balanced and every
+ * Each image is the outline of its class, bent, scaled, rotated, sheared and shifted by its own keyed
+ * stream, then inked with a pen of random thickness over pixel noise. Classes are balanced and every
  * label is right. The spread is chosen so that a linear model stays below 93 % while a small
  * multi-layer perceptron passes 95 %: a run must show a difference between learning and not learning.
  */

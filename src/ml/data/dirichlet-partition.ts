@@ -7,11 +7,10 @@
  * propose. A Dirichlet vector is a row of gamma variates over their sum, and each worker's variates
  * depend on its own name only.
  *
- * Samples find their owners by weighted rendezvous hashing, a race of exponential clocks (Schindelhauer
- * and Schomaker, "Weighted distributed hash tables", SPAA 2005): worker w wins sample i where
- * exponential(w, i) / weight(w, class of i) is least, which happens with probability weight / sum of
- * weights. So a worker that leaves changes the owner of its own samples only. Sizes are those of so
- * many draws, not rounded proportions.
+ * Samples find their owners by weighted rendezvous hashing, a race of exponential clocks (Schindelhauer and Schomaker, "Weighted
+ * distributed hash tables", SPAA 2005): worker w wins sample i where exponential(w, i) / weight(w, class of i) is least, which happens
+ * with probability weight / sum of weights. So a worker that leaves changes the owner of its own samples only. Shard sizes result from
+ * one draw per sample, not from rounding the proportions.
  */
 import { inverseNormal, log } from '../../kernel/arithmetic.ts';
 import { childKey, numberedKey, seedKey } from '../../kernel/draws.ts';
@@ -22,7 +21,7 @@ import { rankWords } from './sharding.ts';
 import { streamOf } from '../streams.ts';
 import type { Stream } from '../streams.ts';
 
-/** When a worker reaches each sample, as a logarithm: the earliest takes it. */
+/** The logarithm of a worker's exponential clock for each sample; the worker with the earliest time gets the sample. */
 function timesOf(key: DrawKey, { labels, classes }: Labels, alpha: number): Float64Array {
   const logWeights = Float64Array.from({ length: classes }, (_, label) =>
     logGammaVariate(alpha, streamOf(numberedKey(key, label))),
@@ -30,7 +29,7 @@ function timesOf(key: DrawKey, { labels, classes }: Labels, alpha: number): Floa
   const words = rankWords(key, labels.length);
   const times = new Float64Array(labels.length);
   for (let sample = 0; sample < labels.length; sample += 1) {
-    // Half a step keeps the uniform away from 0 and 1. Logarithms hold weights far below the least float64.
+    // Half a step keeps the uniform away from 0 and 1. Logarithms avoid underflow of tiny weights.
     const exponential = -log((words[sample]! + 0.5) / 0x1_0000_0000);
     times[sample] = log(exponential) - logWeights[labels[sample]!]!;
   }
@@ -90,9 +89,8 @@ function giveToEmptyHanded(
 
 // Gamma variates as logarithms, from a stream of uniforms and the kernel's arithmetic alone.
 //
-// G. Marsaglia and W. W. Tsang, "A simple method for generating gamma variables", ACM Transactions on
-// Mathematical Software 26, 2000: §5 for shapes from 1, §6 for smaller ones. Logarithms, because
-// variates of a small shape are often below the least float64.
+// G. Marsaglia and W. W. Tsang, "A simple method for generating gamma variables", ACM Transactions on Mathematical Software 26, 2000: §5
+// for shapes from 1, §6 for smaller ones. Logarithms are used because variates of a small shape often underflow float64.
 
 /** A uniform in (0, 1]: streams give [0, 1). */
 const positive = (stream: Stream): number => 1 - stream();

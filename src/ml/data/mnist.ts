@@ -65,7 +65,7 @@ export function splitEveryFifth(whole: PixelDataset): DatasetSplit<PixelDataset>
   return withStatistics(selectSamples(whole, train), selectSamples(whole, test));
 }
 
-/** A training and a test set that were published apart. Throws `DatasetRefused` where their images differ in size. */
+/** A training and a test set that were published separately. Throws `DatasetRefused` where their images differ in size. */
 export function splitAsPublished(train: PixelDataset, test: PixelDataset, testFile: string): DatasetSplit<PixelDataset> {
   if (train.height !== test.height || train.width !== test.width) {
     const sizes = `${test.height} × ${test.width} pixels, but those for training have ${train.height} × ${train.width}`;
@@ -74,7 +74,7 @@ export function splitAsPublished(train: PixelDataset, test: PixelDataset, testFi
   return withStatistics(train, test);
 }
 
-/** Mean and deviation are the training set's. */
+/** Normalises both sets by the mean and standard deviation of the training set. */
 function withStatistics(train: PixelDataset, test: PixelDataset): DatasetSplit<PixelDataset> {
   const statistics = pixelStatistics(train.pixels);
   return { train: { ...train, ...statistics }, test: { ...test, ...statistics } };

@@ -1,4 +1,4 @@
-/** A data set of one's own: which files it needs, and which reader makes samples of them. */
+/** A user's data set: the files that it needs, and the reader that parses them. */
 import { arraySamples } from './arrays/array-samples.ts';
 import { parseCsvFiles } from './csv-file.ts';
 import { DatasetRefused, fileOf } from './dataset.ts';
@@ -13,7 +13,7 @@ import type { FolderEntry } from './packed-folder.ts';
 
 type Input = Omit<DatasetInput, 'seed'>;
 
-/** The samples of files that are still in use, by the first file: many runs of one process read the same ones. */
+/** Cache of parsed samples, weakly keyed by the first file's bytes: many runs in one process read the same files. */
 const known = new WeakMap<Uint8Array, { readonly key: string; readonly contents: readonly Uint8Array[]; readonly samples: OwnSamples }>();
 
 export function ownDataset(format: OwnFormat, path: string, options: OwnOptions): DatasetDefinition {

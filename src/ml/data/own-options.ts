@@ -1,11 +1,11 @@
-/** What a scenario may say about a data set of one's own, and which files follow from it. */
+/** The scenario options for a user's data set, and the files that they refer to. */
 import { packedFolderName } from './packed-folder.ts';
 import type { TableOptions } from './table/reading.ts';
 
 export const ownFormats = ['csv', 'numpy', 'safetensors', 'images'] as const;
 export type OwnFormat = (typeof ownFormats)[number];
 
-/** How the files of a format are told from stray ones in a folder. */
+/** The file extensions of each format, used to skip unrelated files in a folder. */
 export const fileEndings: Readonly<Record<OwnFormat, RegExp>> = {
   csv: /\.[ct]sv(?:\.gz)?$/iu,
   numpy: /\.np[yz]$/iu,
@@ -26,7 +26,7 @@ export interface OwnOptions extends TableOptions {
   /** The array that holds the samples. */
   readonly inputs?: string | undefined;
   readonly targets?: 'standardised' | 'raw' | undefined;
-  /** What tells the client of a sample, where the data give the partition. */
+  /** What identifies a sample's client, if the data define the partition. */
   readonly given?: 'column' | 'files' | undefined;
   readonly channels?: 'first' | 'last' | undefined;
   readonly colour?: 'grey' | 'rgb' | undefined;
@@ -36,7 +36,7 @@ export interface OwnOptions extends TableOptions {
 /** A file or a folder of a data set. */
 export interface Source {
   readonly path: string;
-  /** The name under which its bytes are asked for. */
+  /** The key of its bytes in `DatasetInput.files`. */
   readonly file: string;
   readonly isFolder: boolean;
   readonly isTest: boolean;
@@ -48,7 +48,7 @@ export function ownName(name: string): { readonly format: OwnFormat; readonly pa
   return format === undefined ? undefined : { format, path: name.slice(format.length + 1) };
 }
 
-/** Where the training data are, and then the test data, if they are apart. The path of a folder ends in "/" where it could be a file. */
+/** The source of the training data, then that of any separate test data. A trailing "/" marks a folder where a file is possible too. */
 export function sourcesOf(format: OwnFormat, path: string, { testData, given, imageSize }: OwnOptions): readonly Source[] {
   const source = (written: string, isTest: boolean): Source => {
     const isFolder = format === 'images' || written.endsWith('/') || (given === 'files' && !isTest && !fileEndings[format].test(written));
@@ -59,5 +59,5 @@ export function sourcesOf(format: OwnFormat, path: string, { testData, given, im
   return [source(path, false), ...(testData === undefined ? [] : [source(ownName(testData)?.path ?? testData, true)])];
 }
 
-/** Whether a word names a file with one array, in place of an array of the data set's own file. */
+/** Whether an option's value names a separate .npy file instead of an array in the data set's file. */
 export const isArrayFile = (word: string | undefined): word is string => word !== undefined && /\.npy$/iu.test(word);

@@ -1,7 +1,7 @@
 /**
- * The samples of a data set of one's own, as every format gives them, and how they become a training and a test set.
+ * The format-independent samples of a user's data set, and their split into a training and a test set.
  *
- * Everything that scales a value is measured on the training samples alone.
+ * All scaling statistics are computed from the training samples only.
  */
 import { compareText } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
@@ -21,22 +21,22 @@ export interface DataFile extends NamedFile {
 }
 
 export interface OwnSamples extends LabelledTable {
-  /** Columns are scaled each by itself and planes by channel; pixels are kept as bytes and scaled as a whole. */
+  /** Columns are scaled individually and planes per channel; pixels are kept as bytes and share one scale. */
   readonly kind: 'columns' | 'planes' | 'pixels' | 'tokens';
-  /** What the classes are called, or the numbers to predict. */
+  /** The names of the classes or regression targets. */
   readonly outputs: readonly string[];
-  /** Writes the numbers to predict of a row; undefined where classes are learned. */
+  /** Writes the regression targets of a row; undefined for classification. */
   readonly readTargets: LabelledTable['readRow'] | undefined;
-  /** The first row of the test data, which stand last; undefined where none are given. */
+  /** The first row of the test data, which come last; undefined where none are given. */
   readonly firstTested: number | undefined;
   /** The client of each row before `firstTested`; undefined where the data name none. */
   readonly clients: readonly string[] | undefined;
-  /** What the user should know although the data are read, a sentence each. */
+  /** Non-fatal notes for the user, one sentence each. */
   readonly notes: readonly string[];
   readonly reading?: TableReading;
 }
 
-/** The different names, with the numbers in them in their order: site-2 before site-10. */
+/** The distinct names in natural order: site-2 before site-10. */
 export function inNaturalOrder(names: Iterable<string>): string[] {
   const keyed = [...new Set(names)].map((name) => ({ name, key: name.replaceAll(/\d+/gu, (digits) => digits.padStart(20, '0')) }));
   return keyed.sort((a, b) => compareText(a.key, b.key) || compareText(a.name, b.name)).map(({ name }) => name);
@@ -54,7 +54,7 @@ export function untrainedClasses({ labels, firstTested, outputs }: OwnSamples): 
   return [...new Set(labels.subarray(firstTested))].filter((label) => !trained.has(label)).map((label) => outputs[label]!);
 }
 
-/** Both sets. Throws `DatasetRefused`. */
+/** Builds the training and test sets. Throws `DatasetRefused`. */
 export function splitOwnSamples(samples: OwnSamples, options: OwnOptions, seed: number): DatasetSplit {
   const { shape, classes, labels, readTargets } = samples;
   const split = samples.firstTested === undefined ? drawnSplit(samples, seed) : givenSplit(samples, samples.firstTested);
@@ -154,12 +154,12 @@ function numbersOf(samples: OwnSamples, split: Split, { features }: OwnOptions):
   };
 }
 
-/** One scale for all features of a plane, by the law of total variance: a convolution needs all places on the same one. */
+/** One scale for all features of a plane, by the law of total variance: a convolution needs the same scale at every position. */
 function pooled({ means, deviations }: Scale, plane: number): Scale {
   const scale = { means: means.slice(), deviations: deviations.slice() };
   for (let begin = 0; begin < means.length; begin += plane) {
     const [centres, spreads] = [means.subarray(begin, begin + plane), deviations.subarray(begin, begin + plane)];
-    // Counted from the first, so that a constant plane has exactly its value as the mean, and the deviation 0.
+    // Sum offsets from the first value, so that a constant plane gets an exact mean and a deviation of 0.
     const mean = centres[0]! + centres.reduce((sum, one) => sum + (one - centres[0]!), 0) / plane;
     const variance = centres.reduce((sum, one, at) => sum + (one - mean) * (one - mean) + spreads[at]! * spreads[at]!, 0) / plane;
     scale.means.fill(mean, begin, begin + plane);

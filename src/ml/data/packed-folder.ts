@@ -18,7 +18,7 @@ export interface FolderRequest {
 
 /** A file by its path in the folder. */
 export interface FolderEntry extends NamedFile {
-  /** Of an image, whose bytes are its pixels: one plane if it is grey, else three. */
+  /** Set for an image, whose bytes are its pixels: one plane if it is grey, otherwise three. */
   readonly size?: ImageSize;
   /** Why an image cannot be decoded. */
   readonly problem?: string;
@@ -28,7 +28,7 @@ export function packedFolderName({ path, format, size }: FolderRequest): string 
   return `${path}.orrery-${format}${size === undefined ? '' : `-${size.height}x${size.width}`}`;
 }
 
-/** What a name asks for; undefined for that of a plain file. */
+/** Parses a name made by `packedFolderName`; undefined for an ordinary file name. */
 export function folderRequestOf(name: string): FolderRequest | undefined {
   const match = /^(.+)\.orrery-(csv|numpy|safetensors|images)(?:-([1-9]\d{0,3})x([1-9]\d{0,3}))?$/u.exec(name);
   if (match === null) return undefined;

@@ -4,7 +4,7 @@
  * `iid` is the rendezvous hashing of sharding.ts. `sorted` and `similarity` go by labels (Karimireddy
  * et al., "SCAFFOLD", ICML 2020, §7.1: γ of the data at random, the rest sorted by label), `dirichlet`
  * by drawn shares of each class (dirichlet-partition.ts). Under every rule a share follows from the
- * data, the seed and the set of workers, the order in which workers are named decides nothing, and no
+ * data, the seed and the set of workers, the order in which workers are named has no effect, and no
  * worker is empty while there are as many samples as workers. All rules but `dirichlet` give shares
  * whose sizes differ by one sample at most.
  *
@@ -26,7 +26,7 @@ import { ownersByDirichlet } from './dirichlet-partition.ts';
 import { ownersByHash, rankWords } from './sharding.ts';
 import { permutation, streamOf } from '../streams.ts';
 
-/** The least and the largest concentration of `dirichlet`: below, one worker has all of a class; above, shares are equal. */
+/** Bounds of the `dirichlet` concentration: below them one worker gets all of a class; above them shares are equal. */
 export const alphaBounds = { minimum: 1e-3, maximum: 1e6 } as const;
 
 const Alpha = Schema.Finite.check(Schema.isBetween(alphaBounds));
@@ -37,7 +37,7 @@ export const Partition = Schema.Union([
   Schema.Struct({ name: Schema.Literal('sorted') }),
   /** `gamma` is the share of the samples that is divided at random. */
   Schema.Struct({ name: Schema.Literal('similarity'), gamma: Gamma }),
-  /** `alpha` is the concentration: the smaller, the more unlike the workers. */
+  /** `alpha` is the concentration: smaller values make the workers' data more heterogeneous. */
   Schema.Struct({ name: Schema.Literal('dirichlet'), alpha: Alpha }),
   /** Client c of the data belongs to the worker with the number c mod `workers`. */
   Schema.Struct({ name: Schema.Literal('given'), workers: Schema.Int.check(Schema.isGreaterThanOrEqualTo(1)) }),
@@ -54,7 +54,7 @@ export interface Division {
   readonly data: string;
 }
 
-/** The division that was asked for last: its shares are cut one after another. What it holds is a pure function of its name. */
+/** Cache of the latest division, whose shards are requested one after another. The shares are a pure function of `name`. */
 let latest: { readonly name: string; readonly shares: Shares } | undefined;
 
 /** Indices of the samples that each worker holds, ascending. */
@@ -78,7 +78,7 @@ export function samplesOfShare(division: Division, data: Labels, worker: NodeId)
   return samplesOfShares(division, data).get(worker)!;
 }
 
-/** The owner of each sample, as an index into the workers, which are in id order; beyond them where its worker is absent. */
+/** The owner of each sample, as an index into the workers, which are in id order; `workers.length` if its worker is absent. */
 function ownersOf({ partition, seed, workers }: Division, data: Labels): Uint32Array {
   switch (partition.name) {
     case 'iid':
@@ -97,7 +97,7 @@ function ownersOf({ partition, seed, workers }: Division, data: Labels): Uint32A
   }
 }
 
-/** Numbers to predict have no classes, so the partitions by label take the deciles of the first target. */
+/** Regression targets have no classes, so the partitions by label take the deciles of the first target. */
 function withClasses(data: Labels): Labels {
   const { targets, classes: outputs } = data;
   if (targets === undefined) return data;
@@ -109,9 +109,9 @@ function withClasses(data: Labels): Labels {
 }
 
 /**
- * γ of the samples go to the owner that `iid` would give them; the rest, sorted by label, is cut into a range
- * for each worker, so long that its share is as large as under `iid`. What is random at one γ is random at
- * every greater one, at γ = 1 the partition is `iid`, and at γ = 0 it is `sorted`.
+ * γ of the samples go to the owner that `iid` would give them; the rest, sorted by label, is cut into a range for each worker, sized so
+ * that its share is as large as under `iid`. A sample that is assigned at random for one γ is so for every larger γ. At γ = 1 the
+ * partition is `iid`, and at γ = 0 it is `sorted`.
  */
 function ownersBySimilarity(seed: number, workers: readonly NodeId[], data: Labels, gamma: number): Uint32Array {
   const samples = data.labels.length;
@@ -130,12 +130,12 @@ function ownersBySimilarity(seed: number, workers: readonly NodeId[], data: Labe
   return owners;
 }
 
-/** Samples by label, and those of one label by their drawn ranks, so that the order of the file does not show. */
+/** Sorts samples by label, then by random rank, so that the order within a label is not that of the file. */
 function sortedByLabel(samples: Uint32Array, labels: Uint8Array, ranks: Uint32Array): Uint32Array {
   return samples.slice().sort((a, b) => labels[a]! - labels[b]! || ranks[a]! - ranks[b]! || a - b);
 }
 
-/** Indices of the workers by drawn rank, so that names do not decide who gets which label. */
+/** Indices of the workers in random order, so that names do not decide who gets which label. */
 function inDrawnOrder(workers: readonly NodeId[], key: DrawKey): readonly number[] {
   const ranks = workers.map((worker) => drawWord(childKey(key, worker), purposes.rank));
   return workers.map((_, index) => index).sort((a, b) => ranks[a]! - ranks[b]! || a - b);

@@ -3,25 +3,25 @@
  *
  * A sample belongs to the worker whose keyed hash of it is highest (D. G. Thaler, C. V. Ravishankar, "Using name-based
  * mappings to increase hit rates", IEEE/ACM Transactions on Networking 6, 1998). That alone gives shares of binomial
- * sizes. So a worker that wins more than its part keeps the samples that it has the highest hashes of, and the others go
+ * sizes. So a worker that wins more than its quota keeps the samples with its highest hashes, and the others go
  * to the workers that have room left, by the same rule. Sizes differ by one sample at most, and the order in which
- * workers are named decides nothing.
+ * workers are named has no effect.
  *
- * Where a worker leaves, the others share its samples, and of theirs only some change hands that were passed on for the
- * sake of equal sizes: one in a hundred among forty workers of 8,000 samples.
+ * Where a worker leaves, the others share its samples. Of their own samples, only some that were reassigned to balance the sizes move:
+ * 1 % with 40 workers and 8,000 samples.
  */
 import { childKey, philox, seedKey } from '../../kernel/draws.ts';
 import type { Block, DrawKey } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 
-const wordsPerCall = 4; // One Philox call ranks four things.
+const wordsPerCall = 4; // One Philox call ranks four items.
 
-/** A 32-bit word for each of `count` things under one key. */
+/** A random 32-bit rank for each of `count` items under one key. */
 export function rankWords(key: DrawKey, count: number): Uint32Array {
   return rankWordsOf(key, numbersBelow(count));
 }
 
-/** The same for some of the things, named by their numbers in ascending order. */
+/** The same ranks for a subset of the items, given as ascending indices. */
 function rankWordsOf(key: DrawKey, things: Uint32Array, ranks = new Uint32Array(things.length)): Uint32Array {
   const words: Block = [0, 0, 0, 0];
   let drawn = -1;
@@ -47,10 +47,7 @@ function numbersBelow(count: number): Uint32Array {
   return numbers;
 }
 
-/**
- * For each worker the samples whose hash it has the highest of; the first named wins a tie. `highest` is given that hash, by
- * sample.
- */
+/** Assigns each sample to the worker with the highest hash, the first listed on a tie. Stores each winning hash in `highest`. */
 function samplesWon(
   keys: readonly DrawKey[], workers: readonly number[], samples: Uint32Array, highest: Uint32Array,
 ): Map<number, number[]> {
@@ -73,7 +70,7 @@ function samplesWon(
   return new Map(workers.map((worker) => [worker, won[worker]!]));
 }
 
-/** The `count` samples with the lowest hashes, of equal ones the later. Few are passed on, so only these are sorted by comparison. */
+/** The `count` samples with the lowest hashes, later samples first on a tie. Only these few are sorted with a comparator. */
 function lowestOf(wins: readonly number[], count: number, highest: Uint32Array): readonly number[] {
   if (count === 0) return [];
   const bound = new Uint32Array(wins).map((sample) => highest[sample]!).sort()[count - 1]!;
@@ -88,7 +85,7 @@ export function ownersByHash(seed: number, workers: readonly NodeId[], samples: 
   const highest = new Uint32Array(samples);
   const held = new Uint32Array(workers.length);
   const part = Math.floor(samples / workers.length);
-  let larger = samples % workers.length; // So many workers may still come to hold one sample more than that.
+  let larger = samples % workers.length; // How many more workers may get one extra sample.
   let free = numbersBelow(samples);
   while (free.length > 0) {
     const most = larger > 0 ? part + 1 : part;

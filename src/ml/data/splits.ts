@@ -8,7 +8,7 @@ export interface Split {
   readonly test: readonly number[];
 }
 
-/** The split of named sets: sample i is for testing when i % 5 is 4. */
+/** The split of built-in data sets: sample i is for testing when i % 5 is 4. */
 export function everyFifth(samples: number): Split {
   const train: number[] = [];
   const test: number[] = [];
@@ -17,7 +17,7 @@ export function everyFifth(samples: number): Split {
 }
 
 /**
- * A split that follows from a seed and has a fifth of each class for testing, rounded, in any order of the samples. A class
+ * A seeded, stratified split: a fifth of each class, rounded, is for testing, regardless of the order of the samples. A class
  * of two samples or more is in both parts; one of a single sample is for training.
  */
 export function stratified(labels: Uint8Array, classes: number, seed: number): Split {

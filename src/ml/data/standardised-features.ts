@@ -10,15 +10,15 @@ import type { Split } from './splits.ts';
 
 /** A table as it was read. */
 export interface LabelledTable {
-  /** What the file is called. */
+  /** The file name. */
   readonly name: string;
-  /** How the features of a row lie; a plain row is 1 × 1 × features. */
+  /** The shape of a row's features; a plain row is 1 × 1 × features. */
   readonly shape: { readonly channels: number; readonly height: number; readonly width: number };
   readonly classes: number;
   readonly labels: Uint8Array;
   /** Writes the features of a row, finite numbers, to the beginning of an array. */
   readonly readRow: (row: number, into: Float64Array) => void;
-  /** What a feature is called in messages. */
+  /** A feature's name for messages. */
   readonly featureName: (feature: number) => string;
 }
 
@@ -47,7 +47,7 @@ export function checkedSplit({ name, labels }: LabelledTable, split: (labels: Ui
 
 const featuresOf = ({ shape }: LabelledTable): number => shape.channels * shape.height * shape.width;
 
-/** The features of some rows on a scale, or without one as they are. Throws `DatasetRefused`. */
+/** The features of the given rows, standardised by `scale` if there is one. Throws `DatasetRefused`. */
 export function scaledRows(table: LabelledTable, rows: readonly number[], scale: Scale | undefined): Float32Array {
   const features = featuresOf(table);
   const row = new Float64Array(features);
@@ -78,7 +78,7 @@ export function statisticsOf(table: LabelledTable, rows: readonly number[]): Sca
     Float64Array,
     Float64Array,
   ];
-  // Equal numbers are told by comparing, because their mean may be rounded away from them.
+  // Detect constant features by comparison, because rounding can make their mean differ from their value.
   const changes = new Uint8Array(features);
   table.readRow(rows[0]!, first);
   for (const index of rows) {

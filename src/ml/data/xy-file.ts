@@ -11,7 +11,7 @@ import type { LabelledTable } from './standardised-features.ts';
 
 const headerBytes = 16;
 
-/** What a named data set must be. */
+/** The shape and number of classes expected of a built-in data set. */
 export interface ExpectedTable {
   readonly shape: LabelledTable['shape'];
   readonly classes: number;

@@ -1,5 +1,5 @@
 /**
- * A row of whole numbers of 0 to 32 bits each, one behind the other in 32-bit words, lowest bit first.
+ * Packs integers of 0 to 32 bits each consecutively into 32-bit words, lowest bit first.
  *
  * This is the layer below packed-sums.ts. Neither side checks bounds: the writing caller has made
  * enough room, and the reading caller knows the length beforehand.
@@ -23,7 +23,7 @@ export class BitWriter {
     this.#words = words;
   }
 
-  /** Appends the lowest `bits` bits of `value`; what stands above them is ignored. */
+  /** Appends the lowest `bits` bits of `value`; higher bits are ignored. */
   append(value: number, bits: number): void {
     const kept = lowestBits(value, bits);
     const used = this.#openBits;
@@ -74,7 +74,7 @@ export function bytesOfWords(words: Uint32Array): Uint8Array {
   return new Uint8Array(words.buffer, words.byteOffset, words.byteLength);
 }
 
-/** The words in some bytes, a multiple of four; copied only when they do not lie on one. */
+/** Views bytes, whose length is a multiple of four, as words; copies them only if they are not 4-byte aligned. */
 export function wordsOfBytes(bytes: Uint8Array): Uint32Array {
   assertLittleEndian();
   assert(bytes.byteLength % 4 === 0, () => `${bytes.byteLength} bytes are no whole number of 32-bit words`);

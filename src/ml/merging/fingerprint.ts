@@ -5,7 +5,7 @@
  * round (R. Freivalds, "Probabilistic machines can use less running time", 1977). It is linear, so the
  * fingerprints of parts add up to that of their total. A wrong total passes with a probability of about
  * 2^−31; a single wrong coordinate is always seen, except for an error that is a multiple of p. The
- * factors are not secret, so this finds mistakes, and not an adversary who computes with them.
+ * factors are not secret, so this detects accidental errors, but not an adversary who exploits the factors.
  */
 import { assert, assertInteger } from '../../kernel/assert.ts';
 import { childKey, numberedKey, philox, seedKey } from '../../kernel/draws.ts';
@@ -19,7 +19,7 @@ const halfRange = 65_536; // 2^16
 /** This many products of 2^16 and a little over 2^31 add up exactly: 32 · 2^47 = 2^52. */
 const exactProducts = 32;
 
-/** The factors that were asked for last: all members of a committee fingerprint one round with the same. */
+/** Cache of the latest factors: all members of a committee use the same ones in a round. */
 let latest:
   | { readonly dimensions: number; readonly seed: number; readonly round: number; readonly factors: Uint32Array }
   | undefined;
@@ -31,7 +31,7 @@ function factorsOf(dimensions: number, seed: number, round: number): Uint32Array
   return latest.factors;
 }
 
-/** One factor from each word of Philox; of 2^32 words, each factor is given by two, four of them by three. */
+/** One factor per Philox word. The modulo bias is small: two of the 2^32 words map to each factor, except for four factors with three. */
 function drawFactors(dimensions: number, seed: number, round: number): Uint32Array {
   const key = numberedKey(childKey(seedKey(seed, 0), 'fingerprint'), round);
   const factors = new Uint32Array(dimensions);
@@ -70,15 +70,15 @@ export function fingerprintOf(sum: Float64Array, seed: number, round: number): n
   return remainder < 0 ? remainder + fingerprintPrime : remainder + 0; // −0 becomes 0.
 }
 
-/** A number of the same remainder modulo the prime, from −2^22 to 2^31 + 2^22. */
+/** A number congruent to `value` modulo the prime, from −2^22 to 2^31 + 2^22. */
 function shortened(value: number): number {
   const high = Math.floor(value / primeRange);
   return value - high * primeRange + high;
 }
 
 /**
- * The fingerprint of a total from those of its parts; 0 for no parts. Parts come from messages, so any
- * safe integer from 0 is taken, by its remainder.
+ * The fingerprint of a total from those of its parts; 0 for no parts. Parts come from messages, so any non-negative safe integer is
+ * accepted and reduced modulo the prime.
  */
 export function combineFingerprints(fingerprints: Iterable<number>): number {
   let combined = 0;

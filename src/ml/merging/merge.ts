@@ -82,13 +82,13 @@ export function sumUpdates(updates: Iterable<WeightedUpdate>, dimensions: number
   return { sums, samples };
 }
 
-/** Coordinates of a strip, over which all updates are added before the next: 8 kB of sums stay in the cache. */
+/** Coordinates per strip. All updates are added over one strip before the next, so that its 8 kB of sums stay in the cache. */
 const stripLength = 1_024;
 
 /**
  * Adds the coordinates from `begin` to `end` of the updates `first` to `first + 3`, as far as they exist;
- * false as soon as one is unfit. With samples below the limit no sum of these integers reaches 2^53, so
- * each is exact. floor(x + 1/2) is round(x) for every x that comes of a float32, and faster.
+ * false as soon as one is not mergeable. With samples below the limit no sum of these integers reaches 2^53, so
+ * each is exact. floor(x + 1/2) is round(x) for every x derived from a float32, and faster.
  */
 function addFourInto(
   sums: Float64Array, updates: readonly WeightedUpdate[], first: number, begin: number, end: number,
@@ -102,7 +102,7 @@ function addFourInto(
     const coordinate1 = delta1[index]!;
     const coordinate2 = delta2[index]!;
     const coordinate3 = delta3[index]!;
-    // What isMergeable says, written out: calls would double the time of this loop.
+    // `isMergeable`, inlined: calls would double the time of this loop.
     if (!(Math.abs(coordinate0) < coordinateMax && Math.abs(coordinate1) < coordinateMax)) return false;
     if (!(Math.abs(coordinate2) < coordinateMax && Math.abs(coordinate3) < coordinateMax)) return false;
     const firstTwo = Math.floor(coordinate0 * scale + 0.5) * samples0 + Math.floor(coordinate1 * scale + 0.5) * samples1;
@@ -131,7 +131,7 @@ function exactSum(a: number, b: number): number {
 
 /**
  * Whether updates of that many samples could have this sum. Sums that pass, and whose samples stay below
- * the limit together, add up exactly; so one that comes from outside is asked first.
+ * the limit together, add up exactly; so a sum from another node is checked with this first.
  */
 export function isReachable({ sums, samples }: PartialSum): boolean {
   const reach = coordinateMax * scale * samples; // At most 2^53 − 2^36.
@@ -142,7 +142,7 @@ export function isReachable({ sums, samples }: PartialSum): boolean {
   return true;
 }
 
-/** Both together, as a new value. Throws `UpdateRefused` when there are too many samples. */
+/** Adds two partial sums into a new one. Throws `UpdateRefused` when there are too many samples. */
 export function addSums(a: PartialSum, b: PartialSum): PartialSum {
   assert(a.sums.length === b.sums.length, `sums of ${a.sums.length} and ${b.sums.length} coordinates do not add`);
   const samples = addedSamples(a.samples, b.samples);

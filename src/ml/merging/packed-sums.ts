@@ -1,12 +1,11 @@
 /**
  * Partial sums as bytes, without loss: what aggregators of a committee send one another.
  *
- * Layout, little-endian: a header of four words (format, coordinates, samples, divisor), one byte for
- * the width of each block of 64 coordinates, zeros up to a whole word, then the blocks in 32-bit words.
- * Every coordinate is divided by the divisor, the greatest that it, all others and the samples have in
- * common, and is in two's complement of its block's width, the least that holds the block. (Binary
- * packing: D. Lemire, L. Boytsov, "Decoding billions of integers per second through vectorization",
- * 2015.) A sum has one spelling, and no other is accepted.
+ * Layout, little-endian: a header of four words (format, coordinates, samples, divisor), one byte for the width of each block of 64
+ * coordinates, zeros up to a whole word, then the blocks in 32-bit words. Every coordinate is divided by the divisor, the GCD of all
+ * coordinates and the sample count, and is in two's complement of its block's width, the least that holds the block. (Binary packing:
+ * D. Lemire, L. Boytsov, "Decoding billions of integers per second through vectorization", 2015.) Each sum has one canonical encoding, and
+ * no other is accepted.
  */
 import { assertInteger, InvariantViolation } from '../../kernel/assert.ts';
 import { BitReader, BitWriter, bytesOfWords, wordsOfBytes } from './bit-words.ts';
@@ -16,7 +15,7 @@ import type { PartialSum } from './merge.ts';
 /** The bytes `SUM` and the number of this layout. */
 const format = 0x014d_5553;
 const headerWords = 4;
-/** A whole number of 64 fields of any width fills whole words, so only the last block may leave a gap. */
+/** 64 fields of any width fill whole words, so only the last block may need padding. */
 const blockCoordinates = 64;
 /** Bits of ±(2^53 − 1) with its sign. */
 const widthMax = 54;
@@ -53,8 +52,8 @@ export function packSum({ sums, samples }: PartialSum): Uint8Array {
 }
 
 /**
- * The sum in some bytes, which may come from anywhere; `dimensions` are the coordinates that it must
- * have. Throws `PackedSumRefused`. Every coordinate of the result is a safe integer.
+ * Decodes a sum from untrusted bytes; `dimensions` is the required number of coordinates. Throws `PackedSumRefused`. Every coordinate of
+ * the result is a safe integer.
  */
 export function unpackSum(bytes: Uint8Array, dimensions: number): PartialSum {
   const { words, samples, divisor, widths } = readHeader(bytes, dimensions);
@@ -79,7 +78,7 @@ interface Header {
   readonly widths: Uint8Array;
 }
 
-/** Everything before the blocks; the length of the bytes is then known to fit the widths. */
+/** Reads and validates everything before the blocks, and checks that the total length matches the widths. */
 function readHeader(bytes: Uint8Array, dimensions: number): Header {
   const length = bytes.length;
   requireThat(length % 4 === 0 && length >= 4 * headerWords, () => `${length} bytes are no packed sum`);
@@ -104,7 +103,7 @@ function readHeader(bytes: Uint8Array, dimensions: number): Header {
   return { words, samples, divisor, widths };
 }
 
-/** The length of the longest sum of this many coordinates. */
+/** The maximum size in bytes of a packed sum with this many coordinates. */
 export function packedSumBytesMax(dimensions: number): number {
   return 4 * (bodyStartOf(dimensions) + wordsOfBits(widthMax * dimensions));
 }
@@ -137,13 +136,13 @@ function endOfBlock(block: number, dimensions: number): number {
 }
 
 /**
- * The greatest divisor of `samples` that divides every value. It is worth its search: where all updates
- * weigh the same, a sum is that weight times a smaller number.
+ * The greatest divisor of `samples` that divides every value. It saves space: if all updates have the same weight, a sum is that weight
+ * times a smaller number.
  */
 function commonDivisor(values: Float64Array, samples: number): number {
   let divisor = samples;
   for (let index = 0; index < values.length && divisor > 1; index += 1) {
-    // A quotient that is a whole number is exact; another one, rounded, does not multiply back.
+    // Exact divisibility test: the truncated quotient times the divisor equals the value only if there is no remainder.
     const value = values[index]!;
     if (Math.trunc(value / divisor) * divisor !== value) divisor = greatestCommonDivisor(Math.abs(value), divisor);
   }
@@ -161,10 +160,10 @@ function widthsOf(values: Float64Array): Uint8Array {
   return widths;
 }
 
-/** The least bits in which two's complement holds every value of a block; 0 where all are zero. */
+/** The fewest bits in which two's complement holds every value of a block; 0 where all are zero. */
 function widthOfBlock(values: Float64Array, block: number): number {
   const end = endOfBlock(block, values.length);
-  // By least and greatest, since a branch on each sign cannot be predicted.
+  // Track minimum and maximum, because a branch on each value's sign would be unpredictable.
   let least = 0;
   let greatest = 0;
   for (let index = block * blockCoordinates; index < end; index += 1) {
@@ -209,7 +208,7 @@ function readQuotients(widths: Uint8Array, dimensions: number, reader: BitReader
   return quotients;
 }
 
-/** A two's complement number of 0 to 32 bits: its highest bit is moved up to the sign and back. */
+/** Reads a two's complement number of 0 to 32 bits and sign-extends it. */
 function takeSigned(reader: BitReader, bits: number): number {
   return (reader.take(bits) << (32 - bits)) >> (32 - bits);
 }

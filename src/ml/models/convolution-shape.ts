@@ -6,24 +6,24 @@
  *     conv1 = Conv2d(channels, 8, 5); conv2 = Conv2d(8, 16, 5); fc = Linear(16 · height · width, classes)
  *     x = relu(max_pool2d(conv1(x), 2)); x = relu(max_pool2d(conv2(x), 2)); scores = fc(x.flatten(1))
  *
- * where height and width are what both stages leave of the image's. There is no padding.
+ * where height and width are the image's size after both stages. There is no padding.
  */
 
 /** Side of the square filters. */
 export const filterSide = 5;
 /** Filters of the first and of the second convolution. */
 export const filterCounts = [8, 16] as const;
-/** Side of the squares of which pooling keeps the largest value, and their distance. */
+/** Window size and stride of max pooling. */
 export const poolSide = 2;
 
-/** An image, or what a layer makes of one. */
+/** The shape of an image or feature map. */
 export interface ImageShape {
   readonly channels: number;
   readonly height: number;
   readonly width: number;
 }
 
-/** The least side of which both stages leave a pixel: 16 → 12 → 6 → 2 → 1. */
+/** The smallest side that leaves one pixel after both stages: 16 → 12 → 6 → 2 → 1. */
 export const imageSideMin = 16;
 /** Beyond this side the activations of a batch would not fit into the memory of the kernels. */
 export const imageSideMax = 128;
@@ -31,7 +31,7 @@ export const imageSideMax = 128;
 const convolved = (side: number): number => side - filterSide + 1;
 const pooled = (side: number): number => Math.floor(side / poolSide);
 
-/** What a convolution with this many filters and its pooling make of an image. */
+/** The output shape of a convolution with this many filters, after pooling. */
 export function stageOutput({ height, width }: ImageShape, filters: number): ImageShape {
   return { channels: filters, height: pooled(convolved(height)), width: pooled(convolved(width)) };
 }
@@ -43,7 +43,7 @@ export interface StageShapes {
   readonly flattened: ImageShape;
 }
 
-/** What the network makes of an image of at least `imageSideMin` a side. */
+/** The intermediate shapes for an image whose sides are at least `imageSideMin`. */
 export function stageShapes({ height, width }: ImageShape): StageShapes {
   const conv1 = { channels: filterCounts[0], height: convolved(height), width: convolved(width) };
   const conv2 = { channels: filterCounts[1], height: convolved(pooled(conv1.height)), width: convolved(pooled(conv1.width)) };
@@ -51,19 +51,19 @@ export function stageShapes({ height, width }: ImageShape): StageShapes {
   return { conv1, conv2, flattened };
 }
 
-/** Values of one image. */
+/** The number of values in one image. */
 export function valuesOf({ channels, height, width }: ImageShape): number {
   return channels * height * width;
 }
 
-/** Products of one forward pass through the convolutions, for one image. */
+/** The number of multiplications in one forward pass through the convolutions, for one image. */
 export function convolutionProducts(image: ImageShape): number {
   const { conv1, conv2 } = stageShapes(image);
   const area = filterSide * filterSide;
   return valuesOf(conv1) * area * image.channels + valuesOf(conv2) * area * conv1.channels;
 }
 
-/** Why an image cannot be learned by this network, in words; undefined when it can. */
+/** The reason why this network cannot take images of this shape; undefined if it can. */
 export function unfitForConvolution({ height, width }: ImageShape): string | undefined {
   if (height === 1 || width === 1) return 'a cnn needs images, and these data have no height and width';
   const size = `${height} × ${width}`;

@@ -1,9 +1,9 @@
 /**
- * First weights, keyed by the training seed: uniform in ±1/sqrt(fan-in), as PyTorch's `nn.Linear`
- * begins (Kaiming uniform with a = sqrt(5) comes to this bound, and biases use it as well).
- * Embeddings begin standard normal and normalisations as the identity, also as in PyTorch.
+ * Initial weights, keyed by the training seed: uniform in ±1/sqrt(fan-in), as in PyTorch's `nn.Linear` (Kaiming uniform with a = sqrt(5)
+ * comes to this bound, and biases use it as well). Embeddings begin standard normal and normalisations as the identity, also as in
+ * PyTorch.
  *
- * Each tensor draws from a stream of its own name, so adding a layer changes no other layer.
+ * Each tensor draws from a stream keyed by its name, so adding a layer changes no other layer.
  */
 import { inverseNormal } from '../../kernel/arithmetic.ts';
 import { childKey, seedKey } from '../../kernel/draws.ts';
@@ -13,7 +13,7 @@ import type { Model } from './models.ts';
 import { ownFirstWeights } from './own-model.ts';
 import { between, streamOf } from '../streams.ts';
 
-/** Half the distance between the uniforms of a stream; added, it keeps them off 0. */
+/** Half the spacing of a stream's uniform values; adding it avoids 0. */
 const halfStep = 0.5 / 0x1_0000_0000;
 
 /** The parameter vector that training starts from. */

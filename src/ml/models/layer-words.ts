@@ -29,7 +29,7 @@ const forms = {
 export type LayerKind = keyof typeof forms;
 export const layerKinds = Object.keys(forms) as readonly LayerKind[];
 
-/** What PyTorch and Keras call the kinds, where the spelling does not lead to them. */
+/** PyTorch and Keras names of layer kinds that edit distance would not match, for suggestions. */
 const otherNames: ReadonlyMap<string, LayerKind> = new Map([
   ['linear', 'dense'], ['convolution', 'conv'], ['maxpooling', 'maxpool'], ['averagepooling', 'avgpool'], ['swish', 'silu'],
   ['batchnormalization', 'batchnorm'], ['layernormalization', 'layernorm'], ['unflatten', 'reshape'],
@@ -47,7 +47,7 @@ function kindOf(word: string): LayerKind {
   throw new ModelRefused(`there is no such layer; ${advice}`);
 }
 
-/** A layer's settings. The constructor and every reading throw `ModelRefused`. */
+/** A layer's settings. The constructor and the accessors throw `ModelRefused` for invalid ones. */
 export class LayerWords {
   readonly kind: LayerKind;
   readonly #given = new Map<string, string>();
@@ -76,7 +76,7 @@ export class LayerWords {
     return this.#given.get(name) === word;
   }
 
-  /** Up to `most` whole numbers with an x between them. */
+  /** Parses up to `most` integers separated by `x`. */
   counts(name: string, most: number, usual?: readonly number[], least: number = 1): readonly number[] {
     const text = this.#given.get(name);
     if (text === undefined) return usual ?? this.#refuse(`the setting ${name} is missing`);

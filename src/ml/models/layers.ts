@@ -1,5 +1,5 @@
 /**
- * Models of layers: what each layer makes of the shape of a sample, and which tensors it has.
+ * Models of layers: the output shape and the tensors of each layer.
  *
  * Names and shapes are those of the state dictionary of PyTorch's `nn.Sequential`: the layer at index 3 has `3.weight` and
  * `3.bias`. A sample is a vector [values], a sequence [channels, length] or an image [channels, height, width].
@@ -12,7 +12,7 @@ import type { LayersModel, TensorDefinition } from './models.ts';
 
 export type Shape = readonly number[];
 
-/** How a convolution or a pooling slides, with one number for each side of a channel. */
+/** The window of a convolution or pooling layer, with one number per spatial dimension. */
 export interface Sliding {
   readonly kernel: Shape;
   readonly stride: Shape;
@@ -28,7 +28,7 @@ export interface Layer {
   /** Floating-point operations of one sample's forward pass. */
   readonly operations: number;
   readonly sliding?: Sliding;
-  /** Of a normalisation: into how many parts it divides a sample. */
+  /** For a normalisation layer: the number of groups into which it divides a sample. */
   readonly groups?: number;
   /** The share that dropout drops, or the slope of a leaky ReLU. */
   readonly fraction?: number;
@@ -103,7 +103,7 @@ function embedding(words: LayerWords, input: Shape, index: number, vocabulary: n
   };
 }
 
-/** In what a layer differs from one that keeps the shape and has no tensors. */
+/** The fields in which a layer differs from the default, which keeps the shape and has no tensors. */
 function particulars(words: LayerWords, input: Shape, index: number, model: LayersModel): Partial<Layer> {
   switch (words.kind) {
     case 'dense':

@@ -13,7 +13,7 @@ import { quotedName, readSafetensors, SafetensorsRefused } from './safetensors-r
 import { writeSafetensors } from './safetensors.ts';
 import type { Metadata } from './safetensors.ts';
 
-/** The number of the names and shapes of tensors; it is in the metadata of a file. */
+/** The version of the tensor names and shapes, stored in a file's metadata. */
 const modelFormat = 1;
 
 /** `format` is what Python's libraries look for, `orrery` is our own mark. Files of the first versions have neither. */

@@ -1,5 +1,5 @@
 /**
- * Models as data: which named tensors a model has, and how they lie in one parameter blob.
+ * Models as data: which named tensors a model has, and their layout in one parameter blob.
  *
  * Names and shapes are those of a PyTorch state dictionary (`layer1.weight` is [out, in]). The blob
  * is exactly the data section of model.safetensors: tensors in name order, float32 little-endian,
@@ -22,7 +22,7 @@ export const MlpModel = Schema.Struct({
   classes: size(256),
 });
 
-/** Softmax regression: no hidden layer, so its decision borders are hyperplanes. */
+/** Softmax regression: no hidden layer, so its decision boundaries are hyperplanes. */
 export const SoftmaxModel = Schema.Struct({
   name: Schema.Literal('softmax'),
   inputs: size(1_000_000),
@@ -41,7 +41,7 @@ export const CnnModel = Schema.Struct({
 /** The surrogate: a quadratic model that replaces training when only the protocol is under test. */
 export const QuadraticModel = Schema.Struct({ name: Schema.Literal('bowl'), dimensions: size(1_000_000) });
 
-/** What a user's model knows of its data. Where numbers are predicted, `classes` counts them. */
+/** The data dimensions of a user's model. For regression, `classes` is the number of targets. */
 const Fitted = Schema.Struct({
   shape: Schema.Array(size(1_000_000)).check(Schema.isMinLength(1), Schema.isMaxLength(3)),
   inputs: size(1_000_000),
@@ -74,7 +74,7 @@ export const ListedTensor = Schema.Struct({
   shape: Schema.Array(size(100_000_000)).check(Schema.isMaxLength(8)),
   /** True where it belongs to a normalisation layer, which FedBN keeps with the worker. */
   normalisation: Schema.optionalKey(Schema.Boolean),
-  /** False where no optimiser moves it, as with running statistics. */
+  /** False if the optimiser does not update it, as with running statistics. */
   trainable: Schema.optionalKey(Schema.Boolean),
 });
 export type ListedTensor = typeof ListedTensor.Type;
@@ -83,7 +83,7 @@ const listed = {
   tensors: Schema.Array(ListedTensor).check(Schema.isMinLength(1), Schema.isMaxLength(4_096)),
   inputs: size(1_000_000),
   classes: size(256),
-  /** Floating-point operations of one sample's forward pass; two a parameter where it is left out. */
+  /** Floating-point operations of one sample's forward pass; two per parameter by default. */
   operations: Schema.optionalKey(size(Number.MAX_SAFE_INTEGER)),
 } as const;
 
@@ -105,11 +105,11 @@ export type DataModel = Exclude<Model, typeof QuadraticModel.Type>;
 /** One tensor of a model. `fanIn` is how many inputs feed one of its outputs. */
 export interface TensorDefinition extends ListedTensor {
   readonly fanIn: number;
-  /** Its first values where they are not uniform: a constant, or standard normal. */
+  /** Its initial values where they are not uniform: a constant, or standard normal. */
   readonly first?: number | 'normal';
 }
 
-/** A tensor with the place of its values in the parameter vector. */
+/** A tensor with the offset of its values in the parameter vector. */
 export interface PlacedTensor extends TensorDefinition {
   readonly offset: number;
   readonly length: number;
@@ -155,7 +155,7 @@ function definitionsOf(model: Model): TensorDefinition[] {
   }
 }
 
-/** The tensors of a model in name order, each with its place in the parameter vector. */
+/** The tensors of a model in name order, each with its offset in the parameter vector. */
 export function tensorsOf(model: Model): readonly PlacedTensor[] {
   let offset = 0;
   return definitionsOf(model)
@@ -168,18 +168,18 @@ export function tensorsOf(model: Model): readonly PlacedTensor[] {
     });
 }
 
-/** How many numbers a model has. */
+/** The number of parameters of a model. */
 export function parameterCount(model: Model): number {
-  if (model.name === 'bowl') return model.dimensions; // Placing its tensor took 0.6 % of a run with the surrogate.
+  if (model.name === 'bowl') return model.dimensions; // Calling `tensorsOf` took 0.6 % of a run with the surrogate.
   return tensorsOf(model).reduce((sum, tensor) => sum + tensor.length, 0);
 }
 
-/** Numbers that one sample feeds in. */
+/** The number of input values per sample. */
 export function inputsOf(model: DataModel): number {
   return model.name === 'cnn' ? valuesOf(model) : model.inputs;
 }
 
-/** Floating-point operations of one sample's forward pass: two a product. The backward pass takes twice as many. */
+/** Floating-point operations of one sample's forward pass: two per multiply-add. The backward pass takes twice as many. */
 export function forwardOperations(model: Model): number {
   if (model.name === 'layers') return layersOf(model).reduce((sum, { operations }) => sum + operations, 0);
   if ('operations' in model && model.operations !== undefined) return model.operations;

@@ -1,4 +1,4 @@
-/** A network: a model with the places of its tensors in one float32 parameter vector, in the order of models.ts. */
+/** A network: a model with the offsets of its tensors in one float32 parameter vector, in the order of models.ts. */
 import { present } from '../../kernel/assert.ts';
 import { parameterCount, tensorsOf } from './models.ts';
 import type { NetworkModel, PlacedTensor } from './models.ts';

@@ -1,7 +1,7 @@
 /**
  * A model in a user's TypeScript file: what the file exports, and how Orrery calls it.
  *
- * Every answer is checked, and a wrong one or an exception becomes `ModelRefused` with the names of the file and the function.
+ * Every return value is checked, and a wrong one or an exception becomes `ModelRefused` with the names of the file and the function.
  */
 import * as Schema from 'effect/Schema';
 import { childKey, seedKey } from '../../kernel/draws.ts';
@@ -15,13 +15,13 @@ import { parametersMax, sizeOf } from './layers.ts';
 import { ModelRefused } from './model-refused.ts';
 import { FileModel, ListedTensor, parameterCount, tensorsOf } from './models.ts';
 
-/** What a model is told of the data. */
+/** The description of the data that a model receives. */
 export interface DataShape {
-  /** Of one sample: [values], [channels, length] or [channels, height, width]. */
+  /** The shape of one sample: [values], [channels, length] or [channels, height, width]. */
   readonly shape: readonly number[];
-  /** Values of one sample. */
+  /** The number of values per sample. */
   readonly inputs: number;
-  /** Classes, or numbers to predict. */
+  /** The number of classes or regression targets. */
   readonly outputs: number;
   /** Where the inputs are token ids: how many tokens there are. */
   readonly vocabulary?: number | undefined;
@@ -51,7 +51,7 @@ export interface Prediction {
 }
 
 export interface Gradients<Name extends string = string> extends Prediction {
-  /** The gradient of `loss` by each trainable tensor. */
+  /** The gradient of `loss` with respect to each trainable tensor. */
   readonly gradients: Readonly<Partial<Record<Name, ArrayLike<number>>>>;
   /** New values of tensors that are not trainable. */
   readonly statistics?: Readonly<Partial<Record<Name, ArrayLike<number>>>>;
@@ -64,12 +64,12 @@ export interface Trainable<Name extends string = string> {
   evaluate(weights: Weights<Name>, batch: Batch): Prediction;
 }
 
-/** Gives the default export of a model's file its types. */
+/** Provides type inference for the default export of a model file. */
 export function defineTrainable<Name extends string>(model: Trainable<Name>): Trainable<Name> {
   return model;
 }
 
-/** A model before its file has said which tensors it has. */
+/** A file model whose tensors are not known yet. */
 type Source = Omit<FileModel, 'tensors'>;
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -120,7 +120,7 @@ function firstTensors(model: Source, seed: number): Fields {
   return call(model, 'firstWeights', dataShapeOf(model), streamOf(childKey(seedKey(seed, 0), 'first-weights')));
 }
 
-/** Asks a file which tensors it has for these data. */
+/** Calls the file's `firstWeights` to find the model's tensors for these data. */
 export function fileModelOf(source: Source, seed: number): FileModel {
   const form = 'such as { weight: { shape: [10, 784], values } }';
   const tensors = Object.entries(firstTensors(source, seed)).map(([name, given]) => {

@@ -3,7 +3,7 @@
  *
  * loss(w) = mean over i of curvature_i · w_i² / 2, so the common optimum is the origin. The start is
  * keyed by the training seed; each worker pulls towards an optimum of its own near the common one,
- * as workers with different data do. One full-gradient step an epoch, plain arithmetic, no tfjs, no
+ * as workers with different data do. One full-gradient step per epoch, plain arithmetic, no tfjs, no
  * dataset. accuracy = 1 − loss / loss of the start, at least 0.
  */
 import { childKey, seedKey } from '../../kernel/draws.ts';
@@ -20,7 +20,7 @@ function quadraticStream(seed: number, name: string): Stream {
   return streamOf(childKey(childKey(seedKey(seed, 0), 'bowl'), name));
 }
 
-/** Different curvatures that the coordinates have in turn. */
+/** The number of distinct curvatures; coordinates cycle through them. */
 const curvatures = 64;
 
 /** Curvature of a coordinate in [0.25, 1]: directions learn at different speeds, as in a network. */
@@ -28,9 +28,9 @@ function curvatureOf(index: number): number {
   return 0.25 + 0.75 * ((index % curvatures) / (curvatures - 1));
 }
 
-/** Vectors that a run asks for again and again, drawn once: of each name the one of the latest seed and length. */
+/** Cache of random vectors that a run needs repeatedly; it keeps the one of the latest seed and length per name. */
 const drawn = new Map<string, { readonly seed: number; readonly vector: Float32Array }>();
-/** 64 MiB of them at most; a vector counts for its coordinates and for what it costs to keep it. */
+/** The cache is cleared at 64 MiB, counting each vector's coordinates plus a fixed overhead. */
 const drawnWordsMax = 16 * 1_024 * 1_024;
 const wordsPerVector = 64;
 let drawnWords = 0;
@@ -50,7 +50,7 @@ function drawnVector(dimensions: number, seed: number, name: string, reach: numb
   return vector;
 }
 
-/** Where training starts; a copy, which its owner may change. */
+/** The initial position, as a copy that the caller may change. */
 export function firstPosition(dimensions: number, seed: number): Float32Array {
   return drawnVector(dimensions, seed, 'start', 1).slice();
 }
@@ -79,7 +79,7 @@ interface Responses {
   readonly lossWeight: Float64Array;
 }
 
-/** The responses that were asked for last: a run has one set of hyperparameters. */
+/** Cache of the latest responses: a run has one set of hyperparameters. */
 let latest: (Hyperparameters & { readonly responses: Responses }) | undefined;
 
 function rememberedResponses({ epochs, rate, momentum }: Hyperparameters): Responses {
@@ -90,7 +90,7 @@ function rememberedResponses({ epochs, rate, momentum }: Hyperparameters): Respo
 }
 
 /**
- * What the steps make of a distance of 1, for each curvature: gradient steps on a quadratic are
+ * The effect of the steps at distance 1 from the optimum, for each curvature: gradient steps on a quadratic are
  * linear, so a thousand coordinates need only sixty-four of these.
  */
 function responses({ epochs, rate, momentum }: Hyperparameters): Responses {
@@ -137,7 +137,7 @@ export function quadraticGradient(position: Float32Array, { seed, worker }: Quad
   return lossSum / 2 / position.length;
 }
 
-/** How good a position is. */
+/** The accuracy and loss of a position. */
 export function evaluateQuadratic(position: Float32Array, seed: number): { accuracy: number; loss: number } {
   const loss = lossAt(position);
   return { accuracy: Math.max(0, 1 - loss / lossAt(drawnVector(position.length, seed, 'start', 1))), loss };

@@ -2,16 +2,15 @@
  * The safetensors file format, read strictly (huggingface/safetensors, "Format" in its README; limits as
  * in its safetensors/src/tensor.rs).
  *
- * The file may come from anywhere, so nothing is taken on trust: names are unique, tensors fill the
- * data section without holes or overlaps, shapes have as many values as bytes say, and what is not
- * float32 is refused rather than converted, because a conversion would make other weights of a model.
- * Only the integer `num_batches_tracked` of PyTorch's batch normalisation is passed over: no result depends on it.
+ * The file is untrusted, so everything is checked: names are unique, tensors fill the data section without holes or overlaps, shapes
+ * match the byte counts, and what is not float32 is refused rather than converted, because a conversion would change the model's
+ * weights. Only the integer `num_batches_tracked` of PyTorch's batch normalisation is skipped: no result depends on it.
  */
 import { compareText } from '../../kernel/ids.ts';
 import { floatsOfBytes } from '../floats.ts';
 import type { Metadata, NamedTensor } from './safetensors.ts';
 
-/** Bytes that are not a safetensors file of float32, in words. */
+/** Thrown for bytes that are not a valid float32 safetensors file. */
 export class SafetensorsRefused extends Error {
   static override readonly name = 'SafetensorsRefused';
   override readonly name = 'SafetensorsRefused';
@@ -32,10 +31,10 @@ const otherTypes: ReadonlySet<unknown> = new Set(
   'BOOL F4 F6_E2M3 F6_E3M2 U8 I8 F8_E5M2 F8_E4M3 F8_E8M0 I16 U16 F16 BF16 I32 U32 F64 I64 U64 C64'.split(' '),
 );
 
-/** Longer names of a file are cut where they are quoted. */
+/** Longer names from a file are truncated in messages. */
 const quotedMax = 60;
 
-/** A name of a file as it is in messages. */
+/** Quotes a name from a file for a message. */
 export function quotedName(name: string): string {
   return JSON.stringify(name.length > quotedMax ? `${name.slice(0, quotedMax)}…` : name);
 }
@@ -99,7 +98,7 @@ function headerText(bytes: Uint8Array): string {
   }
 }
 
-/** Counted from the end: a pattern would begin again at every space of a hostile header. */
+/** Scans from the end: a regular expression would restart at every space of a hostile header. */
 function trailingSpaces(text: string): number {
   let spaces = 0;
   while (spaces < text.length && text[text.length - 1 - spaces] === ' ') spaces += 1;
@@ -116,9 +115,8 @@ function parsedJson(json: string): Readonly<Record<string, unknown>> {
 }
 
 /**
- * JSON.parse keeps the last of two equal names in silence. The text is known to be valid JSON, so a text in it
- * is a name where a colon follows. It is read in one pass by hand: a pattern that repeats a choice for every
- * character of a text runs out of stack on a long one.
+ * Rejects duplicate keys, of which JSON.parse silently keeps the last. The input is valid JSON, so a string is a key if a colon follows
+ * it. The scan is a plain loop, because a regular expression with an alternation per character overflows the stack on long strings.
  */
 function requireUniqueNames(json: string): void {
   const open: Set<string>[] = [];
@@ -133,7 +131,7 @@ function requireUniqueNames(json: string): void {
   }
 }
 
-/** The place behind the text that begins at a quotation mark. */
+/** The index after the JSON string whose opening quote is at `begin`. */
 function endOfText(json: string, begin: number): number {
   let at = begin + 1;
   while (json[at] !== '"') at += json[at] === '\\' ? 2 : 1;
@@ -155,7 +153,7 @@ function noteName(names: Set<string>, name: string): void {
 interface PlacedTensor {
   readonly name: string;
   readonly shape: readonly number[];
-  /** Place in the data section, in bytes. */
+  /** Byte range in the data section. */
   readonly begin: number;
   readonly end: number;
   readonly isCounter: boolean;

@@ -1,5 +1,5 @@
 /**
- * The safetensors file format, written (huggingface/safetensors, "Format" in its README).
+ * Writes the safetensors file format (huggingface/safetensors, "Format" in its README).
  *
  * u64 little-endian length of the header; a JSON header that begins with "{" and is padded with
  * spaces, here to a multiple of eight; then the data section. Each entry of the header names dtype,
@@ -16,10 +16,10 @@ export interface NamedTensor {
   readonly values: Float32Array;
 }
 
-/** Free text about a file, by name. */
+/** A file's metadata as string keys and values. */
 export type Metadata = Readonly<Record<string, string>>;
 
-/** The bytes of a file with these tensors, in name order, given in any order. */
+/** Encodes tensors as a file, sorting them by name. */
 export function writeSafetensors(tensors: readonly NamedTensor[], metadata: Metadata = {}): Uint8Array {
   const ordered = [...tensors].sort((a, b) => compareText(a.name, b.name));
   const entries: [string, unknown][] = Object.keys(metadata).length > 0 ? [['__metadata__', metadata]] : [];

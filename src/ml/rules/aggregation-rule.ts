@@ -1,5 +1,5 @@
 /**
- * The aggregation rules as data: their names, their parameters, and how many updates each can serve.
+ * The aggregation rules as data: their names, their parameters, and how many updates each needs.
  *
  * A rule merges many updates into one. The mean is weighted by samples and lives in merge.ts, because a
  * committee adds it up in parts; all others need every update in one place, and count each update once,
@@ -29,7 +29,7 @@ import { trimmedMean } from './trimmed-mean.ts';
 const integer = (minimum: number, maximum: number) => Schema.Int.check(Schema.isBetween({ minimum, maximum }));
 const number = (minimum: number, maximum: number) => Schema.Finite.check(Schema.isBetween({ minimum, maximum }));
 
-/** What rules are told, each with its range; a scenario's options use the same schemas. */
+/** The parameters of rules with their ranges; a scenario's options use the same schemas. */
 export const aggregationFields = {
   /** f: how many of the updates may be Byzantine. */
   byzantine: integer(0, limits.nodesMax),
@@ -47,7 +47,7 @@ export const aggregationFields = {
   dncIterations: integer(1, 100),
   /** s of bucketing. */
   bucketSize: integer(1, limits.nodesMax),
-  /** What a user's rule is told. */
+  /** The options passed to a user's rule. */
   options: Schema.Record(Schema.String, Schema.Union([Schema.Finite, Schema.String, Schema.Boolean])),
 } as const;
 
@@ -67,7 +67,7 @@ export type PreAggregation = typeof PreAggregation.Type;
 const common = {
   byzantine,
   preAggregate: Schema.optionalKey(Schema.Array(PreAggregation).check(Schema.isMaxLength(preAggregationsMax))),
-  /** The training seed, where the rule or a step before it draws. */
+  /** The training seed, if the rule or a pre-aggregation step uses randomness. */
   seed: Schema.optionalKey(integer(0, Number.MAX_SAFE_INTEGER)),
 } as const;
 
@@ -98,13 +98,13 @@ export const AggregationRule = Schema.Union([Schema.Struct({ name: Schema.Litera
 export type AggregationRule = typeof AggregationRule.Type;
 export type AggregationRuleName = Exclude<AggregationRule['name'], 'file'>;
 
-/** All names, in the order in which they are listed to people. */
+/** All names, in display order. */
 export const aggregationRuleNames = [
   'mean', 'median', 'trimmed-mean', 'krum', 'multi-krum', 'geometric-median', 'centered-clipping',
   'bulyan', 'mda', 'monna', 'meamed', 'dnc', 'fltrust', 'signguard', 'average',
 ] as const satisfies readonly AggregationRuleName[];
 
-/** Every field that some rule is told. */
+/** The settings of all rules together. */
 export interface AggregationSettings {
   readonly byzantine: number;
   readonly clippingRadius: number;
@@ -117,7 +117,7 @@ export interface AggregationSettings {
   readonly trustedWorker?: string;
 }
 
-/** The rule of a name, with those settings that it is told. */
+/** Builds the named rule with the settings that apply to it. */
 export function aggregationRuleOf(name: AggregationRuleName, settings: AggregationSettings): AggregationRule {
   switch (name) {
     case 'mean':
@@ -143,7 +143,7 @@ export function aggregationRuleOf(name: AggregationRuleName, settings: Aggregati
   }
 }
 
-/** A least number of updates, and how it comes about. */
+/** A minimum number of updates, with its derivation as text. */
 interface Need {
   readonly least: number;
   readonly arithmetic: string;
@@ -179,7 +179,7 @@ function needOfLastStep(rule: RobustRule): Need {
   }
 }
 
-/** Each Byzantine worker may spoil a bucket of its own, so bucketing lowers n and leaves f. */
+/** Each Byzantine worker may spoil a bucket of its own, so bucketing lowers n and leaves f unchanged. */
 function needOf(rule: AggregationRule): Need {
   if (rule.name === 'mean') return atLeast(1);
   return (rule.preAggregate ?? []).reduceRight((need: Need, step): Need => {
@@ -189,7 +189,7 @@ function needOf(rule: AggregationRule): Need {
   }, needOfLastStep(rule));
 }
 
-/** The fewest updates that a rule can serve. */
+/** The minimum number of updates that a rule needs. */
 export function leastUpdates(rule: AggregationRule): number {
   return needOf(rule).least;
 }
@@ -219,7 +219,7 @@ export function titleOf(rule: AggregationRule): string {
   return `${title} after ${rule.preAggregate.map(({ name }) => name).join(' and ')}`;
 }
 
-/** Why a rule cannot serve that many updates, in words with the arithmetic; undefined when it can. The default `noun` is in traces. */
+/** A message, with the arithmetic, if a rule has too few updates; otherwise undefined. The default `noun` appears in traces. */
 export function refusalOf(rule: AggregationRule, updates: number, noun: string = 'liar'): string | undefined {
   const { least, arithmetic } = needOf(rule);
   if (updates >= least) return undefined;
@@ -233,15 +233,15 @@ export interface RuleAids {
   readonly stream?: Stream | undefined;
   /** For FLTrust: the update learned from the root data set. */
   readonly root?: Float32Array | undefined;
-  /** For MoNNA: the place of the trusted update. */
+  /** For MoNNA: the index of the trusted update. */
   readonly trusted?: number | undefined;
   /** A user's rule. */
   readonly own?: ((updates: readonly Float32Array[]) => Float32Array) | undefined;
 }
 
 /**
- * What a rule makes of updates that it can serve (see `refusalOf`), all mergeable and of one length, in id
- * order. `lastAggregate` is what it made in the round before; only centered clipping looks at it, and
+ * Aggregates updates by a rule. There must be enough of them (see `refusalOf`), all mergeable and of one length, in id
+ * order. `lastAggregate` is the previous round's result; only centered clipping uses it, and
  * begins at 0 where there is none. The mean is not here: see `sumUpdates` and `applySum` of merge.ts.
  */
 export function aggregateUpdates(
@@ -287,7 +287,7 @@ export function aggregateUpdates(
   }
 }
 
-/** Whether the input of a merge must name the round: a rule with a seed draws again in each. */
+/** Whether the input of a merge must name the round: a rule with a seed uses new random numbers in each round. */
 export function readsRound(rule: AggregationRule): boolean {
   return 'seed' in rule;
 }

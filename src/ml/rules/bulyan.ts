@@ -6,7 +6,7 @@
 import { distanceRows, ranked } from './geometry.ts';
 import { meanAroundMedian } from './meamed.ts';
 
-/** The places that Krum selects, in the order of selection. Among m remaining updates a score counts m − f − 2 neighbours, or one. */
+/** The indices that Krum selects, in the order of selection. Among m remaining updates a score counts m − f − 2 neighbours, or one. */
 export function bulyanSelection(updates: readonly Float32Array[], byzantine: number): number[] {
   const rows = distanceRows(updates);
   let remaining = rows.map((row, place) => ({ place, row, nearest: ranked(row).filter((other) => other !== place) }));
@@ -22,7 +22,7 @@ export function bulyanSelection(updates: readonly Float32Array[], byzantine: num
   return selected;
 }
 
-/** Of n ≥ 4 · byzantine + 3 updates. */
+/** Requires n ≥ 4 · byzantine + 3 updates. */
 export function bulyan(updates: readonly Float32Array[], byzantine: number): Float32Array {
   return meanAroundMedian(bulyanSelection(updates, byzantine).map((place) => updates[place]!), updates.length - 4 * byzantine);
 }

@@ -2,7 +2,7 @@
  * Centered clipping: the mean of updates that were pulled towards a centre, at most a radius away from it.
  *
  * S. P. Karimireddy, L. He, M. Jaggi, "Learning from History for Byzantine Robust Optimization", ICML 2021.
- * The centre is what was agreed on before, so the rule has a memory, which its caller keeps.
+ * The centre is the previous aggregate, so the rule has state, which its caller keeps.
  * Every update counts once, independent of its samples.
  */
 import { squaredDistancesFrom, weightedSum } from '../vector-arithmetic.ts';

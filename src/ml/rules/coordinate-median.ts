@@ -16,7 +16,7 @@ export function coordinateMedian(updates: readonly Float32Array[]): Float32Array
   return reduceColumns(updates, middleOf);
 }
 
-/** The middle of numbers in order. Adding 0 makes 0 of −0. */
+/** The median of sorted numbers. Adding 0 turns −0 into 0. */
 export function middleOf(ordered: Float32Array | Float64Array): number {
   const upper = ordered.length >>> 1;
   if (ordered.length % 2 === 1) return ordered[upper]! + 0;

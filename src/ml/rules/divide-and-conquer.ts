@@ -1,5 +1,5 @@
 /**
- * Divide and conquer (DnC): drops the updates that lie farthest along the direction of most variance, in drawn coordinates.
+ * Divide and conquer (DnC): drops the updates that lie farthest along the direction of most variance, in a random subset of coordinates.
  *
  * V. Shejwalkar, A. Houmansadr, "Manipulating the Byzantine: Optimizing Model Poisoning Attacks and Defenses for Federated
  * Learning", NDSS 2021, algorithm 2.

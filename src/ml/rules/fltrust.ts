@@ -1,12 +1,12 @@
 /**
- * FLTrust: updates count as far as they point the way of one that the server learned from a small root data set.
+ * FLTrust: updates are weighted by their cosine similarity to one that the server learned from a small root data set.
  *
  * X. Cao, M. Fang, J. Liu, N. Z. Gong, "FLTrust: Byzantine-robust Federated Learning via Trust Bootstrapping", NDSS 2021.
  */
 import { weightedSum } from '../vector-arithmetic.ts';
 import { dot, normOf, sumOf } from './geometry.ts';
 
-/** max(0, cos(xᵢ, root)); 0 where either has no length. */
+/** max(0, cos(xᵢ, root)); 0 where either is the zero vector. */
 export function trustScores(updates: readonly Float32Array[], root: Float32Array): Float64Array {
   const rootNorm = normOf(root);
   return Float64Array.from(updates, (update) => {

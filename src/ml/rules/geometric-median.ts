@@ -1,14 +1,14 @@
 /**
  * The geometric median: the point whose distances from all updates have the least sum.
  *
- * It is approached by the smoothed Weiszfeld iteration of K. Pillutla, S. M. Kakade, Z. Harchaoui, "Robust
+ * It is approximated by the smoothed Weiszfeld iteration of K. Pillutla, S. M. Kakade, Z. Harchaoui, "Robust
  * Aggregation for Federated Learning" (RFA), IEEE Transactions on Signal Processing 70, 2022,
  * with equal weights: every update counts once, independent of its samples.
  */
 import { squaredDistancesFrom, weightedSum } from '../vector-arithmetic.ts';
 
 export interface Smoothing {
-  /** ν > 0: a distance below this counts as this, so that no weight is infinite. */
+  /** ν > 0: a lower bound on distances, so that no weight is infinite. */
   readonly smoothing: number;
   /** How many steps are taken at most; a step that changes nothing is the last. At least 1. */
   readonly smoothingIterations: number;

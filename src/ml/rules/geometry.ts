@@ -1,4 +1,4 @@
-/** What several rules and attacks ask of a set of vectors: lengths, ranks, means of subsets, the direction of most variance. */
+/** Vector helpers shared by rules and attacks: norms, ranks, means of subsets, the direction of most variance. */
 import type { Stream } from '../streams.ts';
 import { pairwiseSquaredDistances, weightedSum } from '../vector-arithmetic.ts';
 
@@ -14,17 +14,17 @@ export function normOf(vector: Vector): number {
   return Math.sqrt(dot(vector, vector));
 }
 
-/** All places, from that of the lowest score on; of equal scores the first place counts as lower. */
+/** All indices by ascending score; the lower index comes first on a tie. */
 export function ranked(scores: ArrayLike<number>): number[] {
   return Array.from(scores, (_, place) => place).sort((a, b) => scores[a]! - scores[b]! || a - b);
 }
 
-/** The places of the `chosen` lowest scores, in ascending order. */
+/** The indices of the `chosen` lowest scores, in ascending order. */
 export function lowestScores(scores: ArrayLike<number>, chosen: number): number[] {
   return ranked(scores).slice(0, chosen).sort((a, b) => a - b);
 }
 
-/** The mean of the vectors at one or more places, added in float64 in the order given. */
+/** The mean of the vectors at one or more indices, added in float64 in the order given. */
 export function meanAt(vectors: readonly Float32Array[], places: readonly number[]): Float32Array {
   const sum = weightedSum(places.map((place) => vectors[place]!), new Float64Array(places.length).fill(1));
   const mean = new Float32Array(sum.length);

@@ -11,7 +11,7 @@ import { pairwiseSquaredDistances } from '../vector-arithmetic.ts';
 import { lowestScores, meanAt } from './geometry.ts';
 
 /**
- * The score of each of n ≥ 2 · byzantine + 3 updates. The summands are added from the smallest on, so a
+ * The score of each of n ≥ 2 · byzantine + 3 updates. The summands are added in ascending order, so a
  * score does not depend on the order of the updates.
  */
 export function krumScores(updates: readonly Float32Array[], byzantine: number): Float64Array {
@@ -30,14 +30,14 @@ export function krumScores(updates: readonly Float32Array[], byzantine: number):
   });
 }
 
-/** A copy of the update with the lowest score; of equal ones the first, hence the lowest id in id order. */
+/** A copy of the update with the lowest score; on a tie the first, hence the lowest id in id order. */
 export function krum(updates: readonly Float32Array[], byzantine: number): Float32Array {
   const [best] = lowestScores(krumScores(updates, byzantine), 1);
   return updates[best!]!.slice();
 }
 
 /**
- * The mean of the `chosen` updates with the lowest scores, n − byzantine unless said otherwise, added in
+ * The mean of the `chosen` updates with the lowest scores, n − byzantine by default, added in
  * the order given. 1 ≤ chosen ≤ n.
  */
 export function multiKrum(

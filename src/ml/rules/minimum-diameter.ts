@@ -6,7 +6,7 @@
  */
 import { distanceRows } from './geometry.ts';
 
-/** The places of that subset of n > 2 · byzantine updates. Of two subsets found with one diameter, that with the lower places wins. */
+/** The indices of that subset, for n > 2 · byzantine updates. Among subsets found with equal diameter, the lower indices win. */
 export function leastDiameterSubset(updates: readonly Float32Array[], byzantine: number): number[] {
   const pairs = distanceRows(updates)
     .flatMap((row, one) => Array.from(row.subarray(0, one), (squared, other) => ({ one, other, squared })))

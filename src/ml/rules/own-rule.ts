@@ -23,10 +23,10 @@ export interface OwnRuleContext {
   readonly random: () => number;
 }
 
-/** The export `aggregate` of the file, or its default export: a pure function that makes one update of those of a round. */
+/** The export `aggregate` of the file, or its default export: a pure function that merges a round's updates into one. */
 export type OwnRule = (updates: Float32Array[], context: OwnRuleContext) => ArrayLike<number>;
 
-/** Calls the rule of a file with copies, which it may change. Throws `TaskRefused` for anything but an update. */
+/** Calls the rule of a file with copies, which it may change. Throws `TaskRefused` unless it returns a valid update. */
 export function runOwnRule(file: string, exports: ModuleExports, updates: readonly Float32Array[], context: OwnRuleContext): Float32Array {
   const rule = exports['aggregate'] ?? exports['default'];
   if (typeof rule !== 'function') {
@@ -60,7 +60,7 @@ function checkedUpdate(result: unknown, dimensions: number, where: string): Floa
 
 type Settings = Pick<OwnRuleContext, 'byzantine' | 'options'> & { readonly file: string };
 
-/** What the optional export `leastUpdates(byzantine)` says; 1 without it. Throws `TaskRefused`. */
+/** The value that the optional export `leastUpdates(byzantine)` returns; 1 without it. Throws `TaskRefused`. */
 export function leastOfOwnRule({ file, byzantine }: Settings, { leastUpdates = 1 }: ModuleExports): number {
   let least: unknown;
   try {
@@ -73,7 +73,7 @@ export function leastOfOwnRule({ file, byzantine }: Settings, { leastUpdates = 1
   throw new TaskRefused(`leastUpdates(${byzantine}) of ${file} gave ${found}: expected a whole number from 1`);
 }
 
-/** Runs a rule twice on the same drawn updates. Throws `TaskRefused` if it fails, or if the results differ. */
+/** Runs a rule twice on the same random updates. Throws `TaskRefused` if it fails, or if the results differ. */
 export function tryOwnRule(
   { file, byzantine, options }: Settings, exports: ModuleExports, trial: { count: number; dimensions: number; hasSenders: boolean },
 ): void {

@@ -1,4 +1,4 @@
-/** Steps that turn updates into other updates before a rule sees them. They help where honest workers have unlike data. */
+/** Steps that turn updates into other updates before a rule sees them. They help where honest workers have heterogeneous data. */
 import { permutation } from '../streams.ts';
 import type { Stream } from '../streams.ts';
 import { distanceRows, lowestScores, meanAt, normOf } from './geometry.ts';
@@ -19,7 +19,7 @@ export function mixNeighbours(updates: readonly Float32Array[], byzantine: numbe
 }
 
 /**
- * Bucketing: the means of ⌈n / size⌉ drawn groups; the last may be smaller. S. P. Karimireddy, L. He, M. Jaggi, "Byzantine-Robust
+ * Bucketing: the means of ⌈n / size⌉ random groups; the last may be smaller. S. P. Karimireddy, L. He, M. Jaggi, "Byzantine-Robust
  * Learning on Heterogeneous Datasets via Bucketing", ICLR 2022.
  */
 export function bucketMeans(updates: readonly Float32Array[], size: number, stream: Stream): Float32Array[] {

@@ -7,7 +7,7 @@ import { shiftsMax } from './sign-guard.ts';
 
 /** A processor does about 10⁹ of these operations a second, so this is a quarter of an hour for one round. */
 const operationsMax = 1e12;
-/** A table of the distances of this many updates has 32 MB. */
+/** Maximum number of updates that are compared pairwise; their distance matrix takes 32 MB. */
 const comparedMax = 2_000;
 const mdaByzantineMax = 25;
 

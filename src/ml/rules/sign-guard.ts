@@ -9,7 +9,7 @@ import { dimensionsOf, squaredDistancesFrom, weightedSum } from '../vector-arith
 import { middleOf } from './coordinate-median.ts';
 import { distanceRows, meanAt, normOf, ranked, sumOf } from './geometry.ts';
 
-/** L and R of the paper, in median lengths. */
+/** L and R of the paper, as multiples of the median norm. */
 const [shortest, longest] = [0.1, 3];
 export const shiftsMax: number = 30;
 
@@ -24,7 +24,7 @@ export function signGuard(updates: readonly Float32Array[], stream: Stream): Flo
   return new Float32Array(weightedSum(updates, weights));
 }
 
-/** How many of a drawn contiguous tenth of the coordinates are negative, zero and positive, each relative to its largest count. */
+/** How many of a random contiguous tenth of the coordinates are negative, zero and positive, each relative to its largest count. */
 function signFeatures(updates: readonly Float32Array[], stream: Stream): Float32Array[] {
   const dimensions = dimensionsOf(updates);
   const length = Math.ceil(dimensions / 10);
@@ -38,7 +38,7 @@ function signFeatures(updates: readonly Float32Array[], stream: Stream): Float32
   return counts.map((signs) => Float32Array.from(signs, (count, sign) => count / largest[sign]!));
 }
 
-/** The places of the points around the densest mode. The bandwidth is the mean distance within which a point finds a majority. */
+/** The indices of the points around the densest mode. The bandwidth is the mean distance within which a point finds a majority. */
 function largestCluster(points: readonly Float32Array[]): number[] {
   const reaches = Float64Array.from(distanceRows(points), (row) => Math.sqrt(row.toSorted()[points.length >>> 1]!));
   const bandwidth = sumOf(reaches) / points.length + 1e-6; // The rounding of a mean must not empty its window.

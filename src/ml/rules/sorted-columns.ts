@@ -1,15 +1,15 @@
 /**
- * Columns in order: what every coordinate-wise rule looks at.
+ * Sorted columns, the input of every coordinate-wise rule.
  *
- * A column holds one coordinate of all updates, in ascending order. Sorting makes the rules blind to the
+ * A column holds one coordinate of all updates, in ascending order. Sorting makes the rules independent of the
  * order of the updates: no permutation of them changes a bit. The bits of float32 numbers are sorted as
  * integers, which takes two thirds of the time that sorting the numbers takes.
  */
 import { dimensionsOf } from '../vector-arithmetic.ts';
 
 /**
- * One number for each coordinate, made by `reduce` of the sorted column of that coordinate. The column is
- * valid during the call only. Updates: at least one, of finite numbers, all of one length.
+ * Applies `reduce` to the sorted column of each coordinate. The column is valid during the call only. Updates: at least one, of finite
+ * numbers, all of one length.
  */
 export function reduceColumns(updates: readonly Float32Array[], reduce: (ordered: Float32Array) => number): Float32Array {
   const dimensions = dimensionsOf(updates);
@@ -27,8 +27,8 @@ export function reduceColumns(updates: readonly Float32Array[], reduce: (ordered
 }
 
 /**
- * The bits of a float32 number as a signed integer that is in order where the numbers are, and back again: a
- * negative number has all bits but its sign inverted, for its magnitude counts downwards (M. Herf,
+ * Maps float32 bits to a signed integer with the same sort order, and is its own inverse: a
+ * negative number has all bits but its sign inverted, because a larger magnitude must sort lower (M. Herf,
  * "Radix Tricks", 2001). −0 comes before 0.
  */
 function orderedBits(bits: number): number {

@@ -36,7 +36,7 @@ interface Header {
   readonly separator: Separator;
   readonly line: number;
   readonly names: readonly string[];
-  /** Where the three columns stand. */
+  /** The indices of the three columns. */
   readonly columns: readonly number[];
 }
 
@@ -75,7 +75,7 @@ function workerIndexOf(where: string, cell: string, workers: number): number {
   throw new DatasetRefused(where, `${quoted(cell)} is none of worker-0 to worker-${workers - 1}: ${fix}`);
 }
 
-/** The place of a device that is new to `known`, which holds the names of devices by their plain spelling. */
+/** Adds a new device to `known`, which maps normalised names to original ones, and returns its index. */
 function deviceIndexOf(where: string, name: string, known: Map<string, string>): number {
   const plain = name.normalize('NFKC').toLowerCase().replace(/[.:]$/u, '');
   if (/^(?:total|sum)$/u.test(plain)) throw new DatasetRefused(where, `${quoted(name)} looks like a row of sums: delete or rename it`);

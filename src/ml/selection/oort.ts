@@ -29,7 +29,7 @@ const exploration = { first: 0.9, decay: 0.98, least: 0.3 } as const;
 const pacer = { rounds: 20, step: 5, flat: 0.1, sharp: 5 } as const;
 const clippingPercentile = 90;
 const stalenessWeight = 0.1;
-/** Workers within this share of the lowest score that would be taken have a chance, too. */
+/** Workers that reach this fraction of the cut-off score are candidates too. */
 const cutOff = 0.95;
 /** Keeps weights and divisors positive. */
 const tiny = 1e-12;

@@ -1,4 +1,4 @@
-/** Seeded samples of workers. Each worker has its own draw, so one that comes or goes changes at most one place of a sample. */
+/** Seeded samples of workers. Each worker has its own draw, so one that comes or goes changes at most one member of a sample. */
 import { log } from '../../kernel/arithmetic.ts';
 import { childKey, drawUniform, numberedKey, purposes, seedKey } from '../../kernel/draws.ts';
 import type { DrawKey } from '../../kernel/draws.ts';

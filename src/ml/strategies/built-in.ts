@@ -1,4 +1,4 @@
-/** The strategies that ship, written as a user would write them (definition.ts). */
+/** The built-in strategies, written as a user would write them (definition.ts). */
 import { defineStrategy } from './definition.ts';
 import type { StrategyDefinition, StrategyOption } from './definition.ts';
 
@@ -51,7 +51,7 @@ const fedyogi = adaptive(usualBetas, 0.01, (v, square, { beta2 }) => v - (1 - be
 const fedadagrad = adaptive({ beta1: fraction(0) }, 0.03, (v, square) => v + square);
 
 /**
- * How many gradients' worth some steps with momentum move: `steps` without momentum. It is ‖a‖₁ of J. Wang et al., "Tackling the
+ * The effective number of gradient steps under momentum; it equals `steps` without momentum. It is ‖a‖₁ of J. Wang et al., "Tackling the
  * Objective Inconsistency Problem in Heterogeneous Federated Optimization", NeurIPS 2020.
  */
 function effectiveSteps(steps: number, momentum: number): number {
@@ -67,7 +67,7 @@ function effectiveSteps(steps: number, momentum: number): number {
  * S. P. Karimireddy et al., "SCAFFOLD: Stochastic Controlled Averaging for Federated Learning", ICML 2020, algorithm 1, option II.
  *
  * The paper's server adds up the changes of the workers' control variates c_i, and so keeps c their mean only if no change is
- * ever lost. Here an update may come too late and a disk may be wiped, and each such loss would shift the optimum for good. So a
+ * ever lost. Here an update may come too late and a disk may be wiped, and each such loss would shift the optimum permanently. So a
  * report may carry `repair` · (c_i − c). Over all workers this term is 0 while c is right, and pulls c back when it is not.
  * Over a sample of the workers it is not 0, so it is off unless a scenario asks for it.
  */

@@ -4,7 +4,7 @@ import { TaskRefused } from '../../kernel/tasks.ts';
 import { optimizerNames } from '../training/optimizer.ts';
 import type { StrategyDefinition, StrategyTensor } from './definition.ts';
 
-/** Vectors that a strategy may keep on either side. */
+/** Maximum number of state vectors of a strategy, on the server and on a worker each. */
 export const stateVectorsMax = 8;
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -65,7 +65,7 @@ export function definitionIn(name: string, exports: Fields): StrategyDefinition 
   return definition;
 }
 
-/** Calls a function of a strategy; `place` begins the message about what it throws. */
+/** Calls a function of a strategy, and turns an exception into `TaskRefused` with `place` as the message prefix. */
 export function guarded<Result>(place: string, call: () => Result): Result {
   try {
     return call();
@@ -84,7 +84,7 @@ export class Answer {
     this.#place = place;
     this.#tensors = tensors;
     const answer = guarded(place, call);
-    // It is refused below; its rejection must not end the process before that is reported.
+    // A promise is refused below; its rejection must not end the process before that is reported.
     if (isPromise(answer)) answer.catch(() => undefined);
     this.#fields = this.#map(answer, keys, '');
   }
@@ -98,7 +98,7 @@ export class Answer {
     return isFromZero(value) ? value : this.#refuse(`${described(value)} as ${key}`, 'a finite number from 0');
   }
 
-  /** A copy of a field, or of `otherwise` where it is absent, whose numbers are all below `bound` in size. */
+  /** A copy of a field, or of `otherwise` where it is absent, whose numbers are all below `bound` in magnitude. */
   vector(key: string, otherwise?: Float32Array, bound: number = Infinity): Float32Array {
     return this.#vector(this.#fields[key] ?? otherwise, key, bound);
   }

@@ -8,7 +8,7 @@ import type { optimizerNames } from '../training/optimizer.ts';
 
 export type Vector = Float32Array | Float64Array | readonly number[];
 
-/** A tensor of the model, with the place of its values in every vector. */
+/** A tensor of the model, with the offset of its values in every vector. */
 export interface StrategyTensor {
   readonly name: string;
   readonly shape: readonly number[];
@@ -20,7 +20,7 @@ export interface StrategyTensor {
   readonly trainable: boolean;
 }
 
-/** What every function of a strategy is told. */
+/** The input common to all functions of a strategy. */
 export interface StrategyInput<Option extends string = string, State extends string = string> {
   /** From 1. */
   readonly round: number;
@@ -28,9 +28,9 @@ export interface StrategyInput<Option extends string = string, State extends str
   readonly tensors: readonly StrategyTensor[];
   /** The model that the round began with; at a worker, with its personal layers. */
   readonly weights: Float32Array;
-  /** The vectors that this side keeps from round to round; zeros at first. */
+  /** The vectors that the server or the worker keeps from round to round; zeros at first. */
   readonly state: Readonly<Record<State, Float32Array>>;
-  /** The learning rate of this side in this round, after its schedule. */
+  /** The learning rate of the server or the worker in this round, after its schedule. */
   readonly rate: number;
 }
 
@@ -50,7 +50,7 @@ export interface AfterTraining<Option extends string = string, State extends str
 }
 
 export interface ServerStep<Option extends string = string, State extends string = string> extends StrategyInput<Option, State> {
-  /** What the aggregation rule made of the updates. */
+  /** The result of the aggregation rule. */
   readonly update: Float64Array;
   /** The mean of the workers' reports; zeros where the strategy has none. */
   readonly report: Float64Array;
@@ -78,7 +78,7 @@ export interface StrategyDefinition<Option extends string = string, Server exten
   readonly serverRate?: number;
   /** Names of the vectors that the committee keeps with the model. */
   readonly serverState?: readonly Server[];
-  /** The one of them that workers get with the model. */
+  /** The server state vector that is sent to workers with the model. */
   readonly broadcast?: NoInfer<Server>;
   /** Names of the vectors that each worker keeps on its disk. */
   readonly workerState?: readonly Worker[];
@@ -94,7 +94,7 @@ export interface StrategyDefinition<Option extends string = string, Server exten
   serverStep?(input: ServerStep<Option, Server>): NewState<Server> & { readonly weights: Vector };
 }
 
-/** Gives the functions of a strategy the types of its options and states. */
+/** Infers the types of a strategy's options and state for its functions. */
 export function defineStrategy<Option extends string = never, const Server extends string = never, const Worker extends string = never>(
   definition: StrategyDefinition<Option, Server, Worker>,
 ): StrategyDefinition<Option, Server, Worker> {

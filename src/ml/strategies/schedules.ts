@@ -24,7 +24,7 @@ const withKeys = (schedule: Schedule): typeof WithKeys.Type => (typeof schedule 
 
 const neededKeys: Readonly<Record<string, readonly string[]>> = { exponential: ['factor'], step: ['factor', 'every'] };
 
-/** What a schedule lacks or has too much of, in words; undefined when it is right. */
+/** An error message for a schedule with missing or unknown keys; undefined if it is valid. */
 export function faultOfSchedule(schedule: Schedule): string | undefined {
   const { name, ...given } = withKeys(schedule);
   const needed = neededKeys[name] ?? [];
@@ -35,7 +35,7 @@ export function faultOfSchedule(schedule: Schedule): string | undefined {
   return `the schedule ${name} is incomplete: write { name: ${name}, ${needed.map((key) => `${key}: NUMBER`).join(', ')} }`;
 }
 
-/** What a rate is multiplied by in a round, counted from 1, of a training of `rounds`. */
+/** The learning rate multiplier for a round (counted from 1) out of `rounds`. */
 export function factorOf(given: Schedule | undefined, round: number, rounds: number): number {
   if (given === undefined) return 1;
   const schedule = withKeys(given);
@@ -75,7 +75,7 @@ export interface LocalOptions {
 
 export type Hyperparameters = Pick<LocalOptions, 'batch' | 'rate' | 'momentum' | 'optimizer' | 'weightDecay'> & { readonly epochs: number };
 
-/** How a worker trains in a round, as `learning/train` is told. */
+/** A worker's hyperparameters for a round, as passed to `learning/train`. */
 export function hyperparametersOf(options: LocalOptions, round: number): Hyperparameters {
   const { localEpochs: epochs, batch, momentum, optimizer, weightDecay } = options;
   const rate = options.rate * factorOf(options.rateSchedule, round, options.rounds);

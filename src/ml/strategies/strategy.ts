@@ -13,15 +13,15 @@ export const Strategy = Schema.Struct({
   /** The user's file that defines it; absent for a built-in one. */
   module: Schema.optionalKey(Schema.String),
   options: Schema.Record(Schema.String, Schema.Finite),
-  /** Vectors in an update: the change of the weights, and perhaps a report. */
+  /** The number of vectors in an update: the weight change, and an optional report. */
   updateVectors: Schema.Literals([1, 2]),
-  /** Vectors in the server's state: those of the definition and, under a robust rule, the last aggregate. */
+  /** The number of vectors in the server's state: those of the definition and, under a robust rule, the last aggregate. */
   stateVectors: Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: stateVectorsMax + 1 })),
   /** Names of the tensors of which each worker has its own values. */
   personal: Schema.Array(Schema.String),
-  /** Whether the shared model holds their average all the same. */
+  /** Whether the shared model still holds the average of the personal tensors. */
   averagePersonal: Schema.Boolean,
-  /** The training samples of all workers. */
+  /** The total number of training samples of all workers. */
   samples: Schema.Int.check(Schema.isGreaterThanOrEqualTo(1)),
 });
 export type Strategy = typeof Strategy.Type;
@@ -42,7 +42,7 @@ export function personalTensorsOf({ personal }: Strategy, model: Model): readonl
   return strategyTensorsOf(model).filter(({ name }) => personal.includes(name));
 }
 
-/** The tensors that a strategy does not steer: personal ones, and those without a gradient. */
+/** The tensors exempt from a strategy's changes: personal ones, and those without a gradient. */
 export function exemptTensorsOf({ personal }: Strategy, model: Model): readonly StrategyTensor[] {
   return strategyTensorsOf(model).filter(({ name, trainable }) => !trainable || personal.includes(name));
 }

@@ -39,7 +39,7 @@ const ForgeInput = Schema.Struct({
   workers: integer(1, limits.nodesMax),
   /** How many of them are Byzantine. */
   liars: integer(1, limits.nodesMax),
-  /** For attacks that try the rule out. `senders` are those of `honest`, and then the Byzantine workers. */
+  /** For attacks that simulate the rule. `senders` are those of `honest`, and then the Byzantine workers. */
   defence: Schema.optionalKey(Schema.Struct({
     rule: AggregationRule,
     weights: Blob,
@@ -50,7 +50,7 @@ const ForgeInput = Schema.Struct({
 type ForgeInput = typeof ForgeInput.Type;
 
 /**
- * Estimated floating-point operations for each coordinate, of `honest` updates that are seen. Searches take no virtual time: the
+ * Estimated floating-point operations for each coordinate, given `honest` visible updates. Searches take no virtual time: the
  * adversary of the papers has unbounded computing power, and does not miss a round.
  */
 function operationsOf({ name }: Attack, honest: number): number {

@@ -1,7 +1,7 @@
 /**
  * What `learning/train` does before and after the gradient steps: the worker's side of a strategy, personal layers, held-out data.
  *
- * Both halves are pure, and know nothing of what trains between them. So every strategy works with a trainer process too.
+ * Both halves are pure, and independent of the trainer that runs between them. So every strategy works with a trainer process too.
  */
 import type { BlobRef } from '../../kernel/blobs.ts';
 import { childKey, seedKey } from '../../kernel/draws.ts';
@@ -30,12 +30,12 @@ type Input = typeof TrainInput.Type;
 type Objective = { readonly proximal?: number; readonly correction?: Float32Array };
 
 export interface BegunTraining {
-  /** Where training starts; they must not be changed. */
+  /** The initial weights; must not be modified. */
   readonly weights: Float32Array;
-  /** What is trained on; null for the quadratic model. */
+  /** The training data; null for the quadratic model. */
   readonly data: Dataset | null;
   readonly heldOut: Dataset | null;
-  /** What the update weighs: the whole shard. */
+  /** The update's weight in a merge: the size of the whole shard, including held-out samples. */
   readonly samples: number;
   readonly options: Hyperparameters & Objective & Pick<Input, 'seed' | 'worker' | 'round'>;
 }
@@ -100,7 +100,7 @@ function personalised(strategy: Strategy, { model, kept }: Input, shared: Float3
   return weights;
 }
 
-/** Copies of all that both functions of a worker are told. */
+/** The input common to `beforeTraining` and `afterTraining`, as copies. */
 function workerView(
   strategy: Strategy, names: readonly string[], input: Input, weights: Float32Array, context: TaskContext,
 ): BeforeTraining {
@@ -137,7 +137,7 @@ export function finishTraining(input: Input, begun: BegunTraining, trained: Trai
   const result = { samples: begun.samples, loss, ...sent };
   if (measure === undefined) return result;
   const metrics = { steps, lossRms, accuracy };
-  // A shard of one sample has none to hold out, and training data must not pass for test data.
+  // A shard of one sample has none to hold out, and training data must not be reported as test data.
   if (measure === 'training' || (input.heldOut && begun.heldOut === null)) return { ...result, metrics };
   const test = begun.heldOut === null ? input.shard : context.write(encodeDataset(begun.heldOut));
   return { ...result, metrics, own: { weights: writeVectors([trained.weights], context), test } };

@@ -1,7 +1,7 @@
 /**
- * The tasks of merging: what aggregators make of the updates of a round, alone or as a committee.
+ * The tasks of merging: how aggregators combine the updates of a round, alone or as a committee.
  *
- * Alone, one merges all updates. In a committee each member sums the updates of its own workers, the
+ * A single aggregator merges all updates. In a committee each member sums the updates of its own workers, the
  * leader merges the sums, and the others apply the total and compare; every way gives the same weights,
  * bit for bit, because sums of integers are exact (see merge.ts). The robust rules are not sums and
  * need all updates in one place (see rules/aggregation-rule.ts).
@@ -35,7 +35,7 @@ interface NamedUpdate {
 
 /** Estimated floating-point operations for each coordinate. */
 const operations = {
-  /** Two comparisons, to find what is unfit. */
+  /** Two comparisons, to detect unmergeable values. */
   inspect: 2,
   /** Scale, weigh and add one update. */
   add: 3,
@@ -45,13 +45,13 @@ const operations = {
   fingerprint: 50,
   /** Divide and add. */
   apply: 2,
-  /** Renew and use one vector of a strategy's state. */
+  /** Update and use one vector of a strategy's state. */
   state: 5,
 } as const;
 
 type Shape = Pick<StepInput, 'model' | 'strategy'>;
 
-/** The numbers in an update, and in a sum of updates. */
+/** The length of an update, and of a sum of updates. */
 const lengthOf = ({ model, strategy }: Shape): number => parameterCount(model) * (strategy?.updateVectors ?? 1);
 
 /** A sum has no tensors: it is read as one flat vector. */
@@ -60,7 +60,7 @@ const flat = (shape: Shape): Model => ({ name: 'bowl', dimensions: lengthOf(shap
 const workOfStep = ({ model, strategy }: Shape): number =>
   parameterCount(model) * (operations.apply + operations.state * (strategy?.stateVectors ?? 0));
 
-/** The updates of an input, read, in id order. */
+/** Reads the updates of an input, in id order. */
 function readUpdates({ model, strategy, updates }: Shape & { updates: readonly NamedUpdate[] }, context: TaskContext): WeightedUpdate[] {
   const ordered = [...updates].sort((a, b) => compareNodeIds(a.worker, b.worker));
   return ordered.map(({ update, samples, worker }) => {
@@ -82,7 +82,7 @@ function inspectUpdates(updates: readonly WeightedUpdate[]): { fit: WeightedUpda
   return { fit, refused };
 }
 
-/** The sum of the updates that may be merged. Adding finds an unfit one by itself, so they are inspected only then. */
+/** Sums the mergeable updates. Summing detects an invalid update anyway, so they are inspected one by one only if it fails. */
 function sumOfFit(updates: WeightedUpdate[], dimensions: number): ReturnType<typeof inspectUpdates> & { sum: PartialSum } {
   try {
     return { fit: updates, refused: [], sum: sumUpdates(updates, dimensions) };
@@ -99,7 +99,7 @@ function applyMean(input: StepInput, sum: PartialSum, context: TaskContext): Nex
   return { weights: context.write(bytesOfFloats(applySum(readVector(input.model, input.weights, 'weights', context), sum))) };
 }
 
-/** The model after what a rule makes of the updates. Throws `UpdateRefused` for an unfit one. */
+/** Applies a robust rule's aggregate to the model. Throws `UpdateRefused` for an unmergeable update. */
 function applyRule(rule: RobustRule, input: typeof MergeInput.Type, updates: readonly WeightedUpdate[], context: TaskContext): NextModel {
   const { model, strategy } = input;
   const weights = readVector(model, input.weights, 'weights', context);

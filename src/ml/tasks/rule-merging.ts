@@ -41,7 +41,7 @@ export function workOfRule(rule: RobustRule, { model }: Pick<RuleInput, 'model'>
   return aggregationWork(rule, count, parameterCount(model)) + training;
 }
 
-/** The one update that a rule makes of updates in id order, as many as it can serve. Throws `UpdateRefused` or `TaskRefused`. */
+/** Aggregates updates, which must be in id order and enough for the rule. Throws `UpdateRefused` or `TaskRefused`. */
 export function aggregateByRule(
   rule: RobustRule, input: RuleInput, updates: readonly WeightedUpdate[], context: TaskContext,
 ): Float32Array {
@@ -60,14 +60,14 @@ export function aggregateReports({ name, byzantine }: RobustRule, reports: reado
 }
 
 /**
- * Whether a rule scales updates by their lengths. It must not see running statistics: they can be far longer than the rest, and
+ * Whether a rule scales updates by their norms. It must not see running statistics: they can be far larger than the rest, and
  * point the same way for a worker that learns from wrong labels.
  */
 function scalesUpdates({ name, preAggregate = [] }: RobustRule): boolean {
   return ['fltrust', 'signguard', 'centered-clipping'].includes(name) || preAggregate.some((step) => step.name === 'arc');
 }
 
-/** A rule with all that it needs in one round. An adversary that tries it out does not know the committee's draws, and has its own. */
+/** Binds a rule to one round's inputs. An adversary that simulates the rule uses its own random numbers, not the committee's. */
 export function ruleOfRound(
   rule: RobustRule, input: RuleInput, context: TaskContext, user: 'committee' | 'adversary',
 ): (updates: readonly WeightedUpdate[]) => Float32Array {

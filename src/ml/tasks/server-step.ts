@@ -29,7 +29,7 @@ const plainStep = ({ weights, update, rate }: ServerStep): { weights: Float32Arr
 const readState = (strategy: Strategy, { model, state = null }: StepInput, context: TaskContext): Float32Array[] =>
   readVectors(model, state, strategy.stateVectors, `state of strategy ${strategy.name}`, context);
 
-/** What a robust rule gave in the round before. Under a server optimiser the difference of two models does not tell. */
+/** A robust rule's aggregate of the previous round. With a server optimiser it cannot be derived from the difference of two models. */
 export function lastAggregateOf(strategy: Strategy, input: StepInput, context: TaskContext): Float32Array | undefined {
   return input.state ? readState(strategy, input, context).at(-1) : undefined;
 }
@@ -57,7 +57,7 @@ export function stepServer(
   const answer = new Answer(`strategy ${strategy.name}: serverStep`, strategyTensorsOf(model), ['weights', 'state'], () =>
     (definition.serverStep ?? plainStep).call(definition, step));
   const weights = answer.vector('weights');
-  // These are averaged or left alone: momentum on a running variance could make it negative.
+  // Exempt tensors are averaged or left alone: momentum on a running variance could make it negative.
   for (const { name, offset, length } of exempt) {
     const isAveraged = strategy.averagePersonal || !strategy.personal.includes(name);
     for (let index = offset; index < offset + length; index += 1) weights[index] = before[index]! + (isAveraged ? aggregate[index]! : 0);

@@ -34,7 +34,7 @@ export const cutShardTask = defineLearningTask({
   name: 'cut-shard',
   version: 2,
   input: CutShardInput,
-  work: ({ train }) => train?.bytes ?? 1, // It copies bytes; one a floating-point operation is near enough.
+  work: ({ train }) => train?.bytes ?? 1, // Estimated as one floating-point operation per copied byte.
   run: (input, context) => sharesOf(input, [input.worker], context)[0]!,
 });
 

@@ -1,7 +1,7 @@
 /**
  * The blobs that learning tasks read and write, checked against the model of the task.
  *
- * A blob may come from anywhere: one that does not fit becomes `TaskRefused`, which says which it was.
+ * Blobs are untrusted: one that does not match causes a `TaskRefused` that names it.
  */
 import type { BlobRef } from '../../kernel/blobs.ts';
 import { limits } from '../../kernel/limits.ts';
@@ -25,7 +25,7 @@ export function readVector(model: Model, ref: BlobRef, what: string, context: Ta
   return floatsOfBytes(context.read(ref));
 }
 
-/** The dataset of a blob, which must have the inputs and classes of the model, and a sample. */
+/** The dataset of a blob, which must have the inputs and classes of the model, and at least one sample. */
 export function readDataset(model: DataModel, ref: BlobRef | null, what: string, context: TaskContext): Dataset {
   if (ref === null) throw new TaskRefused(`${what}: model ${model.name} needs data, and there is none`);
   const dataset = decodeDataset(context.read(ref), what);
@@ -42,7 +42,7 @@ export function readDataset(model: DataModel, ref: BlobRef | null, what: string,
   return dataset;
 }
 
-/** The packed sum of a blob, of as many samples as its sender said, and one that updates can have. */
+/** Reads a packed sum, and checks that it has the claimed sample count and that valid updates could add up to it. */
 export function readSum(model: Model, ref: BlobRef, samples: number, what: string, context: TaskContext): PartialSum {
   const sum = unpacked(context.read(ref), parameterCount(model), what);
   if (sum.samples !== samples) throw new TaskRefused(`${what}: it is of ${sum.samples} samples, not of ${samples}`);
@@ -69,7 +69,7 @@ function unpacked(bytes: Uint8Array, dimensions: number, what: string): PartialS
   }
 }
 
-/** Keeps a sum as a packed one. */
+/** Packs a sum and writes it as a blob. */
 export function writeSum(sum: PartialSum, context: TaskContext): BlobRef {
   const bytes = packSum(sum);
   if (bytes.length > limits.blobBytesMax) {

@@ -1,6 +1,6 @@
 /**
  * What makes a function of src/ml a task: a schema for its input, an estimate of its work, and
- * refusals in words.
+ * error messages.
  *
  * The tasks themselves are in training-tasks.ts and merging-tasks.ts, their inputs in task-inputs.ts.
  */
@@ -18,8 +18,8 @@ type InputSchema = Schema.Struct<Schema.Struct.Fields>;
 
 export interface LearningTaskDefinition extends TaskDefinition {
   /**
-   * The same task with a faster check of its schema. An input that passes is taken as it is; effect decodes the others,
-   * for their defaults or for the words of a refusal. Decoding all took 4.4 % of a run with the quadratic model.
+   * The same task with a faster check of its schema. An input that passes is taken as it is; the Effect library decodes the others, to
+   * apply defaults or produce an error message. Decoding all took 4.4 % of a run with the quadratic model.
    */
   checkedBy(acceptanceOf: (schema: InputSchema) => (value: unknown) => boolean): TaskDefinition;
 }
@@ -27,7 +27,7 @@ export interface LearningTaskDefinition extends TaskDefinition {
 interface LearningTask<Input extends { readonly model: Model }> {
   /** The name under `learning/`. */
   readonly name: string;
-  /** Raised when the same input would give another result. */
+  /** Incremented when the result for an input changes. */
   readonly version: number;
   readonly input: Schema.Codec<Input, unknown> & InputSchema;
   /** Floating-point operations. */
@@ -35,7 +35,7 @@ interface LearningTask<Input extends { readonly model: Model }> {
   run(input: Input, context: TaskContext): Value;
 }
 
-/** The tasks that compute the model, which a trainer process may have. */
+/** The tasks that run the model, and so may be delegated to a trainer process. */
 const tasksOfTrainers: ReadonlySet<string> = new Set(['train', 'evaluate']);
 
 /** What a schema found wrong, on one line. */
@@ -92,7 +92,7 @@ function definitionOf<Input extends { readonly model: Model }>(
   };
 }
 
-/** An input is asked for its work and then run: it is the same object, and is decoded once. */
+/** Memoises decoding, because `work` and then `run` receive the same input object. */
 function decodedOnce<Output>(decode: (value: unknown) => Output): (value: unknown) => Output {
   const known = new WeakMap<object, Output>();
   return (value) => {

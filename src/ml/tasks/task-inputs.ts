@@ -23,7 +23,7 @@ export const Blob = Schema.Struct({
 });
 export const Seed = integer(0, Number.MAX_SAFE_INTEGER);
 export const Round = integer(0, Number.MAX_SAFE_INTEGER);
-/** What an update or a sum of updates weighs. */
+/** The weight of an update or of a sum of updates, in samples. */
 const Samples = integer(1, mergedSamplesMax - 1);
 
 /** `learning/first-weights`: gives `{ weights }`, those of `start` where it is given. */
@@ -53,11 +53,11 @@ export const TrainInput = Schema.Struct({
   strategy: Schema.optionalKey(Strategy),
   /** What the strategy's server sent with the model. */
   broadcast: Schema.optionalKey(Blob),
-  /** What this worker's last training gave under the same name. */
+  /** The `kept` field of this worker's previous training result. */
   kept: Schema.optionalKey(Schema.Struct({ state: Schema.optionalKey(Blob), personal: Schema.optionalKey(Blob) })),
   /** The share of the shard that is not trained on. */
   heldOut: Schema.optionalKey(number(0, 1)),
-  /** Asks for the figures of the training, or also for the worker's own model. */
+  /** Asks for the training metrics, or also for the worker's own model. */
   measure: Schema.optionalKey(Schema.Literals(['training', 'models'])),
 });
 
@@ -74,15 +74,15 @@ const Updates = Schema.Array(
   Schema.Struct({ update: Blob, samples: Samples, worker: Schema.String }),
 ).check(Schema.isMinLength(1), Schema.isMaxLength(limits.nodesMax));
 
-/** `learning/merge`: gives `{ weights }`. It is refused if any update is unfit, or if the rule cannot serve so few. */
+/** `learning/merge`: gives `{ weights }`. It is refused if any update is unmergeable, or if there are too few for the rule. */
 export const MergeInput = Schema.Struct({
   ...serverFields,
   model: Model,
   weights: Blob,
-  /** The model before `weights`, from which centered clipping learns the aggregate before; null in the first round. */
+  /** The model before `weights`, from which centered clipping derives the previous aggregate; null in the first round. */
   before: Schema.NullOr(Blob),
   updates: Updates,
-  /** Only the mean looks at samples. */
+  /** Only the mean weights updates by their samples. */
   rule: AggregationRule,
   round: Schema.optionalKey(Round),
 });

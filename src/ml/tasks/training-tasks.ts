@@ -20,7 +20,7 @@ import { EvaluateInput, FirstWeightsInput, TrainInput } from './task-inputs.ts';
 import { evaluateLocally, trainLocally } from '../training/local-training.ts';
 import { isPlainSgd } from '../training/optimizer.ts';
 
-/** Samples of an encoded dataset by its length; the quadratic model counts as its usual number. */
+/** Estimates a dataset's sample count from its encoded length; the quadratic model has a fixed count. */
 function samplesOf(model: Model, ref: BlobRef | null): number {
   return model.name === 'bowl' ? quadraticSamplesPerWorker : samplesInBytes(ref?.bytes ?? 0, inputsOf(model));
 }
@@ -44,7 +44,7 @@ export const trainTask = defineLearningTask({
   name: 'train',
   version: 1,
   input: TrainInput,
-  // Backward there are two products for each one forward: by the weights and by the inputs.
+  // The backward pass has two multiplications per forward one: for the weight gradient and for the input gradient.
   work: ({ model, shard, epochs }) => 3 * forwardOperations(model) * samplesOf(model, shard) * epochs,
   run(input, context) {
     const { model } = input;

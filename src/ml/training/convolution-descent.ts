@@ -1,4 +1,4 @@
-/** The part of a step that moves the parameters of the cnn's convolutions. */
+/** Backpropagation and parameter update for the convolutions of the cnn. */
 import type { Network } from '../models/network.ts';
 import { bytesOf } from './convolution-stage.ts';
 import { floatBytes } from './kernel-memory.ts';
@@ -6,15 +6,15 @@ import { columnsFor } from './kernel-network.ts';
 import type { KernelNetwork } from './kernel-network.ts';
 
 export class ConvolutionDescent {
-  /** Where the dense layer writes the gradient by its input, a column a sample. */
+  /** Address where the dense layer writes its input gradient, one column per sample. */
   readonly outputGradient: number;
   readonly #network: Network;
   readonly #loaded: KernelNetwork;
-  /** `outputGradient`, a row a sample. */
+  /** `outputGradient` transposed, one row per sample. */
   readonly #rows: number;
-  /** Gradients by the parameters, in their order; 0 between steps. */
+  /** The parameter gradients, in parameter order; 0 between steps. */
   readonly #gradients: number;
-  /** By stage: the gradient by its input, for one image. The first stage needs none, and has 0. */
+  /** Address of each stage's input gradient for one image; 0 for the first stage, which needs none. */
   readonly #inputGradients: readonly number[];
 
   constructor(network: Network, loaded: KernelNetwork, batch: number) {
@@ -28,7 +28,7 @@ export class ConvolutionDescent {
     this.#inputGradients = stages.map(({ input }, index) => (index === 0 ? 0 : memory.allocate(bytesOf(input.shape))));
   }
 
-  /** Sends `outputGradient` back through the stages, image by image, and then moves their parameters. */
+  /** Backpropagates `outputGradient` through the stages, image by image, and then updates their parameters. */
   step(samples: number, parameters: number, velocities: number, momentum: number): void {
     const { memory: { kernels }, stages, layers } = this.#loaded;
     const { inputs } = layers[0]!;

@@ -5,7 +5,7 @@ import type { LayerTensors } from '../models/network.ts';
 import { entryBytes, floatBytes } from './kernel-memory.ts';
 import type { KernelMemory } from './kernel-memory.ts';
 
-/** Images that stand one after the other in the memory of the kernels. */
+/** Images stored consecutively in kernel memory. */
 export interface Images {
   readonly at: number;
   readonly shape: ImageShape;
@@ -17,7 +17,7 @@ export class ConvolutionStage {
   readonly #memory: KernelMemory;
   readonly #layer: LayerTensors;
   readonly #parameters: number;
-  /** Weights of one filter. */
+  /** The number of weights per filter. */
   readonly #taps: number;
   /** The weights as [taps, filters]. */
   readonly #turned: number;
@@ -25,7 +25,7 @@ export class ConvolutionStage {
   readonly #winners: number;
   readonly #list: number;
 
-  /** `parameters` is where those of the whole network begin; `batch` is the most images that it will see at once. */
+  /** `parameters` is the address of the whole network's parameters; `batch` is the maximum batch size. */
   constructor(memory: KernelMemory, parameters: number, layer: LayerTensors, input: Images, batch: number) {
     const shape = stageOutput(input.shape, layer.bias.length);
     const offsets = tapOffsets(input.shape);
@@ -59,8 +59,8 @@ export class ConvolutionStage {
   }
 
   /**
-   * Takes the gradient by the output of one image of the last forward pass. Adds to `gradients`, which are in the order
-   * of the parameters, and writes the gradient by the image unless `inputGradient` is 0.
+   * Backpropagates the output gradient of one image of the last forward pass. Adds to `gradients`, which are in the order
+   * of the parameters, and writes the input gradient unless `inputGradient` is 0.
    */
   backward(image: number, outputGradient: number, gradients: number, inputGradient: number): void {
     const { input, output } = this;
@@ -81,7 +81,7 @@ export function bytesOf(shape: ImageShape): number {
   return valuesOf(shape) * floatBytes;
 }
 
-/** For each weight of a filter, how many bytes from the corner of a patch its pixel stands. */
+/** For each weight of a filter, the byte offset of its pixel from the corner of the patch. */
 function tapOffsets({ channels, height, width }: ImageShape): Uint32Array {
   const area = filterSide * filterSide;
   return Uint32Array.from({ length: channels * area }, (_, tap) => {

@@ -1,7 +1,7 @@
 /**
  * Softmax cross-entropy over a batch of scores, and its gradient, in plain arithmetic.
  *
- * A batch has a few hundred scores, so this costs microseconds next to the products; and with the
+ * A batch has a few hundred scores, so this costs microseconds next to the matrix products; and with the
  * kernel's exp and log it has the same bits on every engine. Scores are in columns: the score of
  * class c for sample s is at c · line + s.
  */
@@ -9,10 +9,9 @@ import { exp, log } from '../../kernel/arithmetic.ts';
 import type { BatchLoss } from './objective.ts';
 
 /**
- * The loss of a batch, in nats; of equal scores the first is the prediction.
- * When `gradient` is given, it receives the gradient of the mean loss by the
- * scores, times `scale`: (probability − 1[right class]) · scale / batch. Rows of both may be longer than the
- * batch: `line` is their length.
+ * The loss of a batch, in nats; on a tie the first class is the prediction. When `gradient` is given, it receives the gradient of the
+ * mean loss with respect to the scores, times `scale`: (probability − 1[right class]) · scale / batch. Rows of both may be longer than
+ * the batch: `line` is their length.
  */
 export function crossEntropy(
   scores: Float32Array,

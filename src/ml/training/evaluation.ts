@@ -10,7 +10,7 @@ import type { BatchLoss } from './objective.ts';
 const batchSize = 200;
 
 export interface Evaluation {
-  /** In [0, 1]: the share of right answers, or R² where numbers are predicted. */
+  /** In [0, 1]: the fraction of correct predictions, or R² for regression. */
   readonly accuracy: number;
   readonly loss: number;
 }

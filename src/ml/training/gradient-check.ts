@@ -16,7 +16,7 @@ import type { Objective } from './objective.ts';
 const steps = [1e-3, 1e-2, 1e-4, 1e-5];
 const [points, batchSize, drawnCoordinates] = [3, 5, 6];
 const relativeTolerance = 0.02;
-/** What float32 rounding of a loss of 1 makes of a difference quotient at the longest step. */
+/** The float32 rounding error of a difference quotient, for a loss of 1 and the longest step. */
 const roundingTolerance = 1e-5;
 
 const streamFor = (purpose: string): Stream => streamOf(childKey(childKey(seedKey(0, 0), 'gradient-check'), purpose));
@@ -30,7 +30,7 @@ interface Point {
   lossAt(weights: Float32Array): number;
 }
 
-/** A point near `start`. First weights themselves are often 0, where many a wrong gradient is right. */
+/** A random point near `start`. Initial weights are often 0, where many incorrect gradient formulas give the correct value. */
 function pointNear(
   objective: Pick<Objective, 'gradient'>, trained: readonly PlacedTensor[], start: Float32Array, count: number, random: Stream,
 ): Point {
@@ -44,7 +44,7 @@ function pointNear(
   return { weights, loss: lossAt(weights, gradient), gradient, lossAt };
 }
 
-/** Compares the slopes along a unit vector that begins at `offset`; returns both in words where they differ. */
+/** Compares analytic and numerical derivatives along a unit vector that begins at `offset`; returns a message if they differ. */
 function disagreement({ weights, loss, gradient, lossAt }: Point, offset: number, direction: Float32Array): string | undefined {
   const claimed = direction.reduce((sum, part, at) => sum + part * gradient[offset + at]!, 0);
   const lossAfter = (step: number): number => {
@@ -55,7 +55,7 @@ function disagreement({ weights, loss, gradient, lossAt }: Point, offset: number
   let first: number | undefined;
   for (const step of steps) {
     const measured = (lossAfter(step) - lossAfter(-step)) / (2 * step);
-    // A short step that changes nothing was lost in rounding, and confirms no gradient of 0.
+    // A short step that changes nothing was lost in rounding, and does not confirm a gradient of 0.
     if (measured === 0 && step < steps[0]!) break;
     if (Math.abs(measured - claimed) <= relativeTolerance * Math.abs(claimed) + roundingTolerance * Math.abs(loss)) return undefined;
     first ??= measured;
@@ -75,7 +75,7 @@ function wrongAt(point: Point, { name, offset, length }: PlacedTensor, random: S
   return found === undefined ? undefined : `the gradient of "${name}" is wrong: along a random direction ${found}`;
 }
 
-/** Which gradients are not those of the loss over `count` samples, in words; undefined when all are. */
+/** A message naming the gradients that do not match the loss, on batches drawn from `count` samples; undefined if all match. */
 export function wrongGradient(
   objective: Pick<Objective, 'gradient'>, tensors: readonly PlacedTensor[], start: Float32Array, count: number,
 ): string | undefined {

@@ -1,9 +1,9 @@
 /**
- * Descent of a network in the memory of the kernels.
+ * Gradient descent on a network in the memory of the kernels.
  *
- * test/ml/reference/tensor-descent.ts says in tensors what a step is. Dense layers have the same bits here, because every
+ * test/ml/reference/tensor-descent.ts defines a step in tensor operations. Dense layers match it bit for bit, because every
  * element is summed up in the same order; convolutions agree up to rounding. Gradients of dense weights are never
- * written down: velocity and weight move as soon as the gradient of a tile is summed up.
+ * stored: velocity and weight are updated as soon as the gradient of a tile is summed up.
  */
 import type { Dataset } from '../data/dataset.ts';
 import type { Network } from '../models/network.ts';
@@ -21,18 +21,21 @@ export class KernelDescent implements Descent {
   readonly #options: DescentOptions;
   /** Where the velocities begin, in the order of the parameters. */
   readonly #velocities: number;
-  /** By layer: the gradient of the loss by its output, a column a sample, and its input, a row a sample. */
+  /** Per layer, the addresses of its output gradient (one column per sample) and of its input (one row per sample). */
   readonly #gradients: readonly number[];
   readonly #rows: readonly number[];
-  /** A one for each sample: the input that a bias is the weight of. */
+  /** A vector of ones, so that a bias can be treated as the weight of a constant input. */
   readonly #ones: number;
-  /** Room for `descendSparse`, where the first layer is followed by a ReLU. */
+  /** Scratch space for `descendSparse`, where the first layer is followed by a ReLU. */
   readonly #sparse: { readonly lists: number; readonly strip: number } | undefined;
   readonly #convolutions: ConvolutionDescent | undefined;
-  /** What a step subtracts the velocities from. */
+  /** Address of the vector that a step updates: the parameters, or a scratch vector (see `load`). */
   #moved: number;
 
-  /** The network for another optimiser. At rate 1 without momentum the velocities are the gradients; a spare vector takes the steps. */
+  /**
+   * Loads the network for another optimiser. At rate 1 without momentum the velocities equal the gradients; the built-in update goes to
+   * a scratch vector.
+   */
   static load(network: Network, weights: Float32Array, shard: Dataset, batch: number): LoadedModel {
     const descent = new KernelDescent(network, weights, shard, { batch, rate: 1, momentum: 0 });
     const { memory, parameters } = descent.#loaded;
@@ -78,7 +81,7 @@ export class KernelDescent implements Descent {
     return loss;
   }
 
-  /** Hands the gradient to the layer before it, by the weights as they were, and moves the layer's own parameters. */
+  /** Backpropagates to the previous layer using the weights before the update, and then updates this layer's parameters. */
   #backward(index: number, samples: number, columns: number): void {
     const { memory: { kernels }, layers, parameters } = this.#loaded;
     const { weight, bias, inputs, outputs } = layers[index]!;

@@ -1,9 +1,9 @@
 /**
  * The kernels of networks, and the memory that they work in.
  *
- * One WebAssembly memory a thread, made when it is first wanted. A computation takes the whole
- * memory, allocates places one after the other, and frees them together. Its bits are those of
- * every engine: there is no relaxed SIMD, and no operation whose result WebAssembly leaves open.
+ * One WebAssembly memory per thread, created on first use. A computation takes the whole memory, allocates buffers one after the other,
+ * and frees them together. Results are bit-identical on every engine: there is no relaxed SIMD, and no operation whose result
+ * WebAssembly leaves unspecified.
  */
 import { assert } from '../../kernel/assert.ts';
 import { convolutionKernels } from './convolution-kernels.ts';
@@ -11,7 +11,7 @@ import { denseKernels } from './dense-kernels.ts';
 import { layerKernels } from './layer-kernels.ts';
 import { optimizerKernels } from './optimizer-kernels.ts';
 
-/** What each place of a convolution or a pooling sees of its input. */
+/** Kernel arguments that describe the input window of each output position of a convolution or pooling layer. */
 export type Windows = [channels: number, plane: number, windows: number, places: number, area: number, line: number];
 type Filtering = [input: number, ...Windows, weights: number, filters: number, patch: number, slice: number];
 type Activation = (input: number, output: number, slopes: number, bytes: number) => void;
@@ -37,7 +37,7 @@ interface LayerKernels extends Record<'elu' | 'gelu' | 'silu' | 'sigmoid' | 'tan
   ): void;
 }
 
-/** The functions of the folder assembly; places and lengths are in bytes, the other numbers count. */
+/** The functions of assembly/. Addresses and lengths are in bytes; the other sizes are element counts. */
 export interface Kernels extends LayerKernels {
   multiply(left: number, leftRow: number, leftStep: number, right: number, into: number, rows: number, inner: number, line: number): void;
   multiplyRows(weights: number, samples: number, panel: number, into: number, outputs: number, inputs: number, line: number): void;
@@ -73,12 +73,12 @@ export interface Kernels extends LayerKernels {
 }
 
 const pageBytes = 65_536;
-/** Places begin with a line of the processor's cache, and none begins at 0. */
+/** Buffers are aligned to cache lines, and none has address 0. */
 const alignment = 64;
 export const floatBytes = Float32Array.BYTES_PER_ELEMENT;
-/** An entry of the lists in which kernels collect the gradients that are not 0. */
+/** Size of an entry in the lists in which kernels collect non-zero gradients. */
 export const entryBytes = 8;
-/** What `descendSparse` copies of each sample at once. */
+/** Bytes per sample that `descendSparse` copies at once. */
 export const stripBytes = 96;
 
 let instance: { readonly kernels: Kernels; readonly memory: WebAssembly.Memory } | undefined;
@@ -86,7 +86,7 @@ let taken = false;
 
 const decode = (base64: string): Uint8Array<ArrayBuffer> => Uint8Array.from(atob(base64), (letter) => letter.charCodeAt(0));
 
-/** Whether this engine has the instructions of the kernels, which is a question of SIMD. */
+/** Whether this engine supports the WebAssembly SIMD instructions that the kernels need. */
 export function kernelsRunHere(): boolean {
   return typeof WebAssembly === 'object' && WebAssembly.validate(decode(convolutionKernels));
 }
@@ -112,7 +112,7 @@ export class KernelMemory {
     ({ kernels: this.kernels, memory: this.#memory } = instance ??= start());
   }
 
-  /** Sets this many bytes aside, all of them 0. */
+  /** Allocates a zeroed buffer and returns its address. */
   allocate(bytes: number): number {
     const at = this.#end;
     this.#end = Math.ceil((at + bytes) / alignment) * alignment;
@@ -122,7 +122,7 @@ export class KernelMemory {
     return at;
   }
 
-  /** Sets a place aside that holds these values. */
+  /** Allocates a copy of the values and returns its address. */
   copyOf(values: Float32Array | Int32Array): number {
     const at = this.allocate(values.byteLength);
     this.bytesAt(at, values.byteLength).set(new Uint8Array(values.buffer, values.byteOffset, values.byteLength));
@@ -137,12 +137,12 @@ export class KernelMemory {
     try {
       this.#memory.grow(pages);
     } catch (error) {
-      this.free(); // The object under construction never will, and later computations need the memory.
+      this.free(); // The caller's constructor fails and cannot free the memory, which later computations need.
       throw error;
     }
   }
 
-  /** The floats of a place. Ask again after setting another one aside, because the memory may have grown. */
+  /** A float32 view of a buffer. Get a new view after any allocation, because the memory may have grown. */
   floatsAt(at: number, count: number): Float32Array {
     return new Float32Array(this.#memory.buffer, at, count);
   }
@@ -151,7 +151,7 @@ export class KernelMemory {
     return new Uint8Array(this.#memory.buffer, at, count);
   }
 
-  /** Gives every place back. */
+  /** Frees all buffers. */
   free(): void {
     taken = false;
   }

@@ -1,4 +1,4 @@
-/** A network set up in the memory of the kernels: its parameters, and a batch on its way through it. */
+/** A network in kernel memory: its parameters and the activations of one batch. */
 import type { Dataset } from '../data/dataset.ts';
 import { inputsOf } from '../models/models.ts';
 import type { Network } from '../models/network.ts';
@@ -10,14 +10,14 @@ import { SampleRows } from './sample-rows.ts';
 export interface DenseLayer {
   readonly outputs: number;
   readonly inputs: number;
-  /** Where its parameters stand, in bytes from the first parameter. */
+  /** Byte offsets of its weights and biases from the first parameter. */
   readonly weight: number;
   readonly bias: number;
-  /** Where it writes what it makes of a batch, a column a sample. */
+  /** Address of its output for a batch, one column per sample. */
   readonly output: number;
 }
 
-/** The kernels take this many columns at once; the last ones of a batch may belong to no sample. */
+/** The kernels take this many columns at once; the last ones of a batch may be padding. */
 const columnsAtOnce = 8;
 export const columnsFor = (samples: number): number => Math.ceil(samples / columnsAtOnce) * columnsAtOnce;
 /** The number of samples that `multiplyRows` transposes at once. */
@@ -29,14 +29,14 @@ export class KernelNetwork {
   readonly layers: readonly DenseLayer[];
   /** Where the parameters begin, in the order of the parameter vector. */
   readonly parameters: number;
-  /** Where the inputs of the first dense layer stand, a row a sample: the samples, or what the convolutions make of them. */
+  /** Address of the first dense layer's input, one row per sample: the samples, or the output of the convolutions. */
   readonly rows: number;
   readonly #samples: SampleRows;
   readonly #sampleRows: number;
   /** Space for `panelColumns` of `rows`, transposed. */
   readonly #panel: number;
 
-  /** `batch` is the most samples that it will see at once. */
+  /** `batch` is the maximum batch size. */
   constructor(network: Network, weights: Float32Array, data: Dataset, batch: number) {
     const { memory } = this;
     const columns = columnsFor(batch);
@@ -64,7 +64,7 @@ export class KernelNetwork {
     });
   }
 
-  /** Scores of these samples: those of a class are in a row of `columnsFor` the samples. Valid until the next call. */
+  /** The scores of these samples, one row of `columnsFor(samples.length)` values per class. Valid until the next call. */
   scoresOf(samples: Uint32Array): Float32Array {
     const { memory: { kernels }, layers, parameters } = this;
     const columns = columnsFor(samples.length);
@@ -74,7 +74,7 @@ export class KernelNetwork {
     for (const [index, { outputs, inputs, weight, bias, output }] of layers.entries()) {
       if (index === 0) kernels.multiplyRows(parameters + weight, this.rows, this.#panel, output, outputs, inputs, line);
       else kernels.multiply(parameters + weight, inputs * floatBytes, floatBytes, layers[index - 1]!.output, output, outputs, inputs, line);
-      // Only the scores may be negative.
+      // ReLU follows every layer except the last.
       kernels.activate(output, parameters + bias, outputs, line, index === layers.length - 1 ? -Infinity : 0);
     }
     const { output, outputs } = layers.at(-1)!;

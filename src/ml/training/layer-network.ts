@@ -1,4 +1,4 @@
-/** A model of layers in the memory of the kernels: it takes batches forward through its stages, and gradients back. */
+/** A model of layers in kernel memory, with forward and backward passes over its stages. */
 import { grouped } from '../../kernel/plain-words.ts';
 import type { Dataset } from '../data/dataset.ts';
 import { layersOf, sizeOf } from '../models/layers.ts';
@@ -50,7 +50,7 @@ function sitesOf(model: LayersModel, loaded: Omit<LoadedModel, 'gradient'>, colu
   const offsets = new Map(tensorsOf(model).map(({ name, offset }) => [name, offset * floatBytes]));
   const matrix = (rows: number): number => memory.allocate(rows * columnsMax * floatBytes);
   const layers = layersOf(model);
-  // Gradients go back and forth between two places, which therefore stay in the cache.
+  // Gradients alternate between two buffers, which therefore stay in the cache.
   const largest = Math.max(model.inputs, ...layers.map(({ output }) => sizeOf(output)));
   const sites: Site[] = [];
   for (const [index, layer] of layers.entries()) {
@@ -73,7 +73,7 @@ function sitesOf(model: LayersModel, loaded: Omit<LoadedModel, 'gradient'>, colu
   return sites;
 }
 
-/** `batch` is the most samples that it will see at once. The caller frees its memory. */
+/** `batch` is the maximum batch size. The caller frees the memory. */
 export function loadLayers(model: LayersModel, weights: Float32Array, data: Dataset, batch: number): LayerNetwork {
   requireFit(model, data, batch);
   const memory = new KernelMemory();
@@ -86,7 +86,7 @@ export function loadLayers(model: LayersModel, weights: Float32Array, data: Data
   const forward = (samples: Uint32Array, random?: Stream): Pass => {
     const columns = columnsFor(samples.length);
     const pass = { samples: samples.length, columns, line: columns * floatBytes, random };
-    // Spare columns repeat a sample, so that they stay as finite as the others.
+    // Padding columns repeat a sample, so that they introduce no non-finite values.
     const padded = new Uint32Array(columns).fill(samples[0]!);
     padded.set(samples);
     rows.write(padded, first.sampleRows!);

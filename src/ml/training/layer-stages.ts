@@ -8,7 +8,7 @@ import { entryBytes, floatBytes, stripBytes } from './kernel-memory.ts';
 import type { KernelMemory, Windows } from './kernel-memory.ts';
 import { columnsFor, panelColumns } from './kernel-network.ts';
 
-/** One batch on its way through the layers. */
+/** The forward and backward pass of one batch. */
 export interface Pass {
   readonly samples: number;
   readonly columns: number;
@@ -25,17 +25,17 @@ export interface Site {
   /** Columns of the largest batch. */
   readonly columnsMax: number;
   readonly input: number;
-  /** The input with a row a sample, which only the first layer has. */
+  /** The input with one row per sample, which only the first layer has. */
   readonly sampleRows: number | undefined;
   readonly output: number;
-  /** The gradient by the output, which the layer may overwrite. */
+  /** The output gradient, which the layer may overwrite. */
   readonly gradient: number;
   readonly inputGradient: number;
   /** Whether an earlier layer has weights, and so needs `inputGradient`. */
   readonly passesBack: boolean;
-  /** A tensor of the layer and its gradient, which is 0 before the backward pass. Both places are 0 if it has no such tensor. */
+  /** Addresses of a tensor and of its gradient, which is zeroed before the backward pass. Both are 0 if the layer has no such tensor. */
   tensor(name: string): readonly [values: number, gradient: number];
-  /** Sets this many rows aside. */
+  /** Allocates a matrix with this many rows. */
   matrix(rows: number): number;
 }
 
@@ -74,7 +74,7 @@ function dense(site: Site): Stage {
       kernels.multiplyRows(weight, rows, panel, site.output, outputs, inputs, line);
     },
     backward({ samples, line }) {
-      // Without momentum the velocity is the gradient; spare weights take the step.
+      // Without momentum the velocity is the gradient; the weight update goes to a scratch buffer.
       kernels.descendSparse(gradient, line, rows, samples, spare, byWeight, outputs, inputs, 0, lists, strip);
       if (site.passesBack) kernels.multiply(weight, floatBytes, inputs * floatBytes, gradient, site.inputGradient, inputs, outputs, line);
     },
@@ -84,7 +84,7 @@ function dense(site: Site): Stage {
 /** Height and width, where a sequence is an image of one row. */
 const planar = (sides: Shape, height: number): readonly [number, number] => [sides.at(-2) ?? height, sides.at(-1)!];
 
-/** Lists the rows that each place of the output sees. Returns the arguments that tell a kernel of them. */
+/** Builds the table of input rows in each output position's window. Returns a function that gives the kernel arguments for it. */
 function windowsOf({ memory, layer }: Site): (line: number) => Windows {
   const sliding = present(layer.sliding, `the kernel of ${layer.kind}`);
   const [[height, width], [rows, columns]] = [planar(layer.input.slice(1), 1), planar(layer.output.slice(1), 1)];
@@ -210,7 +210,7 @@ function rectifier({ memory: { kernels }, layer, input, output, gradient, inputG
   };
 }
 
-/** A layer that treats each value on its own, and whose forward pass writes down its slopes. */
+/** An elementwise layer whose forward pass stores its derivatives. */
 function elementwise(site: Site, forward: (slopes: number, bytes: number, pass: Pass) => void): Stage {
   const size = sizeOf(site.layer.input);
   const slopes = site.matrix(size);
@@ -249,7 +249,7 @@ function transposition({ memory, layer, input, output, gradient, inputGradient }
   };
 }
 
-/** Null for the layers that move no value. */
+/** Null for layers that only change the shape. */
 export const stageMakers: Readonly<Record<LayerKind, ((site: Site) => Stage) | null>> = {
   dense, conv: convolution, maxpool: pooling, avgpool: pooling,
   batchnorm: normalisation, layernorm: normalisation, groupnorm: normalisation,

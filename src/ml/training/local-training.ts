@@ -16,7 +16,7 @@ import { trainLoaded, trainNetwork } from './training.ts';
 import type { TrainingOptions, TrainingResult } from './training.ts';
 import { evaluateByProcess, trainByProcess } from './trainer-calls.ts';
 
-/** Trains from `weights`, which are left alone. The shard must not be empty; the quadratic model has none. */
+/** Trains from `weights`, which are not modified. The shard must not be empty; the quadratic model has none. */
 export function trainLocally(model: Model, weights: Float32Array, shard: Dataset | null, options: TrainingOptions): TrainingResult {
   if (model.name === 'bowl') return optimizeQuadratic(weights, options);
   const data = present(shard, `the shard of model ${model.name}`);
@@ -45,7 +45,7 @@ export function evaluateLocally(model: DataModel, weights: Float32Array, data: D
   return evaluateBatches(data, (samples) => objective.evaluate(copy, samples));
 }
 
-/** One step by the full gradient an epoch. */
+/** One full-gradient step per epoch. */
 function optimizeQuadratic(start: Float32Array, options: TrainingOptions): TrainingResult {
   const memory = new KernelMemory();
   try {

@@ -5,11 +5,11 @@ import { floatBytes, KernelMemory } from './kernel-memory.ts';
 /** Sums over the samples of a batch. */
 export interface BatchLoss {
   readonly lossSum: number;
-  /** Samples whose class was predicted; 0 where numbers are predicted. */
+  /** The number of correctly classified samples; 0 for regression. */
   readonly correct: number;
   /** Sum of the squared losses. Without it, every sample counts with the mean loss of its batch. */
   readonly lossSquares?: number;
-  /** Where numbers are predicted: the sum of (prediction − target)². Accuracy is then R². */
+  /** For regression: the sum of (prediction − target)². Accuracy is then R². */
   readonly squaredError?: number;
 }
 
@@ -20,7 +20,7 @@ export interface Objective {
   evaluate(weights: Float32Array, samples: Uint32Array): BatchLoss;
 }
 
-/** A model whose parameters and gradients are in the memory of the kernels, where an optimiser moves them. */
+/** A model whose parameters and gradients are in the memory of the kernels, where an optimiser updates them. */
 export interface LoadedModel {
   readonly memory: KernelMemory;
   readonly parameters: number;

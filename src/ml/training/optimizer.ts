@@ -13,7 +13,7 @@ export const optimizerNames = ['sgd', 'adam', 'adamw'] as const;
 
 export interface OptimizerOptions {
   readonly rate: number;
-  /** Of SGD only. */
+  /** Used by SGD only. */
   readonly momentum: number;
   readonly optimizer?: (typeof optimizerNames)[number] | undefined;
   readonly weightDecay?: number | undefined;
@@ -29,7 +29,7 @@ export function isPlainSgd({ optimizer = 'sgd', weightDecay = 0, proximal = 0, c
   return optimizer === 'sgd' && weightDecay === 0 && proximal === 0 && correction === undefined;
 }
 
-/** Returns the function that moves the trainable parameters by the gradients that the model has just written. */
+/** Returns the function that updates the trainable parameters from the gradients that the model has just written. */
 export function optimizerOf(
   loaded: Omit<LoadedModel, 'gradient'>, tensors: readonly PlacedTensor[], start: Float32Array, options: OptimizerOptions,
 ): () => void {

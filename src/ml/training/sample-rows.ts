@@ -1,4 +1,4 @@
-/** Writes samples into the memory of the kernels, a row each, as a network sees them. */
+/** Writes samples into kernel memory as normalised network inputs, one row each. */
 import { featuresPerSample, normalisedPixels } from '../data/dataset.ts';
 import type { Dataset } from '../data/dataset.ts';
 import { floatBytes } from './kernel-memory.ts';
@@ -8,7 +8,7 @@ export class SampleRows {
   readonly #memory: KernelMemory;
   readonly #dataset: Dataset;
   readonly #features: number;
-  /** Where the float for each value of a pixel stands, and where the pixels of one sample do. */
+  /** Addresses of the lookup table from pixel values to floats, and of one sample's pixels. */
   readonly #table: number;
   readonly #pixels: number;
 

@@ -46,7 +46,7 @@ export function initializedModel(reply: ProgramReply, data: Dataset): { readonly
   return { model, weights: finite(weights, model, who) };
 }
 
-/** The weights of the result may be those of the kept reply, and must not be changed. */
+/** The returned weights may share memory with the stored reply, and must not be modified. */
 export function trainByProcess(model: ProcessModel, weights: Float32Array, data: Dataset, options: TrainingOptions): TrainingResult {
   const { seed, worker, round, epochs, batch, rate, momentum, optimizer = 'sgd', weightDecay = 0, proximal = 0, correction } = options;
   const head = { call: 'train', seed, worker, round, epochs, batch, rate, momentum, optimizer, weightDecay, proximal };

@@ -1,12 +1,11 @@
 /**
  * Local training: epochs of an optimiser (optimizer.ts) over one shard.
  *
- * Plain SGD of the built-in networks takes a faster way, on which no gradient is written down:
- * velocity ← momentum · velocity + rate · gradient; weight ← weight − velocity. With a constant rate
- * this is PyTorch's SGD, whose velocity lacks the factor rate. The rate is folded into the gradient
- * by the scores, because everything behind it is linear. The velocity starts at 0 at each call. The
- * order of samples is keyed by (seed, worker, round, epoch), and the last batch of an epoch holds
- * the rest.
+ * Plain SGD of the built-in networks takes a fast path that does not store the gradients of dense weights:
+ * velocity ← momentum · velocity + rate · gradient; weight ← weight − velocity.
+ * With a constant rate this is PyTorch's SGD, whose velocity lacks the factor rate.
+ * The rate is folded into the gradient of the scores, because backpropagation is linear in it. The velocity starts at 0 at each
+ * call. The order of samples is keyed by (seed, worker, round, epoch), and the last batch of an epoch holds the rest.
  */
 import { assertInteger } from '../../kernel/assert.ts';
 import { childKey, numberedKey, seedKey } from '../../kernel/draws.ts';
@@ -38,7 +37,7 @@ export interface TrainingResult extends PassResult {
   readonly steps: number;
 }
 
-/** Trains from `weights`, which are left alone. The shard must not be empty. */
+/** Trains from `weights`, which are not modified. The shard must not be empty. */
 export function trainNetwork(
   network: Network,
   weights: Float32Array,
@@ -76,7 +75,7 @@ export function trainLoaded(
   }
 }
 
-/** A running variance may rightly move further than a merge accepts. It then takes several rounds to get there. */
+/** Clamps the change of running statistics to what a merge accepts. A variance may validly change more, and then takes several rounds. */
 export function limitStatistics(tensors: readonly PlacedTensor[], start: Float32Array, weights: Float32Array): void {
   const reach = coordinateMax - 1;
   for (const { offset, length } of tensors.filter(({ trainable }) => trainable === false)) {

@@ -9,13 +9,13 @@ import type { StoredArray, StoredArrays, StoredValues } from './stored-array.ts'
 import { isZip, zipMembers } from './zip-file.ts';
 
 const npyMagic = [0x93, 0x4e, 0x55, 0x4d, 0x50, 0x59]; // "\x93NUMPY"
-/** NumPy's own bound. */
+/** Maximum header length, the same as in NumPy. */
 const npyHeaderMax = 10_000;
-/** Characters of a text in an array. */
+/** Maximum length of a string in an array. */
 const textMax = 4_096;
 const isNpy = (bytes: Uint8Array): boolean => npyMagic.every((byte, index) => bytes[index] === byte);
 
-/** The arrays of a file, whose first bytes tell its format. That of a .npy file is called `arr_0`. Throws `DatasetRefused`. */
+/** Reads the arrays of a file, detecting the format from its first bytes. A .npy file's array is named `arr_0`. Throws `DatasetRefused`. */
 export function arraysOf(file: NamedFile, expected: 'numpy' | 'safetensors', gunzip: Gunzip): StoredArrays {
   const { name, bytes } = file;
   if (isNpy(bytes)) return new Map([['arr_0', () => npyArray(file)]]);
@@ -64,7 +64,7 @@ export function npyArray({ name, bytes }: NamedFile): StoredArray {
   return { place: name, shape, strides: stridesOf(shape, order === 'True' ? 'Fortran' : 'C'), ...values };
 }
 
-/** How values of a dtype are read, and the bytes of each. */
+/** Readers for the values of a dtype, and the size of one value in bytes. */
 function npyValues(name: string, code: string, data: Uint8Array, littleEndian: boolean): StoredValues & { readonly each: number } {
   const type = numberTypes.find(({ numpy }) => numpy === code);
   if (type !== undefined) return { ...storedNumbers(data, type, littleEndian), each: type.bytes };

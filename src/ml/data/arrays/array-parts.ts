@@ -1,4 +1,4 @@
-/** Which arrays of a file are the samples, their labels and their clients: what the scenario names, or else the usual names. */
+/** Finds the arrays that hold samples, labels and clients, by the names in the scenario or else by conventional names. */
 import { DatasetRefused, fileOf, samplesMax } from '../dataset.ts';
 import type { DatasetInput } from '../datasets.ts';
 import { isArrayFile } from '../own-options.ts';
@@ -10,12 +10,12 @@ import { npyArray } from './array-files.ts';
 import { valuesIn } from './stored-array.ts';
 import type { StoredArray, StoredArrays } from './stored-array.ts';
 
-/** Arrays with one row for each of some samples. */
+/** The arrays of one file's training or test data, with one row per sample. */
 export interface ArrayPart {
   readonly file: string;
   readonly isTest: boolean;
   readonly inputs: StoredArray;
-  /** Whether the inputs have a name that token ids have. */
+  /** Whether the name of the input array suggests token ids (`tokenNames`). */
   readonly namesTokens: boolean;
   /** Columns of the inputs, from 0, that are not features. */
   readonly taken: ReadonlySet<number>;
@@ -33,7 +33,7 @@ type Use = 'train' | 'test';
 const folded = (name: string): string => name.toLowerCase().replaceAll(/[^\p{L}\d]/gu, '');
 const stemOf = (name: string): string => folded(name).replace(/^(?:train|test)|(?:train|test)$/u, '');
 
-/** The array that is called like `x_test` or `testX`, for a name like `x` or `x_train`. */
+/** Finds the variant of a name for a split: `x_test` or `testX` for `x` or `x_train`. */
 function markedName(arrays: StoredArrays, name: string, use: Use): string | undefined {
   return [...arrays.keys()].find((key) => [stemOf(name) + use, use + stemOf(name)].includes(folded(key)));
 }
@@ -45,7 +45,7 @@ function nameIn(arrays: StoredArrays, name: string, use: Use): string | undefine
 
 export const described = ({ place, type, shape }: StoredArray): string => `${place} (${type} [${shape.join(', ')}])`;
 
-/** The part of a file, and after it the test data that the file holds too, as those of Keras do. Throws `DatasetRefused`. */
+/** A file's main part, followed by its test part if it has one, as Keras files do. Throws `DatasetRefused`. */
 export function partsOf(file: DataFile, arrays: StoredArrays, options: OwnOptions, input: Pick<DatasetInput, 'files'>): ArrayPart[] {
   const find = (word: string, names: readonly string[], use: Use): string => {
     const found = names.map((name) => nameIn(arrays, name, use)).find((name) => name !== undefined);
@@ -107,7 +107,7 @@ function columnIn({ place, shape }: StoredArray, column: string): number {
   throw new DatasetRefused(place, `there is no column ${quoted(column)} in the shape [${shape.join(', ')}]: ${rule}`);
 }
 
-/** A column of an array of two dimensions as an array of one. */
+/** A column of a 2-D array as a 1-D array. */
 export function columnOf(array: StoredArray, column: number): StoredArray {
   const offset = column * array.strides[1]!;
   return {

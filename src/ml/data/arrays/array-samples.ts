@@ -1,4 +1,4 @@
-/** The samples of NumPy and safetensors files: their shape, their classes or targets, and which of them are whole. */
+/** The samples of NumPy and safetensors files: their shape, their classes or targets, and which of them are complete. */
 import { compareText } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
 import { classesMax, DatasetRefused, samplesMax } from '../dataset.ts';
@@ -12,7 +12,7 @@ import type { ArrayPart } from './array-parts.ts';
 import { valuesIn } from './stored-array.ts';
 import type { StoredArray } from './stored-array.ts';
 
-/** A part with the place of everything in its rows. */
+/** A part with the layout of its features and labels resolved. */
 interface Part extends ArrayPart {
   readonly shape: OwnSamples['shape'];
   /** The position of each feature, in [channels, height, width] order, from the beginning of its sample. */
@@ -26,9 +26,9 @@ interface Row {
   readonly index: number;
 }
 
-/** Values of one sample: a colour image of 2,048 × 2,048 fits. */
+/** Maximum number of values per sample: a colour image of 2,048 × 2,048 fits. */
 const featuresMax = 16 * 1024 * 1024;
-/** What all archives of a data set may unpack to. */
+/** Maximum total size of a data set's archives after decompression. */
 const unpackedBytesMax = 4 * limits.blobBytesMax;
 
 const numberIn = (array: StoredArray, row: number): number => array.numberAt(row * array.strides[0]!);
@@ -129,7 +129,7 @@ function requireAlike(first: Part, part: Part, options: OwnOptions): void {
   if (part.outputs.length !== first.outputs.length) throw unlike(part.labels[0]!, first.labels[0]!);
 }
 
-/** The rows whose values are all finite. Another one is refused, unless the scenario says that it is skipped. */
+/** The rows whose values are all finite. Any other row is an error, unless the scenario sets `missing: skip`. */
 function wholeRows(part: Part, { missing }: OwnOptions): Row[] {
   const { inputs, offsets, outputs, clients, isTest } = part;
   const floats = [inputs, ...outputs, ...(clients === undefined || isTest ? [] : [clients])].filter(({ type }) => type.includes('float'));
@@ -159,7 +159,7 @@ function targetsOf(first: Part, rows: readonly Row[]): Outputs {
 
 const regressionHint = 'training.predict: numbers learns amounts';
 
-/** What the class of a row is called: its label, or the place of the 1 in a one-hot row. */
+/** The class name of a row: its label, or the index of the 1 in a one-hot row. */
 function classOf({ part: { outputs, labels }, index }: Row): string {
   const only = outputs[0]!;
   if (outputs.length === 1) {
@@ -172,7 +172,7 @@ function classOf({ part: { outputs, labels }, index }: Row): string {
   throw new DatasetRefused(labels[0]!.place, `the ${values.length} labels of sample ${index} are not one-hot: ${regressionHint}`);
 }
 
-/** Labels from 0 to 255 are the numbers of their classes, as in PyTorch; any others are numbered in their order. */
+/** Integer labels from 0 to 255 are used as class indices, as in PyTorch; other labels are numbered in sorted order. */
 function classesOf(first: Part, rows: readonly Row[]): Outputs {
   const ofRows = rows.map(classOf);
   const found = [...new Set(ofRows)];

@@ -1,19 +1,19 @@
-/** An array of any number of dimensions as it lies in a file, read value by value without a copy. */
+/** An array of any number of dimensions as stored in a file, read value by value without a copy. */
 export interface StoredArray {
   /** File and name, for messages. */
   readonly place: string;
   /** As NumPy calls it, such as `float32`; `text` for strings. */
   readonly type: string;
   readonly shape: readonly number[];
-  /** For each dimension, how many values lie between neighbours. */
+  /** The stride of each dimension, in values. */
   readonly strides: readonly number[];
   /** The value at a position in the order of the file; NaN for a text. */
   readonly numberAt: (position: number) => number;
-  /** The same as a name, with every digit of a 64-bit integer. */
+  /** The same as a string, with every digit of a 64-bit integer. */
   readonly textAt: (position: number) => string;
 }
 
-/** The arrays of a file by name. One is unpacked and checked when it is asked for, so that the others may be of any type. */
+/** The arrays of a file by name. Each is unpacked and validated on demand, so unused arrays may have any type. */
 export type StoredArrays = ReadonlyMap<string, () => StoredArray>;
 
 type Read = (view: DataView, at: number, littleEndian: boolean) => number | bigint;
@@ -26,7 +26,7 @@ function bfloat16(bits: number): number {
   return scratch.getFloat32(0);
 }
 
-/** IEEE 754 binary16, which not every engine reads. */
+/** Decodes IEEE 754 binary16, which not every engine supports natively. */
 function float16(bits: number): number {
   const [sign, exponent, fraction] = [bits >> 15 === 0 ? 1 : -1, (bits >> 10) & 31, bits & 1023];
   if (exponent === 31) return fraction === 0 ? sign * Infinity : Number.NaN;
@@ -36,7 +36,7 @@ function float16(bits: number): number {
 export interface NumberType {
   readonly name: string;
   readonly bytes: number;
-  /** What each format calls it. */
+  /** The type's name in each file format. */
   readonly numpy?: string;
   readonly safetensors: string;
   readonly read: Read;
@@ -60,10 +60,10 @@ export const numberTypes: readonly NumberType[] = [
 
 export const viewOf = (bytes: Uint8Array): DataView => new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 export const valuesIn = (shape: readonly number[]): number => shape.reduce((product, side) => product * side, 1);
-/** NumPy's own bound. */
+/** Maximum number of dimensions, the same as in NumPy. */
 export const dimensionsMax = 64;
 
-/** In the order of C the last index runs fastest, in that of Fortran the first. */
+/** In C order the last index varies fastest, in Fortran order the first. */
 export function stridesOf(shape: readonly number[], order: 'C' | 'Fortran'): readonly number[] {
   return shape.map((_, axis) => valuesIn(order === 'C' ? shape.slice(axis + 1) : shape.slice(0, axis)));
 }

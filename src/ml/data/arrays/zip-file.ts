@@ -49,7 +49,7 @@ export function zipMembers({ name, bytes }: NamedFile, gunzip: Gunzip): Readonly
     if (!is('entry', at)) throw damaged();
     const [entry, nameAt] = [at, at + fixedBytes.entry];
     const [written, header] = [bytes.subarray(nameAt, nameAt + u16(entry + 28)), u32(entry + 42)];
-    // No checksum covers a name, but it stands twice.
+    // Names have no checksum, so compare the name in the directory with the copy in the local header.
     const again = is('member', header) ? bytes.subarray(header + fixedBytes.member).subarray(0, u16(header + 26)) : undefined;
     if (again === undefined || !equalBytes(written, again)) throw damaged();
     const member = new TextDecoder().decode(written);

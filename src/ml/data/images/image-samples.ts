@@ -18,7 +18,7 @@ export interface ImageFolder {
 
 interface Image {
   readonly path: string;
-  /** The folders above it, from that of its class or client on. */
+  /** Its parent folders, starting at the class or client folder. */
   readonly folders: readonly string[];
   readonly label: string;
   readonly planes: Uint8Array;
@@ -84,7 +84,7 @@ function refuseSplitsAsClasses(path: string, classes: readonly string[], byClien
   throw new DatasetRefused(path, `${fewOf(classes)} would be learned as classes: lay the images out as train/${layout} and test/${layout}`);
 }
 
-/** The folders for training and testing. `train` is a class like any other beside `bus` and `car`. */
+/** The folders for training and testing. Next to folders such as `bus` and `car`, `train` is an ordinary class. */
 function splitFolders(whole: ImageFolder, given: ImageFolder | undefined, notes: string[]): [ImageFolder, ImageFolder | undefined] {
   const topsOf = (depth: number): string[] =>
     [...new Set(whole.entries.map(foldersOf).filter(({ length }) => length >= depth).map(([top]) => top!))];

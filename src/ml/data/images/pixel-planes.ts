@@ -1,4 +1,4 @@
-/** From the decoded pixels of an image to planes of a given size, in arithmetic that is the same on every engine. */
+/** Converts decoded pixels to channel planes of a given size, in arithmetic that is the same on every engine. */
 import type { ImageSize } from '../own-options.ts';
 
 export interface DecodedImage extends ImageSize {

@@ -2,7 +2,7 @@
  * The cells of a table, read once and kept in typed arrays: 8 bytes a cell, 4 more in columns that hold texts.
  *
  * What the columns mean is known only when all rows were read; until then a cell is a number, one of the texts of its
- * column, or missing. Lines are counted on through all files of a table; `placeOf` gives the file and its own line.
+ * column, or missing. Line numbers continue across the files of a table; `placeOf` maps one to a file and a line in it.
  */
 import { limits } from '../../../kernel/limits.ts';
 import { DatasetRefused } from '../dataset.ts';
@@ -11,20 +11,20 @@ import type { Row, Separator } from './rows.ts';
 import { categoryText, isMissing, visibleText, writtenNumber } from './values.ts';
 import type { Decimal } from './values.ts';
 
-/** Different texts of one column that are told apart; a column with more is no use as a feature or label. */
+/** Maximum number of distinct strings tracked per column; a column with more is useless as a feature or label. */
 export const textsMax = 1_000;
-/** Values of one table: what a blob of 256 MiB holds as float32. */
+/** Maximum number of cells: as many float32 values as fit in a blob of 256 MiB. */
 const cellsMax = 64 * 1024 * 1024;
 const blockCells = 128 * 1024;
 
-/** What a cell without a number holds: nothing, a text beyond those that are told apart, or text n − 1 of its column. */
+/** Codes of non-numeric cells: missing, or a string beyond the tracking limit. A code n > 0 means string n − 1 of the column. */
 export const missing = -1;
 export const otherText = -2;
 
 /** The texts of one column. */
 export class ColumnTexts {
   readonly texts: string[] = [];
-  /** In how many rows each stands, and in which line first. */
+  /** For each string, the number of rows that contain it and the line of its first occurrence. */
   readonly counts: number[] = [];
   readonly lines: number[] = [];
   missing = 0;
@@ -38,12 +38,12 @@ export class ColumnTexts {
     this.#most = most;
   }
 
-  /** Whether a cell was seen before, as it is written. */
+  /** Whether this exact cell text was seen before. */
   knows(cell: string): boolean {
     return this.#codes.has(cell);
   }
 
-  /** The code of a cell, as it is written. */
+  /** Returns the code of a raw cell text, and counts the occurrence. */
   codeOf(cell: string, textOf: (cell: string) => string, line: number): number {
     const known = this.#codes.get(cell);
     const code = known ?? this.#newCode(cell, textOf(cell), line);
@@ -98,7 +98,7 @@ export interface CellsFile {
   readonly name: string;
   readonly separator: Separator;
   readonly decimal: Decimal;
-  /** The fields of a row, and which of them each column of the table is; −1 for none. */
+  /** The number of fields per row, and the field index of each table column (−1 if absent). */
   readonly width: number;
   readonly order: readonly number[];
 }
@@ -108,9 +108,9 @@ type BegunFile = CellsFile & { readonly linesBefore: number };
 export class TableCells {
   readonly name: string;
   readonly columns: readonly string[];
-  /** Texts and gaps by column; undefined where there is none. */
+  /** The strings and missing values of each column; undefined if it has only plain numbers. */
   readonly texts: (ColumnTexts | undefined)[];
-  /** Numbers in each column. */
+  /** The count of numeric cells in each column. */
   readonly numbers: Uint32Array;
   /** Lines left out because they are not rows: remarks and comments. */
   remarks: Remarks | undefined;
@@ -123,7 +123,7 @@ export class TableCells {
   readonly #rowsPerBlock: number;
   #lines = new Uint32Array(1_024);
 
-  /** `isText` says of which columns all cells are texts, also those that look like numbers. The column `client` names clients. */
+  /** `isText` marks the columns that are read as strings even if they look numeric. The column `client` names clients. */
   constructor(name: string, columns: readonly string[], isText: readonly boolean[], client: number | undefined) {
     this.name = name;
     this.columns = columns;
@@ -134,7 +134,7 @@ export class TableCells {
     this.#rowsPerBlock = Math.max(1, Math.floor(blockCells / columns.length));
   }
 
-  /** The number of a cell; NaN where it holds none. */
+  /** The numeric value of a cell; NaN if it has none. */
   numberAt(row: number, column: number): number {
     return this.#blocks[Math.floor(row / this.#rowsPerBlock)]![(row % this.#rowsPerBlock) * this.columns.length + column]!;
   }
@@ -154,7 +154,7 @@ export class TableCells {
     this.#files.push({ ...file, linesBefore: this.#lastLine });
   }
 
-  /** Takes a row in, unless it is empty or it is not a row of the table. Throws `DatasetRefused`. */
+  /** Adds a row, unless it is empty or it is not a row of the table. Throws `DatasetRefused`. */
   add({ line: ownLine, fields }: Row): void {
     const { decimal, order, linesBefore, width: expected } = this.#files.at(-1)!;
     const line = linesBefore + ownLine;
@@ -178,7 +178,7 @@ export class TableCells {
     this.rows += 1;
   }
 
-  /** Takes a cell in that is not a plain number, and gives its number if it has one. */
+  /** Slow path for a cell that is not a plain number: returns its numeric value, or stores it as a string and returns NaN. */
   #addOdd(cell: string, column: number, line: number, decimal: Decimal): number {
     const texts = (this.texts[column] ??= new ColumnTexts(column === this.#client ? limits.nodesMax : textsMax));
     const isText = this.#isText[column] === true;
@@ -191,7 +191,7 @@ export class TableCells {
     return Number.NaN;
   }
 
-  /** Whether a row with more or fewer fields than columns is one. Separators at the end may be too many. */
+  /** Handles a row with the wrong field count: true if it only has trailing separators, false if it is blank or a remark; else throws. */
   #fits(line: number, fields: readonly string[]): boolean {
     const { width: length, decimal, separator } = this.#files.at(-1)!;
     if (fields.length > length && isBlank(fields.slice(length))) return true;
@@ -247,7 +247,7 @@ export class TableCells {
   }
 }
 
-/** Whether the decimals of a number such as 1,5 may be a field of their own. */
+/** Whether this field and the next could be one number, such as 1,5, split at its decimal comma. */
 const isSplitNumber = (field: string, at: number, fields: readonly string[]): boolean =>
   /^\s*-?\d+$/u.test(field) && /^\d+\s*$/u.test(fields[at + 1] ?? '');
 const splitNumberFix =
@@ -258,9 +258,9 @@ const splitNumberFix =
 const powersOfTen = Float64Array.from({ length: 16 }, (_, power) => Number(`1e${power}`));
 
 /**
- * A number as programs write most of them: a sign, up to 15 digits and one decimal mark; NaN for what needs a closer look. Its digits
+ * Fast parser for the most common number format: a sign, up to 15 digits and one decimal mark; NaN for anything else. Its digits
  * and the power of ten that divides them are exact, so that the quotient is the nearest double (W. D. Clinger, "How to read floating
- * point numbers accurately", PLDI 1990). It takes a third of the time of the engine's own reading.
+ * point numbers accurately", PLDI 1990). It takes a third of the time of the engine's own parser.
  */
 function quickNumber(cell: string, mark: number): number {
   const { length } = cell;

@@ -1,9 +1,8 @@
 /**
- * What each column of a table is to a model: a number, texts as numbers, or nothing.
+ * Classifies each column of a table as numeric, categorical or unused.
  *
- * Texts have no order, so that each becomes a feature of its own, 1 where a row holds it and 0 elsewhere (one-hot); of two
- * texts one feature is enough. A text column that says the same in every row, something else in every row, or more than a
- * hundred different things teaches nothing that holds for other rows, and neither do dates; it is left out, which is said.
+ * Categories have no order, so they are one-hot encoded; two categories need only one feature. A text column does not generalise if it
+ * is constant, differs in every row, has more than 100 distinct values or holds dates; it is dropped with a note.
  */
 import { compareText } from '../../../kernel/ids.ts';
 import { DatasetRefused, sampleSideMax } from '../dataset.ts';
@@ -14,18 +13,18 @@ import type { Layout } from './layout.ts';
 import type { FeatureReading, TableOptions } from './reading.ts';
 import { isDate, isWeaklyMissing, quoted, writtenNumber } from './values.ts';
 
-/** Different texts of a column that become features. */
+/** Maximum number of categories in a feature column. */
 const categoriesMax = 100;
 
 /** A column that a model sees. */
 export interface Feature extends FeatureReading {
   readonly at: number;
-  /** The first of its values in a sample. */
+  /** The index of its first value in a sample. */
   readonly slot: number;
   readonly width: number;
   /** Codes of cells that count as missing. */
   readonly gaps: ReadonlySet<number>;
-  /** For texts: the place of each code among the texts. */
+  /** For categorical columns: the category index of each code. */
   readonly places: ReadonlyMap<number, number>;
 }
 
@@ -35,7 +34,7 @@ export interface Columns {
   readonly leftOut: readonly { readonly column: string; readonly why: string }[];
 }
 
-/** Columns that an option names, by number. Throws `DatasetRefused` for a name that is none. */
+/** The indices of the columns that an option names. Throws `DatasetRefused` for an unknown name. */
 export function columnsNamed(where: string, columns: readonly string[], names: readonly string[] = []): ReadonlySet<number> {
   return new Set(
     names.map((name) => {
@@ -46,7 +45,7 @@ export function columnsNamed(where: string, columns: readonly string[], names: r
   );
 }
 
-/** Codes of texts that mean a missing value; "-" means one unless "+" stands there too. */
+/** The codes that mean a missing value. In a text column "-" is one of them, unless the column also contains "+". */
 export function gapsOf(texts: ColumnTexts | undefined, isNumeric: boolean): ReadonlySet<number> {
   const gaps = new Set([missing]);
   texts?.texts.forEach((text, index) => {
@@ -55,7 +54,7 @@ export function gapsOf(texts: ColumnTexts | undefined, isNumeric: boolean): Read
   return gaps;
 }
 
-/** Decides about every column but those that are `taken` for labels and clients. Throws `DatasetRefused`. */
+/** Classifies every column except those that are `taken` for labels and clients. Throws `DatasetRefused`. */
 export function columnsOf(cells: TableCells, { index }: Layout, options: TableOptions, taken: readonly number[]): Columns {
   const ignored = columnsNamed(cells.name, cells.columns, options.ignore);
   const asked = columnsNamed(cells.name, cells.columns, options.categories);
@@ -90,7 +89,10 @@ export function columnsOf(cells: TableCells, { index }: Layout, options: TableOp
   return { features, width, leftOut };
 }
 
-/** What a column is, or why it is left out. Throws `DatasetRefused` where texts may be numbers, unless they are `asked` for as names. */
+/**
+ * Classifies a column, or returns why it is dropped. Throws `DatasetRefused` if strings may be numbers, unless `asked` declares the
+ * column categorical.
+ */
 function readingOf(cells: TableCells, at: number, asked: boolean): Omit<Feature, 'slot'> | string {
   const texts = cells.texts[at];
   const column = cells.columns[at]!;

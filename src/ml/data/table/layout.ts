@@ -1,9 +1,9 @@
 /**
- * How a table lies in its file: what separates the fields, where its columns are named, and which of them is the label.
+ * Detects the layout of a table file: its separator, header and label column.
  *
- * Found from the first rows alone. A row that names the label column is the header wherever it stands, so that titles and
- * remarks above it do no harm. Where two readings are possible and neither is the usual one, the file is refused with
- * what would decide it.
+ * Only the first rows are inspected. A row that names the label column is the header wherever it is, so that titles and remarks above it
+ * do no harm. Where two readings are possible and neither is the usual one, the file is refused with advice on how to resolve the
+ * ambiguity.
  */
 import { DatasetRefused, sampleSideMax } from '../dataset.ts';
 import { isBlank, rowsOf, separators } from './rows.ts';
@@ -16,7 +16,7 @@ export interface Layout {
   readonly headerLine: number | null;
   /** Where the rows of the table begin. */
   readonly firstLine: number;
-  /** Names of all columns; those without one are called after their number, from 1. */
+  /** The column names; unnamed columns are named by their number, from 1. */
   readonly columns: readonly string[];
   /** The column of the label. */
   readonly label: number;
@@ -24,7 +24,7 @@ export interface Layout {
   readonly index: ReadonlySet<number>;
 }
 
-/** So much of a file is looked at: rows in which something stands, and lines. */
+/** How many non-blank rows, and how many lines, are inspected at most. */
 const headRows = 200;
 const headLines = 20_000;
 /** Names that a label column usually has. */
@@ -81,7 +81,7 @@ function firstRows(
       if (rows.length >= headRows || row.line > headLines) break;
     }
   } catch (error) {
-    // A stray quote may be an error under one separator and none under another; reading the table tells of the right one.
+    // A stray quote may be an error with one separator only. The full read reports the errors for the chosen separator.
     if (!(error instanceof DatasetRefused)) throw error;
     onProblem(error);
   }
@@ -97,7 +97,7 @@ function usualWidth(rows: readonly Row[]): number {
 
 type Reading = { readonly separator: Separator; readonly rows: readonly Row[] };
 
-/** The separator that gives most rows the same number of fields. Between equals a comma comes late, since it may mark decimals. */
+/** The separator that gives most rows the same number of fields. On a tie the comma has low priority, since it may mark decimals. */
 function mostRegular(readings: readonly Reading[]): Reading {
   const rank = ['semicolon', 'tab', 'bar', 'comma', 'spaces'];
   const regularity = ({ rows }: Reading): number => {
@@ -110,7 +110,7 @@ function mostRegular(readings: readonly Reading[]): Reading {
 /** The row that names the columns; undefined where there is none. */
 function headerOf(rows: readonly Row[], width: number, names: readonly string[]): Row | undefined {
   const whole = rows.filter((row) => filledCells(row).length >= Math.max(2, width / 2));
-  // Values may be what a column is called; so a row with numbers in it names columns only where it is the first.
+  // A data value may equal a column name, so a row with numbers can be the header only if it is the first.
   const mayName = rows.filter((row) => row.fields.length > 1 && (row === whole[0] || !row.fields.some(isNumber)));
   const naming =
     mayName.find(({ fields }) => namesAny(fields, names)) ??
@@ -123,7 +123,7 @@ function headerOf(rows: readonly Row[], width: number, names: readonly string[])
   const first = whole[0];
   if (first === undefined) return undefined;
   if (!isNumeric.includes(true)) {
-    // All columns are texts. Names of columns do not return below them; values do.
+    // All columns are text. Values tend to recur in their column, and column names do not.
     const returns = first.fields.some((cell, column) => isFilled(cell) && whole.slice(1).some(({ fields }) => fields[column] === cell));
     return returns ? undefined : first;
   }
@@ -158,7 +158,7 @@ function withColumns(
   while (written.length > 1 && unnamed.test(written.at(-1)!) && body.every(({ fields }) => !isFilled(fields[written.length - 1] ?? '')))
     written.pop();
   const index = new Set<number>();
-  // R names the rows, and not the column of their names.
+  // R writes row names in a first column that has no header field.
   const hasRowNames =
     header !== undefined &&
     body.length > 0 &&
@@ -181,8 +181,8 @@ function withColumns(
 }
 
 /**
- * Whether the first fields of rows that have one too many name the rows. R gives each row another name. Between commas the field
- * too many can also be the decimals of a number such as 1,5, which would move all values behind it into the next column.
+ * Whether the extra field of each row is a leading row name. R's row names are unique. With commas as separators, the extra field could
+ * also be the decimals of a number such as 1,5, which would shift all later values by one column.
  */
 function namesRows(body: readonly Row[], separator: Separator): boolean {
   const names = body.map(({ fields }) => fields[0]!.trim());
@@ -193,7 +193,7 @@ function namesRows(body: readonly Row[], separator: Separator): boolean {
   return !areDigits.some((isDigits, column) => isDigits && areDigits[column + 1] === true);
 }
 
-/** Names for all columns, each once. */
+/** Gives every column a unique name. */
 function named(written: readonly string[]): readonly string[] {
   const taken = new Set<string>();
   return written.map((name, index) => {
@@ -204,7 +204,7 @@ function named(written: readonly string[]): readonly string[] {
   });
 }
 
-/** The number of the column that some words name, in any letter case; −1 where there is none. Throws where there are two. */
+/** The index of a named column, ignoring case if there is no exact match; −1 if there is none. Throws if the name is ambiguous. */
 export function columnNamed(where: string, columns: readonly string[], wanted: string): number {
   const exact = columns.indexOf(visibleText(wanted));
   if (exact >= 0) return exact;

@@ -1,9 +1,9 @@
-/** What was understood of a table: for people to check, and for tools. */
+/** A report of how a table was interpreted, for users and tools. */
 import type { Encoding } from './text.ts';
 import type { Separator } from './rows.ts';
 import type { Decimal } from './values.ts';
 
-/** What becomes of a column. */
+/** How a column is encoded as features. */
 export interface FeatureReading {
   readonly column: string;
   /** A number; 0 or 1 for two texts; or a feature of 0 or 1 for each text (one-hot). */
@@ -22,15 +22,15 @@ export interface TableReading {
   readonly label: string;
   readonly classes: readonly { readonly name: string; readonly rows: number }[];
   readonly features: readonly FeatureReading[];
-  /** Columns that nothing is learned from, and why. */
+  /** The dropped columns, with reasons. */
   readonly columnsLeftOut: readonly { readonly column: string; readonly why: string }[];
   /** Rows without a value that is needed; `columns` says where values are missing, and how many. */
   readonly rowsLeftOut: { readonly rows: number; readonly columns: Readonly<Record<string, number>> };
-  /** What the user should know although the table is read, a sentence each. */
+  /** Non-fatal notes for the user, one sentence each. */
   readonly notes: readonly string[];
 }
 
-/** What a scenario may say about a table; everything else is found out. */
+/** The scenario options for a table; everything else is detected. */
 export interface TableOptions {
   /** The column that holds the classes, or those that hold the numbers to predict. */
   readonly label?: string | readonly string[] | undefined;
@@ -38,11 +38,11 @@ export interface TableOptions {
   readonly features?: 'standardised' | 'raw' | 'tokens' | undefined;
   /** The column that names the client of each row; nothing is learned from it. */
   readonly partitionBy?: string | undefined;
-  /** Columns that nothing is learned from. */
+  /** Columns to exclude from the features. */
   readonly ignore?: readonly string[] | undefined;
-  /** Columns whose values are names, although some look like numbers. */
+  /** Columns to treat as categorical even if their values look numeric. */
   readonly categories?: readonly string[] | undefined;
   readonly decimal?: Decimal | undefined;
-  /** What becomes of rows without a value: left out, or a reason to refuse the table. */
+  /** Whether a row with a missing value is skipped or is an error. */
   readonly missing?: 'skip' | 'refuse' | undefined;
 }

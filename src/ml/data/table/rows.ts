@@ -2,7 +2,7 @@
 import Papa from 'papaparse';
 import { DatasetRefused } from '../dataset.ts';
 
-/** What stands between fields; `spaces` is a run of any length. */
+/** Field separators; `spaces` matches any number of consecutive spaces. */
 export const separators = { comma: ',', semicolon: ';', tab: '\t', bar: '|', spaces: ' ' } as const;
 export type Separator = keyof typeof separators;
 
@@ -12,7 +12,7 @@ export interface Row {
   readonly fields: readonly string[];
 }
 
-/** One row may be so long; an open quote would swallow the rest of the file. */
+/** Maximum row length; without it an unclosed quote would consume the rest of the file. */
 const rowCharactersMax = 8 * 1024 * 1024;
 /** Parsing gives up after this many misplaced quotes in an unfinished row. */
 const problemsMax = 100;
@@ -28,9 +28,9 @@ function parse(text: string, separator: Separator, isWhole: boolean): Parsed {
 }
 
 /**
- * The text with single spaces, which mean the same in a field. Where spaces separate, none stand around a line; at the end of the
- * text one may stand between two fields, whose second comes with the next piece. Where there are quotes, papaparse would look
- * through all spaces behind each of them.
+ * Collapses runs of whitespace, which does not change the meaning of a field. If spaces are the separator, lines are trimmed too, except
+ * at the end of the chunk, where a space may precede a field of the next chunk. In text with quotes, collapsing keeps papaparse from
+ * scanning all spaces after each quote.
  */
 function singleSpaced(text: string, separator: Separator): string {
   if (separator === 'spaces') return text.replaceAll(/[^\S\n]+/gu, ' ').replaceAll(/^ | (?=\n)/gmu, '');

@@ -15,14 +15,14 @@ import type { Decimal } from './values.ts';
 
 export interface ReadTable {
   readonly cells: TableCells;
-  /** These three are of the first file. */
+  /** Layout, encoding and decimal mark are those of the first file. */
   readonly layout: Layout;
   readonly encoding: Encoding;
   readonly decimal: Decimal;
   /** The columns that are learned, and the one that names clients. */
   readonly outputs: readonly number[];
   readonly client: number | undefined;
-  /** The rows of the training files, which are first. */
+  /** The number of rows from training files, which come first. */
   readonly trainingRows: number;
   /** Columns of the first file that another one lacks, each with such a file. Test data need no clients. */
   readonly lacking: ReadonlyMap<number, string>;
@@ -72,8 +72,8 @@ export function readTable(name: string, files: readonly DataFile[], options: Tab
 }
 
 /**
- * Whether a comma or a point marks decimals: what the first number shows that can be read in one way only. Numbers such as 1.234
- * alone leave it open, but for points between commas, which do not group digits there.
+ * Detects the decimal mark from the first unambiguous number. Throws if there are only ambiguous ones such as 1.234, except that in a
+ * comma-separated file such a point is taken as the decimal mark.
  */
 function decimalOf(name: string, text: TableText, layout: Layout, withoutNumbers: ReadonlySet<number>): Decimal {
   const { separator, firstLine } = layout;
@@ -98,7 +98,7 @@ function decimalOf(name: string, text: TableText, layout: Layout, withoutNumbers
   return 'point';
 }
 
-/** Whether a piece of the text is such a one; one piece is held at a time. */
+/** Whether any chunk of the text satisfies the predicate; only one chunk is in memory at a time. */
 function hasPiece({ pieces }: TableText, isSuch: (piece: string) => boolean): boolean {
   for (const piece of pieces()) if (isSuch(piece)) return true;
   return false;

@@ -1,8 +1,8 @@
 /**
- * The text of a table file, piece by piece: unpacked, decoded, and with one kind of line end.
+ * The text of a table file, in chunks: decompressed, decoded, and with normalised line endings.
  *
- * Spreadsheets write UTF-8 with and without a byte order mark, UTF-16, and Windows-1252. Bytes that are not UTF-8 are
- * taken for the last one, which is said (`encoding`). Pieces keep what is held in memory small, however large the file.
+ * Spreadsheets write UTF-8 with and without a byte order mark, UTF-16, and Windows-1252. Anything but UTF-8 and UTF-16 is read as
+ * Windows-1252, which `encoding` reports. Chunks keep memory use low for large files.
  */
 import { DatasetRefused } from '../dataset.ts';
 import type { NamedFile } from '../dataset.ts';
@@ -18,7 +18,7 @@ export interface TableText {
 
 const pieceBytes = 1024 * 1024;
 
-/** Beginnings of files that are often taken for tables, and what to do with them. */
+/** Magic bytes of formats that are often mistaken for CSV, each with advice. */
 const foreign: readonly (readonly [readonly number[], string])[] = [
   [[0x50, 0x4b, 0x03, 0x04], 'is a workbook or a ZIP archive, not text: save the sheet as CSV'],
   [[0xd0, 0xcf, 0x11, 0xe0], 'is an Excel workbook, not text: save the sheet as CSV'],
@@ -56,7 +56,7 @@ function unpacked({ name, bytes }: NamedFile, gunzip: (bytes: Uint8Array) => Uin
 export function labelOf(bytes: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' | 'windows-1252' {
   if (beginsWith(bytes, [0xff, 0xfe])) return 'utf-16le';
   if (beginsWith(bytes, [0xfe, 0xff])) return 'utf-16be';
-  // Without a mark, every other byte of Latin text in UTF-16 is 0.
+  // Without a byte order mark, every other byte of Latin text in UTF-16 is 0.
   const zeros = [0, 0];
   const looked = Math.min(bytes.length, 4_096);
   for (let index = 0; index < looked; index += 1) if (bytes[index] === 0) zeros[index % 2]! += 1;
@@ -76,7 +76,7 @@ function isUtf8(bytes: Uint8Array): boolean {
   }
 }
 
-/** Share of bytes at the beginning that no text has: control characters but for tab, line ends, form feed and escape. */
+/** The fraction of control characters in the first 4 KiB, not counting tab, line endings, form feed and escape. */
 function controlShare(bytes: Uint8Array): number {
   const head = bytes.subarray(0, 4_096);
   const odd = head.reduce((count, byte) => (byte < 0x20 && ![0x09, 0x0a, 0x0c, 0x0d, 0x1b].includes(byte) ? count + 1 : count), 0);
@@ -89,7 +89,7 @@ function* decoded(bytes: Uint8Array, label: string): Generator<string> {
   for (let at = 0; at < bytes.length; at += pieceBytes) {
     const isLast = at + pieceBytes >= bytes.length;
     let text = held + decoder.decode(bytes.subarray(at, at + pieceBytes), { stream: !isLast });
-    // What follows a carriage return decides whether it is a line end of its own.
+    // Hold back a trailing CR: the next chunk may start with its LF.
     held = !isLast && text.endsWith('\r') ? '\r' : '';
     if (held !== '') text = text.slice(0, -1);
     yield text.includes('\r') ? text.replaceAll(/\r\n?/gu, '\n') : text;

@@ -1,17 +1,17 @@
 /**
- * What a cell of a table says: a number, a text, or nothing.
+ * Parses a table cell as a number, a string or a missing value.
  *
  * People write 1234.5 as 1,234.5 or 1.234,5, as 1 234,5 or 1'234.5, with a currency sign or a percent sign. Which of comma and point
- * is the decimal mark is decided for a whole file (csv-file.ts); a cell is never read by its own looks.
+ * is the decimal mark is decided for a whole file (table-files.ts), never per cell.
  */
 
 /** The decimal mark of a file. */
 export type Decimal = 'point' | 'comma';
 
-/** A whole or decimal number, with or without an exponent; groups of three digits are gone. */
+/** An integer or decimal number with an optional exponent and no thousands separators. */
 const plainForm = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][+-]?\d+)?$/u;
 /**
- * Digits in groups, by what separates the groups; Indian groups have two digits but for the last. The first does not begin with 0,
+ * Numbers with digit grouping, by decimal mark; Indian groups have two digits except for the last. The first group does not begin with 0,
  * because 0.123 is a fraction in every file.
  */
 const groupForms = {
@@ -19,17 +19,17 @@ const groupForms = {
   comma: /^([+-]?)([1-9]\d{0,2}(?:\.\d{3})+|[1-9]\d{0,2}(?:'\d{3})+|[1-9]\d{0,2}(?: \d{3})+)((?:,\d*)?)$/u,
 } as const;
 
-/** Beyond it a double does not tell whole numbers apart; those are names, such as numbers of articles. */
+/** Larger integers may lose digits as doubles, so they are kept as strings; they are identifiers, such as article numbers. */
 const wholeMax = 1e15;
 
-/** A number without any ornament, written as programs do; NaN for everything else. */
+/** Parses a number without grouping, currency or percent signs; NaN for anything else. */
 export function plainNumber(text: string, decimal: Decimal): number {
   const written = decimal === 'comma' && text.includes(',') ? text.replace(',', '.') : text;
   if (decimal === 'comma' && text.includes('.')) return Number.NaN;
   return plainForm.test(written) && Number.isFinite(Math.fround(Number(written))) ? Number(written) : Number.NaN;
 }
 
-/** The number that a person wrote; NaN where it is none, or too large for float32. */
+/** Parses a human-formatted number; NaN if the cell is not a number or is too large for float32. */
 export function writtenNumber(cell: string, decimal: Decimal): number {
   let text = /^[\u0020-\u007e]*$/u.test(cell)
     ? cell.trim()
@@ -49,7 +49,7 @@ export function writtenNumber(cell: string, decimal: Decimal): number {
   return (isNegative ? -value : value) / (isPercent ? 100 : 1);
 }
 
-/** What a number's marks say about the file: which is the decimal mark, or that it could be either (1.234). */
+/** The decimal mark that a cell implies; `either` if it is ambiguous (1.234), undefined if it gives no evidence. */
 export function decimalShownBy(cell: string): Decimal | 'either' | undefined {
   const text = cell.trim();
   if (!/[.,]/u.test(text)) return undefined;
@@ -58,7 +58,7 @@ export function decimalShownBy(cell: string): Decimal | 'either' | undefined {
   return Number.isNaN(comma) ? 'point' : 'either';
 }
 
-/** Marks of a value that is not there, as pandas, R, spreadsheets and the archives of data sets write it. */
+/** Missing-value markers used by pandas, R, spreadsheets and data set archives. */
 const missingMarks = new Set([
   '',
   '?',
@@ -85,30 +85,30 @@ const missingMarks = new Set([
   '#NUM!',
   '#NULL!',
 ]);
-/** Marks that among numbers mean the same, and among texts may be words of their own. */
+/** Markers that mean a missing value in a numeric column, but may be real values in a text column. */
 const weakMarks = new Set(['-', '--', '–', '—', '.', '..', '*', 'None', 'none', 'NONE']);
 
 export const isMissing = (text: string): boolean => missingMarks.has(text);
 export const isWeaklyMissing = (text: string): boolean => weakMarks.has(text);
 
-/** Characters that are not seen: colours of terminals; control characters, soft hyphens, zero-width spaces, marks of direction. */
+/** Invisible text: terminal colour codes; control characters, soft hyphens, zero-width spaces and direction marks. */
 const colour = /\p{Cc}\[[\d;]*m/gu;
 const invisible = /[\p{Cc}\u00ad\u200b\u200e\u200f\u202a-\u202e\u2060\u2066-\u2069\ufeff]/gu;
 
-/** A text as it looks: texts that look alike are one (Unicode NFC, no spaces around, single ones within). */
+/** Normalises a string so that strings that look alike are equal: Unicode NFC, trimmed, single spaces, no invisible characters. */
 export function visibleText(cell: string): string {
   if (/^[!-~]*$/u.test(cell)) return cell;
   return cell.normalize('NFC').replaceAll(colour, '').replaceAll(/\s+/gu, ' ').replaceAll(invisible, '').trim();
 }
 
-/** A text that names a category: equal numbers are one, such as 1, 01 and 1.0. */
+/** Normalises a category name; equal numbers, such as 1, 01 and 1.0, give the same name. */
 export function categoryText(cell: string, decimal: Decimal): string {
   const text = visibleText(cell);
   const value = plainNumber(text, decimal);
   return Number.isNaN(value) || /\d{16}/u.test(text) || Math.abs(value) >= wholeMax ? text : String(value === 0 ? 0 : value);
 }
 
-/** Days and times of day, in the forms of programs and of people. */
+/** Common formats of dates and times. */
 const dateForms = [
   /^\d{4}[-/.]\d{1,2}[-/.]\d{1,2}(?:[ T].*)?$/u,
   /^\d{1,2}[-/.]\d{1,2}[-/.](?:\d{4}|\d{2})(?:[ T].*)?$/u,
@@ -119,6 +119,6 @@ const dateForms = [
 
 export const isDate = (text: string): boolean => dateForms.some((form) => form.test(text));
 
-/** Longer words of a file are cut where they are quoted. */
+/** Longer strings from a file are truncated in messages. */
 const quotedMax = 40;
 export const quoted = (text: string): string => JSON.stringify(text.length > quotedMax ? `${text.slice(0, quotedMax)}…` : text);
