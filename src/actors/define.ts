@@ -1,9 +1,9 @@
 /**
  * How a role is written as a chart. handlers/role makes one from handlers.
  *
- * A role is one xstate chart that speaks only through the helpers below: `act` changes context and
- * issues commands, `raise` puts a stamped event into the same step. invoke, spawn, sendTo and
- * xstate's own raise are not used (test/tidy checks this), because they need things that a fold does not have.
+ * A role is one xstate chart that has effects only through the helpers below: `act` changes context and issues
+ * commands, `raise` puts a stamped event into the same step. invoke, spawn, sendTo and xstate's own raise are not used
+ * (test/tidy checks this), because they need things that a fold does not have.
  */
 import { raise as xstateRaise, setup } from 'xstate';
 import type { ActionFunction, AnyMachineSnapshot, AnyStateMachine } from 'xstate';
@@ -33,13 +33,13 @@ export interface RoleDefinition {
   /** Whether a run is over once every living node of this role has reached a final state. */
   readonly concludes?: boolean;
   /**
-   * Whether it reads clocks (`at`, `mono`). A checker knows no time: it gives 0 to a role that declares this, and
-   * refuses the reading of any other.
+   * Whether it reads clocks (`at`, `mono`). The model checker has no time: a role that declares this reads 0, and a
+   * clock read by any other role is an error.
    */
   readonly ticks?: boolean;
   /** Its buggify points (kernel/buggify) by name, each with what the role does there when it fires. */
   readonly buggifyPoints?: Readonly<Record<string, string>>;
-  /** What its chart and its context say of each other; a step after which one does not hold is a crash. */
+  /** Invariants between its chart's states and its context; a step that violates one is a crash. */
   readonly agreements?: readonly ChartAgreement[];
   /** What a scenario may set for this role alone. */
   readonly section?: SectionDefinition;
@@ -50,19 +50,19 @@ export interface RoleDefinition {
   readonly measures?: readonly Measure[];
   /** Adversaries that a scenario with this role may name under `wrap`. */
   readonly adversaries?: readonly AdversaryDefinition[];
-  /** Set on a built-in role beside roles of a scenario that have taken some of its names (scenario/beside-own). */
+  /** Set on a built-in role if a scenario's own roles use some of its names (scenario/beside-own). */
   readonly goesBy?: OtherNames;
 }
 
-/** By the name that the role's own code uses: the one under which the rest of a run knows the same thing. */
+/** Maps the names in the role's code to the names that the rest of the run uses. */
 export interface OtherNames {
   readonly observations: ReadonlyMap<string, string>;
   readonly tasks: ReadonlyMap<string, string>;
 }
 
 /**
- * Something that holds between the states that a chart is in and its context, after every step: it finds a chart
- * that did not follow what its actions decided.
+ * An invariant between a chart's active states and its context, checked after every step. It detects a chart that is
+ * out of sync with its actions.
  */
 export interface ChartAgreement {
   /** As a sentence: `the seat is the one that the committee's protocol says`. */
@@ -77,7 +77,7 @@ export type ChartStates = string | { readonly [region: string]: ChartStates };
 /** What an action may issue. Timers come from the chart's `after`, never from here. */
 export type IssuedCommand = SendCommand | ComputeCommand | SaveCommand | RecordCommand | RejectCommand;
 
-/** The events of a role: its messages by kind, what the host says, and what it raises itself. */
+/** The events of a role: its messages by kind, host events, and events that it raises itself. */
 export type RoleEvent<Messages extends Message = Message, Raised extends { type: string } = never> =
   | (Messages extends Message ? MessageEvent<Messages> : never)
   | (Stamp & HostEvent)
@@ -127,14 +127,13 @@ export interface ActFunction {
 }
 
 /**
- * An action from a pure function of context and event. On entry of the initial state the event is
- * xstate's own init event, which carries the start input and no message.
+ * An action from a pure function of context and event. On entry of the initial state the event is xstate's own init
+ * event, which carries the start input and no message.
  *
- * It has the form of xstate 5.33.3's built-in actions (assign, emit): a function with a `type`, a
- * `resolve` that gives [snapshot, params, further actions], and an `execute`. xstate's own
- * enqueueActions builds an action object for each change and command and derives the state value
- * again; without it a step of the ring's member takes 8.6 µs instead of 10.5. test/host/step.test.ts
- * holds the form.
+ * It has the form of xstate 5.33.3's built-in actions (assign, emit): a function with a `type`, a `resolve` that gives
+ * [snapshot, params, further actions], and an `execute`. xstate's own enqueueActions builds an action object for each
+ * change and command and derives the state value again; without it a step of the ring's member takes 8.6 µs instead of
+ * 10.5. test/host/step.test.ts checks this form.
  */
 export function act<Context extends object, Event extends { type: string }>(
   decide: (args: { context: Context; event: Event }) => Effects<Context>,
@@ -154,7 +153,7 @@ export function act<Context extends object, Event extends { type: string }>(
 
 const noCommands: readonly IssuedCommand[] = [];
 
-/** The context that an action leaves behind; undefined where it did not touch it. */
+/** The context after an action; undefined where it did not touch it. */
 export function contextAfter<Context extends object>(before: Context, { context, wholeContext }: Effects<Context>): Context | undefined {
   if (wholeContext !== undefined || context === undefined) return wholeContext;
   // A second spread would define each field again, where this only stores into it.
@@ -193,7 +192,7 @@ export function stampOf(event: unknown): Stamp {
   return stamp as Stamp;
 }
 
-/** An event under the stamp of another. A checker's clocks, which throw when they are read, are passed on unread. */
+/** Gives an event the stamp of another. A checker's clocks, which throw when they are read, are passed on unread. */
 function stampedLike(stamp: Stamp, event: { readonly type: string }): { readonly type: string } & Stamp {
   const { dice } = stamp;
   const clock = Object.getOwnPropertyDescriptor(stamp, 'at');

@@ -10,7 +10,7 @@ import type { Dice } from '../kernel/draws.ts';
 import type { Micros } from '../kernel/time.ts';
 
 /**
- * 23 days: the longest delay that fits the 2^31 ms of ordinary timers, with some room. A run lasts ten
+ * 23 days: the longest delay that fits the 2^31 ms of ordinary timers, with some margin. A run lasts at most ten days
  * (limits.virtualTimeUsMax), so that this is beyond its end even by a clock that runs at double speed.
  */
 const neverMs = 2_000_000_000;
@@ -22,7 +22,7 @@ export function periodMs(duration: Micros | null, parts = 1): number {
   return duration === null ? neverMs : duration / 1_000 / parts;
 }
 
-/** How much sooner something happens whose point fires, or how much later. */
+/** The factor by which a delay shrinks when its buggify point fires. */
 const buggifiedFactor = 8;
 
 /** A wait that is much shorter where the buggify point fires; one that is off stays off. */
@@ -36,8 +36,8 @@ export function perhapsLater(delayMs: number, dice: Dice, point: string): number
 }
 
 /**
- * The wait before try number `attempt` + 1 (attempts count from 1): doubled each time, up to a bound,
- * and stretched by up to a half by chance, so that nodes that failed together do not all try at once.
+ * The wait before try number `attempt` + 1 (attempts count from 1): doubled each time, up to a bound, and with up to 50
+ * % of random jitter added, so that nodes that failed together do not all try at once.
  */
 export function retryDelayMs(retryAfter: Micros | null, attempt: number, dice: Dice): number {
   if (retryAfter === null) return neverMs;

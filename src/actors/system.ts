@@ -1,11 +1,11 @@
 /**
  * How a system is described to the framework.
  *
- * A system is a network of roles that belong together, with its adversaries. The framework runs, breaks,
- * judges and deploys roles, and knows no system by name: what it has to know of one is in this
- * definition, as data. Systems that ship are listed in systems.ts; a scenario's own roles need none.
+ * A system is a network of roles that belong together, with its adversaries. The framework runs, breaks, judges and
+ * deploys roles, and knows no system by name: what it has to know of one is in this definition, as data. Systems that
+ * ship are listed in systems.ts; a scenario's own roles need none.
  *
- * What a definition says of observation kinds holds for every role that records them, a user's own included.
+ * What a definition says of observation kinds holds for every role that emits them, a user's own included.
  */
 import type { AdversaryDefinition } from './adversaries/define.ts';
 import type { ValueMap } from '../kernel/codec.ts';
@@ -35,7 +35,7 @@ export interface ProgressDefinition {
   readonly closed: string;
   /** The field of both that counts rounds, from 1. */
   readonly field: string;
-  /** The key under which the section of the protocol that records them says how many there will be. */
+  /** The key for the total number of rounds, in the section of the protocol that emits these observations. */
   readonly count: string;
   /** The measure that says how good the result is so far. */
   readonly quality?: string;
@@ -50,7 +50,7 @@ export interface LeadershipDefinition {
 
 /** What the report of a run shows of a system beside what it shows of every run. */
 export interface ReportDefinition {
-  /** Values of a section that are in the head, under the section's name. */
+  /** Values of a section shown in the report's header, under the section's name. */
   readonly facts?: { readonly section: string; readonly keys: readonly string[] };
   readonly charts: readonly ReportChart[];
   /** Begins to read the observations of a run. */
@@ -60,7 +60,7 @@ export interface ReportDefinition {
   readonly nodeMetrics?: NodeMetricsDefinition;
 }
 
-/** Numbers that each node records in each round. They get a section of the report, and go into the exports `csv` and `tensorboard`. */
+/** Numbers that each node reports in each round. They get a section of the report, and go into the exports `csv` and `tensorboard`. */
 export interface NodeMetricsDefinition {
   /** What such a node is called; the plural adds an s. */
   readonly noun: string;
@@ -98,7 +98,7 @@ export interface ReportChart {
   readonly data: string;
   /** The measure that it shows, which then needs no curve of its own. */
   readonly measure?: string;
-  /** One value a round, by which two runs are compared. */
+  /** One value per round, by which two runs are compared. */
   readonly comparison?: { readonly caption: string; readonly values: (table: Table) => readonly RoundValue[] };
 }
 
@@ -116,7 +116,7 @@ export interface TimelineSpan {
 export interface WorkDefinition {
   /** Its name in the control API of live nodes: `/v1/training`. */
   readonly name: string;
-  /** The role that asks for it, the key of that role's section, and what the section says where the role is to stop the work. */
+  /** The role that requests the work, the key of its section, and the section values that make it stop the work. */
   readonly asker: { readonly role: string; readonly section: string; readonly stopping: ValueMap };
   /** What the API calls the figure that says how good the result is, and which values it has. */
   readonly quality: { readonly name: string; readonly about: string };
@@ -127,8 +127,8 @@ export interface WorkDefinition {
 }
 
 /**
- * Receives what one node observes, and the messages that it sends and gets. Messages may be forged, so a view
- * believes those that the node's actor believes.
+ * Receives what one node observes, and the messages that it sends and gets. Messages may be forged, so a view trusts
+ * only those that the node's actor trusts.
  */
 export interface WorkView {
   observed(kind: string, data: ValueMap): void;
@@ -143,11 +143,11 @@ export interface WorkState {
   readonly quality: number | null;
 }
 
-/** Roles that a deployment treats apart from the others, by their names. */
+/** Roles that a deployment treats specially, by name. */
 export interface RoleDuties {
   /** The role that all nodes ask for the addresses of others: started first, at known addresses. */
   readonly entrance: string;
-  /** The role of which a majority has to stay: its nodes are replaced one by one. */
+  /** The role of which a majority has to stay up: its nodes are replaced one by one. */
   readonly committee: string;
   /** The role that users connect to: its control servers are reached from outside. */
   readonly front: string;
