@@ -1,12 +1,11 @@
 /**
- * How an adversary is written: an actor that hosts one or two copies of a role and sends altered
- * messages under the node's key.
+ * How an adversary is written: an actor that hosts one or two copies of a role and sends altered messages under the
+ * node's key.
  *
- * It is a fold like every actor: it holds a plain memory, sees what its copies are about to learn and
- * what they want done, and may change, keep back, repeat or invent either. What it knows beyond its own
- * node is its declared `tap`. The host steps the copies (host/adversary.ts); the world hands it what its
- * tap overhears. Twins (S. Bano et al., "Twins: BFT Systems Made Robust", OPODIS 2021) are two copies
- * under one identity.
+ * It is a fold like every actor: it holds a plain value as state, sees the input events and commands of its copies, and
+ * may change, withhold, repeat or invent either. What it knows beyond its own node is its declared `tap`. The host
+ * steps the copies (host/adversary.ts); the world hands it what its tap overhears. Twins (S. Bano et al., "Twins: BFT
+ * Systems Made Robust", OPODIS 2021) are two copies under one identity.
  */
 import { assert } from '../../kernel/assert.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
@@ -17,9 +16,8 @@ import type { IssuedCommand } from '../define.ts';
 import type { OptionName, OptionValues } from './options.ts';
 
 /**
- * The frames that an adversary reads beside those that are sent to it: none, those of colluding
- * adversaries, or those of all honest nodes (the omniscient adversary of the literature). No tap
- * reads what a node keeps for itself.
+ * The frames that an adversary reads besides those that are sent to it: none, those of colluding adversaries, or those
+ * of all honest nodes (the omniscient adversary of the literature). No tap reads a node's private state.
  */
 export type Tap = 'own' | 'colluders' | 'allHonest';
 
@@ -36,12 +34,12 @@ export interface Given {
   readonly event: InputEvent;
 }
 
-/** What an adversary makes of one event or command. What is left out stays as it was. */
+/** An adversary's reaction to one event or command. Omitted fields change nothing. */
 export interface Turn<Memory> {
   readonly memory?: Memory;
-  /** What copies learn in place of the event; left out, the copy learns the event itself. */
+  /** The events that copies receive instead; if omitted, the copy receives the original event. */
   readonly give?: readonly Given[];
-  /** What leaves the node. In the place of a command of a copy; beside what copies will want. */
+  /** The commands that the node issues: instead of an intercepted command, otherwise in addition to those of the copies. */
   readonly say?: readonly AdversaryCommand[];
 }
 
@@ -78,7 +76,7 @@ export interface AdversaryDefinition<Memory extends Value = Value> {
   /** Roles that it can wrap; null: any. */
   readonly roles: readonly string[] | null;
   readonly tap: Tap;
-  /** Message kinds that its tap brings. */
+  /** Message kinds that its tap delivers. */
   readonly overhears: readonly string[];
   readonly copies: 1 | 2;
   /** Options of `wrap` that it reads, with their defaults. */
@@ -86,11 +84,11 @@ export interface AdversaryDefinition<Memory extends Value = Value> {
   /** Why it cannot work in a scenario with these sections; undefined where it can. */
   refuses?(sections: Readonly<Record<string, ValueMap>>, wrapped?: Wrapped): string | undefined;
   start(input: AdversaryStart): Memory;
-  /** What happens to itself: overheard frames, its own timers (by event type) and tasks (by key). */
+  /** Handles the adversary's own events: overheard frames, its own timers (by event type) and tasks (by key). */
   notice?(memory: Memory, event: InputEvent, stamp: Stamp): Turn<Memory>;
-  /** What a copy is about to learn. */
+  /** Intercepts an event before a copy receives it. */
   hear?(memory: Memory, given: Given, stamp: Stamp): Turn<Memory> | undefined;
-  /** What a copy wants done. */
+  /** Intercepts a command of a copy. */
   speak?(memory: Memory, command: IssuedCommand, copy: number, stamp: Stamp): Turn<Memory> | undefined;
 }
 

@@ -1,4 +1,4 @@
-/** Which adversaries a scenario may name: those of the systems at hand, and those that can wrap any role. */
+/** Which adversaries a scenario may name: those of the given systems, and those that can wrap any role. */
 import type { SystemDefinition } from '../system.ts';
 import type { AdversaryDefinition } from './define.ts';
 import { twins } from './twins.ts';

@@ -1,7 +1,7 @@
 /**
- * What a scenario may say of an adversary under `wrap`, beside its name and whom it wraps.
+ * An adversary's options under `wrap`, besides its name and the nodes that it wraps.
  *
- * One name means one thing for all adversaries; each says which it reads, and its default.
+ * An option means the same for all adversaries; each declares the options that it reads and their defaults.
  */
 import * as Schema from 'effect/Schema';
 import { attackFields } from '../../ml/attacks/attack.ts';
@@ -25,7 +25,7 @@ export const optionSchemas = {
   lag: Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 1_000 }))
     .annotate(about('How many rounds old an update is that is sent again.')),
   patience: DurationUs.annotate(about('How long it waits for what its tap may still bring.')),
-  // Whether there are such nodes is asked where the scenario is known, and told with the nearest one.
+  // These nodes are validated later, against the whole scenario; the error suggests the closest name.
   sides: Schema.NullOr(Schema.Array(Schema.Array(Schema.String)).check(Schema.isMinLength(2), Schema.isMaxLength(2)))
     .annotate(about('Which peers speak with which copy; null: halves, drawn. A peer on no side speaks with both.')),
 } as const;

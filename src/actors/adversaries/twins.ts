@@ -1,7 +1,7 @@
 /**
- * Twins: two copies of one node under one identity and key, each honest, each speaking with its own side
- * (S. Bano et al., "Twins: BFT Systems Made Robust", OPODIS 2021). What they do wrong together, such as
- * voting twice in one term, no single copy knows of.
+ * Twins: two copies of one node under one identity and key, each honest, each speaking with its own side (S. Bano et
+ * al., "Twins: BFT Systems Made Robust", OPODIS 2021). Neither copy is aware of their joint misbehaviour, such as
+ * voting twice in one term.
  */
 import { childKey, drawWord, purposes, seedKey } from '../../kernel/draws.ts';
 import type { InputEvent } from '../../kernel/contract.ts';
@@ -21,7 +21,7 @@ function speaksWith({ sides }: Memory, copy: number, peer: NodeId): boolean {
   return sides[copy]!.includes(peer) || !sides[1 - copy]!.includes(peer);
 }
 
-/** The peer that an event is about: who sent a message, whose link it is, who was not reached. */
+/** The peer that an event is about: the sender of a message, the other end of a link, or an unreachable receiver. */
 function peerOf(event: InputEvent): NodeId | undefined {
   const peer = event['from'] ?? event['peer'] ?? event['to'];
   return typeof peer === 'string' ? peer : undefined;
