@@ -1,10 +1,10 @@
 /**
- * A role whose chart is altered in one place: a guard that always gives one answer, a timer that brings
- * nothing about, or saves that are not waited for.
+ * A role whose chart is altered in one place: a guard that always gives one answer, a timer that has no effect, or
+ * saves that are not waited for.
  *
- * Such roles are mutants (R. DeMillo, R. Lipton, F. Sayward, "Hints on Test Data Selection", IEEE Computer,
- * 1978): what a hunt should find is planted, and a hunt that finds nothing has a hole. The altered chart is a
- * copy; the role that it was made from is as it was. Where the places are, places.ts says.
+ * Such roles are mutants (R. DeMillo, R. Lipton, F. Sayward, "Hints on Test Data Selection", IEEE Computer, 1978): each
+ * plants a bug, and a hunt that misses it has a gap. The altered chart is a copy; the original role is unchanged.
+ * places.ts lists the places that can be altered.
  */
 import type { AnyStateMachine, AnyTransitionDefinition } from 'xstate';
 import { assert, present } from '../../kernel/assert.ts';
@@ -17,7 +17,7 @@ import { kindOfKey } from './watched.ts';
 export type ChartChange =
   | { readonly kind: 'guard'; readonly transition: string; readonly answer: boolean }
   | { readonly kind: 'timer'; readonly timer: string }
-  /** `saved` comes at once for records of this kind, before the disk has them; what waits for it waits no longer. */
+  /** `saved` is delivered immediately for records of this kind, before they are on disk. */
   | { readonly kind: 'save'; readonly records: string };
 
 /** The role with its chart altered in one place. */
@@ -53,16 +53,16 @@ type StepEvent = Parameters<Transition>[1];
 type Scope = Parameters<Transition>[2];
 type Save = Extract<IssuedCommand, { type: 'save' }>;
 
-/** What a step hands out: of it, saves are looked at. */
+/** An action that a step emits; only its saves are inspected. */
 interface HandedOut {
   readonly type: string;
   readonly params?: { readonly commands?: readonly IssuedCommand[] };
 }
 
-/** A machine that takes each save of a kind for done as soon as it is asked for; the disk's own answer is not heard. */
+/** A machine that treats each save of a kind as done once it is issued, and ignores the disk's acknowledgement. */
 function withoutWaiting(machine: AnyStateMachine, records: string): AnyStateMachine {
   const isAwaited = (command: IssuedCommand): command is Save => command.type === 'save' && kindOfKey(command.key) === records;
-  /** Takes a step, and at once the steps that the answers of its saves would have brought. */
+  /** Takes a step, then immediately the steps that the acknowledgements of its saves would trigger. */
   const released = (take: (scope: Scope) => Snapshot, event: unknown, scope: Scope): Snapshot => {
     const saves: Save[] = [];
     const hand = (scope as unknown as { actionExecutor: (action: HandedOut) => void }).actionExecutor;

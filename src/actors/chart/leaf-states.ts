@@ -1,4 +1,4 @@
-/** Which states of a role's chart have none inside: those say where a node is, and the others only what they belong to. */
+/** The leaf states of a role's chart. They identify a node's state; the other states only group them. */
 import type { RoleDefinition } from '../define.ts';
 
 interface ChartState {

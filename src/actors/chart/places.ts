@@ -1,9 +1,9 @@
 /**
  * What a chart consists of: its states, transitions, guards and timers, each under a stable name.
  *
- * Coverage counts what a run took of them, and mutation alters them one by one. A name says where a
- * thing stands and what it is (`lead.here.collecting → lead.here.merging on always if roundIsComplete`),
- * so that one more transition renames no other. Nothing here runs a chart.
+ * Coverage counts those that a run exercised, and mutation alters them one by one. A name says where an element is and
+ * what it is (`lead.here.collecting → lead.here.merging on always if roundIsComplete`), so that adding a transition
+ * renames no other. Nothing here runs a chart.
  */
 import type { AnyStateMachine, AnyStateNode, AnyTransitionDefinition } from 'xstate';
 import { present } from '../../kernel/assert.ts';
@@ -11,17 +11,17 @@ import { present } from '../../kernel/assert.ts';
 /** One transition of a chart, taken from one state on one event under one guard. */
 export interface TransitionPlace {
   readonly name: string;
-  /** The state that has it, as states are named. */
+  /** The name of its source state. */
   readonly source: string;
-  /** The event as a person calls it: a type, `always`, or `after` and the delay. */
+  /** The readable name of the event: a type, `always`, or `after` and the delay. */
   readonly event: string;
   /** States that it leads to; empty where it stays. */
   readonly targets: readonly string[];
-  /** The timer that brings it about, by name; null for any other. */
+  /** The timer that triggers it, by name; null for any other. */
   readonly timer: string | null;
   /** The name of its guard; null without one. */
   readonly guard: string | null;
-  /** States that are entered with it: its targets, the states around them, and the initial states inside them. */
+  /** States that are entered with it: its targets, their ancestors, and the initial states inside them. */
   readonly enters: readonly string[];
   /** xstate's own object, by which a step says that it took this transition. */
   readonly definition: AnyTransitionDefinition;
@@ -99,14 +99,14 @@ function placeOf(definition: AnyTransitionDefinition, node: AnyStateNode, unique
   };
 }
 
-/** A delayed transition's event type names delay and state, of which the state is known. */
+/** A delayed transition's event type contains delay and state; the redundant state is dropped. */
 function eventName(eventType: string, { id }: AnyStateNode): string {
   if (eventType === '') return 'always';
   const timer = /^xstate\.after\.(.*)$/u.exec(eventType)?.[1];
   return timer === undefined ? eventType : `after ${timer.endsWith(`.${id}`) ? timer.slice(0, -id.length - 1) : timer}`;
 }
 
-/** A guard is a name, an object with a type, or a function; of guards made of guards their kind is said, and their parts. */
+/** A guard is a name, an object with a type, or a function; a composite guard is named by its operator and operands. */
 function guardName(guard: unknown): string {
   if (typeof guard === 'string') return guard;
   const { type, name, guards } = guard as { readonly type?: string; readonly name?: string; readonly guards?: readonly unknown[] };
@@ -119,7 +119,7 @@ function ancestorsOf(node: AnyStateNode): string[] {
   return parent === undefined || parent.parent === undefined ? [] : [...ancestorsOf(parent), stateName(parent)];
 }
 
-/** The state itself, and the states that are entered with it where nothing else is said. */
+/** The state itself, and the states that are entered with it by default. */
 function namesWithin(node: AnyStateNode): string[] {
   const own = node.parent === undefined ? [] : [stateName(node)];
   if (node.type === 'parallel') return [...own, ...childrenOf(node).flatMap(namesWithin)];

@@ -8,11 +8,11 @@ export interface StateShape {
   /** Null for the chart itself. */
   readonly parent: string | null;
   readonly type: 'atomic' | 'compound' | 'parallel' | 'final' | 'history';
-  /** The state inside with which a compound one begins. */
+  /** The initial child of a compound state. */
   readonly initial: string | null;
 }
 
-/** All states, the chart itself first and each before what is in it. */
+/** All states in pre-order, starting with the root. */
 export function shapeOf({ root }: AnyStateMachine): StateShape[] {
   return shapesWithin(root, null);
 }

@@ -1,10 +1,9 @@
 /**
  * A role whose chart is watched: which transitions its steps take, and what its guards answer.
  *
- * The chart is a copy of the role's own with a listener around each guard, so that the host
- * (host/step) takes the same steps and gives the same commands. A role that is not watched pays
- * nothing. What was seen is marks on numbered places; host/intent.ts gives them names and merges
- * runs.
+ * The chart is a copy of the role's own with a listener around each guard, so that the host (host/step) takes the same
+ * steps and gives the same commands. A role that is not watched has no overhead. Coverage is kept as marks on numbered
+ * places; host/intent.ts gives them names and merges runs.
  */
 import type { AnyStateMachine, AnyTransitionDefinition } from 'xstate';
 import { defineRole } from '../define.ts';
@@ -31,7 +30,7 @@ export interface WatchedRole extends RoleDefinition {
 
 type GuardArguments = { readonly context: unknown; readonly event: unknown };
 type PlainGuard = (given: GuardArguments, parameters: unknown) => boolean;
-/** A guard made of guards (and, or, not), as xstate 5.33.3 resolves it. */
+/** A composite guard (and, or, not), as xstate 5.33.3 resolves it. */
 type MadeGuard = { readonly check: (snapshot: unknown, given: GuardArguments, self: unknown) => boolean };
 
 /** Marks of one run on the places of one role's chart. */
@@ -104,7 +103,7 @@ function listenToGuard(machine: AnyStateMachine, definition: AnyTransitionDefini
   const parametersOf = parametersBy(guard);
   const guards = machine.implementations.guards as Readonly<Record<string, PlainGuard | MadeGuard>>;
   const resolved = typeof guard === 'function' ? (guard as PlainGuard | MadeGuard) : guards[typeof guard === 'string' ? guard : guard.type];
-  // A chart that names a guard which does not exist is refused by xstate itself when it comes to it.
+  // xstate itself reports an unknown guard when it evaluates it.
   if (resolved === undefined) return;
   const listen = (answer: boolean): boolean => {
     watch.answers[index]! |= answer ? 1 : 2;
@@ -112,7 +111,7 @@ function listenToGuard(machine: AnyStateMachine, definition: AnyTransitionDefini
   };
   const watched = definition as { guard?: unknown };
   if ('check' in resolved) {
-    // A function with a `check` is given the snapshot, which guards made of guards need.
+    // A function with a `check` is given the snapshot, which composite guards need.
     const check = (snapshot: unknown, given: GuardArguments): boolean => listen(resolved.check(snapshot, given, resolved));
     watched.guard = Object.assign(() => false, { check });
   } else {
