@@ -1,12 +1,11 @@
 /**
  * The gossiper: it tells its neighbours what it hears, and asks them what it has missed.
  *
- * A new rumour is passed on at once to a few neighbours, once by each node that hears it (push), until
- * it has made its hops. That reaches nearly all nodes. The others compare with a neighbour from time to
- * time: the one that has heard more repeats what the other lacks (pull, and push again). This is rumour
- * mongering backed by anti-entropy (A. Demers et al., "Epidemic algorithms for replicated database
- * maintenance", PODC 1987). Only the first life of a teller tells rumours, because a later one does not
- * know how many there were.
+ * A new rumour is passed on at once to a few neighbours, once by each node that hears it (push), until its hop limit is
+ * reached. That reaches nearly all nodes. The others compare with a neighbour from time to time: the one that has heard
+ * more repeats what the other lacks (pull, and push again). This is rumour mongering backed by anti-entropy (A. Demers
+ * et al., "Epidemic algorithms for replicated database maintenance", PODC 1987). Only the first incarnation of a teller
+ * tells rumours, because a later one does not know how many there were.
  */
 import type { StartInput } from '../../kernel/contract.ts';
 import { choose } from '../../kernel/draws.ts';
@@ -107,7 +106,7 @@ const tell = act<GossiperContext, GossiperEvent>(({ context, event }) => {
 const hearing = (teller: NodeId, number: number, by: 'itself' | 'passing' | 'comparing'): IssuedCommand =>
   record('rumour-heard', { teller, number, by });
 
-/** Passes a rumour on to consecutive neighbours, beginning at one that is drawn; to none after its last hop. */
+/** Passes a rumour on to consecutive neighbours, beginning at a random one; to none after its last hop. */
 function passing(
   { neighbours, options }: GossiperContext,
   dice: Dice,
@@ -122,7 +121,7 @@ function passing(
   return commands;
 }
 
-/** A rumour was passed on to it. One that comes before older ones is left, and what is missing is asked for. */
+/** Handles a pushed rumour. One that arrives out of order is dropped, and the missing ones are requested. */
 const take = act<GossiperContext, GossiperEvent>(({ context, event }) => {
   if (event.type !== 'RumourPassed') return {};
   const { teller, number, text } = event.message;
@@ -145,7 +144,7 @@ const compare = act<GossiperContext, GossiperEvent>(({ context, event }) => {
   return { commands: [comparing(neighbours[choose(event.dice, 'compare with', neighbours.length)]!, heard, false)] };
 });
 
-/** Another says what it has heard: it is told what it lacks, and asked for what is missing here. */
+/** Handles a peer's counts: sends the rumours that it lacks, and requests those missing here. */
 const answer = act<GossiperContext, GossiperEvent>(({ context, event }) => {
   if (event.type !== 'HeardCompared') return {};
   const { from, message } = event;
@@ -154,7 +153,7 @@ const answer = act<GossiperContext, GossiperEvent>(({ context, event }) => {
   return { commands: asksBack ? [...repeated, comparing(from, context.heard, true)] : repeated };
 });
 
-/** What it had missed, or a part of it; others may have told some of that meanwhile. */
+/** Handles resent rumours, skipping any that have arrived from other nodes meanwhile. */
 const takeMissed = act<GossiperContext, GossiperEvent>(({ context, event }): Effects<GossiperContext> => {
   if (event.type !== 'RumoursRepeated') return {};
   const { teller, first, texts } = event.message;
