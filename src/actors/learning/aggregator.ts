@@ -1,4 +1,4 @@
-/** The aggregator: a member of the committee that commits one model a round. */
+/** The aggregator: a member of the committee that commits one model per round. */
 import { membershipProtocol } from '../../protocols/membership/protocol.ts';
 import { roundCommitProtocol } from '../../protocols/round-commit/protocol.ts';
 import { trainingProtocol } from '../../protocols/training/protocol.ts';

@@ -26,7 +26,7 @@ import { findRow, putRow, rowsIn, sizeOf, treeFilter } from './roster-tree.ts';
 import type { RosterTree } from './roster-tree.ts';
 import { rosterOf } from './roster.ts';
 
-/** `struckOff` keeps an expired peer from being told of twice. */
+/** `struckOff` keeps an expired peer from being reported twice. */
 type Peer = KnownPeer & { readonly struckOff: boolean };
 
 interface BootstrapContext {
@@ -76,7 +76,7 @@ function firstContext({ self, config }: StartInput): BootstrapContext {
 
 const begin = act<BootstrapContext, BootstrapEvent>(() => ({ commands: [record('bootstrap-started', {})] }));
 
-/** A node spoke for itself. */
+/** Handles a node's own announcement or departure. */
 const hear = act<BootstrapContext, BootstrapEvent>(({ context, event }) => {
   if (event.type !== 'PresenceAnnounced' && event.type !== 'Departed') return {};
   const { role, life, announcement } = event.message;
@@ -114,7 +114,7 @@ const exchange = act<BootstrapContext, BootstrapEvent>(({ context, event }) => {
   return { context: { round, peers }, commands: [...expired, held, ...others.map((other) => send(other, message))] };
 });
 
-/** Another bootstrap compared its view: it is sent what is known here, unless it knows as much. */
+/** Answers another bootstrap's digest with the entries known here, if the views differ or it asks for a refresh. */
 const passOn = act<BootstrapContext, BootstrapEvent>(({ context, event }) => {
   if (event.type !== 'ViewCompared') return {};
   const { from, message: { round, digest, refresh } } = event;
@@ -124,12 +124,12 @@ const passOn = act<BootstrapContext, BootstrapEvent>(({ context, event }) => {
   return { commands: parts.map((entries, part) => send(from, { kind: 'PeersExchanged', round, part, entries })) };
 });
 
-/** Whom it counts as present, in id order. */
+/** The present peers, in id order. */
 function presentPeers({ peers, options }: BootstrapContext, nowUs: Micros): readonly Peer[] {
   return rowsIn(peers).filter((peer) => isPresent(peer, nowUs, options.presenceTimeout));
 }
 
-/** Another bootstrap told what it knows. */
+/** Merges the entries that another bootstrap sent. */
 const learn = act<BootstrapContext, BootstrapEvent>(({ context, event }): Effects<BootstrapContext> => {
   if (event.type !== 'PeersExchanged') return {};
   if (!context.others.includes(event.from)) return { commands: [reject('foreignExchange', { from: event.from })] };
@@ -143,7 +143,7 @@ const learn = act<BootstrapContext, BootstrapEvent>(({ context, event }): Effect
   return { context: { peers }, commands };
 });
 
-/** Joins one entry, said at `heardUs`, into what is known; only what is news to a person is recorded. */
+/** Merges one entry, announced at `heardUs`. Emits an observation only for a new, restarted, returned or departed peer. */
 function take(
   peers: RosterTree<Peer>,
   said: PeerEntry,

@@ -25,18 +25,18 @@ import { perhapsSooner, periodMs, retryDelayMs } from '../delays.ts';
 import { askForPeers, firstPresence, presenceDelays, presencePoints, presenceRegion } from './presence.ts';
 import type { Leaving, WithPresence } from './presence.ts';
 
-/** Questions without an answer, after which a client turns to another aggregator. */
+/** Unanswered requests after which a client switches to another aggregator. */
 const questionsUnheardMax = 2;
 
 interface ClientContext extends WithPresence {
   readonly options: TrainingOptions;
   readonly stopAfterRound: number | null;
   readonly aggregator: NodeId | null;
-  /** Aggregators that did not answer since one did. */
+  /** Aggregators that have failed to answer since the last answer from any. */
   readonly avoided: readonly NodeId[];
   /** Redirects that were followed in the present try. */
   readonly redirects: number;
-  /** Questions since the aggregator said anything. */
+  /** Requests since the aggregator's last message. */
   readonly unheard: number;
   /** Tries of the present request, from 1. */
   readonly attempt: number;
@@ -53,7 +53,7 @@ const theEnd = {
   TrainingStopped: { guard: 'isFromCommittee', target: 'done', actions: ['recordEnd', raiseLeaving] },
 } as const;
 
-/** Another aggregator answers: it is asked at once, unless redirects go round and round. */
+/** Follows a redirect immediately, unless this attempt has reached the redirect limit. */
 const askingWhere = <Here extends 'requesting' | 'stopping'>(target: Here) =>
   [{ guard: 'leadsOn', target, reenter: true, actions: 'turnTo' }, { guard: 'isFromCommittee', actions: 'turnTo' }] as const;
 
@@ -121,7 +121,7 @@ function clientChart() {
         leadsOn: ({ context, event }) =>
           event.type === 'Redirected' && isAggregator(event.from) && context.redirects < redirectsAtOnceMax,
         isUnheard: ({ context }) => context.unheard >= questionsUnheardMax,
-        // Every fourth try asks the bootstraps again, in case the aggregator is another one by now.
+        // Every fourth try asks the bootstraps again, in case the aggregator has changed.
         shouldLookElsewhere: ({ context }) => context.attempt % 4 === 0,
         stopIsDue: ({ context, event }) =>
           event.type === 'RoundReported' && isAggregator(event.from) &&
@@ -155,7 +155,7 @@ function firstContext(input: StartInput): ClientContext {
   return { presence: firstPresence(input), options, stopAfterRound, aggregator: null, ...afterAnAnswer, attempt: 0, sequence: 0 };
 }
 
-/** What an answer of an aggregator makes of earlier silence. */
+/** The fields that an aggregator's answer resets. */
 const afterAnAnswer = { unheard: 0, avoided: [], redirects: 0 } as const;
 
 const isAggregator = (node: NodeId): boolean => parseNodeId(node)?.role === 'aggregator';
@@ -182,16 +182,16 @@ const askForAnother = act<ClientContext, ClientEvent>(({ context }) => ({
   context: { avoided: [...context.avoided, toAggregator(context)] }, commands: askForPeers(context.presence, 'aggregator', context.attempt),
 }));
 
-/** The aggregator does not answer: the next one is to be another. */
+/** The aggregator does not answer: avoid it in the next choice. */
 const avoidAggregator = act<ClientContext, ClientEvent>(({ context }) => ({
   context: { avoided: [...context.avoided, toAggregator(context)] },
 }));
 
-/** Another aggregator answers this: turn to it. Whom it names may be dead, so this is not an answer yet. */
+/** Follows a redirect. Its target may be down, so this does not count as an answer yet. */
 const turnTo = act<ClientContext, ClientEvent>(({ context, event }) =>
   event.type === 'Redirected' ? { context: { aggregator: event.message.to, unheard: 0, redirects: context.redirects + 1 } } : {});
 
-/** A try that a timer begins. */
+/** Resets the redirect count when a timer starts a new attempt. */
 const tryAnew = act<ClientContext, ClientEvent>(() => ({ context: { redirects: 0 } }));
 
 const noteAnswer = act<ClientContext, ClientEvent>(() => ({ context: afterAnAnswer }));

@@ -1,9 +1,8 @@
 /**
- * How every role but the bootstraps makes itself known: a region of a chart, and the way to ask.
+ * How every role but the bootstraps announces itself (a chart region) and looks up peers.
  *
- * A node announces itself to all bootstraps until one acknowledges, and again from time to time; when
- * it leaves in order it says so. Asking for addresses goes to one bootstrap at a time, to another one
- * at each try.
+ * A node announces itself to all bootstraps until one acknowledges, and again from time to time; when it leaves
+ * gracefully it says so. Asking for addresses goes to one bootstrap at a time, to another one at each try.
  */
 import type { StartInput } from '../../kernel/contract.ts';
 import { parseNodeId } from '../../kernel/ids.ts';
@@ -16,7 +15,7 @@ import { act, record, send, stampOf } from '../define.ts';
 import type { IssuedCommand } from '../define.ts';
 import { perhapsSooner, periodMs, retryDelayMs } from '../delays.ts';
 
-/** Raised by a role that leaves in order, for all regions of its chart. */
+/** Raised by a role that leaves gracefully, for all regions of its chart. */
 export type Leaving = { readonly type: 'Leaving' };
 
 /** What the region keeps, under `presence` of its role's context. */
@@ -25,7 +24,7 @@ export interface Presence {
   readonly role: string;
   readonly life: number;
   readonly bootstraps: readonly NodeId[];
-  /** How often this life has announced itself. */
+  /** How often this incarnation has announced itself. */
   readonly announcement: number;
   /** Announcements since the last one that was acknowledged. */
   readonly unanswered: number;
@@ -91,7 +90,7 @@ function announcementOf(presence: Presence, kind: 'PresenceAnnounced' | 'Departe
   return bootstraps.map((bootstrap) => send(bootstrap, message));
 }
 
-/** The question for a role's addresses, to the bootstrap whose turn it is at this try. */
+/** Requests a role's addresses, rotating through the bootstraps by attempt. */
 export function askForPeers(presence: Presence, role: string, attempt: number): IssuedCommand[] {
   const { bootstraps, self } = presence;
   if (bootstraps.length === 0) return [];

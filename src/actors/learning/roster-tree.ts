@@ -59,7 +59,7 @@ export function putRow<R extends Row>(tree: RosterTree<R>, row: R): RosterTree<R
   return isTooWide(next) ? branchOf(halvesOf(next)) : next;
 }
 
-/** The same, but the root may be one too wide. */
+/** Like `putRow`, but the root may exceed `widthMax` by one. */
 function putBelow<R extends Row>(tree: RosterTree<R>, row: R): RosterTree<R> {
   if ('rows' in tree) return withRow(tree, row);
   const { children, borders, size } = tree;

@@ -1,9 +1,9 @@
 /**
- * A table of nodes as a plain value: rows in id order, and where each node stands among them.
+ * A table of nodes as a plain value: rows in id order, and each node's index.
  *
- * Decisions walk the rows; `place` is only looked up, never walked, because the key order of an
- * object does not survive a checkpoint. Replacing a row costs one copy of an array, which is why
- * heartbeats of many nodes stay cheap. For thousands of rows there is roster-tree.ts.
+ * Decisions walk the rows; `place` is only looked up, never walked, because the key order of an object does not survive
+ * a checkpoint. Replacing a row costs one copy of an array, which is why heartbeats of many nodes stay cheap. For
+ * thousands of rows there is roster-tree.ts.
  */
 import { compareNodeIds } from '../../kernel/ids.ts';
 import type { NodeId } from '../../kernel/ids.ts';
@@ -15,7 +15,7 @@ export interface Roster<R extends Row> {
   readonly place: { readonly [node: NodeId]: number };
 }
 
-/** A roster of some rows, one a node, in any order. */
+/** A roster of some rows, one per node, in any order. */
 export function rosterOf<R extends Row>(rows: readonly R[]): Roster<R> {
   return ofOrdered([...rows].sort((a, b) => compareNodeIds(a.node, b.node)));
 }

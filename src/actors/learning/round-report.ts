@@ -1,9 +1,9 @@
 /**
- * What a report shows of rounds: when each was open, who took part, and how long it took from its
- * last update until all nodes had its model.
+ * What a report shows of rounds: when each was open, who took part, and how long it took from its last update until all
+ * nodes had its model.
  *
- * Made from the observations that training and work-sharing record (`round-opened`, `round-closed`,
- * `update-counted`, `worker-suspected`…). Where no role records them, the tables have no rows.
+ * Made from the observations that training and work-sharing emit (`round-opened`, `round-closed`, `update-counted`,
+ * `worker-suspected`…). Where no role emits them, the tables have no rows.
  */
 import type { ValueMap } from '../../kernel/codec.ts';
 import { tableOf } from '../../kernel/table.ts';
@@ -12,7 +12,7 @@ import { microsPerMs, microsPerSecond } from '../../kernel/time.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { ReportDefinition, ReportReader, SeenObservation, TimelineSpan } from '../system.ts';
 
-/** One round, as far as it came. */
+/** What was observed of one round, which may be unfinished. */
 interface Round {
   readonly round: number;
   openedUs?: Micros;
@@ -105,7 +105,7 @@ class Rounds implements ReportReader {
     return { attendance: this.#attendance(), 'commit-delay': this.#commitDelays(), 'failed-tasks': this.#failedTasks() };
   }
 
-  /** Columns: round, closed_s, who (admitted or else selected, counted, suspected), workers. Three rows a closed round. */
+  /** Columns: round, closed_s, who (admitted or else selected, counted, suspected), workers. Three rows per closed round. */
   #attendance(): Table {
     const rows = this.#inOrder().flatMap(({ round, closedUs, attendance, admitted, selected, suspected }) => {
       if (closedUs === undefined || attendance === undefined) return [];
@@ -115,7 +115,10 @@ class Rounds implements ReportReader {
     return tableOf(['round', 'closed_s', 'who', 'workers'], rows);
   }
 
-  /** Columns: round, last_update_s, until (whose learning it is), delay_ms. Two rows a closed round that counted updates. */
+  /**
+   * Columns: round, last_update_s, until (the first or the last member to learn the model), delay_ms. Two rows per
+   * closed round that counted updates.
+   */
   #commitDelays(): Table {
     const rows: Record<string, Cell>[] = [];
     for (const { round, lastUpdateUs, closedUs, everywhereUs } of this.#inOrder()) {

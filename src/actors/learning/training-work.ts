@@ -1,11 +1,11 @@
-/** A training as work of a live network: who asks for it, and how far one node has heard that it is. */
+/** A training as work of a live network: the role that requests it, and its progress as one node sees it. */
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { Message } from '../../kernel/contract.ts';
 import { parseNodeId } from '../../kernel/ids.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { WorkDefinition, WorkState, WorkView } from '../system.ts';
 
-/** Where a node says itself how far the training is: in what its actor observes, and in messages that it sends. */
+/** The field that holds the round number, by kind of observation or sent message. */
 const roundKeys: Readonly<Record<string, string>> = {
   'round-opened': 'round', 'round-closed': 'round', 'training-finished': 'rounds', 'training-stopped': 'round',
   'update-sent': 'round', HeartbeatSent: 'round',
@@ -43,7 +43,7 @@ class TrainingView implements WorkView {
     if (round !== undefined) this.#round = this.#follows ? round : Math.max(this.#round ?? 0, round);
   }
 
-  /** A client believes aggregators, and its actor observes nothing of what they report. */
+  /** A client trusts aggregators' reports. They are read from the messages, because its actor emits no observation for them. */
   heard(from: NodeId, { kind, round, accuracy }: Message): void {
     if (kind !== 'RoundReported' || !this.#follows || parseNodeId(from)?.role !== 'aggregator') return;
     this.#round = numberOf(round) ?? this.#round;

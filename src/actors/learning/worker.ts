@@ -1,8 +1,8 @@
 /**
  * The worker: it takes a share of the data, trains on it, and submits what it learned.
  *
- * Three regions run beside each other: `presence` makes it known, `heart` says that it is alive, and
- * `work` is what it does. Whichever aggregator opens a round for it serves it from then on.
+ * It has three parallel regions: `presence` announces it, `heart` sends heartbeats, and `work` joins and trains.
+ * Whichever aggregator opens a round for it serves it from then on.
  */
 import { membershipProtocol } from '../../protocols/membership/protocol.ts';
 import { trainingProtocol } from '../../protocols/training/protocol.ts';
@@ -33,18 +33,18 @@ import {
 const raiseHeld = raise<WorkerContext, WorkerEvent>(() => ({ type: 'ShardHeld' }));
 const raiseLeaving = raise<WorkerContext, WorkerEvent>(() => ({ type: 'Leaving' }));
 
-/** A round to learn in; an older one than the last is of no use. */
+/** Transitions on RoundOpened; a round older than the last one is rejected. */
 const openings = [
   { guard: 'opensNewRound', target: 'training', actions: 'takeRound' },
   { guard: 'repeatsAnswered', target: 'submitting', reenter: true, actions: 'takeServer' },
-  // Its training was refused, and would be again; but another aggregator may serve this worker by now.
+  // Its training task was refused and a retry would be too, but another aggregator may serve this worker by now.
   { guard: 'repeatsRound', actions: 'takeServer' },
   { actions: 'refuseStale' },
 ] as const;
 /** Another aggregator does not know that this worker holds its share. */
 const acceptedAgain = { guard: 'isFromCommittee', actions: 'confirmAgain' } as const;
 const redirected = { guard: 'isFromCommittee', actions: 'turnTo' } as const;
-/** Another aggregator answers: it is asked at once, unless redirects go round and round. */
+/** Follows a redirect immediately, unless this attempt has reached the redirect limit. */
 const askingWhere = <Here extends 'joining' | 'submitting'>(target: Here) =>
   [{ guard: 'leadsOn', target, reenter: true, actions: 'turnTo' }, redirected] as const;
 const invitedAgain = { guard: 'isFromCommittee', target: 'joining', actions: 'tryAnew' } as const;
@@ -68,7 +68,7 @@ const joining = {
     entry: 'seek',
     on: {
       PeersFound: { guard: 'foundSomebody', target: 'joining', actions: 'chooseAggregator' },
-      // Of an aggregator that was given up too soon, over a slow line.
+      // A late answer over a slow link, from an aggregator that the worker gave up on too soon.
       JoinAccepted: givenShare,
     },
     after: { tryAgain: { target: 'seeking', reenter: true } },
@@ -98,7 +98,7 @@ const joining = {
   idle: {},
 } as const;
 
-/** What a worker hears before it has an update for its round. */
+/** Messages that a worker handles before it has an update for its round. */
 const whileInRound = {
   RoundOpened: [
     { guard: 'opensNewRound', target: 'training', reenter: true, actions: 'takeRound' },
@@ -109,7 +109,7 @@ const whileInRound = {
   Redirected: redirected,
 } as const;
 
-/** What a worker hears while its update waits for a receipt. */
+/** Messages that a worker handles while its update waits for a receipt. */
 const whileSubmitting = {
   RoundOpened: openings,
   UpdateReceived: [
@@ -117,7 +117,7 @@ const whileSubmitting = {
     { guard: 'isReceiptOfRound', target: 'resting', actions: 'noteReceipt' },
   ],
   JoinAccepted: acceptedAgain,
-  // Its aggregator serves it, as another one confirms.
+  // A redirect to its current aggregator only confirms it, so the update is not resent.
   Redirected: [{ guard: 'isToItsServer', actions: 'turnTo' }, ...askingWhere('submitting')],
   JoinInvited: invitedAgain,
 } as const;
@@ -127,7 +127,7 @@ const submittingAgain = [
   { target: 'submitting', reenter: true, actions: 'tryAnew' },
 ] as const;
 
-/** Round after round. */
+/** The states of the training loop. */
 const working = {
   resting: {
     on: {
@@ -186,19 +186,19 @@ const working = {
     },
     after: { tryAgain: submittingAgain },
   },
-  /** The link broke with the update on it, or there is none. */
+  /** The link broke while the update was in flight, or there is no link. */
   interrupted: { on: whileSubmitting, after: { tryAgain: submittingAgain } },
   left: { type: 'final' },
 } as const;
 
-/** Heartbeats to an aggregator that says nothing, before the worker asks around who serves it. */
+/** Unanswered heartbeats after which the worker asks other aggregators which one serves it. */
 const heartbeatsUnheardMax = 5;
 
 const isAggregator = rememberedByText(limits.nodesMax, (node: NodeId): boolean => parseNodeId(node)?.role === 'aggregator');
 
 type Step = { readonly context: WorkerContext; readonly event: WorkerEvent };
 
-/** 0 where no aggregator opens one. */
+/** The round that the event opens; 0 unless it is RoundOpened from an aggregator. */
 const roundOpenedBy = ({ event }: Step): number => (event.type === 'RoundOpened' && isAggregator(event.from) ? event.message.round : 0);
 
 const repeatsRound = ({ context, event }: Step): boolean =>
@@ -217,7 +217,7 @@ const isTrainingOfRound = ({ context, event }: Step): boolean =>
 function workerSetup() {
   return roleSetup<WorkerContext, WorkerEvent>().extend({
     guards: {
-      // A share that was dropped is given again.
+      // If buggify drops the stored shard, the aggregator sends it again.
       hasShard: ({ event }) =>
         event.type === 'restored' && storedShardOf(event.records) !== undefined && !buggify(event.dice, 'share dropped'),
       foundSomebody: ({ event }) => event.type === 'PeersFound' && event.message.peers.length > 0,
@@ -229,18 +229,18 @@ function workerSetup() {
       isLinkToServer: ({ context, event }) =>
         (event.type === 'linkDown' && event.peer === context.aggregator) ||
         (event.type === 'sendRefused' && event.to === context.aggregator && event.kind === 'UpdateSubmitted'),
-      // A share is only named to a worker that holds it; a worker whose disk has lost it since must have it sent.
+      // With `kept`, the message carries no shard; a worker whose disk has since lost the shard needs it sent.
       bringsShare: ({ context, event }) =>
         event.type === 'JoinAccepted' && isAggregator(event.from) && (!event.message.kept || (context.held?.shard ?? null) !== null),
       isEmptyShare: ({ event }) => event.type === 'JoinAccepted' && isAggregator(event.from) && event.message.samples === 0,
-      // Every fourth try asks the bootstraps again, in case the aggregator is another one by now.
+      // Every fourth try asks the bootstraps again, in case the aggregator has changed.
       shouldLookElsewhere: ({ context }) => context.attempt % 4 === 0,
       isShard: ({ event }) => (event.type === 'saved' || event.type === 'saveFailed') && event.key === shardKey,
       // After a restart only its disk knows which rounds it has trained in.
       opensNewRound: (step) => roundOpenedBy(step) > Math.max(step.context.round, step.context.trained?.round ?? 0),
       reopensSavedRound: (step) => step.context.round === 0 && roundOpenedBy(step) === step.context.trained?.round,
       repeatsRound,
-      // Its aggregator may only not know yet that the update is on its way.
+      // Do not resend while the update is in flight: the aggregator may just not have received it yet.
       repeatsAnswered: ({ context, event }) =>
         repeatsRound({ context, event }) && context.update !== null && !isOnItsWay({ context, event }),
       isUnheard: ({ context }) => context.unheard >= heartbeatsUnheardMax,
@@ -257,7 +257,7 @@ function workerSetup() {
     delays: {
       ...presenceDelays,
       heartbeatEvery: ({ context, event }) => perhapsLater(periodMs(context.options.heartbeatEvery), event.dice, 'heartbeat late'),
-      // An update that may be on its way still is waited for; everything else that is asked for is small.
+      // Wait longer while an update may be in flight; all other requests are small.
       tryAgain: ({ context: { options, attempt, submitted, pace }, event }) => {
         const usualMs = retryDelayMs(options.retryAfter, attempt, event.dice);
         const onItsWayMs = submitted === null ? 0 : patienceUs(submitted, pace, 0) / 1_000;
