@@ -1,10 +1,9 @@
 /**
- * Forged updates: a worker trains honestly, and then sends what an attack makes of its own update and of
- * what its tap has overheard. The arithmetic of each attack is src/ml/attacks; this is when and from what.
+ * Forged updates: a worker trains honestly, and then sends what an attack makes of its own update and of what its tap
+ * has overheard. The arithmetic of each attack is src/ml/attacks; this file decides when it runs and on which inputs.
  *
- * An adversary that reads others waits until it has overheard every honest worker of the round, or until a
- * time-out: a worker that has died sends nothing. Colluding adversaries hear the same frames, so that they
- * send the same forgery.
+ * An adversary that reads others waits until it has overheard every honest worker of the round, or until a time-out: a
+ * worker that has died sends nothing. Colluding adversaries hear the same frames, so that they send the same forgery.
  */
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
@@ -46,7 +45,7 @@ type Memory = {
   readonly liars: readonly NodeId[];
   /** Whether only some workers train in a round. */
   readonly isSampled: boolean;
-  /** How many do then; null where that depends on their availability. */
+  /** The number of workers per round in that case; null if it depends on their availability. */
   readonly roundSize: number | null;
   /** The rule, and the models of this round and the one before; null unless the attack tries the rule out. */
   readonly defence: { readonly rule: Value; readonly weights: Value; readonly before: Value } | null;
@@ -54,7 +53,7 @@ type Memory = {
   readonly sources: readonly NodeId[];
   /** The training that its worker asked for last; null before the first. */
   readonly training: Training | null;
-  /** What the worker has computed, until it may learn of it in the forged form. */
+  /** The worker's training result, withheld until it can be delivered with the forged update. */
   readonly trained: InputEvent | null;
   /** Whether the forgery of that is under way. */
   readonly isForging: boolean;
@@ -124,7 +123,7 @@ function honestOfRound({ training, overheard }: Memory): readonly { worker: Node
   return overheard.round === training?.round ? overheard.updates : [];
 }
 
-/** Whether it has an update to exchange, and has not begun to. */
+/** Whether it holds an update to replace and has not started forging. */
 function isWaiting({ trained, isForging }: Memory): boolean {
   return trained !== null && !isForging;
 }
@@ -144,13 +143,16 @@ function isShared({ name, against }: ValueMap): boolean {
   return against === 'krum' || ['min-max', 'min-sum', 'mimic', 'optimal-alie', 'optimal-ipm'].includes(name as string);
 }
 
-/** Mimic's memory has its victim's place among all honest workers; the task wants that among those that were overheard. */
+/** Converts the index of mimic's victim among all honest workers into its index among the overheard ones, which the task needs. */
 function attackOn({ attack, honest }: Memory, sources: readonly NodeId[]): ValueMap {
   const victim = typeof attack['victim'] === 'number' ? honest[attack['victim']] : undefined;
   return victim === undefined ? attack : { ...attack, victim: sources.includes(victim) ? sources.indexOf(victim) : null };
 }
 
-/** n and f of the round. With sampling, attackers fill the rest of it, or else train in the same share as the honest. */
+/**
+ * n and f of the round. With sampling, attackers fill the remaining slots; if the round's size is unknown, they are
+ * assumed to be sampled at the same rate as honest workers.
+ */
 function countsOf({ honest, liars, isSampled, roundSize }: Memory, heard: number): { workers: number; liars: number } {
   if (!isSampled || heard === 0) return { workers: honest.length + liars.length, liars: liars.length };
   const estimate = roundSize === null ? Math.round((liars.length * heard) / honest.length) : roundSize - heard;
@@ -183,12 +185,12 @@ function noteOverheard(memory: Memory, event: InputEvent): Turn<Memory> {
   const earlier = round === known.round ? known.updates : [];
   if (earlier.some(({ worker }) => worker === from)) return {};
   const next: Memory = { ...memory, overheard: { round, updates: [...earlier, { worker: from, update }] } };
-  // The last one that it had waited for; later ones can only be repetitions.
+  // Forge when the last awaited update arrives; later ones can only be duplicates.
   const isComplete = isWaiting(next) && honestOfRound(next).length === memory.honest.length;
   return isComplete ? forge(next) : { memory: next };
 }
 
-/** The forged update is there, or could not be made: then the worker learns its own. */
+/** Delivers the forged update to the worker, or its honest update if forging failed. */
 function finish(memory: Memory, event: InputEvent): Turn<Memory> {
   const { trained, training } = memory;
   if (trained === null || training === null || event['key'] !== keyOf(training)) return {};

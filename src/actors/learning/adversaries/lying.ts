@@ -9,7 +9,7 @@ export const trainTask = 'learning/train';
 
 /** The training that a worker has asked for. */
 export type Training = {
-  /** Under which it is answered. */
+  /** The task key of its result. */
   readonly key: string;
   readonly round: number;
   readonly model: Value;
@@ -24,7 +24,7 @@ export function trainingOf(command: IssuedCommand): Training | undefined {
   return { key: command.key, round, model, seed, worker };
 }
 
-/** Whether a worker is about to learn of its own update in the training that it asked for last; an older one, it ignores. */
+/** Whether the event is the result of the worker's latest training task. The worker ignores older results. */
 export function isTrained(event: InputEvent, training: Training | null): boolean {
   return event.type === 'computed' && event['task'] === trainTask && event['key'] === training?.key;
 }

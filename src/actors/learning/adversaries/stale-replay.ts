@@ -1,4 +1,4 @@
-/** Stale replay: sends the update of an earlier round again, as a free rider does that saves its work. */
+/** Stale replay: sends the update of an earlier round again, like a free rider that avoids training. */
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import { defineAdversary } from '../../adversaries/define.ts';
 import { isTrained, trainingOf, updateOf, withUpdate } from './lying.ts';
