@@ -1,9 +1,9 @@
 /**
- * An aggregator as a member of the committee: what it receives, saves and proposes there, and what
- * it does once an entry is decided.
+ * An aggregator as a member of the committee: what it receives, saves and proposes there, and what it does once an
+ * entry is committed.
  *
- * The protocol itself is protocols/round-commit. All that it learned in a step is applied in that
- * step: the ledger moves on, rounds open, checkpoints are taken.
+ * The protocol itself is protocols/round-commit. Everything committed in a step is applied in that step: the ledger
+ * advances, rounds open, checkpoints are taken.
  */
 import { buggify } from '../../../kernel/buggify.ts';
 import { defined, serverStateOf } from '../../../protocols/round-commit/carried.ts';
@@ -27,7 +27,7 @@ import { fetchUpdates, letGoOfUpdates } from './exchanging.ts';
 import { beginLeading, endLeading, hearMember, leadOn } from './leadership.ts';
 import { ledgerLags, placeList, readCheckpoint, readCohort, writeCheckpoint } from './listing.ts';
 
-/** Takes a step of the protocol and does what follows from it. */
+/** Adopts the outcome of a Raft step, then handles leadership changes and newly committed entries. */
 export function settle(draft: Draft, outcome: Outcome): void {
   const before = draft.context;
   adopt(draft, outcome);
@@ -35,12 +35,12 @@ export function settle(draft: Draft, outcome: Outcome): void {
   followDecided(draft, before);
 }
 
-/** Brings the ledger up to what is decided, and the work up to the ledger. */
+/** Applies committed entries to the ledger, then updates the served workers and the open round to match. */
 function followDecided(draft: Draft, before: AggregatorContext): void {
   applyDecided(draft);
   readCohort(draft);
   redivide(draft, before);
-  // Without news this only sends again what is overdue, which a large training leaves to heartbeats and to `lookAround`.
+  // If nothing changed, this only resends overdue messages, which a large training leaves to heartbeats and to `lookAround`.
   const { ledger, workers } = draft.context;
   if (!isLarge(before) || ledger !== before.ledger || workers !== before.workers) openNextRound(draft);
   fetchUpdates(draft);
@@ -64,7 +64,7 @@ function followLeadership(draft: Draft, before: AggregatorContext): void {
   beginLeading(draft);
 }
 
-/** Applies what is newly decided, in order. */
+/** Applies newly committed entries in order. */
 function applyDecided(draft: Draft): void {
   const { checkpoint } = draft.context.agreement;
   if (ledgerLags(draft.context)) {
@@ -93,7 +93,7 @@ function recordDecided(draft: Draft, { decree }: HeldEntry, before: CheckpointSt
   reportEvaluation(draft, round, evaluation);
 }
 
-/** Records who takes part now and did not before, and the other way round. */
+/** Emits an observation for each worker that was admitted or removed. */
 function recordWorkers({ commands, context }: Draft, before: CheckpointState): void {
   const { ledger } = context;
   if (ledger.workers === before.workers) return;
@@ -102,7 +102,7 @@ function recordWorkers({ commands, context }: Draft, before: CheckpointState): v
   }
 }
 
-/** A round is decided: take a checkpoint from time to time, and lead on. */
+/** After a round is committed: releases old updates, takes a checkpoint if one is due, and prepares a leader for the next round. */
 function closeRound(draft: Draft): void {
   letGoOfUpdates(draft);
   const { ledger, agreement, committee } = draft.context;
@@ -128,7 +128,7 @@ export function isProposed({ agreement, ledger }: AggregatorContext, matches: (d
 
 // Actions of the chart.
 
-/** Takes the seat again with what the disk kept. */
+/** Restores the Raft member from disk. */
 export const restoreSeat = step((draft, event) => {
   if (event.type !== 'restored') return;
   const { agreement, committee } = draft.context;
@@ -146,7 +146,7 @@ export const hearCommittee = step((draft, event) => {
 export const standForElection = step((draft) => settle(draft, electionTimedOut(draft.context.agreement)));
 export const askWhereAllStand = step((draft) => settle(draft, askStandings(draft.context.agreement)));
 
-/** Beats come often, so that a leader gives up seldom. */
+/** The probability per heartbeat. Heartbeats are frequent, so it is low to keep stepping down rare. */
 const givingUpChance = 0.01;
 
 export const beatAsLeader = step((draft) => {
@@ -176,11 +176,11 @@ export const noteFailedSave = step((draft, event) => {
 
 export const tryToSaveAgain = step((draft) => settle(draft, saveAgain(draft.context.agreement)));
 
-// What the chart asks.
+// Guards of the chart.
 
 export const { stands, isCommitteeSave } = seat;
 
-/** Whether a message of the committee makes a follower wait for the leader again (Figure 2, Followers). */
+/** Whether a message of the committee restarts the election timer (Figure 2, Followers). */
 export const restartsElectionWait = ({ context, event }: Step): boolean => {
   if (!('from' in event) || !isRoundCommitKind(event.type)) return false;
   const { agreement, committee } = context;

@@ -1,6 +1,6 @@
 /**
- * What a leader finds out between merging a round and proposing it: the model's evaluation for early stopping, and the workers'
- * utilities for selection. Both are decided with the model, so a change of leader loses neither.
+ * What a leader computes between merging a round and proposing it: the model's evaluation for early stopping, and the
+ * workers' utilities for selection. Both are committed with the model, so a change of leader loses neither.
  */
 import { present } from '../../../kernel/assert.ts';
 import type { Value } from '../../../kernel/codec.ts';
@@ -19,7 +19,7 @@ import type { AggregatorContext, Draft, Merged, Step } from './context.ts';
 
 export const evaluateTask = 'learning/evaluate';
 
-/** The results of the tasks of a merge, with one more. */
+/** Adds one task's result to the accumulated results of a merge. */
 export const mergedWith = ({ merging }: AggregatorContext, result: Value): Merged => ({ ...merging?.merged, ...(result as Merged) });
 
 const lacksEvaluation = ({ options }: AggregatorContext, { loss }: Merged): boolean =>
@@ -51,7 +51,7 @@ export const assess = step((draft, event) => {
   draft.commands.push(compute(noteTrialsTask.name, key, input));
 });
 
-/** What the command of a round says beside its model. */
+/** The fields of a `roundClosed` command for results other than the model. */
 export function findingsOf({ options, ledger }: AggregatorContext, { state, broadcast, history, accuracy, loss }: Merged): RoundFindings {
   const named = defined({ state: state?.blob, broadcast: broadcast?.blob, history });
   if (options.earlyStopping === undefined) return named;
@@ -60,7 +60,7 @@ export function findingsOf({ options, ledger }: AggregatorContext, { state, broa
   return { ...named, evaluation, ...progressAfter(options.earlyStopping, ledger.carried?.best, ledger.round + 1, evaluation) };
 }
 
-/** Records the evaluation of a decided round, and tells the clients. */
+/** Emits the evaluation of a committed round and sends it to the clients. */
 export function reportEvaluation(draft: Draft, round: number, { accuracy, loss }: Evaluation): void {
   draft.commands.push(record('round-evaluated', { round, accuracy, loss }));
   for (const client of draft.context.followers) draft.commands.push(send(client, { kind: 'RoundReported', round, accuracy }));

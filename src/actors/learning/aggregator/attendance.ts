@@ -1,8 +1,8 @@
 /**
- * How far the workers of one aggregator are in the open round.
+ * Tracks which of an aggregator's workers have delivered in the open round.
  *
- * The chart asks after every input. So that a heartbeat does not walk all workers, the answers are kept beside the newest
- * roster and carried over when one row changes. They follow from the roster alone: any other roster is counted again.
+ * The chart queries this after every input. So that a heartbeat does not scan all workers, the tally is cached for the
+ * newest roster and updated when one row changes. It depends only on the roster: any other roster is counted again.
  */
 import type { CountedUpdate } from '../../../protocols/round-commit/messages.ts';
 import { isAwaited } from '../../../protocols/work-sharing/rules.ts';
@@ -20,7 +20,7 @@ interface Tally {
   allIn: readonly CountedUpdate[] | undefined;
 }
 
-/** By `place`, which rosters of the same workers share. */
+/** Keyed by `place`, which rosters of the same workers share. */
 const tallies = new WeakMap<Workers['place'], Tally>();
 
 function tallyOf({ rows, place }: Workers): Tally {
@@ -46,7 +46,7 @@ export const awaitsAny = (workers: Workers): boolean => tallyOf(workers).awaited
 export const hasUpdate = (row: ServedWorker): row is ServedWorker & { readonly update: TakenUpdate } =>
   row.update !== null && row.update !== 'refused';
 
-/** Whether a part holds every update that is in: one of a worker that was admitted or came back since is not in it. */
+/** Whether a part includes every accepted update. It lacks that of a worker which was admitted or returned after it was made. */
 export function countsAllTaken(workers: Workers, counted: readonly CountedUpdate[]): boolean {
   const tally = tallyOf(workers);
   if (tally.allIn === counted) return true;

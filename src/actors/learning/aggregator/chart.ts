@@ -1,11 +1,10 @@
 /**
  * The aggregator's chart: a member of the committee, which serves workers and at times leads.
  *
- * Regions run beside each other: `presence` makes it known, `seat` is its standing in the committee,
- * `disk` saves again what failed, `verify` recomputes what the leader proposed, `serve` makes a part
- * of its own workers' updates, `watch` looks for who fell silent, `evaluate` measures decided models,
- * and `lead` runs the training, in the member that leads. Messages that any member takes at any time
- * are handled at the root.
+ * Its parallel regions: `presence` announces it, `seat` is its Raft state, `disk` retries failed saves, `verify`
+ * recomputes the leader's proposals, `serve` combines its own workers' updates into a part, `watch` detects silent
+ * nodes, `evaluate` measures committed models, and `lead` runs the training, in the member that leads. Messages that
+ * any member takes at any time are handled at the root.
  */
 import { roleSetup } from '../../define.ts';
 import type { ChartAgreement } from '../../define.ts';
@@ -64,7 +63,7 @@ export function aggregatorSetup() {
       ...presenceDelays,
       ...seatDelays<AggregatorContext>(({ committee }) => committee),
       joinTimeout: ({ context }) => periodMs(context.options.joinTimeout),
-      // Shares are handed out in the first round, too.
+      // The first round uses `joinTimeout`, because it also distributes the shards.
       roundTimeout: ({ context, event }) => {
         const { joinTimeout, roundTimeout, resumed } = context.options;
         const isFirst = context.ledger.round === (resumed?.round ?? 0);
@@ -146,13 +145,13 @@ const welcome = {
   StopRequested: { actions: 'noteStop' },
 } as const;
 
-/** A client asks before it does. */
+/** Client requests before the training has begun. */
 const notedUntilBegun = {
   TrainingRequested: { actions: 'noteFollower' },
   TrainingFollowed: { actions: 'noteFollower' },
 } as const;
 
-/** What comes next, by what is decided. */
+/** Chooses the next state from the committed state. */
 const next = [
   { guard: 'isStopped', target: 'stopped' },
   { guard: 'isFinished', target: 'evaluatingLast' },
@@ -163,7 +162,7 @@ const next = [
 ] as const;
 
 const leading = {
-  /** Waits until all of its log is decided: only then a leader knows what was decided before it (§8). */
+  /** Waits until its whole log is committed: only then does a leader know what earlier terms committed (§8). */
   settling: { on: notedUntilBegun, always: { guard: 'isSettled', target: 'choosing' } },
   choosing: { always: next },
   /** Nothing begins before a client asks. */
@@ -241,7 +240,7 @@ const leading = {
       ],
     },
   },
-  /** A task on which everything depends failed: either it would again, or this member has given the lead up. It never stays. */
+  /** An essential task failed. This state is transient: a permanent failure stops the training; otherwise the member has stepped down. */
   givingUp: { always: { guard: 'stopIsAsked', target: 'stopping' } },
   replicating: { on: welcome, always: { guard: 'nothingIsProposed', target: 'choosing' } },
   evaluatingLast: { on: welcome, always: { guard: 'lastIsEvaluated', target: 'finished' } },
@@ -344,11 +343,11 @@ const agreement = (name: string, holds: (regions: Regions, context: AggregatorCo
 const stateOfLead = ({ lead }: Regions): string | undefined => (typeof lead === 'string' ? undefined : lead.here);
 
 /**
- * What the chart and its context say of each other, after every step.
+ * Invariants between the chart's states and its context, checked after every step.
  *
- * The protocols decide in plain values and the chart follows by its guards. A guard that is wrong leaves
- * the chart behind; timers and entries are then those of another standing, which later steps often
- * make good again, so that only this tells. It is about one node; promises of the committee are in protocols/round-commit.
+ * The protocols compute plain values, and the chart follows them through its guards. A wrong guard leaves the chart in
+ * a stale state, with the wrong timers and entry actions. Later steps often repair that, so only these checks reveal
+ * it. They concern one node; the committee's properties are in protocols/round-commit.
  */
 export const aggregatorAgreements: readonly ChartAgreement[] = [
   agreement("the seat is where the committee's protocol stands", ({ seat }, { agreement: { standing } }) =>

@@ -1,9 +1,9 @@
 /**
- * What an aggregator makes of its own workers' updates: it takes them, makes one part of them, and
- * offers it to the leader.
+ * How an aggregator handles its own workers' updates: it takes them, makes one part of them, and offers it to the
+ * leader.
  *
- * A part belongs to one term and one version of the list of serving members, so that no worker can
- * stand in two parts that are added up.
+ * A part belongs to one term and one version of the list of serving members, so that no worker can be in two parts that
+ * are added up.
  */
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
@@ -59,7 +59,7 @@ function awaitedRound(context: AggregatorContext): number {
   return context.openRound === 0 ? context.ledger.round + 1 : context.openRound;
 }
 
-/** What an update is worth to selection by utility, and how long it took since the model was sent. */
+/** Adds the update's utility for selection, and the time since the model was sent. */
 function withUtility(draft: Draft, { opened }: ServedWorker, taken: TakenUpdate, lossRms = 0): TakenUpdate {
   const tookUs = opened?.round === draft.context.openRound ? Math.round(draft.nowUs - opened.firstUs) : waitedUsOf(draft);
   return { ...taken, utility: Math.min(utilityMax, taken.samples * lossRms), tookUs };
@@ -95,7 +95,7 @@ function isRequested({ requested, agreement, openRound }: AggregatorContext): bo
   return requested.term === agreement.term && requested.round === openRound;
 }
 
-/** Whether a part is to be made now: all are in, or the leader wants what there is. */
+/** Whether to make a part now: no update is awaited, or the leader has requested those received so far. */
 export const partIsDue = ({ context }: Step): boolean => {
   const { agreement, openRound, dividedBy } = context;
   if (openRound === 0 || isOver(context) || agreement.leader === null || !knowsCohort(context)) return false;
@@ -104,7 +104,7 @@ export const partIsDue = ({ context }: Step): boolean => {
   return (isComplete(context) || isRequested(context)) && !isCurrent(context);
 };
 
-/** Begins to make a part of what is there; without any update there is nothing to compute. */
+/** Starts making a part from the updates received; with none, there is nothing to compute. */
 export const makePart = step((draft) => {
   const { context } = draft;
   const { openRound: round, options, agreement, requested } = context;
@@ -145,8 +145,8 @@ function updatesOf({ workers }: AggregatorContext, counted: readonly NodeId[]): 
 }
 
 /**
- * A part could not be made. Unless only the device failed, and another try may do it, what the part was made of is
- * refused, so that the round goes on without it.
+ * Making a part failed. A device failure is retried; otherwise the part's updates are refused, so that the round
+ * continues without them.
  */
 export const giveUpPart = step((draft, event) => {
   if (event.type !== 'computeFailed') return;
@@ -159,7 +159,7 @@ export const giveUpPart = step((draft, event) => {
   for (const { node, update: taken } of workers.rows) if (taken !== null && taken !== 'refused') refuse(draft, node, 'uncountableUpdate');
 });
 
-/** What a part says for the sake of selection. */
+/** The fields of a part that worker selection needs. */
 function selectionFields(
   { cohort, options, workers }: AggregatorContext, counted: readonly CountedUpdate[],
 ): Pick<PartOffered, 'draw' | 'utilities' | 'tookUs'> {
@@ -169,7 +169,7 @@ function selectionFields(
   return { draw: cohort.draw, utilities: taken.map(({ utility = 0 }) => utility), tookUs: taken.map(({ tookUs = 0 }) => tookUs) };
 }
 
-/** Offers what was made to the leader, unless it belongs to another time by now. */
+/** Offers the part to the leader, unless the term, the list of serving members or the round has changed meanwhile. */
 function offer(draft: Draft, { sum = null, samples = 0, fingerprint = 0, counted, refused }: Summed, list?: BlobRef): void {
   const making = present(draft.context.making, 'what a part is made for');
   patch(draft, { making: null });
@@ -196,12 +196,12 @@ function offer(draft: Draft, { sum = null, samples = 0, fingerprint = 0, counted
     noteFailedWorkers(draft);
   } else if (agreement.leader !== null) {
     draft.commands.push(send(agreement.leader, part));
-    // A leader of an earlier version refuses this one, and has the other.
+    // A leader running an older release rejects this frame, but accepts the one above.
     if (failed !== undefined) draft.commands.push(send(agreement.leader, { ...part, failed }));
   }
 }
 
-/** The leader wants what there is. */
+/** The leader requests a part with the updates received so far. */
 export const noteRequest = step((draft, event) => {
   if (event.type !== 'PartRequested' || event.from !== draft.context.agreement.leader) return;
   const { term, round, attempt } = event.message;

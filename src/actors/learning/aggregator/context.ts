@@ -1,10 +1,10 @@
 /**
- * The state of an aggregator: its member of the committee, the workers that it serves, and, while
- * it leads, the parts that the others offer.
+ * The state of an aggregator: its member of the committee, the workers that it serves, and, while it leads, the parts
+ * that the others offer.
  *
- * Durable is only what the committee decides (protocols/round-commit keeps it on disk): the model of
- * each round, who takes part, and the end. Updates of an open round are in memory; workers keep
- * theirs until the next round opens, so that an aggregator that takes a worker over asks it again.
+ * Only committed state is durable (protocols/round-commit keeps it on disk): the model of each round, who takes part,
+ * and the end. Updates of an open round are in memory; workers keep theirs until the next round opens, so that an
+ * aggregator that takes a worker over asks it again.
  */
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { StartInput } from '../../../kernel/contract.ts';
@@ -41,11 +41,11 @@ import type { Roster } from '../roster.ts';
 export type Applicant = { readonly node: NodeId; readonly attempt: number };
 /** Another member as a leader watches it. */
 export type WatchedMember = { readonly node: NodeId; readonly pulse: Pulse; readonly suspected: boolean };
-/** What a worker said to this aggregator as its witness, for one round. */
+/** A worker's signed claim to this aggregator as its witness, for one round. */
 export type Claim = { readonly node: NodeId; readonly round: number; readonly frame: SignedFrame };
 /** A part as the leader holds it. `reading` is the key of the task that reads its list, while one does. */
 export type OfferedPart = PartOffered & { readonly node: NodeId; readonly reading?: string | null };
-/** What a task made of a member's updates. */
+/** The result of the task that sums or inspects a member's updates. */
 export type Summed = {
   readonly sum?: BlobRef | null;
   readonly samples?: number;
@@ -53,7 +53,7 @@ export type Summed = {
   readonly counted: readonly NodeId[];
   readonly refused: readonly { readonly worker: NodeId; readonly reason: string }[];
 };
-/** What the leader's tasks made of a round: the merge, and those of assessing.ts. */
+/** The results of the leader's tasks for a round: the merge, and those of assessing.ts. */
 export type Merged = ServerState & {
   readonly weights: BlobRef;
   readonly total?: BlobRef;
@@ -91,7 +91,7 @@ export interface AggregatorContext extends WithPresence {
   readonly publicKeys: { readonly [node: NodeId]: string };
   readonly declaredWorkers: number;
   readonly agreement: RoundCommitState;
-  /** What is decided, as far as this member has learned. */
+  /** The committed state, as far as this member has applied it. */
   readonly ledger: CheckpointState;
   /** The last leader that this member has heard of; null while there was none, or it was this member itself. */
   readonly ledBy: NodeId | null;
@@ -106,7 +106,7 @@ export interface AggregatorContext extends WithPresence {
   readonly offered: OfferedPart | null;
   /** Every part that was offered for the open round: a leader may have added up an earlier one than the last. */
   readonly offers: readonly { readonly round: number; readonly samples: number; readonly fingerprint: number }[];
-  /** The newest request of the leader, which wants a part as it stands. */
+  /** The leader's newest request for a part, complete or not. */
   readonly requested: { readonly term: number; readonly round: number; readonly attempt: number };
   /** What the part under way is for; null while none is made. */
   readonly making: {
@@ -120,11 +120,11 @@ export interface AggregatorContext extends WithPresence {
   } | null;
   /** Counts tasks, so that no two under way have one key. */
   readonly attempts: number;
-  /** Updates of late rounds, for rules that are not sums: its own workers', and what others gave. */
+  /** Updates of recent rounds, for rules that are not sums: from its own workers, and fetched from other members. */
   readonly held: readonly { readonly round: number; readonly update: BlobRef }[];
-  /** Requests for updates, at most one a peer. */
+  /** Requests for updates, at most one per peer. */
   readonly fetches: Roster<Fetch>;
-  /** Who could not give which update. */
+  /** Which peers failed to supply which updates. */
   readonly lacking: readonly { readonly node: NodeId; readonly digest: string }[];
   readonly claims: Roster<Claim>;
   readonly proofs: Roster<Proof>;
@@ -133,7 +133,7 @@ export interface AggregatorContext extends WithPresence {
   /** Only where lists are blobs: the checkpoints whose lists of workers are being written and read. */
   readonly writing?: ListedCheckpoint | null;
   readonly reading?: ListedCheckpoint | null;
-  /** Only there, too, in place of `claims` and `applicants`, which users' code reads as rosters. */
+  /** Only where lists are blobs: these replace `claims` and `applicants`, which users' code reads as rosters. */
   readonly manyClaims?: RosterTree<Claim>;
   readonly manyApplicants?: RosterTree<Applicant>;
   /** Only where workers are selected: the draw that was read last, since when its round is known, and the one being read. */
@@ -158,7 +158,7 @@ export interface AggregatorContext extends WithPresence {
   /** The newest round whose evaluation is done or cannot be. */
   readonly evaluated: number;
   readonly failedSaves: number;
-  /** When this node looked last for who fell silent; null before the first time. */
+  /** When this node last checked for silent nodes; null before the first check. */
   readonly checkedUs: Micros | null;
   /** Why the training is to end before its last round; null while it is not. */
   readonly stopReason: string | null;
@@ -213,27 +213,27 @@ export function firstContext(input: StartInput): AggregatorContext {
   };
 }
 
-/** What the chart asks of its member of the committee. */
+/** The chart's guards on its Raft state. */
 export const seat = seatGuards<AggregatorContext>(({ agreement }) => agreement);
 
 /** Whether this member leads the committee. */
 export const leads = ({ agreement }: AggregatorContext): boolean => agreement.standing === 'leader';
 /** Whether the training has more workers than a frame can name. */
 export const isLarge = ({ declaredWorkers }: AggregatorContext): boolean => listsAreBlobs(declaredWorkers);
-/** Whether the last round is decided. */
+/** Whether the last round is committed. */
 export const hasAllRounds = ({ ledger, options }: AggregatorContext): boolean =>
   ledger.round >= options.rounds || ledger.earlyEnd !== undefined;
 /** The length of a well-formed update; 0 before the training has begun. */
 export const updateBytesOf = ({ ledger, options }: AggregatorContext): number => (ledger.model?.bytes ?? 0) * vectorsOfUpdate(options);
-/** Whether the training has been decided to be over. */
+/** Whether the end of the training is committed. */
 export const isOver = (context: AggregatorContext): boolean => context.ledger.stopReason !== null || hasAllRounds(context);
 
 /**
- * An action in the making: the context and the commands so far.
+ * An action in progress: the context and the commands so far.
  *
- * One input often has several consequences that build on each other: an answer commits an entry, the
- * entry closes a round, the next round opens. Each part takes the draft as the one before left it.
- * Contexts themselves are never changed; the draft holds the newest.
+ * One input often has several consequences that build on each other: an answer commits an entry, the entry closes a
+ * round, the next round opens. Each part takes the draft as the one before left it. Contexts themselves are never
+ * changed; the draft holds the newest.
  */
 export interface Draft {
   context: AggregatorContext;
@@ -258,7 +258,7 @@ export function patch(draft: Draft, fields: Partial<AggregatorContext>): void {
   draft.context = { ...draft.context, ...fields };
 }
 
-/** Takes the next state of the committee's protocol, and what it wants done. */
+/** Adopts the state and commands of a Raft step. */
 export function adopt(draft: Draft, outcome: Outcome): void {
   draft.context = { ...draft.context, agreement: outcome.state };
   for (const command of outcome.commands) draft.commands.push(command);

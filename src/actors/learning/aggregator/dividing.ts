@@ -1,9 +1,9 @@
 /**
- * How the committee's workers are divided: who is served by this aggregator, and with which share.
+ * How the committee's workers are divided: which ones this aggregator serves, and with which shard of the data.
  *
- * The division follows from what is decided (who takes part) and from the leader's list of serving
- * members, so that every member computes the same division without further messages. A worker that is taken over
- * is asked for its update again; a share is cut again from the same list of workers, to the same bytes.
+ * The division follows from the committed list of workers and from the leader's list of serving members, so that every
+ * member computes the same division without further messages. A worker that is taken over is asked for its update
+ * again; its shard is recomputed from the same list of workers, which gives the same bytes.
  */
 import type { NodeId } from '../../../kernel/ids.ts';
 import { present } from '../../../kernel/assert.ts';
@@ -24,7 +24,7 @@ import type { AggregatorContext, Draft } from './context.ts';
 export const cutTask = 'learning/cut-shard';
 export const cutManyTask = 'learning/cut-shards';
 
-/** Shares that are cut at one time; well below what one node may have under way. */
+/** The most shards computed concurrently; well below a node's limit on running tasks. */
 const cutsMax = 64;
 
 /** The member that serves a worker now, and the one that witnesses; undefined where no member leads yet. */
@@ -34,8 +34,8 @@ export function serverOf({ agreement }: AggregatorContext, worker: NodeId): { se
 }
 
 /**
- * Serves other workers, when who takes part or who serves has changed. The list of an earlier leader
- * is no news in a new term: the next leader may give its own first list the same version.
+ * Reassigns workers when the participants or the serving members have changed. An earlier leader's list is not
+ * attributed to a new term, because the next leader may give its first list the same version.
  */
 export function redivide(draft: Draft, before: AggregatorContext): void {
   const { agreement, ledger, dividedBy } = draft.context;
@@ -54,7 +54,7 @@ export function redivide(draft: Draft, before: AggregatorContext): void {
   cutShares(draft);
 }
 
-/** The same for some workers that came or went: thousands are admitted by hundreds of entries, of which each concerns a few. */
+/** The incremental form of `redivide`: thousands of workers are admitted by hundreds of entries, each of which affects only a few. */
 function followChanges(draft: Draft, changed: CheckpointState['workers']): void {
   const { agreement, ledger, workers } = draft.context;
   const own = new Set(workersOf(agreement.self, changed.map(({ worker }) => worker), agreement.bulletin.serving));
@@ -75,7 +75,7 @@ function newlyServed({ context, nowUs }: Draft, node: NodeId, fresh: boolean): S
   });
 }
 
-/** Begins to cut the shares that are wanted, as many as may be under way. */
+/** Starts computing the missing shards, up to the concurrency limit. */
 export function cutShares(draft: Draft): void {
   const { ledger, options, workers } = draft.context;
   if (!workers.rows.some(({ cut }) => cut === 'wanted')) return;
@@ -92,7 +92,7 @@ export function cutShares(draft: Draft): void {
   }
 }
 
-/** A task names all workers of a division, so a large training cuts the shares of one division by one task, and one at a time. */
+/** A task's input lists all workers of a partition, so a large training uses one task per partition, and runs one at a time. */
 function cutTogether(draft: Draft): void {
   const { ledger, options: { model, train, seed, partition }, workers } = draft.context;
   const among = workers.rows.find((row) => row.cut === 'wanted' && row.among <= ledger.workers.length)?.among;
@@ -112,11 +112,11 @@ function divisionOf(ledger: CheckpointState, among: number): readonly NodeId[] {
   return ledger.workers.slice(0, among).map(({ worker }) => worker);
 }
 
-/** A worker may be given up and served again while its share is being cut, so a key says which time it was. */
+/** A worker may be reassigned away and back while its shard is being computed, so the key includes the attempt. */
 const cutKey = (worker: NodeId, attempt: number): string => `${worker}/${attempt}`;
 export const workerOfCut = (key: string): NodeId => key.slice(0, key.indexOf('/'));
 
-/** Opens the round after the last decided one, unless it is open. */
+/** Opens the round after the last committed one, unless it is open. */
 export function openNextRound(draft: Draft): void {
   const { context } = draft;
   const { ledger, workers, openRound } = context;
@@ -153,8 +153,8 @@ export function openFor(draft: Draft, worker: NodeId, isForgotten = false): void
 
 /**
  * Sends the open round to a worker that has yet to answer it, unless it knows of it or will soon. While the model of an
- * earlier round fills its line, that of this one waits, or a slow line would be ever further behind. `isForgotten`: another
- * member took the worker's update of this round, and this one has not got it.
+ * earlier round occupies its link, the new model waits; otherwise a slow link would fall further and further behind.
+ * `isForgotten`: another member took the worker's update of this round, and this one has not got it.
  */
 function opening(draft: Draft, row: ServedWorker, isForgotten: boolean): ServedWorker | undefined {
   const { openRound, ledger, options } = draft.context;
@@ -173,7 +173,7 @@ function opening(draft: Draft, row: ServedWorker, isForgotten: boolean): ServedW
   return { ...row, opened: { round: openRound, ...transfer } };
 }
 
-/** The row of a worker that says which round it was told of last. */
+/** Updates a worker's row with the newest round that it reports, and the transfer time estimate if that confirms a delivery. */
 export function knowing(row: ServedWorker, round: number, nowUs: Micros): ServedWorker {
   const { opened, pace, knownRound } = row;
   if (round === knownRound) return row;
@@ -181,7 +181,7 @@ export function knowing(row: ServedWorker, round: number, nowUs: Micros): Served
   return { ...row, knownRound: round, pace: hasArrived ? paceAfter(pace, opened, nowUs) : pace };
 }
 
-/** A link is gone, or took a frame no more: what was on its way to that node may be sent again. */
+/** A link went down or refused a frame: transfers in flight to that node may be resent. */
 export const noteLostLink = step((draft, event) => {
   const node = event.type === 'linkDown' ? event.peer : event.type === 'sendRefused' ? event.to : undefined;
   const row = node === undefined ? undefined : rowOf(draft.context.workers, node);

@@ -1,10 +1,9 @@
 /**
- * How members get each other's updates, where the rule of merging is not a sum and so needs them all.
+ * How members get each other's updates, where the aggregation rule is not a sum and so needs them all.
  *
- * Parts and evidence name updates by digest. The leader needs them to merge, and each member to
- * recompute. They ask the member that served the worker for a few at a time, with one request a
- * peer: all updates of a round at once would fill the links for longer than nodes wait for a
- * heartbeat.
+ * Parts and evidence name updates by digest. The leader needs them to merge, and each member to recompute. They ask the
+ * member that served the worker for a few at a time, with one request per peer: all updates of a round at once would
+ * fill the links for longer than nodes wait for a heartbeat.
  */
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import { buggify } from '../../../kernel/buggify.ts';
@@ -22,7 +21,7 @@ import { serverOf } from './dividing.ts';
 
 /** Bytes of one answer, which delays all frames behind it: 63 ms at 100 Mbit/s. */
 const bytesPerAnswerMax = 786_432;
-/** Decided rounds whose updates are still given to others. */
+/** The number of committed rounds whose updates stay available to other members. */
 const decidedRoundsKept = 1;
 
 const byDigest = rememberedByIdentity((held: AggregatorContext['held']) => new Map(held.map(({ update }) => [update.blob, update])));
@@ -33,7 +32,7 @@ export function hold(draft: Draft, round: number, update: BlobRef): void {
   if (!held.some((one) => one.update.blob === update.blob)) patch(draft, { held: [...held, { round, update }] });
 }
 
-/** Lets go of the updates of rounds that are over. */
+/** Releases the updates of rounds that are over. */
 export function letGoOfUpdates(draft: Draft): void {
   const { held, ledger } = draft.context;
   const kept = held.filter(({ round }) => round > ledger.round - decidedRoundsKept);
@@ -53,7 +52,7 @@ export function heldUpdates({ held }: AggregatorContext, counted: readonly Count
 
 type Wanted = { readonly round: number; readonly digest: string; readonly peers: readonly NodeId[] };
 
-/** What this member needs and lacks, with whom it may ask, in the order in which it does. */
+/** The updates that this member still needs, each with the peers to ask, in order. */
 function wantedUpdates(context: AggregatorContext): readonly Wanted[] {
   const { held, agreement, parts } = context;
   const isLacking = ({ digest }: CountedUpdate): boolean => !byDigest(held).has(digest);
@@ -79,7 +78,7 @@ function updatesPerRequest({ context, dice }: Draft): number {
   return Math.min(updatesPerAnswerMax, Math.max(1, fitting));
 }
 
-/** Asks for what is lacking, wherever no request is under way. */
+/** Requests missing updates from peers that have no request pending. */
 export function fetchUpdates(draft: Draft): void {
   if (draft.context.options.aggregate.name === 'mean' && toVerify(draft.context.agreement)?.evidence?.kind !== 'updates') return;
   for (const { round, digest, peers } of wantedUpdates(draft.context)) {

@@ -1,5 +1,5 @@
 /**
- * What becomes of a round in which workers cannot deliver: it closes without them, and where the others are too few for any
+ * Handles a round in which workers cannot deliver: it closes without them, and where the others are too few for any
  * round, the training ends with the reason that they gave.
  */
 import type { NodeId } from '../../../kernel/ids.ts';
@@ -14,7 +14,7 @@ import { patch } from './context.ts';
 import type { Draft } from './context.ts';
 import { offeredParts } from './leadership.ts';
 
-/** What people are to understand by an update that no sum can take. */
+/** User-facing explanations for updates that cannot be summed. */
 const wordsOfFaults: Readonly<Record<string, string>> = {
   nonFiniteUpdate: 'training diverged: updates hold numbers that are not finite; lower the learning rate',
   overflowingUpdate: 'training diverged: updates are too large to be merged; lower the learning rate',

@@ -1,9 +1,9 @@
 /**
  * How workers join and leave: requests, shares of the data, confirmations, departures.
  *
- * Any member may be asked. The member that serves the worker answers. A worker that no member
- * serves yet is noted by the leader, and the other members name the leader to it. While the first
- * round is awaited, requests are only collected, so that the data is divided among all who asked.
+ * Any member may be asked. The member that serves the worker answers. The leader registers a worker that no member
+ * serves yet, and the other members redirect such a worker to the leader. While the first round is awaited, requests
+ * are only collected, so that the data is divided among all who asked.
  */
 import { assert } from '../../../kernel/assert.ts';
 import { parseNodeId } from '../../../kernel/ids.ts';
@@ -50,7 +50,7 @@ export const takeApplicant = step((draft, event) => {
   else redirect(draft, from);
 });
 
-/** A worker that this aggregator serves: its share, or a note to send it once it is cut. */
+/** Answers a worker that this aggregator serves with its shard, now or once that is computed. */
 function answerApplicant(draft: Draft, row: ServedWorker, { attempt, holding }: JoinRequested): void {
   // A restarted worker has forgotten the open round, so it may be sent again at once.
   update(draft, { ...row, asked: { attempt, holding }, opened: null, knownRound: 0, holds: false });
@@ -82,15 +82,15 @@ function apply(draft: Draft, from: NodeId, { attempt }: JoinRequested): void {
 }
 
 /**
- * Admits workers that came after the first ones. In a large training they wait until the leader next looks around,
- * or each would have an entry of the log and a division of the data to itself.
+ * Admits workers that came after the first ones. In a large training they wait until the leader's next `lookAround`;
+ * otherwise each would have an entry of the log and a division of the data to itself.
  */
 export function admitLate(draft: Draft): void {
   const { context } = draft;
   if (leads(context) && sizeOf(applicantsOf(context)) > 0 && countTakingPart(context.ledger) > 0 && !ledgerLags(context)) admit(draft);
 }
 
-/** Says who serves a worker, or who leads; nothing while neither is known. */
+/** Redirects a worker to the member that serves it, or to the leader if it is not admitted. Does nothing if that member is unknown. */
 export function redirect(draft: Draft, from: NodeId): void {
   const { ledger, agreement } = draft.context;
   const to = takesPart(ledger, from) ? serverOf(draft.context, from)?.server : agreement.leader;
@@ -115,12 +115,12 @@ function admit(draft: Draft): void {
   }
 }
 
-/** Workers in commands that are proposed and not decided yet. */
+/** Workers in commands that are proposed and not committed yet. */
 function proposedWorkers({ agreement, ledger }: AggregatorContext): readonly NodeId[] {
   return agreement.log.flatMap(({ index, decree }) => (index > ledger.index && decree.kind === 'workersAdmitted' ? decree.workers : []));
 }
 
-/** Whether this many workers may begin without the others: they are a quorum, and the rule of merging can serve them. */
+/** Whether this many workers may begin without the others: they are a quorum, and the aggregation rule works with that many. */
 const enough = (count: number, { options, declaredWorkers }: AggregatorContext): boolean =>
   count >= quorumOf(options.quorum, declaredWorkers) && refusalOf(options.aggregate, count) === undefined;
 
@@ -138,7 +138,7 @@ export const isCutEvent = ({ event }: Step): boolean =>
 type Share = Pick<ServedWorker, 'shard' | 'samples'>;
 type Shares = { readonly shares: readonly (Share & { readonly worker: NodeId })[] };
 
-/** Shares were cut. A worker with an empty one has nothing to train on. */
+/** Shards were computed. A worker with an empty one has nothing to train on. */
 export const takeShare = step((draft, event) => {
   if (event.type !== 'computed') return;
   if (event.task === cutManyTask) for (const share of (event.result as Shares).shares) giveShare(draft, share.worker, share);
@@ -159,15 +159,15 @@ function giveShare(draft: Draft, worker: NodeId, { shard, samples }: Share): voi
   }
 }
 
-/** A worker has nothing to train on: no round waits for it from now on, and the committee is to forget it. */
+/** A worker has nothing to train on: no round waits for it from now on, and the committee is asked to remove it. */
 function dismiss(draft: Draft, worker: NodeId): void {
   draft.commands.push(record('share-empty', { worker }));
   askForRemoval(draft, worker, 'emptyShare', []);
 }
 
 /**
- * A share could not be cut. Where only the device failed it is wanted still, and cut when this member looks around
- * next; else it could not be cut from the same data again, and there is nothing to train on.
+ * Computing a shard failed. After a device failure, the next `lookAround` retries it. Any other failure would recur on
+ * the same data, so the worker has nothing to train on.
  */
 export const noteUncut = step((draft, event) => {
   if (event.type !== 'computeFailed') return;
@@ -195,17 +195,17 @@ export const takeConfirmation = step((draft, event) => {
   openFor(draft, event.from);
 });
 
-// Life.
+// Heartbeats and departures.
 
-/** The worker as one that has been heard of now. */
+/** Clears the suspicion of a worker that has just been heard from. */
 function heardOf({ commands, nowUs, context }: Draft, row: ServedWorker): ServedWorker {
   if (!row.suspected) return row;
   commands.push(record('worker-returned', { worker: row.node }));
-  // Its rhythm before the silence says nothing about the one after it; and it may have lost the round.
+  // Heartbeat intervals from before the silence do not predict later ones, and the worker may have lost the round.
   return { ...row, suspected: false, opened: null, knownRound: 0, pulse: firstPulse(nowUs, context.options.heartbeatEvery ?? 1) };
 }
 
-/** A worker is alive. What it says of its rounds shows whether it was ever told of the open one. */
+/** Handles a worker's heartbeat, whose round numbers show whether it has received the open round. */
 export const hearHeartbeat = step((draft, event) => {
   if (event.type !== 'HeartbeatSent') return;
   const { from, message } = event;
@@ -228,7 +228,7 @@ function answerStranger(draft: Draft, from: NodeId): void {
   if (admitted === undefined) draft.commands.push(send(from, { kind: 'JoinInvited' }));
 }
 
-/** A worker leaves in order: it is not waited for, and the committee forgets its share. */
+/** A worker leaves gracefully: it is no longer awaited, and the committee is asked to remove it. */
 export const letGo = step((draft, event) => {
   if (event.type !== 'WorkerLeft') return;
   if (rowOf(draft.context.workers, event.from) === undefined) return;

@@ -1,8 +1,8 @@
 /**
- * What a leader keeps beside its Raft state: which members seem to live, and hence which of them serve workers.
+ * What a leader keeps beside its Raft state: which members seem alive, and hence which of them serve workers.
  *
- * The list of serving members shrinks as soon as one is suspected, because its workers wait; it grows again
- * only between two rounds, so that no worker's update is discarded because a member comes back.
+ * The list of serving members shrinks as soon as one is suspected, because its workers wait; it grows again only
+ * between two rounds, so that no worker's update is discarded because a member comes back.
  */
 import type { NodeId } from '../../../kernel/ids.ts';
 import { inIdOrder } from '../../../kernel/ids.ts';
@@ -16,8 +16,8 @@ import { adopt, leads, patch } from './context.ts';
 import type { AggregatorContext, Draft, OfferedPart, WatchedMember } from './context.ts';
 
 /**
- * A member begins to lead: all members serve, except the leader before it, whose silence was the
- * reason. One that is alive after all says so by its next answer, and serves from the next round on.
+ * Initializes a new leader: all members serve except the previous leader, whose silence caused the election. If that
+ * one is alive, its next reply shows it, and it serves from the next round on.
  */
 export function beginLeading(draft: Draft): void {
   const { agreement, committee, ledBy: silent } = draft.context;
@@ -30,12 +30,12 @@ export function beginLeading(draft: Draft): void {
   publishServing(draft);
 }
 
-/** A member leads no longer: what it held as leader is the next leader's to collect again. */
+/** Discards the leader's state on stepping down; the next leader collects it again. */
 export function endLeading(draft: Draft): void {
   patch(draft, { watched: rosterOf<WatchedMember>([]), parts: rosterOf<OfferedPart>([]), merging: null, overdue: false });
 }
 
-/** A round is decided: members that came back serve again, and parts of it are of no use any more, unlike early ones of the next. */
+/** After a round is committed: returned members serve again, and its parts are dropped. Early parts of the next round are kept. */
 export function leadOn(draft: Draft): void {
   const { parts, ledger } = draft.context;
   const early = parts.rows.filter(({ round }) => round > ledger.round);
@@ -47,14 +47,14 @@ function servingNow({ agreement, watched }: AggregatorContext): readonly NodeId[
   return inIdOrder([agreement.self, ...watched.rows.filter(({ suspected }) => !suspected).map(({ node }) => node)]);
 }
 
-/** Tells all members and workers which members serve workers now. */
+/** Sends the current list of serving members to all members. */
 function publishServing(draft: Draft): void {
   const { agreement } = draft.context;
   const bulletin = { version: agreement.bulletin.version + 1, serving: servingNow(draft.context) };
   adopt(draft, publish(agreement, bulletin));
 }
 
-/** A member said something; answers to the leader come as regularly as its heartbeats. */
+/** Treats a member's replies to the leader as its heartbeats: they are as regular as the leader's own. */
 export function hearMember(draft: Draft, from: NodeId, kind: string): void {
   const member = leads(draft.context) ? rowOf(draft.context.watched, from) : undefined;
   if (member === undefined || kind !== 'EntriesAnswered') return;
@@ -81,7 +81,7 @@ function silentMembers({ watched, options }: AggregatorContext, nowUs: Micros): 
   return watched.rows.filter(isSilent).map(({ node }) => node);
 }
 
-/** What parts have to belong to, to count now. */
+/** The term, list version, round and serving members that a part must match to count. */
 export const timeOf = ({ agreement, ledger }: AggregatorContext) =>
   ({ term: agreement.term, version: agreement.bulletin.version, round: ledger.round + 1, serving: agreement.bulletin.serving });
 

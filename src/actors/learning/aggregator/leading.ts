@@ -1,8 +1,8 @@
 /**
  * How a leader makes a round: it collects the parts, adds them up, and proposes the result.
  *
- * It closes a round as soon as no worker is awaited; at the round's time-out it asks for what there is,
- * and closes with a quorum. Nothing here decides anything: the committee does.
+ * It closes a round as soon as no worker is awaited; at the round's time-out it asks for the updates received so far,
+ * and closes with a quorum. This file only proposes; the committee commits.
  */
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import { present } from '../../../kernel/assert.ts';
@@ -54,7 +54,7 @@ export const proposeBeginning = step((draft, event) => {
   proposeCommand(draft, { kind: 'trainingBegun', model, ...defined({ resumed }) }, null, weights);
 });
 
-/** Whether everything in this leader's log is decided, so that it knows all that was decided before it. */
+/** Whether this leader's whole log is committed, so that it knows everything that earlier terms committed. */
 export const isSettled = ({ context }: Step): boolean => {
   const { agreement, ledger } = context;
   const last = agreement.log.at(-1);
@@ -69,8 +69,8 @@ export const { leadsNow, leadsNoMore } = seat;
 // Collecting.
 
 /**
- * A member offers its part. What belongs to another term, list or round is of no use; but a member that counted
- * the last round's votes before this leader did may be one round ahead, and offers each part once.
+ * A member offers its part. Parts of another term, list or round are rejected, except for the next round: a member that
+ * saw the last commit before this leader may be one round ahead, and offers each part only once.
  */
 export const takeOffer = step((draft, event) => {
   if (event.type !== 'PartOffered') return;
@@ -93,7 +93,7 @@ const updatesIn = ({ counted }: OfferedPart): readonly { readonly worker: NodeId
 
 export const countedIn = (parts: readonly OfferedPart[]): number => parts.reduce((sum, part) => sum + part.counted.length, 0);
 
-/** Whether the parts that are in close the round among the workers that were asked, and the rule can serve so few. */
+/** Whether the parts hold a quorum of the workers that were asked, and enough updates for the aggregation rule. */
 export function makeQuorum({ ledger, options }: AggregatorContext, parts: readonly OfferedPart[]): boolean {
   const counted = countedIn(parts);
   return hasQuorum(counted, quorumBaseOf(ledger), options.quorum) && refusalOf(options.aggregate, counted) === undefined;
@@ -133,19 +133,19 @@ export const requestIsAnswered = ({ context }: Step): boolean => {
 
 const noData = 'no worker was given data to learn from';
 
-/** Why those who take part are too few for any round; undefined while they are not. */
+/** Why the participating workers are too few for any round; undefined while they are not. */
 export function tooFewLeft({ ledger, options }: AggregatorContext): string | undefined {
   const hadNoData = ledger.workers.length > 0 && ledger.workers.every(({ removed }) => removed === 'emptyShare');
   return hadNoData ? noData : refusalOf(options.aggregate, countTakingPart(ledger));
 }
 
-/** The round's time is over: asks for what there is. */
+/** The round has timed out: requests parts, complete or not. */
 export const requestParts = step((draft) => {
   const { agreement, ledger, openRound, overdue } = draft.context;
   const attempt = draft.context.requests + 1;
   const round = ledger.round + 1;
   const { term, bulletin, self } = agreement;
-  // Participants are removed only for lasting reasons, so a rule that cannot serve them all will serve no round.
+  // Workers are removed only for lasting reasons, so if the remaining ones are too few for the rule, no round can close.
   const refusal = tooFewLeft(draft.context);
   patch(draft, { requests: attempt, overdue: true, ...(refusal === undefined ? {} : { stopReason: refusal }) });
   const attendance = countedIn(offeredParts(draft.context));
@@ -226,13 +226,13 @@ export const mergeAddsUp = ({ context, event }: Step): boolean => {
 const addsUp = (parts: readonly OfferedPart[], { fingerprint }: Merged): boolean =>
   fingerprint === undefined || fingerprint === combineFingerprints(parts.filter(({ sum }) => sum !== null).map((part) => part.fingerprint));
 
-/** Whether a sound merge lacks only its evaluation for early stopping, as when a trainer process died over it. */
+/** Whether a valid merge lacks only its evaluation for early stopping, as when a trainer process crashed during it. */
 export const onlyEvaluationFailed = ({ context: { merging }, event }: Step): boolean => {
   if (event.type !== 'computeFailed' || event.key !== merging?.key || merging.merged === undefined) return false;
   return event.task === evaluateTask && event.reason !== deviceFailed && addsUp(merging.parts, merging.merged);
 };
 
-/** Whether the round or selection that was proposed is decided. */
+/** Whether the round or selection that was proposed is committed. */
 export const nothingIsProposed = ({ context }: Step): boolean =>
   !isProposed(context, ({ kind }) =>
     kind === 'roundClosed' || kind === 'trainingStopped' || kind === 'trainingBegun' || kind === 'workersSelected');
@@ -246,7 +246,7 @@ function isAbandoned(context: AggregatorContext): boolean {
   return countTakingPart(ledger) === 0 && !isProposed(context, ({ kind }) => kind === 'workersAdmitted');
 }
 
-/** Whether the training is to end before its last round: a client asked, nothing can go on, or no worker is left. */
+/** Whether the training is to end before its last round: a client asked, no progress is possible, or no worker is left. */
 export const stopIsAsked = ({ context }: Step): boolean =>
   (context.stopReason !== null || isAbandoned(context)) && !isOver(context);
 

@@ -2,9 +2,10 @@
  * How an aggregator of a large training writes and reads the lists of checkpoints, and reads those of offered parts.
  * The list of a round's selected workers is read in the same way, in a training of any size.
  *
- * Each takes a task, and nothing waits inside Raft for it. Until its checkpoint is read a member's ledger lags, as that of a
- * slow member does; until a part is read the leader does not merge. What a failing device left undone is begun again when
- * the member next looks around. Lists of its own parts are written in collecting.ts, those of evidence read in verifying.ts.
+ * Each takes a task, and nothing waits inside Raft for it. Until its checkpoint is read a member's ledger lags, as that
+ * of a slow member does; until a part is read the leader does not merge. The next `lookAround` restarts tasks that
+ * failed because of the device. Lists of its own parts are written in collecting.ts, those of evidence read in
+ * verifying.ts.
  */
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { Value } from '../../../kernel/codec.ts';
@@ -99,7 +100,7 @@ export function placeList(draft: Draft, key: string, result: Value): void {
   }
 }
 
-/** A list that was refused would be again: its part is dropped, and its checkpoint is not read a second time. */
+/** A list task failed. Only a device failure is retried; otherwise the part is dropped, or the checkpoint or cohort is not read again. */
 export const noteUnlisted = step((draft, event) => {
   if (event.type !== 'computeFailed') return;
   const { task, key, reason } = event;

@@ -1,12 +1,12 @@
 /**
- * Why a worker is removed: it left, there is nothing for it to learn from, or two
- * frames that it signed prove that it told two aggregators different things.
+ * Why a worker is removed: it left, there is nothing for it to learn from, or two frames that it signed prove that it
+ * told two aggregators different things.
  *
- * The member that serves the worker asks the leader until the committee has decided it.
+ * The member that serves the worker asks the leader until the committee has committed the removal.
  *
- * A worker sends its update to the member that serves it, and the update's digest to another one, its witness. The witness
- * holds the digest against what the leader's evidence says was counted, and shows a different one to
- * the server, which has the other signed frame: two frames that contradict each other are the proof.
+ * A worker sends its update to the member that serves it, and the update's digest to another one, its witness. The
+ * witness compares the digest with what the leader's evidence says was counted, and reports a mismatch to the serving
+ * member, which has the other signed frame: two frames that contradict each other are the proof.
  */
 import { ed25519Pure } from '../../../crypto/ed25519.ts';
 import { present } from '../../../kernel/assert.ts';
@@ -48,7 +48,7 @@ function proposeRemoval(draft: Draft, worker: NodeId, reason: Reason): void {
   proposeCommand(draft, { kind: 'workerRemoved', worker, reason });
 }
 
-/** What was asked for and is not decided yet is asked for again. */
+/** Repeats the removal requests that are not yet committed. */
 export function askAgainForRemovals(draft: Draft): void {
   for (const { node, leaving } of draft.context.workers.rows) {
     if (leaving !== null && leaving !== 'equivocation') askForRemoval(draft, node, leaving, []);
@@ -68,7 +68,7 @@ export function isProof({ publicKeys }: AggregatorContext, worker: NodeId, frame
   return isSignedBy(first, key, ed25519Pure.verify) && isSignedBy(second, key, ed25519Pure.verify);
 }
 
-/** Two frames of one worker contradict each other: it is removed, once other members can check them too. */
+/** Two frames of one worker contradict each other: requests its removal if they are a proof that other members can verify. */
 export function accuse(draft: Draft, worker: NodeId, frames: readonly SignedFrame[]): void {
   if (rowOf(draft.context.proofs, worker) !== undefined) return;
   if (!isProof(draft.context, worker, frames)) {
@@ -97,7 +97,7 @@ export const takeRemoval = step((draft, event) => {
 
 // As a witness, and as the server of a worker that has one.
 
-/** What a worker says to its witness about the update that it sent to another aggregator. */
+/** Handles a worker's claim to its witness about the update that it sent to another aggregator. */
 export const takeClaim = step((draft, event) => {
   if (event.type !== 'UpdateClaimed') return;
   const { from, message } = event;
@@ -115,7 +115,7 @@ export const takeClaim = step((draft, event) => {
   compareLateClaim(draft, from, message.round);
 });
 
-/** Holds a statement of a worker against all that it signed to this aggregator of this round and the last. */
+/** Compares a worker's statement with all that it signed for this aggregator in this round and the previous one. */
 export function compareStatements(draft: Draft, worker: NodeId, frame: SignedFrame): void {
   if (!takesPart(draft.context.ledger, worker)) return;
   const row = rowOf(draft.context.workers, worker);
@@ -125,7 +125,7 @@ export function compareStatements(draft: Draft, worker: NodeId, frame: SignedFra
   if (other !== undefined) accuse(draft, worker, [other, frame]);
 }
 
-/** Another member was sent another digest than that of the update counted here. */
+/** A witness reports a digest that differs from that of the update counted here. */
 export const takeReport = step((draft, event) => {
   if (event.type !== 'ClaimReported') return;
   const { worker, claim } = event.message;
@@ -141,7 +141,7 @@ function countedBy(evidence: Evidence): readonly Counted[] {
   return evidence.kind === 'sums' ? evidence.counted : evidence.updates;
 }
 
-/** As a witness: what workers claimed here must be what was counted there. */
+/** As a witness: checks that the digests which workers claimed match those in the evidence. */
 export function compareClaims(draft: Draft, round: number, evidence: Evidence): void {
   for (const counted of countedBy(evidence)) compareClaim(draft, round, counted);
 }
@@ -154,7 +154,7 @@ function compareClaim(draft: Draft, round: number, { worker, digest }: Counted):
   else if (server !== undefined) draft.commands.push(send(server, { kind: 'ClaimReported', worker, round, claim: claim.frame }));
 }
 
-/** The last entry of a log that closes each round. Every claim asks, and the log may hold hundreds of admissions. */
+/** The last entry of a log that closes each round. Cached, because every claim looks it up, and the log may hold hundreds of admissions. */
 const closingsIn = rememberedByIdentity((log: readonly HeldEntry[]) => {
   const closings = new Map<number, HeldEntry>();
   for (const entry of log) if (entry.decree.kind === 'roundClosed') closings.set(entry.decree.round, entry);
@@ -162,7 +162,7 @@ const closingsIn = rememberedByIdentity((log: readonly HeldEntry[]) => {
 });
 const countedByWorker = rememberedByIdentity((evidence: Evidence) => new Map(countedBy(evidence).map((one) => [one.worker, one])));
 
-/** A claim that comes after its round was proposed is compared as one that came before. */
+/** Checks a claim that arrives after its round was proposed against that proposal's evidence. */
 function compareLateClaim(draft: Draft, worker: NodeId, round: number): void {
   const proposed = closingsIn(draft.context.agreement.log).get(round);
   if (proposed === undefined || proposed.evidence === null) return;

@@ -1,8 +1,8 @@
 /**
  * What aggregators tell clients: that the training runs, its rounds, and its end.
  *
- * The leader answers; the other members say which one leads. Clients ask again from time to time, so none of
- * this needs a retry of its own, and a new leader learns of its followers by their next question.
+ * The leader answers; the other members say which one leads. Clients ask again from time to time, so none of this needs
+ * a retry of its own, and a new leader learns of subscribed clients (`followers`) from their next request.
  */
 import { assert, present } from '../../../kernel/assert.ts';
 import { inIdOrder, parseNodeId } from '../../../kernel/ids.ts';
@@ -49,15 +49,15 @@ export const sendToLeader = step((draft, event) => {
   if ('from' in event && leader !== null && leader !== self) draft.commands.push(send(event.from, { kind: 'Redirected', to: leader }));
 });
 
-/** The first model is decided: tells all clients that asked so far. */
+/** The first model is committed: tells all clients that asked so far. */
 export const tellStarted = step((draft) => {
   draft.commands.push(record('training-started', { rounds: draft.context.options.rounds }));
   tellAll(draft, { kind: 'TrainingStarted', attempt: 0, round: draft.context.ledger.round });
 });
 
-// Evaluations run beside the next round, so that no node waits for a number that decides nothing.
+// Evaluations run concurrently with the next round, since no decision depends on their results.
 
-/** Whether the newest decided model has yet to be evaluated by this leader. */
+/** Whether the newest committed model has yet to be evaluated by this leader. */
 export const evaluationIsDue = ({ context }: Step): boolean =>
   leads(context) && context.ledger.round > context.evaluated && context.evaluating === 0;
 
@@ -118,7 +118,7 @@ export const tellStopped = step((draft, event) => {
   if ('from' in event) draft.commands.push(send(event.from, stoppedMessage(draft.context)));
 });
 
-/** Remembers that the training is to end, until a moment when it can. */
+/** Remembers a stop request until the training can be stopped. */
 export const noteStop = step((draft, event) => {
   if (event.type !== 'StopRequested') return;
   if (parseNodeId(event.from)?.role !== 'client') return void draft.commands.push(reject('foreignStop', { from: event.from }));
@@ -127,8 +127,8 @@ export const noteStop = step((draft, event) => {
 });
 
 /**
- * A task on which everything depends failed. One that was refused would be again, so that nothing can go on; where
- * only the device failed, the lead is left to a member whose device may be sound.
+ * An essential task failed. A refusal would recur, so the training stops. After a device failure the leader steps down
+ * instead, since another member's device may work.
  */
 export const noteFailure = step((draft, event) => {
   if (event.type !== 'computeFailed') return;

@@ -23,7 +23,7 @@ import { isUnread } from './listing.ts';
 export const selectionIsDue = ({ context }: Step): boolean => {
   const { options, ledger, agreement } = context;
   if (options.selection === undefined) return false;
-  // The first workers are admitted by many entries, and all of them are to have a chance.
+  // Admitting the first workers takes many entries; wait for all, so that every worker can be selected.
   if (ledger.selection === undefined) return !isProposed(context, ({ kind }) => kind === 'workersAdmitted');
   if (openSelection(ledger) === undefined) return true;
   const parts = offeredParts(context);
@@ -31,7 +31,7 @@ export const selectionIsDue = ({ context }: Step): boolean => {
   return allAreIn && !makeQuorum(context, parts);
 };
 
-/** The same once the round's time is over: what the members have is not a quorum. */
+/** Like `selectionIsDue`, after the round's time-out: the members' updates do not make a quorum. */
 export const replacementsAreDue = (now: Step): boolean => {
   const { context } = now;
   if (openSelection(context.ledger) === undefined) return selectionIsDue(now);
@@ -62,7 +62,7 @@ export const select = step((draft) => {
 export const isDraw = ({ context, event }: Step): boolean =>
   (event.type === 'computed' || event.type === 'computeFailed') && event.key === context.drawing?.key;
 
-/** Whether a draw found workers, and enough of them for the rule of merging. */
+/** Whether a draw found workers, and enough of them for the aggregation rule. */
 export const drawFoundWorkers = ({ context, event }: Step): boolean => {
   if (event.type !== 'computed' || !isDraw({ context, event })) return false;
   const { added, count } = event.result as Drawn;

@@ -1,9 +1,9 @@
 /**
- * How a member convinces itself of a leader's result: it recomputes the model from the evidence, and
- * only then keeps and acknowledges the entry. Its acknowledgement is its vote for the model's hash.
+ * How a member verifies a leader's result: it recomputes the model from the evidence, and only then keeps and
+ * acknowledges the entry. Its acknowledgement is its vote for the model's hash.
  *
- * Of a mean it adds the total to the model before. That the total is the sum of the parts follows from
- * their fingerprints (src/ml/merging/fingerprint.ts), of which each member knows its own to be true.
+ * For a mean it adds the total to the previous model. That the total is the sum of the parts follows from their
+ * fingerprints (src/ml/merging/fingerprint.ts), and each member checks that of its own part.
  */
 import { assert, present } from '../../../kernel/assert.ts';
 import type { BlobRef } from '../../../kernel/blobs.ts';
@@ -70,7 +70,7 @@ export const beginVerifying = step((draft) => {
   if (decree.kind === 'trainingBegun') return void draft.commands.push(compute(firstWeightsTask, key, { model, seed, start }));
   if (decree.kind !== 'roundClosed' || evidence === null) return;
   if (evidence.lists !== undefined && evidence.isRead !== true) {
-    // A sum is recomputed without its rows: they are needed only of the workers that this member is a witness of.
+    // A sum is recomputed without its rows: only those of the workers that this member witnesses are needed.
     const only = evidence.kind === 'sums' ? witnessedBy(context) : null;
     return void draft.commands.push(compute(countedLists.read.name, key, { lists: evidence.lists, only }));
   }
@@ -115,7 +115,7 @@ export const takeVerification = step((draft, event) => {
   conclude(draft, merged.weights, merged.fingerprint ?? null, merged);
 });
 
-/** An entry could not be recomputed: it is disputed, unless only the device failed, and another try may do it. */
+/** An entry could not be recomputed: it is disputed, unless only the device failed, and a retry may succeed. */
 export const failVerification = step((draft, event) => {
   if (event.type !== 'computeFailed') return;
   const { agreement } = draft.context;
@@ -126,7 +126,7 @@ export const failVerification = step((draft, event) => {
   if (event.reason !== deviceFailed) settle(draft, dispute(agreement, verifying.index, verifying.term, event.reason));
 });
 
-/** The model is known: keep the entry, or say what is wrong with it. */
+/** Accepts the entry if it matches the recomputed result, and disputes it otherwise. */
 function conclude(draft: Draft, model: BlobRef, fingerprint: number | null, server: ServerState): void {
   const { agreement, verifying } = draft.context;
   patch(draft, { verifying: null });

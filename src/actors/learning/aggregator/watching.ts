@@ -24,14 +24,14 @@ function isSilent({ options }: AggregatorContext, { suspected, pulse, leaving }:
   return isSuspect(pulse, nowUs, { suspectAt, deviationMinUs: deviationMin });
 }
 
-/** How often it looks. */
+/** The interval between checks. */
 export const watchEveryUs = ({ options, committee }: AggregatorContext): Micros =>
   Math.max(1_000, (options.heartbeatEvery ?? committee.heartbeatEvery) / looksPerHeartbeat);
 
-/** How often silence is looked for, in the time between two heartbeats. */
+/** Checks per heartbeat interval. */
 const looksPerHeartbeat = 2;
 
-/** A watcher that stood still itself could have heard no node: that time does not count as silence. */
+/** Time during which this node itself was paused does not count as other nodes' silence. */
 function forgiveOwnPause(draft: Draft): void {
   const { checkedUs, workers, watched } = draft.context;
   const pausedUs = checkedUs === null ? 0 : watcherPauseUs(checkedUs, draft.nowUs, watchEveryUs(draft.context));
@@ -42,7 +42,7 @@ function forgiveOwnPause(draft: Draft): void {
   patch(draft, { workers: mapRows(workers, resumed), watched: mapRows(watched, resumed) });
 }
 
-/** What is decided, and cannot be recomputed because updates are on their way still, comes with its model when it comes again. */
+/** Drops a committed entry that still lacks updates for its recomputation; the leader resends it with its model. */
 function skipDecided(draft: Draft): void {
   const { agreement } = draft.context;
   const evidence = toVerify(agreement)?.evidence;
@@ -50,7 +50,7 @@ function skipDecided(draft: Draft): void {
   settle(draft, forgetUnverified(agreement));
 }
 
-/** Stops waiting for nodes that were silent for too long, and asks again for what is yet to be decided, cut or fetched. */
+/** The periodic check: suspects nodes that were silent for too long, and retries pending removals, shard computations and fetches. */
 export const lookAround = step((draft) => {
   forgiveOwnPause(draft);
   const { workers } = draft.context;
