@@ -14,12 +14,12 @@ import { selectionMetrics, trainingInput } from './training.ts';
 
 export const trainTask = 'learning/train';
 
-/** What an answer of an aggregator makes of earlier silence. It is spread last: V8 is slow to add fields to a copy. */
+/** The fields that an aggregator's answer resets. It is spread last: V8 is slow to add fields to a copy. */
 const afterAnAnswer = { unheard: 0, wondering: false, avoided: [], redirects: 0 } as const;
 
 const toAggregator = ({ aggregator }: WorkerContext) => present(aggregator, 'the aggregator of a worker');
 
-/** Takes the shard that the disk kept: nothing needs to be cut or sent again. */
+/** Restores the shard from disk, so it need not be computed or sent again. */
 export const takeRecords = act<WorkerContext, WorkerEvent>(({ event }) => {
   const held = event.type === 'restored' ? storedShardOf(event.records) : undefined;
   if (held === undefined) return {};
@@ -63,7 +63,7 @@ export const saveShard = act<WorkerContext, WorkerEvent>(({ context }) => ({
   commands: [save(shardKey, present(context.held, 'the shard to be saved'))],
 }));
 
-/** The shard is on disk; only now the aggregator may count on this worker. */
+/** The shard is on disk; only now may the aggregator count on this worker. */
 export const confirm = act<WorkerContext, WorkerEvent>(({ context }) => {
   const { held, attempt } = context;
   const samples = present(held, 'the shard that was saved').samples;
@@ -73,18 +73,18 @@ export const confirm = act<WorkerContext, WorkerEvent>(({ context }) => {
   };
 });
 
-/** The aggregator does not answer: the next one is to be another. Heartbeats go on to it until that one is found. */
+/** The aggregator does not answer: avoid it in the next choice. It still gets heartbeats until another is found. */
 export const avoidAggregator = act<WorkerContext, WorkerEvent>(({ context }) => ({
   context: { avoided: [...context.avoided, toAggregator(context)] },
 }));
 
-/** Another aggregator answers this: turn to it. Whom it names may be dead, so this is not an answer yet. */
+/** Follows a redirect. Its target may be down, so this does not count as an answer yet. */
 export const turnTo = act<WorkerContext, WorkerEvent>(({ context, event }) =>
   event.type === 'Redirected'
     ? { context: { aggregator: event.message.to, unheard: 0, wondering: false, redirects: context.redirects + 1 } }
     : {});
 
-/** A try that a timer begins. */
+/** Resets the redirect count when a timer starts a new attempt. */
 export const tryAnew = act<WorkerContext, WorkerEvent>(() => ({ context: { redirects: 0 } }));
 
 /** The aggregator that serves this worker did not know that it holds its share. */
@@ -107,7 +107,7 @@ export const beat = act<WorkerContext, WorkerEvent>(({ context }) => {
   return { wholeContext: told.context, commands: [send(toAggregator(context), heartbeatOf(context)), ...told.commands] };
 });
 
-/** Says why there will be no update of the present round; with each heartbeat, since another aggregator may serve it by now. */
+/** Says why there will be no update of the present round. Repeated with each heartbeat, since another aggregator may serve it by now. */
 function tellFailure(context: WorkerContext): { context: WorkerContext; commands: readonly IssuedCommand[] } {
   const { failure } = context;
   if (failure === null) return { context, commands: [] };
@@ -144,7 +144,7 @@ export const recordFailure = act<WorkerContext, WorkerEvent>(({ context, event }
     ? { commands: [record('task-failed', { task: event.task, round: context.round, reason: event.reason })] }
     : {});
 
-/** The training was refused, and would be again. */
+/** Gives up the round and reports why: the training task was refused, and a retry would be too. */
 export const giveUpRound = act<WorkerContext, WorkerEvent>(({ context, event }) => {
   if (event.type !== 'computeFailed') return {};
   const told = tellFailure({ ...context, failure: wordsOf(event.reason) });
@@ -162,7 +162,7 @@ export const submit = act<WorkerContext, WorkerEvent>(({ context, event }) => {
   return { context: { attempt: context.attempt + 1, submitted: { to, ...transfer } }, commands };
 });
 
-/** The link that carried the update is gone, or has not taken it. */
+/** The link that carried the update is gone, or refused it. */
 export const noteLostUpdate = act<WorkerContext, WorkerEvent>(({ context }) =>
   ({ context: { submitted: lostWithLink(context.submitted) } }));
 

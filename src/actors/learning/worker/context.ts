@@ -21,16 +21,16 @@ import type { Leaving, WithPresence } from '../presence.ts';
 export const shardKey = 'shard';
 export type StoredShard = { readonly aggregator: NodeId; readonly shard: BlobRef | null; readonly samples: number };
 
-/** The second record, of a worker that has state of its own: what came of the last round that it trained in. */
+/** The second record, of a worker that has state of its own: the result of the last round that it trained in. */
 export const trainedKey = 'trained';
 export type TrainedRound = {
   readonly round: number;
   readonly update: BlobRef;
   readonly samples: number;
   readonly kept: Kept | null;
-  /** What `client-trained` is to say. */
+  /** The metrics for the `client-trained` observation. */
   readonly figures: Readonly<Record<string, number>>;
-  /** Models whose figures are still missing; none in a record. */
+  /** Models that remain to be evaluated; always empty on disk. */
   readonly toEvaluate: readonly { readonly name: string; readonly weights: BlobRef; readonly test: BlobRef | null }[];
 };
 
@@ -39,15 +39,15 @@ export interface WorkerContext extends WithPresence {
   /** The round after whose update it leaves; null when it stays. */
   readonly leaveAfterRound: number | null;
   readonly aggregator: NodeId | null;
-  /** Aggregators that did not answer since one did. */
+  /** Aggregators that have failed to answer since the last answer from any. */
   readonly avoided: readonly NodeId[];
   /** Redirects that were followed in the present try. */
   readonly redirects: number;
-  /** The aggregator that is to hear the digest of its update. */
+  /** The aggregator that receives the digest of its update. */
   readonly witness: NodeId | null;
   /** Null until one is given; a worker of the quadratic model holds one without data. */
   readonly held: StoredShard | null;
-  /** Tries of the present request, from 1; looking for an aggregator and joining count on. */
+  /** Attempts of the current request, from 1; the count continues from seeking an aggregator through joining. */
   readonly attempt: number;
   /** The newest round that it was told of, and its model. */
   readonly round: number;
@@ -61,14 +61,14 @@ export interface WorkerContext extends WithPresence {
   /** Its update of that round, once it is computed. */
   readonly update: BlobRef | null;
   readonly samples: number;
-  /** Why there will be none; null while there may be. */
+  /** Why there will be no update in this round; null while one is still possible. */
   readonly failure: string | null;
   /** That update on the way to its aggregator, and how long updates take there; null before the first. */
   readonly submitted: (Transfer & { readonly to: NodeId }) | null;
   readonly pace: Pace | null;
   /** Heartbeats since an aggregator said anything. */
   readonly unheard: number;
-  /** Whether it asks around who serves it, because its aggregator is silent. */
+  /** Whether it is asking other aggregators which one serves it, because its aggregator is silent. */
   readonly wondering: boolean;
   /** The newest round in which its update was acknowledged. */
   readonly answered: number;

@@ -1,8 +1,9 @@
 /**
- * From a worker's training to its update, where more lies between them: it evaluates models on its own data, and saves its own state.
+ * Optional steps between training and sending the update: a worker evaluates models on its own data, and saves its own
+ * state.
  *
- * The state is saved together with the update, before the update is sent. A worker that restarts in that round sends the same
- * update again and does not train, so a round advances its state once.
+ * The state is saved together with the update, before the update is sent. A worker that restarts in that round sends
+ * the same update again and does not train, so a round advances its state once.
  */
 import { present } from '../../../kernel/assert.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
@@ -67,7 +68,7 @@ export const evaluate = act<WorkerContext, WorkerEvent>(({ context }) => {
   return { commands: [compute(evaluateTask, evaluationKey(trainedOf(context)), { model, weights, test, seed })] };
 });
 
-/** An evaluation that failed leaves its figures out: the round needs the update, and not them. */
+/** A failed evaluation only omits its metrics, which the round does not need. */
 export const takeEvaluation = act<WorkerContext, WorkerEvent>(({ context, event }) => {
   const trained = trainedOf(context);
   const [evaluated, ...toEvaluate] = trained.toEvaluate;
