@@ -1,10 +1,10 @@
 /**
- * A role that replicates a state machine with the others of its name.
+ * A role that replicates a state machine across all its nodes.
  *
- * `replicaChart` makes its chart: it elects a leader, replicates commands, applies them, takes checkpoints and returns
- * after crashes (protocols/raft). The role says which command a client's message asks for, and what the answer is. A
- * member that does not lead hands a client's message on to the leader. While there is none the message is lost, so clients
- * repeat what is not answered, and `apply` has to count a command once that is decided twice.
+ * `replicaChart` makes its chart: it elects a leader, replicates commands, applies them, takes checkpoints and recovers
+ * from crashes (protocols/raft). The role says which command a client's message asks for, and what the answer is. A
+ * member that does not lead hands a client's message on to the leader. While there is none the message is lost, so
+ * clients repeat what is not answered, and `apply` has to deduplicate a command that is committed twice.
  */
 import { encode } from '../../kernel/codec.ts';
 import type { Value } from '../../kernel/codec.ts';
@@ -25,18 +25,18 @@ export interface Replica<Command extends Value, State extends Value, Asked exten
   readonly machine: Replicated<Command, State>;
   /** The key of the section whose schema has raftOptionFields. */
   readonly section: string;
-  /** By kind of a client's message, the command that it asks for. The message names its client: it may come by way of a member. */
+  /** Maps each kind of client message to its command. The message must name its client, because a member may forward it. */
   readonly asks: { readonly [Kind in Asked['kind']]: (asked: Extract<Asked, { kind: Kind }>) => Command };
-  /** What the leader says once a command is decided and applied. */
+  /** The leader's response once a command is committed and applied. */
   answer(command: Command, state: State): readonly IssuedCommand[];
 }
 
-/** Messages of clients come besides. */
+/** Client messages also arrive, but are not part of this type. */
 type ReplicaEvent = RoleEvent<RaftMessage>;
 
 interface ReplicaContext<Command, State> {
   readonly member: ReplicaState<Command, State>;
-  /** What the decided commands add up to. */
+  /** The state after applying the committed commands. */
   readonly applied: AppliedState<State>;
   readonly options: RaftOptions;
   readonly failedSaves: number;
@@ -88,7 +88,7 @@ function firstContext<Command extends Value, State extends Value>(
 function actionsOf<Command extends Value, State extends Value, Asked extends Message>(replica: Replica<Command, State, Asked>) {
   type Context = ReplicaContext<Command, State>;
   const { raft } = replica.machine;
-  /** An input of the member; what is decided by it is applied at once, and answered by the leader. */
+  /** Makes an action from a Raft input. Commands that it commits are applied at once, and answered by the leader. */
   const step = (input: (context: Context, event: ReplicaEvent, nowUs: Micros) => Outcome<Context['member']>) =>
     act<Context, ReplicaEvent>(({ context, event }) => {
       const { state, commands } = input(context, event, stampOf(event).mono);
@@ -130,7 +130,7 @@ function applyDecided<Command extends Value, State extends Value>(
   member: ReplicaState<Command, State>,
   before: AppliedState<State>,
 ): { readonly applied: AppliedState<State>; readonly answers: readonly IssuedCommand[] } {
-  // Of what a leader's checkpoint brought, others have told the clients.
+  // Commands covered by a leader's checkpoint are not answered here: other members have done that.
   let applied = member.checkpoint.index > before.index ? member.checkpoint : before;
   const answers: IssuedCommand[] = [];
   for (const entry of committedAfter(member, applied.index)) {

@@ -1,10 +1,10 @@
 /**
  * How a role takes part in Raft: two regions of its chart, with their delays and guards.
  *
- * `seat` is where the member stands (Figure 4): protocols/raft decides, and the chart follows. `disk` saves again what
- * failed. The role names these actions in its `setup`: restoreSeat (with what the disk kept), hearCommittee (a message of
- * another member), standForElection, askWhereAllStand, beatAsLeader, noteFailedSave and tryToSaveAgain; and the delay saveAgain.
- * It takes acknowledged saves at the root of its chart.
+ * `seat` is the member's Raft state (Figure 4): protocols/raft decides, and the chart follows. `disk` retries failed
+ * saves. The role names these actions in its `setup`: restoreSeat (with what the disk kept), hearCommittee (a message
+ * of another member), standForElection, askWhereAllStand, beatAsLeader, noteFailedSave and tryToSaveAgain; and the
+ * delay saveAgain. It takes acknowledged saves at the root of its chart.
  */
 import { uniform } from '../../kernel/draws.ts';
 import type { RaftOptions, RaftState } from '../../protocols/raft/member.ts';
@@ -12,7 +12,7 @@ import { ownsKey } from '../../protocols/raft/storage.ts';
 import { stampOf } from '../define.ts';
 import { perhapsSooner, periodMs } from '../delays.ts';
 
-/** Messages that may make a follower wait for its leader again. */
+/** Messages that may restart the election timer. */
 const messagesThatRestart = ['PreVoteAnswered', 'VoteRequested', 'EntriesAppended', 'CheckpointSent'] as const;
 const otherMessages = [
   'PreVoteRequested', 'VoteAnswered', 'EntriesAnswered', 'EntriesStored', 'StandingRequested', 'StandingTold',
@@ -33,7 +33,7 @@ const toCandidate = { guard: 'isCandidate', target: 'candidate' } as const;
 const toLeader = { guard: 'leadsNow', target: 'leader' } as const;
 /** Starts or repeats the pre-vote. */
 const toElection = { target: 'waiting', actions: 'standForElection' } as const;
-/** So long a follower waits for its leader, and a member that asks waits for answers. */
+/** The election time-out limits a follower's wait for its leader, and the wait for pre-votes. */
 const askInTime = { electionWait: toElection } as const;
 
 export const seatRegion = {
@@ -41,14 +41,14 @@ export const seatRegion = {
   on: onMessages,
   states: {
     restoring: { on: { restored: { target: 'waiting', actions: 'restoreSeat' } } },
-    /** A transient state: it leads to the state of the present standing, whose waits begin again. A candidate alone becomes a leader. */
+    /** A transient state that re-enters the state for the current `standing`, restarting its timers. Only a candidate becomes leader. */
     waiting: { always: [toReturning, toFollower, toAsking, toCandidate] },
     returning: {
       entry: 'askWhereAllStand',
       always: toFollower,
       after: { askAgain: { target: 'returning', reenter: true } },
     },
-    // Other standings than those below are reached by way of `waiting`: by a time-out, or a word that restarts the wait.
+    // Transitions not listed below go through `waiting`, on a time-out or a message that restarts the election timer.
     follower: { after: askInTime },
     asking: { always: toFollower, after: askInTime },
     candidate: { always: [toFollower, toLeader], after: { candidacy: toElection } },
@@ -72,7 +72,7 @@ export const diskRegion = {
 
 type Step<Context> = { readonly context: Context; readonly event: unknown };
 
-/** Guards of the regions that ask a member's state alone; `stands` makes isReturning, isFollower, isAsking and isCandidate. */
+/** Guards of the regions that depend only on a member's state; `stands` makes isReturning, isFollower, isAsking and isCandidate. */
 export function seatGuards<Context>(memberOf: (context: Context) => RaftState) {
   const stands = (standing: RaftState['standing']) => ({ context }: Step<Context>): boolean => memberOf(context).standing === standing;
   return {
@@ -92,18 +92,18 @@ export const seatPoints = {
   'standing asked early': 'a member that lost its memory asks again after an eighth of the time',
 } as const;
 
-/** Rounds of questions where all stand, in one wait for an election. */
+/** Rounds of recovery requests per election time-out. */
 const questionsPerElectionTimeout = 2;
 
-/** Delays of the regions, but for saveAgain. */
+/** Delays of the regions, except saveAgain. */
 export function seatDelays<Context>(optionsOf: (context: Context) => RaftOptions) {
   return {
-    // Figure 2 and §5.2: drawn again each time, so that members rarely stand at one time.
+    // Figure 2 and §5.2: drawn again each time, so that members rarely campaign simultaneously.
     electionWait: ({ context, event }: Step<Context>) => {
       const { dice } = stampOf(event);
       return perhapsSooner((optionsOf(context).electionTimeout / 1_000) * (1 + uniform(dice, 'election')), dice, 'election early');
     },
-    // Votes are here within two delays or were split. A member that voted waits longer, so that few stand the next time.
+    // Votes arrive within one round trip, or the vote was split. A member that voted waits longer, so that few campaign next time.
     candidacy: ({ context, event }: Step<Context>) =>
       (optionsOf(context).electionTimeout / 1_000) * (0.25 + uniform(stampOf(event).dice, 'candidacy')),
     committeeBeat: ({ context }: Step<Context>) => periodMs(optionsOf(context).heartbeatEvery),
