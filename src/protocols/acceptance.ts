@@ -1,16 +1,16 @@
 /**
- * Whether a value is a message of its schema, answered by plain closures.
+ * Validates messages against their schemas with plain closures.
  *
- * Everything that arrives is checked, and effect parses a copy of a message on its way to a yes or no;
- * these closures only look. The schema stays the one source of truth: they are made from its tree,
- * once a kind, and effect checks the parts of that tree that they do not cover.
+ * Every incoming message is validated. The effect library builds a parsed copy to do that; these closures only read the
+ * value. The schema remains the single source of truth: the closures are compiled from its AST, once per message kind,
+ * and effect validates the parts of the AST that they do not cover.
  */
 import * as Schema from 'effect/Schema';
 import * as SchemaAST from 'effect/SchemaAST';
 
 type Accepts = (value: unknown) => boolean;
 
-/** The verdicts of `Schema.is(schema)`, but for values with a field that the schema does not name: they are refused. */
+/** Equivalent to `Schema.is(schema)`, except that it rejects values with a field that the schema does not declare. */
 export function acceptanceOf(schema: Schema.Struct<Schema.Struct.Fields>): Accepts {
   const accepts = fieldsAcceptance(SchemaAST.toType(schema.ast).propertySignatures, 'refused');
   const asked = Schema.is(schema);
@@ -18,7 +18,7 @@ export function acceptanceOf(schema: Schema.Struct<Schema.Struct.Fields>): Accep
     try {
       return accepts(value);
     } catch {
-      // A check may throw at a value that effect, which goes by the order of the schema, would not have shown it.
+      // A check may throw on a value that effect, which validates in schema order, would never have passed to it.
       return Object.keys(value as object).every((name) => Object.hasOwn(schema.fields, name)) && asked(value);
     }
   };
@@ -26,7 +26,7 @@ export function acceptanceOf(schema: Schema.Struct<Schema.Struct.Fields>): Accep
 
 const partAcceptance = (ast: SchemaAST.AST): Accepts => covered(ast) ?? Schema.is(Schema.make<Schema.Codec<unknown>>(ast));
 
-/** The closure of a part of a schema; undefined where effect has to be asked. */
+/** The validator for an AST node; undefined if effect must validate it. */
 function covered(ast: SchemaAST.AST): Accepts | undefined {
   switch (ast._tag) {
     case 'Objects':
@@ -57,20 +57,20 @@ function covered(ast: SchemaAST.AST): Accepts | undefined {
   }
 }
 
-/** Accepts what was accepted before and passes each check of the schema as well. */
+/** Extends `accepts` with the checks of the AST node. */
 const checked = (accepts: Accepts, ast: SchemaAST.AST): Accepts =>
   filtersOf(ast.checks).reduce<Accepts>((before, filter) => (value) => before(value) && filter.run(value, ast, {}) === undefined, accepts);
 
 const filtersOf = (checks: readonly SchemaAST.Check<unknown>[] = []): readonly SchemaAST.Filter<unknown>[] =>
   checks.flatMap((check) => (check._tag === 'Filter' ? [check] : filtersOf(check.checks)));
 
-/** What effect says of a check of its own: its name, and the bounds it was given. */
+/** The metadata of one of effect's built-in checks: its id and its bounds. */
 const representationOf = ({ annotations }: SchemaAST.Filter<unknown>) =>
   (annotations?.['representation'] ?? {}) as { readonly id?: string; readonly payload?: Readonly<Record<string, number>> | null };
 
 const bounds = new Set(['effect/schema/isGreaterThanOrEqualTo', 'effect/schema/isLessThanOrEqualTo', 'effect/schema/isBetween']);
 
-/** Whole numbers within bounds, of which messages are full, in one closure; undefined for numbers with other checks. */
+/** A single closure for bounded integers, which are frequent in messages; undefined for numbers with other checks. */
 function wholeNumberAcceptance(ast: SchemaAST.Number): Accepts | undefined {
   let isWhole = false;
   let [low, high] = [-Infinity, Infinity];
@@ -84,11 +84,11 @@ function wholeNumberAcceptance(ast: SchemaAST.Number): Accepts | undefined {
   return isWhole ? (value) => Number.isSafeInteger(value) && (value as number) >= low && (value as number) <= high : undefined;
 }
 
-/** Texts that are remembered to match a pattern, and their length. */
+/** Limits of the cache of strings that matched a pattern: entries, and length of a string. */
 const [matchingMax, matchingLengthMax] = [1_024, 256];
 const matchingByChecks = new WeakMap<object, Set<string>>();
 
-/** Ids and digests come again and again, and are found faster than they are matched. */
+/** Caches matches: ids and digests recur, and a lookup is faster than a pattern match. */
 function textAcceptance(ast: SchemaAST.String): Accepts {
   const accepts = checked((value) => typeof value === 'string', ast);
   const { checks } = ast;
@@ -116,7 +116,7 @@ function unionAcceptance({ types, options, checks }: SchemaAST.Union): Accepts |
 
 const lengths = new Set(['effect/schema/isMinLength', 'effect/schema/isMaxLength']);
 
-/** Lists of any length whose checks, if any, are of that length: effect shows other checks a copy. */
+/** Covers variable-length arrays with at most length checks: effect runs other checks on a copy. */
 function listAcceptance(ast: SchemaAST.Arrays): Accepts | undefined {
   const [item, ...last] = ast.rest;
   const isCovered = filtersOf(ast.checks).map(representationOf).every(({ id = '' }) => lengths.has(id));
@@ -144,12 +144,12 @@ function objectsAcceptance({ propertySignatures, indexSignatures, checks }: Sche
 function fieldsAcceptance(signatures: readonly SchemaAST.PropertySignature[], others: 'refused' | 'ignored'): Accepts {
   const fields = new Map(signatures.map(({ name, type }) => [name, partAcceptance(type)]));
   const isRight = ({ name, type }: SchemaAST.PropertySignature, map: Readonly<Record<PropertyKey, unknown>>): boolean => {
-    // What is listed was accepted before, and would be checked twice as often with each level of nesting.
+    // Enumerable fields are already validated. Checking them again would double the work at each level of nesting.
     if (typeof name === 'string' && Object.prototype.propertyIsEnumerable.call(map, name)) return true;
     const isThere = name === '__proto__' ? Object.hasOwn(map, name) : name in map;
     return isThere ? fields.get(name)!(map[name]) : SchemaAST.isOptional(type);
   };
-  // The fields in the order of the map before, which the next one mostly has as well.
+  // The field order of the previous value, which the next value usually shares.
   const names = [...fields.keys()];
   const parts = [...fields.values()];
   const { size } = fields;
@@ -157,7 +157,7 @@ function fieldsAcceptance(signatures: readonly SchemaAST.PropertySignature[], ot
     if (typeof value !== 'object' || value === null || Array.isArray(value)) return false;
     const map = value as Readonly<Record<PropertyKey, unknown>>;
     let right = 0;
-    // One pass over what is there takes 0.7 of the time of one over its names and another over the schema.
+    // One pass over the value's fields takes 0.7 of the time of a pass over its keys plus a pass over the schema.
     for (const name in map) {
       const isAsBefore = right < size && names[right] === name;
       const accepts = isAsBefore ? parts[right] : fields.get(name);

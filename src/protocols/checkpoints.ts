@@ -12,7 +12,7 @@ export type BlobsByName = (name: string) => Uint8Array | undefined;
 export interface CheckpointDefinition {
   /** The key of the protocol's section that names the folder to continue from. */
   readonly key: string;
-  /** Begins to follow a run. `section` is the protocol's own, prepared. */
+  /** Starts observing a run. `section` is the protocol's prepared section. */
   readonly watch: (section: ValueMap, blobs: BlobsByName) => CheckpointWatch;
 }
 
@@ -25,7 +25,7 @@ export interface CheckpointWatch {
 
 export interface StoredCheckpoint {
   readonly round: number;
-  /** The content of the file, in pieces. */
+  /** The content of the file, in chunks. */
   readonly pieces: readonly Uint8Array[];
   /** The model of that round, as a file that other tools read. */
   readonly modelFile: Uint8Array;

@@ -1,4 +1,4 @@
-/** What a scenario may set of the data of a training, and of their division among workers (docs/data.md). */
+/** Scenario options for training data and their partition among workers (docs/data.md). */
 import * as Schema from 'effect/Schema';
 import { present } from '../kernel/assert.ts';
 import type { BlobRef } from '../kernel/blobs.ts';
@@ -32,7 +32,7 @@ const Side = integer(1, imageSideMax);
 const Column = Schema.Union([Schema.String, integer(1, sampleSideMax)]);
 const Columns = Schema.Array(Column).check(Schema.isMinLength(1), Schema.isMaxLength(classesMax));
 
-/** What may be said about data of one's own; what is left out is found out. */
+/** Options for user-supplied data; omitted ones are inferred. */
 const ownWords = {
   label: Schema.optionalKey(Schema.Union([...Column.members, Columns]))
     .annotateKey(about('What is learned: a column, an array or a .npy file; several where numbers are predicted.')),
@@ -58,7 +58,7 @@ const ownWords = {
   partitionBy: Schema.optionalKey(Column).annotateKey(about('The column, array or .npy file that names the client of each sample.')),
 } as const;
 
-/** Which formats heed which words. */
+/** Which options apply to which formats. */
 const wordsOfFormats: readonly { what: string; formats: readonly OwnFormat[]; words: readonly (keyof typeof ownWords)[] }[] = [
   { what: 'a CSV file', formats: ['csv'], words: ['categories', 'decimal'] },
   { what: 'a table or arrays', formats: ['csv', 'numpy', 'safetensors'], words: ['label', 'ignore', 'predict', 'targets', 'partitionBy'] },
@@ -81,10 +81,10 @@ export const dataWords = {
 } as const;
 
 type DataWords = Schema.Struct<typeof dataWords>['Type'] & { readonly seed: number; readonly model: unknown };
-/** The words that decide how data are read. */
+/** The options that decide how data are read. */
 export type ReadingWords = Pick<DataWords, 'dataset'> & Partial<Pick<DataWords, keyof typeof ownWords | 'partition'>>;
 
-/** What a prepared section has in place of these words. */
+/** What a prepared section has in place of these options. */
 export interface DataOptions {
   readonly partition: Partition;
   /** Both parts of the dataset; null for the quadratic model. */
@@ -106,7 +106,7 @@ export function prepareData(
   return { options: { partition, train: input.write(encodeDataset(train)), test: input.write(encodeDataset(test)) }, train };
 }
 
-/** What is said about data of one's own. */
+/** The options for reading user-supplied data. */
 export function ownOptionsOf(words: ReadingWords): OwnOptions {
   const { label, imageSize, partition, decimal, missing, predict, targets, features, testData, inputs, channels, colour } = words;
   const sides = typeof imageSize === 'number' ? ([imageSize, imageSize] as const) : imageSize;
@@ -122,7 +122,7 @@ export function ownOptionsOf(words: ReadingWords): OwnOptions {
   };
 }
 
-/** Throws `SectionRefused` for words that do not fit together. */
+/** Throws `SectionRefused` for incompatible options. */
 export function requireFittingWords({ dataset, partition, partitionBy, label, predict, testData = '' }: ReadingWords): void {
   const format = ownName(dataset)?.format;
   if (format === undefined && (partition === 'column' || partition === 'files')) {
@@ -140,7 +140,7 @@ export function requireFittingWords({ dataset, partition, partitionBy, label, pr
   }
 }
 
-/** What was understood of the data, and what is left out; nothing where they cannot be read, which `prepareData` says. */
+/** Notes on how the data were interpreted and what was skipped. Empty for unreadable data, which `prepareData` reports. */
 export function notesOnData(words: DataWords, { files, gunzip }: Pick<PrepareInput, 'files' | 'gunzip'>): readonly string[] {
   if (words.model === 'bowl') return [];
   try {
@@ -152,7 +152,7 @@ export function notesOnData(words: DataWords, { files, gunzip }: Pick<PrepareInp
   }
 }
 
-/** Words that mean nothing for this data set or partition. */
+/** Warns of an option that has no effect on this data set or partition. */
 export function tableAdvice(said: ReadingWords): readonly string[] {
   const { dataset, partition, partitionBy } = said;
   for (const { what, formats, words } of wordsOfFormats) {
@@ -178,7 +178,7 @@ export function loadParts(words: DataWords, { files, gunzip }: Pick<PrepareInput
   }
 }
 
-/** Beyond this no round could count the updates of all workers, whose weights are their samples. */
+/** Updates are weighted by sample count, so beyond this limit no round could merge the updates of all workers. */
 function refuseTooMany(samples: number): void {
   if (samples < mergedSamplesMax) return;
   throw new SectionRefused(`${samples} training samples are more than the ${mergedSamplesMax - 1} that a round can weigh`, ['dataset']);

@@ -1,9 +1,9 @@
 /**
  * What a protocol is made of.
  *
- * A protocol has a folder: `messages.ts` (words), `rules.ts` (pure arithmetic), `invariants.ts` (properties), `options.ts`
- * (what a scenario may set) where there is something of each, and `protocol.ts`, which ties them into the definition
- * below. protocols/raft has no definition of its own: it is a part of protocols that replicate a log.
+ * A protocol has a folder: `messages.ts` (message types), `rules.ts` (pure arithmetic), `invariants.ts` (properties),
+ * `options.ts` (what a scenario may set), each if needed, and `protocol.ts`, which ties them into the definition below.
+ * protocols/raft has no definition of its own: it is a part of protocols that replicate a log.
  */
 import * as Schema from 'effect/Schema';
 import { assert, InvariantViolation } from '../kernel/assert.ts';
@@ -23,7 +23,7 @@ export interface MessageDefinition {
   readonly kind: string;
   /** Names of all fields, `kind` included; a message with any other field is refused. */
   readonly fields: ReadonlySet<string>;
-  /** The schema of the whole message, from which tests draw. */
+  /** The schema of the whole message, from which tests generate messages. */
   readonly schema: Schema.Struct<Schema.Struct.Fields>;
   /** Whether a plain value is such a message. Everything that arrives is checked by it. */
   readonly accepts: (value: unknown) => boolean;
@@ -31,13 +31,14 @@ export interface MessageDefinition {
   readonly key: readonly string[];
   /** Whether the sender's host signs its frames, so that a receiver can prove what it was told. */
   readonly signed: boolean;
-  /** How large the blobs may be that it names; left out where only the limit of all blobs is known. */
+  /** The size limit of the blobs that it references; undefined if only the global limit applies. */
   readonly largestBlob: LargestBlob | undefined;
-  /** How many blobs it names at most, where its fields do not say so because it shows frames of others. */
+  /** The maximum number of blobs that it references, for messages that embed other nodes' frames and so have no bound in their schema. */
   readonly blobsMax: number;
   /**
-   * Whether a message passes frames of its protocol that were sent before it and wait for their blobs: a heartbeat is
-   * not to wait for a model. One that names blobs itself never passes; urgent ones keep their order among themselves.
+   * Whether a message overtakes earlier frames of its protocol that are waiting for their blobs: a heartbeat must not
+   * wait for a model. A message that references blobs never overtakes, and urgent messages stay in order among
+   * themselves.
    */
   readonly isUrgent: (message: ValueMap) => boolean;
 }
@@ -85,9 +86,9 @@ export const CountSchema = Schema.Int.check(Schema.isGreaterThanOrEqualTo(0));
 export interface Measure {
   readonly name: string;
   readonly about: string;
-  /** What it counts in, for tables and axes of charts; left out where it is a plain number. */
+  /** The unit for tables and chart axes; omitted for a dimensionless number. */
   readonly unit?: string;
-  /** What its values can be, so that no interval of a study goes beyond; an end that is left out is open. */
+  /** The range of possible values, to which a study clamps its intervals; an omitted end is unbounded. */
   readonly bounds?: { readonly min?: number; readonly max?: number };
   /** The observation kind that carries it, and the field of its data. */
   readonly kind: string;
@@ -102,11 +103,11 @@ export interface SectionDefinition {
   /** The key under which roles find it in their configuration; `key` where it is left out. */
   readonly configures?: string;
   readonly about: string;
-  /** Decodes what is in the file, with defaults for what does not. */
+  /** Decodes the section and fills in defaults for missing keys. */
   readonly schema: Schema.Codec<unknown, unknown>;
   /** Names of the data files that the decoded section asks for; the caller reads them. */
   readonly files?: (section: ValueMap) => readonly string[];
-  /** Names among those of `files` that may be missing; `prepare` says what then is wrong. */
+  /** The names in `files` that may be missing; `prepare` reports any resulting error. */
   readonly optionalFiles?: (section: ValueMap) => readonly string[];
   /** Keys of the section that a file may also write at its top, beside `roles`, with their schemas. */
   readonly topLevel?: Readonly<Record<string, Schema.Codec<unknown, unknown>>>;
@@ -114,16 +115,16 @@ export interface SectionDefinition {
   readonly modules?: (section: ValueMap) => readonly string[];
   /** The process that tasks call, where the decoded section names one. `prepare` finds its first reply among the files. */
   readonly program?: (section: ValueMap) => ProgramDefinition | undefined;
-  /** What the user should know of the files that `files` named, a sentence each. What is wrong with them, `prepare` says. */
+  /** Notes for the user on the files that `files` named, one sentence each. `prepare` reports errors in them. */
   readonly notesOnFiles?: (section: ValueMap, input: Pick<PrepareInput, 'files' | 'gunzip'>) => readonly string[];
   /**
-   * Turns the decoded section and its files into what actors are configured with. May write blobs.
-   * Throws `SectionRefused` where the section cannot be served.
+   * Turns the decoded section and its files into what actors are configured with. May write blobs. Throws
+   * `SectionRefused` if the section is unusable.
    */
   readonly prepare?: (section: ValueMap, input: PrepareInput) => ValueMap;
-  /** Options that say how much there is of something: whole numbers from 1, of which shrinking takes away. */
+  /** Options that are counts (integers from 1), which shrinking may reduce. */
   readonly sizes?: readonly string[];
-  /** What the user should know although nothing is wrong with the decoded section, a sentence each. */
+  /** Warnings about a valid section, one sentence each. */
   readonly advise?: (section: ValueMap, counts: PrepareInput['counts']) => readonly string[];
 }
 
@@ -132,7 +133,7 @@ export interface ProgramDefinition {
   /** The key of the section that holds the command. */
   readonly key: string;
   readonly command: string;
-  /** Real time of one call, at most. */
+  /** The wall-clock limit of one call. */
   readonly timeoutMs: number;
   readonly processes: number;
   /** The first request. Throws `SectionRefused`. */
@@ -150,7 +151,7 @@ export interface PrepareInput {
   module(path: string): OwnModule;
 }
 
-/** A section that cannot be served, in words; `path` is the key under the section that is wrong. */
+/** The error for an unusable section; `path` is the offending key within it. */
 export class SectionRefused extends Error {
   static override readonly name = 'SectionRefused';
   override readonly name = 'SectionRefused';
@@ -167,18 +168,18 @@ export function withoutModules(path: string): never {
   throw new SectionRefused(`${path} cannot be imported here: run the scenario with \`orrery run\``, []);
 }
 
-/** Where a run's final model is told, for verdict.json and the run folder. */
+/** Where a run's final model is reported, for verdict.json and the run folder. */
 export interface RunOutcome {
   /** The observation kind that reports a finished round, with its round number and model. */
   readonly kind: string;
   readonly roundField: string;
   /** Holds the name of the model's blob. */
   readonly modelField: string;
-  /** The model as a file that other tools read; `section` is the protocol's own, prepared. */
+  /** The model as a file that other tools read; `section` is the protocol's prepared section. */
   readonly modelFile?: (section: ValueMap, model: Uint8Array) => Uint8Array;
   /** How a run's folder gets checkpoints, from which another run can continue. */
   readonly checkpoints?: CheckpointDefinition;
-  /** The observation kind that reports an end before the last round, and what it says, in words. */
+  /** The observation kind that reports an early stop, and a function that describes it. */
   readonly stopped?: { readonly kind: string; readonly words: (data: ValueMap) => string };
 }
 
@@ -198,7 +199,7 @@ export interface ProtocolDefinition {
     readonly liars?: readonly string[];
   };
   readonly messages: readonly MessageDefinition[];
-  /** Observation kinds that its roles record, each with what it says. */
+  /** The observation kinds that its roles emit, each with a description. */
   readonly records: Readonly<Record<string, string>>;
   readonly section?: SectionDefinition;
   /** Properties that hold in every scenario that uses the protocol. */

@@ -21,7 +21,7 @@ import {
 } from '../kernel/units.ts';
 import type { Dimension } from '../kernel/units.ts';
 
-/** A schema from text to number by an exact pair of functions; `unreadable` says of a text why it has no number. */
+/** A schema from text to number by an exact pair of functions; `unreadable` is the error for a text that `read` rejects. */
 function quantity(
   form: string,
   pattern: RegExp,
@@ -73,7 +73,7 @@ function readShare(text: string): number | undefined {
   return share !== undefined && share <= 1 ? share : undefined;
 }
 
-/** What can be switched off; off is null. */
+/** The literal `off`, decoded to null. */
 export const Off = Schema.Literal('off').pipe(
   Schema.decodeTo(Schema.Null, {
     decode: Getter.transform(() => null),

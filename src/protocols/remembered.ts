@@ -1,6 +1,6 @@
 /** Memoization of pure functions. No answer depends on what is remembered, so none of it belongs to a snapshot. */
 
-/** `compute` with its answers kept by text; all are forgotten when there are `max` of them. */
+/** Memoizes `compute` by string. The cache is cleared when it has `max` entries. */
 export function rememberedByText<Answer>(max: number, compute: (text: string) => Answer): (text: string) => Answer {
   const known = new Map<string, Answer>();
   return (text) => {
@@ -13,7 +13,7 @@ export function rememberedByText<Answer>(max: number, compute: (text: string) =>
   };
 }
 
-/** `compute` with its answer kept for as long as the value lives, which must never change. */
+/** Memoizes `compute` by object identity for the lifetime of the argument, which must be immutable. */
 export function rememberedByIdentity<Given extends object, Answer>(compute: (given: Given) => Answer): (given: Given) => Answer {
   const known = new WeakMap<Given, Answer>();
   return (given) => {

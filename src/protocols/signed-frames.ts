@@ -1,10 +1,9 @@
 /**
  * A signed frame as a value: what one node sent to another, with a proof that a third node can check.
  *
- * The receiver of a message of a signed kind gets this frame beside the message, and may keep it and
- * pass it on. Which two frames contradict each other is for the protocol that has the words to say.
- * Signing is the host's work: actors hold no secrets, and only ask `isSignedBy` about frames shown to
- * them.
+ * The receiver of a message of a signed kind gets this frame beside the message, and may keep it and pass it on. The
+ * protocol that defines the messages decides which frames contradict each other. Signing is the host's work: actors
+ * hold no secrets, and only ask `isSignedBy` about frames shown to them.
  */
 import * as Schema from 'effect/Schema';
 import type { VerifySignature } from '../crypto/identity.ts';
@@ -14,7 +13,7 @@ import type { Message } from '../kernel/contract.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { CountSchema, NodeIdSchema } from './define.ts';
 
-/** What a signature covers: who told whom what, in which of the sender's lives. */
+/** What a signature covers: the sender, its incarnation, the receiver and the message. */
 export type FrameStatement = {
   readonly from: NodeId;
   readonly incarnation: number;
@@ -44,7 +43,7 @@ export const SignedFrameSchema = Schema.Struct({
   signature: Schema.String.check(Schema.isPattern(signaturePattern)),
 });
 
-/** Keeps a signature over a frame from being one over anything else that a key may ever sign. */
+/** Domain separation: a frame's signature is not valid for anything else that the key signs. */
 const domain = 'orrery signed frame v1';
 
 /**
@@ -58,7 +57,7 @@ export function bytesToSign(
   return encode([domain, from, incarnation, to, messageBytes]);
 }
 
-/** Whether a frame was signed, as it stands, with the secret of a public key of 64 hexadecimal digits. */
+/** Whether a frame's signature is valid for a public key of 64 hexadecimal digits. */
 export function isSignedBy(frame: SignedFrame, publicKey: string, verify: VerifySignature): boolean {
   return isSignatureText(frame.signature) && verify(fromHex(frame.signature), bytesToSign(frame), fromHex(publicKey));
 }
