@@ -1,8 +1,8 @@
 /**
  * Properties of gossip. A node keeps what it has heard in memory, so it hears everything again after each restart.
  *
- * Rumours that are told right before a run's end have not reached all nodes yet: `everybodyHears` is judged at
- * the end, and wants some time after the last one.
+ * Rumours that are told right before a run's end have not reached all nodes yet: `everybodyHears` is judged at the end,
+ * and needs some time after the last one.
  */
 import { inIdOrder } from '../../kernel/ids.ts';
 import type { NodeId } from '../../kernel/ids.ts';
@@ -56,7 +56,7 @@ export const everybodyHears: Property<HeardByNode> = {
   },
 };
 
-/** How it stands when the run is over. */
+/** The outcome at the end of the run. */
 function conclude({ nodes }: HeardByNode, ended: Observation): Outcome {
   const most: Record<NodeId, number> = {};
   for (const heard of Object.values(nodes)) {
@@ -74,7 +74,7 @@ function conclude({ nodes }: HeardByNode, ended: Observation): Outcome {
   return satisfied;
 }
 
-/** A rumour left its teller. */
+/** A rumour reached a node other than its teller. */
 export const heardFromAnother: Property<null> = {
   name: 'a rumour was heard from another',
   kind: 'sometimes',

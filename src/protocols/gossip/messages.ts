@@ -1,18 +1,19 @@
 /**
  * Messages of gossip: rumours on their way, and which rumours a node has heard.
  *
- * A rumour is known by its teller and by its number there, from 1. Every message fits into one datagram
- * of the usual 1,200 bytes: that is what bounds tellers, texts and how many rumours are repeated at once.
+ * A rumour is identified by its teller (the originating node) and that node's sequence number, from 1. Every message
+ * fits into one datagram of the usual 1,200 bytes: that is what bounds tellers, texts and how many rumours are repeated
+ * at once.
  */
 import * as Schema from 'effect/Schema';
 import type { NodeId } from '../../kernel/ids.ts';
 import { CountSchema, defineMessage, NodeIdSchema } from '../define.ts';
 
-/** Nodes that may tell rumours, so that one datagram says what was heard of each. */
+/** The maximum number of tellers, chosen so that the counts of all fit into one datagram. */
 export const tellersMax = 16;
 /** Bytes of one rumour, all of them ASCII. */
 export const textBytesMax = 256;
-/** Texts of one frame, and bytes of them together unless it is one alone. */
+/** Limits per frame: the number of texts, and their total bytes unless there is only one. */
 export const textsPerFrameMax = 16;
 export const textBytesPerFrameMax = 768;
 
@@ -25,7 +26,7 @@ export type HeardCount = { readonly teller: NodeId; readonly count: number };
  * the receiver answers with a comparison of its own.
  */
 export type HeardCompared = { kind: 'HeardCompared'; heard: readonly HeardCount[]; back: boolean };
-/** Rumours that the receiver had not heard when it compared: number `first` and those behind it. */
+/** Rumours that the receiver had not heard when it compared: number `first` and those after it. */
 export type RumoursRepeated = { kind: 'RumoursRepeated'; teller: NodeId; first: number; texts: readonly string[] };
 
 export type GossipMessage = RumourPassed | HeardCompared | RumoursRepeated;

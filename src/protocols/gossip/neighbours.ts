@@ -29,14 +29,14 @@ export function drawNeighbours(dice: Dice, self: NodeId, nodes: readonly NodeId[
   const drawn = new Set<NodeId>();
   for (let draw = 0; drawn.size < count; draw += 1) {
     const number = choose(dice, `neighbour ${draw}`, numbers);
-    // Where no node was removed, each is at its number.
+    // If no node was removed, a node's index is its position in the list.
     const node = last === nodes.length - 1 ? nodes.at(number) : known(nodes, makeNodeId(role, number));
     if (node !== undefined && node !== self) drawn.add(node);
   }
   return [...drawn];
 }
 
-/** A node as it stands among some in id order, so that many lists share one text; undefined where it is none of them. */
+/** Binary search in `nodes` (in id order). Returns the list's own string, so that many lists share it; undefined if absent. */
 function known(nodes: readonly NodeId[], node: NodeId): NodeId | undefined {
   let [from, to] = [0, nodes.length];
   while (from < to) {

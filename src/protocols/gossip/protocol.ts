@@ -1,4 +1,4 @@
-/** The gossip protocol: rumours are passed on to a few, and what they missed is found by comparing. */
+/** The gossip protocol: a node pushes rumours to a few neighbours, and nodes compare counts to find those they missed. */
 import { defineProtocol } from '../define.ts';
 import { everybodyHears, heardByComparing, heardFromAnother, heardOnceInOrder } from './invariants.ts';
 import { gossipMessages } from './messages.ts';

@@ -9,7 +9,7 @@ import type { NodeId } from '../../kernel/ids.ts';
 import { textBytesPerFrameMax, textsPerFrameMax } from './messages.ts';
 import type { HeardCount } from './messages.ts';
 
-/** The rumours of one teller that a node has heard: number 1 and those behind it, without gaps. */
+/** The rumours of one teller that a node has heard: number 1 and those after it, without gaps. */
 export type Heard = { readonly teller: NodeId; readonly texts: readonly string[] };
 
 /** How many rumours of a teller were heard. */
@@ -22,7 +22,7 @@ export function countsOf(heard: readonly Heard[]): readonly HeardCount[] {
   return heard.map(({ teller, texts }) => ({ teller, count: texts.length }));
 }
 
-/** What was heard, with further rumours of a teller behind those that were. Tellers stay in id order. */
+/** Appends further rumours of a teller. Tellers stay in id order. */
 export function withHeard(heard: readonly Heard[], teller: NodeId, further: readonly string[]): readonly Heard[] {
   const index = heard.findIndex((one) => one.teller === teller);
   if (index >= 0) return heard.with(index, { teller, texts: [...heard[index]!.texts, ...further] });
@@ -34,7 +34,7 @@ export function lacksSome(heard: readonly Heard[], theirs: readonly HeardCount[]
   return theirs.some(({ teller, count }) => count > heardOf(heard, teller));
 }
 
-/** Rumours that another lacks, the oldest of each teller first, as many as fit into a frame a teller. */
+/** The rumours that the other node lacks, oldest first, up to one frame per teller. */
 export function missingThere(
   heard: readonly Heard[],
   theirs: readonly HeardCount[],
@@ -47,7 +47,7 @@ export function missingThere(
   return missing;
 }
 
-/** The first texts, as many as may be in one frame; one at least. */
+/** The longest prefix of `texts` that fits into one frame; at least one text. */
 function fitting(texts: readonly string[]): readonly string[] {
   let bytes = 0;
   const tooMany = texts.findIndex((text, index) => (bytes += text.length) > textBytesPerFrameMax && index > 0);
