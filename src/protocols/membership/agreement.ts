@@ -1,11 +1,11 @@
 /**
- * The property that bootstraps come to agree on which nodes are present, judged from the views that they record.
+ * The property that bootstraps come to agree on which nodes are present, judged from the views that they report.
  *
- * Bootstraps learn of a change at different moments, so what matters is how long they differ: the
- * promise is kept by a run at whose end they agree, or have differed for no more than a few exchanges,
- * and in which at least two of them once held the same view with a node in it. A bootstrap that was killed, or recorded
- * nothing for a few exchanges, does not count until it records again. A network in which nodes join or leave faster
- * than bootstraps exchange may never show two equal views.
+ * Bootstraps learn of a change at different moments, so what matters is how long they differ: the property holds for a
+ * run at whose end they agree, or have differed for no more than a few exchanges, and in which at least two of them
+ * once held the same view with a node in it. A bootstrap that was killed, or reported nothing for a few exchanges, does
+ * not count until it reports again. A network in which nodes join or leave faster than bootstraps exchange may never
+ * show two equal views.
  */
 import type { Fact, Observation, Outcome, Property } from '../../kernel/properties.ts';
 import { irrelevant, satisfied, unmet } from '../../kernel/properties.ts';
@@ -15,7 +15,7 @@ import type { Micros } from '../../kernel/time.ts';
 /** This many exchanges may pass until bootstraps agree again, and until a silent one no longer counts. */
 const exchangesOfGrace = 5;
 
-/** The view that a bootstrap recorded last. */
+/** The view that a bootstrap reported last. */
 type Held = { present: number; digest: string; graceUs: Micros; sequence: number; at: Micros };
 type Agreement = {
   held: { [bootstrap: string]: Held };
@@ -44,7 +44,7 @@ function take(state: Agreement, observation: Observation): void {
   state.held[node] = { present, digest, graceUs: exchangesOfGrace * everyUs, sequence, at };
 }
 
-/** How it stands when the run is over. */
+/** The outcome at the end of the run. */
 function conclude(state: Agreement, nowUs: Micros): Outcome {
   const nodes = counted(state, nowUs);
   const facts: readonly Fact[] = nodes.map((node) => {
@@ -60,11 +60,11 @@ function conclude(state: Agreement, nowUs: Micros): Outcome {
   return { ...unmet, because, facts };
 }
 
-/** Bootstraps that live hold the same view, but for moments. */
+/** Live bootstraps hold the same view, except for short periods. */
 export const bootstrapsAgree: Property<Agreement> = {
   name: 'bootstraps agree on who is there',
   kind: 'eventually',
-  // The judge observes `world-run-ended` of itself; before it nothing is decided.
+  // The judge emits `world-run-ended` itself; the property is undecided until then.
   watches: ['view-held', 'world-killed', 'world-run-ended'],
   start: () => ({ held: {}, everAgreed: false, differSinceUs: null }),
   observe(state, observation) {

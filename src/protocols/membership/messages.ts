@@ -19,7 +19,7 @@ export const entriesPerExchangeMax = 64;
 /** Addresses in one answer. */
 export const peersPerAnswerMax = 16;
 
-/** What is said of one node. `announcement` counts from 1 in each life. */
+/** The membership entry of one node. `announcement` counts from 1 in each incarnation (`life`). */
 export type PeerEntry = {
   readonly node: NodeId;
   readonly role: string;
@@ -31,10 +31,10 @@ export type PeerEntry = {
 /** An entry on its way to another bootstrap: with the time since its owner was heard of, in µs. */
 export type PassedEntry = PeerEntry & { readonly silentUs: Micros };
 
-/** A node to every bootstrap: I am here. Repeated for as long as it is. */
+/** From a node to every bootstrap: announces its presence. Repeated while the node is up. */
 export type PresenceAnnounced = { kind: 'PresenceAnnounced'; role: string; life: number; announcement: number };
 export type PresenceAcknowledged = { kind: 'PresenceAcknowledged'; announcement: number };
-/** A node to every bootstrap: I am leaving in order. */
+/** From a node to every bootstrap: announces a graceful departure. */
 export type Departed = { kind: 'Departed'; role: string; life: number; announcement: number };
 /** A node to one bootstrap: which nodes have this role? */
 export type PeersRequested = { kind: 'PeersRequested'; role: string; attempt: number };
@@ -44,7 +44,7 @@ export type PeersFound = { kind: 'PeersFound'; role: string; attempt: number; pe
  * entries even if the views agree, because the sender has not heard from a node for long.
  */
 export type ViewCompared = { kind: 'ViewCompared'; round: number; digest: string; refresh: boolean };
-/** The answer where views differ: a part of what I know. `round` is that of the question. */
+/** The reply if views differ: one part of the sender's entries. `round` is that of the request. */
 export type PeersExchanged = { kind: 'PeersExchanged'; round: number; part: number; entries: readonly PassedEntry[] };
 
 export type MembershipMessage =

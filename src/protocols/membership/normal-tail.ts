@@ -1,19 +1,18 @@
 /**
  * The upper tail of the standard normal distribution, as a logarithm.
  *
- * Q(z) = 1 − Φ(z) is below the smallest number from z = 38 on and loses its digits long before, when
- * it is taken as a difference from 1. Its logarithm does neither. Formulas are those of M. Abramowitz
- * and I. Stegun, "Handbook of Mathematical Functions", 1964, chapter 26.2; they need no table of
- * coefficients, only exp and log of kernel/arithmetic.
+ * Q(z) = 1 − Φ(z) underflows from z = 38 on and loses precision long before, when it is taken as a difference from 1.
+ * Its logarithm does neither. Formulas are those of M. Abramowitz and I. Stegun, "Handbook of Mathematical Functions",
+ * 1964, chapter 26.2; they need no table of coefficients, only exp and log of kernel/arithmetic.
  */
 import { exp, log } from '../../kernel/arithmetic.ts';
 
 const ln10 = 2.302585092994046;
 /** ln √(2π). */
 const lnRootOfTwoPi = 0.9189385332046727;
-/** From here on the continued fraction; below, the series, whose difference from ½ keeps 12 digits so far. */
+/** The continued fraction is used from this z on. Below it the series is used, whose difference from ½ keeps 12 digits there. */
 const tailBegin = 3;
-/** Levels of the continued fraction: at z = 3 forty of them are within 1e-14 of its limit, later on fewer would do. */
+/** Levels of the continued fraction: at z = 3 forty of them are within 1e-14 of its limit, and larger z need fewer. */
 const fractionLevels = 40;
 /** At z = 3, where it has most terms, the series is complete after 33. */
 const seriesTermsMax = 40;

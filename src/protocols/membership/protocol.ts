@@ -1,4 +1,4 @@
-/** The membership protocol: bootstraps that every node knows tell nodes of each other. */
+/** The membership protocol: nodes discover each other through well-known bootstraps. */
 import { defineProtocol } from '../define.ts';
 import { bootstrapsAgree } from './agreement.ts';
 import { bootstrapReturned, knowledgeOnlyGrows, learnedByExchange, peerExpired } from './invariants.ts';

@@ -12,9 +12,9 @@ import { entriesPerExchangeMax, peersPerAnswerMax } from './messages.ts';
 import type { MembershipOptions } from './options.ts';
 
 /**
- * An entry as a bootstrap keeps it: with the time on its own clock when the entry was said. One that
- * came through another bootstrap is as old as it was there, so that it expires everywhere alike; the
- * time is below 0 when it was said before this bootstrap started.
+ * An entry as a bootstrap stores it, with the time of the announcement on the bootstrap's clock. An entry relayed by
+ * another bootstrap keeps its age, so it expires everywhere alike. The time is negative if the announcement predates
+ * this bootstrap's start.
  */
 export type KnownPeer = PeerEntry & { readonly heardUs: Micros };
 
@@ -23,7 +23,7 @@ export function compareVersions(a: Omit<PeerEntry, 'node' | 'role'>, b: Omit<Pee
   return a.life - b.life || a.announcement - b.announcement || Number(a.departed) - Number(b.departed);
 }
 
-/** Whether `said` tells something new about a peer. */
+/** Whether `said` is newer than the known entry. */
 export function isNewer(said: PeerEntry, known: PeerEntry | undefined): boolean {
   return known === undefined || compareVersions(said, known) > 0;
 }
@@ -34,9 +34,9 @@ export function isPresent(peer: KnownPeer, nowUs: Micros, presenceTimeoutUs: Mic
 }
 
 /**
- * Silence after which a present peer should have been heard of again, in µs; null when no peer expires.
- * It stands a quarter of the way from one announcement's period to the time-out, so that a lost frame
- * is not a delay yet, and three quarters are left to ask other bootstraps.
+ * The silence after which a present peer is overdue, in µs; null if peers never expire. It lies a quarter of the way
+ * from the announcement period to the time-out, so that one lost frame does not make a peer overdue, and three quarters
+ * remain for asking other bootstraps.
  */
 export function overdueAfterUs({ announceEvery, presenceTimeout }: MembershipOptions): Micros | null {
   if (presenceTimeout === null) return null;
@@ -44,16 +44,16 @@ export function overdueAfterUs({ announceEvery, presenceTimeout }: MembershipOpt
   return expectedUs + Math.floor((presenceTimeout - expectedUs) / 4);
 }
 
-/** Whether a peer has not been heard of for longer than its announcements explain. */
+/** Whether a peer has been silent for longer than `overdueAfterUs`. */
 export function isOverdue(peer: KnownPeer, nowUs: Micros, options: MembershipOptions): boolean {
   const afterUs = overdueAfterUs(options);
   return afterUs !== null && nowUs - peer.heardUs > afterUs;
 }
 
 /**
- * Present peers of a role, for the asker's try number `attempt`, from 1. Those heard of in time are before
- * those that are overdue and may be dead, either in the order of `peers`. When one answer cannot name
- * them all, each next attempt is told of the next ones, and after the last again of the first.
+ * The present peers of a role for request number `attempt`, from 1. Timely peers come before overdue ones, which may be
+ * dead; both groups keep the order of `peers`. If they do not fit into one answer, successive attempts page through
+ * them and wrap around.
  */
 export function peersOfRole(
   peers: readonly KnownPeer[],

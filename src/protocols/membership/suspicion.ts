@@ -11,9 +11,9 @@ import type { Micros } from '../../kernel/time.ts';
 import { log10OfUpperTail } from './normal-tail.ts';
 
 /**
- * What is kept of one node's beats. The paper keeps a list of the latest intervals; a weighted mean
- * and variance say nearly the same, take the same few bytes for ever, which matters in snapshots of
- * many watchers of many nodes, and follow a change of pace without the jump of a window's edge.
+ * Heartbeat statistics of one node. The paper keeps a window of recent intervals. A weighted mean and variance are
+ * nearly equivalent, have a small constant size (which matters in snapshots where many nodes monitor many others), and
+ * follow a change of rate without jumping when a sample leaves the window.
  */
 export type Pulse = {
   /** When the latest beat came. */
@@ -33,20 +33,19 @@ export interface SuspicionOptions {
 
 /** Weight of the newest interval, once enough were counted. */
 const newestWeight = 1 / 16;
-/** A first pulse weighs as much as so many beats, so that the first real one does not decide alone. */
+/** The initial estimate has the weight of this many heartbeats, so that the first real one does not dominate. */
 const assumedBeats = 4;
-/** Deviation of a first pulse, as a share of the expected interval: half of it is generous. */
+/** The initial standard deviation as a share of the expected interval; one half is generous. */
 const assumedDeviation = 1 / 2;
 /**
- * An interval counts for at most so many mean ones. The silence of a node that was away says little
- * of its pace, and counted in full would blind the watcher to its next death; yet a source that slows
- * down for good is followed within a few beats.
+ * An interval is capped at this multiple of the mean. An outage says little about a node's heartbeat rate, and counting
+ * it in full would delay detecting the next crash. A permanent slowdown is still tracked within a few heartbeats.
  */
 const intervalFactorMax = 4;
 /** φ is never larger, so that it stays a finite number. */
 const phiMax = 1_000;
 
-/** The pulse of a node of which nothing was heard yet but at `nowUs`; it should beat `expectedEveryUs`. */
+/** The initial statistics of a node first heard at `nowUs` and expected to send a heartbeat every `expectedEveryUs`. */
 export function firstPulse(nowUs: Micros, expectedEveryUs: Micros): Pulse {
   assert(expectedEveryUs > 0, () => `beats are expected at an interval above 0, got ${expectedEveryUs} µs`);
   const deviationUs = expectedEveryUs * assumedDeviation;
@@ -79,25 +78,22 @@ export function phiOf(pulse: Pulse, nowUs: Micros, { deviationMinUs }: Pick<Susp
   return Math.min(phiMax, Math.max(0, -log10OfUpperTail((silentUs - pulse.meanUs) / deviationUs)));
 }
 
-/** Whether the node has been silent for longer than its own pace explains. */
+/** Whether the node's φ has reached `suspectAt`. */
 export function isSuspect(pulse: Pulse, nowUs: Micros, options: SuspicionOptions): boolean {
   // Until the mean interval has passed, φ is at most log10(2), and most nodes that are asked about are in time.
   if (options.suspectAt >= 1 && nowUs - pulse.heardUs <= pulse.meanUs) return false;
   return phiOf(pulse, nowUs, options) >= options.suspectAt;
 }
 
-/**
- * How long a watcher that looks every `checkEveryUs` stood still itself, when it looks at `nowUs` and
- * last did at `checkedUs`; 0 when it is in time.
- */
+/** How long the watcher itself was paused, given its check period and its previous check at `checkedUs`; 0 if it is on time. */
 export function watcherPauseUs(checkedUs: Micros, nowUs: Micros, checkEveryUs: Micros): Micros {
   return Math.max(0, nowUs - checkedUs - checkEveryUs);
 }
 
 /**
- * The pulse without a time in which the watcher stood still and could have heard no node. A watcher
- * applies it to all pulses, before it asks for φ, whenever its own pause is above 0: else it would
- * suspect all nodes at once. What it heard before it noticed stays heard no later than now.
+ * Discounts a pause of the watcher, during which it could not receive heartbeats. After any pause the watcher applies
+ * this to all pulses before computing φ; otherwise it would suspect all nodes at once. A heartbeat received before the
+ * pause was noticed is not moved past `nowUs`.
  */
 export function resumeAfterPause(pulse: Pulse, pausedUs: Micros, nowUs: Micros): Pulse {
   return pausedUs <= 0 ? pulse : { ...pulse, heardUs: Math.max(pulse.heardUs, Math.min(nowUs, pulse.heardUs + pausedUs)) };

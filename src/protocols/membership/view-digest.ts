@@ -1,8 +1,8 @@
 /**
  * A short digest by which two bootstraps compare which nodes they count as present.
  *
- * It covers ids alone: versions change with every announcement, while the answer to the question who
- * is there does not. Two views of one digest are taken to be the same.
+ * It covers ids alone: versions change with every announcement, while the set of present nodes does not. Two views with
+ * equal digests are taken to be the same.
  */
 import { sha256Pure } from '../../crypto/digest.ts';
 import { toHex } from '../../kernel/bytes.ts';
