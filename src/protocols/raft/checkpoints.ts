@@ -1,15 +1,15 @@
 /**
- * Checkpoints: what is decided, up to an entry, in place of the entries (§7).
+ * Checkpoints (Raft's snapshots, §7): the committed state up to an entry, which replaces the entries.
  *
- * A member writes one of its own from time to time, and takes the leader's when the entries that it
- * lacks are gone there (Figure 13). Its own replaces the log once all of it is on disk. The leader's
- * replaces the log in memory at once, but counts for nothing that this member promises until it is on
- * disk, and the records that it makes obsolete stay until then.
+ * A member periodically writes its own checkpoint, and installs the leader's when the leader has discarded entries that
+ * the member lacks (Figure 13). Its own replaces the log once it is completely on disk. The leader's replaces the log
+ * in memory at once, but until it is on disk the member acknowledges nothing based on it and keeps the records that it
+ * makes obsolete.
  *
- * On disk a checkpoint is a header and rows in records of their own. Checkpoints are written to two slots in turns, rows
- * first, the header once all rows are on disk. Every record carries the version and the index of its checkpoint, and a
- * header counts only together with all its rows, so a write that was cut off never passes for a checkpoint, and never
- * harms the one before.
+ * On disk a checkpoint is a header and rows in separate records. Checkpoints alternate between two slots, and the
+ * header is written once all rows are on disk. Every record carries the version and index of its checkpoint, and a
+ * header is valid only with all its rows, so an interrupted write is never mistaken for a checkpoint and never damages
+ * the previous one.
  */
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
@@ -29,7 +29,7 @@ export type StoredCheckpoint<State extends Checkpoint = Checkpoint> = { readonly
 
 const slots = ['checkpoint-even', 'checkpoint-odd'] as const;
 
-/** The beginning of the keys of the slot that a version is written to. */
+/** The key prefix of the slot that a version is written to. */
 export function slotOf(version: number): string {
   return `${slots[version % slots.length]!}/`;
 }
@@ -40,7 +40,7 @@ export function headerKey(version: number): string {
 
 const rowsKey = (version: number, place: number): string => `${slotOf(version)}${String(place).padStart(3, '0')}`;
 
-/** The records of a checkpoint beside its header, by key. */
+/** The records of a checkpoint other than its header, by key. */
 export function rowsRecords(checkpoint: Checkpoint, version: number, contents: LogContents): readonly (readonly [string, Value])[] {
   const { index } = checkpoint;
   return contents.split(checkpoint).rows.map((rows, place) => [rowsKey(version, place), { version, index, rows }]);
@@ -80,8 +80,8 @@ export function newestCheckpoint(found: readonly StoredCheckpoint[]): StoredChec
 }
 
 /**
- * Writes a checkpoint of what this member has applied. Nothing happens while another one is on its
- * way, or when this one is not decided here or older than the one at hand.
+ * Writes a checkpoint of what this member has applied. Does nothing while another is being saved, or if this one is
+ * beyond the commit index or not newer than the current one.
  */
 export function saveCheckpoint(turn: Turn, checkpoint: Checkpoint): void {
   const { state } = turn;
@@ -90,12 +90,12 @@ export function saveCheckpoint(turn: Turn, checkpoint: Checkpoint): void {
   beginSaving(turn, checkpoint, null, keysOf(state.log.filter((entry) => entry.index <= index)));
 }
 
-/** Takes the leader's checkpoint in place of what this member has decided (Figure 13, receiver 5 to 8). */
+/** Replaces this member's committed state with the leader's checkpoint (Figure 13, receiver 5 to 8). */
 export function installCheckpoint(turn: Turn, checkpoint: Checkpoint, from: NodeId): void {
   const { state } = turn;
   const { index, term } = checkpoint;
   if (index <= state.commitIndex) return;
-  // Receiver 6: what follows an entry that the checkpoint ends with is kept; receiver 7: all else goes.
+  // Receiver 6: if the log has the checkpoint's last entry, keep the entries after it. Receiver 7: otherwise discard the log.
   const kept = termAt(state, index) === term ? state.log.filter((entry) => entry.index > index) : [];
   const obsolete = keysOf(state.log.filter((entry) => entry.index <= index));
   const replaced = state.log.filter((entry) => entry.index > index && kept.length === 0);
@@ -114,7 +114,7 @@ function beginSaving(turn: Turn, checkpoint: Checkpoint, from: NodeId | null, ob
   const rows = rowsRecords(checkpoint, version, turn.contents);
   change(turn, {
     savingCheckpoint: { checkpoint, missing: rows.map(([key]) => key), from, obsolete },
-    // A checkpoint that was on its way to this slot is given up.
+    // Abandon any checkpoint that was being written to this slot.
     owedSaves: turn.state.owedSaves.filter(({ key }) => !key.startsWith(slotOf(version))),
   });
   for (const [key, value] of rows) store(turn, key, value);

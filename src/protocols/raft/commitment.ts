@@ -1,8 +1,8 @@
 /**
- * What a member accepts, says that it holds, and knows to be decided.
+ * How a member accepts, acknowledges and commits entries.
  *
- * The leader counts who has stored an entry; so does every follower, from what all tell each other,
- * and learns of a decision one message delay before the leader could tell it.
+ * The leader counts the members that have stored an entry. So does every follower, from the messages that members send
+ * each other, and it learns of a commit one message delay before the leader could report it.
  */
 import { storeEntry } from './disk-records.ts';
 import type { HeldEntry, RaftState } from './member.ts';
@@ -17,14 +17,14 @@ export function replaceEntry(turn: Turn, entry: HeldEntry): void {
   change(turn, { log: turn.state.log.map((held) => (held.index === entry.index ? entry : held)) });
 }
 
-/** This member accepts the first entry that waits for it, and saves it. */
+/** Marks the first unverified entry as verified and saves it. */
 export function accept(turn: Turn, entry: HeldEntry): void {
   const verified = { ...entry, verified: true };
   replaceEntry(turn, verified);
   storeEntry(turn, verified);
 }
 
-/** Accepts entries that the user need not verify, from the first that waits. */
+/** Accepts entries that the user need not verify, starting at the first unverified one. */
 export function acceptPlain(turn: Turn): void {
   for (;;) {
     const entry = firstUnverified(turn.state);
@@ -34,9 +34,9 @@ export function acceptPlain(turn: Turn): void {
 }
 
 /**
- * Answers the leader's newest frame. `before` is what this member had acknowledged when the turn
- * began; when that grew, the others hear of it as well. Says nothing while the term is not on disk:
- * the answer follows once it is.
+ * Answers the leader's newest frame. `before` is what this member had acknowledged when the turn began; if that index
+ * has grown, the other followers are notified too. Sends nothing while the term is not on disk: the answer follows once
+ * it is.
  */
 export function acknowledge(turn: Turn, before: number): void {
   const { leader, standing, term, sequence, crashVector } = turn.state;
@@ -46,13 +46,13 @@ export function acknowledge(turn: Turn, before: number): void {
   if (index > before) sayToOthers(turn, { kind: 'EntriesStored', term, index, crashVector }, leader);
 }
 
-/** A member that returned is whole again once its disk holds what it may have promised. */
+/** Clears `mustReach` once a recovered member's disk holds everything that it may have acknowledged before. */
 export function noteReached(turn: Turn): void {
   const { mustReach } = turn.state;
   if (mustReach !== null && isAtLeastAsAdvanced(lastStoredOf(turn.state), mustReach)) change(turn, { mustReach: null });
 }
 
-/** Moves the commit index on where it can be, and records what is decided by it. */
+/** Advances the commit index if possible, and emits an observation for each newly committed entry. */
 export function advanceCommit(turn: Turn): void {
   const { commitIndex } = turn.state;
   if (commitIndex >= heldIndex(turn.state)) return;
@@ -62,15 +62,14 @@ export function advanceCommit(turn: Turn): void {
   for (let index = commitIndex + 1; index <= next; index += 1) noteCommitted(turn, index);
 }
 
-/** What a leader said (Figure 2, AppendEntries RPC, receiver 5), as far as it can be applied here. */
+/** The leader's commit index (Figure 2, AppendEntries RPC, receiver 5), capped at the last verified entry. */
 function told(state: RaftState): number {
   return Math.min(state.knownCommitted, verifiedIndex(state));
 }
 
 /**
- * The last N that a majority has stored and whose entry is of the current term (Figure 2, Leaders 4):
- * an entry of an earlier term is never decided by counting, only by one of this term behind it
- * (§5.4.2, Figure 8).
+ * The last N that a majority has stored and whose entry is of the current term (Figure 2, Leaders 4): an entry of an
+ * earlier term is never committed by counting replicas, only through a later entry of this term (§5.4.2, Figure 8).
  */
 function counted(state: RaftState): number {
   const agreed = state.standing === 'leader' ? heldIndex(state) : state.agreedIndex;
@@ -78,7 +77,7 @@ function counted(state: RaftState): number {
   return termAt(state, index) === state.term ? index : 0;
 }
 
-/** The highest index that a majority has stored; looked for without a list, since this is asked at every event. */
+/** The highest index that a majority has stored. Allocates no list, because it runs on every event. */
 function storedByMajority(state: RaftState): number {
   const { followers, quorum } = state;
   const own = acknowledgedIndex(state);
@@ -95,7 +94,7 @@ function storedByMajority(state: RaftState): number {
 function noteCommitted(turn: Turn, index: number): void {
   const { state } = turn;
   const entry = entryAt(state, index);
-  // What a checkpoint brought was recorded where it was decided.
+  // Entries covered by a checkpoint were observed at the member that committed them.
   if (entry === undefined) return;
   note(turn, 'entry-committed', { index, term: entry.term, ...turn.contents.describe(entry), members: state.members.length });
 }

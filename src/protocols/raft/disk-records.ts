@@ -1,9 +1,9 @@
 /**
- * The records of a member's disk, but for its checkpoints: term and vote, and the log.
+ * The records of a member's disk, other than its checkpoints: term and vote, and the log.
  *
- * Term and vote are in two slots in turns, so that a torn write leaves the version before. Each
- * entry of the log is a record of its own that also names the term before it: a chain, so that a
- * leftover of a replaced tail is never taken for the continuation of what replaced it.
+ * Term and vote alternate between two slots, so that a torn write leaves the previous version. Each entry of the log is
+ * a record of its own that also names the term before it: a chain, so that a leftover of a replaced tail is never taken
+ * for the continuation of what replaced it.
  */
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
@@ -15,7 +15,7 @@ import type { Turn } from './turn.ts';
 
 const voteSlots = ['vote-even', 'vote-odd'] as const;
 
-/** What must survive a crash beside the log (Figure 2, persistent state), and what returning needs. */
+/** What must survive a crash besides the log (Figure 2, persistent state), and what recovery needs (returning.ts). */
 export type VoteRecord = {
   readonly sequence: number;
   readonly term: number;
@@ -41,7 +41,7 @@ export function indexOfLogKey(key: string): number | undefined {
   return key.startsWith('log/') ? Number(key.slice('log/'.length)) : undefined;
 }
 
-/** Saves term and vote as they stand now. */
+/** Saves the current term and vote. */
 export function storeVote(turn: Turn): void {
   const { state } = turn;
   const sequence = state.voteSequence + 1;
@@ -77,7 +77,7 @@ export function storedLog(records: ValueMap, checkpoint: Checkpoint, contents: P
   }
 }
 
-/** Records of the log that a disk holds beside the entries of `state`. */
+/** The keys of log records on disk that are not entries of `state`. */
 export function leftoverKeys(records: ValueMap, state: RaftState): readonly string[] {
   const kept = new Set(state.log.map(({ index }) => logKey(index)));
   return Object.keys(records).filter((key) => indexOfLogKey(key) !== undefined && !kept.has(key)).sort();

@@ -1,8 +1,8 @@
 /**
- * Elections (§5.2, §5.4.1), with a question beforehand whether one would succeed (dissertation §9.6).
+ * Elections (§5.2, §5.4.1), with a pre-vote phase (dissertation §9.6).
  *
- * Term and vote are on disk before a request or a granted vote leaves, so that no member votes twice
- * in one term, also after a crash.
+ * Term and vote are on disk before a request or a granted vote is sent, so that no member votes twice in one term, even
+ * after a crash.
  */
 import type { NodeId } from '../../kernel/ids.ts';
 import { inIdOrder } from '../../kernel/ids.ts';
@@ -17,27 +17,26 @@ import { change, note, say, sayToOthers } from './turn.ts';
 import type { Turn } from './turn.ts';
 
 /**
- * Whether this member may ask for pre-votes and stand: not while it waits for its disk, nor for what it
- * may have promised and forgotten.
+ * Whether this member may request pre-votes and become a candidate. It may not while it waits for its disk or lacks
+ * entries that it may have acknowledged and lost.
  *
- * Without this rule a member whose disk hangs or is full enters one later term after the other, none of
- * which it can save. Its answers tell the others of these terms, who give up their own candidacies for
- * them, so that a sound majority stays without a leader. With it a member enters at most one term by
- * itself between two answers of its disk.
+ * Without this rule, a member whose disk hangs or is full keeps entering higher terms that it cannot save. Its replies
+ * spread these terms, the others abandon their candidacies, and a healthy majority stays leaderless. With the rule, a
+ * member starts at most one term between two responses of its disk.
  *
- * Safety: standing less often takes away behaviour and adds none (§5.2 lets a server wait for any time).
- * Liveness: a sound member has everything on disk soon after it last heard of a leader, since nothing but
- * leaders and candidates gives it more to save. So all members of a sound majority may stand, the one
- * with the most advanced log among them has the votes of the others (§5.4.1), and their random waits let
- * it be the first sooner or later (§5.2). That takes disks that answer well within an election time-out (§5.6).
+ * Safety: campaigning less often only removes behaviours (§5.2 lets a server wait for any time). Liveness: a healthy
+ * member has everything on disk soon after it last heard from a leader, since only leaders and candidates give it more
+ * to save. So all members of a healthy majority may campaign, the one with the most up-to-date log gets the votes of
+ * the others (§5.4.1), and randomized time-outs eventually let it go first (§5.2). This requires disks that respond
+ * well within an election time-out (§5.6).
  */
 export function mayStand(state: RaftState): boolean {
   return state.standing !== 'leader' && state.standing !== 'returning' && state.mustReach === null && !awaitsDisk(state);
 }
 
 /**
- * No leader was heard of for an election time-out, or an election went on for as long: asks who would
- * vote for this member. A candidate whose vote is not on disk yet goes on waiting for that.
+ * Starts a pre-vote after an election time-out without a leader's message or an election result. A candidate whose vote
+ * is not yet on disk keeps waiting.
  */
 export function electionTimedOut(turn: Turn): void {
   const { state } = turn;
@@ -49,13 +48,13 @@ export function electionTimedOut(turn: Turn): void {
   sayToOthers(turn, { kind: 'PreVoteRequested', term: state.term + 1, attempt, ...lastOf(state) });
 }
 
-/** Whether this member would vote for a log (§5.4.1), given also what it may have promised and forgotten. */
+/** Whether this member would vote for a log (§5.4.1), also considering entries that it may have acknowledged and lost. */
 function mayLead(state: RaftState, candidate: LogPosition): boolean {
   const { mustReach } = state;
   return isAtLeastAsAdvanced(candidate, lastOf(state)) && (mustReach === null || isAtLeastAsAdvanced(candidate, mustReach));
 }
 
-/** Answers whether a vote would be granted; refused while a leader is heard of (dissertation §4.2.3, §9.6). */
+/** Answers whether a vote would be granted; refused if a leader was heard from recently (dissertation §4.2.3, §9.6). */
 export function hearPreVoteRequest(
   turn: Turn,
   from: NodeId,
@@ -112,7 +111,7 @@ function payVote(turn: Turn): void {
   say(turn, voteOwed, { kind: 'VoteAnswered', term, granted: true, crashVector });
 }
 
-/** Term and vote are on disk: a vote may leave, and a candidate may ask for others. */
+/** Term and vote are on disk: a granted vote may be sent, and a candidate may request votes. */
 export function takeStoredVote(turn: Turn, nowUs: Micros): void {
   payVote(turn);
   const { standing, self, term, grantedBy } = turn.state;
@@ -134,9 +133,9 @@ function countVote(turn: Turn, from: NodeId, nowUs: Micros): void {
 }
 
 /**
- * Becomes leader, with an entry of its term, by which everything before it is decided, too (§8). It goes
- * out once it is on disk; until then what the user announces, or else the next heartbeat, says who leads
- * (Leaders 1). Entries that the member never verified are not part of its log.
+ * Becomes leader and appends a no-op entry, whose commit also commits all earlier entries (§8). The entry is sent once
+ * it is on disk; until then the user's announcement, or else the next heartbeat, identifies the leader (Leaders 1).
+ * Entries that the member never verified are not part of its log.
  */
 function lead(turn: Turn, nowUs: Micros): void {
   const { term, grantedBy, members, self } = turn.state;

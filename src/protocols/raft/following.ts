@@ -49,7 +49,7 @@ export function hearCheckpoint(turn: Turn, from: NodeId, message: CheckpointSent
   acknowledge(turn, before);
 }
 
-/** Takes the sender for the leader of its term. False when it is not: it is late, or a second one. */
+/** Accepts the sender as leader of its term. Returns false if that term is stale or already has another leader. */
 function follow(turn: Turn, from: NodeId, frame: EntriesAppended | CheckpointSent, nowUs: Micros): boolean {
   const { term, sequence } = frame;
   const { state } = turn;
@@ -71,14 +71,14 @@ function follow(turn: Turn, from: NodeId, frame: EntriesAppended | CheckpointSen
   return true;
 }
 
-/** Whether the log has an entry of this term there. What is decided agrees with every leader's log. */
+/** Whether the log has an entry of this term at `index`. Committed entries agree with every leader's log. */
 function agreesAt(state: RaftState, index: number, term: number): boolean {
   return index < state.checkpoint.index || termAt(state, index) === term;
 }
 
 /**
- * Refuses a frame, and says where the logs may agree: at the end of a shorter log, or before all
- * entries of the term that conflicts (§5.3, last part), but not before what is decided.
+ * Refuses a frame, and says where the logs may agree: at the end of a shorter log, or before all entries of the term
+ * that conflicts (§5.3, last part), but not within the committed prefix.
  */
 function refuseFrame(turn: Turn, from: NodeId, previousIndex: number): void {
   const { state } = turn;
@@ -116,7 +116,7 @@ function takeEntries(turn: Turn, frame: EntriesAppended): void {
   change(turn, { log });
 }
 
-/** The leader stores what it sends, so a frame tells of its disk as well as of its log. */
+/** The leader sends only stored entries, so a frame also shows what is on the leader's disk. */
 function learnOfLeader(turn: Turn, leader: NodeId, upTo: number, commitIndex: number): void {
   const { state } = turn;
   const matchIndex = Math.max(upTo, state.followers.find(({ node }) => node === leader)?.matchIndex ?? 0);

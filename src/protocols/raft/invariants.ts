@@ -1,11 +1,11 @@
 /**
- * What Raft promises (Figure 3 of the paper), judged by what members record; and what a scenario may ask to have happened.
+ * Raft's safety properties (Figure 3 of the paper), checked on members' observations, and events that a scenario may
+ * expect.
  *
- * Log Matching and Leader Completeness are not properties of their own here: members record what they store and what they
- * know to be decided, and a log that broke one of the two decides two commands at one index, or one without a majority.
+ * Log Matching and Leader Completeness are not separate properties: members report what they store and commit, and a
+ * log that violates either commits two commands at one index, or one without a majority.
  *
- * Keys of states are words, never bare numbers: objects with integer-like keys iterate in an order of
- * their own.
+ * Keys of states are words, never bare numbers: objects with integer-like keys iterate in an order of their own.
  */
 import { decode, encode } from '../../kernel/codec.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
@@ -43,7 +43,7 @@ const plain = ({ sequence, at, node, words }: Said): Said => ({ sequence, at, no
 
 type VotesState = { votes: { [node: NodeId]: { [term: string]: Said & { term: number; candidate: NodeId } } } };
 
-/** Votes of one member; what it forgot and was told never to count is void (see returning.ts). */
+/** Tracks a member's votes and returns a conflicting earlier one. Recovery voids votes above the recovered term (returning.ts). */
 function takeVote(state: VotesState, observation: Observation): Said | undefined {
   const { node, kind, data } = observation;
   const votes = (state.votes[node] ??= {});
@@ -96,10 +96,10 @@ export const leaderHasMajority: Property<VotesState> = {
 
 type Decided = Said & { term: number; command: string };
 
-/** Where an entry stands, and by how many members it was decided. */
+/** Fields that do not describe the command: the entry's position and the number of members. */
 const aboutTheLog: ReadonlySet<string> = new Set(['index', 'term', 'members']);
 
-/** What an observation tells of the command itself. */
+/** The command in an observation, as text. */
 function commandIn(data: ValueMap): string {
   return Object.entries(data).filter(([key]) => !aboutTheLog.has(key)).map(([key, value]) => `${key} ${textOf(value)}`).sort().join(', ');
 }
@@ -126,7 +126,7 @@ export const oneEntryAtEachIndex: Property<{ decided: { [index: string]: Decided
 
 type StoredState = { stored: { [index: string]: { [term: string]: { [node: NodeId]: true } } }; decided: number };
 
-/** Nothing is decided that fewer than a majority have on disk (what Leader Completeness rests on). */
+/** An entry is committed only if a majority has it on disk (Leader Completeness depends on this). */
 export const decidedIsStored: Property<StoredState> = {
   name: 'a committed entry is on the disks of a majority',
   kind: 'always',
@@ -201,7 +201,7 @@ export const checkpointInstalled = happened('a member installed a checkpoint', [
 
 export const checkpointTaken = happened('the committee took a checkpoint', ['checkpoint-saved']);
 
-/** Kinds of observations that members record, for the protocol that replicates a log. */
+/** Kinds of observations that members emit, for the protocol that replicates a log. */
 export const raftObservations = {
   'vote-granted': 'a vote is on disk and was sent, or is a candidate\'s own',
   'leader-elected': 'a member has the votes of a majority and leads a term',

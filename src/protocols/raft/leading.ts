@@ -1,9 +1,9 @@
 /**
  * The leader's side of the log (Figure 2, Rules for Servers, Leaders).
  *
- * A leader sends an entry once it is on its own disk, at once and to all, without waiting for
- * answers to earlier frames. Frames of one connection keep their order; what a broken connection lost
- * shows when a later frame does not fit, and is sent again then.
+ * A leader sends an entry once it is on its own disk, at once and to all, without waiting for answers to earlier
+ * frames. Frames of one connection keep their order; entries lost with a broken connection are detected when a later
+ * frame fails the consistency check, and are then resent.
  */
 import { present } from '../../kernel/assert.ts';
 import { namesBlobs } from '../../kernel/blobs.ts';
@@ -29,8 +29,8 @@ export function appendEntry(turn: Turn, fields: object): void {
 }
 
 /**
- * Time for the leader to say that it leads. One that has heard no majority for two election time-outs
- * may have been replaced, and gives up (dissertation §6.2); so does one whose disk does not answer.
+ * Sends heartbeats. A leader that has not heard from a majority for two election time-outs may have been replaced, and
+ * steps down (dissertation §6.2); so does one whose disk does not respond.
  */
 export function heartbeatDue(turn: Turn, options: RaftOptions, nowUs: Micros): void {
   watchDisk(turn, options, nowUs);
@@ -41,7 +41,7 @@ export function heartbeatDue(turn: Turn, options: RaftOptions, nowUs: Micros): v
   else beat(turn, options, nowUs);
 }
 
-/** Leaves the lead to others; a no-op for members that do not lead. */
+/** Steps down; a no-op for members that do not lead. */
 export function giveUpLead(turn: Turn, reason: string): void {
   if (turn.state.standing === 'leader') resign(turn, reason);
 }
@@ -55,8 +55,9 @@ export function sendToAll(turn: Turn): void {
 const unansweredMax = 1.5;
 
 /**
- * The same as a heartbeat. A follower whose line is busy has nothing to answer to until the blobs are there, and is told
- * beside it that the leader is alive; its answer has the next heartbeat be a frame again, which shows what was lost.
+ * Sends a heartbeat to every follower. A follower that is still receiving blobs cannot answer the frames queued behind
+ * them, so it gets a keep-alive that bypasses the queue. Once it answers, the next heartbeat is a regular frame again,
+ * which reveals any loss.
  */
 function beat(turn: Turn, { heartbeatEvery }: RaftOptions, nowUs: Micros): void {
   for (const follower of turn.state.followers) {
@@ -66,7 +67,7 @@ function beat(turn: Turn, { heartbeatEvery }: RaftOptions, nowUs: Micros): void 
   }
 }
 
-/** Whether blobs may be on their way to a follower, and every frame that is about the log behind them. */
+/** Whether blobs may be in transit to a follower, with all log frames queued behind them. */
 function hasBlobsUnderWay({ state, contents }: Turn, { nextIndex, matchIndex }: Follower): boolean {
   const { log, checkpoint, commitIndex } = state;
   if (nextIndex - 1 <= matchIndex) return false;
@@ -75,7 +76,7 @@ function hasBlobsUnderWay({ state, contents }: Turn, { nextIndex, matchIndex }: 
   return namesBlobs(contents.sentWith(underWay, commitIndex) as Value);
 }
 
-/** Says nothing of the log, so that it need not keep the order of frames that do (see `isSignOfLife`). */
+/** Sends a keep-alive. It carries no log information, so it may overtake frames that do (see `isSignOfLife`). */
 function sendSignOfLife(turn: Turn, node: NodeId): void {
   const sequence = turn.state.sequence + 1;
   change(turn, { sequence });
@@ -86,7 +87,7 @@ function sendSignOfLife(turn: Turn, node: NodeId): void {
   });
 }
 
-/** More of the leader's log is on its disk: what others lack of it goes out, and may be decided by it. */
+/** Called when more of the leader's log is on disk: sends followers what they lack and tries to advance the commit index. */
 export function sendStored(turn: Turn): void {
   const stored = storedIndex(turn.state);
   for (const { node, nextIndex } of turn.state.followers) if (nextIndex <= stored) sendFrame(turn, node);
@@ -144,7 +145,7 @@ export function hearAnswer(turn: Turn, from: NodeId, { term, sequence, accepted,
   change(turn, { followers: withFollower(state.followers, from, { answeredUs: nowUs }) });
   const follower = followerOf(turn.state, from);
   if (accepted) takeAcknowledgement(turn, follower, Math.min(index, heldIndex(state)));
-  // Frames sent before the last step back are refused for the reason that was met by it.
+  // Ignore rejections of frames sent before nextIndex was last lowered: that already addressed their cause.
   else if (sequence >= follower.repairSequence && index < follower.nextIndex) stepBack(turn, follower, Math.max(index, 1));
 }
 

@@ -1,9 +1,9 @@
 /**
- * What one member of a replicated state machine knows: Raft's state (Figure 2), and what is needed beside it here.
+ * What one member of a replicated state machine knows: Raft's state (Figure 2), and this implementation's additions.
  *
- * Figure, section and rule numbers name D. Ongaro, J. Ousterhout, "In Search of an Understandable Consensus
- * Algorithm (Extended Version)", 2014; "dissertation" names D. Ongaro, "Consensus: Bridging Theory and Practice",
- * 2014; "VRR" names B. Liskov, J. Cowling, "Viewstamped Replication Revisited", 2012.
+ * Figure, section and rule numbers name D. Ongaro, J. Ousterhout, "In Search of an Understandable Consensus Algorithm
+ * (Extended Version)", 2014; "dissertation" names D. Ongaro, "Consensus: Bridging Theory and Practice", 2014; "VRR"
+ * names B. Liskov, J. Cowling, "Viewstamped Replication Revisited", 2012.
  *
  * Everything is a plain value. The functions of this folder take such a state and an input and give the next state and
  * commands as data; a role's chart decides when to call which. What entries and checkpoints hold beside the fields
@@ -18,28 +18,29 @@ import type { Micros } from '../../kernel/time.ts';
 import { majorityOf } from './rules.ts';
 
 /**
- * - `returning`: restarted with a memory that may be incomplete; it may not vote or stand yet;
+ * - `returning`: restarted with persistent state that may be incomplete; it may not vote or campaign yet;
  * - `follower`, `candidate`, `leader`: as in Raft; `asking` is a follower that asks for pre-votes.
  */
 export type Standing = 'returning' | 'follower' | 'asking' | 'candidate' | 'leader';
 
-/** One place in the replicated log, as it travels; the command is in fields of its own beside these. Indices count from 1. */
+/** A log entry as it is sent; additional fields hold the command. Indices start at 1. */
 export type Entry = { readonly index: number; readonly term: number };
 
 /** An entry of the log as one member holds it. */
 export type HeldEntry = Entry & {
-  /** Whether this member accepts what the entry says (contents.ts, `mustVerify`). Only then it is saved. */
+  /** Whether this member accepts what the entry says (contents.ts, `mustVerify`). Only then is it saved. */
   readonly verified: boolean;
   /** Whether it is on this member's disk. */
   readonly stored: boolean;
 };
 
-/** What the entries up to one add up to, in place of these entries: Raft's snapshot (§7). The state is in fields beside these. */
+/** Raft's snapshot (§7), which replaces the entries up to `index`. Additional fields hold the state. */
 export type Checkpoint = { readonly index: number; readonly term: number };
 
 /**
- * For each member, in id order, the life at whose beginning it last had lost its memory, as far as the sender knows; 0
- * where none was lost. It travels with every promise, so that forgotten promises are not counted (see returning.ts).
+ * For each member, in id order, the latest incarnation that started with lost state, as far as the sender knows; 0 if
+ * none did. It accompanies every vote and acknowledgement, so that those which a member has forgotten are not counted
+ * (see returning.ts).
  */
 export type CrashVector = readonly number[];
 
@@ -52,13 +53,13 @@ export type Follower = {
   /** When it answered this leader last, on this member's clock. */
   readonly answeredUs: Micros;
   /**
-   * The frame by which the leader last went back to where the logs may agree. Frames of one connection
-   * keep their order, so a refusal of an earlier frame is answered by that one already.
+   * The sequence number of the frame with which the leader last lowered nextIndex. A connection delivers frames in
+   * order, so that frame already handles the rejection of any earlier one.
    */
   readonly repairSequence: number;
 };
 
-/** A save that is not acknowledged. Of each key only the newest is owed. */
+/** An unacknowledged save. Only the newest save of each key is tracked. */
 export type OwedSave = {
   readonly key: string;
   readonly value: Value;
@@ -91,7 +92,7 @@ export type RaftState<Held extends HeldEntry = HeldEntry, State extends Checkpoi
   readonly quorum: number;
   readonly life: number;
   readonly standing: Standing;
-  /** Figure 2, persistent. Their record is written in two slots in turns; `voteSequence` counts its versions. */
+  /** Figure 2, persistent. Their record alternates between two slots; `voteSequence` counts its versions. */
   readonly term: number;
   readonly votedFor: NodeId | null;
   readonly voteSequence: number;
@@ -105,10 +106,10 @@ export type RaftState<Held extends HeldEntry = HeldEntry, State extends Checkpoi
   readonly checkpoint: State;
   /** Counts checkpoints that are complete on disk; its parity tells the slot of the newest. */
   readonly checkpointVersion: number;
-  /** A checkpoint on its way to the disk; null when none is. One of the leader's is in `checkpoint` at once. */
+  /** The checkpoint being saved, or null. One received from the leader is also put in `checkpoint` immediately. */
   readonly savingCheckpoint: SavingCheckpoint<State> | null;
   readonly commitIndex: number;
-  /** Where a leader said that it had committed, as far as this log agrees with its own. */
+  /** The commit index reported by a leader, capped at the point up to which this log matches the leader's. */
   readonly knownCommitted: number;
   /** Up to where this log is known to agree with that of the leader of this term. */
   readonly agreedIndex: number;
@@ -117,30 +118,30 @@ export type RaftState<Held extends HeldEntry = HeldEntry, State extends Checkpoi
   readonly heardLeaderUs: Micros;
   /** Who granted the vote or pre-vote that is asked for now. */
   readonly grantedBy: readonly NodeId[];
-  /** Counts pre-votes, votes and questions where all stand. */
+  /** Counts requests for pre-votes and for the other members' state (StandingRequested). */
   readonly attempt: number;
   /** Counts a leader's frames; at a follower, the newest that it heard. */
   readonly sequence: number;
   /** The other members, in id order. */
   readonly followers: readonly Follower[];
-  /** While returning: what others told, and whether they were returning too. */
+  /** During recovery: the state that each other member reported, and whether it was recovering too. */
   readonly told: readonly (Standpoint & { readonly node: NodeId; readonly returning: boolean })[];
   /**
-   * The log that this member may have promised before it lost its memory: it votes only for logs that
-   * are at least as advanced, and stands only once its own is. Null when it lost nothing.
+   * The log position that this member may have acknowledged before it lost state. It votes only for logs at least as
+   * up-to-date, and campaigns only once its own is. Null if it lost nothing.
    */
   readonly mustReach: LogPosition | null;
-  /** At its own place stands the life in which this member last had to return. */
+  /** This member's own element is the incarnation in which it last had to recover. */
   readonly crashVector: CrashVector;
-  /** Who asked where this member stands and waits until it is on disk that they had lost their memory. */
+  /** Pending requests of recovering members, answered once their loss of state is recorded on this member's disk. */
   readonly standingsOwed: readonly { readonly node: NodeId; readonly life: number; readonly attempt: number }[];
   /** Saves that are not acknowledged, in the order in which they were issued. */
   readonly owedSaves: readonly OwedSave[];
-  /** Counts saves of this life, to tell them apart. */
+  /** Counts saves of this incarnation, to tell them apart. */
   readonly saveSequence: number;
   /**
-   * Since when the disk has answered nothing although this member cannot promise more without it, and
-   * whether that has gone on for too long; null while nothing is awaited. See terms.ts.
+   * Since when this member has been blocked on its disk without a response, and whether that is too long; null if it is
+   * not blocked. See terms.ts.
    */
   readonly diskWait: { readonly sinceUs: Micros; readonly isOverdue: boolean } | null;
 };
@@ -151,13 +152,13 @@ export type RaftCommand = SendCommand | SaveCommand | RecordCommand | RejectComm
 export interface Outcome<State extends RaftState = RaftState> {
   readonly state: State;
   readonly commands: readonly RaftCommand[];
-  /** Whether the wait for an election begins again (Figure 2, Rules for Servers, Followers). */
+  /** Whether the election timer restarts (Figure 2, Rules for Servers, Followers). */
   readonly heard?: boolean;
 }
 
-/** What a member may be told of its world; durations in microseconds. */
+/** A member's configuration; durations are in microseconds. */
 export interface RaftOptions {
-  /** A follower that hears of no leader for this long, and up to twice as long by chance, asks for votes. */
+  /** A follower asks for votes after hearing from no leader for a random time between this and twice this. */
   readonly electionTimeout: Micros;
   readonly heartbeatEvery: Micros;
   /** Whether a disk that answers keeps what it acknowledged. If not, every restarted member first asks the others. */

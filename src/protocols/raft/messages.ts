@@ -1,13 +1,13 @@
-/** What members of a replicated state machine say to each other, with the fields that its user adds (contents.ts). */
+/** Raft's messages, with the fields that its user adds (contents.ts). */
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { CountSchema, defineMessage } from '../define.ts';
 import type { LargestBlob, MessageDefinition } from '../define.ts';
 import type { Checkpoint, CrashVector, Entry } from './member.ts';
 
-/** Entries of one frame. */
+/** The maximum number of entries per frame. */
 export const entriesPerFrameMax = 16;
-/** Members that replicate one log. */
+/** The maximum number of members that replicate one log. */
 export const membersMax = 31;
 
 /** Would you vote for me in `term`? Asked without changing anything (dissertation §9.6). */
@@ -54,9 +54,9 @@ export type CheckpointSent<State extends Checkpoint = Checkpoint> = {
   checkpoint: State;
   crashVector: CrashVector;
 };
-/** A restarted member that may have lost what it promised asks where all others stand (VRR §4.3). */
+/** A restarted member that may have lost state asks all others for their term and log position (VRR §4.3). */
 export type StandingRequested = { kind: 'StandingRequested'; life: number; attempt: number };
-/** `returning`: whether the one who answers has yet to learn that itself. */
+/** `returning`: whether the responder is itself still recovering. */
 export type StandingTold = {
   kind: 'StandingTold';
   life: number;
@@ -84,7 +84,7 @@ export type RaftMessage<Appended extends EntriesAppended = EntriesAppended, Sent
 export interface AddedFields {
   readonly entry: Schema.Struct.Fields;
   readonly checkpoint: Schema.Struct.Fields;
-  /** What a leader says with every frame, and with entries alone. */
+  /** The extra fields of every leader frame (`announced`), and of EntriesAppended only (`sentWith`). */
   readonly announced?: Schema.Struct.Fields;
   readonly sentWith?: Schema.Struct.Fields;
   /** How large the blobs may be that come with entries, and with a checkpoint. */
@@ -94,7 +94,7 @@ export interface AddedFields {
 const CrashVectorSchema = Schema.Array(CountSchema).check(Schema.isMaxLength(membersMax));
 const lastEntry = { lastIndex: CountSchema, lastTerm: CountSchema };
 
-/** Whether a leader's frame says nothing of the log: it tells that the leader is alive, while blobs are on their way to a member. */
+/** Whether a leader's frame is a keep-alive without log information, sent while blobs are in transit to a member. */
 function isSignOfLife(message: ValueMap): boolean {
   const { previousIndex, entries } = message as unknown as EntriesAppended;
   return previousIndex === 0 && entries.length === 0;

@@ -1,10 +1,10 @@
 /**
- * Raft: members that replicate one log, and go on as long as a majority of them lives.
+ * Raft: members that replicate one log, and go on as long as a majority of them is up.
  *
  * D. Ongaro, J. Ousterhout, "In Search of an Understandable Consensus Algorithm (Extended Version)", 2014, Figure 2 and
  * Figure 13. Rules of the figures are cited where they are carried out. What differs: pre-votes, a leader that resigns
  * without a majority, members that count commits for themselves, entries that wait until the user has verified them,
- * and members that return without their memory.
+ * and members that recover from lost state.
  *
  * `raftOf` gives the inputs that a member takes: each is a pure function from a state to the next state and commands. A
  * role's chart calls them, as actors/raft/replica.ts does; `contents` says what is replicated.
@@ -28,14 +28,14 @@ import { enterTerm, watchDisk } from './terms.ts';
 import { change, refuse } from './turn.ts';
 import type { Turn } from './turn.ts';
 
-/** All that can happen to a member of a log with these contents. Times are those since the start of the member's life. */
+/** All inputs of a member for a log with these contents. Times are relative to the start of the member's incarnation. */
 export function raftOf<State extends RaftState>(contents: LogContents<State>) {
-  /** What an input leads to: `write` takes the turn. */
+  /** Runs `write` on a new turn and returns the outcome. */
   const turnOf = (state: State, write: (turn: Turn<State>) => void): Outcome<State> => {
     const turn: Turn<State> = { state, commands: [], heard: false, contents };
     write(turn);
     const { state: next, commands, heard } = turn;
-    // Figure 2, State: both increase monotonically; and only what a member holds can be decided there.
+    // Figure 2, State: term and commit index increase monotonically. A member commits only entries that it holds.
     assert(next.term >= state.term, 'a member went back to an earlier term');
     assert(next.commitIndex >= state.commitIndex, 'a member took back what was decided');
     assert(next.commitIndex <= heldIndex(next), 'a member knows more to be decided than it holds');
@@ -48,11 +48,11 @@ export function raftOf<State extends RaftState>(contents: LogContents<State>) {
   return {
     contents,
     turnOf,
-    /** A member as it begins a life, before it has read its disk. */
+    /** A member's state at startup, before it has read its disk. */
     firstMember: (self: NodeId, members: readonly NodeId[], life: number): State =>
       ({ ...firstState(self, members, life, contents.first), ...contents.beside }) as unknown as State,
     restoreMember: input(restoreMember),
-    /** A chart asks whether a message restarts the wait for a leader and then takes it: the second answer is the first one. */
+    /** Caches the last result: a chart first asks whether a message restarts the election timer, then handles the same message. */
     receive: (...given: Parameters<typeof takeMessage>): Outcome<State> => {
       const isSame = latest !== undefined && latest.given.every((one, index) => one === given[index]);
       if (!isSame) latest = { given, outcome: takeMessage(...given) };

@@ -1,29 +1,28 @@
 /**
- * How a member rejoins whose disk may have lost what it had promised.
+ * Recovery of a member whose disk may have lost votes or acknowledged entries (together: its promises).
  *
- * Of n = 2f + 1 members at most f are dead, cut off or forgetful at one time. A returning member
- * promises nothing until f + 1 others that are not returning have told where they stand (B. Liskov,
- * J. Cowling, VRR §4.3); then it takes the latest term of all as its own, with its vote spent, and
- * votes only for logs at least as advanced as the most advanced of all.
+ * Of n = 2f + 1 members, at most f are crashed, partitioned or have lost state at one time. A recovering (`returning`)
+ * member promises nothing until f + 1 others that are not recovering have reported their term and log position (B.
+ * Liskov, J. Cowling, VRR §4.3). It then adopts the highest term, treats its vote in that term as cast, and votes only
+ * for logs at least as up-to-date as the most up-to-date of all.
  *
- * Why that is enough. Take any majority of f + 1 that elected a leader in term T or stored an entry,
- * the forgetful member's former life among them. Without it they are f, and those who told are f + 1
- * of the 2f others: at least one, Y, is in both. If Y promised before it told, then what it told was
- * at least T, or a log with that entry; so the member cannot vote in T again, and helps no candidate whose
- * log lacks the entry. If Y promised after it told, its promise carries in its crash vector that the
- * member had lost its memory, and the member that counts the majority leaves the forgotten promise out. Y tells only what it has
- * on disk that it tells to whom, and it tells what it must reach itself, if it returned before.
+ * Why that suffices. Take any majority of f + 1 that elected a leader in term T or stored an entry, and that includes
+ * the member's former incarnation. It has f other members, and f + 1 of the 2f others have reported, so at least one,
+ * Y, is in both sets. If Y promised before it reported, it reported at least T, or a log with that entry; so the member
+ * cannot vote in T again, nor for a candidate whose log lacks the entry. If Y promised after it reported, the crash
+ * vector of its promise shows that the member lost state, and the member that counts the majority discards the
+ * forgotten promise. Y reports only after recording the requester's incarnation on disk, and its report includes its
+ * own `mustReach` if it has recovered before.
  *
- * When all others have told, returning or not, the disks of all are known. As long as fewer than a
- * majority have lost something, the most advanced disk has every decided entry and the latest term is
- * that of every election, and all old promises are void by the crash vectors: a whole committee comes
- * back from its disks.
+ * Once all others have reported, recovering or not, the state of every disk is known. As long as fewer than a majority
+ * have lost state, the most up-to-date disk has every committed entry, the highest term covers every election, and the
+ * crash vectors void all old promises. So a whole committee can restart from its disks.
  *
- * Crash vectors: VRR has no such thing, and a vote or an acknowledgement of the former life that is still on its way
- * could complete a majority behind the member's back. E. Michael, D. Ports, N. Sharma, A. Szekeres, "Recovering Shared
- * Objects Without Stable Storage", DISC 2017, show this fault in VRR and in others, and correct it as is done here:
- * for each member the life in which it last lost its memory. Who answers the returning member remembers that life on
- * disk before, and every promise carries the vector of its maker.
+ * VRR has no crash vectors, so a vote or acknowledgement of the former incarnation that is still in flight could
+ * complete a majority without the member's knowledge. E. Michael, D. Ports, N. Sharma, A. Szekeres, "Recovering Shared
+ * Objects Without Stable Storage", DISC 2017, show this defect in VRR and other protocols and give the fix used here:
+ * track for each member the incarnation in which it last lost state. A member saves that incarnation before it answers
+ * the recovering one, and every promise carries its sender's vector.
  */
 import type { NodeId } from '../../kernel/ids.ts';
 import { storeVote } from './disk-records.ts';
@@ -33,17 +32,17 @@ import { isAtLeastAsAdvanced, lastOf, lastStoredOf, voteIsStored, withFollower }
 import { change, note, say, sayToOthers } from './turn.ts';
 import type { Turn } from './turn.ts';
 
-/** The vector with the life of one member set. */
+/** The vector with the incarnation of one member set. */
 export function withLife({ crashVector, members }: RaftState, node: NodeId, life: number): CrashVector {
   return crashVector.with(members.indexOf(node), life);
 }
 
-/** The life in which `node` last lost its memory, as far as `vector` knows. */
+/** The incarnation in which `node` last lost state, according to `vector`. */
 export function lifeIn({ members }: RaftState, vector: CrashVector, node: NodeId): number {
   return vector[members.indexOf(node)] ?? 0;
 }
 
-/** Merges what another member knows, and drops the promises that their makers have forgotten since. */
+/** Merges another member's crash vector, and discards the votes and acknowledgements of members that have since lost state. */
 export function learnCrashes(turn: Turn, told: CrashVector): void {
   const { members, self, crashVector } = turn.state;
   for (const [place, node] of members.entries()) {
@@ -57,7 +56,7 @@ export function learnCrashes(turn: Turn, told: CrashVector): void {
   }
 }
 
-/** Asks all others where they stand; to be repeated while this member is returning. */
+/** Asks all others for their term and log position. Repeat it while this member is recovering. */
 export function askStandings(turn: Turn): void {
   const { standing, life } = turn.state;
   if (standing !== 'returning') return;
@@ -67,7 +66,7 @@ export function askStandings(turn: Turn): void {
   concludeReturn(turn);
 }
 
-/** Notes on disk that another member lost its memory, and answers after that. */
+/** Records on disk that another member lost state, and answers after that. */
 export function hearStandingRequest(turn: Turn, node: NodeId, { life, attempt }: StandingRequested): void {
   const known = lifeIn(turn.state, turn.state.crashVector, node);
   if (life < known) return;
@@ -80,7 +79,7 @@ export function hearStandingRequest(turn: Turn, node: NodeId, { life, attempt }:
   payStandings(turn);
 }
 
-/** Tells those that wait for it where this member stands, once it is on disk that they had lost their memory. */
+/** Answers pending recovery requests, once the requesters' loss of state is recorded on disk. */
 export function payStandings(turn: Turn): void {
   if (!voteIsStored(turn.state)) return;
   const { standingsOwed, term, standing, crashVector } = turn.state;
@@ -91,7 +90,7 @@ export function payStandings(turn: Turn): void {
   }
 }
 
-/** The most advanced log that this member has promised: what is on its disk, or was before it forgot. */
+/** The furthest log position that this member may have acknowledged: on its disk now, or before it lost state. */
 function promisedLog(state: RaftState): LogPosition {
   const last = lastStoredOf(state);
   const { mustReach } = state;
@@ -106,7 +105,7 @@ export function hearStanding(turn: Turn, node: NodeId, message: StandingTold): v
   concludeReturn(turn);
 }
 
-/** Ends returning once enough is known. */
+/** Ends recovery once enough members have answered. */
 function concludeReturn(turn: Turn): void {
   const { state } = turn;
   const { told, quorum, followers } = state;
@@ -117,7 +116,7 @@ function concludeReturn(turn: Turn): void {
   const furthest = told.reduce<LogPosition>((most, one) => (isAtLeastAsAdvanced(most, one) ? most : one), own);
   const { lastIndex, lastTerm } = furthest;
   const mustReach = isAtLeastAsAdvanced(lastOf(state), furthest) ? null : { lastIndex, lastTerm };
-  // The vote of that term may have been given away before; a candidate always stands in a later one.
+  // This member may already have voted in that term; a candidate always campaigns in a later one.
   change(turn, { standing: 'follower', term, votedFor: state.self, told: [], mustReach });
   storeVote(turn);
   note(turn, 'member-returned', { term, lastIndex });

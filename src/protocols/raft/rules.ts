@@ -72,8 +72,8 @@ export function storedIndex(state: RaftState): number {
 }
 
 /**
- * Where the log ends that a member stands for election with and measures candidates by. Entries that
- * it has not recomputed are not part of it: they are like frames that have not arrived.
+ * The last log position that a member campaigns with and compares candidates to. Entries that it has not verified are
+ * not part of it: they are like frames that have not arrived.
  */
 export function lastOf(state: RaftState): LogPosition {
   const lastIndex = verifiedIndex(state);
@@ -92,8 +92,8 @@ export function voteIsStored({ voteStored, voteSequence }: RaftState): boolean {
 }
 
 /**
- * Whether this member waits for its disk before it can promise more: for its term and vote, an entry, or
- * the checkpoint that its log begins with. Checkpoints of its own and removals only make room.
+ * Whether this member waits for its disk before it can promise more: for its term and vote, an entry, or the checkpoint
+ * that its log begins with. Checkpoints of its own and removals only free disk space.
  */
 export function awaitsDisk(state: RaftState): boolean {
   if (!voteIsStored(state) || !checkpointIsStored(state)) return true;
@@ -112,7 +112,7 @@ export function acknowledgedIndex(state: RaftState): number {
   return state.standing === 'leader' ? stored : Math.min(state.agreedIndex, stored);
 }
 
-/** The first entry that waits to be recomputed, all before it being verified; undefined when none does. */
+/** The first unverified entry; undefined if there is none. */
 export function firstUnverified<Held extends HeldEntry>(state: RaftState<Held>): Held | undefined {
   const place = verifiedEntries(state.log);
   return place < state.log.length ? state.log[place] : undefined;
@@ -133,7 +133,7 @@ export function withFollower(
   }));
 }
 
-/** Decided entries after `index` that this member can apply, in order. */
+/** Committed entries after `index` that this member can apply, in order. */
 export function committedAfter<Held extends HeldEntry>(state: RaftState<Held>, index: number): readonly Held[] {
   return entriesAfter(state, index, state.commitIndex);
 }

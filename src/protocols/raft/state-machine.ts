@@ -1,10 +1,11 @@
 /**
- * A replicated state machine of one's own: a schema of its commands, one of its state, and the function that applies a
+ * A user-defined replicated state machine: a schema of its commands, one of its state, and the function that applies a
  * command. actors/raft/replica.ts makes a role of it.
  *
  * The log then has `{ index, term, command }`, and a checkpoint `{ index, term, state }`. A command and a state name no
- * blobs, a command has at most 900 canonical bytes, and a state less than 60 KiB, because it travels in one frame.
- * Who needs more, or entries that members judge before they agree, writes LogContents (contents.ts), as round-commit does.
+ * blobs, a command has at most 900 canonical bytes, and a state less than 60 KiB, because it travels in one
+ * frame. For more, or for entries that members verify before accepting them, implement LogContents (contents.ts), as
+ * round-commit does.
  */
 import * as Schema from 'effect/Schema';
 import { assert } from '../../kernel/assert.ts';
@@ -26,18 +27,18 @@ export interface StateMachine<Command extends Value, State extends Value> {
   apply(state: State, command: Command): State;
 }
 
-/** An entry of its log; the command is null where a new leader only learns what is decided. */
+/** An entry of its log; the command is null in a new leader's no-op entry. */
 export type CommandEntry<Command> = HeldEntry & { readonly command: Command | null };
-/** What the commands up to an entry add up to. */
+/** The state after applying the commands up to an entry. */
 export type AppliedState<State> = Checkpoint & { readonly state: State };
 export type ReplicaState<Command, State> = RaftState<CommandEntry<Command>, AppliedState<State>>;
 
 /** A state machine with its members' inputs (raft.ts) and messages. */
 export interface Replicated<Command extends Value, State extends Value> {
   readonly raft: ReturnType<typeof raftOf<ReplicaState<Command, State>>>;
-  /** What members say to each other, for the protocol of the roles that replicate it. */
+  /** The messages between members, for the protocol of the roles that replicate it. */
   readonly messages: readonly MessageDefinition[];
-  /** The state after one more decided entry. */
+  /** The state after one more committed entry. */
   applyEntry(before: AppliedState<State>, entry: CommandEntry<Command>): AppliedState<State>;
 }
 
@@ -76,7 +77,7 @@ function contentsOf<Command extends Value, State extends Value>(start: State): L
   };
 }
 
-/** Bytes of a state: with the rest of its message it fits one frame. */
+/** The size limit of a state: with the rest of its message it fits one frame. */
 const stateBytesMax = 60 * 1_024;
 /** Bytes of a state in one record, which may have 1 KiB in all. */
 const pieceBytesMax = 900;

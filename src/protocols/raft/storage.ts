@@ -1,7 +1,4 @@
-/**
- * A member and its disk: what it finds there at the beginning of a life, and what it may say once a
- * save is acknowledged.
- */
+/** A member's persistence: restoring from disk at startup, and the messages that may be sent once a save is acknowledged. */
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { completeCheckpoints, newestCheckpoint, takeCheckpointRecord } from './checkpoints.ts';
@@ -18,8 +15,8 @@ import { change, note, store } from './turn.ts';
 import type { Turn } from './turn.ts';
 
 /**
- * Takes what the disk kept of former lives. Where that may be less than what was promised, the member
- * is `returning` afterwards. `choose` says which of the complete checkpoints counts.
+ * Restores the state saved by earlier incarnations. If that may be less than what was promised, the member is
+ * `returning` afterwards. `choose` selects one of the complete checkpoints.
  */
 export function restoreMember(
   turn: Turn,
@@ -74,7 +71,7 @@ export function ownsKey(key: string): boolean {
   return /^(?:vote-(?:even|odd)$|checkpoint-(?:even|odd)\/|log\/)/u.test(key);
 }
 
-/** Whether the member may have promised something in a former life that is not on its disk. */
+/** Whether a vote or acknowledged entry of an earlier incarnation may be missing from the disk. */
 function mayHaveForgotten(
   state: RaftState,
   records: ValueMap,
@@ -86,11 +83,10 @@ function mayHaveForgotten(
 }
 
 /**
- * Whether the damage is what a crash in the middle of a save leaves: of a save that was not
- * acknowledged nothing was promised. That is the entry after the last one, one that a checkpoint
- * makes obsolete, one of the two slots of the vote, or a part of the checkpoint that was being written,
- * without which the log still begins where the other one ends. A record that rotted later can look the
- * same: against rot a member must not trust its disk.
+ * Whether a torn write explains the damage. That is harmless, since nothing was promised based on an unacknowledged
+ * save. The damaged record may be the entry after the last one, an entry made obsolete by a checkpoint, one of the two
+ * vote slots, or part of the checkpoint being written, provided that the log still begins where the other checkpoint
+ * ends. Bit rot can look the same: to tolerate it, turn `trustDisk` off.
  */
 function isOnlyTorn(state: RaftState, kept: readonly string[], damaged: readonly string[]): boolean {
   const last = heldIndex(state);
@@ -102,7 +98,7 @@ function isOnlyTorn(state: RaftState, kept: readonly string[], damaged: readonly
   return !hasGap && !damaged.some(isNeeded) && damaged.filter(isVoteKey).length < 2;
 }
 
-/** That memory was lost must be known on disk before anything else is, or a further crash would hide it. */
+/** The loss of state must be recorded on disk first, or another crash would hide it. */
 function beginReturning(turn: Turn): void {
   const { self, life } = turn.state;
   change(turn, { standing: 'returning', crashVector: withLife(turn.state, self, life) });
@@ -147,7 +143,7 @@ function takeStoredEntry(turn: Turn, index: number): void {
   if (acknowledgedIndex(turn.state) > before) acknowledge(turn, before);
 }
 
-/** The disk refused a save; it is owed still. */
+/** The disk refused a save; it remains pending. */
 export function takeSaveFailed(turn: Turn, key: string, ticket: string): void {
   const { owedSaves } = turn.state;
   change(turn, { owedSaves: owedSaves.map((owed) => (owed.key === key && owed.ticket === ticket ? { ...owed, failed: true } : owed)) });

@@ -1,15 +1,14 @@
 /**
- * How a member moves to a later term, and how a leader gives up its place: also when its disk answers nothing any more,
- * because it is full, hangs, or is slower than the others can wait for.
+ * How a member enters a higher term, and how a leader steps down, including when its disk is full, hangs or is too
+ * slow.
  *
- * A member with such a disk could go on talking: acknowledge heartbeats, refuse what comes from earlier terms, say that
- * it would vote. The others would count it as a member that can promise something. A leader that hears a majority which
- * cannot save keeps its place, decides nothing, and holds back members that could elect another one. So the member
- * stops sending until its disk answers again, and a leader resigns first. To the others it has crashed, as a minority
- * may at any time (§5.1, §5.5), or its messages are lost: safety needs neither, and any sound majority elects a leader
- * without it.
+ * A member with such a disk could keep acknowledging heartbeats, rejecting stale terms and granting pre-votes, and the
+ * others would count it as healthy. A leader that hears from a majority which cannot save stays leader, commits
+ * nothing, and blocks members that could elect another. So the member stops sending until its disk responds again, and
+ * a leader steps down first. To the others this looks like a crash, which a minority may suffer at any time (§5.1,
+ * §5.5), or like message loss. Neither affects safety, and any healthy majority elects a leader without it.
  *
- * It goes on listening, and follows what is decided.
+ * The member keeps receiving messages and tracking commits.
  */
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
@@ -20,8 +19,8 @@ import { change, note } from './turn.ts';
 import type { Turn } from './turn.ts';
 
 /**
- * Enters a later term with a vote, or with none yet (Figure 2, Rules for Servers, All Servers 2). What
- * others acknowledged and whom this member followed belongs to the term before.
+ * Enters a later term with a vote, or with none yet (Figure 2, Rules for Servers, All Servers 2). Resets the
+ * acknowledgements and the leader of the previous term.
  */
 export function enterTerm(turn: Turn, term: number, votedFor: NodeId | null, standing: Standing = 'follower'): void {
   if (turn.state.standing === 'leader') noteSteppedDown(turn, 'higherTerm');
@@ -39,7 +38,7 @@ export function enterTerm(turn: Turn, term: number, votedFor: NodeId | null, sta
   storeVote(turn);
 }
 
-/** A leader that hears no majority follows again, without a leader (dissertation §6.2). */
+/** The leader steps down and becomes a follower, by default because it hears from no majority (dissertation §6.2). */
 export function resign(turn: Turn, reason = 'noMajority'): void {
   noteSteppedDown(turn, reason);
   change(turn, { standing: 'follower', leader: null });

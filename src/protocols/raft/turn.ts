@@ -1,9 +1,9 @@
 /**
- * One turn of a member: the state and the commands that an input leads to, in the making.
+ * A turn accumulates the state and commands that result from one input.
  *
- * An input often has several consequences that build on each other (an acknowledged save commits an
- * entry, a vote makes a leader), so each part of the protocol takes the turn as the one before left
- * it. States themselves are never changed; the turn holds the newest.
+ * An input often has several consequences that build on each other (an acknowledged save commits an entry, a vote makes
+ * a leader), so each part of the protocol takes the turn as the one before left it. States themselves are never
+ * changed; the turn holds the newest.
  */
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { Message } from '../../kernel/contract.ts';
@@ -24,18 +24,18 @@ export function change<State extends RaftState>(turn: Turn<State>, fields: Parti
   turn.state = { ...turn.state, ...fields };
 }
 
-/** Says something, unless the member is silent because its disk does not answer (terms.ts). */
+/** Sends a message, unless the member is silent because its disk does not answer (terms.ts). */
 export function say(turn: Turn, to: NodeId, message: RaftMessage): void {
   if (turn.state.diskWait?.isOverdue === true) return;
   turn.commands.push({ type: 'send', to, message: message as unknown as Message });
 }
 
-/** Says something to all other members but `except`. */
+/** Sends a message to all other members but `except`. */
 export function sayToOthers(turn: Turn, message: RaftMessage, except: NodeId | null = null): void {
   for (const { node } of turn.state.followers) if (node !== except) say(turn, node, message);
 }
 
-/** Issues a save and remembers that it is owed; it takes the place of an older one of the same key. */
+/** Issues a save and tracks it as pending; it takes the place of an older one of the same key. */
 export function store(turn: Turn, key: string, value: Value): void {
   const saveSequence = turn.state.saveSequence + 1;
   const ticket = String(saveSequence);
@@ -44,12 +44,12 @@ export function store(turn: Turn, key: string, value: Value): void {
   turn.commands.push({ type: 'save', key, value, ticket });
 }
 
-/** Records an observation. */
+/** Emits an observation. */
 export function note(turn: Turn, kind: string, data: ValueMap): void {
   turn.commands.push({ type: 'record', kind, data });
 }
 
-/** Refuses what came from outside. */
+/** Rejects an external input. */
 export function refuse(turn: Turn, reason: string, data: ValueMap): void {
   turn.commands.push({ type: 'reject', reason, data });
 }
