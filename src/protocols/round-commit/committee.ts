@@ -2,7 +2,7 @@
  * A member of the committee: a Raft member whose log entries hold commands.
  *
  * An entry that names a model is saved and acknowledged only after the application has recomputed that model from the
- * evidence that came with it. Beside its log a leader announces who serves workers.
+ * evidence that came with it. A leader also announces which members serve workers.
  */
 import type { BlobRef } from '../../kernel/blobs.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
@@ -21,7 +21,7 @@ import type { Bulletin, CheckpointState, LogCommand, EntriesAppended, Entry, Evi
 
 /** An entry of the log as one member holds it; the strategy's state comes with the model. */
 export type HeldEntry = RaftEntry & Entry & ServerState & {
-  /** What came with it to recompute it from; null when nothing is needed or nothing came. */
+  /** The inputs for recomputing the entry's model; null if none are needed or none were received. */
   readonly evidence: Evidence | null;
   /** The model that the entry names, once this member holds it; null for entries that name none. */
   readonly model: BlobRef | null;
@@ -36,9 +36,8 @@ const fieldsOf = (decree: LogCommand, evidence: Evidence | null, model: BlobRef 
   ({ decree, evidence, model, disputed: false, ...serverStateOf(server) });
 
 /**
- * What goes with an entry: its evidence, or the model itself where there is none any more. What is
- * decided needs no more recomputing, and with models alone a member that lags far behind is sent
- * frames that stay small.
+ * The evidence sent with an entry, or the model itself if the evidence is gone or the entry is committed. Committed
+ * entries need no recomputation, and sending only models keeps frames small for a member that lags far behind.
  */
 function evidenceOf(entry: HeldEntry, commitIndex: number): EntriesAppended['evidence'] {
   const { index, decree, evidence, model } = entry;
@@ -78,7 +77,7 @@ export const committeeLog: LogContents<RoundCommitState> = {
     ({ evidence: entries.length === 0 ? [] : entries.flatMap((entry) => evidenceOf(entry, commitIndex)) }),
   heard({ leader, bulletin: known }, from, frame) {
     const { bulletin } = frame as EntriesAppended;
-    // A heartbeat passes frames that were sent before it, and these bring an older list of who serves.
+    // A heartbeat can overtake earlier frames, which then arrive with an older list of serving members.
     return { bulletin: leader === from && known.version > bulletin.version ? known : bulletin };
   },
 
@@ -122,7 +121,7 @@ export function offerEvidence(state: RoundCommitState, index: number, evidence: 
   return { ...state, log: state.log.map((entry) => (entry.index === index ? { ...entry, evidence } : entry)) };
 }
 
-/** Tells all members at once who serves. */
+/** Sends the list of serving members to all members immediately. */
 export function publish(state: RoundCommitState, bulletin: Bulletin): Outcome {
   return turnOf(state, (turn) => {
     if (state.standing !== 'leader') return;
@@ -151,7 +150,7 @@ export function verify(state: RoundCommitState, index: number, term: number, mod
   });
 }
 
-/** The application found another model than the entry names, or none: the entry is never kept here. */
+/** The application computed a model that differs from the entry's, or none: the entry is never kept here. */
 export function dispute(state: RoundCommitState, index: number, term: number, reason: string): Outcome {
   return turnOf(state, (turn) => {
     const entry = state.log.find((held) => held.index === index && held.term === term);
@@ -163,9 +162,9 @@ export function dispute(state: RoundCommitState, index: number, term: number, re
 }
 
 /**
- * The application lacks what it would recompute an entry from, and the entry is decided: it is forgotten with
- * all behind it, as if its frame had been lost, for nothing was promised of it. The leader notices, and
- * sends what is decided with the model itself.
+ * Drops a committed entry that the application lacks the inputs to recompute, and all later entries, as if their frame
+ * had been lost. This is safe because they were never acknowledged. The leader notices and resends the committed entry
+ * with the model itself.
  */
 export function forgetUnverified(state: RoundCommitState): Outcome {
   return turnOf(state, (turn) => {

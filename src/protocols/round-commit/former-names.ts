@@ -1,6 +1,6 @@
 /**
  * Names that programs import from former modules of this folder, with the parameters that they had there. package.json
- * leads these import paths here. New code imports from protocols/raft, and from committee.ts and messages.ts.
+ * maps these import paths to this file. New code imports from protocols/raft, and from committee.ts and messages.ts.
  */
 import type { BlobRef } from '../../kernel/blobs.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
@@ -52,7 +52,7 @@ export type {
 } from './messages.ts';
 export { EvidenceSchema, roundCommitMessages, workersPerCheckpointMax, workersPerFrameMax } from './messages.ts';
 
-// What had other parameters.
+// Functions whose parameters have changed.
 export const electionTimedOut = (state: RoundCommitState, _nowUs: Micros): Outcome => committee.electionTimedOut(state);
 export const propose = (
   state: RoundCommitState, decree: LogCommand, evidence: Evidence | null, model: BlobRef | null, _nowUs: Micros,

@@ -1,8 +1,9 @@
 /**
- * The state that commands add up to: the round, its model, who takes part, whether the training ended.
+ * The committee's replicated state: the round, its model, the participating workers, and whether the training has
+ * ended.
  *
- * It is a fold over decided entries that gives the same on every member. A command that came too late
- * or twice (a round closed by two leaders, a worker admitted again) decides nothing.
+ * It is a fold over committed entries with the same result on every member. A late or duplicate command (a round closed
+ * by two leaders, a worker admitted again) has no effect.
  */
 import type { Value } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
@@ -16,7 +17,7 @@ export function firstLedger(): CheckpointState {
   return { index: 0, term: 0, round: 0, model: null, modelBefore: null, workers: [], stopReason: null };
 }
 
-/** The state after one more decided entry, which follows directly after those that `ledger` counts. */
+/** Applies the committed entry that directly follows those already in `ledger`. */
 export function applyEntry(ledger: CheckpointState, { index, term, decree, model, state, broadcast }: HeldEntry): CheckpointState {
   const next = { ...ledger, index, term };
   if (ledger.stopReason !== null) return next;
@@ -42,7 +43,7 @@ export function applyEntry(ledger: CheckpointState, { index, term, decree, model
       return { ...next, round, model, modelBefore: ledger.model, ...defined({ carried, earlyEnd }) };
     }
     case 'trainingStopped': {
-      // No round follows, and the header of a checkpoint has room for these or for the reason.
+      // No round follows, and a checkpoint's header cannot fit both these fields and the reason.
       const { carried: _carried, selection: _selection, ...rest } = next;
       return { ...rest, stopReason: decree.reason };
     }
@@ -59,13 +60,13 @@ export const quorumBaseOf = (ledger: CheckpointState): number => Math.min(countT
 type Workers = readonly AdmittedWorker[];
 
 /**
- * What follows from a list of workers, kept beside it so that no step has to walk the list. Workers keep their places, so
- * a list shares `places` with the longer ones that were made from it: a place beyond its end is not its own.
+ * An index of a worker list, so that no step has to scan it. Workers keep their positions, so a list shares `places`
+ * with longer lists derived from it and must ignore positions beyond its own end.
  */
 interface WorkerIndex {
   readonly places: Map<NodeId, number>;
   readonly takingPart: number;
-  /** Lists have the same stem where the shorter one is the beginning of the longer. */
+  /** If two lists share this object, the shorter is a prefix of the longer. */
   readonly stem: object;
 }
 
@@ -82,7 +83,7 @@ function indexOf(rows: Workers): WorkerIndex {
   return index;
 }
 
-/** Admits workers that are new, or that left; these keep their places in the order of admission. */
+/** Admits workers that are new, or that left; the latter keep their positions in the order of admission. */
 function admit(before: Workers, workers: readonly NodeId[], among: number): Workers {
   const index = indexOf(before);
   // Another list may have been made from this one already, as under a checker.
@@ -112,7 +113,7 @@ function remove(before: Workers, worker: NodeId, reason: string): Workers {
   return rows;
 }
 
-/** What is decided about a worker; undefined when it was never admitted. */
+/** The committed admission of a worker; undefined when it was never admitted. */
 export function admissionOf({ workers }: CheckpointState, worker: NodeId): AdmittedWorker | undefined {
   const place = indexOf(workers).places.get(worker);
   return place === undefined ? undefined : workers[place];
@@ -141,7 +142,7 @@ export function takingPart({ workers }: CheckpointState): readonly NodeId[] {
 const rowsPerChunkMax = 24;
 /** Characters of one chunk's rows, so that the record stays below the 1 KiB of an inline value. */
 const charactersPerChunkMax = 720;
-/** What a row costs in bytes beside its text: three heads of items, one of the row, the number. */
+/** The encoding overhead of a row in bytes: three item headers, the row's header, and the number. */
 const bytesPerRow = 9;
 
 type Row = readonly [worker: string, among: number, removed: string];

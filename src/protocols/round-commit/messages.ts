@@ -1,8 +1,8 @@
 /**
  * Messages of round commit: those of Raft (protocols/raft), with the entries of a committee of aggregators.
  *
- * What the committee decides is small and names what is large: the model of a round is in an entry by its SHA-256 only.
- * How a member comes to hold that model is evidence, which travels beside the entry and is not part of what is decided.
+ * Entries stay small: they identify a round's model only by its SHA-256. The data from which a member obtains that
+ * model are called evidence. Evidence is sent with the entry but is not part of what is committed.
  */
 import * as Schema from 'effect/Schema';
 import type { BlobRef } from '../../kernel/blobs.ts';
@@ -21,7 +21,7 @@ import { orList, workersPerCheckpointMax, workersPerFrameMax } from './sizes.ts'
 
 export { workersPerCheckpointMax, workersPerFrameMax };
 
-/** Workers that one command admits: with their ids the record of an entry stays below 1 KiB. */
+/** The most workers that one command admits: with their ids the record of an entry stays below 1 KiB. */
 export const workersPerEntryMax = 32;
 
 /** The name of a model: SHA-256 of its bytes in lower-case hexadecimal, and its length. */
@@ -30,7 +30,10 @@ export type ModelName = { readonly digest: string; readonly bytes: number };
 /** Where a training continues an earlier one. */
 export type Continuation = { readonly round: number; readonly modelBefore: BlobRef | null; readonly carried: Carried };
 
-/** What a round gave beside its model. Members recompute `state` and `broadcast`, which are digests, and take the rest from the leader. */
+/**
+ * A round's results other than its model. Members recompute `state` and `broadcast`, which are digests, and take the
+ * rest from the leader.
+ */
 export type RoundFindings = {
   readonly state?: string;
   readonly broadcast?: string;
@@ -41,13 +44,13 @@ export type RoundFindings = {
 };
 
 export type LogCommand =
-  /** Decides nothing: a new leader commits one to learn what earlier terms committed (Raft §8). */
+  /** The no-op entry: a new leader commits one to learn what earlier terms committed (Raft §8). */
   | { readonly kind: 'termBegun' }
   /** The training begins with this model, as round 0 unless it is resumed. */
   | { readonly kind: 'trainingBegun'; readonly model: ModelName; readonly resumed?: Continuation }
   /**
-   * These workers take part. Data are divided among the first `among` workers ever admitted, in the
-   * order of admission; who was admitted before keeps its share.
+   * These workers take part. Data are divided among the first `among` workers ever admitted, in the order of admission;
+   * a worker admitted earlier keeps its share.
    */
   | { readonly kind: 'workersAdmitted'; readonly workers: readonly NodeId[]; readonly among: number }
   | { readonly kind: 'workerRemoved'; readonly worker: NodeId; readonly reason: RemovalReason }
@@ -70,10 +73,10 @@ export function namesModel(decree: LogCommand): boolean {
 
 export type RemovalReason = 'left' | 'emptyShare' | 'equivocation';
 
-/** One place in the replicated log, as it travels. */
+/** A log entry as it is sent. */
 export type Entry = RaftEntry & { readonly decree: LogCommand };
 
-/** The part of a mean that one member collected, in one of its lives, as it is in the evidence of a round. */
+/** The part of a mean that one member collected, in one incarnation, as listed in the evidence of a round. */
 export type CollectedPart = {
   readonly member: NodeId;
   readonly life: number;
@@ -87,8 +90,8 @@ export type WeightedUpdate = { readonly worker: NodeId; readonly update: BlobRef
 /**
  * What a member recomputes the model of an entry from before it acknowledges the entry:
  * - `sums`: the sum of all parts, which added to the model before gives the model of the round;
- * - `updates`: all updates by name, for rules that are not sums; their bytes travel apart;
- * - `model`: the model itself with the strategy's state, for a member that comes late: others have recomputed it.
+ * - `updates`: all updates by name, for rules that are not sums; their bytes are sent separately;
+ * - `model`: the model itself with the strategy's state, for a lagging member: others have recomputed it.
  */
 export type Evidence =
   | Listed & {
@@ -108,14 +111,14 @@ type Listed = {
   readonly isRead?: true;
 };
 
-/** What a leader tells with every frame beside the log: who serves workers, in which version of that list. */
+/** Sent with every leader frame: the versioned list of members that serve workers. */
 export type Bulletin = { readonly version: number; readonly serving: readonly NodeId[] };
 
 /** Committed state up to an entry, for a member whose log begins later (Figure 13). */
 export type CheckpointState = Checkpoint & {
   readonly round: number;
   readonly model: BlobRef | null;
-  /** The model of the round before: a rule of merging may look at the last change. Null until a round was closed. */
+  /** The model of the round before: an aggregation rule may use the last change. Null until a round was closed. */
   readonly modelBefore: BlobRef | null;
   /** Every worker ever admitted, in the order of admission. */
   readonly workers: readonly AdmittedWorker[];

@@ -13,7 +13,7 @@ import { majorityOf } from '../raft/rules.ts';
 export interface CommitteeOptions extends RaftOptions {
   /** Rounds between two checkpoints. */
   readonly checkpointEvery: number;
-  /** How many members decide: every two such groups share a member. */
+  /** The number of members needed to commit; any two quorums intersect. */
   readonly quorum: number;
 }
 
@@ -35,7 +35,7 @@ export const committeeSection: SectionDefinition = {
   advise: adviseCommittee,
 };
 
-/** Fixes the quorum. Throws `SectionRefused` for one that cannot be met, or that would decide nothing. */
+/** Fixes the quorum. Throws `SectionRefused` for one that cannot be met, or that is not a majority. */
 function prepareCommittee(section: ValueMap, { counts }: PrepareInput): ValueMap {
   const members = counts['aggregator'] ?? 0;
   const quorum = quorumOf(section, members);
@@ -55,13 +55,13 @@ function quorumOf({ quorum }: ValueMap, members: number): number {
   return typeof quorum === 'number' ? quorum : majorityOf(members);
 }
 
-/** What a committee of a size that few would choose survives. */
+/** Warns about the fault tolerance of a committee with one member or an even number of them. */
 function adviseCommittee(section: ValueMap, counts: PrepareInput['counts']): readonly string[] {
   const members = counts['aggregator'] ?? 0;
   const quorum = quorumOf(section, members);
   const failures = (count: number) => (count === 1 ? '1 failure' : `${count} failures`);
   if (members === 1) return ['A committee of 1 aggregator survives no failure: while it is down, nothing is decided.'];
-  // Of a committee that is refused besides, or that chose a larger quorum, there is nothing to say here.
+  // No warning for a committee that is rejected anyway, has an odd size, or sets a larger quorum.
   if (members === 0 || members % 2 === 1 || quorum !== majorityOf(members)) return [];
   const fewer = members - 1;
   const survived = members - quorum;

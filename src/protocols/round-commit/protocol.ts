@@ -1,4 +1,4 @@
-/** The round-commit protocol: a committee decides on one model a round, as long as a majority lives. */
+/** The round-commit protocol: a committee decides on one model per round, as long as a majority is up. */
 import { factOf, satisfied, violated } from '../../kernel/properties.ts';
 import type { Property } from '../../kernel/properties.ts';
 import { defineProtocol } from '../define.ts';

@@ -1,4 +1,4 @@
-/** The leader's tasks of selection: drawing the workers of a round, and noting what a round showed of them. */
+/** The leader's selection tasks: drawing the workers of a round, and recording their utilities and durations. */
 import * as Schema from 'effect/Schema';
 import type { BlobRef } from '../../kernel/blobs.ts';
 import { decode, encode } from '../../kernel/codec.ts';
@@ -62,7 +62,7 @@ function readSelected(list: BlobRef, context: TaskContext): NodeId[] {
 /** Each node has written these bytes itself, from the scenario's file. */
 const availabilityOf = rememberedByIdentity((bytes: Uint8Array) => decode(bytes) as unknown as Availability);
 
-/** A draw and a place in a sorted list. */
+/** The cost of one random draw and of sorting, per worker. */
 const operationsPerWorker = 500;
 const stragglerPenaltyByDefault = 2;
 

@@ -12,9 +12,9 @@ import type { LargestBlob } from '../define.ts';
 export const workersPerFrameMax = 400;
 /** Workers ever admitted: a checkpoint with this many rows fits into one frame, too. */
 export const workersPerCheckpointMax = 2 * workersPerFrameMax;
-/** Workers of a training. */
+/** The maximum number of workers in a training. */
 export const workersMax = 16_384;
-/** Entries in the log of a large training beyond which removals wait for a checkpoint: each is a record on every disk. */
+/** In a large training, removals wait for a checkpoint beyond this log length: each entry is a record on every disk. */
 export const logEntriesMax = 2_048;
 
 const membersOfVersion1Max = 15;
