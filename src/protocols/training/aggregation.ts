@@ -1,8 +1,8 @@
 /**
- * What a scenario may set of the rule that merges updates, and which settings cannot work.
+ * Scenario options for the aggregation rule, and their validation.
  *
- * Which rules there are, and what each can serve, is src/ml/rules/aggregation-rule.ts. A round never
- * closes with fewer updates than its rule can serve, also where the quorum is smaller.
+ * src/ml/rules/aggregation-rule.ts lists the rules and their requirements. A round never closes with fewer updates than
+ * its rule needs, even if the quorum is smaller.
  */
 import * as Schema from 'effect/Schema';
 import type { BlobRef } from '../../kernel/blobs.ts';
@@ -157,20 +157,20 @@ function loaded(named: Extract<RobustRule, { name: 'file' }>, model: Model, upda
   }
 }
 
-/** Throws `SectionRefused`, with the arithmetic, for a rule that could not even serve the updates of all workers. */
+/** Throws `SectionRefused`, with the arithmetic, for a rule that needs more updates than there are workers. */
 export function refuseUnservable(words: AggregationWords, workers: number): void {
   const refusal = refusalOf(ruleOf(words), workers, 'Byzantine worker');
   if (refusal !== undefined) throw new SectionRefused(refusal, ['byzantine']);
 }
 
-/** The rule or step that reads each optional word. */
+/** The rule or step that reads each optional key. */
 const readers = {
   bucketSize: 'bucketing', dncFilter: 'dnc', dncCoordinates: 'dnc', dncIterations: 'dnc', trustedWorker: 'monna', rootSamples: 'fltrust',
   aggregateOptions: 'file',
 } as const;
 const blindToByzantine: ReadonlySet<string> = new Set(['fltrust', 'signguard', 'average', 'file', 'bucketing']);
 
-/** What a user should know of a rule that works otherwise than it may seem. */
+/** Warnings about settings that may not do what the user expects. */
 export function aggregationAdvice(words: AggregationWords & { readonly quorum: number }, workers: number): string[] {
   const rule = ruleOf(words);
   const used: readonly string[] = [rule.name, ...[words.preAggregate ?? []].flat()];

@@ -1,6 +1,4 @@
-/**
- * How large the blobs are that honest nodes of a training name, which every node can tell from its configuration.
- */
+/** Size limits of the blobs that honest nodes of a training reference. Every node derives them from its configuration. */
 import type { ValueMap } from '../../kernel/codec.ts';
 import { limits } from '../../kernel/limits.ts';
 import { packedSumBytesMax } from '../../ml/merging/packed-sums.ts';
@@ -12,7 +10,7 @@ import type { StrategyOptions } from './strategy.ts';
 
 type Learned = Pick<LearningOptions, 'model' | 'train'> & StrategyOptions;
 
-/** A role may speak of rounds without knowing of a training. */
+/** Falls back to the global limit: a role may use these messages without a `training` section. */
 const boundBy = (bytesOf: (learned: Learned) => number): LargestBlob => (config: ValueMap) => {
   const learned = config['training'] as unknown as Learned | undefined;
   return learned === undefined ? limits.blobBytesMax : Math.min(limits.blobBytesMax, bytesOf(learned));

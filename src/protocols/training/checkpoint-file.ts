@@ -28,14 +28,14 @@ export type Checkpoint = Resumed & {
   /** The name of the model's blob. */
   readonly weights: string;
   readonly workers: Readonly<Record<NodeId, ValueMap>>;
-  /** The settings that give the states their meaning, in words. */
+  /** A text form of the settings needed to interpret the states. */
   readonly strategy: string;
 };
 
 export interface ReadCheckpoint {
   readonly checkpoint: Checkpoint;
   readonly modelFile: Uint8Array;
-  /** Not yet compared with their names, which a blob store computes anyway. */
+  /** Not yet verified against their names (hashes), which a blob store computes anyway. */
   readonly blobs: readonly { readonly name: string; readonly bytes: Uint8Array }[];
 }
 
@@ -56,7 +56,7 @@ export function blobsIn(value: Value): BlobRef[] {
   return [...refs.keys()].sort().map((key) => refs.get(key)!);
 }
 
-/** The file in pieces; undefined where a blob is gone. */
+/** The file in chunks; undefined where a blob is gone. */
 export function writeCheckpoint(checkpoint: Checkpoint, modelFile: Uint8Array, named: BlobsByName): Uint8Array[] | undefined {
   const blobs = blobsIn(checkpoint).map(({ blob }) => named(blob));
   if (!blobs.every((bytes) => bytes !== undefined)) return undefined;
@@ -66,7 +66,7 @@ export function writeCheckpoint(checkpoint: Checkpoint, modelFile: Uint8Array, n
   return [mark, length, sha256Pure(header), header, modelFile, ...blobs];
 }
 
-/** The content of a file, or what is wrong with it, as the end of a sentence. */
+/** Parses a checkpoint file. On failure, returns the error as text to follow the file's name. */
 export function readCheckpoint(file: Uint8Array): ReadCheckpoint | string {
   const found = /^orrery checkpoint (\d+)\n/u.exec(new TextDecoder().decode(file.subarray(0, 32)))?.[1];
   if (found === undefined) return 'is not an Orrery checkpoint';

@@ -1,4 +1,4 @@
-/** Makes the checkpoints of a training from what its nodes record, so that no node spends time or messages on them. */
+/** Makes the checkpoints of a training from its nodes' observations, so that no node spends time or messages on them. */
 import { sha256Pure } from '../../crypto/digest.ts';
 import { toHex } from '../../kernel/bytes.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
@@ -12,7 +12,7 @@ import { blobsIn, writeCheckpoint } from './checkpoint-file.ts';
 import type { TrainingOptions } from './options.ts';
 import { strategyWordsOf } from './resume.ts';
 
-/** What a node recorded of a round, with the bytes of its blobs: the store frees those once the node has moved on. */
+/** A node's observation of a round, with the bytes of its blobs: the store frees those once the node has moved on. */
 interface Held {
   readonly round: number;
   readonly value: ValueMap;
@@ -50,7 +50,7 @@ class TrainingCheckpoints implements CheckpointWatch {
     return { ...this.#hold(round, carried, weights), weights };
   }
 
-  /** No node records the model before round 1. A rule such as centered clipping needs it in round 2. */
+  /** No node reports the model before round 1. A rule such as centered clipping needs it in round 2. */
   #beginning(): ClosedRound {
     const { start, model, seed } = this.#options;
     if (start !== null) return this.#holdRound(0, {}, start.blob);

@@ -28,7 +28,7 @@ export type Best = typeof BestSchema.Type;
 export const EarlyEndSchema = Schema.Literals(['target', 'patience']);
 export type EarlyEnd = typeof EarlyEndSchema.Type;
 
-/** Throws `SectionRefused` for words that could never end a training, or that leave open when they do. */
+/** Throws `SectionRefused` for options that could never end a training or are ambiguous. */
 export function refuseEndless({ metric, patience, target }: EarlyStopping): void {
   if (patience === undefined && target === undefined) {
     throw new SectionRefused('early stopping needs a patience, a target or both, as in patience: 5', ['earlyStopping']);

@@ -1,8 +1,8 @@
 /**
  * Properties of training: what must hold in every run, and what scenarios may ask for by name.
  *
- * They fold over what roles record. Rounds are under keys with a letter, so that no object is
- * indexed by integer-like keys, and what belongs to past rounds is forgotten where it may be.
+ * They fold over observations. Round keys start with a letter, so that no object has integer-like keys, and data of
+ * past rounds are dropped where possible.
  */
 import type { BlobRef } from '../../kernel/blobs.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
@@ -17,7 +17,7 @@ function modelOf(data: ValueMap): string {
   return `${String(data['weights'])}${state ? `, state ${state.blob}` : ''}${broadcast ? `, broadcast ${broadcast.blob}` : ''}`;
 }
 
-/** A round has the same model and state however often it is closed and by which aggregator. */
+/** A round has the same model and state every time it is closed, by any aggregator. */
 export const oneModelPerRound: Property<Committed> = {
   name: 'one model per round',
   kind: 'always',
@@ -39,7 +39,7 @@ export const oneModelPerRound: Property<Committed> = {
 
 type Latest = { latest: { [node: string]: number } };
 
-/** The rounds that one aggregator closes only grow; a new life of it begins where its memory does. */
+/** The rounds that one aggregator closes only grow; after a restart it continues from the round that it restored. */
 export const committedRoundsOnlyGrow: Property<Latest> = {
   name: 'committed rounds only grow',
   kind: 'always',

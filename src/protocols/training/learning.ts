@@ -1,8 +1,8 @@
 /**
- * What a scenario may set of what is learned: data, their division, the model, and where it starts.
+ * Scenario options for the data, their partition, the model and its initial weights.
  *
- * Preparing loads the dataset, writes both of its parts as blobs and fixes the shape of the model. Files
- * are named by their paths under the scenario's folder or a data folder (docs/data.md), never outside of them.
+ * Preparing loads the dataset, writes both of its parts as blobs and fixes the shape of the model. Files are named by
+ * their paths under the scenario's folder or a data folder (docs/data.md), never outside of them.
  */
 import * as Schema from 'effect/Schema';
 import { present } from '../../kernel/assert.ts';
@@ -48,13 +48,13 @@ export const learningWords = {
 const LearningWords = Schema.Struct({ ...learningWords, seed: Schema.Int, momentum: Schema.Finite });
 type LearningWords = typeof LearningWords.Type;
 
-/** What a prepared section has in place of these words. */
+/** What a prepared section has in place of these options. */
 export interface LearningOptions extends DataOptions {
   readonly model: Model;
   readonly rate: number;
   /** The weights to start from; null where they are drawn. */
   readonly start: BlobRef | null;
-  /** What a worker of the quadratic model weighs, where that is less than usual. */
+  /** The weight (in samples) of each worker of the quadratic model, if it is less than the default. */
   readonly samplesEach?: number;
 }
 
@@ -66,19 +66,19 @@ export function learningFiles(words: Pick<LearningWords, 'dataset' | 'model' | '
 
 type RateWords = Pick<LearningWords, 'model' | 'rate' | 'momentum' | 'predict'> & { readonly optimizer?: string };
 
-/** rate / (1 − momentum) beyond which federated training of the cnn on `digits` was measured to jump and fall back. */
+/** rate / (1 − momentum) beyond which federated training of the cnn on `digits` was measured to oscillate. */
 const cnnStepMax = 0.6;
 
-/** A cnn's gradients add up over all places of an image, so that its steps are shorter; layers may be as deep. */
+/** A cnn's gradients sum over all positions of an image, so it gets a lower rate; so do custom layers, which may be as deep. */
 function rateOf({ model, rate, predict, optimizer = 'sgd' }: RateWords): number {
   if (rate !== 'auto') return rate;
   if (optimizer !== 'sgd') return 0.001;
-  // The gradient of a squared error has no bound, and diverges at the rates for classes where features are correlated.
+  // The gradient of a squared error has no bound, and diverges at the classification rates where features are correlated.
   if (predict === 'numbers' && (typeof model === 'string' || (model.loss ?? 'mse') === 'mse')) return 0.01;
   return model === 'cnn' || typeof model !== 'string' ? 0.03 : 0.1;
 }
 
-/** What is allowed and seldom meant, a sentence each. */
+/** Warnings about valid but probably unintended settings, one sentence each. */
 export function learningAdvice(words: RateWords): readonly string[] {
   const { model, momentum } = words;
   const rate = rateOf(words);
@@ -86,7 +86,7 @@ export function learningAdvice(words: RateWords): readonly string[] {
   return [`A cnn seldom learns steadily at training.rate ${rate} with momentum ${momentum}; 0.03 with 0.9 does.`];
 }
 
-/** Loads what is learned, as blobs. Throws `SectionRefused`. */
+/** Loads the data and initial weights as blobs. Throws `SectionRefused`. */
 export function prepareLearning(words: LearningWords, input: PrepareInput): LearningOptions {
   const { options, train } = prepareData(words, input, input.counts['worker'] ?? 1);
   if (train !== undefined && 'trainer' in words) {

@@ -1,9 +1,9 @@
 /**
  * Messages of federated training: clients ask for it, workers join it, aggregators run its rounds.
  *
- * Models, updates and shards travel as references to blobs, whose bytes the link charges. A shard
- * that a worker already holds is named by its hash only, so that it is not sent back and forth. What a
- * worker says of its update is signed, because two aggregators hear it and compare.
+ * Models, updates and shards travel as references to blobs, whose bytes count against the link's bandwidth. A shard
+ * that a worker already holds is named by its hash only, so that it is not sent back and forth. A worker's messages
+ * about its update are signed, because two aggregators receive and compare them.
  */
 import * as Schema from 'effect/Schema';
 import type { BlobRef } from '../../kernel/blobs.ts';
@@ -15,7 +15,7 @@ import { largestModel, largestShard } from './blob-sizes.ts';
 export type TrainingRequested = { kind: 'TrainingRequested'; attempt: number };
 /** Aggregator to client: it runs, and `round` is the last committed round. */
 export type TrainingStarted = { kind: 'TrainingStarted'; attempt: number; round: number };
-/** Client to aggregator, from time to time: I still follow; tell me the end if I missed it. */
+/** Client to aggregator, periodically: renews the subscription, and asks for the final result in case it was missed. */
 export type TrainingFollowed = { kind: 'TrainingFollowed'; sequence: number };
 /** Aggregator to followers: a round was committed and evaluated. */
 export type RoundReported = { kind: 'RoundReported'; round: number; accuracy: number };
@@ -26,7 +26,7 @@ export type TrainingStopped = { kind: 'TrainingStopped'; round: number; reason: 
 
 /** Worker to aggregator: let me take part. `holding` names the shard that it has on its disk. */
 export type JoinRequested = { kind: 'JoinRequested'; attempt: number; holding: string | null };
-/** Aggregator to worker: this is your share of the data. `kept` says: the one that you hold. */
+/** Aggregator to worker: its shard of the data. `kept` means that the worker already holds it. */
 export type JoinAccepted = {
   kind: 'JoinAccepted';
   attempt: number;
@@ -36,19 +36,19 @@ export type JoinAccepted = {
 };
 /** Worker to aggregator: the shard is on my disk. */
 export type JoinConfirmed = { kind: 'JoinConfirmed'; attempt: number };
-/** Aggregator to a worker that takes no part, but believes to: join again. */
+/** Aggregator to a worker that wrongly assumes that it is admitted: join again. */
 export type JoinInvited = { kind: 'JoinInvited' };
-/** Aggregator to a worker or client: not I, but `to` answers this. */
+/** Aggregator to a worker or client: send this request to `to` instead. */
 export type Redirected = { kind: 'Redirected'; to: NodeId };
 /**
- * Worker to aggregator: I live. `round` is the newest that I was told of, `answered` the newest acknowledged to me. `failure`
- * says why I have no update of that round and never will; it comes in a frame of its own, beside the usual one, because
- * a node that does not know the field refuses the frame.
+ * Worker to aggregator: a heartbeat. `round` is the newest round that the worker knows, `answered` the newest
+ * acknowledged to it. `failure` says why it can never deliver an update for that round. It is sent in an additional
+ * frame, because a node that does not know the field rejects the frame.
  */
 export type HeartbeatSent = { kind: 'HeartbeatSent'; sequence: number; round: number; answered: number; failure?: string };
 /**
- * Aggregator to its workers: train on this model. `witness` is another aggregator, which is to hear the update's digest.
- * `broadcast` is what the strategy gives workers beside the model, such as SCAFFOLD's control variate.
+ * Aggregator to its workers: train on this model. `witness` is another aggregator, which is to receive the update's
+ * digest. `broadcast` is what the strategy gives workers beside the model, such as SCAFFOLD's control variate.
  */
 export type RoundOpened = { kind: 'RoundOpened'; round: number; weights: BlobRef; witness: NodeId | null; broadcast?: BlobRef };
 /** What selection by utility needs to know of a worker's training: the root mean square of its samples' losses. */
@@ -59,7 +59,7 @@ export type UpdateSubmitted = { kind: 'UpdateSubmitted'; round: number; update: 
 export type UpdateClaimed = { kind: 'UpdateClaimed'; round: number; digest: string; samples: number };
 /** Aggregator to worker: this round needs nothing more from you. */
 export type UpdateReceived = { kind: 'UpdateReceived'; round: number };
-/** Worker to aggregator: I leave in order. */
+/** Worker to aggregator: announces a graceful departure. */
 export type WorkerLeft = { kind: 'WorkerLeft'; round: number };
 
 export type TrainingMessage =
@@ -84,9 +84,9 @@ export type TrainingMessage =
 
 const BlobNameSchema = Schema.String.check(Schema.isPattern(/^[0-9a-f]{64}$/u));
 const wordsMax = 512;
-/** Words for people. */
+/** Human-readable text. */
 export const WordsSchema = Schema.String.check(Schema.isMaxLength(wordsMax));
-/** As much of a text as such words may have. A cut through a character leaves no half of it, which has no encoding. */
+/** Truncates a text to fit `WordsSchema`. A split surrogate pair, which cannot be encoded, is replaced. */
 export const wordsOf = (text: string): string => text.slice(0, wordsMax).toWellFormed();
 
 const UpdateMetricsSchema = Schema.Struct({ lossRms: Schema.Finite.check(Schema.isGreaterThanOrEqualTo(0)) });

@@ -1,9 +1,8 @@
 /**
  * What a scenario may set under `training`, and how it becomes what actors are configured with.
  *
- * Durations decode to microseconds, `off` to null. What is learned is in learning.ts, how updates
- * are merged in aggregation.ts. The training seed decides data and first weights and is apart from
- * the seed of the run.
+ * Durations decode to microseconds, `off` to null. Data and model options are in learning.ts, how updates are merged in
+ * aggregation.ts. The training seed decides data and initial weights and is separate from the seed of the run.
  */
 import * as Schema from 'effect/Schema';
 import type { BlobRef } from '../../kernel/blobs.ts';

@@ -1,4 +1,4 @@
-/** What a scenario may set of the workers that train in a round. How they are selected is src/ml/selection. */
+/** Scenario options for selecting the workers of a round. The algorithms are in src/ml/selection. */
 import * as Schema from 'effect/Schema';
 import { present } from '../../kernel/assert.ts';
 import type { BlobRef } from '../../kernel/blobs.ts';

@@ -36,7 +36,7 @@ function namesIn(folder: string): { readonly checkpoint: string; readonly model:
   return { checkpoint: under(checkpointFile), model: under('model.safetensors'), measures: under('measures.csv') };
 }
 
-/** Each of them may be missing. */
+/** The files to resume from; each may be missing. */
 export const resumeFiles = ({ resume }: Words): readonly string[] => (resume === undefined ? [] : Object.values(namesIn(resume)));
 
 export function notesOnResume({ resume }: Words, { files }: Pick<PrepareInput, 'files'>): readonly string[] {
@@ -83,7 +83,7 @@ function fromCheckpoint(folder: string, options: TrainingOptions, input: Prepare
   if ((hasWorkers || 'state' in carried || 'broadcast' in carried) && strategy !== wanted) {
     refuse(`${name} holds the state of ${printable(strategy.slice(0, 300))}, and the scenario has ${wanted}; ${instead}`);
   }
-  // Without a selection, live members refuse a blob as long as this history.
+  // Without a selection, live members refuse a blob as large as this history.
   const { history: _, ...withoutHistory } = carried;
   const resumed = { round, modelBefore, carried: options.selection?.by === 'oort' ? carried : withoutHistory };
   return { start, resumed, ...(hasWorkers ? { resumedWorkers: workers } : {}) };

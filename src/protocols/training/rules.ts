@@ -9,7 +9,7 @@ import { childKey, drawWord, purposes, seedKey } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { inIdOrder } from '../../kernel/ids.ts';
 
-/** A sum of such products may miss a whole number by far less than this, and no share is finer. */
+/** Floating-point error in share × count is far below this, and no share is specified more precisely. */
 const roundingSlack = 1e-9;
 
 /** How many of `count` nodes a share of them is: ceil(share × count), and at least one. */
@@ -18,15 +18,15 @@ export function quorumOf(share: number, count: number): number {
   return Math.max(1, Math.ceil(share * count - roundingSlack));
 }
 
-/** What an update weighs: what it claims, but never more than the samples that were assigned. */
+/** The weight of an update: its claimed samples, capped at the samples assigned. */
 export function weightOf(claimed: number, assigned: number): number {
   return Math.min(claimed, assigned);
 }
 
 /**
- * The node among `candidates` that `node` turns to: the highest of the hashes keyed by both (Thaler
- * and Ravishankar, "Using name-based mappings to increase hit rates", 1998), so that one that goes
- * away moves only those that had turned to it. Undefined when there is none.
+ * Rendezvous hashing: the candidate with the highest hash keyed by itself and `node` (Thaler and Ravishankar, "Using
+ * name-based mappings to increase hit rates", 1998), so that removing a candidate moves only the nodes assigned to it.
+ * Undefined when there is none.
  */
 export function rendezvous(node: NodeId, candidates: readonly NodeId[]): NodeId | undefined {
   let best: NodeId | undefined;
@@ -57,8 +57,8 @@ export function rendezvousAvoiding(
 }
 
 /**
- * Redirects that are followed at once within one try. One names the leader or the server, a second
- * one a newer leader; more are aggregators that disagree, and going round between them as fast as the
- * links allow would send a whole update each time.
+ * The most redirects followed immediately in one attempt. The first names the leader or the serving aggregator, the
+ * second a newer leader. More mean that aggregators disagree, and looping between them at link speed would send a whole
+ * update each time.
  */
 export const redirectsAtOnceMax = 2;

@@ -1,7 +1,8 @@
 /**
- * What a scenario may set of how workers and the server optimise, and what the tasks of a round are told of it.
+ * Scenario options for optimisation at workers and server, and the task inputs derived from them.
  *
- * A user's strategy imports `defineStrategy` from here. Without any of these words a training is FedAvg, and its tasks get no strategy.
+ * A user's strategy imports `defineStrategy` from here. Without any of these options a training is FedAvg, and its
+ * tasks get no strategy.
  */
 import * as Schema from 'effect/Schema';
 import type { BlobRef } from '../../kernel/blobs.ts';
@@ -34,7 +35,7 @@ const optional = <Word extends Schema.Top>(word: Word, description: string): Sch
 const Rate = Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 1_000 }));
 const ModulePath = Schema.String.check(Schema.makeFilter(isModulePath, { expected: 'the path of a TypeScript file, such as ./mine.ts' }));
 
-/** `strategies`, which may also stand at the top of a scenario. */
+/** `strategies`, which may also appear at the top of a scenario. */
 export const StrategyFiles = Schema.Record(Schema.String, ModulePath)
   .annotate({ description: 'Strategies of your own: a TypeScript file under each name.' });
 
@@ -58,7 +59,7 @@ export const strategyWords = {
 
 type StrategyWords = Schema.Struct.Type<typeof strategyWords>;
 
-/** What a prepared section has in place of the word. */
+/** What a prepared section has in place of the `strategy` option. */
 export interface StrategyOptions {
   readonly strategy?: Strategy;
 }
@@ -109,7 +110,7 @@ function choiceOf({ strategy = 'fedavg' }: StrategyWords): Readonly<Record<strin
   return typeof strategy === 'string' ? { name: strategy } : strategy;
 }
 
-/** The end of a message about a word that is not known. */
+/** The end of an error message about an unknown name. */
 function choices(wrong: string, known: readonly string[]): string {
   const meant = known.find((word) => word === wrong.toLowerCase()) ?? known.find((word) => mayMean(wrong, word));
   return `expected ${known.join(', ') || 'none'}${meant === undefined ? '' : `; did you mean ${meant}?`}`;
@@ -124,7 +125,7 @@ function inFileOf<Result>(name: string, read: () => Result): Result {
   }
 }
 
-/** A scenario's own names go before built-in ones. */
+/** A scenario's own names take precedence over built-in ones. */
 function findStrategy(name: string, words: StrategyWords, input: PrepareInput): { definition: StrategyDefinition; module?: string } {
   const { strategies = {} } = words;
   if (Object.hasOwn(strategies, name)) {
@@ -170,7 +171,7 @@ function personalOf(name: string, definition: StrategyDefinition, layers: readon
   throw new SectionRefused(`strategy ${name} finds no layer to keep personal among ${names.join(', ')}: ${remedy}`, ['strategy']);
 }
 
-/** What is allowed and seldom meant, a sentence each. */
+/** Warnings about valid but probably unintended settings, one sentence each. */
 export function strategyAdvice(words: StrategyWords): readonly string[] {
   const advice: string[] = [];
   const [own] = Object.keys(words.strategies ?? {});
@@ -188,7 +189,7 @@ export function vectorsOfUpdate({ strategy }: StrategyOptions): number {
   return strategy?.updateVectors ?? 1;
 }
 
-/** What the tasks that sum or inspect updates are told of the strategy. */
+/** The strategy's input fields for tasks that sum or inspect updates. */
 export function updateFields({ strategy }: StrategyOptions): StrategyOptions {
   return strategy === undefined ? {} : { strategy };
 }
@@ -200,7 +201,7 @@ interface ServerOptions extends StrategyOptions, Pick<StrategyWords, 'serverRate
 
 type MergeFields = StrategyOptions & { readonly round?: number; readonly serverRate?: number; readonly state?: BlobRef | null };
 
-/** What the tasks that make the model of a round are told of the strategy; `state` is that of the round before. */
+/** The strategy's input fields for tasks that compute a round's model; `state` is that of the previous round. */
 export function mergeFields(options: ServerOptions, round: number, state: BlobRef | null): MergeFields {
   const { strategy, serverRate = 1, serverRateSchedule, rounds } = options;
   if (strategy === undefined) return readsRound(options.aggregate) ? { round } : {};

@@ -1,4 +1,4 @@
-/** What a scenario may set of a trainer: a process, in any language, that has the model and trains it (docs/trainers.md). */
+/** Scenario options for a trainer: a process, in any language, that has the model and trains it (docs/trainers.md). */
 import * as Schema from 'effect/Schema';
 import { present } from '../../kernel/assert.ts';
 import { parseReply, programFileName } from '../../kernel/programs.ts';
@@ -28,7 +28,7 @@ export const trainerWords = {
 
 type TrainerWords = Schema.Struct<typeof trainerWords>['Type'] & Parameters<typeof loadParts>[0];
 
-/** The trainer as a program. The surrogate stands in for it, as for every model. */
+/** The trainer as a program. The quadratic surrogate model replaces it, as it does any model. */
 export function trainerProgram(words: TrainerWords): ProgramDefinition | undefined {
   const { trainer: command, trainerTimeout = defaultTimeoutUs, trainerProcesses: processes = 1, model, seed } = words;
   if (command === undefined || model === 'bowl') return undefined;

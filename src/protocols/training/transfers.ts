@@ -1,15 +1,15 @@
 /**
- * When something large that was sent is sent again.
+ * Retransmission time-outs for large transfers.
  *
- * A stream brings what it was given unless it breaks, so that a repetition is worth its while only after a break, or after
- * so long that the receiver must have refused the first copy. How long that is follows from earlier transfers to the same
- * peer, as a time-out of TCP follows from its round trips (V. Paxson et al., "Computing TCP's Retransmission Timer",
- * RFC 6298): the smoothed time and four deviations, and twice as long after each repetition. Unlike there a time counts from
- * the first copy on the present link, since that is the one which a stream delivers.
+ * A stream is reliable unless it breaks, so resending is useful only after a break, or after so long that the receiver
+ * must have rejected the first copy. The time-out is estimated from earlier transfers to the same peer, as TCP's is
+ * from round trips (V. Paxson et al., "Computing TCP's Retransmission Timer", RFC 6298): the smoothed time plus four
+ * deviations, doubled after each retransmission. Unlike in TCP, time is measured from the first copy on the current
+ * link, since a stream delivers that one.
  */
 import type { Micros } from '../../kernel/time.ts';
 
-/** How long transfers to one peer take, to the answer. */
+/** How long transfers to one peer take, from sending until the reply. */
 export type Pace = {
   /** Length of the last one that was measured; a longer one takes longer in proportion. */
   readonly bytes: number;
@@ -28,13 +28,13 @@ export type Transfer = {
   readonly bytes: number;
 };
 
-/** Before anything was measured a line is taken for one of 64 kbit/s, and no transfer for longer than ten seconds. */
+/** Before the first measurement, assume a link of 64 kbit/s and at most ten seconds per transfer. */
 const assumedBytesPerSecond = 8_000;
 const assumedMaxUs = 10_000_000;
 /** Weights of the newest measurement (§2). */
 const smoothing = 1 / 8;
 const deviationSmoothing = 1 / 4;
-/** A peer that was away for long is found again within 16 times the first wait. */
+/** Caps the backoff at 16 times the first wait, so a peer that returns after a long outage is reached within that time. */
 const doublingsMax = 4;
 
 /** A transfer that begins now, or one more try of `before`. */
@@ -44,7 +44,7 @@ export function sentNow(before: Transfer | null, bytes: number, nowUs: Micros): 
   return { firstUs: isCarried ? before.firstUs : nowUs, latestUs: nowUs, tries: (before?.tries ?? 0) + 1, bytes };
 }
 
-/** A transfer this many times longer than the next one does not predict it: a share says little of a model. */
+/** A transfer this many times larger than the next one does not predict it: a data shard says little about a model. */
 const comparedMax = 2;
 
 /** The pace once a transfer was answered. */
@@ -72,12 +72,12 @@ function expectedUs(bytes: number, pace: Pace | null): Micros {
   return smoothedUs + 4 * deviationUs;
 }
 
-/** How long a transfer is given since its latest try, and at least `leastUs`, before it is repeated. */
+/** The retransmission time-out, counted from the latest attempt; at least `leastUs`. */
 export function patienceUs({ bytes, tries }: Pick<Transfer, 'bytes' | 'tries'>, pace: Pace | null, leastUs: Micros): Micros {
   return Math.max(leastUs, expectedUs(bytes, pace) * (1 << Math.min(tries - 1, doublingsMax)));
 }
 
-/** Whether a transfer may be on its way still; nothing is where none was sent. */
+/** Whether a transfer may still be in flight; false for null. */
 export function isUnderWay(transfer: Transfer | null, pace: Pace | null, leastUs: Micros, nowUs: Micros): boolean {
   return transfer !== null && nowUs - transfer.latestUs < patienceUs(transfer, pace, leastUs);
 }
