@@ -1,8 +1,8 @@
 /**
  * Properties of shared work: what the model of a round may be learned from, and what it must be.
  *
- * They hold for every proposal of every leader, decided or not, and look at what workers said
- * themselves, so that no aggregator's own belief is taken for true.
+ * They hold for every proposal of every leader, committed or not, and use the workers' own observations rather than
+ * trusting an aggregator's view.
  */
 import type { Observation, Property } from '../../kernel/properties.ts';
 import { factOf, irrelevant, satisfied, unmet, violated } from '../../kernel/properties.ts';
@@ -27,7 +27,7 @@ function noteCohort(state: Cohorts, observation: Observation): typeof irrelevant
 
 type Sent = { round: number; update: string };
 type Counted = Cohorts & {
-  /** Byzantine nodes: their observations do not count, since such a node may record another update than it sent. */
+  /** Byzantine nodes: their observations do not count, since such a node may report an update other than the one it sent. */
   liars: { [node: string]: boolean };
   admitted: { [worker: string]: boolean };
   /** The newest updates that each worker sent. */
@@ -86,9 +86,9 @@ export const countedUpdatesWereSent: Property<Counted> = {
 
 type Awaited = Cohorts & {
   /**
-   * The newest round that may be open anywhere: the round before it is decided, as the first member that learned so says. Not
-   * only what `round-opened` names, because a member that serves no worker opens a round without an
-   * observation, and offers its part.
+   * The newest round that may be open anywhere: the one after the newest that any member has reported as committed.
+   * `round-opened` alone is not enough, because a member that serves no worker opens a round without an observation,
+   * and offers its part.
    */
   round: number;
   /** The first round in which a worker is waited for; 0 while it is suspected or accused, −1 once it takes no part. */
@@ -112,13 +112,12 @@ function noteWorker(state: Awaited, { kind, data }: Observation): void {
 }
 
 /**
- * A round that closes before its time-out waits for no worker: every worker that takes part and is
- * not suspected is in it, whichever aggregator served it and whichever took it over. Where workers are selected, this
- * is promised of the selected ones.
+ * A round that closes before its time-out includes every participating worker that is not suspected, regardless of
+ * which aggregator served it or took it over. With selection, this applies to the selected workers.
  *
- * Promised of a worker from the round after the one in whose course it was admitted, came back or had an
- * update refused: parts that are offered already hold, so that no worker can keep a round open by coming late.
- * In terms of the log, the first promised round is the one whose predecessor was decided after the admission.
+ * The guarantee starts in the round after the one in which a worker was admitted, returned or had an update refused:
+ * parts already offered stay valid, so that a late worker cannot keep a round open. In terms of the log, the first
+ * guaranteed round is the one whose predecessor was committed after the admission.
  */
 export const completeRoundsCountAll: Property<Awaited> = {
   name: 'a round that closes before its time counts every worker that is not suspected',

@@ -27,7 +27,7 @@ export type PartOffered = {
   version: number;
   round: number;
   attempt: number;
-  /** The life of the member in which it made the part; a later one knows nothing of it. */
+  /** The incarnation of the member in which it made the part; a later one knows nothing of it. */
   life: number;
   complete: boolean;
   samples: number;
@@ -38,11 +38,14 @@ export type PartOffered = {
   counted: readonly CountedUpdate[];
   /** The same as a blob, where lists are blobs (round-commit/sizes.ts): `counted` then travels empty. */
   list?: BlobRef;
-  /** How many of its workers have said that they cannot deliver, and why most of them; in a frame of its own, as theirs. */
+  /**
+   * How many of its workers reported that they cannot deliver, and the most common reason. Sent in a separate frame,
+   * like their reports.
+   */
   failed?: FailedWorkers;
-  /** Where workers are selected: the draw of the round by which the part is complete or not. */
+  /** With selection: the draw that `complete` refers to. */
   draw?: number;
-  /** For selection by utility, in the order of the counted updates: what each was worth, and how long it took to come. */
+  /** For selection by utility, in the order of the counted updates: the utility of each, and how long it took to arrive. */
   utilities?: readonly number[];
   tookUs?: readonly number[];
 };
@@ -51,11 +54,11 @@ export type FailedWorkers = { readonly workers: number; readonly reason: string 
 export type PartRequested = { kind: 'PartRequested'; term: number; version: number; round: number; attempt: number };
 /** Member to member, for rules that are not sums: I lack these updates. */
 export type UpdatesRequested = { kind: 'UpdatesRequested'; round: number; attempt: number; digests: readonly string[] };
-/** The answer, with those that are here. */
+/** The reply, with the requested updates that the sender has. */
 export type UpdatesSent = { kind: 'UpdatesSent'; round: number; attempt: number; updates: readonly BlobRef[] };
-/** Witness to the member that counted an update: its worker told me something else. */
+/** Witness to the member that counted an update: its worker sent the witness a conflicting claim. */
 export type ClaimReported = { kind: 'ClaimReported'; worker: NodeId; round: number; claim: SignedFrame };
-/** Member to leader: this worker is to take part no longer; for an equivocation the two frames prove it. */
+/** Member to leader: remove this worker; for an equivocation the two frames prove it. */
 export type RemovalRequested = {
   kind: 'RemovalRequested';
   worker: NodeId;
@@ -72,7 +75,7 @@ export const updatesPerAnswerMax = 64;
 
 /** Updates whose utilities and durations fit into the frame of one part. */
 export const trialsPerPartMax = 3_000;
-/** Larger claims count as this, so that sums of them stay finite. */
+/** Larger claims are clamped to this, so that sums of them stay finite. */
 export const utilityMax = 1e30;
 
 export const workSharingMessages = [

@@ -36,14 +36,14 @@ export type ServedWorker = {
   readonly node: NodeId;
   /** Among how many workers the data were divided for its share. */
   readonly among: number;
-  /** The share is being cut, is known, or has yet to be asked for. */
+  /** Whether computing its shard is yet to be requested, in progress, or done. */
   readonly cut: 'wanted' | 'underWay' | 'known';
   readonly shard: BlobRef | null;
   /** Samples of its share: the most that its update may weigh. */
   readonly samples: number;
   /** The attempt of a request to join that is to be answered once the share is known; null when none is. */
   readonly asked: { readonly attempt: number; readonly holding: string | null } | null;
-  /** Whether it is known to have its share on disk; who was taken over is believed to. */
+  /** Whether it is known to have its share on disk; assumed for a worker taken over from another member. */
   readonly holds: boolean;
   readonly pulse: Pulse;
   readonly suspected: boolean;
@@ -51,25 +51,25 @@ export type ServedWorker = {
   readonly given: Transfer | null;
   /** The round that it was sent last; null when there was none, or it has forgotten. */
   readonly opened: OpenedRound | null;
-  /** The newest round that it says it was told of, and how long models take to it. */
+  /** The newest round that it reports knowing, and how long models take to reach it. */
   readonly knownRound: number;
   readonly pace: Pace | null;
   /** Its update of the open round; `refused` when it sent one that cannot be counted. */
   readonly update: TakenUpdate | 'refused' | null;
   /** Why no update of it counts in the open round, in words; null while one may. */
   readonly failure: string | null;
-  /** What it signed of the round before; null when nothing came. */
+  /** Its signed frame of the previous round; null if none arrived. */
   readonly previous: SignedFrame | null;
-  /** Why it is to take part no longer, until the committee has decided so; null while it is to stay. */
+  /** The reason for its pending removal, until that is committed; null if none is pending. */
   readonly leaving: 'left' | 'emptyShare' | 'equivocation' | null;
   /** Only where workers are selected: whether the open round goes on without it. */
   readonly resting?: boolean;
 };
 
 /**
- * Members in the order in which they serve a worker: by hashes keyed by both (D. G. Thaler, C. V.
- * Ravishankar, "Using name-based mappings to increase hit rates", 1998), so that a member that falls
- * out moves its own workers only. The first serves, the second is the witness.
+ * Members in the order in which they serve a worker: by rendezvous hashing (D. G. Thaler, C. V. Ravishankar, "Using
+ * name-based mappings to increase hit rates", 1998), so that a member's failure moves only its own workers. The first
+ * serves, the second is the witness.
  */
 export function membersFor(worker: NodeId, serving: readonly NodeId[]): readonly NodeId[] {
   return orderAmong(serving)(worker).slice();
@@ -85,7 +85,7 @@ function ranked(worker: NodeId, serving: readonly NodeId[]): readonly NodeId[] {
     .map(({ member }) => member);
 }
 
-/** Every member asks about every worker, and about its own in each round: each order is drawn once for a list of members. */
+/** Rankings are cached per member list: every member looks up every worker, and its own workers in each round. */
 const listsRememberedMax = 32;
 const orderAmongNamed = rememberedByText(listsRememberedMax, (names) => {
   const serving = JSON.parse(names) as readonly NodeId[];
@@ -94,7 +94,7 @@ const orderAmongNamed = rememberedByText(listsRememberedMax, (names) => {
 
 let latest = { serving: [] as readonly NodeId[], orderOf: orderAmongNamed('[]') };
 
-/** A list is known by its members, since a caller may have changed it. Mostly it is the one of the call before. */
+/** Compares lists by content, since a caller may have mutated one. Usually the list is the same as in the previous call. */
 function orderAmong(serving: readonly NodeId[]): (worker: NodeId) => readonly NodeId[] {
   if (serving.length !== latest.serving.length || serving.some((member, place) => member !== latest.serving[place])) {
     latest = { serving: [...serving], orderOf: orderAmongNamed(JSON.stringify(serving)) };
@@ -113,7 +113,7 @@ export function isAwaited({ suspected, update, leaving, resting }: ServedWorker)
   return !suspected && update === null && leaving === null && resting !== true;
 }
 
-/** Why an update is not counted as it stands. `overweightUpdate` is counted, with the assigned weight. */
+/** Why an update is not counted as submitted. `overweightUpdate` is counted, with the assigned weight. */
 export type UpdateFault =
   | 'foreignUpdate'
   | 'lateUpdate'
@@ -165,7 +165,7 @@ export function isAcknowledged(fault: UpdateFault | undefined): boolean {
 /** What a worker has signed about its update of a round, in either kind of frame. */
 export type UpdateStatement = { readonly worker: NodeId; readonly round: number; readonly digest: string; readonly samples: number };
 
-/** The statement of a signed frame; undefined when it makes none, or when its message is misshapen. */
+/** The statement of a signed frame; undefined when it makes none, or when its message is malformed. */
 export function statementOf({ from, message }: SignedFrame): UpdateStatement | undefined {
   const accepted = trainingMessages.find(({ kind }) => kind === message.kind)?.accepts(message) === true;
   const said = message as UpdateSubmitted | UpdateClaimed;
@@ -175,12 +175,12 @@ export function statementOf({ from, message }: SignedFrame): UpdateStatement | u
 }
 
 /**
- * Whether two frames prove that their sender contradicted itself about one round: the same worker, the same
- * round, another digest or another number of samples. Training is a function of worker, round and model, so
- * that a restarted worker sends the same statement again. Signatures are checked apart (signed-frames.ts).
+ * Whether two frames prove that their sender contradicted itself about one round: the same worker, the same round,
+ * another digest or another number of samples. Training is a function of worker, round and model, so that a restarted
+ * worker sends the same statement again. Signatures are checked separately (signed-frames.ts).
  */
 export function areEquivocal(first: SignedFrame, second: SignedFrame): boolean {
-  // Nearly always so, and it spares two checks of a schema.
+  // The common case; returning early saves two schema checks.
   if (first === second || first.message['round'] !== second.message['round']) return false;
   const [a, b] = [statementOf(first), statementOf(second)];
   if (a === undefined || b === undefined || a.worker !== b.worker || a.round !== b.round) return false;
@@ -198,17 +198,17 @@ export function partsNow<Part extends Pick<PartOffered, 'term' | 'version' | 'ro
   );
 }
 
-/** What kind of failure words tell of: numbers and names differ from worker to worker. */
+/** The kind of a failure is the text before the colon: the numbers and names after it differ between workers. */
 const kindOfFailure = (reason: string): string => reason.split(':', 1)[0]!;
 
-/** Those of a member's workers that cannot deliver, with the words of one of them that stands for most; undefined for none. */
+/** The number of a member's workers that cannot deliver, with a reason of the most common kind; undefined if there are none. */
 export function failedAmong(workers: readonly Pick<ServedWorker, 'failure'>[]): FailedWorkers | undefined {
   const reasons = workers.map(({ failure }) => failure).filter((failure) => failure !== null);
   if (reasons.length === 0) return undefined;
   return { workers: reasons.length, reason: mostCommon(reasons.map((reason) => ({ workers: 1, reason }))) };
 }
 
-/** The first reason of the kind that most workers tell of. */
+/** The first reason of the kind that most workers report. */
 function mostCommon(failed: readonly FailedWorkers[]): string {
   const counts = new Map<string, number>();
   for (const { workers, reason } of failed) counts.set(kindOfFailure(reason), (counts.get(kindOfFailure(reason)) ?? 0) + workers);
@@ -217,11 +217,12 @@ function mostCommon(failed: readonly FailedWorkers[]): string {
 }
 
 /**
- * Why a round can never close, where too many workers cannot deliver for a quorum of the others; undefined while it can.
+ * Why a round can never close, where too many workers cannot deliver for a quorum of the others; undefined while it
+ * can.
  *
- * What a task refuses it refuses again, so that waiting changes nothing. Byzantine workers that
- * claim a failure have the same effect as silent ones: where the others are a quorum, the round
- * closes without them. And more workers must report a failure than may be Byzantine (`byzantine`).
+ * A task that refuses its input always does, so waiting changes nothing. Byzantine workers that claim a failure have
+ * the same effect as silent ones: where the others are a quorum, the round closes without them. And more workers must
+ * report a failure than may be Byzantine (`byzantine`).
  */
 export function whyNoQuorum(
   failed: readonly FailedWorkers[],
@@ -229,7 +230,7 @@ export function whyNoQuorum(
     readonly admitted: number;
     readonly share: number;
     readonly byzantine: number;
-    /** Whether the rule of merging can serve this many updates. */
+    /** Whether the aggregation rule works with this many updates. */
     readonly canServe: (updates: number) => boolean;
   },
 ): string | undefined {
