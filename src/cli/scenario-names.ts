@@ -44,7 +44,7 @@ export function scenarioRows(scenarios: readonly KnownScenario[], columns: numbe
 
 /** Outputs of `shrink`, which must not make the scenario that they came from ambiguous. */
 function withoutShrunk(scenarios: readonly KnownScenario[]): readonly KnownScenario[] {
-  const written = scenarios.filter(({ file }) => !/(?:^|\/)scenarios\/found\/|\.shrunk\.ya?ml$/u.test(file));
+  const written = scenarios.filter(({ file }) => !/(?:^|\/)scenarios\/found\/|\.shrunk(?:\.unfinished)?\.ya?ml$/u.test(file));
   return written.length > 0 ? written : scenarios;
 }
 

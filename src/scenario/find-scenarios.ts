@@ -21,8 +21,12 @@ export interface FoundScenario {
 /** The folder of the scenarios that ship with Orrery. */
 export const shippedFolder: string = fileURLToPath(new URL('../../scenarios', import.meta.url));
 
+/** These are searched at any depth, and their subfolders may have names such as `tests`. */
+export const usualFolders: readonly string[] = ['scenarios', 'examples', 'canaries'];
+
+const alwaysSkipped = /^\.|^node_modules$/u;
 /** Folders of dependencies, results and test fixtures. */
-const skipped = /^(?:\..*|node_modules|venv|__pycache__|dist|runs|hunts|studies|reports|tests?|bench|templates)$/u;
+const skipped = /^(?:venv|__pycache__|dist|runs|hunts|studies|reports|tests?|bench|templates)$/u;
 
 /** Limits that keep a search of a home folder short. */
 const depthMax = 4;
@@ -45,10 +49,14 @@ async function yamlFilesIn(root: string): Promise<string[]> {
   const folders = [''];
   for (const folder of folders) {
     const entries = await readdir(join(root, folder), { withFileTypes: true }).catch(() => []);
-    if (entries.some(({ name }) => name === 'scenario.resolved.yaml')) continue;
-    const mayDescend = folder.split('/').length <= depthMax;
+    const has = (file: string): boolean => entries.some(({ name }) => name === file);
+    const isUsual = usualFolders.includes(folder.split('/')[0]!);
+    // Among the user's own scenarios, a resolved one may be a copy, which does not make its folder a run.
+    const mayBeCopy = (folder === '' || isUsual) && !has('trace') && !has('verdict.json');
+    if (has('scenario.resolved.yaml') && !mayBeCopy) continue;
+    const mayDescend = isUsual || folder.split('/').length <= depthMax;
     for (const entry of entries) {
-      if (skipped.test(entry.name)) continue;
+      if (alwaysSkipped.test(entry.name) || (!isUsual && skipped.test(entry.name))) continue;
       if (entry.isDirectory()) {
         if (mayDescend && folders.length < foldersMax) folders.push(`${folder}${entry.name}/`);
       } else if (/\.ya?ml$/u.test(entry.name)) files.push(folder + entry.name);

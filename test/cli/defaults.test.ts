@@ -32,6 +32,13 @@ test('scenarios are found, also broken ones, and other YAML files are not', asyn
   ]);
 });
 
+test('neither the name or depth of a subfolder of `scenarios`, nor a copy of a resolved scenario, hides scenarios', async () => {
+  const files = ['scenario.resolved.yaml', 'scenarios/a/b/c/d/deep.yaml', 'scenarios/scenario.resolved.yaml', 'scenarios/tests/a.yaml'];
+  const hidden = ['tests/b.yaml', 'scenarios/out/scenario.resolved.yaml', 'scenarios/out/verdict.json'];
+  const folder = folderWith(Object.fromEntries([...files, ...hidden].map((file) => [file, named('one')])));
+  expect((await findScenarios(folder)).map(({ file }) => file)).toEqual(files);
+});
+
 test('a name means a scenario of the folder before a shipped one, and is never guessed', async () => {
   const folder = folderWith({ 'mine.yaml': named('calm'), 'a.yaml': named('twin'), 'b.yaml': named('twin') });
   const { stdout } = await orreryHere(['list', 'calm', '--json'], { folder });
@@ -54,7 +61,7 @@ test.each([
   ['1', '0', 23, '  - sometimes: something was said (not exercised in this run)'],
   ['null.x', '5', 21, '  ? sometimes: something was said (the run ended early)'],
 ])('the only scenario is run and summarized: %s, %s times', async (number, enough, exitCode, summary) => {
-  const folder = folderWith({ 'scenarios/found/old.yaml': named('old') });
+  const folder = folderWith({ 'scenarios/found/old.yaml': named('old'), 'cut.shrunk.unfinished.yaml': named('cut') });
   writeCountingRole(folder, number, '', enough);
   const ended = await orreryHere(['run', '--no-report'], { folder });
   expect(ended).toMatchObject({ exitCode, stdout: expect.stringMatching(/^verdict=.*\n$/u) as unknown });

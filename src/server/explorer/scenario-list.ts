@@ -1,18 +1,16 @@
 /** Lists the scenario files that can be started from the page. It runs none of their code. */
 import { lstatSync } from 'node:fs';
 import { dirname, join, relative, sep } from 'node:path';
-import { findScenarios } from '../../scenario/find-scenarios.ts';
+import { findScenarios, usualFolders } from '../../scenario/find-scenarios.ts';
 import type { ScenarioEntry } from './api.ts';
 import { storedResultsIn } from './stored-results.ts';
-
-/** These are searched even if they are symbolic links. */
-const usualFolders = ['scenarios', 'examples', 'canaries'];
 
 /** Every scenario below `root` by its relative path, including the shrunk ones beside runs. Those in `scenarios` come first. */
 export async function scenariosIn(root: string): Promise<ScenarioEntry[]> {
   const listed = (path: string): string => relative(root, path).split(sep).join('/');
   const { shrunkFiles } = storedResultsIn(root);
   const shrunk = new Set(shrunkFiles.map(listed));
+  // The usual folders are searched even if they are symbolic links.
   const links = usualFolders.map((name) => join(root, name)).filter((path) => lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink());
   const entries = new Map<string, ScenarioEntry>();
   for (const folder of new Set([root, ...links, ...shrunkFiles.map(dirname)])) {
