@@ -1,6 +1,7 @@
 /** A hunt's progress and its distinct failures. A click on a failure runs its first seed and opens the run at the finding. */
 import type { JSX } from 'preact';
 import { counted } from '../../src/kernel/plain-words.ts';
+import { withTimerNames } from '../../src/kernel/timer-names.ts';
 import type { Hunt } from '../../src/server/explorer/api.ts';
 import { isRunning } from '../state/hunts.ts';
 import type { Hunts } from '../state/hunts.ts';
@@ -60,7 +61,9 @@ export function HuntFailures({ hunt, jobs, onOpen }: HuntFailuresProps): JSX.Ele
         <div>
           {/* A run that hung or killed its worker process would do the same to the server. */}
           {row.verdict === 'lost' ? row.message
-            : <button type="button" class="link" title={row.shape} onClick={() => void open(row)}>{row.property || row.message}</button>}
+            : <button type="button" class="link" title={withTimerNames(row.shape)} onClick={() => void open(row)}>
+              {row.property || row.message.split('\n')[0]}
+            </button>}
         </div>
         <small>{hunt.scenarios.length > 1 ? `${row.name}, ` : ''}{counted(row.runs, 'run')}, first seed {row.firstSeed}</small>
       </li>

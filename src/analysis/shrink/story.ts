@@ -3,6 +3,7 @@
  * sure one may be that nothing of it could go.
  */
 import { counted, printable, shellWord } from '../../kernel/plain-words.ts';
+import { messageLine } from '../../kernel/timer-names.ts';
 import { toSecondsText } from '../../kernel/time.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { removalWords } from './removals.ts';
@@ -33,7 +34,7 @@ export function withStory(shrunk: Shrunk): ResolvedScenario {
   const { scenario, finding } = shrunk;
   const ending = '-shrunk';
   const name = scenario.name.endsWith(ending) ? scenario.name : `${scenario.name.slice(0, nameMax - ending.length)}${ending}`;
-  return { ...scenario, name, about: sentence(`${whatFails(shrunk)}: ${printable(finding.message.split('\n')[0]!)}`) };
+  return { ...scenario, name, about: sentence(`${whatFails(shrunk)}: ${messageLine(finding.message)}`) };
 }
 
 function whatFails({ shape }: Pick<Shrunk, 'shape'>): string {

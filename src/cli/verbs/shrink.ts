@@ -8,7 +8,8 @@
  */
 import { basename, resolve } from 'node:path';
 import { shapeText } from '../../judge/failure-shape.ts';
-import { counted, printable, printableJson, shellWord } from '../../kernel/plain-words.ts';
+import { counted, printableJson, shellWord } from '../../kernel/plain-words.ts';
+import { messageLine, withTimerNames } from '../../kernel/timer-names.ts';
 import { SectionRefused } from '../../protocols/define.ts';
 import { startBackendOnNode } from '../../platform/backend.ts';
 import { dataFoldersOf } from '../../scenario/data/data-folders.ts';
@@ -118,7 +119,7 @@ function endShrunk(shrunk: Shrunk, file: string, asked: ShrinkRequest): number {
   const { terminal, flags } = asked;
   const { before, after, removals, cut, tries, shape, finding } = shrunk;
   const end: End = cut === null ? 'minimal' : cut === 'time' ? 'bounded' : 'interrupted';
-  terminal.words(`It fails as ${shapeText(shape)}: ${printable(finding.message.split('\n')[0]!)}`);
+  terminal.words(`It fails as ${withTimerNames(shapeText(shape))}: ${messageLine(finding.message)}`);
   terminal.words(removals === null
     ? 'Shrinking stopped early, so this is not known to be 1-minimal: a smaller scenario may exist.'
     : `${removalWords(removals)}.`);
@@ -135,7 +136,7 @@ async function endUnreproduced({ folder, recorded }: OpenedRun, now: string, ask
   const was = recorded!.findings[0]!;
   const messages = [
     `orrery: the recorded failure does not reproduce. It was ${was.class}${was.property === '' ? '' : ` "${was.property}"`}: ` +
-      `${printable(was.message.split('\n')[0]!)}; now the run ${now}`,
+      `${messageLine(was.message)}; now the run ${now}`,
   ];
   const replayed = await engine.replayFolder(folder!, engine.systems, {
     dataFolder: dataFoldersOf(terminal.environment),
@@ -155,7 +156,7 @@ function endBeforeReproduction({ why }: ShrinkingCut, asked: ShrinkRequest): num
 }
 
 function endWithoutResult(end: End, messages: readonly string[], asked: ShrinkRequest): number {
-  for (const message of messages) asked.terminal.words(message);
+  for (const message of messages) asked.terminal.words(withTimerNames(message));
   return last(end, { before: emptySize, after: emptySize, tries: 0 }, asked, asked.flags.json === true ? { messages } : undefined);
 }
 

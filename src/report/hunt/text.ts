@@ -1,5 +1,6 @@
 /** A hunt on a terminal: its table, and the last line in its fixed form. */
 import { counted, printable } from '../../kernel/plain-words.ts';
+import { messageLine, withTimerNames } from '../../kernel/timer-names.ts';
 import type { HuntTally, KindUse, SometimesRate } from '../../analysis/hunt/tally.ts';
 import type { HuntScenario } from '../../analysis/hunt/work.ts';
 import { coverageLines } from './coverage.ts';
@@ -46,9 +47,9 @@ function failureLines(scenario: HuntScenario, { failures }: HuntTally, pasteLine
   if (failures.length === 0) return [];
   const told = failures.slice(0, toldFailuresMax).flatMap(({ shape, runs, firstSeed, message }) => {
     const { replay, shrink } = pasteLines(scenario, firstSeed);
-    const words = printable(message.split('\n')[0]!);
+    const words = messageLine(message);
     return [
-      `    ${counted(runs, 'run')}, first with seed ${firstSeed}: ${printable(shape)}`,
+      `    ${counted(runs, 'run')}, first with seed ${firstSeed}: ${printable(withTimerNames(shape))}`,
       `      ${words.length > messageLettersMax ? `${words.slice(0, messageLettersMax)}…` : words}`,
       `      ${replay}`,
       `      ${shrink}`,
