@@ -1,61 +1,30 @@
-/**
- * Chooses the subject of `shrink`, `why`, `replay` and `report` when the command names none.
- *
- * A hunt writes no run folders, so it stores the arguments of its first failure in hunts/latest-failure.json.
- */
-import { existsSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+/** Chooses the subject of `shrink`, `why` and `replay` when the command names none. */
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import * as Schema from 'effect/Schema';
 import { shellWord } from '../kernel/plain-words.ts';
-import type { HuntResults } from '../report/hunt/results.ts';
+import { huntFailure } from '../report/hunt/latest-failure.ts';
+import type { HuntFailure } from '../report/hunt/latest-failure.ts';
 import { latestPath, runFiles } from '../run/folder/place.ts';
 import { parseVerdictFile } from '../run/folder/verdict-file.ts';
 import { onlyScenario, scenarioFile } from './scenario-names.ts';
 import type { RunFlags } from './surroundings.ts';
 import type { Terminal } from './terminal.ts';
 
-const failurePath = join('hunts', 'latest-failure.json');
-const HuntFailure = Schema.Struct({ file: Schema.String, seed: Schema.Int, set: Schema.Array(Schema.String) });
-type HuntFailure = typeof HuntFailure.Type;
-
-/** Stores the first failure of a hunt; a hunt without one removes the stored one. */
-export function storeHuntFailure({ plan, tallies }: HuntResults): void {
-  const [failure] = plan.scenarios.flatMap(({ file, overrides, namesSeed }, index) =>
-    tallies[index]!.failures.filter(({ verdict }) => verdict !== 'lost').map(({ firstSeed: seed }): HuntFailure =>
-      ({ file, seed, set: namesSeed ? [...overrides, `seed=${seed}`] : overrides })));
-  try {
-    rmSync(failurePath, { force: true });
-    if (failure !== undefined) writeFileSync(failurePath, `${JSON.stringify(failure)}\n`, { flag: 'wx' });
-  } catch {
-    // With --ledger there may be no writable folder `hunts`. The hunt prints the full commands in any case.
-  }
-}
-
-/** The failure of the latest hunt; undefined if there is none, its file is damaged, or its scenario is gone. */
-export function huntFailure(): HuntFailure | undefined {
-  try {
-    const failure = Schema.decodeUnknownSync(HuntFailure)(JSON.parse(readFileSync(failurePath, 'utf8')));
-    return existsSync(failure.file) ? failure : undefined;
-  } catch {
-    return undefined;
-  }
-}
-
 /** The arguments that select a failure. */
 export function failureArguments({ file, seed, set }: HuntFailure): string {
   return [file, '--seed', String(seed), ...set.flatMap((override) => ['--set', override])].map(shellWord).join(' ');
 }
 
-function latestRunFailedAfterHunt(): boolean {
+function latestRunFailed(): boolean {
   const path = join(latestPath('.'), runFiles.verdict);
-  if (!existsSync(path) || statSync(path).mtimeMs < statSync(failurePath).mtimeMs) return false;
+  if (!existsSync(path)) return false;
   const parsed = parseVerdictFile(readFileSync(path, 'utf8'));
   return !('verdict' in parsed) || !['pass', 'interrupted'].includes(parsed.verdict.verdict);
 }
 
 /**
- * The run or scenario that a command is about, with the flags that select it. Without an argument, `shrink` and `why` take the
- * newer failure of the latest run and the latest hunt; `replay` takes the latest run if there is one.
+ * The run or scenario that a command is about, with the flags that select it. Without an argument, it is the latest run,
+ * which scripts rely on. The latest hunt's failure is taken only if there is no run or, for `shrink` and `why`, if that run did not fail.
  */
 export async function subjectOf<Flags extends Pick<RunFlags, 'seed' | 'set' | 'quiet'>>(
   verb: 'shrink' | 'why' | 'replay', argument: string | undefined, flags: Flags, terminal: Terminal,
@@ -63,10 +32,10 @@ export async function subjectOf<Flags extends Pick<RunFlags, 'seed' | 'set' | 'q
   if (argument !== undefined) return [argument === 'latest' || existsSync(argument) ? argument : await scenarioFile(argument, true), flags];
   if (flags.seed !== undefined || flags.set.length > 0) return [await onlyScenario(verb, terminal), flags];
   const failure = huntFailure();
-  if (failure === undefined || latestRunFailedAfterHunt()) return ['latest', flags];
-  const takesRun = verb === 'replay' && existsSync(latestPath('.'));
+  if (failure === undefined) return ['latest', flags];
+  const takesRun = verb === 'replay' ? existsSync(latestPath('.')) : latestRunFailed();
   const start = takesRun
-    ? 'Using the latest run. For the failure of the latest hunt: npx orrery replay'
+    ? `Using the latest run. For the failure of the latest hunt: npx orrery ${verb}`
     : 'Using the failure of the latest hunt:';
   if (flags.quiet !== true) terminal.words(`${start} ${failureArguments(failure)}`);
   return takesRun ? ['latest', flags] : [failure.file, { ...flags, seed: failure.seed, set: failure.set }];

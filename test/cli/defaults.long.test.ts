@@ -21,7 +21,9 @@ test('shrink, why, report and replay take the latest failure or run', async () =
   expect(existsSync(new URL(/^Report: (.*)$/mu.exec(stderr)![1]!))).toBe(true);
   expect((await orrery('why')).stdout).toContain('seed 9');
   await orrery('hunt counting --seeds 7..8 --jobs 1');
-  expect((await orrery('why')).stdout).toContain('seed 7');
+  const afterBoth = await orrery('why');
+  expect(afterBoth.stdout).toContain('seed 9');
+  expect(afterBoth.stderr).toContain('For the failure of the latest hunt: npx orrery why counting.yaml --seed 7');
   expect((await orrery('why latest')).stdout).toContain('seed 9');
   expect((await orrery('replay')).stdout).toContain('seed=9');
 });

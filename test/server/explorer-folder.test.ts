@@ -38,10 +38,12 @@ it('lists scenarios in any folder, and shrunk ones', async () => {
   ]);
 });
 
-it('lists the failures in a hunt.json of the first release, and skips a damaged one', async () => {
+it('lists the failures in a hunt.json of the first release, and skips a damaged one and a later format', async () => {
   cpSync('test/compatibility/stored/hunts/found', inRoot('found'), { recursive: true });
   mkdirSync(inRoot('damaged'));
   writeFileSync(inRoot('damaged/hunt.json'), '{"seeds":');
+  mkdirSync(inRoot('hunts/recent'), { recursive: true });
+  writeFileSync(inRoot('hunts/recent/0123456789abcdef.json'), JSON.stringify({ format: 2, seeds: '1', interrupted: false, scenarios: [] }));
   const { hunts } = await client.json<HuntList>('hunts');
   expect(hunts).toMatchObject([{ state: 'ended', scenarios: [{ failures: [{ verdict: 'fail' }] }] }]);
 });

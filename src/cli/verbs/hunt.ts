@@ -6,9 +6,12 @@
  * was no failure, but a required `sometimes` never held; 2 when the command is not valid; 130 when it was
  * interrupted, with all finished runs in the ledger.
  */
+import { dirname, resolve } from 'node:path';
 import { printableJson } from '../../kernel/plain-words.ts';
+import { FolderRefused } from '../../platform/refused.ts';
 import { writeCoverage } from '../../report/hunt/coverage-files.ts';
 import { huntFiles, huntResultsKind } from '../../report/hunt/files.ts';
+import { storeHuntFailure } from '../../report/hunt/latest-failure.ts';
 import { defaultLedger, huntSummaryOf, storeRecentHunt } from '../../report/hunt/recent.ts';
 import { huntClass, huntJson, runsOfClass } from '../../report/hunt/results.ts';
 import type { HuntResults } from '../../report/hunt/results.ts';
@@ -19,8 +22,8 @@ import { LedgerRefused } from '../../analysis/results/sqlite.ts';
 import { CommandRefused } from '../command-refused.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { huntWith } from '../hunt-session.ts';
-import { storeHuntFailure } from '../latest-failure.ts';
 import type { HuntFlags, Surroundings } from '../surroundings.ts';
+import type { Terminal } from '../terminal.ts';
 
 /** Runs a hunt in the given scenarios. */
 export async function hunt(files: readonly string[], flags: HuntFlags, { terminal, engine }: Surroundings): Promise<number> {
@@ -35,7 +38,8 @@ export async function hunt(files: readonly string[], flags: HuntFlags, { termina
       return exitCodes.invalid;
     }
     const { results, eachEntry } = ended;
-    storeHuntFailure(results);
+    // The folder of --out may contain nothing but its own files.
+    if (resolve(flags.out ?? '.') !== resolve(dirname(defaultLedger))) storeHuntFailure('.', results);
     if (flags.out !== undefined) {
       writeFolder(flags.out, huntFiles(results, eachEntry), huntResultsKind);
       if (flags.quiet !== true) terminal.words(`The results are in ${flags.out}.`);
@@ -43,13 +47,23 @@ export async function hunt(files: readonly string[], flags: HuntFlags, { termina
     if (flags.coverage !== undefined) writeCoverage(flags.coverage, results.coverage);
     if (flags.json === true) terminal.result(printableJson(huntJson(results)));
     else for (const line of [...huntLines(results), huntLastLine(results)]) terminal.result(line);
-    if (flags.ledger === defaultLedger) storeRecentHunt('.', huntSummaryOf(results));
+    if (flags.ledger === defaultLedger) storeSummary(results, terminal);
     return exitCodeOf(results);
   } catch (error) {
     if (error instanceof LedgerRefused) throw new CommandRefused(error.message);
     throw error;
   } finally {
     ledger?.close();
+  }
+}
+
+/** Only the explorer reads the summary, so a failure to write it must not change the hunt's last line or exit code. */
+function storeSummary(results: HuntResults, terminal: Terminal): void {
+  try {
+    storeRecentHunt('.', huntSummaryOf(results));
+  } catch (error) {
+    if (!(error instanceof FolderRefused)) throw error;
+    terminal.words(`The explorer will not list this hunt: ${error.message}`);
   }
 }
 

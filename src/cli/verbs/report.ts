@@ -5,12 +5,13 @@
  * trace, is refused with exit code 2, and then nothing is written.
  */
 import { existsSync } from 'node:fs';
+import { huntFailure } from '../../report/hunt/latest-failure.ts';
 import { namedRun } from '../../run/folder/named-run.ts';
 import { latestPath } from '../../run/folder/place.ts';
 import type { ReportFlags, Surroundings } from '../surroundings.ts';
 import { CommandRefused } from '../command-refused.ts';
 import { exitCodes } from '../exit-codes.ts';
-import { failureArguments, huntFailure } from '../latest-failure.ts';
+import { failureArguments } from '../latest-failure.ts';
 import { readingLines } from '../paced-lines.ts';
 
 /** A report reads the trace twice: to check it, and to make the tables. */

@@ -14,6 +14,7 @@ import { HuntSummary } from './summary.ts';
 /** The default ledger of hunts, relative to the working folder. */
 export const defaultLedger = 'hunts/ledger.sqlite';
 
+const format = 1;
 const recentFolder = 'hunts/recent';
 const recentMax = 100;
 const fileBytesMax = 16 * 1_048_576;
@@ -38,17 +39,19 @@ export function storeRecentHunt(root: string, summary: HuntSummary): void {
   orRefuse('write', path, () => {
     const temporary = `${path}.${process.pid}.tmp`;
     mkdirSync(join(root, recentFolder), { recursive: true });
-    writeFileSync(temporary, `${JSON.stringify(summary, null, 2)}\n`);
+    writeFileSync(temporary, `${JSON.stringify({ format, ...summary }, null, 2)}\n`);
     renameSync(temporary, path);
     for (const old of newestFirst(recentFiles(root)).slice(recentMax)) rmSync(old, { force: true });
   });
 }
 
-/** The recent hunts and those of `otherFiles`, the newest first. Files that cannot be read are skipped. */
+/** The recent hunts and those of `otherFiles`, the newest first. Files that cannot be read or have a later format are skipped. */
 export function readHunts(root: string, otherFiles: readonly string[]): HuntSummary[] {
   return newestFirst([...recentFiles(root), ...otherFiles]).slice(0, recentMax).flatMap((path) => {
     try {
-      return statSync(path).size > fileBytesMax ? [] : [Schema.decodeUnknownSync(HuntSummary)(JSON.parse(readFileSync(path, 'utf8')))];
+      if (statSync(path).size > fileBytesMax) return [];
+      const stored = JSON.parse(readFileSync(path, 'utf8')) as { readonly format?: unknown };
+      return (stored.format ?? 1) === format ? [Schema.decodeUnknownSync(HuntSummary)(stored)] : [];
     } catch {
       return [];
     }

@@ -13,6 +13,7 @@ import { huntSeeds } from '../../analysis/hunt/seeds.ts';
 import { HuntTallier } from '../../analysis/hunt/tally.ts';
 import type { HuntPlan } from '../../analysis/hunt/work.ts';
 import { Ledger } from '../../analysis/results/ledger.ts';
+import { storeHuntFailure } from '../../report/hunt/latest-failure.ts';
 import { defaultLedger, huntIdOf, huntSummaryOf, readHunts, storeRecentHunt } from '../../report/hunt/recent.ts';
 import type { HuntSummary } from '../../report/hunt/summary.ts';
 import type { Hunt, HuntRequest } from './api.ts';
@@ -111,6 +112,7 @@ export class Hunts {
       // Count again: the repeats at the end may have found a run to be nondeterministic.
       hunt.tallier = new HuntTallier([]);
       eachEntry((_, entry) => hunt.tallier.add(entry));
+      storeHuntFailure(this.#root, { plan: hunt.plan, tallies: [hunt.tallier.tally()] });
       storeRecentHunt(this.#root, summaryOf(hunt));
       this.#current = undefined;
     } finally {

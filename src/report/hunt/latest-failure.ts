@@ -1,0 +1,38 @@
+/** A hunt writes no run folders, so it stores the arguments of its first failure, for commands that name no run. */
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import * as Schema from 'effect/Schema';
+import type { HuntResults } from './results.ts';
+
+/** Relative to the working folder. */
+const failurePath = join('hunts', 'latest-failure.json');
+
+const format = 1;
+const HuntFailure = Schema.Struct({
+  format: Schema.Literal(format), file: Schema.String, seed: Schema.Int, set: Schema.Array(Schema.String),
+});
+export type HuntFailure = typeof HuntFailure.Type;
+
+/** Stores the first failure of a hunt; a hunt without one removes the stored one. */
+export function storeHuntFailure(root: string, { plan, tallies }: Pick<HuntResults, 'plan' | 'tallies'>): void {
+  const [failure] = plan.scenarios.flatMap(({ file, overrides, namesSeed }, index) =>
+    tallies[index]!.failures.filter(({ verdict }) => verdict !== 'lost').map(({ firstSeed: seed }): HuntFailure =>
+      ({ format, file, seed, set: namesSeed ? [...overrides, `seed=${seed}`] : overrides })));
+  const path = join(root, failurePath);
+  try {
+    rmSync(path, { force: true });
+    if (failure !== undefined) writeFileSync(path, `${JSON.stringify(failure)}\n`, { flag: 'wx' });
+  } catch {
+    // With --ledger there may be no writable folder `hunts`. The hunt prints the full commands in any case.
+  }
+}
+
+/** The failure of the latest hunt; undefined if there is none, its file is damaged or of a later format, or its scenario is gone. */
+export function huntFailure(): HuntFailure | undefined {
+  try {
+    const failure = Schema.decodeUnknownSync(HuntFailure)(JSON.parse(readFileSync(failurePath, 'utf8')));
+    return existsSync(failure.file) ? failure : undefined;
+  } catch {
+    return undefined;
+  }
+}
