@@ -1,8 +1,10 @@
-/** Compares two runs: verdicts, figures, and the first difference of their traces. */
+/** Compares two runs: verdicts, figures, measures, and the first difference of their traces. */
 import type { JSX } from 'preact';
+import { useEffect, useState } from 'preact/hooks';
 import type { RunSummary } from '../../src/server/explorer/api.ts';
 import { durationWords, momentWords } from '../diagram/time-scale.ts';
 import type { Explorer } from '../state/explorer.ts';
+import type { RunOnPage } from '../state/run-on-page.ts';
 import { SaveScenario } from './save-scenario.tsx';
 import { Verdict } from './verdict.tsx';
 
@@ -11,6 +13,8 @@ export function DifferenceWords({ explorer }: { readonly explorer: Explorer }): 
   if (run === undefined || beside === undefined) return null;
   const at = difference?.atUs ?? undefined;
   const [finding] = beside.summary.findings;
+  // The page's simulator keeps the original of its branch, so comparing them needs no server.
+  const { source } = explorer.isStored(beside) ? run : beside;
   return (
     <section class="difference" aria-label="Two runs">
       <header>
@@ -25,13 +29,13 @@ export function DifferenceWords({ explorer }: { readonly explorer: Explorer }): 
           <td><Verdict verdict={beside.summary.verdict} /></td>
         </tr>
       </tbody></table>
-      <Figures above={run.summary} below={beside.summary} />
+      <Figures above={{ source, summary: run.summary }} below={beside} />
       {at === undefined ? <p>{difference === undefined ? 'Traces of different nodes are not compared.' : 'The traces are equal.'}</p> : (
         <p>The traces diverge at <button type="button" class="link" onClick={() => showMoment(explorer, at)}>{momentWords(at)}</button>.</p>
       )}
       {finding === undefined ? null : (
         <button type="button" class="link" onClick={() => explorer.select(beside, finding.event, finding.atUs)}>
-          Below: {finding.message}
+          Below: {finding.message.split('\n')[0]}
         </button>
       )}
       {difference === undefined || at === undefined ? null : (
@@ -52,14 +56,56 @@ const figures: readonly (readonly [string, (summary: RunSummary) => string | num
   ['findings', ({ findings }) => findings.map((finding) => finding.property || finding.class).join('; ') || 'none'],
 ];
 
-/** Figures of both runs; equal ones are dimmed. */
-function Figures({ above, below }: { readonly above: RunSummary; readonly below: RunSummary }): JSX.Element {
+type ComparedRun = Pick<RunOnPage, 'source' | 'summary'>;
+
+interface Measures {
+  readonly values: ReadonlyMap<string, number | null>;
+  readonly problem?: string;
+}
+
+const noMeasures: Measures = { values: new Map() };
+
+/** The final measures of a run; none while they load, and while the run is in progress. */
+function useMeasures({ source, summary }: ComparedRun): Measures {
+  const [measures, setMeasures] = useState(noMeasures);
+  useEffect(() => {
+    let isCurrent = true;
+    setMeasures(noMeasures);
+    if (summary.verdict !== null) {
+      source.measures(summary.run).then(
+        (answer) => isCurrent && setMeasures({ values: new Map(Object.entries(answer.measures)) }),
+        ({ message }: Error) => isCurrent && setMeasures({ ...noMeasures, problem: message }),
+      );
+    }
+    return () => { isCurrent = false; };
+  }, [source, summary]);
+  return measures;
+}
+
+function measureText(value: number | null | undefined): string {
+  if (value === undefined) return '–';
+  if (value === null) return 'not finite';
+  return Number.isSafeInteger(value) ? value.toLocaleString('en') : String(Number(value.toPrecision(4)));
+}
+
+/** Figures and measures of both runs; equal ones are dimmed. */
+function Figures({ above, below }: { readonly above: ComparedRun; readonly below: ComparedRun }): JSX.Element {
+  const [upper, lower] = [useMeasures(above), useMeasures(below)];
+  const problem = upper.problem ?? lower.problem;
+  const rows = [
+    ...figures.map(([name, of]) => [name, of(above.summary), of(below.summary)]),
+    ...[...new Set([...upper.values.keys(), ...lower.values.keys()])].sort()
+      .map((name) => [name, measureText(upper.values.get(name)), measureText(lower.values.get(name))]),
+  ];
   return (
     <table class="figures">
       <thead><tr><td /><th>above</th><th>below</th></tr></thead>
-      <tbody>{figures.map(([name, of]) => (
-        <tr key={name} class={of(above) === of(below) ? 'quiet' : ''}><th>{name}</th><td>{of(above)}</td><td>{of(below)}</td></tr>
-      ))}</tbody>
+      <tbody>
+        {rows.map(([name, first, second], index) => (
+          <tr key={index} class={first === second ? 'quiet' : ''}><th>{name}</th><td>{first}</td><td>{second}</td></tr>
+        ))}
+        {problem === undefined ? null : <tr class="quiet"><th>measures</th><td colSpan={2}>{problem}</td></tr>}
+      </tbody>
     </table>
   );
 }

@@ -1,6 +1,6 @@
 /** A source of runs: the server, or the page's simulator. Both implement src/server/explorer/api.ts. */
 import type {
-  Chart, Difference, EventDetail, Found, NextEvent, RunSummary, ScenarioText,
+  Chart, Difference, EventDetail, Found, NextEvent, RunMeasures, RunSummary, ScenarioText,
 } from '../../src/server/explorer/api.ts';
 import { decodeDensity, decodeEvents } from '../../src/server/explorer/event-columns.ts';
 import type { Density, EventColumns } from '../../src/server/explorer/event-columns.ts';
@@ -43,6 +43,7 @@ export class RunSource {
   chart = (run: string, role: string): Promise<Chart> => this.#transport.json(`${runPath(run)}/charts/${encodeURIComponent(role)}`);
   difference = (run: string, other: string): Promise<Difference> =>
     this.#transport.json(`${runPath(run)}/difference${query({ with: other })}`);
+  measures = (run: string): Promise<RunMeasures> => this.#transport.json(`${runPath(run)}/measures`);
   scenario = (run: string): Promise<ScenarioText> => this.#transport.json(`${runPath(run)}/scenario`);
 
   search = (run: string, wanted: { readonly text: string; readonly after?: number; readonly limit: number }): Promise<Found> =>

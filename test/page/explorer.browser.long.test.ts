@@ -251,6 +251,7 @@ describe.skipIf(chromiumPath === undefined)(`the simulator of the page${reason}`
     await comparison.waitFor();
     expect(await comparison.innerText()).toMatch(/above\s+forgetful\/1\s+pass\s+below\s+.*RoundOpened round=2.* is lost\s+stalled/su);
     expect(await page.getByRole('img', { name: /Space-time diagram of forgetful\/1/u }).count()).toBe(2);
+    await comparison.getByRole('row', { name: 'attendance 40 40', exact: true }).waitFor();
     // What is found in the branch is looked at as in any run, with the states of its nodes.
     await comparison.getByRole('button', { name: /had not finished/u }).click();
     await page.locator('aside article.event .state').waitFor();

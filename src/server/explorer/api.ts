@@ -18,6 +18,7 @@
  *     GET    /runs/:run/search?text&role&node&kind&after&limit               Found
  *     GET    /runs/:run/charts/:role                                         Chart
  *     GET    /runs/:run/difference?with=RUN                                  Difference
+ *     GET    /runs/:run/measures                                             RunMeasures
  *     GET    /runs/:run/scenario                                             ScenarioText
  *     POST   /runs/:run/branches    BranchRequest                            Job
  *     GET    /scenarios                                                      ScenarioList
@@ -142,6 +143,11 @@ export const RunSummary = Schema.Struct({
   replay: Schema.String.annotate(about('The command that repeats it.')),
 });
 export type RunSummary = typeof RunSummary.Type;
+
+export const RunMeasures = Schema.Struct({
+  measures: Schema.Record(Schema.String, Schema.NullOr(Schema.Finite)).annotate(about('The last value of each; null if it is not finite.')),
+});
+export type RunMeasures = typeof RunMeasures.Type;
 
 /** A node's state between two events. */
 export const NodeState = Schema.Struct({

@@ -12,6 +12,7 @@ import { wholeNumber } from './query.ts';
 import type { Query } from './query.ts';
 import { RequestRefused } from './request-refused.ts';
 import { chartOf } from './role-chart.ts';
+import { measuresOf } from './run-measures.ts';
 import { eventUpTo } from './shown-run.ts';
 import type { ShownRun } from './shown-run.ts';
 
@@ -37,6 +38,8 @@ export async function answerAboutRun(run: ShownRun, words: readonly string[], qu
       return answerNext(run, query);
     case 'search':
       return answerSearch(run, query);
+    case 'measures':
+      return measuresOf(run);
     case 'charts/:it':
       return answerChart(run, which);
     default:
