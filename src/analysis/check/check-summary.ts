@@ -1,8 +1,8 @@
 /**
  * How a check ended, as data: what `--json` prints and check.json holds.
  *
- * Paths are told step by step, each step by the parts of the state that it changed. Nothing here
- * decides anything; verdicts come from checker/model-check.
+ * Each step of a path is described by the parts of the state that it changed. Nothing here decides anything; verdicts come from
+ * checker/model-check.
  */
 import type { Model, ModelPath } from '../../checker/model.ts';
 import type { PropertyVerdict } from '../../checker/model-check.ts';
@@ -22,15 +22,15 @@ export interface CheckSummary {
   readonly order: 'bfs' | 'dfs';
   readonly symmetry: boolean;
   readonly reduction: boolean;
-  /** Different states. */
+  /** Distinct states. */
   readonly unique: number;
-  /** States met, each as often as it was met. */
+  /** States generated, including duplicates. */
   readonly states: number;
-  /** The most steps from a first state. */
+  /** The largest number of steps from an initial state. */
   readonly depth: number;
-  /** States that lead nowhere. */
+  /** States without a successor. */
   readonly terminal: number;
-  /** Pairs of a state and promises still open, of the search for cycles. */
+  /** Pairs of a state and its pending liveness obligations that the cycle search visited. */
   readonly pairs: number;
   /** Bytes of the tables of visited states. */
   readonly tableBytes: number;
@@ -46,12 +46,12 @@ export interface PropertySummary {
   readonly kind: PropertyVerdict<unknown, unknown>['kind'];
   readonly verdict: PropertyVerdict<unknown, unknown>['verdict'];
   readonly because: string | null;
-  /** To the violation or witness. */
+  /** The path to the violation or witness. */
   readonly path: ToldPath | null;
   readonly circleFrom: number | null;
 }
 
-/** A path in words. */
+/** A path, formatted for display. */
 export interface ToldPath {
   /** `0/3/1` */
   readonly numbers: string;
@@ -127,7 +127,7 @@ export function invalidCheck(model: string, request: CheckRequest, messages: rea
   };
 }
 
-/** A path in words. */
+/** Formats a path for display. */
 export function tellPath(model: Model<unknown, unknown>, path: ModelPath<unknown, unknown>, of: CheckedFile): ToldPath {
   const before = [path.first, ...path.steps.map((step) => step.state)];
   return {

@@ -10,7 +10,7 @@ export function checkLine({ check, model, unique, states, depth, wallSeconds }: 
   return `check=${check} model=${model} unique=${unique} states=${states} depth=${depth} wall=${wallSeconds.toFixed(3)}`;
 }
 
-/** What became of each property, the paths to what failed, and what else has to be known, without the last line. */
+/** The verdict of each property, the counterexamples and any notes, without the last line. */
 export function checkReport(summary: CheckSummary): readonly string[] {
   const { properties, crash } = summary;
   const failed = properties.filter((property) => property.verdict === 'fails');
@@ -48,10 +48,10 @@ function crashLines({ message, path }: NonNullable<CheckSummary['crash']>): read
   return [what, '  in the state after these steps:', ...pathLines(path, null), `  again: ${path.replay}`];
 }
 
-/** Columns up to which a step and what it changed are in one line. */
+/** Maximum width at which a step and its changes share one line. */
 const columnsMax = 110;
 
-/** Letters of one part of a state that are shown; the summary has all of them. */
+/** Maximum characters shown of one part of a state; the summary has the full text. */
 const partLettersMax = 240;
 
 /** A path as numbered steps, each with what it changed. */

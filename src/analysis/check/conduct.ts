@@ -1,8 +1,8 @@
 /**
- * Runs a check: slices of work, with a look at the clock and the signal between them.
+ * Runs a check in slices, and checks the clock and the abort signal between them.
  *
- * Before a symmetry or reduction is relied on it is tried on samples, because a wrong one makes a
- * checker say "holds" of what does not. Clock and rest come from outside.
+ * A symmetry or reduction is first tested on samples, because a wrong one makes the checker report that a violated property holds.
+ * The caller supplies the clock, the signal and the progress callback.
  */
 import type { ExplorationOptions } from '../../checker/exploration.ts';
 import type { Model } from '../../checker/model.ts';
@@ -22,12 +22,12 @@ export interface CheckPorts {
   readonly onProgress: (progress: CheckProgress) => void;
 }
 
-/** How far a check is. */
+/** The progress of a check. */
 export interface CheckProgress {
   readonly unique: number;
   readonly generated: number;
   readonly depth: number;
-  /** Pairs of a state and open promises, once the search for cycles has begun. */
+  /** Pairs of a state and its pending liveness obligations, once the search for cycles has begun. */
   readonly pairs: number;
   readonly wallSeconds: number;
 }
@@ -42,10 +42,10 @@ export interface DoneCheck {
 
 export type Conducted = DoneCheck | { readonly kind: 'refused'; readonly messages: readonly string[] };
 
-/** States or steps to a slice. */
+/** States or steps per slice. */
 const sliceLength = 500;
 
-/** Work between two rests, so that signals are heard. */
+/** How long to work before yielding to the event loop, so that signals are handled. */
 const workMs = 100;
 
 const sample = { walks: 20, stepsMax: 40, seed: 1 };
@@ -75,7 +75,7 @@ export async function conductCheck(
   return { kind: 'done', check, wasInterrupted: false, wallSeconds: wallSeconds() };
 }
 
-/** A check of the model; in words, what is wrong when the model throws before it begins. */
+/** Creates the check, or returns an error message if the model throws before the check begins. */
 function begin(
   model: Model<unknown, unknown>, order: 'bfs' | 'dfs', options: ExplorationOptions,
 ): ModelCheck<unknown, unknown> | string {
@@ -91,7 +91,7 @@ export function messageOf(error: unknown): string {
   return (error instanceof Error ? `${error.name}: ${error.message}` : String(error)).split('\n')[0]!;
 }
 
-/** What samples say against the symmetry and the reduction that were asked for. */
+/** Errors that sampling finds in the requested symmetry and reduction. */
 function mistakesOf(model: Model<unknown, unknown>, { symmetry, reduction }: ExplorationOptions): readonly string[] {
   try {
     const inSymmetry = symmetry ? symmetryMistake(model, sample) : null;
@@ -101,7 +101,7 @@ function mistakesOf(model: Model<unknown, unknown>, { symmetry, reduction }: Exp
       ...(inReduction === null ? [] : [`the reduction of ${model.name} is wrong: ${inReduction}`]),
     ];
   } catch {
-    // A model that throws is told by the exploration, which knows the path to where it happens.
+    // The exploration reports a model that throws, because it knows the path to the exception.
     return [];
   }
 }

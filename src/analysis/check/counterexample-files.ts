@@ -1,6 +1,6 @@
 /**
- * The files that a check leaves: its summary, each path to a failure in words, and, where the model
- * can say it so, as a scenario that `orrery run` replays.
+ * The output files of a check: its summary, and each counterexample as text and, if the model supports it, as a scenario that
+ * `orrery run` replays.
  */
 import { join, relative, resolve, sep } from 'node:path';
 import type { ModelCheck } from '../../checker/model-check.ts';
@@ -11,7 +11,7 @@ import type { CheckedFile, CheckSummary } from './check-summary.ts';
 export interface CheckFiles {
   /** Names relative to the folder, with their contents. */
   readonly files: ReadonlyMap<string, string>;
-  /** What a person should know of them, a sentence each. */
+  /** Notes about the files for the user, one sentence each. */
   readonly notes: readonly string[];
 }
 
@@ -25,7 +25,7 @@ export function filesOfCheck(
 ): CheckFiles {
   const files = new Map([['check.json', `${JSON.stringify(summary, undefined, 2)}\n`]]);
   const notes: string[] = [];
-  // A model that threw may throw again when it is asked for the way there; the summary has what is known.
+  // A model that threw may throw again when the path is reconstructed; the summary has what is known.
   if (summary.check === 'crash') return { files, notes };
   for (const { property, verdict, path } of check.verdicts()) {
     const told = summary.properties.find((other) => other.name === property)!;
@@ -46,7 +46,7 @@ export function filesOfCheck(
   return { files, notes };
 }
 
-/** A property's name as a folder's. */
+/** Converts a property name to a folder name. */
 function fileNameOf(property: string): string {
   return property.toLowerCase().replaceAll(/[^a-z0-9]+/gu, '-').replaceAll(/^-+|-+$/gu, '').slice(0, 60) || 'property';
 }

@@ -1,8 +1,7 @@
 /**
  * A model from a user's file, built with its parameters.
  *
- * The file's default export comes from `defineModel`. Errors in the file or in a parameter come
- * back in words, and nothing is thrown for them.
+ * The file's default export comes from `defineModel`. Errors in the file or in a parameter are returned as messages, not thrown.
  */
 import { stat } from 'node:fs/promises';
 import { resolve } from 'node:path';

@@ -20,7 +20,7 @@ export interface ModelView {
   readonly numbers: string;
   /** Each state of the path, with what led there. */
   readonly way: readonly { readonly text: string; readonly numbers: string }[];
-  /** The parts of the state; what each was before the last step where that changed it. */
+  /** The parts of the state, each with its previous value if the last step changed it. */
   readonly parts: readonly { readonly part: string; readonly text: string; readonly before: string | null }[];
   readonly properties: readonly (PathVerdict & { readonly holdsHere: boolean })[];
   readonly actions: readonly PossibleAction[];
@@ -28,7 +28,7 @@ export interface ModelView {
   readonly replay: string;
 }
 
-/** One thing that may happen, or could not. */
+/** An action that the model offers in this state; it may have no successor. */
 export interface PossibleAction {
   readonly text: string;
   /** The path with this action; null when it changes nothing or leads outside of the model's bounds. */
@@ -39,18 +39,18 @@ export interface PossibleAction {
   readonly breaks: readonly string[];
 }
 
-/** A first state of a model, with the path that consists of it. */
+/** An initial state of a model, with the path that consists of only that state. */
 export interface FirstState {
   readonly numbers: string;
   readonly parts: Readonly<Record<string, string>>;
 }
 
-/** The first states, of which a path begins with one. */
+/** The initial states; every path begins with one of them. */
 export function firstStatesOf({ model }: LoadedModel): readonly FirstState[] {
   return model.init().map((state, index) => ({ numbers: String(index), parts: describeState(model, state) }));
 }
 
-/** What there is to see at the end of a path, or why there is no such path. */
+/** The view of the state at the end of a path, or why there is no such path. */
 export function viewModel(
   { model, values }: LoadedModel, numbers: readonly number[], of: CheckedFile,
 ): ModelView | { readonly refused: string } {

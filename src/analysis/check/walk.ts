@@ -1,8 +1,7 @@
 /**
- * One path through a model, drawn from a seed or given by its numbers, told and judged.
+ * Describes and judges one path through a model, drawn from a seed or given by its numbers.
  *
- * A walk proves nothing; it is how a person gets to know a model, and how a counterexample is seen
- * again.
+ * A walk proves nothing; it serves to explore a model or to replay a counterexample.
  */
 import type { ModelPath } from '../../checker/model.ts';
 import { followPath, pathNumbers } from '../../checker/path.ts';
@@ -14,7 +13,7 @@ import type { CheckedFile, ToldPath } from './check-summary.ts';
 import { messageOf } from './conduct.ts';
 import type { LoadedModel } from './load-model.ts';
 
-/** Which path: one of a seed with at most so many steps, or the one with these numbers (`0/3/1`). */
+/** Which path: a random one of at most `stepsMax` steps, or the one with these numbers (`0/3/1`). */
 export type WalkRequest =
   | { readonly kind: 'seed'; readonly seed: number; readonly stepsMax: number }
   | { readonly kind: 'path'; readonly seed: number; readonly numbers: string };
