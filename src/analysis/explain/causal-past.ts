@@ -1,15 +1,17 @@
 /**
  * The causal past of some steps: all steps that happened before them.
  *
- * Happened-before is Lamport's relation ("Time, Clocks, and the Ordering of Events in a Distributed
- * System", CACM 21(7), 1978): the steps of one life in their order, a sending before its receipt, and
- * here also an arming before its timer, an asking before its answer, and the end of a life before the
- * start of the next one, which reads the same disk.
+ * Happened-before is Lamport's relation ("Time, Clocks, and the Ordering of Events in a Distributed System", CACM 21(7), 1978): the
+ * steps of one incarnation of a node are ordered, and a send precedes its receipt. Here, also, arming a timer precedes its firing, a
+ * request precedes its response, and the end of an incarnation precedes the start of the next, which reads the same disk.
  */
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Step, StepLog } from './step-log.ts';
 
-/** With a step, the past has all earlier ones of its node. So it is described like a vector clock, by one step of each node. */
+/**
+ * A causal past that contains a step contains all earlier steps of that node. So, like a vector clock, it is described by one step
+ * per node.
+ */
 export interface CausalPast {
   /** The sequence number of each node's last step in the past. */
   readonly lastSteps: ReadonlyMap<NodeId, number>;

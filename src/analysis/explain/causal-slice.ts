@@ -1,25 +1,24 @@
 /**
- * Selects the steps of a failure's causal past that matter.
+ * Selects the relevant steps of a failure's causal past.
  *
- * The past of any late event is nearly the whole run, since every heartbeat puts its sender's whole
- * past into it. The slice keeps these steps of it, and nothing else:
- * - *facts*: the steps that the finding names; of an absence, the last progress and what waiting nodes did last.
- * - *chain*: the direct causes back from a fact (a message's sending, a timer's arming, the asking for a
- *   save or task, the life before), until `depth` of them in a row share no key with the failure, or a timer
- *   armed itself again.
- * - *state*: on a node where a kept step stands, an earlier step that left something behind (an observation,
- *   a save or its answer, a new life) and shares a key with the failure. A key is a declared
- *   key field with its value, `round=5`, among the fields of a fact's observation that the property watches
- *   (of a crash, in anything the fact was given or said). A key that more than half of all steps have is ignored, unless
- *   there is no rarer one. Where facts have none, a step shares a key when it recorded a kind that the
- *   property watches. Elections come in this way: roles record them.
- * - *watched*: on such a node, the last step before each fact that recorded a watched kind, independent of its keys.
- * - *life*: on such a node, every later life's begin and what it found on its disk, because memory was lost there.
+ * The past of any late event is nearly the whole run, since every heartbeat adds its sender's whole past. The slice keeps only:
+ * - *facts*: the steps that the finding names; if something failed to happen, the last progress and the last actions of waiting
+ *   nodes.
+ * - *chain*: the direct causes back from a fact (sending a message, arming a timer, requesting a save or task, the previous
+ *   incarnation), until `depth` consecutive causes share no key with the failure, or a timer re-armed itself.
+ * - *state*: on a node with a kept step, an earlier step that had a lasting effect (an observation, a save or its response, a
+ *   restart) and shares a key with the failure. A key is a declared key field with its value, such as `round=5`, taken from those
+ *   observations of a fact that the property watches (for a crash, from any input or output of the fact). A key that more than half
+ *   of all steps have is ignored, unless there is no rarer one. If the facts have no keys, a step counts as sharing one when it made
+ *   an observation of a watched kind. Elections are included this way, because roles emit observations for them.
+ * - *watched*: on such a node, the last step before each fact that made an observation of a watched kind, regardless of its keys.
+ * - *life*: on such a node, every restart and what it restored from disk, because memory was lost there.
  * - *led to state*: `stateDepth` direct causes back from a state, watched or life step.
- * - *crossed a fault*: the sending of a frame that had trouble and whose arrival is kept.
- * So program order alone keeps nothing. Beside steps it keeps what the past cannot hold, because it
- * never came: frames that were kept back on the way to a kept timer's node between its arming
- * and its firing, or that share a key with the failure and were kept back between kept nodes.
+ * - *crossed a fault*: the sending of a frame that was disrupted and whose arrival is kept.
+ *
+ * Program order alone therefore keeps nothing. The slice also lists frames that are not in the past because they never arrived:
+ * those lost or held on the way to a node while one of its kept timers was running, and those lost or held between kept nodes that
+ * share a key with the failure.
  */
 import { compareNodeIds } from '../../kernel/ids.ts';
 import type { NodeId } from '../../kernel/ids.ts';
@@ -36,9 +35,9 @@ export type Reason = 'fact' | 'chain' | 'state' | 'watched' | 'life' | 'led to s
 
 export interface SliceStep {
   readonly step: Step;
-  /** Null where the step was only a link and left nothing behind. */
+  /** Null if the step only links other steps and had no lasting effect. */
   readonly detail: StepDetail | null;
-  /** Who sent the message that it was given; null where it was none. */
+  /** The sender of the step's input message; null if the input was not a message. */
   readonly sender: NodeId | null;
   readonly reason: Reason;
 }
@@ -46,7 +45,7 @@ export interface SliceStep {
 export interface SliceEdge {
   readonly from: number;
   readonly to: number;
-  /** `order` joins two kept steps of one life between which others were left out or not. */
+  /** `order` joins consecutive kept steps of one node, whether or not steps between them were omitted. */
   readonly kind: CauseKind | 'order';
   /** What happened to the frame of a message that arrived nevertheless. */
   readonly troubles: readonly FrameTrouble[];
@@ -56,7 +55,7 @@ export interface CausalSlice {
   /** In the order of time. */
   readonly steps: readonly SliceStep[];
   readonly edges: readonly SliceEdge[];
-  /** Frames that did not come. */
+  /** Frames that did not arrive. */
   readonly missing: readonly FrameTrouble[];
   /** Faults that struck nodes of the slice before the failure. */
   readonly strikes: readonly Strike[];
@@ -66,7 +65,7 @@ export interface CausalSlice {
 
 export interface SliceOptions {
   readonly facts: readonly number[];
-  /** The facts whose observations give the keys; all of them where it is left out. */
+  /** The facts whose observations give the keys; all of them by default. */
   readonly keyFacts?: readonly number[];
   /** Kinds of observations that the property watches; none for a crash. */
   readonly watches: ReadonlySet<string>;
@@ -74,10 +73,10 @@ export interface SliceOptions {
   readonly depth: number;
 }
 
-/** Direct causes that are told of a step which is kept only for what it left behind. */
+/** Number of direct causes included for a step that is kept only for its lasting effect. */
 const stateDepth = 2;
 
-/** Direct causes that are looked at in any chain. */
+/** Maximum number of direct causes examined in one chain. */
 export const chainMax = 1_000;
 
 /** Computes the slice; `log` and `details` are of the same run. */
@@ -154,7 +153,7 @@ class Cutting {
     return true;
   }
 
-  /** Keeps the direct causes of a step, `depth` of them; with `onward`, as many after each one that shares a key. */
+  /** Keeps `depth` direct causes of a step. With `onward`, the count restarts at each cause that shares a key. */
   #keepChain(of: number, depth: number, reason: Reason, onward = false): void {
     let step = this.#log.step(of);
     if (step === undefined) return;
@@ -163,7 +162,7 @@ class Cutting {
       const again: boolean = step!.causedBy === 'timer' && cause.causedBy === 'timer' && cause.event === step!.event;
       if (left === 0) return;
       this.#keep(cause.sequence, reason);
-      // A timer that arms itself goes back to the start of its node and tells nothing more.
+      // The chain of a timer that re-arms itself leads back to the start of its node and adds no information.
       if (again) return;
       left = onward && this.#shares(this.#details.steps.get(cause.sequence)?.pairs) ? depth : left - 1;
       step = cause;
@@ -269,7 +268,7 @@ class Cutting {
   }
 }
 
-/** Stretches of time, added in the order of their ends. Those that overlap are kept as one, so that a moment is found by bisection. */
+/** Time intervals, added in order of end time. Overlapping ones are merged, so that a lookup is a binary search. */
 class Spans {
   readonly #spans: { from: Micros; to: Micros }[] = [];
 

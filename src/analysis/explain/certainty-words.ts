@@ -1,4 +1,4 @@
-/** From when on a failure was certain, as lines for people: the table of its course and two sentences. */
+/** Formats when a failure became certain: a table of its probability over time, and two sentences. */
 import { toSecondsText } from '../../kernel/time.ts';
 import type { CurvePoint, Inevitability, PathEvent } from './inevitable.ts';
 
@@ -22,7 +22,7 @@ export function certaintyLines(certainty: Inevitability): string[] {
   return ['', ...table.map(cut), certaintySentence(certainty), ...jumpSentence(certainty)];
 }
 
-/** From when on it was certain; nothing is claimed where no run came to its end. */
+/** Says when the failure became certain; claims nothing if no run finished. */
 function certaintySentence({ curve, certainFrom, certainAfter }: Inevitability): string {
   if (curve.every(({ estimate }) => estimate.n === 0)) return 'No redraw finished, so the probability of the failure is unknown.';
   if (certainAfter !== null) return `Every redraw fails from here on: after ${eventWords(certainAfter)}`;

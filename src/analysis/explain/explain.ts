@@ -1,10 +1,9 @@
 /**
  * Explains why a scenario's run failed: executes it again and computes the causal slice of the failure.
  *
- * The execution finds the failure, keeps each step with its direct cause (step-log.ts), and keeps the details
- * of the steps that are predicted to matter (focus.ts). Only where the prediction was wrong, a second execution
- * collects the details, and ends right after the failure. Memory is bounded: 4,194,304 steps of the skeleton,
- * 100,000 details and 50,000 frames that had trouble, the newest of each.
+ * The execution finds the failure, keeps each step with its direct cause (step-log.ts), and keeps the details of the steps that are
+ * predicted to matter (focus.ts). Only if the prediction was wrong does a second execution collect the details; it ends right after
+ * the failure. Memory is bounded: 4,194,304 steps in the step log, 100,000 details and 50,000 disrupted frames, the newest of each.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { makeNodeId, parseNodeId } from '../../kernel/ids.ts';
@@ -36,14 +35,14 @@ export interface WhyRequest {
   readonly registry: Registry;
   readonly files: ReadonlyMap<string, Uint8Array>;
   readonly trials: TrialRunner;
-  /** The folder of the same run and its findings, which spare a second execution. */
+  /** The folder of the same run and its findings, which can avoid a second execution. */
   readonly stored?: { readonly folder: string; readonly findings: readonly Finding[] } | undefined;
-  /** The property whose break is explained; left out: the most severe finding. */
+  /** The property whose violation is explained; by default, the most severe finding. */
   readonly property?: string;
-  /** Direct causes in a row without a key of the failure, after which a chain is followed no further. */
+  /** A chain is cut off after this many consecutive direct causes that share no key with the failure. */
   readonly depth: number;
   readonly signal: AbortSignal;
-  /** Shown how far each execution is. */
+  /** Called with the progress of each execution. */
   readonly onProgress?: (run: 'first' | 'second', progress: RunProgress) => void;
 }
 
@@ -96,7 +95,7 @@ export async function explain(request: WhyRequest): Promise<WhyAnswer> {
   return { kind: 'told', explanation: { ...about, ...tell(request, seen, finding, focus) } };
 }
 
-/** What shows how far one of the runs is, if that is wanted. */
+/** The progress callback for one of the executions, if the request has one. */
 function progressOf({ onProgress }: WhyRequest, run: 'first' | 'second'): Pick<TrialOptions, 'onProgress'> {
   return onProgress === undefined ? {} : { onProgress: (progress) => onProgress(run, progress) };
 }
@@ -142,7 +141,7 @@ export function chooseFinding(findings: readonly Finding[], property?: string): 
 
 type Told = Pick<Explanation, 'ancestors' | 'facts' | 'cut' | 'standstill'>;
 
-/** The slice of the focus or, where something did not happen that must, of the steps at which the run stood still. */
+/** The slice of the focus or, if a required event did not happen, of the steps at which the run stalled. */
 function tell({ scenario, registry, depth }: WhyRequest, { log, details, watch }: Seen, finding: Finding, focus: Focus): Told {
   const keyFields = keyFieldsOf(registry);
   const watches = new Set(propertyNamed(scenario, registry, finding.property)?.watches ?? []);
@@ -152,7 +151,7 @@ function tell({ scenario, registry, depth }: WhyRequest, { log, details, watch }
   }
   const standstill = watch.end(watches, waitersOf(finding, scenario, registry), details.troubles);
   const facts = standingSteps(log, standstill);
-  // What the last progress was about is what they have in common, whether or not the property watches it.
+  // The shared keys come from the last progress, whether or not the property watches its kind.
   const { lastProgress } = standstill;
   const progress = lastProgress === null ? undefined : log.lastUpTo(lastProgress.sequence, lastProgress.node);
   const keyFacts = progress === undefined ? facts : [progress.sequence];
@@ -161,14 +160,14 @@ function tell({ scenario, registry, depth }: WhyRequest, { log, details, watch }
   return { ancestors: causalPast(log, facts).size, facts, cut, standstill };
 }
 
-/** The last progress, and what each waiting node recorded or was given last. */
+/** The steps of the last progress and of each waiting node's last observation or, failing that, last input. */
 function standingSteps(log: StepLog, { lastProgress, waiting }: Standstill): number[] {
   const moments = [lastProgress, ...waiting.map(({ lastRecord, lastGiven }) => lastRecord ?? lastGiven)];
   const steps = moments.flatMap((moment) => (moment === null ? [] : [log.lastUpTo(moment.sequence, moment.node)]));
   return [...new Set(steps.flatMap((step) => (step === undefined ? [] : [step.sequence])))].sort((a, b) => a - b);
 }
 
-/** Nodes that a finding speaks of, in its order; where it names none, those whose end ends the run. */
+/** Nodes that a finding mentions, in order; if it mentions none, the nodes whose completion ends the run. */
 function waitersOf({ node, message, facts }: Finding, { nodes }: ResolvedScenario, { roles }: Registry): NodeId[] {
   const words = message.split(/[^a-z0-9-]+/u);
   const named = [...new Set([node, ...facts.map((fact) => fact.node), ...words])].filter((word) => parseNodeId(word) !== undefined);

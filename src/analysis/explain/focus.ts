@@ -17,7 +17,7 @@ import type { CausalPast } from './causal-past.ts';
 import { chainMax } from './causal-slice.ts';
 import { StepLog } from './step-log.ts';
 
-/** The steps behind something that happened and must not. Null where something did not happen: then any step may matter. */
+/** The steps that led to a forbidden event. Null if a required event did not happen: then any step may matter. */
 export type Focus = {
   /** The steps that the finding names, in order. */
   readonly facts: readonly number[];
@@ -35,7 +35,7 @@ export function focusOf(log: StepLog, finding: Finding): Focus {
   return { facts, past: causalPast(log, facts), wanted: new Set([...facts, ...chain.map(({ sequence }) => sequence)]) };
 }
 
-/** The steps that a finding names: those of its facts or, without any, that at which it showed. */
+/** The steps that a finding names: those of its facts or, if it has none, the step at which it was detected. */
 function factSteps(log: StepLog, { facts, event, node }: Finding): number[] {
   const named = facts.map((fact) => ({ event: fact.sequence, node: fact.node }));
   const places = named.length > 0 ? named : [{ event, node }];

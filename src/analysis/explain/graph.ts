@@ -1,8 +1,8 @@
 /**
  * The causal slice of an explanation as one JSON object: what `orrery why --json` prints.
  *
- * Times are µs of virtual time, steps are named by the sequence number of their input in the trace, and
- * words are for people. The caller adds from when the failure was certain, where that was asked for.
+ * Times are µs of virtual time, steps are named by the sequence number of their input in the trace, and texts are for display. The
+ * caller adds the time at which the failure became certain, if requested.
  */
 import type { ValueMap, Value } from '../../kernel/codec.ts';
 import type { Explanation } from './explain.ts';

@@ -1,11 +1,10 @@
 /**
- * From when on a failure was certain: the course of its probability over a run.
+ * Finds when a failure became certain, by estimating its probability over the course of a run.
  *
- * At a moment of the run all later draws are reseeded, several times, and the share of these runs that
- * fail in the same way estimates how likely the failure was by then. Moments are just after events of
- * the causal path and equally spaced in time. The first one from which every redraw fails is
- * narrowed by bisection to the event after which this is so, and likewise the largest rise; both suppose
- * that the probability changes once between two moments that were measured. Nothing is executed here.
+ * For a given time, the run is repeated several times with all later draws reseeded. The fraction of these runs that fail in the
+ * same way estimates how likely the failure was by then. Some sample times lie just after events of the causal path; the others are
+ * equally spaced. Bisection narrows two places to a single event: the first time from which every redraw fails, and the largest
+ * rise. Both assume that the probability changes once between two sampled times. Nothing is executed here.
  */
 import { assert } from '../../kernel/assert.ts';
 import type { NodeId } from '../../kernel/ids.ts';
@@ -14,7 +13,7 @@ import type { Estimate } from '../study/statistics.ts';
 
 /** An event of the causal path, after which random draws may be reseeded. */
 export interface PathEvent {
-  /** Sequence number of a step; null of a fault. */
+  /** Sequence number of a step; null for a fault. */
   readonly sequence: number | null;
   readonly at: Micros;
   readonly node: NodeId;
@@ -32,9 +31,9 @@ export interface CurvePoint {
 export interface Inevitability {
   /** In the order of time. */
   readonly curve: readonly CurvePoint[];
-  /** The moment from which on all redraws fail, the first one that was measured; null where some did not even at the last. */
+  /** The earliest sampled time from which all redraws fail; null if some do not fail even at the last sampled time. */
   readonly certainFrom: Micros | null;
-  /** The event after which this is so; null also where all redraws fail before anything of the path had happened. */
+  /** The event after which all redraws fail; also null if they all fail before the first event of the path. */
   readonly certainAfter: PathEvent | null;
   /** The largest rise between neighbouring moments, and the events between them. */
   readonly jump: { readonly from: CurvePoint; readonly to: CurvePoint; readonly events: readonly PathEvent[] } | null;
@@ -52,7 +51,7 @@ export interface InevitableRequest {
   readonly probe: Probe;
 }
 
-/** Just after an event: it and all of its microsecond keep their draws. */
+/** The time just after an event: all events of the same microsecond keep their draws. */
 const after = ({ at }: PathEvent): Micros => at + 1;
 
 /** Half of the moments after events of the path, the other half equally spaced; each once, in order. */
@@ -68,7 +67,7 @@ export function chooseMoments(path: readonly PathEvent[], failedAt: Micros, coun
   return [...moments].filter((at) => at <= failedAt + 1).sort((a, b) => a - b);
 }
 
-/** Estimates the course and narrows its two telling places; undefined when it was interrupted. */
+/** Estimates the curve, then narrows the point of certainty and the largest rise; undefined if interrupted. */
 export async function inevitability(request: InevitableRequest): Promise<Inevitability | undefined> {
   const course = new Course(request);
   const { path, failedAt, moments } = request;
@@ -103,14 +102,14 @@ class Course {
       .map(([at, estimate]) => ({ at, estimate, after: this.#request.path.findLast((event) => event.at < at) ?? null }));
   }
 
-  /** The first point from which on every redraw failed; its place among the points. */
+  /** The index of the first point from which every redraw failed. */
   #certainFrom(points: readonly CurvePoint[]): number {
     let from = points.length;
     while (from > 0 && points[from - 1]!.estimate.mean === 1) from -= 1;
     return from;
   }
 
-  /** The first point from which on every redraw failed, narrowed to an event; null where there is none. */
+  /** The first point from which every redraw failed, narrowed to an event; null where there is none. */
   async narrowCertainty(): Promise<CurvePoint | null | 'interrupted'> {
     for (;;) {
       const points = this.points();
@@ -123,7 +122,7 @@ class Course {
     }
   }
 
-  /** The middle one of the moments after events that lie strictly between two. */
+  /** The median of the times just after events that lie strictly between `low` and `high`. */
   #between(low: Micros, high: Micros): Micros | undefined {
     const inside = [...new Set(this.#request.path.map(after))].filter((at) => at > low && at < high);
     return inside[Math.floor(inside.length / 2)];
@@ -138,7 +137,7 @@ class Course {
     }
   }
 
-  /** The first one among equals; null where the probability never rises. Moments of which all runs were lost say nothing. */
+  /** The largest rise (the first on a tie); null if the probability never rises. Times at which all runs were lost are ignored. */
   jump(): Inevitability['jump'] {
     const points = this.points().filter(({ estimate }) => estimate.n > 0);
     let best: Inevitability['jump'] = null;

@@ -1,9 +1,9 @@
 /**
- * Runs a scenario again with later draws reseeded, in processes, and counts how often it fails alike.
+ * Runs a scenario again with later draws reseeded, in processes, and counts how often it fails in the same way.
  *
- * A redraw changes the salt of everything created from a moment on (`reseed` of a scenario); what is in
- * flight keeps its draws. The salts are the same ones at every moment, so that moments are compared
- * under the same chance. Which process makes which run, and how many there are, changes nothing.
+ * A redraw changes the salt of everything created from a moment on (`reseed` of a scenario); what is in flight keeps its draws. The
+ * salts are the same ones at every moment, so that moments are compared with common random numbers. The result does not depend on
+ * the number of processes or on how runs are assigned to them.
  */
 import type { FailureShape } from '../../judge/failure-shape.ts';
 import { shapeText } from '../../judge/failure-shape.ts';
@@ -18,7 +18,7 @@ import type { Estimate } from '../study/statistics.ts';
 
 export interface RedrawOptions {
   readonly scenario: ResolvedScenario;
-  /** The scenario's file, beside which its data may lie. */
+  /** The scenario's file; its data files may be next to it. */
   readonly file: string;
   /** The scenario's own roles, by absolute path. */
   readonly roleFiles: readonly string[];
@@ -32,20 +32,20 @@ export interface RedrawOptions {
   readonly onProgress: (made: number) => void;
 }
 
-/** Wall time and heap of one run, past which it counts as lost: far more than a run that can be asked why. */
+/** Wall time and heap limits beyond which a run counts as lost: far more than a run that `why` can explain needs. */
 const timeMsMax = 600_000;
 const memoryMebibytes = 2_048;
 
-/** The salts of redraws lie apart from the small ones that people write. */
+/** Keeps the salts of redraws clear of the small salts that users write. */
 const firstSalt = 1_000_003;
 
-/** The scenario with all draws after `at` reseeded for the `number`th time; later changes of its own are left out. */
+/** The scenario with all draws after `at` reseeded for the `number`th time; its own later reseeds are dropped. */
 export function redrawn(scenario: ResolvedScenario, at: Micros, number: number): ResolvedScenario {
   const earlier = scenario.reseed.filter(({ atUs }) => atUs < at);
   return { ...scenario, reseed: [...earlier, { atUs: at, salt: firstSalt + number }] };
 }
 
-/** Whether a run fails as the one in question does: by its shape or, of a finding behind others, by class and property. */
+/** Whether a run fails like the original: compared by shape or, if the finding is not the most severe, by class and property. */
 export function failsAlike(
   { shape, findings }: Pick<RunFigures, 'shape' | 'findings'>,
   wanted: Pick<RedrawOptions, 'shape' | 'finding'>,
@@ -54,7 +54,7 @@ export function failsAlike(
   return findings.some((one) => one.class === wanted.finding.class && one.property === wanted.finding.property);
 }
 
-/** Processes that stay for several rounds of questions. */
+/** A worker pool that is reused for several rounds of estimates. */
 export class Redraws {
   readonly #options: RedrawOptions;
   readonly #waiting: OrderedRun[] = [];
@@ -76,7 +76,7 @@ export class Redraws {
     signal.addEventListener('abort', () => this.#wakeAll(), { once: true });
   }
 
-  /** The share of runs that fail alike, for each moment; undefined when it was interrupted. */
+  /** The share of runs that fail in the same way, for each moment; undefined when it was interrupted. */
   async at(moments: readonly Micros[]): Promise<Estimate[] | undefined> {
     const { signal } = this.#options;
     const asked = Promise.all(moments.map((moment) => this.#estimate(moment)));

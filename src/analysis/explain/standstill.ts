@@ -1,11 +1,10 @@
 /**
- * Which nodes were waiting when nothing new happened any more: for failures in which something did not happen.
+ * Finds the nodes that were waiting when progress stopped, for failures in which something did not happen.
  *
- * A promise that something happens is broken by no step, so its causes are looked for where the run
- * stood still. For each node it remembers what it last received and last recorded and which of its
- * timers are armed; of the run, the last progress: the last observation that the property watches or,
- * without any such, the last one that named a key for the first time, such as `round=5`. What a node
- * repeats forever is not progress.
+ * No single step violates a liveness property, so the causes are sought where the run stalled. For each node this tracks the last
+ * input, the last observation and the armed timers. For the run it tracks the last progress: the last observation that the property
+ * watches or, if there is none, the last one that introduced a new key, such as `round=5`. What a node repeats forever is not
+ * progress.
  */
 import type { StepCommand } from '../../host/stepper/stepper.ts';
 import type { Input } from '../../kernel/contract.ts';
@@ -18,7 +17,7 @@ import { keptBack } from './step-details.ts';
 import type { FrameTrouble } from './step-details.ts';
 import { addKeyPairs, inputWords, observationWords, timerWords } from './step-words.ts';
 
-/** Something that a node was given or said, in words. */
+/** An input or observation of a node, as text. */
 export interface Moment {
   readonly sequence: number;
   readonly at: Micros;
@@ -26,7 +25,7 @@ export interface Moment {
   readonly words: string;
 }
 
-/** Frames of one kind between two nodes that did not come. */
+/** Frames of one kind between two nodes that did not arrive. */
 export interface KeptBack {
   readonly from: NodeId;
   readonly to: NodeId;
@@ -44,12 +43,12 @@ export interface Waiting {
   readonly lastRecord: Moment | null;
   /** Timers that were armed, in words. */
   readonly timers: readonly string[];
-  /** Frames to and from it that were kept back since the last progress, the most frequent first. */
+  /** Frames to and from it that were lost or held since the last progress, the most frequent first. */
   readonly keptBack: readonly KeptBack[];
 }
 
 export interface Standstill {
-  /** Null where no node recorded anything. */
+  /** Null if no node made an observation. */
   readonly lastProgress: (Moment & { readonly kind: string }) | null;
   readonly waiting: readonly Waiting[];
 }
@@ -58,23 +57,23 @@ interface Standing {
   life: Waiting['life'];
   given: { sequence: number; at: Micros; input: Input } | null;
   record: Observation | null;
-  /** Armed timers: the event by the id. */
+  /** Armed timers: event type by timer id. */
   readonly timers: Map<string, string>;
 }
 
-/** Nodes that are told of, in all. */
+/** Maximum number of nodes reported. */
 const waitingMax = 6;
 
-/** Keys that are remembered; in a run with more of them, later ones are not progress. */
+/** Maximum number of keys tracked; further keys do not count as progress. */
 const keysMax = 100_000;
 
 export class StandstillWatch implements Pick<Witness, 'input' | 'command' | 'observed'> {
   readonly #keyFields: ReadonlySet<string>;
   readonly #nodes = new Map<NodeId, Standing>();
-  /** The last observation of each kind, with its place among all: which kinds matter is known only after the run. */
+  /** The last observation of each kind, with its index among all observations: which kinds matter is known only after the run. */
   readonly #lastOfKind = new Map<string, { readonly observation: Observation; readonly place: number }>();
   #observations = 0;
-  /** The last observation with a key that none had before, or the last one at all while keys are unknown. */
+  /** The last observation that introduced a new key or, until a key has been seen, simply the last observation. */
   #newest: Observation | null = null;
   readonly #keys = new Set<string>();
 
@@ -123,8 +122,8 @@ export class StandstillWatch implements Pick<Witness, 'input' | 'command' | 'obs
   }
 
   /**
-   * Who waited: the nodes that a finding names or that a run awaits, the one that made the last progress, and
-   * nodes that stay down; peers of the last progress where there are no others.
+   * The waiting nodes: the nodes that a finding names or that a run awaits, the one that made the last progress, and nodes that stay
+   * down; if that gives at most one node, also those with the role of the node that made the last progress.
    */
   end(watches: ReadonlySet<string>, named: readonly NodeId[], troubles: readonly FrameTrouble[]): Standstill {
     const [watched] = [...watches].flatMap((kind) => this.#lastOfKind.get(kind) ?? []).sort((a, b) => b.place - a.place);
@@ -168,7 +167,7 @@ function concerns({ from, to }: FrameTrouble, node: NodeId): boolean {
   return from === node || to === node;
 }
 
-/** Frames that were kept back, by sender, receiver, kind and fate. */
+/** Groups lost and held frames by sender, receiver, kind and fate. */
 export function grouped(troubles: readonly FrameTrouble[]): KeptBack[] {
   const groups = Map.groupBy(troubles.filter(keptBack), ({ from, to, kind, fate }) => `${from} ${to} ${kind} ${fate}`);
   return [...groups.values()]

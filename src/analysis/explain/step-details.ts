@@ -1,10 +1,9 @@
 /**
  * Details of selected steps of a run, and of frames that were lost, held or altered.
  *
- * Given the causal past of a failure, it keeps a step of it in detail where the step left something
- * behind: an observation, a save, the answer to one, a new life. Other steps are kept only on request
- * (`wanted`), without which they are just links of the skeleton. Memory is bounded: of details and of
- * frame troubles the newest `detailsMax` and `troublesMax` are kept, and what was requested.
+ * Given the causal past of a failure, it keeps the details of the steps in it that had a lasting effect: an observation, a save, the
+ * response to a save, or a restart. Other steps are kept only on request (`wanted`); otherwise they appear only in the step log.
+ * Memory is bounded: it keeps the newest `detailsMax` details and `troublesMax` frame disruptions, and the requested steps.
  */
 import type { Frame } from '../../host/frames.ts';
 import { frameIdentityText } from '../../host/frames.ts';
@@ -22,15 +21,15 @@ export interface StepDetail {
   readonly sequence: number;
   readonly at: Micros;
   readonly node: NodeId;
-  /** What the node was given, in words. */
+  /** The node's input, as text. */
   readonly given: string;
-  /** What it recorded, or the world observed of it. */
+  /** Observations made by the node, or by the world about the node. */
   readonly records: readonly Pick<Observation, 'kind' | 'data'>[];
   /** Keys of the records that it saved. */
   readonly saves: readonly string[];
-  /** Whether it is a save's answer or belongs to the begin of a later life: what it depends on was left behind before. */
+  /** Whether the step is the response to a save or part of a restart, and so depends on the effect of an earlier step. */
   readonly settles: boolean;
-  /** Key fields of all that it was given, said, saved and recorded, as `round=5`. */
+  /** Key fields of its input, sent messages, saves and observations, such as `round=5`. */
   readonly pairs: readonly string[];
 }
 
@@ -63,7 +62,7 @@ const passingFates: ReadonlySet<string> = new Set([
   'retransmitted', 'stalled', 'altered', 'reordered', 'duplicated', 'delay', 'loss', 'cut', 'bandwidth',
 ]);
 
-/** Whether what happened to a frame ended it, or keeps it for as long as a fault lasts. */
+/** Whether the frame was dropped, or is held for as long as a fault lasts. */
 export function keptBack({ fate }: FrameTrouble): boolean {
   return !passingFates.has(fate);
 }
@@ -72,7 +71,7 @@ const detailsMax = 100_000;
 const troublesMax = 50_000;
 const strikesMax = 10_000;
 
-/** The current step. Most steps leave nothing behind, so words and keys are computed only when it turns out to be kept. */
+/** The current step. Most steps have no lasting effect, so text and keys are computed only when it turns out to be kept. */
 interface OpenStep {
   readonly sequence: number;
   readonly at: Micros;
@@ -94,10 +93,10 @@ export class StepDetails implements Witness {
   #steps: ReadonlyMap<number, StepDetail> | undefined;
   #troubles: FrameTrouble[] = [];
   readonly strikes: Strike[] = [];
-  /** The step at hand, if it belongs to the past. */
+  /** The current step, if it is in the causal past. */
   #current: OpenStep | undefined;
   #passed = false;
-  /** The life that each node is in. */
+  /** The current incarnation of each node. */
   readonly #lives = new Map<NodeId, number>();
 
   /** `onPassed` is called at the first input after the last fact of the focus; what follows is ignored. */
@@ -164,7 +163,7 @@ export class StepDetails implements Witness {
     const { from, to, kind, key, cause } = frame;
     const identity = frameIdentityText(frame);
     const before = this.#troubles.at(-1);
-    // A fault that hits a frame is told first, and what became of the frame by it comes right after.
+    // A fault's hit on a frame is reported first, and the resulting fate immediately after.
     if (fault === null && before !== undefined && before.fault !== null && before.identity === identity && before.at === at) {
       this.#troubles[this.#troubles.length - 1] = { ...before, fate };
       return;
@@ -177,7 +176,7 @@ export class StepDetails implements Witness {
     return this.#current?.sequence === step ? this.#current : undefined;
   }
 
-  /** Keeps the step at hand if it left something behind. */
+  /** Keeps the current step if it was requested or had a lasting effect. */
   #close(): void {
     const step = this.#current;
     this.#current = undefined;

@@ -1,10 +1,10 @@
 /**
  * Every step of a run with what caused it: the skeleton of the happened-before relation.
  *
- * A step is one input given to one node. Its direct cause is the step that sent the message, armed the
- * timer, asked for the save or task, or ended the life before; beside it stands the step before it on
- * the same node. Contents are not kept (see step-details.ts). Memory is bounded: of a run with more
- * than `stepsMax` steps the oldest are forgotten, 65,536 at a time, and `forgotten` counts them.
+ * A step is one input given to one node. Its direct cause is the step that sent the message, armed the timer, asked for the save or
+ * task, or ended the previous incarnation. The previous step on the same node is stored too. Contents are not kept (see
+ * step-details.ts). Memory is bounded: in a run with more than `stepsMax` steps the oldest are dropped, 65,536 at a time, and
+ * `forgotten` counts them.
  */
 import type { StepCommand } from '../../host/stepper/stepper.ts';
 import { assertInteger } from '../../kernel/assert.ts';
@@ -27,13 +27,13 @@ export interface Step {
   readonly causedBy: CauseKind;
   /** Sequence number of the direct cause; null where there is none. */
   readonly cause: number | null;
-  /** Sequence number of the step before it in the same life of the same node; null for the first. */
+  /** Sequence number of the step before it in the same incarnation of the same node; null for the first. */
   readonly previous: number | null;
 }
 
 const chunkSteps = 65_536;
 
-/** Steps that are kept unless told otherwise: at 41 bytes a step, some 172 MB when all are there. */
+/** Default maximum number of steps kept: about 172 MB at 41 bytes per step. */
 export const stepsMaxDefault = 64 * chunkSteps;
 
 const noStep = -1;
@@ -48,7 +48,7 @@ class Chunk {
   readonly kinds = new Uint8Array(chunkSteps);
 }
 
-/** Texts that come again and again, each kept once under a number. */
+/** Interns strings: each is stored once and identified by a number. */
 class Names {
   readonly #names: string[] = [];
   readonly #numbers = new Map<string, number>();
@@ -72,7 +72,7 @@ export class StepLog {
   readonly #chunks: Chunk[] = [];
   readonly #nodes = new Names();
   readonly #events = new Names();
-  /** Steps noted, and how many of them were forgotten. */
+  /** The number of steps added, and how many of them were dropped. */
   #noted = 0;
   #forgotten = 0;
   readonly #causes = new DirectCauses();
@@ -102,7 +102,7 @@ export class StepLog {
     this.#causes.command(step, node, command);
   }
 
-  /** Takes the next input of the run; `cause` is what the world knows of it. */
+  /** Takes the next input of the run; `cause` is its cause as far as the world knows it. */
   note(sequence: number, at: Micros, node: NodeId, input: Input, cause: number | null): void {
     const [kind, by] = this.#causes.input(sequence, node, input, cause);
     this.add(sequence, at, node, input.event.type, kind, by ?? null);
@@ -133,14 +133,14 @@ export class StepLog {
     this.#forgotten += chunkSteps;
   }
 
-  /** The step of a sequence number; undefined when it is forgotten or is not an input. */
+  /** The step of a sequence number; undefined when it was dropped or is not an input. */
   step(sequence: number): Step | undefined {
     const index = this.#indexUpTo(sequence);
     const found = index === undefined ? undefined : this.#at(index);
     return found?.sequence === sequence ? found : undefined;
   }
 
-  /** The step at a place among those that are not forgotten, from 0 to `size` − 1. */
+  /** The step at an index among the retained steps, from 0 to `size` − 1. */
   at(place: number): Step {
     return this.#at(this.#forgotten + place);
   }

@@ -1,9 +1,8 @@
 /**
- * Inputs, observations and frames as short words for people, and the key fields that are in them.
+ * Formats inputs, observations and frames as short text, and extracts their key fields.
  *
- * A key field is one that some message of the scenario's protocols declares as its key: round, term,
- * attempt. `round=5` in an observation, a message and a save shows that they belong together.
- * Nothing here decides what matters.
+ * A key field is one that some message of the scenario's protocols declares as its key: round, term, attempt. `round=5` in an
+ * observation, a message and a save shows that they belong together. Nothing here decides what matters.
  */
 import { valueText } from '../../judge/first-difference.ts';
 import { printable } from '../../kernel/plain-words.ts';
@@ -54,7 +53,7 @@ export function timerWords(event: string): string {
   return match === null ? event : `timer "${match[1]}" of ${match[2]}`;
 }
 
-/** An input in words: what the node was given. */
+/** A node's input, as text. */
 export function inputWords(event: InputEvent, fields: ReadonlySet<string>): string {
   const { type } = event;
   if ('message' in event) {
@@ -103,7 +102,7 @@ export function observationWords(kind: string, data: Readonly<Record<string, Val
   return short(words);
 }
 
-/** What a kept step was given, in words: those of its details or, where it was only a link, its event and sender. */
+/** The input of a kept step as text: from its details or, if it has none, from its event and sender. */
 export function givenWords({ step, detail, sender }: {
   readonly step: { readonly event: string };
   readonly detail: { readonly given: string } | null;

@@ -1,8 +1,7 @@
 /**
- * What `why` explains: the scenario of a run folder, or a scenario file with its seed and sets.
+ * What `why` explains: the scenario of a run folder, or a scenario file with its seed and overrides.
  *
- * Of a folder the trace hash is known, which the run must come to again. Errors come back as
- * messages; nothing is executed or written here.
+ * A folder gives the trace hash that the rerun must reproduce. Errors come back as messages; nothing is executed or written here.
  */
 import { stat } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
@@ -27,10 +26,10 @@ export interface SubjectRequest {
   readonly dataFolder: string | undefined;
 }
 
-/** A run that may be asked about. */
+/** A run that can be explained. */
 export interface Subject {
   readonly scenario: ResolvedScenario;
-  /** The file that it is in. */
+  /** The scenario's file. */
   readonly file: string;
   readonly registry: Registry;
   readonly files: ReadonlyMap<string, Uint8Array>;
@@ -45,13 +44,13 @@ export interface Subject {
 
 export type FoundSubject =
   | { readonly kind: 'found'; readonly subject: Subject }
-  /** The run is stored with the verdict that it passed, so there is nothing to run again for. */
+  /** The stored run passed, so there is no need to run it again. */
   | { readonly kind: 'passed'; readonly scenario: string }
   | { readonly kind: 'refused'; readonly messages: readonly string[] };
 
 const refused = (...messages: readonly string[]): FoundSubject => ({ kind: 'refused', messages });
 
-/** Finds what is asked about. */
+/** Finds the run to explain. */
 export async function findSubject(request: SubjectRequest): Promise<FoundSubject> {
   const { path, seed, overrides } = request;
   const found = await stat(path).catch(() => undefined);

@@ -24,7 +24,7 @@ interface Entry {
   readonly event: string;
   readonly mark: '*' | '!' | '-' | ' ';
   readonly node: NodeId;
-  /** Put into words only where it is shown, since there may be a hundred thousand others. */
+  /** Formats the entry lazily, since only a few of up to a hundred thousand entries are shown. */
   readonly tell: () => Told;
   /** Entries of a lower rank are kept longer. */
   readonly rank: number;
@@ -32,7 +32,7 @@ interface Entry {
 
 interface Told {
   readonly words: string;
-  /** What the step left behind; empty where it left nothing. */
+  /** The step's observations and saves; empty if it has none. */
   readonly left: string;
 }
 
