@@ -1,9 +1,9 @@
 /**
- * Runs a hunt on this machine: asks the ledger what is known, makes the rest, writes each run down,
- * and makes some runs again to see that they repeat.
+ * Runs a hunt on this machine: looks up known runs in the ledger, executes and records the rest, and repeats some runs to check that
+ * they are deterministic.
  *
- * A run is in the ledger as soon as it has ended, so that a hunt that was stopped goes on where it was.
- * Order of making and number of processes decide nothing about the outcome.
+ * A run is written to the ledger as soon as it ends, so a stopped hunt resumes where it left off. The outcome does not depend on the
+ * order of execution or the number of processes.
  */
 import type { LedgerEntry } from '../results/entry.ts';
 import type { Ledger } from '../results/ledger.ts';
@@ -15,47 +15,47 @@ import { huntKey } from './work.ts';
 import type { HuntPlan, HuntWork, WorkSource } from './work.ts';
 import { programFileName } from '../../kernel/programs.ts';
 
-/** How far a hunt is. */
+/** The progress of a hunt. */
 export interface HuntProgress {
-  /** Runs that are known, made now or before. */
+  /** Runs with a result, from this hunt or an earlier one. */
   readonly done: number;
   readonly all: number;
-  /** Of those done, runs that the ledger knew before. */
+  /** How many of the `done` runs were already in the ledger. */
   readonly known: number;
-  /** Runs made again so far, and how many that will be; 0 before it is known. */
+  /** Runs repeated so far; `repeats` is the planned total, or 0 until that is known. */
   readonly repeated: number;
   readonly repeats: number;
   /** Failed runs by class. */
   readonly failed: ReadonlyMap<LedgerEntry['verdict'], number>;
-  /** Virtual time of the runs made now. */
+  /** Virtual time of the runs that this hunt executed. */
   readonly virtualUs: number;
   readonly wallSeconds: number;
 }
 
 export interface HuntOptions extends WorkOptions {
   readonly ledger: Ledger;
-  /** Makes runs that the ledger has as well, and compares their traces. */
+  /** Also executes the runs that are already in the ledger, and compares their traces. */
   readonly again: boolean;
   /** Wall time after which no further run is begun; Infinity for none. */
   readonly timeMsBudget: number;
   /** Called after each run, and once before the first. */
   readonly onProgress: (progress: HuntProgress) => void;
-  /** Called once for each run, whether it is made now or found in the ledger; not for repeats. */
+  /** Called once for each run, whether it is executed or found in the ledger; not for repeats. */
   readonly onEntry?: (entry: LedgerEntry) => void;
-  /** Makes the runs; processes of this machine where it is left out. */
+  /** Executes the runs; by default in local processes. */
   readonly makeWork?: WorkMaker;
 }
 
 export interface Conducted {
-  /** Runs that were made now, repeats not counted. */
+  /** Runs that this hunt executed, excluding repeats. */
   readonly made: number;
   readonly known: number;
-  /** Runs that were made again, in fresh processes. */
+  /** Runs that were repeated, in fresh processes. */
   readonly repeated: number;
   readonly interrupted: boolean;
-  /** Whether time ran out before all seeds were made. */
+  /** Whether time ran out before all seeds were run. */
   readonly timeIsUp: boolean;
-  /** Calls back with what each run came to, in the order of scenarios and seeds. */
+  /** Calls back with the result of each run, in the order of scenarios and seeds. */
   readonly eachEntry: (take: (scenario: number, entry: LedgerEntry) => void) => void;
 }
 
@@ -64,18 +64,18 @@ export async function conductHunt(plan: HuntPlan, options: HuntOptions): Promise
   return new Conduct(plan, options).toTheEnd();
 }
 
-/** Seeds of one scenario before it is the next one's turn, so that a hunt whose time runs out has tried them all. */
+/** Scenarios take turns of this many seeds, so that a hunt that runs out of time has tried every scenario. */
 const seedsInTurn = 64;
 
 class Conduct {
   readonly #plan: HuntPlan;
   readonly #options: HuntOptions;
   readonly #from = performance.now();
-  /** Seeds made now, by scenario. */
+  /** Seeds that this hunt ran, by scenario. */
   readonly #made: readonly Set<number>[];
-  /** Seeds made by an earlier hunt, by scenario, that was stopped before it made them again. */
+  /** By scenario: seeds that an earlier hunt ran but was stopped before repeating. */
   readonly #unrepeated: readonly number[][];
-  /** What is lost now is told now, although an earlier attempt may have been better. */
+  /** Runs lost in this hunt. They are reported as lost even if an earlier attempt has a result. */
   readonly #lost = new Map<string, LedgerEntry>();
   readonly #failed = new Map<LedgerEntry['verdict'], number>();
   #known = 0;
@@ -96,7 +96,7 @@ class Conduct {
     this.#progress();
     const phase = { repeats, isTimeUp: () => this.#isTimeUp() };
     await this.#make(this.#work(), (scenario, entry) => this.#ended(scenario, entry), { jobs, ...phase });
-    // A user's program need not repeat itself in another process, so such runs are compared only where that is asked for.
+    // A user's program need not be deterministic across processes, so such runs are compared only on request.
     const again = this.#made.map((seeds, scenario) => (programFileName in this.#plan.scenarios[scenario]!.data
       ? [] : [...this.#unrepeated[scenario]!, ...repeatedSeeds([...seeds])].toReversed()));
     this.#repeats = again.flat().length;
@@ -128,7 +128,7 @@ class Conduct {
     await make({ code, scenarios }, source, sink, { ...this.#options, ...phase });
   }
 
-  /** What is missing, some seeds of each scenario in turn, until there is no more or time is up. */
+  /** Yields the missing seeds, alternating between scenarios, until none are left or time is up. */
   *#work(): Generator<HuntWork> {
     const { scenarios, seeds } = this.#plan;
     for (let from = 0; from < seeds.length; from += seedsInTurn) {
@@ -147,7 +147,7 @@ class Conduct {
     return this.#timeIsUp;
   }
 
-  /** What was made before is taken over; what was lost is tried again. */
+  /** Earlier results are reused; lost runs are retried. */
   #isKnown(scenario: number, seed: number): boolean {
     if (this.#options.again) return false;
     const entry = this.#options.ledger.find(huntKey(this.#plan, scenario, seed));
@@ -170,7 +170,7 @@ class Conduct {
     this.#progress();
   }
 
-  /** A second run with another trace makes the entry an alarm, which the ledger finds. One that is lost is lost like a first one. */
+  /** The ledger marks the entry nondeterministic if the repeat has another trace. A lost repeat is treated like a lost first run. */
   #endedAgain(entry: LedgerEntry): void {
     const before = this.#options.ledger.find(entry);
     const standing = this.#options.ledger.record(entry);
@@ -194,7 +194,7 @@ class Conduct {
     for (const scenario of this.#plan.scenarios.keys()) {
       for (const seed of this.#plan.seeds) {
         const key = huntKey(this.#plan, scenario, seed);
-        // Of a lost run of an earlier hunt nothing is known but that it was lost.
+        // A run lost in an earlier hunt has no result to report.
         const lost = this.#lost.get(keyText(key));
         const entry = lost ?? this.#options.ledger.find(key);
         if (entry !== undefined && (entry === lost || entry.verdict !== 'lost')) take(scenario, entry);

@@ -1,9 +1,9 @@
 /**
- * Makes the runs of a hunt in processes of this machine: work in, ledger entries out.
+ * Executes the runs of a hunt in processes of this machine: work in, ledger entries out.
  *
- * The planner, a local hunt or a worker of a queue, gives work by a source and takes entries by a
- * sink. A process calls neither of them twice at a time, but a sink is called for several
- * processes. A run gives a fingerprint; one that fails is made again in full before the sink learns of it.
+ * The planner, a local hunt or a worker of a queue, supplies work through a source and receives entries through a sink. Calls on
+ * behalf of one process never overlap, but the sink may be called for several processes concurrently. A run yields only a
+ * fingerprint; a failing run is repeated in full before the sink receives it.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { lostFigures } from '../processes/lost.ts';
@@ -16,7 +16,7 @@ import { huntKey } from './work.ts';
 import type { HuntPlan, HuntWork, RunSink, WorkSource } from './work.ts';
 
 export interface WorkOptions {
-  /** Processes that work at one time. */
+  /** Number of concurrent processes. */
   readonly jobs: number;
   readonly dataFolder: string | undefined;
   /** Heap of one process. */
@@ -27,15 +27,15 @@ export interface WorkOptions {
   readonly signal: AbortSignal;
 }
 
-/** What part of a hunt work belongs to. */
+/** The phase of a hunt that work belongs to. */
 export interface WorkPhase {
-  /** Runs that are known already are made again, to compare. */
+  /** Whether known runs are executed again for comparison. */
   readonly repeats: boolean;
   /** Whether no further run is to be begun. */
   readonly isTimeUp: () => boolean;
 }
 
-/** Makes all work that a source gives: in processes of this machine, as `makeWork` does, or with the help of others. */
+/** Executes all work from a source: in local processes, as `makeWork` does, or with the help of other machines. */
 export type WorkMaker = (
   plan: Pick<HuntPlan, 'code' | 'scenarios'>,
   source: WorkSource,
@@ -46,7 +46,7 @@ export type WorkMaker = (
 /** The id of a run that was lost before its scenario was resolved. */
 export const noId = '0'.repeat(12);
 
-/** Makes all work that the source gives. Throws what the source or the sink throws. */
+/** Executes all work from the source. Throws what the source or the sink throws. */
 export async function makeWork(
   plan: Pick<HuntPlan, 'code' | 'scenarios'>,
   source: WorkSource,
@@ -61,7 +61,7 @@ export async function makeWork(
     attempts: 1,
     ...('lost' in outcome ? { id: noId, ...lostFigures(outcome) } : { id: outcome.id ?? noId, ...outcome.figures }),
   });
-  // Orders of their own, so that each has the whole time of a run.
+  // Full reruns are separate orders, so that each gets the whole time limit of a run.
   const inFull: OrderedRun[] = [];
   const take = oneByOne(source, ({ scenario, seed }): OrderedRun => ({
     order: { kind: 'seed', source: scenario, seed },
@@ -78,13 +78,13 @@ export async function makeWork(
   await makeRuns(() => inFull.shift() ?? take(), { jobs, setup, timeMsMax, memoryMebibytes, signal });
 }
 
-/** What two runs of one seed agree in, whichever digests they have. */
+/** Fields that must match between two runs of one seed, regardless of their kind of digest. */
 const repeatedFields = ['verdict', 'events', 'virtualUs', 'shape', 'faultHits', 'sometimes'] as const;
 
-/** The entry of a failed run that was made again in full: that of the second run, or an alarm where it went otherwise. */
+/** The entry of a failed run after its full rerun: the rerun's entry, marked nondeterministic if the two differ. */
 function confirmed(first: LedgerEntry, full: LedgerEntry): LedgerEntry {
   const differing = repeatedFields.filter((field) => !isDeepStrictEqual(first[field], full[field]));
-  // The run in full is slower, and may be lost by that alone; the failure stands.
+  // The full rerun is slower and may be lost for that reason alone; the original failure still counts.
   if (full.verdict === 'lost') return first;
   if (differing.length === 0) return full;
   return asNondeterministic(full, `the run ended as ${endWordsOf(first)}, but its full rerun ended as ${endWordsOf(full)} `

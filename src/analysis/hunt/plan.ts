@@ -1,8 +1,7 @@
 /**
- * From scenario files and seeds to a hunt that can be made, by this machine or by others.
+ * Turns scenario files and seeds into a hunt plan that this machine or others can execute.
  *
- * Each scenario is resolved once, with the first seed, so that what is wrong with it is told before
- * anything runs. Nothing is run here.
+ * Each scenario is resolved once, with the first seed, so that its errors are reported before anything runs. Nothing is run here.
  */
 import { dirname, resolve } from 'node:path';
 import type { SystemDefinition } from '../../actors/system.ts';
@@ -47,7 +46,7 @@ export interface HuntRequest extends Pick<LoadRequest, 'refuseModule'> {
 
 export type PlannedHunt =
   | { readonly kind: 'planned'; readonly plan: HuntPlan; readonly notes: readonly string[] }
-  /** A sentence for each thing that is wrong, with its place. */
+  /** One sentence per problem, with its location. */
   | { readonly kind: 'refused'; readonly messages: readonly string[] };
 
 interface Planned {
@@ -82,7 +81,7 @@ export async function planHunt(request: HuntRequest): Promise<PlannedHunt> {
   };
 }
 
-/** Plans one scenario; `text` stands in for the file's where the scenario came from another machine. */
+/** Plans one scenario; `text` replaces the file's content if the scenario came from another machine. */
 export async function planScenario(file: string, request: Omit<HuntRequest, 'files'>, text?: string): Promise<Planned | Refused> {
   const { overrides, systems, dataFolder, seeds } = request;
   const changes = [plainChange('seed', seeds[0]!, { file })];
@@ -137,7 +136,7 @@ function digestOf(root: SourceNode, registry: Registry, roleFiles: readonly Hunt
   return toHex(sha256Node(encode(['hunt', words, roleFiles.map(({ digest }) => digest), data])));
 }
 
-/** Kinds that are written or may be drawn, in the order of their names. */
+/** The fault kinds that the scenario lists or that chaos may draw, sorted by name. */
 function kindsOf({ scenario, root }: LoadedScenario): readonly string[] {
   const written = scenario.faults.filter(({ drawn }) => !drawn).map(({ effect }) => faultKind(effect));
   const words = nodeAt(root, ['chaos', 'kinds']);

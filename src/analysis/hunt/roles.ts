@@ -1,4 +1,4 @@
-/** The roles that the scenarios of a hunt speak of: the built-in ones and those of their own files. */
+/** The roles that the scenarios of a hunt use: the built-in ones and those of their own files. */
 import type { RoleDefinition } from '../../actors/define.ts';
 import type { SystemDefinition } from '../../actors/system.ts';
 import { importKnownFiles } from '../../scenario/role-files.ts';

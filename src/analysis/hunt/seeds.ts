@@ -1,4 +1,4 @@
-/** The seeds of a hunt: `7`, `1..10000` or `1,4,9`, and which of them are made twice. Pure. */
+/** The seeds of a hunt: `7`, `1..10000` or `1,4,9`, and which of them are run twice. Pure. */
 import { childKey, drawUniform, numberedKey, purposes, seedKey } from '../../kernel/draws.ts';
 import { limits } from '../../kernel/limits.ts';
 
@@ -22,19 +22,19 @@ function inRange(first: number, last: number): readonly number[] | string {
   return Array.from({ length: count }, (_, index) => first + index);
 }
 
-/** Seeds in few letters: `1..5`, or a list. */
+/** Seeds in compact form: `1..5`, or a list. */
 export function huntSeedsText(seeds: readonly number[]): string {
   const [first] = seeds;
   const inRow = seeds.length > 1 && seeds.every((seed, index) => seed === first! + index);
   return inRow ? `${first}..${seeds.at(-1)}` : seeds.join(',');
 }
 
-/** Share of the runs that are made a second time. */
+/** Fraction of the runs that are repeated. */
 const repeatedShare = 0.01;
 
 const repeatKey = childKey(seedKey(0, 0), 'made twice by a hunt');
 
-/** Of runs by their seeds, those to be made again: one in a hundred by a draw of its own, and at least one of any. */
+/** The seeds to repeat: one in a hundred, chosen by a separate draw, and at least one unless there are no seeds. */
 export function repeatedSeeds(seeds: readonly number[]): readonly number[] {
   const chosen = seeds.filter(isDrawnForRepeat);
   if (chosen.length > 0 || seeds.length === 0) return chosen;
@@ -42,7 +42,7 @@ export function repeatedSeeds(seeds: readonly number[]): readonly number[] {
   return [drawn.reduce((least, one) => (one.draw < least.draw ? one : least)).seed];
 }
 
-/** Whether a seed is one of the one in a hundred. */
+/** Whether a seed is among the 1 % drawn for a repeat. */
 export function isDrawnForRepeat(seed: number): boolean {
   return drawOf(seed) < repeatedShare;
 }

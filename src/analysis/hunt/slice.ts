@@ -2,7 +2,7 @@
  * A slice of the seeds of a hunt, for machines that share nothing: `2/8` is the third of eight. Pure.
  */
 
-/** The seeds of a slice in their order, or what is wrong with its words, as the end of a sentence. */
+/** The seeds of a slice in their order, or what is wrong with `words`, as the end of a sentence. */
 export function sliceOf(seeds: readonly number[], words: string): readonly number[] | string {
   const [, index, count] = /^(\d{1,9})\/([1-9]\d{0,8})$/u.exec(words)?.map(Number) ?? [];
   if (index === undefined || count === undefined) return 'expected INDEX/COUNT, such as 0/8';

@@ -1,8 +1,8 @@
 /**
- * What the runs of one scenario come to together: classes, failures by shape, what was never tried.
+ * Aggregates the runs of one scenario: verdict classes, failures by shape, and what was never exercised.
  *
- * A single run of a hunt need not show every `sometimes`, hit with every fault or fire every antecedent;
- * all of them together must. Folds entries in any order, and keeps one example a failure.
+ * A single run of a hunt need not satisfy every `sometimes`, trigger every fault or fire every antecedent, but all runs together
+ * must. Entries may be added in any order; one example is kept per failure.
  */
 import { compareText } from '../../kernel/ids.ts';
 import type { LedgerEntry } from '../results/entry.ts';
@@ -24,7 +24,7 @@ export interface DistinctFailure {
 
 export interface SometimesRate {
   readonly name: string;
-  /** Share of the runs that came to their end in which it held, with Wilson's interval. */
+  /** Fraction of the completed runs in which it held, with the Wilson interval. */
   readonly rate: Estimate;
 }
 
@@ -39,14 +39,14 @@ export interface HuntTally {
   readonly runs: number;
   readonly verdicts: ReadonlyMap<RunVerdict, number>;
   readonly failed: number;
-  /** Runs that are known to have had the very events of another seed. */
+  /** Runs that are known to have had exactly the same events as another seed. */
   readonly copies: number;
   /** The most frequent first. */
   readonly failures: readonly DistinctFailure[];
   /** By name. */
   readonly sometimes: readonly SometimesRate[];
   readonly kinds: readonly KindUse[];
-  /** What every run that came to its end lacked: a `sometimes` that never held, or a fault that never hit. */
+  /** What every completed run lacked: a `sometimes` that never held, or a fault that never hit. */
   readonly never: readonly string[];
   /** Invariants whose antecedent fired in no run. */
   readonly unexercised: readonly string[];
@@ -54,12 +54,12 @@ export interface HuntTally {
   readonly events: number;
 }
 
-/** Whether a run is a failure of its own; what it merely did not show is judged over the hunt. */
+/** Whether a run is a failure by itself; vacuity is judged over the whole hunt. */
 export function isFailedRun({ verdict }: Pick<LedgerEntry, 'verdict'>): boolean {
   return verdict !== 'pass' && verdict !== 'vacuous';
 }
 
-/** Whether a run came to its end, so that what it did not show means something. */
+/** Whether a run completed, so that the absence of an event in it is meaningful. */
 function isWhole({ verdict }: LedgerEntry): boolean {
   return verdict === 'pass' || verdict === 'vacuous' || verdict === 'fail' || verdict === 'stalled';
 }
@@ -81,7 +81,7 @@ class Counter {
   }
 }
 
-/** Traces that are remembered. Runs that end within a warm start are copies, and the first seeds meet every start. */
+/** Maximum number of traces remembered. Runs that end within a warm start are duplicates, and the first seeds cover every warm start. */
 const tracesMax = 1_024;
 
 export class HuntTallier {

@@ -1,12 +1,12 @@
 /**
- * What a hunt is, as data: its scenarios, its seeds, and the work that is cut from them.
+ * What a hunt is, as data: its scenarios, its seeds, and the work units derived from them.
  *
- * Types only, and the seam between who plans a hunt, who makes its runs (processes of this machine, or
- * workers of a queue) and who takes the results down. Everything is plain enough to be sent as JSON.
+ * Types only. They form the interface between the planner of a hunt, the executors of its runs (local processes or queue workers)
+ * and the recorder of its results. Everything is plain enough to be sent as JSON.
  */
 import type { LedgerEntry, RunKey } from '../results/entry.ts';
 
-/** A role file that a scenario brings along. */
+/** One of a scenario's own role files. */
 export interface HuntRoleFile {
   /** The role that the scenario takes from it. */
   readonly name: string;
@@ -14,7 +14,7 @@ export interface HuntRoleFile {
   readonly path: string;
   /** As the scenario file names it, relative to itself. */
   readonly written: string;
-  /** Of its code, with all that it imports by path (scenario/role-files): 64 hexadecimal digits. */
+  /** Digest of its code, with all that it imports by path (scenario/role-files): 64 hexadecimal digits. */
   readonly digest: string;
 }
 
@@ -28,20 +28,20 @@ export interface HuntScenario {
   readonly overrides: readonly string[];
   readonly roleFiles: readonly HuntRoleFile[];
   /**
-   * Digest of the file's values with the overrides, its role files and its data: 64 hexadecimal digits.
-   * It is the scenario part of a run's key, the same for all seeds, and holds the parameters.
+   * Digest of the file's values with the overrides, its role files and its data: 64 hexadecimal digits. It is the scenario part of a
+   * run's key, the same for all seeds, and covers the parameters.
    */
   readonly digest: string;
   /** SHA-256 of each data file by name. */
   readonly data: Readonly<Record<string, string>>;
-  /** Kinds of faults that are written or may be drawn, in the words of run/fault-kinds. */
+  /** Fault kinds that the scenario lists or that chaos may draw, named as `faultKind` names them. */
   readonly faultKinds: readonly string[];
   /** Whether the file or a flag names a seed of its own, which `--seed` would not replace. */
   readonly namesSeed: boolean;
 }
 
 export interface HuntPlan {
-  /** `codeId` of scenario/identity: a worker with other code cannot make these runs. */
+  /** `codeId` of scenario/identity: a worker with other code cannot execute these runs. */
   readonly code: string;
   readonly scenarios: readonly HuntScenario[];
   /** In their order, each once. */
@@ -50,14 +50,14 @@ export interface HuntPlan {
 
 /** Some seeds of one scenario. */
 export interface HuntWork {
-  /** Its place among the scenarios of the plan. */
+  /** Its index among the scenarios of the plan. */
   readonly scenario: number;
   readonly seeds: readonly number[];
 }
 
-/** Gives work away piece by piece, until there is none or the caller stops it. */
+/** Hands out work one unit at a time, until there is none or the caller stops it. */
 export interface WorkSource {
-  /** The next piece; undefined when there is no more. Called again only after it answered. */
+  /** The next unit; undefined when there is no more. Not called again until the previous call has resolved. */
   readonly take: () => Promise<HuntWork | undefined>;
 }
 
