@@ -1,8 +1,8 @@
 /**
  * Mutants that the user has declared equivalent: no run can tell them from the unmutated role.
  *
- * A file of plain text: lines that begin with `#` say why, and the lines under them name mutants, one a
- * line; an empty line ends a reason. Declared mutants are not hunted and count for nothing.
+ * A file of plain text: lines that begin with `#` say why, and the lines under them name mutants, one a line; an empty line ends a
+ * reason. Declared mutants are not hunted and are not counted.
  */
 
 export type Declared =
@@ -10,7 +10,7 @@ export type Declared =
   /** What is wrong, with the line. */
   | { readonly kind: 'refused'; readonly message: string };
 
-/** Reads such a file; `mutants` are the names that there are. */
+/** Reads such a file; `mutants` are the names of all existing mutants. */
 export function readDeclared(text: string, file: string, mutants: ReadonlySet<string>): Declared {
   const reasons = new Map<string, string>();
   let reason: string[] = [];

@@ -1,11 +1,11 @@
 /**
- * Hunts mutants of one role: which of them do the scenarios and their properties find?
+ * Hunts the mutants of one role, to see which of them the scenarios and their properties detect.
  *
- * The role as it is goes first, over all seeds: it must fail none, and it tells which `sometimes` the seeds
- * show and which kinds of records the role saves. Then each mutant is run, seed by seed, up to its first
- * failing run. A mutant that fails none is killed all the same where a `sometimes` that the unmutated role shows often never
- * held any more; a hunt of it would end as vacuous. What is left has survived, and stands for a hole in the properties.
- * The outcome does not depend on the number of processes: a mutant has one run under way at a time.
+ * The unmutated role runs first, on all seeds. It must fail none, and its runs show which `sometimes` hold and which kinds of
+ * records the role saves. Then each mutant runs seed by seed until its first failure. A mutant that never fails is still killed if a
+ * `sometimes` that often holds for the unmutated role never holds for it, since a hunt of it would end as vacuous. The remaining
+ * mutants survive; each indicates a gap in the properties. The outcome does not depend on the number of processes, because a mutant
+ * has only one run in progress at a time.
  */
 import { IntentTally } from '../../host/intent.ts';
 import type { RoleTally } from '../../host/intent.ts';
@@ -24,29 +24,29 @@ export interface MutantHuntOptions extends Omit<MakingOptions, 'setup'> {
   /** All roles of the scenarios, by name. */
   readonly roles: ReadonlyMap<string, RoleDefinition>;
   readonly dataFolder: string | undefined;
-  /** Which of all mutants are hunted. */
+  /** Selects the mutants to hunt. */
   readonly choose: (mutants: readonly Mutant[]) => readonly Mutant[];
-  /** Told after each run. */
+  /** Called after each run. */
   readonly onProgress?: (progress: MutantProgress) => void;
 }
 
 export interface MutantProgress {
   readonly runs: number;
-  /** 0 while the unmutated role goes first. */
+  /** 0 while the unmutated role is running. */
   readonly mutants: number;
   readonly killed: number;
   readonly survived: number;
 }
 
-/** The first run that told a mutant from the unmutated role, or the `sometimes` that did. */
+/** The first run that distinguished a mutant from the unmutated role, or the `sometimes` that did. */
 export interface Killing {
   readonly scenario: string;
-  /** Null where all seeds together told it. */
+  /** Null if only all seeds together distinguished it. */
   readonly seed: number | null;
   readonly verdict: string;
   /** The shape of the failure, or the `sometimes` that never held. */
   readonly by: string;
-  /** The property concerned; of a crash its words. */
+  /** The property concerned; for a crash, its description. */
   readonly property: string;
 }
 
@@ -54,7 +54,7 @@ export interface HuntedMutant {
   readonly mutant: Mutant;
   /** Null for one that survived. */
   readonly killing: Killing | null;
-  /** Whether some run of the unmutated role comes to the place; where none does, the mutant's runs are the same ones, and are not made. */
+  /** Whether a run of the unmutated role reaches the mutation. If none does, the mutant's runs would be identical and are skipped. */
   readonly reached: boolean;
 }
 
@@ -62,19 +62,19 @@ export interface MutantResults {
   /** All mutants of the role, hunted or not. */
   readonly all: readonly Mutant[];
   readonly hunted: readonly HuntedMutant[];
-  /** What the unmutated role took of its charts. */
+  /** Chart coverage of the unmutated role. */
   readonly coverage: readonly RoleTally[];
   readonly runs: number;
   readonly interrupted: boolean;
 }
 
-/** A hunt that cannot tell anything, because the unmutated role fails. */
+/** The hunt is meaningless, because the unmutated role fails. */
 export class RoleFailsAlready extends Error {
   static override readonly name = 'RoleFailsAlready';
   override readonly name = 'RoleFailsAlready';
 }
 
-/** What one mutant came to so far. */
+/** The progress of one mutant. */
 interface Course {
   readonly mutant: Mutant;
   readonly reached: boolean;
@@ -94,7 +94,7 @@ export class MutantHunt {
   readonly #options: MutantHuntOptions;
   /** All runs of one mutant, the first seed in every scenario before the second. */
   readonly #steps: readonly Step[];
-  /** `scenario sometimes`, and in how many runs the unmutated role has shown it. */
+  /** By `scenario sometimes`: the number of runs of the unmutated role in which it held. */
   readonly #held = new Map<string, number>();
   #runs = 0;
 
@@ -108,7 +108,7 @@ export class MutantHunt {
   async hunt(): Promise<MutantResults> {
     const { role, choose, signal } = this.#options;
     const coverage = await this.#asItIs();
-    // Of places that were not all looked at nothing can be said.
+    // With incomplete coverage it is unknown which mutations are reached.
     if (signal.aborted) return { all: [], coverage, runs: this.#runs, interrupted: true, hunted: [] };
     const saves = coverage.find((tally) => tally.role === role.name)?.saves ?? [];
     const all = mutantsOf(role, saves);
@@ -127,7 +127,7 @@ export class MutantHunt {
     };
   }
 
-  /** The role as it is, over all seeds. */
+  /** Runs the unmutated role on all seeds. */
   async #asItIs(): Promise<readonly RoleTally[]> {
     const tally = new IntentTally(this.#options.roles);
     const steps = this.#steps.values();
@@ -172,7 +172,7 @@ export class MutantHunt {
     return { scenario: this.#plan.scenarios[scenario]!.name, seed, verdict, by: shape ?? verdict, property };
   }
 
-  /** A `sometimes` that the unmutated role shows with these seeds, and the mutant with none of them, which is statistically significant. */
+  /** A `sometimes` that held for the unmutated role but in no run of the mutant, if that difference is statistically significant. */
   #lackOf({ held }: Course): Killing | null {
     const runs = this.#plan.seeds.length;
     const lacked = [...this.#held].find(([name, shown]) => !held.has(name) && chanceOfNone(shown, runs) <= chanceMax);
@@ -208,10 +208,13 @@ export class MutantHunt {
   }
 }
 
-/** A `sometimes` that chance alone would leave out this seldom, at most, tells a mutant from the unmutated role. */
+/** Significance level: a missing `sometimes` kills a mutant if it would be missing by chance with at most this probability. */
 const chanceMax = 0.01;
 
-/** The chance that something which `shown` of `runs` showed shows in none of as many others; its rate by Laplace's rule of succession. */
+/**
+ * The probability that an event seen in `shown` of `runs` runs occurs in none of `runs` further runs. Its rate is estimated by
+ * Laplace's rule of succession.
+ */
 function chanceOfNone(shown: number, runs: number): number {
   const rate = (shown + 1) / (runs + 2);
   return Math.pow(1 - rate, runs);
@@ -223,7 +226,7 @@ function heldIn({ sometimes }: RunFigures): string[] {
   return Object.entries(sometimes).filter(([, times]) => times > 0).map(([name]) => name);
 }
 
-/** Whether the unmutated role was seen to do otherwise than the mutant: its guard gave the other answer, or its timer fired. */
+/** Whether the unmutated role was seen to behave differently from the mutant: its guard gave the other answer, or its timer fired. */
 function isReached({ role, change }: Mutant, coverage: readonly RoleTally[]): boolean {
   const transitions = coverage.find((tally) => tally.role === role)?.transitions ?? [];
   switch (change.kind) {

@@ -1,9 +1,9 @@
 /**
- * The mutants of a role: its chart with one guard forced, one timer dropped, or one kind of save not waited
- * for. Each has a stable name, which says what was done and where.
+ * The mutants of a role: its chart with one guard forced, one timer dropped, or one kind of save not waited for. Each has a stable
+ * name, which says what was done and where.
  *
- * They follow from the chart alone, so a user's own role has them as well. Which kinds of records a role
- * saves no chart tells; a watched run does (host/intent.ts).
+ * They follow from the chart alone, so a user's own role has them as well. A chart does not show which kinds of records a role
+ * saves; a watched run does (host/intent.ts).
  */
 import { alteredRole } from '../../actors/chart/altered.ts';
 import type { ChartChange } from '../../actors/chart/altered.ts';
