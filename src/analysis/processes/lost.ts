@@ -1,4 +1,4 @@
-/** The figures of runs that came to nothing: refused before they began, or lost with their process. */
+/** The figures of runs without a result: refused before they began, or lost with their process. */
 import type { LostRun } from './worker-pool.ts';
 import type { RunFigures } from './process-messages.ts';
 
@@ -7,13 +7,13 @@ const nothing = {
   faultHits: {}, sometimes: {}, unexercised: [], faultKinds: {}, intent: {}, measures: {},
 } as const;
 
-/** A run whose scenario cannot be served; `message` says why. */
+/** A run whose scenario cannot be run; `message` says why. */
 export function refusedFigures(message: string, wallSeconds: number): RunFigures {
   const findings = [{ class: 'invalid', property: '', message }] as const;
   return { ...nothing, verdict: 'invalid', wallSeconds, findings, shape: `invalid ${message}` };
 }
 
-/** A run whose process died, hung or ran out of memory: one failure like others, told apart by how it ended. */
+/** A run whose process died, hung or ran out of memory: an ordinary failure, whose shape says how the process ended. */
 export function lostFigures({ lost, wallSeconds }: LostRun): RunFigures {
   const message = `its process ${lost}`;
   const shape = `lost ${message.replaceAll(/\d+(?:\.\d+)?/gu, '…').slice(0, 160)}`;

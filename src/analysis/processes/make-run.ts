@@ -1,8 +1,8 @@
 /**
- * Makes one run of a study or hunt in this process: no folder, no threads, figures instead of files.
+ * Executes one run of a study or hunt in this process: no folder, no threads, figures instead of files.
  *
- * Tasks are computed on this process's own thread, because there is a process for each processor
- * already. What a run may throw becomes a verdict, so that one run never takes others with it.
+ * Tasks are computed on this process's own thread, because there is a process for each processor already. An exception in a run
+ * becomes a verdict, so that it never affects other runs.
  */
 import { IntentWatch } from '../../host/intent.ts';
 import { SectionRefused } from '../../protocols/define.ts';
@@ -30,12 +30,12 @@ export interface MakeRunOptions {
   readonly quick?: boolean;
 }
 
-/** Makes runs one after another, with one memory of task results. */
+/** Executes runs one after another, with a shared cache of task results. */
 export class RunMaker {
   readonly #trials = new TrialRunner();
   readonly #intent = new IntentWatch();
 
-  /** Makes a run. Throws only for bugs of Orrery outside of the run itself. */
+  /** Executes a run. Throws only for bugs of Orrery outside of the run itself. */
   async make(scenario: ResolvedScenario, options: MakeRunOptions): Promise<RunFigures> {
     const { registry, files, measures, watchIntent = false, quick = false } = options;
     const watches = measures.map((chosen) => startWatch(chosen, registry));

@@ -1,8 +1,8 @@
 /**
  * A scenario as a process holds it between runs: its roles imported, its text parsed, its data read.
  *
- * Only what a seed decides is done for each run. The parent process has resolved the text before, so
- * that most errors are excluded.
+ * Only the seed-dependent work is done for each run. The parent process has resolved the text before, so that most errors are
+ * excluded.
  */
 import { systems } from '../../actors/systems.ts';
 import { assert } from '../../kernel/assert.ts';
@@ -69,7 +69,7 @@ export class PreparedSource {
     return this.#mutated.registry;
   }
 
-  /** The scenario with a seed in the place of its own. What only some seeds make wrong is an end of the run. */
+  /** The scenario with `seed` instead of its own. An error that only some seeds cause becomes the result of that run. */
   resolve(seed: number): ResolvedRun {
     assert(this.#root !== null, 'runs of this source come resolved');
     this.#resolver ??= resolverOfSeeds(this.#root, this.registry);

@@ -1,4 +1,4 @@
-/** What a study or hunt and the processes that make its runs say to each other. Types only. */
+/** Messages between a study or hunt and its worker processes. Types only. */
 import type { LedgerEntry } from '../results/entry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import type { MutantChange } from '../mutation/mutants.ts';
@@ -23,14 +23,14 @@ export interface ProcessSetup {
   readonly scenarios: readonly ScenarioSource[];
   readonly dataFolder: string | null;
   readonly measures: readonly ChosenMeasure[];
-  /** Whether coverage of the charts is watched; not where it is left out. */
+  /** Whether chart coverage is collected; false by default. */
   readonly watchIntent?: boolean;
 }
 
-/** One run to be made: of a scenario that is resolved already, or of a source and a seed. */
+/** One run to execute: of a scenario that is resolved already, or of a source and a seed. */
 export type RunOrder =
   | { readonly kind: 'resolved'; readonly scenario: ResolvedScenario }
-  /** It gives a fingerprint, unless it is made `inFull`: from its first event, and with the SHA-256 of its trace. */
+  /** The run yields a fingerprint, unless it is executed `inFull`: from its first event, and with the SHA-256 of its trace. */
   | { readonly kind: 'seed'; readonly source: number; readonly seed: number; readonly mutant?: MutantChange; readonly inFull?: true };
 
 export type ToProcess = ProcessSetup | { readonly kind: 'run'; readonly order: RunOrder };

@@ -1,10 +1,10 @@
 /**
- * What a process of a study or hunt runs: it starts the learning backend once and then makes the runs
- * that it is given, one after another, until its parent goes away.
+ * The entry point of a worker process of a study or hunt. It starts the learning backend once, then executes the runs that it
+ * receives, one after another, until its parent disconnects.
  *
- * A terminal sends Ctrl-C, and its own end, to every process of its group; `timeout` does so with SIGTERM. The parent
- * decides what that means, and takes a process that ends by itself for a lost run, so this one does not hear it.
- * Everything that a run needs comes in by messages; nothing is written here.
+ * A terminal sends SIGINT and SIGHUP to the whole process group, and `timeout` does the same with SIGTERM. This process ignores
+ * them: the parent decides how to react, and would count a worker that exits by itself as a lost run. Everything that a run needs
+ * arrives in messages; nothing is written here.
  */
 import { startBackendOnNode } from '../../platform/backend.ts';
 import { assert, present } from '../../kernel/assert.ts';
@@ -45,7 +45,7 @@ async function makeRun(order: RunOrder): Promise<FromProcess> {
   const files = await source.filesOf(resolved.scenario);
   const id = source.idOf(resolved.scenario, files);
   const registry = order.mutant === undefined ? source.registry : source.mutated(order.mutant);
-  // A mutant's chart is another one; what it takes says nothing about the role.
+  // A mutant has a different chart, so its coverage says nothing about the role.
   const options = { registry, files, measures, watchIntent: watchIntent && order.mutant === undefined, quick: order.inFull !== true };
   const figures = await maker.make(resolved.scenario, options);
   return { kind: 'ended', id, figures };
@@ -57,7 +57,7 @@ process.on('message', (message: ToProcess) => {
   answer(message).then(
     (words) => process.send!(words),
     (error: unknown) => {
-      // A bug, or a machine that cannot train: the words reach the parent through standard error.
+      // A bug, or a machine that cannot train: the message reaches the parent through standard error.
       process.stderr.write(`${error instanceof Error ? (error.stack ?? error.message) : String(error)}\n`, () => process.exit(1));
     },
   );

@@ -1,10 +1,10 @@
 /**
- * Makes runs in processes of their own, several at a time, each process taking run after run.
+ * Executes runs in a pool of processes, each of which takes one run after another.
  *
- * Processes and not threads, because a run may die with everything around it: by memory, by a native
- * library, by a step that never ends. Such a run is lost, in words, its process is replaced, and the
- * others go on. Which process makes which run is invisible in what comes out. Work is taken piece by
- * piece from a source, so that it may be endless, or come from elsewhere.
+ * It uses processes rather than threads because a run can bring down its whole process: by exhausting memory, in a native library,
+ * or with a step that never ends. Such a run is reported as lost with a reason, its process is replaced, and the others continue.
+ * Results do not depend on which process executes which run. Work is pulled from a source one run at a time, so the source may be
+ * endless or remote.
  */
 import { fork } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
@@ -16,30 +16,30 @@ import { guardProcess } from '../../platform/guard.ts';
 import type { FromProcess, ProcessSetup, RunFigures, RunOrder, ToProcess } from './process-messages.ts';
 import { stopIdlePrograms } from '../../platform/programs/program-pool.ts';
 
-/** A run that was made. */
+/** A completed run. */
 export interface MadeRun {
   readonly figures: RunFigures;
   /** The run's id where its process resolved it, else null. */
   readonly id: string | null;
 }
 
-/** A run that came to nothing, and why, as the end of a sentence that begins with "its process". */
+/** A run without a result, and why, as the end of a sentence that begins with "its process". */
 export interface LostRun {
   readonly lost: string;
   readonly wallSeconds: number;
 }
 
-/** A run to be made, and the callback that gets its figures. */
+/** A run to execute, and the callback that gets its figures. */
 export interface OrderedRun {
   readonly order: RunOrder;
   readonly ended: (outcome: MadeRun | LostRun) => void | Promise<void>;
 }
 
-/** Gives runs away one by one; undefined when there are no more. */
+/** Hands out runs one by one; undefined when there are no more. */
 export type TakeRun = () => OrderedRun | undefined | Promise<OrderedRun | undefined>;
 
 export interface MakingOptions {
-  /** Processes that work at one time. */
+  /** Number of concurrent processes. */
   readonly jobs: number;
   readonly setup: ProcessSetup;
   /** Wall time after which a run counts as hung. */
@@ -50,7 +50,7 @@ export interface MakingOptions {
   readonly signal: AbortSignal;
 }
 
-/** Makes runs until the source has no more. Ends early when the signal says so; throws what the source or a teller throws. */
+/** Executes runs until the source is exhausted or the signal aborts. Rethrows errors of the source and of `ended` callbacks. */
 export async function makeRuns(take: TakeRun, options: MakingOptions): Promise<void> {
   void stopIdlePrograms(); // Planning may have started one; each worker process starts its own.
   const stop = new AbortController();
@@ -65,7 +65,7 @@ export async function makeRuns(take: TakeRun, options: MakingOptions): Promise<v
   if (failed !== undefined) throw failed.reason;
 }
 
-/** The module has the ending of this one: .ts in a checkout, .js in a package. */
+/** The module has the same extension as this one: .ts in a checkout, .js in a package. */
 const entry = fileURLToPath(
   new URL(import.meta.url.endsWith('.ts') ? './run-process.ts' : './run-process.js', import.meta.url),
 );
@@ -73,10 +73,10 @@ const entry = fileURLToPath(
 /** Wall time in which a process must be ready for its first run: far more than slow machines need. */
 const startMsMax = 120_000;
 
-/** Half of the young generation: most of what a run makes is soon gone, and with V8's 16 MiB a run costs a tenth more. */
+/** Semi-space size of the young generation. Most objects of a run are short-lived; with V8's 16 MiB a run costs 10 % more. */
 const youngMebibytes = 32;
 
-/** Letters of a dying process's last words that are kept. */
+/** Number of characters kept from the end of a process's standard error. */
 const wordsMax = 2_000;
 
 const isOver = ({ exitCode, signalCode }: ChildProcess): boolean => exitCode !== null || signalCode !== null;
@@ -103,7 +103,7 @@ class PoolWorker {
     }
   }
 
-  /** Makes one run; its process lives on only when it answered. Its time begins when the process is ready. */
+  /** Executes one run. The process is kept only if it answers. The time limit starts when the process is ready. */
   async #make(order: RunOrder): Promise<MadeRun | LostRun | 'aborted'> {
     const { setup, timeMsMax } = this.#options;
     if (this.#process === undefined) {
@@ -123,7 +123,7 @@ class PoolWorker {
     return { figures: outcome.figures, id: outcome.id };
   }
 
-  /** Says something to the process and awaits its answer, its end, the end of its time, or the signal. */
+  /** Sends a message to the process and waits for its answer, its exit, the timeout or the abort signal. */
   async #ask(child: ChildProcess, question: ToProcess, timeMsMax: number): Promise<FromProcess | LostRun | 'aborted'> {
     const { signal } = this.#options;
     if (signal.aborted) return 'aborted';
@@ -135,7 +135,7 @@ class PoolWorker {
       const aborted = (): void => settle('aborted');
       const answered = (answer: FromProcess): void => settle(answer);
       const exited = (code: number | null, by: NodeJS.Signals | null): void => {
-        // Its last words may still be on their way.
+        // Its last output may not have been read yet.
         finished(child.stderr!, () => lose(this.#deathWords(code, by)));
       };
       const failed = (error: Error): void => lose(`could not be reached: ${error.message}`);
@@ -147,7 +147,7 @@ class PoolWorker {
         child.off('message', answered).off('exit', exited).off('error', failed);
       };
       child.send(question, (error) => {
-        // The end of a process that has answered already is not reported any more.
+        // If the process exited after its previous answer, no further `exit` event will come.
         if (error === null) return;
         if (isOver(child)) exited(child.exitCode, child.signalCode);
         else failed(error);
@@ -159,7 +159,7 @@ class PoolWorker {
 
   #start(): ChildProcess {
     const { memoryMebibytes } = this.#options;
-    // Where this process keeps compiled code, which takes half off the start of the others.
+    // Sharing this process's compile cache halves the startup time of the workers.
     const compiled = getCompileCacheDir();
     const child = fork(entry, {
       env: { ...process.env, ...(compiled === undefined ? {} : { NODE_COMPILE_CACHE: compiled }) },
