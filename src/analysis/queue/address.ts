@@ -14,7 +14,7 @@ export interface PostgresAddress {
   readonly connectionString: string;
   /** `db.example.org:5432/orrery`: no user, no password. */
   readonly shown: string;
-  /** What must never be said, in every spelling that a message could have. */
+  /** Secrets that must never be printed, in every encoding that a message could contain. */
   readonly secrets: readonly string[];
 }
 
@@ -26,7 +26,7 @@ export interface PgliteAddress {
   readonly secrets: readonly [];
 }
 
-/** A queue that cannot be used, in words that hold no password. */
+/** The queue cannot be used. The message contains no password. */
 export class QueueRefused extends Error {
   static override readonly name = 'QueueRefused';
   override readonly name = 'QueueRefused';
@@ -37,7 +37,7 @@ const portDefault = '5432';
 
 const forms = 'expected postgres://USER@HOST:PORT/DATABASE or pglite:FOLDER';
 
-/** Reads an address. Throws `QueueRefused`, which repeats nothing of an address that cannot be read. */
+/** Reads an address. Throws `QueueRefused`, whose message quotes no part of an invalid address. */
 export function parseQueueAddress(text: string): QueueAddress {
   if (text.startsWith('pglite:')) return pgliteAddress(text.slice('pglite:'.length));
   if (!/^postgres(?:ql)?:\/\//u.test(text)) throw new QueueRefused(`the queue's address has an unsupported form: ${forms}`);
@@ -75,7 +75,7 @@ function decoded(text: string): string {
   }
 }
 
-/** A secret shorter than this says nothing by standing in a sentence, and taking it out would only garble. */
+/** A shorter secret is not revealed by occurring in a sentence, and redacting it would only garble the message. */
 const secretLettersMin = 3;
 
 /** A message on one line, with every spelling of a password taken out. */

@@ -1,9 +1,9 @@
 /**
  * Batches in pg-boss: sent, taken, kept alive, finished, given back.
  *
- * Each code has a queue of its own, so that a worker is never handed work that it would make with
- * other code. pg-boss delivers at least once: a batch whose worker goes silent is handed out again.
- * What a batch means, and whether its results are there, is not decided here.
+ * Each version of the code has a queue of its own, so that a worker is never handed work that it would run with different code.
+ * pg-boss delivers at least once: a batch whose worker goes silent is handed out again. What a batch means, and whether its results
+ * are there, is not decided here.
  */
 import { PgBoss } from 'pg-boss';
 import type { QueueDatabase } from './database.ts';
@@ -11,7 +11,7 @@ import { batchId, decodeBatch, workDigest } from './batch.ts';
 import type { Batch } from './batch.ts';
 import { batchesSchema } from './tables.ts';
 
-/** A batch that this process holds: `attempt` tells it from the same batch in other hands. */
+/** A batch that this process holds: `attempt` distinguishes it from other deliveries of the same batch. */
 export interface TakenBatch {
   readonly id: string;
   readonly attempt: number;
@@ -30,33 +30,33 @@ export type BatchState = 'waiting' | 'active' | 'completed' | 'failed' | 'cancel
 export interface BatchQueueOptions {
   /** Digest of the code of this process. */
   readonly code: string;
-  /** Told of what pg-boss meets in the background. */
+  /** Called with background errors of pg-boss. */
   readonly onError: (error: unknown) => void;
 }
 
 /** How often a batch is handed out before it is given up: each time, a worker went silent with it or gave it back. */
 export const attemptsMax = 10;
 
-/** How long a worker may be silent before its batches go to others: the least is that of pg-boss, for its heartbeats. */
+/** How long a worker may be silent before its batches go to others. The minimum is the shortest heartbeat that pg-boss allows. */
 export const takeOverSeconds = { min: 10, max: 3_600 } as const;
 
-/** How often a worker says that it lives: often enough for the shortest of these times. */
+/** Interval between a worker's heartbeats: short enough for the minimum takeover time. */
 export const heartbeatMs = 2_500;
 
 /** How often silent workers are looked for. */
 const superviseSeconds = 3;
 
-/** Longest time from taking a batch to its end: 24 h, the longest of pg-boss. Silent workers are found far earlier. */
+/** Longest time from taking a batch to its end: 24 h, the maximum that pg-boss allows. Silent workers are found far earlier. */
 const batchSecondsMax = 24 * 3600;
 
 /** How long a batch is remembered once it is done, and how long it may wait for a worker. */
 const rememberedSeconds = 24 * 3600;
 const waitingSecondsMax = 30 * 24 * 3600;
 
-/** Jobs of one INSERT. */
+/** Maximum jobs per INSERT. */
 const sentAtOnceMax = 50;
 
-/** Letters of the code's digest in the name of its queue. */
+/** Characters of the code's digest in the name of its queue. */
 const codeLetters = 16;
 const queueName = (code: string): string => `code-${code.slice(0, codeLetters)}`;
 
@@ -75,7 +75,7 @@ export class BatchQueue {
       backend: database.address.kind,
       schema: batchesSchema,
       schedule: false,
-      // Supervising finds silent workers; every process does it, so that none is needed for it.
+      // Supervising finds silent workers; every process does it, so that it depends on no particular process.
       superviseIntervalSeconds: superviseSeconds,
       monitorIntervalSeconds: superviseSeconds,
       reindex: false,
@@ -84,7 +84,7 @@ export class BatchQueue {
     this.#boss.on('error', options.onError);
   }
 
-  /** Opens the queue of this code, and makes it where there is none. Throws what the database throws. */
+  /** Opens the queue of this code, and creates it if necessary. Throws what the database throws. */
   static async open(database: QueueDatabase, options: BatchQueueOptions): Promise<BatchQueue> {
     const queue = new BatchQueue(database, options);
     try {
@@ -113,7 +113,7 @@ export class BatchQueue {
     return jobs.map(({ id }) => id);
   }
 
-  /** Takes the oldest batch that waits, but for those of works (by digest) that this process has refused. */
+  /** Takes the oldest waiting batch, skipping those whose work (by digest) this process has refused. */
   async take(refusedWorks: readonly string[]): Promise<TakenBatch | SpoiltBatch | undefined> {
     const [job] = await this.#boss.fetch<unknown>(this.#name, { ignoreGroups: [...refusedWorks], includeMetadata: true });
     if (job === undefined) return undefined;
@@ -124,7 +124,7 @@ export class BatchQueue {
     return { id, attempt, batch };
   }
 
-  /** Says that these are being worked on, and gives the ids of those that are no longer this process's own. */
+  /** Sends a heartbeat for these batches, and returns the ids of those that this process no longer holds. */
   async keepAlive(taken: readonly Pick<TakenBatch, 'id' | 'attempt'>[]): Promise<readonly string[]> {
     const lost: string[] = [];
     for (const one of taken) {
@@ -134,7 +134,7 @@ export class BatchQueue {
     return lost;
   }
 
-  /** Ends a batch whose results are all there. Of one that went to others meanwhile, nothing changes. */
+  /** Completes a batch whose results are all stored. Has no effect if the batch has since gone to another worker. */
   async finish(taken: Pick<TakenBatch, 'id' | 'attempt'>): Promise<void> {
     await this.#boss.complete(this.#name, attemptOf(taken));
   }
@@ -156,7 +156,7 @@ export class BatchQueue {
     if (waiting.length > 0) await this.#boss.deleteJob(this.#name, waiting);
   }
 
-  /** Forgets batches in any state, so that they can be sent again. */
+  /** Deletes batches in any state, so that they can be sent again. */
   async forget(ids: readonly string[]): Promise<void> {
     if (ids.length > 0) await this.#boss.deleteJob(this.#name, [...ids]);
   }
@@ -186,7 +186,7 @@ export class BatchQueue {
 /** Names one attempt to pg-boss, which then leaves later attempts of the same job alone. */
 const attemptOf = ({ id, attempt }: Pick<TakenBatch, 'id' | 'attempt'>) => ({ id, retryCount: attempt });
 
-/** How many jobs a command reached: pg-boss answers with it, though its type of an answer is empty. */
+/** The number of jobs that a command affected. pg-boss returns it, although its declared response type is empty. */
 function affectedBy(answer: object): unknown {
   return 'affected' in answer ? answer.affected : undefined;
 }

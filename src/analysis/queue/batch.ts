@@ -1,9 +1,8 @@
 /**
- * A batch: some seeds of one scenario, with all that a worker on another machine needs to make them.
+ * A batch: some seeds of one scenario, with all that a worker on another machine needs to run them.
  *
- * The scenario's text travels. A role file is code, and a worker has the same checkout, so roles are
- * named by path and digest. Everything that comes out of a queue passes `decodeBatch`: any program
- * with the queue's password may have put it there.
+ * The batch contains the scenario's text. A role file is code, and a worker has the same checkout, so roles are named by path and
+ * digest. Everything that comes out of a queue passes `decodeBatch`: any program with the queue's password may have put it there.
  */
 import * as Schema from 'effect/Schema';
 import { toHex } from '../../kernel/bytes.ts';
@@ -11,7 +10,7 @@ import { encode } from '../../kernel/codec.ts';
 import { limits } from '../../kernel/limits.ts';
 import { sha256Node } from '../../platform/sha256.ts';
 
-/** Seeds of one batch. */
+/** Maximum seeds per batch. */
 export const seedsPerBatchMax = 1_000;
 
 const Digest = Schema.String.check(Schema.isPattern(/^[0-9a-f]{64}$/u));
@@ -21,7 +20,7 @@ const text = (lettersMax: number) => Schema.String.check(Schema.isMaxLength(lett
 
 /** What all batches of one scenario in one hunt share: a `HuntScenario` without what only its planner's machine knows. */
 export const QueuedWork = Schema.Struct({
-  /** Digest of the code, `codeId` of run/identity. */
+  /** Digest of the code, `codeId` of scenario/identity. */
   code: Digest,
   /** `HuntScenario.digest`: the scenario part of the runs' keys, which covers parameters, roles and data. */
   scenario: Digest,
@@ -41,7 +40,7 @@ export type QueuedWork = typeof QueuedWork.Type;
 const Batch = Schema.Struct({
   version: Schema.Literal(1),
   work: QueuedWork,
-  /** Made a second time, to compare: results that are there already are no reason to leave a seed out. */
+  /** Whether these are repeats for comparison: a seed is run even if its result is already stored. */
   repeats: Schema.Boolean,
   seeds: Schema.Array(Seed).check(Schema.isMinLength(1), Schema.isMaxLength(seedsPerBatchMax)),
 });
@@ -64,8 +63,8 @@ export function workDigest(work: QueuedWork): string {
 }
 
 /**
- * Names a batch by its content, in the form of a UUID, so that sending it twice changes nothing:
- * version 8 of RFC 9562, whose bits are for the maker to choose.
+ * Names a batch by its content, in the form of a UUID, so that sending it twice changes nothing: version 8 of RFC 9562, whose bits
+ * are application-defined.
  */
 export function batchId({ work, repeats, seeds }: Batch): string {
   const hex = toHex(sha256Node(encode([workDigest(work), repeats, seeds])));

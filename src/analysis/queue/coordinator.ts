@@ -1,9 +1,9 @@
 /**
- * The coordinator: puts the work of a hunt into a queue, and gathers what workers make of it.
+ * The coordinator: puts the work of a hunt into a queue and collects the workers' results.
  *
- * It stands where a local hunt has its processes: work in by a source, entries out by a sink. Of work
- * it keeps a bounded number of batches under way, so that a hunt that is stopped leaves little behind.
- * Which worker made a run, and how often it was begun, is invisible in what comes out.
+ * It replaces the processes of a local hunt: work comes from a source and entries go to a sink. It bounds the number of batches in
+ * flight, so that a stopped hunt leaves few behind. The results do not depend on which worker executed a run or how often the run
+ * was started.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { noId } from '../hunt/make-work.ts';
@@ -27,7 +27,7 @@ export interface CoordinatorOptions {
   readonly seedsPerBatch: number;
   /** How long a worker may be silent before its batches go to others; whole seconds. */
   readonly takeOverAfterSeconds: number;
-  /** Made a second time, to compare. */
+  /** Whether the runs are repeats, for comparison. */
   readonly repeats: boolean;
   /** Whether no further run is to be begun. */
   readonly isTimeUp: () => boolean;
@@ -35,20 +35,20 @@ export interface CoordinatorOptions {
   readonly tell: (words: string) => void;
 }
 
-/** A batch under way, with the seeds of which nothing is known yet. */
+/** A batch in flight, with the seeds that have no result yet. */
 interface SentBatch {
   readonly batch: Batch;
   readonly missing: Set<number>;
 }
 
-/** Seeds under way at one time: enough for hundreds of workers, and few enough to ask for in one statement. */
+/** Maximum seeds in flight: enough for hundreds of workers, and few enough to query in one statement. */
 const seedsUnderWayMax = 5_000;
 
-/** Wait between two looks for results, and the least time between two looks at the batches themselves. */
+/** Polling interval for results, and minimum polling interval for batch states. */
 const pollMs = 300;
 const statesMs = 3_000;
 
-/** After so long without any result, it says that it waits. */
+/** After this long without a result, the coordinator reports that it is waiting. */
 const silenceMs = 60_000;
 
 export class Coordinator {
@@ -57,7 +57,7 @@ export class Coordinator {
   readonly #source: WorkSource;
   readonly #sink: RunSink;
   readonly #sent = new Map<string, SentBatch>();
-  /** Every seed that was sent, by scenario digest, for a last look at alarms. */
+  /** Every seed that was sent, by scenario digest, for a final check for nondeterminism alarms. */
   readonly #asked = new Map<string, number[]>();
   #drained = false;
   #statesAtMs = 0;
@@ -70,7 +70,7 @@ export class Coordinator {
     this.#works = plan.scenarios.map((scenario) => queuedWork(plan.code, scenario, options.folder));
   }
 
-  /** Ends when everything that the source gave is answered, or time is up, or the signal says so. */
+  /** Resolves when all work from the source has results, time is up, or the signal aborts. */
   async run(): Promise<void> {
     const { signal, isTimeUp } = this.#options;
     try {
@@ -90,7 +90,7 @@ export class Coordinator {
     }
   }
 
-  /** Takes a result that was made on this machine, before it is in the database. */
+  /** Passes an awaited result to the sink. Local results come here before they are in the database. */
   async fold(entry: LedgerEntry): Promise<void> {
     for (const [id, { batch, missing }] of this.#sent) {
       if (batch.work.scenario !== entry.scenario || batch.work.code !== entry.code || !missing.delete(entry.seed)) continue;
@@ -131,13 +131,13 @@ export class Coordinator {
     this.#asked.set(work.scenario, [...(this.#asked.get(work.scenario) ?? []), ...seeds]);
     if (!repeats) await patience.through(() => results.forgetLost(work, seeds));
     const known = repeats ? new Set<number>() : await patience.through(() => results.known(work, seeds));
-    // Known seeds are a batch that is never sent, and is answered at the next look for results.
+    // Known seeds form batches that are never sent; the next poll finds their results.
     const batches = batchesOf(work, seeds.filter((seed) => !known.has(seed)), { repeats, seedsPerBatch });
     for (const batch of batchesOf(work, seeds.filter((seed) => known.has(seed)), { repeats, seedsPerBatch })) this.#await(batch);
     await this.#sendBatches(batches);
   }
 
-  /** A batch that has ended before, although something of it is wanted now, is sent again. */
+  /** Sends batches. A batch that ended earlier is deleted and sent again, because some of its results are needed now. */
   async #sendBatches(batches: readonly Batch[]): Promise<void> {
     const { queue, patience, takeOverAfterSeconds } = this.#options;
     if (batches.length === 0) return;
@@ -153,7 +153,7 @@ export class Coordinator {
     this.#sent.set(batchId(batch), { batch, missing: new Set(batch.seeds) });
   }
 
-  /** Takes results that have come. A repeat's results are there from before, so that it is awaited by its batch. */
+  /** Collects new results. Repeats already have results from their first run, so their batch state is polled instead. */
   async #gather(): Promise<void> {
     if (this.#options.repeats) return;
     for (const work of this.#works) {
@@ -179,16 +179,16 @@ export class Coordinator {
     }
   }
 
-  /** What became of the batches: one that ended, or is gone, without all of its results must not be waited for. */
+  /** Polls the batch states, to avoid waiting for a batch that ended or disappeared without all of its results. */
   async #lookAtBatches(): Promise<void> {
     const { queue, patience, repeats } = this.#options;
-    // A repeat is known to be done by its batch alone.
+    // Only the state of its batch shows that a repeat is done.
     const betweenMs = repeats ? pollMs : statesMs;
     if (this.#sent.size === 0 || performance.now() - this.#statesAtMs < betweenMs) return;
     this.#statesAtMs = performance.now();
     const ids = [...this.#sent.keys()];
     const states = await patience.through(() => queue.states(ids));
-    // Results that came between the two questions count, so they are asked for after the states.
+    // Query the results after the states, so that results written in between are counted.
     await this.#gather();
     for (const id of ids) {
       const sent = this.#sent.get(id);
@@ -200,7 +200,7 @@ export class Coordinator {
     }
   }
 
-  /** Of a repeat that differed the alarm is the news, of others that there was none. */
+  /** Reports the alarm for each repeat that differed, and the stored result for the others. */
   async #takeRepeats({ batch: { work, seeds } }: SentBatch): Promise<void> {
     const { results, patience } = this.#options;
     for (const entry of await patience.through(() => results.alarms(work, seeds))) await this.fold(entry);
@@ -215,7 +215,7 @@ export class Coordinator {
     }
   }
 
-  /** A run that two workers made may have become an alarm after its result was taken. */
+  /** A run that two workers executed may have raised an alarm after its result was collected. */
   async #lateAlarms(): Promise<void> {
     const { results, patience, repeats } = this.#options;
     if (repeats) return;

@@ -1,9 +1,9 @@
 /**
- * The database under a queue: PostgreSQL on a server, or PGlite (PostgreSQL compiled to WebAssembly)
- * in a folder, behind one function that runs a statement.
+ * The database under a queue: PostgreSQL on a server, or PGlite (PostgreSQL compiled to WebAssembly) in a folder, behind one
+ * function that runs a statement.
  *
- * Opens and closes them, and says in words what is wrong with one that cannot serve. It knows no
- * table; those are tables.ts for results, and pg-boss's own for batches.
+ * Opens and closes them, and explains why a database is unusable. It defines no tables: tables.ts defines those for results, and
+ * pg-boss those for batches.
  */
 import type { PgliteAddress, PostgresAddress, QueueAddress } from './address.ts';
 import { QueueRefused, withoutSecrets } from './address.ts';
@@ -23,23 +23,23 @@ export interface QueueDatabase {
 }
 
 export interface OpeningOptions {
-  /** How long a server that does not answer is tried. */
+  /** How long to retry a server that does not answer. */
   readonly connectMsMax: number;
   readonly signal: AbortSignal;
   readonly tell: (words: string) => void;
 }
 
-/** The oldest PostgreSQL that pg-boss 12 serves, as in its README, in the form of `server_version_num`. */
+/** The oldest PostgreSQL that pg-boss 12 supports, according to its README, in the form of `server_version_num`. */
 const versionMin = 130_000;
 
-/** Connections of one process: batches, results and heartbeats at one time. */
+/** Connections per process: enough for concurrent batch, result and heartbeat queries. */
 const connectionsMax = 4;
 
 /** A connection or a statement that takes longer counts as lost. */
 const connectionMsMax = 5_000;
 const statementMsMax = 60_000;
 
-/** Opens a database and checks that it can serve. Throws `QueueRefused`. */
+/** Opens a database and checks that it is usable. Throws `QueueRefused`. */
 export async function openDatabase(address: QueueAddress, options: OpeningOptions): Promise<QueueDatabase> {
   const database = address.kind === 'pglite' ? await openPglite(address) : await openPostgres(address);
   try {
@@ -51,7 +51,7 @@ export async function openDatabase(address: QueueAddress, options: OpeningOption
   }
 }
 
-/** An error of a database in words, for people who did not write the statement. */
+/** Translates a database error into a message for users. */
 export function refusalOf(error: unknown, address: QueueAddress): QueueRefused {
   if (error instanceof QueueRefused) return error;
   const { code } = error as NodeJS.ErrnoException;
@@ -64,13 +64,13 @@ export function refusalOf(error: unknown, address: QueueAddress): QueueRefused {
   return new QueueRefused(`${shown} cannot serve as a queue: ${message}`);
 }
 
-/** What an error says; Node's error for a host with several addresses says it in its parts only. */
+/** An error's message. For a host with several addresses, Node's `AggregateError` has messages only in its inner errors. */
 export function wordsOf(error: unknown): string {
   if (error instanceof AggregateError && error.message === '') return error.errors.map(wordsOf).join('; ');
   return error instanceof Error ? error.message : String(error);
 }
 
-/** Waits for a server that is only starting; a wrong password or version is told at once. */
+/** Waits for a server that is still starting; a wrong password or version is reported at once. */
 async function firstAnswer(database: QueueDatabase, { connectMsMax, signal, tell }: OpeningOptions): Promise<void> {
   const from = performance.now();
   for (let tries = 0; ; tries += 1) {
@@ -111,13 +111,13 @@ async function openPostgres(address: PostgresAddress): Promise<QueueDatabase> {
   } catch (error) {
     throw refusalOf(error, address);
   }
-  // An idle connection that breaks tells it here; the next statement meets the outage by itself.
+  // A broken idle connection reports its error here; the next statement detects the outage anyway.
   pool.on('error', () => {});
   return {
     address,
     run: async (text, values) => {
       const answer = await pool.query(text, values === undefined ? undefined : [...values]);
-      // Several statements at once have an answer each.
+      // A query with several statements returns one result per statement.
       const answers = Array.isArray(answer) ? (answer as (typeof answer)[]) : [answer];
       return { rows: answers.flatMap(({ rows }) => rows as Record<string, unknown>[]) };
     },

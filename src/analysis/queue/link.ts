@@ -1,8 +1,7 @@
 /**
  * A process's connection to a queue: the database, its tables, and the batches of this process's code.
  *
- * Everything that speaks to the queue goes through one of these, so that an outage is told once and
- * no password is told at all.
+ * All access to the queue goes through it, so that an outage is reported once and no password is ever printed.
  */
 import { hostname } from 'node:os';
 import { parseQueueAddress, QueueRefused, withoutSecrets } from './address.ts';
@@ -18,7 +17,7 @@ export interface LinkOptions {
   readonly address: string;
   /** Digest of the code of this process. */
   readonly code: string;
-  /** How long a server that does not answer is tried at the start. */
+  /** How long to retry a server that does not answer at startup. */
   readonly connectMsMax: number;
   /** What is safe during an outage, as a part of a sentence. */
   readonly meanwhile: string;
@@ -30,7 +29,7 @@ export class QueueLink {
   readonly queue: BatchQueue;
   readonly results: ResultTable;
   readonly patience: Patience;
-  /** The queue as it may be shown. */
+  /** The queue's address for display, without credentials. */
   readonly shown: string;
   readonly #database: QueueDatabase;
 
@@ -42,7 +41,7 @@ export class QueueLink {
     this.shown = database.address.shown;
   }
 
-  /** Connects, and makes what is missing. Throws `QueueRefused`. */
+  /** Connects, and creates the tables and the queue if they are missing. Throws `QueueRefused`. */
   static async open({ address: text, code, meanwhile, ...options }: LinkOptions): Promise<QueueLink> {
     const address = parseQueueAddress(text);
     const database = await openDatabase(address, options);
@@ -50,7 +49,7 @@ export class QueueLink {
     const inWords = (error: unknown): string => withoutSecrets(wordsOf(error), address);
     const patience = new Patience({ signal, tell, inWords, shown: address.shown, meanwhile });
     const told = new Set<string>();
-    // What pg-boss meets in the background during an outage, the work itself meets and tells as well.
+    // Background errors of pg-boss during an outage are skipped: the foreground work hits the outage too and reports it.
     const onError = (error: unknown): void => {
       const words = `The queue at ${address.shown} reported an error: ${inWords(error)}`;
       if (isAway(error) || told.has(words)) return;
@@ -67,7 +66,7 @@ export class QueueLink {
     }
   }
 
-  /** An error of the queue as words without secrets; other errors are returned unchanged. */
+  /** Converts a queue error to a `QueueRefused` without secrets; other errors are returned unchanged. */
   refusal(error: unknown): unknown {
     const isOfDatabase = error instanceof QueueRefused || isAway(error) || (error instanceof Error && 'severity' in error);
     return isOfDatabase ? refusalOf(error, this.#database.address) : error;
@@ -79,5 +78,5 @@ export class QueueLink {
   }
 }
 
-/** Names a worker beside its results: the machine and the process, which nothing else is derived from. */
+/** The worker name stored with its results: host and process id. Nothing else is derived from it. */
 export const workerName = (): string => `${hostname()}:${process.pid}`;

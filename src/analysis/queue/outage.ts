@@ -1,9 +1,8 @@
 /**
- * What to do while a database is away: wait, and try again.
+ * Waits and retries while a database is unavailable.
  *
- * Tells errors that pass with time (the server restarts, the network is cut) from those that do not
- * (a wrong statement, a missing right). Every statement of the queue may be repeated, so one whose
- * answer was lost is simply made again.
+ * Distinguishes transient errors (a server restart, a network failure) from permanent ones (an invalid statement, a missing
+ * privilege). Every statement of the queue is safe to repeat, so one whose response was lost is simply retried.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 
@@ -13,16 +12,16 @@ const networkCodes = new Set(
 );
 
 /**
- * SQLSTATE of PostgreSQL (its documentation, appendix A) that pass: class 08 connection exceptions,
- * 53 insufficient resources, 57P01 to 57P05 shutting down, starting up or dropped, 40001 and 40P01
- * lost against another transaction, 25006 a standby that is still read-only.
+ * Transient SQLSTATE codes of PostgreSQL (its documentation, appendix A): class 08 connection exceptions, 53 insufficient resources,
+ * 57P01 to 57P05 shutting down, starting up or dropped, 40001 and 40P01 serialization failure and deadlock, 25006 a standby that is
+ * still read-only.
  */
 const passingStates = /^(?:08...|53...|57P0[1-5]|40001|40P01|25006)$/u;
 
-/** Words of pg and pg-pool, which give these errors no code. */
+/** Messages of pg and pg-pool, which give these errors no code. */
 const drivingWords = /terminated|timeout|timed out|not queryable|connection error|closed the connection/iu;
 
-/** Whether an error says that the database is away for now. */
+/** Whether an error says that the database is temporarily unavailable. */
 export function isAway(error: unknown): boolean {
   if (!(error instanceof Error)) return false;
   const { code } = error as NodeJS.ErrnoException;
@@ -40,19 +39,19 @@ export function waitMs(tries: number): number {
 }
 
 export interface PatienceOptions {
-  /** Ends the waiting; what was tried then fails with its last error. */
+  /** Stops the retries; the operation then fails with its last error. */
   readonly signal: AbortSignal;
-  /** Told once when the database goes away, and once when it is back. */
+  /** Called once when the database becomes unavailable, and once when it is back. */
   readonly tell: (words: string) => void;
-  /** The error in words without secrets. */
+  /** Formats an error without secrets. */
   readonly inWords: (error: unknown) => string;
-  /** The database as it is shown. */
+  /** The database's address for display. */
   readonly shown: string;
-  /** What is safe meanwhile, as the end of the sentence that tells of an outage. */
+  /** What is safe meanwhile, as the end of the sentence that reports an outage. */
   readonly meanwhile: string;
 }
 
-/** Repeats work until the database answers. Several may wait through one of these; it tells of each outage once. */
+/** Retries work until the database answers. Several callers may share an instance, which reports each outage once. */
 export class Patience {
   readonly #options: PatienceOptions;
   #awaySinceMs: number | undefined;
@@ -61,7 +60,7 @@ export class Patience {
     this.#options = options;
   }
 
-  /** The answer of `work`, repeated through outages. Throws what does not pass with time. */
+  /** The result of `work`, retried during outages. Throws permanent errors. */
   async through<T>(work: () => Promise<T>): Promise<T> {
     const { signal } = this.#options;
     for (let tries = 0; ; tries += 1) {

@@ -1,9 +1,8 @@
 /**
- * The folder of a PGlite queue, which one process uses at a time, by a lock file of our own.
+ * The folder of a PGlite queue, which one process uses at a time, enforced by our own lock file.
  *
- * PGlite does not keep two processes apart, and concurrent writes destroy the database
- * (electric-sql/pglite issue 709), so the lock is taken before it is opened. A lock whose process
- * is gone has no effect (see node/storage/lock).
+ * PGlite does not lock out a second process, and concurrent writes destroy the database (electric-sql/pglite issue 709), so the lock
+ * is taken before it is opened. A lock whose process is gone has no effect (see node/storage/lock).
  */
 import { existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -19,7 +18,7 @@ export interface LockedFolder {
   readonly unlock: () => void;
 }
 
-/** Takes the folder for this process, and makes it where there is none. Throws `QueueRefused`. */
+/** Locks the folder for this process, and creates it if necessary. Throws `QueueRefused`. */
 export function lockPgliteFolder({ folder, shown }: PgliteAddress): LockedFolder {
   try {
     mkdirSync(folder, { recursive: true });

@@ -1,9 +1,8 @@
 /**
- * Makes the work of a hunt through a queue: the same as making it in processes of this machine, with
- * other machines helping.
+ * Executes the work of a hunt through a queue, like local execution but with other machines helping.
  *
- * The hunting process coordinates, and works itself as well where it has jobs. What its own processes
- * make is folded into the hunt at once and delivered in the background, so that an outage loses nothing.
+ * The hunting process coordinates, and also acts as a worker unless `jobs` is 0. Its own results are added to the hunt at once and
+ * delivered in the background, so that an outage loses nothing.
  */
 import { makeWork } from '../hunt/make-work.ts';
 import type { WorkMaker } from '../hunt/make-work.ts';
@@ -22,7 +21,7 @@ export interface QueuedHuntOptions extends ServingOptions {
   readonly tell: (words: string) => void;
 }
 
-/** A maker of work that uses a queue. What it throws of the database's errors holds no password. */
+/** A `WorkMaker` that uses a queue. The database errors that it throws contain no password. */
 export function queuedWorkMaker({ link, seedsPerBatch, takeOverAfterSeconds, tell, ...serving }: QueuedHuntOptions): WorkMaker {
   return async (plan, source, sink, options) => {
     const { queue, results, patience } = link;
@@ -43,7 +42,7 @@ export function queuedWorkMaker({ link, seedsPerBatch, takeOverAfterSeconds, tel
       idleMsMax: Infinity,
       timeMsBudget: Infinity,
     });
-    // Whichever ends first, the coordinator when all is answered or one of both by an error, ends the other.
+    // Whichever ends first stops the other: the coordinator when it has all results, or either of them on an error.
     const end = (): void => over.abort();
     const parts = [coordinator.run().finally(end), ...(options.jobs === 0 ? [] : [worker.run().finally(end)])];
     const failed = (await Promise.allSettled(parts)).find((part) => part.status === 'rejected');

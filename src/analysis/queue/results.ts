@@ -1,9 +1,9 @@
 /**
- * Results of runs in a database: each key once, however often and on whichever machine its run was made.
+ * Results of runs in a database: each key once, however often and on whichever machine its run was executed.
  *
- * A result is written in one statement, so a worker that dies leaves it whole or not at all. The same
- * run again changes nothing; one with another trace is an alarm beside it. What is read back passes
- * the ledger's schema, as any program may have written it.
+ * A result is written in one statement, so a worker that dies writes it completely or not at all. Writing the same run again changes
+ * nothing; a run with a different trace is stored separately, as an alarm. What is read back is validated against the ledger's
+ * schema, as any program may have written it.
  */
 import * as Schema from 'effect/Schema';
 import { LedgerEntry } from '../results/entry.ts';
@@ -17,16 +17,16 @@ export interface ResultFamily {
   readonly scenario: string;
 }
 
-/** Letters of one entry. What is longer is cut before it is written (see `entryText`), and refused when it is read. */
+/** Maximum characters of an entry. A longer one is shortened before writing (see `entryText`) and refused on reading. */
 export const entryLettersMax = 65_536;
 
-/** Letters of a finding's message that stay when an entry is too long. */
+/** Characters of a finding's message that are kept when an entry is too long. */
 const messageLettersMax = 2_000;
 
-/** Rows of one answer. */
+/** Maximum rows per query. */
 const rowsMax = 500;
 
-/** One letter more than may be, which tells an entry that is too long without fetching all of it. */
+/** Fetches one character more than the limit, to detect an oversized entry without fetching all of it. */
 const entryColumn = `left(entry, ${entryLettersMax + 1}) AS entry`;
 
 const decodeEntry = Schema.decodeUnknownSync(LedgerEntry, { onExcessProperty: 'error' });
@@ -41,8 +41,8 @@ export class ResultTable {
   }
 
   /**
-   * Writes a result and says whether another trace stood there already, which is then an alarm. A run
-   * that was lost never replaces one that was made.
+   * Writes a result and returns whether a different trace was already stored, which raises an alarm. A lost run never replaces a
+   * completed one.
    */
   async write(entry: LedgerEntry, worker: string): Promise<{ readonly differs: boolean }> {
     const { code, scenario, seed, verdict, trace } = entry;
@@ -63,14 +63,14 @@ export class ResultTable {
     return rows.map((row) => this.#entryOf(row, { code, scenario }));
   }
 
-  /** What runs with the keys of these seeds came to that had another trace than the result. */
+  /** The entries of those runs of these seeds whose trace differed from the stored result. */
   async alarms({ code, scenario }: ResultFamily, seeds: readonly number[]): Promise<readonly LedgerEntry[]> {
     const text = `SELECT seed, ${entryColumn} FROM ${resultsSchema}.alarms a WHERE ${sameRun('a')} LIMIT ${rowsMax}`;
     const { rows } = await this.#database.run(text, [code, scenario, seeds]);
     return rows.map((row) => this.#entryOf(row, { code, scenario }));
   }
 
-  /** Takes results away whose runs were lost, so that these are made again. */
+  /** Deletes the results of lost runs, so that they are executed again. */
   async forgetLost({ code, scenario }: ResultFamily, seeds: readonly number[]): Promise<void> {
     const text = `DELETE FROM ${resultsSchema}.results r WHERE ${sameRun('r')} AND verdict = 'lost'`;
     await this.#database.run(text, [code, scenario, seeds]);
@@ -94,9 +94,9 @@ export class ResultTable {
 }
 
 /**
- * The row that stands after the statement is what `standing` returns, with its lock held, so that two
- * workers who write one key at one time cannot miss each other. A fingerprint is compared with
- * fingerprints only; beside a SHA-256 the verdicts decide, as in the ledger.
+ * `standing` returns the row as it is after the statement and holds its lock, so two workers that write the same key concurrently
+ * cannot miss each other. A fingerprint is compared only with a fingerprint; against a SHA-256, the verdicts are compared instead,
+ * as in the ledger.
  */
 const writeStatement = `
   WITH standing AS (
@@ -117,8 +117,8 @@ const writeStatement = `
 `;
 
 /**
- * The entry as JSON. Of one that is too long only the first finding stays, with its message cut, and then no
- * hits by single faults, of which there may be thousands; a hunt counts them by kind.
+ * The entry as JSON. If it is too long, only the first finding is kept, with a truncated message. If it is still too long, the hit
+ * counts per fault are dropped: there may be thousands, and a hunt counts hits by kind.
  */
 function entryText(entry: LedgerEntry): string {
   const findings = entry.findings.slice(0, 1).map((finding) => ({ ...finding, message: finding.message.slice(0, messageLettersMax) }));

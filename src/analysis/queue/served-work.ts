@@ -1,9 +1,8 @@
 /**
- * From work that came out of a queue to a plan that this machine can make, or why it cannot.
+ * Turns work from a queue into a plan that this machine can execute, or says why it cannot.
  *
- * Roles are code: only files inside the working folder are imported, and only when their digests
- * are those of the sender's files. The key that results are kept under is computed again here, so a
- * machine whose data differ finds out before it runs anything.
+ * Roles are code: only files inside the working folder are imported, and only when their digests are those of the sender's files.
+ * The key that results are kept under is computed again here, so a machine whose data differ finds out before it runs anything.
  */
 import { realpathSync } from 'node:fs';
 import { dirname, isAbsolute, relative, resolve, sep } from 'node:path';
@@ -42,13 +41,13 @@ export function queuedWork(code: string, scenario: HuntScenario, folder: string)
   }
   return {
     code, scenario: digest, name, text, overrides, data,
-    // Without roles the path is only a name, and that of this machine says nothing to others.
+    // Without roles the path is only a name, and a local path means nothing to other machines.
     file: isInside ? file.split(sep).join('/') : `${name}.yaml`,
     roleFiles: scenario.roleFiles.map(({ written, digest: ofFile }) => ({ written, digest: ofFile })),
   };
 }
 
-/** Makes work one's own. Throws only for bugs of Orrery. */
+/** Validates queued work and plans it on this machine. Throws only for bugs of Orrery. */
 export async function serveWork(work: QueuedWork, seed: number, { folder, systems, dataFolder }: ServingOptions): Promise<ServedWork> {
   const file = resolve(folder, work.file);
   if (!isWithin(folder, file)) return refused(`names ${work.file}, which is outside of the working folder`);

@@ -1,8 +1,8 @@
 /**
  * The tables of results, beside those that pg-boss keeps for batches: their statements and version.
  *
- * They are in a schema of their own, so that a database may serve other programs as well. The one
- * place that knows the columns; who reads and writes rows is results.ts.
+ * They are in a schema of their own, so that a database may serve other programs as well. The columns are defined only here;
+ * results.ts reads and writes the rows.
  */
 import { QueueRefused } from './address.ts';
 import type { QueueDatabase } from './database.ts';
@@ -11,15 +11,15 @@ import type { QueueDatabase } from './database.ts';
 export const resultsSchema = 'orrery_hunt';
 export const batchesSchema = 'orrery_hunt_queue';
 
-/** The number of the tables below; a database with another one is refused. */
+/** The version of the tables below; a database with another one is refused. */
 export const tablesVersion = 1;
 
-/** Any number that no other program takes a lock on; two processes must not make the tables at one time. */
+/** An arbitrary advisory lock id that no other program uses; two processes must not create the tables concurrently. */
 const lockNumber = 7_133_712_089;
 
 /**
- * `results` has what stands for a run; `alarms` what a run with the same key came to that had another
- * trace. An entry is JSON text, as PostgreSQL's own JSON cannot hold every text that a message may be.
+ * `results` holds the accepted result of a run; `alarms` holds results with the same key but a different trace. An entry is stored
+ * as JSON text, because PostgreSQL's JSON type cannot hold every string that a message may contain.
  */
 const statements = `
   BEGIN;
@@ -41,9 +41,9 @@ const statements = `
   COMMIT;
 `;
 
-/** Makes the tables where they are missing. Throws `QueueRefused` for those of another version. */
+/** Creates the tables if they are missing. Throws `QueueRefused` for those of another version. */
 export async function prepareTables(database: QueueDatabase): Promise<void> {
-  // A user without the right to make schemas can still use tables that another user has made.
+  // A user without the privilege to create schemas can still use tables that another user created.
   const { rows } = await database.run(`SELECT to_regclass('${resultsSchema}.alarms') IS NOT NULL AS there`);
   if (rows[0]?.['there'] !== true) await database.run(statements);
   const version = Number((await database.run(`SELECT number FROM ${resultsSchema}.version`)).rows[0]?.['number']);

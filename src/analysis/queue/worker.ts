@@ -1,9 +1,9 @@
 /**
- * A worker: takes batches from a queue, has their runs made, and delivers each result as it comes.
+ * A worker: takes batches from a queue, executes their runs, and delivers each result as it comes.
  *
- * What is there already is not made again, so a batch that was taken over costs only its rest. A batch
- * that this machine cannot make (other roles, other data) is left for others. `makeRuns` makes the
- * runs themselves: in processes of this machine, as in a local hunt.
+ * Runs that already have a result are skipped, so a batch that was taken over costs only its remaining runs. A batch that this
+ * machine cannot run (different roles or data) is left for others. `makeRuns` executes the runs in local processes, as in a local
+ * hunt.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { HuntPlan, HuntWork, RunSink, WorkSource } from '../hunt/work.ts';
@@ -20,18 +20,18 @@ import type { LedgerEntry } from '../results/entry.ts';
 
 export interface WorkerOptions extends IntakeOptions {
   readonly results: ResultTable;
-  /** Names this worker beside its results. */
+  /** The worker name stored with its results. */
   readonly worker: string;
   readonly makeRuns: (plan: HuntPlan, source: WorkSource, sink: RunSink, signal: AbortSignal) => Promise<void>;
-  /** Puts a result where it is safe on this machine, before it is delivered. */
+  /** Stores a result locally before it is delivered. */
   readonly keep: (entry: LedgerEntry) => Promise<void>;
-  /** A result that is safe on this machine from before, by its key; it is delivered instead of made. */
+  /** Looks up a locally stored result by key; it is delivered instead of executing the run again. */
   readonly recall: (code: string, scenario: string, seed: number) => LedgerEntry | undefined;
-  /** It ends when the queue has had nothing for it for so long: 0 for at once, Infinity for never. */
+  /** The worker ends after being idle for this long: 0 for at once, Infinity for never. */
   readonly idleMsMax: number;
   /** Wall time after which no further run is begun. */
   readonly timeMsBudget: number;
-  /** Ends it at once; batches that it has go back. */
+  /** Stops the worker at once; its batches return to the queue. */
   readonly signal: AbortSignal;
 }
 
@@ -43,11 +43,11 @@ export interface WorkerEnd {
   readonly undelivered: number;
 }
 
-/** A batch in this worker's hands. */
+/** A batch that this worker holds. */
 interface OpenBatch {
   readonly taken: TakenBatch;
   readonly plan: HuntPlan;
-  /** Batches with the same group are made by the same processes. */
+  /** Batches with the same group are executed by the same processes. */
   readonly group: string;
   /** Seeds that no process has begun here. */
   readonly seeds: number[];
@@ -55,7 +55,7 @@ interface OpenBatch {
   readonly unarrived: Set<number>;
 }
 
-/** Wait between two looks into an empty queue. */
+/** Polling interval while the queue is empty. */
 const pollMs = 500;
 
 export class Worker {
@@ -66,7 +66,7 @@ export class Worker {
   readonly #open = new Map<string, OpenBatch>();
   readonly #finishing = new Set<Promise<void>>();
   #current: OpenBatch | undefined;
-  /** A batch that other processes have to make. */
+  /** A batch of a different group, which needs a new set of processes. */
   #next: OpenBatch | undefined;
   #batches = 0;
   #runs = 0;
@@ -87,7 +87,7 @@ export class Worker {
       for (let batch = await this.#awaitBatch(); batch !== undefined; batch = await this.#awaitBatch()) await this.#work(batch);
       await this.#settled();
     } catch (error) {
-      // An outage that was cut short by the signal is told as undelivered results.
+      // An outage that was cut short by the signal is reported as undelivered results.
       if (!signal.aborted || !(isAway(error) || signal.reason === error)) throw error;
     } finally {
       clearInterval(heartbeat);
@@ -115,7 +115,7 @@ export class Worker {
     }
   }
 
-  /** Makes a batch and those after it that the same processes can make. */
+  /** Executes a batch and the following batches of the same group. */
   async #work(first: OpenBatch): Promise<void> {
     this.#current = first;
     const source: WorkSource = { take: () => this.#seed(first.group) };
@@ -130,7 +130,7 @@ export class Worker {
     await this.#settled();
   }
 
-  /** One seed at a time, so that a batch that was lost to others is left at once. */
+  /** One seed at a time, so that a batch that was lost to others is abandoned at once. */
   async #seed(group: string): Promise<HuntWork | undefined> {
     while (!this.#isOver) {
       const seed = this.#current?.seeds.shift();
@@ -143,7 +143,7 @@ export class Worker {
     return undefined;
   }
 
-  /** A batch with something to make in it, if the queue has one now. */
+  /** A batch with runs left to execute, if the queue has one now. */
   async #take(): Promise<OpenBatch | undefined> {
     for (let planned = await this.#intake.take(); planned !== undefined; planned = await this.#intake.take()) {
       const batch = await this.#opened(planned);
@@ -152,7 +152,7 @@ export class Worker {
     return undefined;
   }
 
-  /** A batch that was taken, with what is missing of it; undefined where nothing is. */
+  /** Opens a taken batch and finds its missing seeds; undefined if none has to be run. */
   async #opened({ taken, plan }: PlannedBatch): Promise<OpenBatch | undefined> {
     const { patience, results, recall, tell } = this.#options;
     const { work, seeds, repeats } = taken.batch;
@@ -193,7 +193,7 @@ export class Worker {
     const { patience, queue } = this.#options;
     const finishing = patience.through(() => queue.finish(open.taken)).finally(() => this.#finishing.delete(finishing));
     this.#finishing.add(finishing);
-    // The code that awaits all of them gets a failure; until then it is not unhandled.
+    // `#settled` receives a rejection; until then it must not count as unhandled.
     finishing.catch(() => {});
   }
 
@@ -202,7 +202,7 @@ export class Worker {
     await Promise.all(this.#finishing);
   }
 
-  /** Says that this worker lives. During an outage that is impossible, and others may take its batches over. */
+  /** Sends a heartbeat. During an outage that is impossible, and others may take its batches over. */
   async #beat(): Promise<void> {
     const held = [...this.#open.values()];
     if (this.#beating || held.length === 0) return;
@@ -216,13 +216,13 @@ export class Worker {
         this.#open.delete(id);
       }
     } catch {
-      // The next statement of the work itself meets the same trouble, and tells of it.
+      // The next statement of the foreground work hits the same error and reports it.
     } finally {
       this.#beating = false;
     }
   }
 
-  /** What was not finished goes back to the queue, for others to take at once; a queue that is away notices by itself. */
+  /** Returns unfinished batches for others to take at once. If the queue is unreachable, their heartbeats expire instead. */
   async #giveBack(): Promise<void> {
     for (const { taken } of this.#open.values()) {
       await this.#options.queue.giveBack(taken, 'its worker ended').catch(() => {});
@@ -239,14 +239,14 @@ export class Worker {
 export interface DeliveryOptions {
   readonly results: ResultTable;
   readonly patience: Patience;
-  /** Names this worker beside its results. */
+  /** The worker name stored with its results. */
   readonly worker: string;
   readonly tell: (words: string) => void;
-  /** Told of each result that has arrived. */
+  /** Called for each result that has arrived. */
   readonly onArrived: (entry: LedgerEntry) => void;
 }
 
-/** Results that wait at most, before runs have to. */
+/** Maximum number of undelivered results before runs have to wait. */
 const waitingMax = 10_000;
 
 export class Delivery {
@@ -258,11 +258,11 @@ export class Delivery {
     this.#options = options;
   }
 
-  /** Takes a result on its way. */
+  /** Queues a result for delivery. */
   async deliver(entry: LedgerEntry): Promise<void> {
     this.#waiting.push(entry);
     this.#delivering ??= this.#deliverAll();
-    // The code that awaits the end gets a failure there; here it must not count as unhandled.
+    // `arrived` receives a rejection; here it must not count as unhandled.
     this.#delivering.catch(() => {});
     if (this.#waiting.length >= waitingMax) await this.#delivering;
   }
@@ -272,7 +272,7 @@ export class Delivery {
     return this.#waiting.length;
   }
 
-  /** Ends when every result has arrived. Throws what the database refuses, and the last error of an outage that was cut short. */
+  /** Resolves when every result has arrived. Throws permanent database errors, and the last error of an outage that was cut short. */
   async arrived(): Promise<void> {
     while (this.#waiting.length > 0) {
       this.#delivering ??= this.#deliverAll();
@@ -297,10 +297,10 @@ export class Delivery {
   }
 }
 
-// What a worker takes out of a queue: batches that this machine can make, each with its plan.
+// What a worker takes out of a queue: batches that this machine can run, each with its plan.
 //
-// Jobs that hold no batch are taken out of the queue; batches of work that cannot be made here are
-// given back, and their work is remembered, so that it is not handed out to this worker again.
+// Jobs that hold no batch are taken out of the queue; batches of work that cannot be run here are given back, and their work is remembered,
+// so that it is not handed out to this worker again.
 
 export interface IntakeOptions {
   readonly queue: BatchQueue;
@@ -309,7 +309,7 @@ export interface IntakeOptions {
   readonly tell: (words: string) => void;
 }
 
-/** A batch with the plan that its runs are made by. */
+/** A batch with the plan for its runs. */
 export interface PlannedBatch {
   readonly taken: TakenBatch;
   readonly plan: HuntPlan;
@@ -317,7 +317,7 @@ export interface PlannedBatch {
 
 export class Intake {
   readonly #options: IntakeOptions;
-  /** What is known of works, by their digests. */
+  /** Cached results of `serveWork`, by work digest. */
   readonly #served = new Map<string, ServedWork>();
   #foreignTold = false;
 
@@ -325,7 +325,7 @@ export class Intake {
     this.#options = options;
   }
 
-  /** The next batch that can be made here, if the queue has one now. */
+  /** The next batch that can be run here, if the queue has one now. */
   async take(): Promise<PlannedBatch | undefined> {
     const { queue, patience, tell } = this.#options;
     for (;;) {
@@ -342,7 +342,7 @@ export class Intake {
     }
   }
 
-  /** Says once that there are batches which other code than this has to make. */
+  /** Reports, once, that the queue has batches for another version of the code. */
   async tellForeign(): Promise<void> {
     if (this.#foreignTold) return;
     const { queue, patience, tell } = this.#options;
