@@ -1,9 +1,9 @@
 /**
  * What a ledger knows of one run: its key, how it ended, and its figures.
  *
- * A run is named by code, scenario and seed, all of them known before it begins, so that a study or
- * a hunt can ask whether it was made already. Parameters are part of the scenario's digest. What is read
- * back from a file passes the schema here, since a ledger may come from elsewhere or be damaged.
+ * A run is identified by code, scenario and seed, all of them known before it begins, so that a study or a hunt can ask whether it
+ * was already executed. Parameters are part of the scenario's digest. What is read back from a file is validated against the schema
+ * here, since a ledger may come from elsewhere or be damaged.
  */
 import * as Schema from 'effect/Schema';
 import { exitCodes } from '../../judge/verdict.ts';
@@ -15,26 +15,26 @@ const TraceDigest = Schema.String.check(Schema.isPattern(/^(?:[0-9a-f]{32}){1,2}
 const Count = Schema.Int.check(Schema.isGreaterThanOrEqualTo(0));
 const Classes = Object.keys(exitCodes) as VerdictClass[];
 
-/** Names one run before it is made. */
+/** Identifies a run before it is executed. */
 export interface RunKey {
-  /** Digest of the code, `codeId` of run/identity. */
+  /** Digest of the code, `codeId` of scenario/identity. */
   readonly code: string;
   /**
-   * Digest of the scenario with its parameters, roles and data: of a study's run as it was resolved,
-   * `scenarioId` of scenario/identity; of a hunt's run as it was written, `HuntScenario.digest` of analysis/hunt/work.
+   * Digest of the scenario with its parameters, roles and data. For a study's run, the scenario as it was resolved, `scenarioId` of
+   * scenario/identity; for a hunt's run, as it was written, `HuntScenario.digest` of analysis/hunt/work.
    */
   readonly scenario: string;
   readonly seed: number;
 }
 
-/** A finding, as far as runs are told apart by it. */
+/** The fields of a finding that distinguish runs. */
 const FindingEntry = Schema.Struct({
   class: Schema.Literals(Classes),
   property: Schema.String,
   message: Schema.String,
 });
 
-/** Figures of a run by name; null where the run did not come to one. */
+/** Figures of a run by name; null where the run produced no value. */
 const Figures = Schema.Record(Schema.String, Schema.NullOr(Schema.Finite));
 
 /** How often something happened, by name. */
@@ -43,7 +43,7 @@ const Counts = Schema.Record(Schema.String, Count);
 /** Faults of one kind in one run: how many there were, and how many of them hit something. */
 const KindOfFault = Schema.Struct({ there: Count, hit: Count });
 
-/** What a run took of one role's chart, as host/intent packs it. */
+/** A run's coverage of one role's chart, as host/intent packs it. */
 const RoleSeen = Schema.Struct({
   taken: Schema.String.check(Schema.isPattern(/^(?:[0-9a-f]{2})*$/u)),
   answers: Schema.String.check(Schema.isPattern(/^(?:[0-9a-f]{2})*$/u)),
@@ -51,14 +51,14 @@ const RoleSeen = Schema.Struct({
   saves: Schema.Array(Schema.String),
 });
 
-/** One run that was made, or that was begun and lost. */
+/** A run that completed, or that was started and lost. */
 export const LedgerEntry = Schema.Struct({
   code: Digest,
   scenario: Digest,
   seed: Count,
-  /** `lost`: the process that made the run died, hung or ran out of memory; it may be tried again. */
+  /** `lost`: the process that executed the run died, hung or ran out of memory; it may be tried again. */
   verdict: Schema.Literals([...Classes, 'lost']),
-  /** Null where the run came to no trace. */
+  /** Null where the run produced no trace. */
   trace: Schema.NullOr(TraceDigest),
   /** The hash of the trace without its header (see judge/trace). */
   traceWithoutHeader: Schema.NullOr(TraceDigest),
@@ -88,13 +88,13 @@ export type LedgerEntry = typeof LedgerEntry.Type;
 /** `fail after 120 events`. */
 export const endWordsOf = ({ verdict, events }: LedgerEntry): string => `${verdict} after ${events} events`;
 
-/** The entry of a run that did not repeat. */
+/** Marks an entry as nondeterministic. */
 export function asNondeterministic(entry: LedgerEntry, message: string): LedgerEntry {
   const findings = [{ class: 'nondeterministic', property: '', message }] as const;
   return { ...entry, verdict: 'nondeterministic', findings, shape: 'nondeterministic' };
 }
 
-/** Fields that stand as JSON in a row. */
+/** Fields that are stored as JSON in a row. */
 export const jsonFields = ['findings', 'faultHits', 'sometimes', 'unexercised', 'faultKinds', 'intent', 'measures'] as const;
 
 /** One row of the table, as SQLite gives it. */

@@ -1,9 +1,9 @@
 /**
- * The ledger: which runs were made, how they ended, and what they came to.
+ * The ledger: which runs were executed, how they ended, and their results.
  *
- * A study or hunt asks it before it runs anything, so that what was done once is not done again; a run that
- * is made again under the same key must have the same trace, and one that has not is an alarm. Several
- * processes may use one ledger. It runs nothing itself and holds no folder of any run.
+ * A study or hunt consults it before running anything, to avoid repeating work. A run that is repeated under the same key must have
+ * the same trace; otherwise it is marked nondeterministic. Several processes may share a ledger. It runs nothing itself and stores
+ * no run folders.
  */
 import type { DatabaseSync, StatementSync } from 'node:sqlite';
 import { asNondeterministic, endWordsOf, entryOfRow, rowOfEntry } from './entry.ts';
@@ -29,12 +29,12 @@ export class Ledger {
     this.#replace = database.prepare(`INSERT OR REPLACE INTO runs (${columns.join(', ')}) VALUES (${places})`);
   }
 
-  /** Opens a ledger, or makes one with the folders above it. Throws `LedgerRefused`. */
+  /** Opens a ledger, or creates it and its parent folders. Throws `LedgerRefused`. */
   static async open(path: string): Promise<Ledger> {
     return new Ledger(path, openDatabase(path));
   }
 
-  /** The run of a key, if it was made. Throws `LedgerRefused` for a row or a file that is damaged. */
+  /** The run of a key, if it was recorded. Throws `LedgerRefused` for a row or a file that is damaged. */
   find({ code, scenario, seed }: RunKey): LedgerEntry | undefined {
     const row = this.#orRefuse(() => this.#select.get(code, scenario, seed));
     if (row === undefined) return undefined;
@@ -47,10 +47,10 @@ export class Ledger {
   }
 
   /**
-   * Records a run and gives the entry as it now stands. Attempts add up with those of an earlier entry, and
-   * its measures stay beside the new ones. A run that was lost never replaces one that was made. A run with
-   * another trace than the earlier one makes the entry `nondeterministic` for good: code, scenario and seed
-   * did not determine it, and it is unknown which of both is right. Throws `LedgerRefused`.
+   * Records a run and returns the merged entry. Attempts are added to those of an earlier entry, whose measures are kept alongside
+   * the new ones. A lost run never replaces a completed one. A trace that differs from the earlier one marks the entry
+   * `nondeterministic` permanently: code, scenario and seed did not determine the run, and it is unknown which of the two is right.
+   * Throws `LedgerRefused`.
    */
   record(entry: LedgerEntry): LedgerEntry {
     this.#orRefuse(() => this.#database.exec('BEGIN IMMEDIATE'));
@@ -74,7 +74,7 @@ export class Ledger {
     this.#database.close();
   }
 
-  /** What SQLite cannot do with the file any more (it is damaged, locked for long, or the disk is full) is a refusal. */
+  /** Turns SQLite errors (a damaged file, a lock timeout, a full disk) into `LedgerRefused`. */
   #orRefuse<T>(work: () => T): T {
     try {
       return work();
@@ -93,7 +93,10 @@ function mergedWith(earlier: LedgerEntry, entry: LedgerEntry): LedgerEntry {
   return { ...entry, attempts, measures: { ...earlier.measures, ...entry.measures } };
 }
 
-/** How two runs of one key differ, if they do. A fingerprint is compared with fingerprints only; beside a SHA-256 the verdicts decide. */
+/**
+ * How two runs of one key differ, if they do. A fingerprint is compared with fingerprints only; against a SHA-256, the verdicts are
+ * compared instead.
+ */
 function differenceOf(a: LedgerEntry, b: LedgerEntry): string | undefined {
   if (a.trace === null || b.trace === null || a.trace === b.trace) return undefined;
   if (a.trace.length === b.trace.length) return `the run has had the traces ${a.trace} and ${b.trace}`;

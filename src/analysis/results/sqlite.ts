@@ -9,7 +9,7 @@ import { dirname } from 'node:path';
 import type { DatabaseSync } from 'node:sqlite';
 import { loadSqlite, pragmaOf } from '../../node/storage/sqlite-module.ts';
 
-/** The number of the table below; a database of another one is converted or refused here. */
+/** The version of the table below; a database of another one is converted or refused here. */
 export const ledgerVersion = 3;
 
 /** "orry" in ASCII: tells a ledger from other databases (https://sqlite.org/pragma.html#pragma_application_id). */
@@ -29,7 +29,7 @@ const table = `
   ) STRICT, WITHOUT ROWID;
 `;
 
-/** What each version added to the one before: version 2 for hunts, version 3 for coverage. What older runs lack is empty. */
+/** What each version added to the one before: version 2 for hunts, version 3 for coverage. Older rows get empty values. */
 const additions: readonly string[] = [`
   ALTER TABLE runs ADD COLUMN shape TEXT;
   ALTER TABLE runs ADD COLUMN faultHits TEXT NOT NULL DEFAULT '{}';
@@ -40,13 +40,13 @@ const additions: readonly string[] = [`
   ALTER TABLE runs ADD COLUMN intent TEXT NOT NULL DEFAULT '{}';
 `];
 
-/** A ledger that cannot be opened or read, in words. */
+/** A ledger cannot be opened or read. */
 export class LedgerRefused extends Error {
   static override readonly name = 'LedgerRefused';
   override readonly name = 'LedgerRefused';
 }
 
-/** Opens or makes the database. Throws `LedgerRefused`. */
+/** Opens or creates the database. Throws `LedgerRefused`. */
 export function openDatabase(path: string): DatabaseSync {
   const { DatabaseSync: Database } = loadSqlite();
   let database: DatabaseSync | undefined;
