@@ -1,10 +1,9 @@
 /**
- * Delta debugging: from a list that fails to a part of it that fails and of which nothing can be left out.
+ * Delta debugging: reduces a failing list to a failing subset from which no item can be removed.
  *
- * The algorithm is ddmin of Zeller and Hildebrandt, "Simplifying and Isolating Failure-Inducing Input",
- * IEEE Transactions on Software Engineering 28(2), 2002, Figure 5. It knows nothing of scenarios: what
- * an item is, and whether a part of the list fails, its caller decides. Answers are asked for again and
- * again, so the caller remembers them.
+ * The algorithm is ddmin of Zeller and Hildebrandt, "Simplifying and Isolating Failure-Inducing Input", IEEE Transactions on
+ * Software Engineering 28(2), 2002, Figure 5. It knows nothing of scenarios: the caller decides what an item is and whether a subset
+ * fails. The same subset may be tested repeatedly, so the caller caches the answers.
  */
 
 /** Whether the run with these items and no others still fails in the same way. */
@@ -32,7 +31,7 @@ export async function smallestFailingPart<Item>(items: readonly Item[], fails: P
   return kept;
 }
 
-/** One piece that fails by itself, or else all but one piece that fail together. */
+/** A chunk that fails by itself, or else a chunk's complement that fails. */
 async function smallerPart<Item>(
   items: readonly Item[],
   pieces: number,
@@ -43,7 +42,7 @@ async function smallerPart<Item>(
     const part = items.slice(bounds[piece], bounds[piece + 1]);
     if (await fails(part)) return { kept: part, pieces: 2 };
   }
-  if (pieces === 2) return undefined; // The rest of two pieces is the other piece.
+  if (pieces === 2) return undefined; // With two chunks, each is the complement of the other.
   for (let piece = 0; piece < pieces; piece += 1) {
     const rest = [...items.slice(0, bounds[piece]), ...items.slice(bounds[piece + 1])];
     if (await fails(rest)) return { kept: rest, pieces: Math.max(pieces - 1, 2) };

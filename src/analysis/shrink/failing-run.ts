@@ -1,9 +1,8 @@
 /**
- * The run that is to be shrunk: a run folder, the newest run, or a scenario file with its seed and sets.
+ * The run that is to be shrunk: a run folder, the newest run, or a scenario file with its seed and overrides.
  *
- * A folder has its scenario with every draw made, and a verdict that says what failed, by which it is
- * seen whether the failure reproduces. A scenario file is resolved as for `run`; that it fails shows
- * when it runs. Nothing is executed here.
+ * A folder has its scenario with every draw made, and a verdict that says what failed, which is used to check whether the failure
+ * reproduces. A scenario file is resolved as for `run`; whether it fails is known only once it runs. Nothing is executed here.
  */
 import { stat } from 'node:fs/promises';
 import { isAbsolute, join, relative } from 'node:path';
@@ -40,9 +39,9 @@ export interface OpenedRun {
   readonly file: string;
   /** The folder of the run itself, never `latest`, as seen from the working folder; null for a scenario file. */
   readonly folder: string | null;
-  /** What the run came to when it was recorded; null for a scenario file. */
+  /** The run's stored verdict; null for a scenario file. */
   readonly recorded: VerdictFile | null;
-  /** Where what was made of it is written unless the user says otherwise. */
+  /** The default path of the shrunk scenario. */
   readonly shrunkFile: string;
 }
 
@@ -50,7 +49,7 @@ export type RunToShrink = OpenedRun | { readonly kind: 'refused'; readonly messa
 
 const refused = (...messages: readonly string[]): RunToShrink => ({ kind: 'refused', messages });
 
-/** Opens a run. What is wrong with what the user named comes back in words. */
+/** Opens a run. Problems with the user's arguments are returned as messages. */
 export async function openFailingRun(request: FailingRunRequest): Promise<RunToShrink> {
   const path = namedRun(request.run);
   const found = await stat(path).catch(() => undefined);
@@ -72,7 +71,7 @@ export async function openFailingRun(request: FailingRunRequest): Promise<RunToS
   }
 }
 
-/** A path as a user would type it: from the working folder, where it lies in that. */
+/** A path as a user would type it: relative to the working folder, if it is inside it. */
 function fromHere(path: string): string {
   const steps = relative('.', path);
   return steps === '' || steps.startsWith('..') || isAbsolute(steps) ? path : steps;

@@ -1,8 +1,8 @@
 /**
- * Writes a shrunk scenario to its file and shows that the file means it: it is read again and run.
+ * Writes a shrunk scenario to a file, and verifies the file by loading and running it.
  *
- * A file in scenarios/found is a decision of the user's; its name is the broken promise and a few digits
- * of its text, so that two failures of one promise stand side by side.
+ * A file goes into scenarios/found only at the user's request. Its name is the violated property plus a few digits of a digest of
+ * the trace, so that two failures of one property do not collide.
  */
 import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -22,14 +22,14 @@ import { tell } from './tell.ts';
 /** The folder of failures that are kept under version control. */
 export const foundFolder = join('scenarios', 'found');
 
-/** Where scenario.schema.json lies, seen from there. It knows the shipped roles, and no other ones. */
+/** Points to scenario.schema.json, relative to that folder. The schema covers only the built-in roles. */
 const schemaLine = '# yaml-language-server: $schema=../../scenario.schema.json\n';
 
 export interface KeepRequest {
   readonly shrunk: Shrunk;
   readonly run: OpenedRun;
   readonly origin: Origin;
-  /** The file to write; undefined where it is to be kept among the found ones. */
+  /** The file to write; undefined to write into `foundFolder`. */
   readonly file: string | undefined;
   readonly systems: readonly SystemDefinition[];
 }
@@ -56,7 +56,7 @@ export async function keepShrunk({ shrunk, run, origin, file, systems }: KeepReq
   return path;
 }
 
-/** Whether a file is there that was not cut short itself: one that was does not take its place. */
+/** Whether the file exists and comes from completed shrinking; a result that was cut short must not replace it. */
 async function isFinished(path: string): Promise<boolean> {
   const text = await readFile(path, 'utf8').catch(() => undefined);
   return text !== undefined && !text.includes(cutShort);
@@ -66,7 +66,7 @@ function digestOf({ execution }: Shrunk): string {
   return toHex(sha256Node(new TextEncoder().encode(execution.traceWithoutHeader))).slice(0, 8);
 }
 
-/** Runs what the file says: only name and story may differ, so the trace after its header may not. */
+/** Runs the written file. Only the name and description may have changed, so the trace after the header must be the same. */
 async function refuseAnother(
   file: string,
   { shrunk, run, systems }: Pick<KeepRequest, 'shrunk' | 'run' | 'systems'>,

@@ -1,11 +1,10 @@
 /**
- * Turns chance into names: a rule that strikes frames with some probability becomes one fault for each
- * frame that it struck, and then those that matter are found.
+ * Makes random frame faults explicit: a rule that hits frames with some probability is replaced by one fault per frame that it hit,
+ * and these are then minimized.
  *
- * A witness of the run hears of each strike, with the very delay. The rule is taken out, the struck
- * frames are named with the same verdicts, and since every draw is keyed by identity nothing else
- * changes. A frame that was struck in two ways keeps the graver one, and the longer delay. Then delta
- * debugging goes over the names.
+ * A witness of the run records each hit with its exact delay. The rule is removed and the affected frames get explicit faults with
+ * the same verdicts; since every draw is keyed by identity, nothing else changes. A frame that was hit in two ways keeps the more
+ * severe verdict and the longer delay. Delta debugging then runs over the explicit faults.
  */
 import type { Fault, FaultEffect, NamedFrameVerdict } from '../../faults/faults.ts';
 import type { FrameEffect } from '../../faults/kinds/frame.ts';
@@ -20,7 +19,7 @@ import type { Smallest } from './smallest.ts';
 
 const environmentChances = ['loss', 'duplicate', 'reorder', 'corrupt'] as const;
 
-/** Names the frames that chance struck, source by source, and keeps those without which it does not fail. */
+/** Replaces each source of random hits by explicit frame faults, and keeps those that the failure needs. */
 export async function nameStruckFrames(smallest: Smallest): Promise<void> {
   for (const source of sourcesOfChance(smallest.scenario)) {
     const calm = withoutChance(smallest.scenario, source);
@@ -33,16 +32,16 @@ export async function nameStruckFrames(smallest: Smallest): Promise<void> {
   }
 }
 
-/** An effect without what strikes frames by chance: null where nothing is left of it, undefined where it has no chance in it. */
+/** An effect without its random hits on frames: null if nothing remains, undefined if it has no random part. */
 const calmOf = (effect: FaultEffect): FaultEffect | null | undefined => faultKindOf(effect).weaker?.withoutChance?.(effect);
 
-/** What strikes frames by chance: the environment, which has no name, and faults by their ids. */
+/** The sources of random hits on frames: the environment, as the empty string, and faults by id. */
 export function sourcesOfChance({ weather: { network }, faults }: ResolvedScenario): string[] {
   const chancy = faults.filter(({ effect }) => calmOf(effect) !== undefined);
   return [...(environmentChances.some((key) => network[key] > 0) ? [''] : []), ...chancy.map(({ id }) => id)];
 }
 
-/** The scenario in which a source strikes nothing any more; undefined where it is gone already. */
+/** The scenario without the random hits of a source; undefined if the source is already gone. */
 export function withoutChance(scenario: ResolvedScenario, source: string): ResolvedScenario | undefined {
   if (source === '') {
     const network = { ...scenario.weather.network, loss: 0, duplicate: 0, reorder: 0, corrupt: 0 };
@@ -58,14 +57,14 @@ export function withoutChance(scenario: ResolvedScenario, source: string): Resol
   return { ...scenario, faults };
 }
 
-/** What chance does in the run of the scenario. */
+/** The random hits on frames in a run of the scenario. */
 async function strikesIn({ trials, scenario }: Smallest): Promise<readonly StruckFrame[]> {
   const notes = new RunNotes();
   await trials.execute(scenario, notes);
   return notes.struckFrames;
 }
 
-/** The graver verdict first. */
+/** Verdicts, most severe first. */
 const gravity: readonly NamedFrameVerdict[] = ['drop', 'break', 'tamper', 'corrupt', 'duplicate', 'delay'];
 
 /** A fault for each frame that a source struck; other sources' strikes on the same frame count too. */

@@ -1,10 +1,9 @@
 /**
  * What is tried, and in what order, to make a failing scenario smaller.
  *
- * The cheap and the large come first: what never hit, then the list of faults, the adversaries, and the nodes,
- * since every later question is a run of what these leave. Then which faults can be simplified, how much there is
- * to do, and chance frame by frame. Each pass leaves a scenario that fails; all of them are repeated until
- * none changes anything.
+ * Cheap passes with a large effect come first, since every later trial runs what they leave: faults that never hit, the list of
+ * faults, adversaries, and nodes. Then come smaller sizes, simpler faults, and random hits frame by frame. Each pass leaves a
+ * scenario that fails; all of them are repeated until none changes anything.
  */
 import type { FailureShape } from '../../judge/failure-shape.ts';
 import type { Finding } from '../../judge/verdict.ts';
@@ -26,7 +25,7 @@ import type { RunNotes } from './run-notes.ts';
 import type { Smallest } from './smallest.ts';
 import { adversariesOf, nodesOf, withAdversaries, withNodes } from './without-nodes.ts';
 
-/** One pass, and what it does in words, to show progress. */
+/** One pass, with a description for progress output. */
 export interface Pass {
   readonly words: string;
   readonly run: (smallest: Smallest) => Promise<void>;
@@ -74,7 +73,7 @@ async function fewerNodes(smallest: Smallest): Promise<void> {
     kept.length > 0 && smallest.offer(withNodes(whole, kept, smallest.registry)));
 }
 
-/** The options of sections that say how much there is of something, with their values. */
+/** The size options of the scenario's sections, with their values. */
 export function sizesOf({ sections }: ResolvedScenario, registry: Registry): { section: string; option: string; size: number }[] {
   return Object.entries(sections).flatMap(([section, values]) =>
     (registry.sections.get(section)?.sizes ?? []).flatMap((option) => {
@@ -88,7 +87,7 @@ export function withSize(scenario: ResolvedScenario, section: string, option: st
   return { ...scenario, sections: { ...scenario.sections, [section]: changed } };
 }
 
-/** A size has no plainer numbers than the small ones: by halves, and then one by one. */
+/** For sizes, smaller is always simpler: bisect, then decrease by one at a time. */
 async function smallerSizes(smallest: Smallest): Promise<void> {
   for (const { section, option, size } of sizesOf(smallest.scenario, smallest.registry)) {
     const offer = (smaller: number): Promise<boolean> => smallest.offer(withSize(smallest.scenario, section, option, smaller));
@@ -98,8 +97,8 @@ async function smallerSizes(smallest: Smallest): Promise<void> {
 }
 
 /**
- * Of the expectations, those that fail, and one thing that has to happen, since a scenario states at
- * least one: something that does happen in the run as it is now, so that it passes once the bug is gone.
+ * Keeps the failing expectations and one `sometimes`, since a scenario must have at least one. The `sometimes` is one that holds in
+ * the current run, so that the scenario passes once the bug is fixed.
  */
 export async function fewerExpectations(smallest: Smallest): Promise<void> {
   const { scenario, registry, shape } = smallest;
@@ -114,7 +113,7 @@ export async function fewerExpectations(smallest: Smallest): Promise<void> {
 
 const isSameLine = (a: Expectation, b: Expectation): boolean => JSON.stringify(a) === JSON.stringify(b);
 
-/** Something that has to happen and does, in a run of all that can be asked for: stated lines go first. */
+/** Finds a `sometimes` that holds, by running with all available ones; those that the scenario states are preferred. */
 async function somethingThatHappens({ scenario, registry, trials }: Smallest): Promise<Expectation> {
   const stated = scenario.expect.filter(({ kind }) => kind === 'sometimes');
   const phrases = [...vocabularyOf(registry, Object.keys(scenario.nodes)).properties.values()]
@@ -128,7 +127,7 @@ async function somethingThatHappens({ scenario, registry, trials }: Smallest): P
   return present(asking.expect[Math.max(place, 0)], 'a "sometimes" of a scenario, which states at least one');
 }
 
-/** No unlikely paths of roles, no warm start, and no new salt on the way, where the failure needs none. */
+/** Removes `buggify`, the warm start and reseeds, if the failure does not need them. */
 async function lessChance(smallest: Smallest): Promise<void> {
   const { buggify, ...plain } = smallest.scenario;
   if (buggify !== undefined) await smallest.offer(plain);
@@ -161,7 +160,7 @@ export async function endSoonAfter(smallest: Smallest, { finding, notes }: { fin
   await smallest.offer({ ...scenario, virtualTimeMaxUs, faults, reseed });
 }
 
-/** When a run would be over that lost all its time until its faults were over; past any limit where it never would be. */
+/** The end of the last fault plus the duration of a fault-free run; the scenario's time limit if the fault-free run fails too. */
 async function endOfHope({ trials, scenario }: Smallest, { firstHits }: RunNotes): Promise<Micros> {
   const calm = { ...scenario, faults: [], reseed: [] };
   const { findings, virtualUs } = await trials.execute(calm);
@@ -174,8 +173,8 @@ async function endOfHope({ trials, scenario }: Smallest, { firstHits }: RunNotes
 }
 
 /**
- * What shrinking begins with: faults as if written by hand, and the promise that is broken by name.
- * Built-in invariants have no phrase and are left out.
+ * The starting point of shrinking: drawn faults become explicit, and the violated property becomes an expectation. Built-in
+ * invariants have no phrase and are left out.
  */
 export function plainly(scenario: ResolvedScenario, shape: FailureShape, registry: Registry): ResolvedScenario {
   const vocabulary = vocabularyOf(registry, Object.keys(scenario.nodes));

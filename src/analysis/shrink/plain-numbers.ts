@@ -6,7 +6,7 @@
  * number as it is that cannot be made simpler, so that asking again changes nothing.
  */
 
-/** Whether the run with this number in the place of another still fails in the same way. */
+/** Whether the run with this number substituted still fails in the same way. */
 export type NumberFails = (value: number) => Promise<boolean>;
 
 /** 1, 2, 5, 10, 20, 50… up to 5 · 10^12; as microseconds, from 1 µs to two months. */
@@ -44,7 +44,7 @@ export async function smallestWhole(value: number, fails: NumberFails): Promise<
   return best;
 }
 
-/** The number of fewest digits found next to `value` that fails: above it first, or below it first. */
+/** The failing number with the fewest significant digits found near `value`; `first` is the rounding direction tried first. */
 export async function rounderNumber(value: number, fails: NumberFails, first: 'up' | 'down'): Promise<number> {
   const digits = significantDigits(value);
   for (let fewer = 1; fewer < digits; fewer += 1) {
@@ -56,18 +56,18 @@ export async function rounderNumber(value: number, fails: NumberFails, first: 'u
   return value;
 }
 
-/** The next numbers below and above with so many significant digits; `value` is a positive whole number. */
+/** The next numbers below and above with `digits` significant digits; `value` is a positive whole number. */
 function neighbours(value: number, digits: number): readonly [number, number] {
   const unit = Number(`1e${String(value).length - digits}`);
   return [Math.floor(value / unit) * unit, Math.ceil(value / unit) * unit];
 }
 
-/** The digits of a whole number without the zeros at its end. */
+/** The number of digits of an integer, without trailing zeros. */
 function significantDigits(value: number): number {
   return String(value).replace(/0+$/u, '').length;
 }
 
-/** The first number with at most two digits that is not below `value`: 3,410,000 → 3,500,000. */
+/** The smallest number with at most two significant digits that is not below `value`: 3,410,000 → 3,500,000. */
 export function roundedUp(value: number): number {
   if (String(value).length <= 2) return value;
   return neighbours(value, 2)[1];

@@ -1,9 +1,9 @@
 /**
- * Every single thing that a scenario could do without: the last question of shrinking.
+ * The last step of shrinking: tries every single removal from a scenario.
  *
- * A scenario is 1-minimal when each of these makes it pass or fail in another way: one fault less, one
- * member of a fault, one named frame, one node, one adversary, one round or other size less. What cannot be
- * run without (a training without workers) does not count as a smaller scenario either.
+ * A scenario is 1-minimal when each of these makes it pass or fail in another way: one fault less, one member of a fault, one named
+ * frame, one node, one adversary, one round or other size less. A removal that makes the scenario invalid (training without workers)
+ * does not count as a smaller scenario either.
  */
 import type { Fault } from '../../faults/faults.ts';
 import { counted } from '../../kernel/plain-words.ts';
@@ -15,7 +15,7 @@ import type { Smallest } from './smallest.ts';
 import type { Answer } from './trials.ts';
 import { adversariesOf, nodesOf, withAdversaries, withNodes } from './without-nodes.ts';
 
-/** How the removals ended, by what became of the failure; `same` is 0 of what is 1-minimal. */
+/** Counts of removals by outcome; `same` is 0 for a 1-minimal scenario. */
 export type RemovalCounts = Readonly<Record<Answer, number>>;
 
 /** Tries each removal. One that still fails in the same way is kept, and ends the search. */

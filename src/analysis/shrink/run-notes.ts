@@ -1,8 +1,7 @@
 /**
- * Notes of one run for shrinking: which frames chance struck, and when each fault first hit.
+ * Notes of one run for shrinking: which frames were hit at random, and when each fault first hit.
  *
- * A witness that only listens. What it hears is in the trace too, but not with the very delays and
- * not with the rule that struck.
+ * A passive witness. The trace has the same events, but not the exact delays or the rule that caused each hit.
  */
 import type { Strike } from '../../faults/faults.ts';
 import { frameIdentityText } from '../../host/frames.ts';
@@ -19,7 +18,7 @@ export interface StruckFrame {
 
 export class RunNotes implements Witness {
   readonly struckFrames: StruckFrame[] = [];
-  /** Moments of first hits by the ids of faults. */
+  /** The time of each fault's first hit, by fault id. */
   readonly firstHits = new Map<string, Micros>();
 
   input(): void {}

@@ -1,15 +1,15 @@
 /**
- * Whom a fault concerns, piece by piece: the places of its effect at which nodes stand.
+ * The node selections in a fault's effect.
  *
- * Shrinking takes members away at each of them, and takes nodes of the scenario away at all of them.
- * An effect that would be left without nodes is removed.
+ * Shrinking removes members from each selection separately, and removes a node of the scenario from all of them. An effect that
+ * would be left without nodes is removed.
  */
 import { selectionsOf, withSelections } from '../../faults/effects.ts';
 import type { FaultEffect, Selection } from '../../faults/faults.ts';
 import { faultKindOf } from '../../faults/registry.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 
-/** One selection of an effect, and the effect with another in its place; undefined when nothing would be left. */
+/** One selection of an effect, with a function that replaces it; that returns undefined if nothing of the effect would remain. */
 export interface SelectionPlace {
   readonly selection: Selection;
   readonly put: (selection: Selection) => FaultEffect | undefined;

@@ -1,10 +1,9 @@
 /**
  * From a failing run to the smallest scenario that still fails in the same way.
  *
- * First the failure is made again; its shape (class, property, roles, kinds of events) is what has to
- * stay. Then passes make the scenario smaller until none helps, and every single removal is tried once
- * more, so that "1-minimal" is shown and not assumed. Nothing is read or written here: what came out is
- * told by tell.ts and kept by the verb.
+ * First the failure is reproduced; its shape (class, property, roles, kinds of events) must be preserved. Then passes make the
+ * scenario smaller until none helps, and every single removal is tried once more, so that "1-minimal" is shown and not assumed.
+ * Nothing is read or written here: tell.ts formats the result and the `shrink` command saves it.
  */
 import { dropIdleFaults, endSoonAfter, fewerExpectations, plainly, shrinkUntilNothingHelps, mostSevereFinding } from './passes.ts';
 import { tryRemovals } from './removals.ts';
@@ -30,19 +29,19 @@ export interface ShrinkRequest {
   readonly registry: Registry;
   /** Bytes of the data files that the scenario's sections ask for. */
   readonly files: ReadonlyMap<string, Uint8Array>;
-  /** Ends shrinking with what there is. */
+  /** Ends shrinking with the best result so far. */
   readonly interrupted: AbortSignal;
-  /** Ends shrinking with what there is, which is then not known to be 1-minimal. */
+  /** Ends shrinking with the best result so far, which is then not known to be 1-minimal. */
   readonly timeOver: AbortSignal;
   readonly onProgress: (progress: ShrinkProgress) => void;
   /**
-   * What was found when the run was recorded; null where it was not. It has to come again: class, property, and
-   * the pattern of nodes where its words are known.
+   * The finding of the stored run; null if no run was stored. It must be reproduced: its class, its property and, if its text is
+   * known, its pattern of nodes.
    */
   readonly recorded?: RecordedFinding | null;
 }
 
-/** How far shrinking is. */
+/** The progress of shrinking. */
 export interface ShrinkProgress {
   /** What is being tried, as the end of "looking at". */
   readonly pass: string;
@@ -75,17 +74,17 @@ export interface Shrunk {
 }
 
 export type NotShrunk =
-  /** The run does not fail, and none was recorded that did. */
+  /** The run passes, and no failure was recorded for it. */
   | { readonly kind: 'passed' }
   /** The recorded failure is not what happens now; `now` says what does, as the end of "now the run". */
   | { readonly kind: 'another'; readonly now: string }
-  /** Two runs of the scenario differ: something of it lives outside of what is recorded. */
+  /** Two runs of the scenario differ: it depends on state that is not recorded. */
   | { readonly kind: 'unsteady' };
 
-/** A run of fewer seconds is made twice before anything is concluded from it; what a longer one came to is compared at the end. */
+/** A run shorter than this is executed twice before it is relied on; the result of a longer one is compared at the end. */
 const steadySecondsMax = 10;
 
-/** A run by which to know a failure again. */
+/** The reference run by which the failure is recognized. */
 interface FailingRun {
   readonly scenario: ResolvedScenario;
   readonly execution: Execution;
@@ -98,7 +97,7 @@ export function sizeOf(scenario: ResolvedScenario): ScenarioSize {
   return { faults: scenario.faults.length, nodes: nodesOf(scenario).length };
 }
 
-/** Shrinks a scenario. Throws `SectionRefused` where it cannot be served, and `ShrinkingCut` before it failed once. */
+/** Shrinks a scenario. Throws `SectionRefused` if it cannot be run, and `ShrinkingCut` if stopped before the failure is reproduced. */
 export async function shrinkScenario(request: ShrinkRequest): Promise<Shrunk | NotShrunk> {
   const { recorded = null } = request;
   const trials = new Trials(request);
@@ -171,7 +170,7 @@ class Shrinking {
     }
   }
 
-  /** Gives the run its own end back, so that it can pass once the bug is fixed, and faults plain names. */
+  /** Restores the original time limit, so that the run can pass once the bug is fixed, and gives faults readable names. */
   async #finish(): Promise<void> {
     const smallest = this.#smallest;
     const { virtualTimeMaxUs, faults } = this.#found.scenario;
@@ -181,7 +180,7 @@ class Shrinking {
     await smallest.offerFaults(plainlyNamed(smallest.scenario.faults, drawn));
   }
 
-  /** What came out, with its run: made once more, whether or not time is over, where it is not at hand. */
+  /** The result with its execution. If that is no longer available, the scenario is run once more, even if time is up. */
   async #result(removals: RemovalCounts | null, cut: ShrinkingCut | null): Promise<Shrunk> {
     const { scenario, shape } = this.#smallest;
     const never = new AbortController().signal;
@@ -202,11 +201,11 @@ class Shrinking {
   }
 }
 
-// Names that a person would give to faults which chance drew: what happens, and to whom.
+// Readable names for randomly drawn faults: what happens, and to which nodes.
 //
 // `chaos-kill-03` becomes `kill-worker-03`, `kill-leader` or `kill-workers`. Names of faults that were written by hand stay.
 
-/** The faults with plain names in the place of those in `drawn`, and of those that name frames. */
+/** Gives readable names to the faults in `drawn` and to those that target a single frame. */
 export function plainlyNamed(faults: readonly Fault[], drawn: ReadonlySet<string>): Fault[] {
   const renamed = ({ id, effect }: Fault): boolean => drawn.has(id) || faultKindOf(effect).fromStart === true;
   const taken = new Set(faults.filter((fault) => !renamed(fault)).map(({ id }) => id));

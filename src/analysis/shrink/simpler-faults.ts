@@ -14,10 +14,10 @@ import { rounderNumber, smallerNumber, smallestWhole } from './plain-numbers.ts'
 import { selectionPlaces } from './selections.ts';
 import type { Smallest } from './smallest.ts';
 
-/** A millisecond: people write no shorter span of a fault. */
+/** One millisecond: the shortest fault duration that a user would write. */
 const leastSpanUs = 1_000;
 
-/** Simplifies every fault that is left. `kinds` are the message kinds that the run speaks. */
+/** Simplifies every fault that is left. `kinds` are the message kinds that the run uses. */
 export async function simplifyFaults(smallest: Smallest, kinds: readonly string[]): Promise<void> {
   for (const { id } of smallest.scenario.faults) {
     for (const simplify of [fewerMembers, plainerKind, shorterSpan, rounderMoment, lessStrength]) {
@@ -31,10 +31,10 @@ export async function simplifyFaults(smallest: Smallest, kinds: readonly string[
 
 async function fewerMembers({ id, effect }: Fault, smallest: Smallest): Promise<void> {
   for (const place of selectionPlaces(effect).keys()) {
-    // What was taken away at one place stays away while the next is looked at.
+    // Members removed from one selection stay removed while the next is shrunk.
     const now = smallest.fault(id)!;
     const found = selectionPlaces(now.effect)[place];
-    // A partition of three sides may have lost a whole one, and with it its last place.
+    // A three-way partition may have lost a whole side, so its last selection may no longer exist.
     if (found === undefined || found.selection.kind !== 'nodes') continue;
     await smallestFailingPart(found.selection.nodes, async (nodes) => {
       const changed = found.put({ kind: 'nodes', nodes });
@@ -77,10 +77,10 @@ async function rounderMoment(fault: Fault, smallest: Smallest): Promise<void> {
   await plainerRecord({ ...fault, trigger }, smallest);
 }
 
-/** A fault that waits for a record. */
+/** A fault that is triggered by an observation. */
 type AwaitingFault = Fault & { readonly trigger: Extract<Fault['trigger'], { kind: 'record' }> };
 
-/** Waits for an earlier one of the records that are counted (round 1 for round 5), at any time, and strikes at once. */
+/** Simplifies the trigger: an earlier observation (round 1 instead of round 5), no deadline, and no delay before the fault. */
 async function plainerRecord(fault: AwaitingFault, smallest: Smallest): Promise<void> {
   let { trigger } = fault;
   const offer = async (changed: AwaitingFault['trigger']): Promise<boolean> => {
@@ -100,11 +100,11 @@ async function plainerRecord(fault: AwaitingFault, smallest: Smallest): Promise<
   await smallerNumber(trigger.offsetUs, (offsetUs) => offer({ ...trigger, offsetUs }), leastSpanUs);
 }
 
-/** Factors, delays, jumps, drifts, and the chance that a task fails; chances of links become named frames elsewhere. */
+/** Reduces factors, delays, jumps, drifts and task failure rates. Link probabilities are handled in named-frames.ts. */
 async function lessStrength({ id, effect }: Fault, smallest: Smallest): Promise<void> {
   const amountsOf = (one: FaultEffect): readonly Amount<FaultEffect>[] => faultKindOf(one).weaker?.amounts?.(one) ?? [];
   for (const place of amountsOf(effect).keys()) {
-    // What one number has become stays while the next is looked at.
+    // A reduced amount stays reduced while the next is shrunk.
     const fault = smallest.fault(id)!;
     const { size, least, put } = amountsOf(fault.effect)[place]!;
     if (size > least) await smallerNumber(size, (smaller) => smallest.offerFault({ ...fault, effect: put(smaller) }), least);

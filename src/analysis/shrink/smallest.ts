@@ -1,8 +1,8 @@
 /**
  * The smallest failing scenario so far, and the one way to replace it.
  *
- * A pass offers changed scenarios; one that fails in the same way takes the place. So shrinking
- * that ends early leaves a scenario here that fails.
+ * A pass offers changed scenarios; one that fails in the same way replaces the current one. So shrinking that ends early leaves a
+ * scenario here that fails.
  */
 import type { FailureShape } from '../../judge/failure-shape.ts';
 import type { Fault } from '../../faults/faults.ts';
@@ -20,7 +20,7 @@ export class Smallest {
   #execution: Execution | undefined;
   readonly #onSmaller: (scenario: ResolvedScenario) => void;
 
-  /** `scenario` fails in the way of `shape`; `onSmaller` is told of each one that takes its place. */
+  /** `scenario` fails with `shape`; `onSmaller` is called with each scenario that replaces it. */
   constructor(
     scenario: ResolvedScenario,
     { trials, shape, registry, execution, onSmaller }: {
@@ -49,7 +49,7 @@ export class Smallest {
     return scenarioBytes(this.#scenario);
   }
 
-  /** Whether a changed scenario fails in the same way; then it takes the place. */
+  /** Whether a changed scenario fails in the same way; if so, it replaces the current one. */
   async offer(changed: ResolvedScenario, sayable?: true): Promise<boolean> {
     const answer = await this.trials.ask(changed, this.shape, sayable);
     if (answer !== 'same') return false;
@@ -59,12 +59,12 @@ export class Smallest {
     return true;
   }
 
-  /** The same for other faults in the place of all. */
+  /** Offers the scenario with its list of faults replaced. */
   offerFaults(faults: readonly Fault[], sayable?: true): Promise<boolean> {
     return this.offer({ ...this.#scenario, faults }, sayable);
   }
 
-  /** The same for another fault in the place of the one with its id. */
+  /** Offers the scenario with the fault of the same id replaced. */
   offerFault(changed: Fault): Promise<boolean> {
     return this.offerFaults(this.#scenario.faults.map((fault) => (fault.id === changed.id ? changed : fault)));
   }

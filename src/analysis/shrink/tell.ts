@@ -1,10 +1,9 @@
 /**
- * Writes a scenario as a person would: only what differs from the defaults, short selectors, one
- * line a fault, with an explaining comment above.
+ * Writes a scenario as a person would: only what differs from the defaults, short selectors, one line a fault, with an explaining
+ * comment above.
  *
- * The words of the scenario are set beside the words of the same scenario with defaults in the place of
- * its values, and what is equal is left out. Whether the text still means the same is shown by reading
- * it again: the caller compares the runs.
+ * The scenario is compared with a copy that has default values, and equal parts are omitted. The caller verifies that the text means
+ * the same by loading it and comparing the runs.
  */
 import { Document, isMap, isSeq } from 'yaml';
 import { printable } from '../../kernel/plain-words.ts';
@@ -22,10 +21,10 @@ import type { PlainValue, PlainWords } from '../../scenario/write.ts';
 import { shortFault } from '../../scenario/short-words.ts';
 import { nodesOf } from './without-nodes.ts';
 
-/** Columns of a line of the comment, and letters of a section that stands on one line. */
+/** Maximum width of a comment line, and of a section that is written on one line. */
 const columnsMax = 100;
 
-/** The text of a scenario file: `story` is the comment above it, a paragraph an item. */
+/** The text of a scenario file: `story` is the comment above it, one item per paragraph. */
 export function tell(scenario: ResolvedScenario, registry: Registry, story: readonly string[]): string {
   const document = new Document(withoutDefaults(scenario, registry), { aliasDuplicateObjects: false });
   if (isMap(document.contents)) {
@@ -39,7 +38,7 @@ export function tell(scenario: ResolvedScenario, registry: Registry, story: read
   return `${comment}\n${yamlText(document)}`;
 }
 
-/** A fault stands on one line whole; of an expectation what is bounded, but not the promise around it. */
+/** Puts a whole fault on one line; for an expectation, only its inner map with the bound. */
 function inOneLine(item: unknown, inner: boolean): void {
   if (!isMap(item)) return;
   if (!inner) item.flow = true;
@@ -58,7 +57,7 @@ function wrapped(paragraph: string): string[] {
   return lines;
 }
 
-/** What a file has to say so that it means this scenario. */
+/** The keys and values that a file needs to describe this scenario. */
 export function withoutDefaults(scenario: ResolvedScenario, registry: Registry): PlainWords {
   const words = scenarioWordsOf(scenario, registry);
   const standard = scenarioWordsOf(withDefaults(scenario, registry, {}), registry);
@@ -67,7 +66,7 @@ export function withoutDefaults(scenario: ResolvedScenario, registry: Registry):
   const { name, about, seed, salt, world, nodes: counts, roles, ...others } = words;
   const sections = Object.fromEntries(Object.keys(scenario.sections).map((key) => [key, words[key]!]));
   const draws = youngerKey('draws', registry);
-  // What is told first comes first, and the sections before the environment and the faults.
+  // Introductory keys come first, and the sections precede the environment and the faults.
   const inOrder = { name, about, seed, salt, [draws]: words[draws], world, roles, nodes: counts, ...sections, ...others } as PlainWords;
   return Object.fromEntries(
     Object.entries(inOrder).flatMap(([key, value]): [string, PlainValue][] => {
@@ -86,7 +85,7 @@ const keysWithDefaults: ReadonlySet<string> = new Set(['about', 'salt', 'world',
 
 const hasDefault = (key: string, { sections }: ResolvedScenario): boolean => keysWithDefaults.has(key) || key in sections;
 
-/** The same scenario with every value at its default that has one. */
+/** The same scenario with every value that has a default reset to it. */
 function withDefaults(scenario: ResolvedScenario, registry: Registry, network: { profile?: 'lan' }): ResolvedScenario {
   const sections = Object.keys(scenario.sections).flatMap((key): [string, ValueMap][] => {
     const decoded = decodeStrictly(present(registry.sections.get(key), `the section "${key}"`).schema, {}, [key]);
@@ -112,14 +111,14 @@ const isWords = (value: PlainValue | undefined): value is PlainWords =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 const isNothing = (value: PlainValue): boolean => typeof value === 'object' && value !== null && Object.keys(value).length === 0;
 
-/** What of a value is not in the default: of words the keys that differ, else the whole; undefined for nothing. */
+/** How a value differs from its default: for a map the differing keys, otherwise the whole value, or undefined if equal. */
 function difference(value: PlainValue, standard: PlainValue | undefined): PlainValue | undefined {
   if (!isWords(value) || !isWords(standard)) return same(value, standard) ? undefined : value;
   const left = Object.entries(value).filter(([key, word]) => !same(word, standard[key]));
   return Object.fromEntries(left.length === 0 ? [] : left);
 }
 
-/** Wrappings without the options that an adversary has anyway; who they are and what they play stays. */
+/** `wrap` entries without the adversary's default options; the nodes and the behaviour are always kept. */
 function shorterWrap(words: PlainWords, standard: PlainWords): PlainWords {
   const shorter = (entry: PlainWords, other: PlainWords): PlainWords =>
     Object.fromEntries(
@@ -133,7 +132,7 @@ function shorterWrap(words: PlainWords, standard: PlainWords): PlainWords {
   return Object.fromEntries(roles);
 }
 
-/** A network in the words of the profile that leaves fewest to say. */
+/** The network settings relative to the profile that needs the fewest overrides. */
 function shorterNetwork(value: PlainValue, wide: PlainValue, local: PlainValue): PlainValue | undefined {
   const [ofWide, ofLocal] = [wide, local].map((standard) => difference(value, standard) as PlainWords);
   const few = Object.keys(ofLocal!).length < Object.keys(ofWide!).length ? { profile: 'lan', ...ofLocal } : ofWide!;

@@ -1,10 +1,9 @@
 /**
- * Asks of a changed scenario whether it still fails in the same way.
+ * Tests whether a changed scenario still fails in the same way.
  *
- * Each question is a run in this process; answers are kept by the scenario's canonical bytes, so a
- * pass may ask again for nothing. A change that no scenario file can express (a fault without
- * nodes, no `sometimes` left) gives no answer and counts as refused. What to change is decided
- * elsewhere.
+ * Each trial is a run in this process; answers are cached by the scenario's canonical bytes, so a pass may ask again at no cost. A
+ * change that no scenario file can express (a fault without nodes, no `sometimes` left) gives no answer and counts as refused. What
+ * to change is decided elsewhere.
  */
 import { failsTheSameWay } from '../../judge/failure-shape.ts';
 import type { FailureShape } from '../../judge/failure-shape.ts';
@@ -24,7 +23,7 @@ import { trialEnd, TrialRunner } from '../../run/trial.ts';
 import { programFileName } from '../../kernel/programs.ts';
 import { namedProgram } from '../../scenario/programs.ts';
 
-/** `refused` could not be run or said, `other` fails in another way than the one that is looked for. */
+/** `refused`: the scenario cannot be run or written as a file. `other`: it fails, but in a different way. */
 export type Answer = 'same' | 'other' | 'pass' | 'refused';
 
 /** The time for shrinking is over, or the user interrupted it. It ends every pass at once. */
@@ -54,7 +53,7 @@ export function scenarioBytes(scenario: ResolvedScenario): Uint8Array {
   return encode(scenario as unknown as Value);
 }
 
-/** Whether a scenario file can say exactly this. */
+/** Whether a scenario file can express exactly this scenario. */
 export function canBeSaid(scenario: ResolvedScenario, registry: Registry): boolean {
   const opened = openScenario(toYaml(scenario, registry), 'shrunk.yaml');
   if (opened.kind === 'refused') return false;
@@ -62,7 +61,7 @@ export function canBeSaid(scenario: ResolvedScenario, registry: Registry): boole
   return resolution.kind === 'resolved' && equalBytes(scenarioBytes(resolution.scenario), scenarioBytes(scenario));
 }
 
-/** Lets timers and signals in: a short run never waits for anything by itself. */
+/** Yields to the event loop for timers and signals, which a short run never does by itself. */
 const turn = (): Promise<void> => new Promise((done) => setImmediate(done));
 
 export class Trials {
@@ -83,7 +82,7 @@ export class Trials {
     return this.#runs;
   }
 
-  /** Executes a scenario. Throws `SectionRefused` where it cannot be served, and `ShrinkingCut`. */
+  /** Executes a scenario. Throws `SectionRefused` where it cannot be run, and `ShrinkingCut`. */
   async execute(scenario: ResolvedScenario, witness?: Witness): Promise<Execution> {
     const { registry, files } = this.#options;
     await turn();
@@ -104,7 +103,7 @@ export class Trials {
     return execution;
   }
 
-  /** The run of a scenario, if it was the latest that was made. */
+  /** The execution of a scenario, if it was the most recent one. */
   latestRunOf(scenario: ResolvedScenario): Execution | undefined {
     return this.#latest?.scenario === scenario ? this.#latest.execution : undefined;
   }
@@ -114,7 +113,7 @@ export class Trials {
     if (this.#options.timeOver.aborted) throw new ShrinkingCut('time');
   }
 
-  /** What a changed scenario does. `sayable` is known beforehand where a change cannot have touched it. */
+  /** The outcome of a changed scenario. `sayable` skips the check that a file can express it, for changes that cannot affect that. */
   async ask(scenario: ResolvedScenario, wanted: FailureShape, sayable?: true): Promise<Answer> {
     const key = toHex(sha256Node(scenarioBytes(scenario)));
     const known = this.#answers.get(key);

@@ -1,9 +1,9 @@
 /**
  * A scenario without some of its nodes, or with fewer adversaries.
  *
- * Nodes go by their ids and the others keep theirs, so that every draw that is keyed by a name stays
- * what it was. References to a removed node are removed, and so are parts that were about removed
- * nodes alone. The run and the file of the rest show whether it still makes sense.
+ * Nodes are removed by id and the others keep theirs, so that every draw that is keyed by a name stays what it was. References to a
+ * removed node are removed, and so are parts that were about removed nodes alone. Running the remaining scenario and writing it as a
+ * file show whether it is still valid.
  */
 import type { OptionValues } from '../../actors/adversaries/options.ts';
 import { makeNodeId } from '../../kernel/ids.ts';
@@ -56,14 +56,14 @@ function isSpoken(expectation: Expectation, { properties, records, measures }: R
   return measures.has(expectation.measure);
 }
 
-/** Sides name nodes too. */
+/** The option `sides` names nodes too. */
 function optionsWithout(options: OptionValues, removed: ReadonlySet<NodeId>): OptionValues {
   const { sides } = options;
   if (sides === undefined || sides === null) return options;
   return { ...options, sides: sides.map((side) => side.filter((node) => !removed.has(node))) };
 }
 
-/** An adversary, and the place of its wrapping. */
+/** An adversary, and the index of its `wrap` entry. */
 export interface Adversary {
   readonly wrapping: number;
   readonly node: NodeId;
@@ -73,7 +73,7 @@ export function adversariesOf({ wrap }: ResolvedScenario): Adversary[] {
   return wrap.flatMap(({ nodes }, wrapping) => nodes.map((node) => ({ wrapping, node })));
 }
 
-/** The scenario in which these nodes and no others are adversaries; wrappings are renumbered, as a file numbers them. */
+/** The scenario in which these nodes and no others are adversaries; `wrap` entries are renumbered, as a file numbers them. */
 export function withAdversaries(scenario: ResolvedScenario, adversaries: readonly Adversary[]): ResolvedScenario {
   const left = scenario.wrap
     .map((one, wrapping) => ({ ...one, nodes: adversaries.filter((adversary) => adversary.wrapping === wrapping).map(({ node }) => node) }))
