@@ -1,9 +1,8 @@
 /**
- * Runs a study: asks the ledger what was made already, makes the rest, and writes each run down.
+ * Runs a study: looks up known runs in the ledger, then executes and records the rest.
  *
- * A run is in the ledger as soon as it has ended, so that an interrupted study goes on where it was.
- * One run may stand for several cells whose settings come to the same scenario. Order of making and
- * number of processes decide nothing about the outcome.
+ * A run is written to the ledger as soon as it ends, so an interrupted study resumes where it left off. Cells whose settings give
+ * the same scenario share a run. The outcome does not depend on the order of execution or the number of processes.
  */
 import type { LedgerEntry, RunKey } from '../results/entry.ts';
 import type { Ledger } from '../results/ledger.ts';
@@ -14,11 +13,11 @@ import { figureName } from './measures/define.ts';
 import type { ChosenMeasure } from './measures/define.ts';
 import type { PlannedRun, StudyPlan } from './plan.ts';
 
-/** How far a study is. */
+/** The progress of a study. */
 export interface StudyProgress {
   readonly done: number;
   readonly all: number;
-  /** Of those done, runs that the ledger knew before. */
+  /** How many of the `done` runs were already in the ledger. */
   readonly known: number;
   readonly failed: number;
   readonly wallSeconds: number;
@@ -28,7 +27,7 @@ export interface ConductOptions {
   readonly ledger: Ledger;
   readonly jobs: number;
   readonly dataFolder: string | undefined;
-  /** Makes runs that the ledger has as well, and compares their traces. */
+  /** Also executes the runs that are already in the ledger, and compares their traces. */
   readonly again: boolean;
   readonly signal: AbortSignal;
   /** Called after each run, and once before the first. */
@@ -38,9 +37,9 @@ export interface ConductOptions {
 }
 
 export interface Conducted {
-  /** What each planned run came to, in the order of the plan; null for runs that an interruption left out. */
+  /** The result of each planned run, in the order of the plan; null for runs that an interruption left out. */
   readonly entries: readonly (LedgerEntry | null)[];
-  /** Runs that were made now. */
+  /** Runs that were executed, rather than found in the ledger. */
   readonly made: number;
   readonly interrupted: boolean;
 }
@@ -48,7 +47,7 @@ export interface Conducted {
 /** Wall time after which a run counts as hung, where the study names none: 10 minutes. */
 const timeUsDefault = 600_000_000;
 
-/** Whether a run came to nothing that could be measured: it crashed, was refused, was lost, or did not repeat. */
+/** Whether a run has no measurable result: it crashed, or was refused, lost, nondeterministic or interrupted. */
 export function isFailure({ verdict }: Pick<LedgerEntry, 'verdict'>): boolean {
   return verdict === 'crash' || verdict === 'invalid' || verdict === 'lost' || verdict === 'nondeterministic' || verdict === 'interrupted';
 }
@@ -63,7 +62,7 @@ const keyText = ({ code, scenario, seed }: RunKey): string => `${code} ${scenari
 class Conduct {
   readonly #plan: StudyPlan;
   readonly #options: ConductOptions;
-  /** What is known by key: cells with one key share their runs. */
+  /** Results by key: cells with one key share their runs. */
   readonly #entries = new Map<string, LedgerEntry>();
   readonly #runs: readonly PlannedRun[];
   readonly #from = performance.now();
@@ -104,7 +103,7 @@ class Conduct {
     };
   }
 
-  /** Takes over what was made before. What was lost is tried again, and so is what lacks a figure. */
+  /** Reuses earlier results. Lost runs, and runs that lack a requested figure, are executed again. */
   #lookUp(): void {
     for (const { key } of this.#runs) {
       const entry = this.#options.ledger.find(key);
@@ -117,7 +116,7 @@ class Conduct {
   #ended({ key, id }: PlannedRun, outcome: MadeRun | LostRun): void {
     const entry: LedgerEntry = { ...key, id, attempts: 1, ...('lost' in outcome ? lostFigures(outcome) : outcome.figures) };
     const standing = this.#options.ledger.record(entry);
-    // What is lost now is told now, although an earlier attempt may have been better.
+    // A run lost now is reported as lost, even if an earlier attempt has a result.
     this.#entries.set(keyText(key), 'lost' in outcome ? entry : standing);
     this.#progress();
   }

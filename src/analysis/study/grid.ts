@@ -1,11 +1,11 @@
 /**
  * The grid of a study: every combination of one value from each axis.
  *
- * Pure. A cell is named by the labels of its values; what it does to the scenario are its changes.
+ * Pure. A cell is named by the labels of its values; its changes are applied to the scenario.
  */
 import type { Change } from '../../scenario/overrides.ts';
 
-/** What stands for a value in tables and charts. */
+/** The name of a value in tables and charts. */
 export type Label = string | number;
 
 export interface AxisValue {
@@ -15,7 +15,7 @@ export interface AxisValue {
 
 export interface Axis {
   readonly name: string;
-  /** What readers are shown; the name where the file gives none. */
+  /** The display title; the name if the file gives no title. */
   readonly title: string;
   readonly values: readonly AxisValue[];
 }
@@ -29,7 +29,7 @@ export interface Cell {
   readonly changes: readonly Change[];
 }
 
-/** How many cells axes make. */
+/** The number of cells in the grid. */
 export function cellCount(axes: readonly Axis[]): number {
   return axes.reduce((product, { values }) => product * values.length, 1);
 }

@@ -1,9 +1,8 @@
 /**
  * From a study file to all of its runs, each resolved and named before any of them begins.
  *
- * The scenario is resolved again for every cell and seed, since seeds decide what selectors draw; so a
- * path that names nothing, or a combination that cannot be, is told at its place in the study file
- * and before anything was computed. Nothing is run here.
+ * The scenario is resolved again for every cell and seed, since seeds decide what selectors draw; so a path that names nothing, or
+ * an invalid combination, is reported with its location in the study file and before anything was computed. Nothing is run here.
  */
 import { dirname, join, resolve } from 'node:path';
 import type { SystemDefinition } from '../../actors/system.ts';
@@ -60,7 +59,7 @@ export interface StudyPlan {
   readonly runs: readonly PlannedRun[];
   /** Role files of the scenario, by absolute path. */
   readonly roleFiles: readonly string[];
-  /** Wall time after which a run counts as hung, and heap of a process, where the study says. */
+  /** Wall time after which a run counts as hung, and heap of a process, if the study sets them. */
   readonly limits: { readonly timeUs?: number; readonly memoryBytes?: number };
   /** What every run sets, small grid included, as paths with values. */
   readonly changes: readonly Change[];
@@ -68,7 +67,7 @@ export interface StudyPlan {
 
 export type Planned =
   | { readonly kind: 'planned'; readonly plan: StudyPlan; readonly notes: readonly string[] }
-  /** A sentence for each thing that is wrong, with its place. */
+  /** One sentence per problem, with its location. */
   | { readonly kind: 'refused'; readonly messages: readonly string[] };
 
 export interface PlanRequest {
@@ -191,7 +190,7 @@ class Planner {
   }
 }
 
-/** A plan with so many things wrong is given up. */
+/** Planning stops after this many problems. */
 const messagesMax = 50;
 
 // From the measures that a study names to measures with their parameters decoded.

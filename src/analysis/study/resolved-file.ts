@@ -1,8 +1,8 @@
 /**
- * study.resolved.yaml: everything that decided a study, as a file that can be read.
+ * study.resolved.yaml: everything that determined a study, as a file that can be read.
  *
- * It states what every run set and what each value of an axis sets, in paths, so that a cell can be
- * made by hand: `orrery run` on the scenario with those as --set. It holds no figure and no machine.
+ * It states what every run set and what each value of an axis sets, in paths, so that a cell can be reproduced by hand: `orrery run`
+ * on the scenario with those as --set. It holds no results and nothing machine-specific.
  */
 import type { Change } from '../../scenario/overrides.ts';
 import { plainValue } from '../../scenario/source.ts';

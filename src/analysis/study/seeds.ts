@@ -18,7 +18,7 @@ function listed(seeds: readonly number[]): readonly number[] | string {
   return twice === undefined ? seeds : `the seed ${twice} is listed twice`;
 }
 
-/** Seeds in few letters: `1..5`, or a list. */
+/** Seeds in compact form: `1..5`, or a list. */
 export function seedsText(seeds: readonly number[]): string {
   const [first] = seeds;
   const inRow = seeds.length > 1 && seeds.every((seed, index) => seed === first! + index);

@@ -1,8 +1,8 @@
 /**
- * What a study sets in its scenario: paths with values, each of which knows where it stands.
+ * What a study sets in its scenario: paths with values, each with its source location.
  *
- * `set: { training.rounds: 10 }` and `set: { training: { rounds: 10 } }` mean the same: keys with
- * dots are split, maps go on with the path, and every other value is put at its path.
+ * `set: { training.rounds: 10 }` and `set: { training: { rounds: 10 } }` mean the same: keys with dots are split, nested maps extend
+ * the path, and every other value is put at its path.
  */
 import type { Change } from '../../scenario/overrides.ts';
 import type { SourceNode, SourceScalar } from '../../scenario/source.ts';
@@ -14,7 +14,7 @@ export function changesOf(node: SourceNode | undefined, path: readonly string[] 
   return [...node.entries].flatMap(([key, { node: value }]) => changesOf(value, [...path, ...key.split('.')]));
 }
 
-/** The change that puts a plain value at a path; what is wrong with it is told at `at`. */
+/** The change that puts a plain value at a path; its errors are reported at `at`. */
 export function plainChange(path: string, value: SourceScalar, at: SourceNode['at']): Change {
   return { path: path.split('.'), value: { kind: 'scalar', at, value } };
 }

@@ -1,8 +1,8 @@
 /**
- * Reads a study file: its words, with everything that is wrong with them by line and column.
+ * Reads a study file, and reports every problem with its line and column.
  *
- * What is checked here needs no scenario: keys, forms, axes with values and labels, seeds, charts
- * that speak of axes and measures that are there, and how many runs it all makes.
+ * What is checked here needs no scenario: keys, forms, axes with values and labels, seeds, charts that refer to existing axes and
+ * measures, and the total number of runs.
  */
 import { cellCount } from './grid.ts';
 import type { Axis, AxisValue, Label } from './grid.ts';
@@ -26,7 +26,7 @@ export interface StudyRequest {
   readonly file: string;
   /** The values of the `--set` flags: paths in the study file. */
   readonly overrides: readonly string[];
-  /** Goes before the seeds of the file, and of its small grid. */
+  /** Overrides the seeds of the file, and of its small grid. */
   readonly seeds?: SeedsWords;
   /** `small` takes the values and seeds of the key `small`. */
   readonly grid: 'full' | 'small';

@@ -1,8 +1,8 @@
 /**
- * What a study came to: an estimate for each cell and measure, and how the runs ended.
+ * The results of a study: an estimate for each cell and measure, and how the runs ended.
  *
- * Pure. Runs that failed have no figures and are counted beside the estimate; runs that ended without
- * ever coming to a figure (a threshold that was not reached) are counted as missing.
+ * Pure. Runs that failed have no figures and are counted beside the estimate; runs that ended without producing a value (a threshold
+ * that was not reached) are counted as missing.
  */
 import type { LedgerEntry } from '../results/entry.ts';
 import { isFailure } from './conduct.ts';
@@ -20,7 +20,7 @@ export interface CellEstimate {
   readonly cell: Cell;
   readonly measure: ChosenMeasure;
   readonly estimate: Estimate;
-  /** Runs that ended without coming to the figure. */
+  /** Runs that ended without producing a value. */
   readonly missing: number;
   readonly failed: number;
 }
@@ -31,7 +31,7 @@ export interface FailedRun {
   readonly message: string;
 }
 
-/** A study whose runs have all been made. */
+/** A study whose runs have all ended. */
 export interface StudySummary {
   readonly plan: StudyPlan;
   /** In the order of the plan. */

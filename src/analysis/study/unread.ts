@@ -1,10 +1,10 @@
 /**
  * Finds axes that change nothing: parameters that no code reads, or that never mattered.
  *
- * Two runs of one seed whose traces are equal but for their headers, which hold the scenario, did the
- * same to the last bit. When all cells that differ in one axis alone are such, the axis is unread; when
- * they are so wherever another axis has some value, it is unread there. So a figure that looks stable is
- * told from one that was never touched.
+ * Two runs of one seed behaved identically if their traces are equal except for the headers, which hold the scenario. If that is
+ * true of all cells that differ only in one axis, the axis is unread; if it is true wherever another axis has a certain value, the
+ * axis is unread for that value. This distinguishes a figure that is robust to a parameter from one that the parameter never
+ * reached.
  */
 import type { LedgerEntry } from '../results/entry.ts';
 import { groupsAlong } from './grid.ts';
@@ -17,7 +17,7 @@ export interface UnreadAxis {
   readonly where?: { readonly axis: string; readonly label: Label };
 }
 
-/** Unread axes of a study, in the order of its axes. Cells with a run that has no trace decide nothing. */
+/** Unread axes of a study, in the order of its axes. Cells with a run that has no trace never count as equal. */
 export function unreadAxes({ axes, cells, runs }: StudyPlan, entries: readonly (LedgerEntry | null)[]): UnreadAxis[] {
   const traces = new Map<Cell, (string | null)[]>(cells.map((cell) => [cell, []]));
   runs.forEach(({ cell }, index) => traces.get(cell)!.push(entries[index]?.traceWithoutHeader ?? null));

@@ -1,9 +1,8 @@
 /**
- * The words of a study file: scenario × axes × seeds → table → charts.
+ * The schema of a study file: scenario × axes × seeds → table → charts.
  *
- * A schema of keys and forms alone. What the words mean together (whether an axis of a chart is one
- * of the study's, how many runs there are) is decided in plan.ts; whether a path names something in
- * the scenario is decided when the scenario is resolved with it.
+ * It checks only keys and their forms. Consistency (whether an axis of a chart is one of the study's, how many runs there are) is
+ * checked in study-file.ts; whether a path names something in the scenario is decided when the scenario is resolved with it.
  */
 import * as Schema from 'effect/Schema';
 import { DurationUs, SizeBytes } from '../../protocols/quantities.ts';
@@ -21,7 +20,7 @@ const Name = Schema.String.check(
 const pathForm = 'a path by keys such as training.rounds';
 const Path = Schema.String.check(Schema.isPattern(/^[^.\s=]+(?:\.[^.\s=]+)*$/u, { expected: pathForm }));
 
-/** Paths with their values; maps under them go on with the path, as in a scenario file. */
+/** Paths with their values; nested maps extend the path, as in a scenario file. */
 const Settings = Schema.Record(Schema.String, Schema.Unknown);
 
 const Scalar = Schema.Union([Schema.String, Schema.Finite, Schema.Boolean]);

@@ -1,8 +1,8 @@
 /**
- * What a measure of a study is: a number that one run comes to, taken while the run goes on.
+ * Defines a measure of a study: one number per run, collected while the run executes.
  *
- * A measure watches observations and counters and gives its number at the end, or null where the run
- * never came to one (a threshold that was never reached). It acts on nothing.
+ * A measure watches observations and counters and returns its value at the end, or null if the run produced none (a threshold that
+ * was never reached). It does not affect the run.
  */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { Observation } from '../../../kernel/properties.ts';
@@ -12,10 +12,10 @@ import type { Registry } from '../../../scenario/registry.ts';
 import type { LooseSchema } from '../../../scenario/words.ts';
 import type { Bounds } from '../statistics.ts';
 
-/** One measure at work in one run. */
+/** The state of one measure during one run. */
 export interface MeasureWatch {
   observe?(observation: Observation, counters: Readonly<Counters>): void;
-  /** The number that the run came to. */
+  /** The measure's value for the run. */
   end(execution: Pick<Execution, 'outcome' | 'rejected' | 'virtualUs' | 'events' | 'messages'>, passed: boolean): number | null;
 }
 
@@ -23,7 +23,7 @@ export interface StudyMeasure {
   readonly name: string;
   readonly about: string;
   readonly unit: string;
-  /** Whether each run gives 0 or 1, so that the mean is a share of runs with an interval of its own kind. */
+  /** Whether each run gives 0 or 1, so that the mean is a share of runs with a Wilson interval. */
   readonly isShare: boolean;
   /** What its values can be. */
   readonly bounds?: Bounds;
@@ -47,7 +47,7 @@ export interface ChosenMeasure {
   readonly parameters: ValueMap;
 }
 
-/** How a measure's figure is called in a ledger: two studies that ask the same share it. */
+/** The name of a measure's figure in a ledger. Studies with the same measure and parameters share it. */
 export function figureName({ measure, parameters }: Pick<ChosenMeasure, 'measure' | 'parameters'>): string {
   const entries = Object.entries(parameters).sort(([a], [b]) => (a < b ? -1 : 1));
   return entries.length === 0 ? measure : `${measure}(${entries.map(([key, value]) => `${key}=${String(value)}`).join(',')})`;

@@ -1,9 +1,8 @@
 /**
  * Measures of recovery: how long after the first death of a node the others are back at work.
  *
- * Virtual time, from the moment of the first kill (or power cut) to the first honest node that
- * observes the next leader, or a closed round that no node had observed before. A run in which no
- * node died, or in which nothing came after, has no such number.
+ * Virtual time, from the moment of the first kill (or power cut) to the first honest node that observes the next leader, or a closed
+ * round that no node had observed before. A run in which no node died, or in which no such observation followed, has no such number.
  */
 import type { Observation } from '../../../kernel/properties.ts';
 import { microsPerSecond } from '../../../kernel/time.ts';
@@ -11,10 +10,10 @@ import type { Registry } from '../../../scenario/registry.ts';
 import type { MeasureWatch, StudyMeasure } from './define.ts';
 import { noParameters } from './rounds.ts';
 
-/** What nodes observe of work that goes on: a kind, and the field that is new each time. */
+/** A sign of progress: an observation kind, and the field whose value is new each time. */
 type Sign = readonly [kind: string, field: string];
 
-/** Waits for the first sign after the first death that says something new. */
+/** Waits for the first sign after the first death that has a new value. */
 class AfterDeath implements MeasureWatch {
   readonly #fields: ReadonlyMap<string, string>;
   readonly #known = new Set<unknown>();

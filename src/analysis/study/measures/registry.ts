@@ -1,8 +1,8 @@
 /**
  * All measures that a study may name, for the roles of its scenario.
  *
- * The numbers that protocols and roles bring (accuracy, loss…) are here under their own names, as
- * the last value that was told; built-in measures are beside them.
+ * The numbers that protocols and roles define (accuracy, loss…) are here under their own names, as the last value that was reported;
+ * built-in measures are beside them.
  */
 import type { Registry } from '../../../scenario/registry.ts';
 import { countMeasures } from './counts.ts';
@@ -14,10 +14,10 @@ import { thresholdMeasures } from './thresholds.ts';
 /** The measure that every table has. */
 export const passedMeasure = 'passed';
 
-/** All of them count or time something, or say whether it is so. */
+/** Each is a count, a duration or a 0/1 flag, so none is negative. */
 const builtInMeasures = [...countMeasures, ...roundMeasures, ...thresholdMeasures, ...recoveryMeasures];
 
-/** Measures by name. A built-in name goes before one of a role. */
+/** Measures by name. A built-in name takes precedence over a role's. */
 export function studyMeasures(registry: Registry): ReadonlyMap<string, StudyMeasure> {
   const ofRoles = [...registry.measures.values()].map(
     ({ name, about, unit, bounds }): StudyMeasure => ({

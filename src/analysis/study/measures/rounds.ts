@@ -1,9 +1,9 @@
 /**
  * Measures over the rounds of a run: how many, how long, and what each cost.
  *
- * Costs are taken between the first opening of a round and the first knowledge of the last closed
- * one, so that joining and handing out data, which happen once, do not weigh on short runs. Bytes
- * are what links were charged: whole frames with blobs, envelopes and signatures.
+ * Costs are taken between the first opening of a round and the first observation of the last closed one, so that joining and handing
+ * out data, which happen once, do not distort short runs. Bytes are what links were charged: whole frames with blobs, envelopes and
+ * signatures.
  */
 import * as Schema from 'effect/Schema';
 import type { ProgressDefinition } from '../../../actors/system.ts';
@@ -13,7 +13,7 @@ import type { Counters } from '../../../simulator/recorder.ts';
 import type { LooseSchema } from '../../../scenario/words.ts';
 import type { MeasureWatch, StudyMeasure } from './define.ts';
 
-/** The schema of measures that need to know nothing. */
+/** The schema of measures without parameters. */
 export const noParameters = Schema.Struct({}) as unknown as LooseSchema;
 
 /** What was spent up to some moment. */
@@ -25,7 +25,7 @@ interface Spent {
 
 const bytesSent = ({ bytesByKind }: Readonly<Counters>): number => [...bytesByKind.values()].reduce((sum, bytes) => sum + bytes, 0);
 
-/** Watches from the first opened round to the last closed one, and gives what was spent in between by round. */
+/** Watches from the first opened round to the last closed one, and gives what was spent in between per round. */
 class RoundsSpan implements MeasureWatch {
   readonly #progress: ProgressDefinition | undefined;
   readonly #take: (spent: Spent) => number;

@@ -1,8 +1,8 @@
 /**
  * Measures of learning against a threshold: in which round it was reached, and in how many runs.
  *
- * `{ measure: rounds-to, with: { of: accuracy, atLeast: 0.9 } }` gives the first round whose value is
- * as asked, over all honest nodes that tell one, and nothing for a run that never came so far.
+ * `{ measure: rounds-to, with: { of: accuracy, atLeast: 0.9 } }` gives the first round whose value meets the threshold, over all
+ * honest nodes that report one, and nothing for a run that never reached it.
  */
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../../kernel/codec.ts';
