@@ -1,9 +1,9 @@
 /**
- * A run's future with something changed: its scenario with one more fault for each change.
+ * A branch of a run: its scenario with one more fault for each change.
  *
- * The branch is run from the beginning. Until the first change everything happens as it did, because every draw is keyed by what
- * it is about and a fault that has not begun draws nothing; `partingOf` shows it. So a branch is a run like any other, which can
- * be replayed, explained and made smaller.
+ * The branch is run from the beginning. Until the first change everything happens as it did, because every draw is keyed by what it
+ * is about and a fault that has not begun draws nothing; `partingOf` verifies this. So a branch is a run like any other, which can
+ * be replayed, explained and shrunk.
  */
 import type { Fault, FaultEffect, Selection } from '../../faults/faults.ts';
 import { freeId, plainName } from '../../faults/naming.ts';
@@ -44,7 +44,7 @@ const only = (...nodes: readonly NodeId[]): Selection => ({ kind: 'nodes', nodes
 
 const lasting = (forUs: Micros | undefined): { readonly forUs?: Micros } => (forUs === undefined ? {} : { forUs });
 
-/** What a change does as a fault, and what that is called. */
+/** The name and effect of the fault that implements a change. */
 function effectOf(change: Exclude<Change, { kind: 'reseed' }>, scenario: ResolvedScenario): [string, FaultEffect] {
   switch (change.kind) {
     case 'frame':

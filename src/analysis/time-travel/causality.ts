@@ -1,9 +1,10 @@
 /**
- * What happened before an event, and what it happened before: Lamport's relation ("Time, Clocks, and the Ordering of Events
- * in a Distributed System", CACM 21(7), 1978), over the steps of a stored run.
+ * The causal past and future of an event, by Lamport's relation ("Time, Clocks, and the Ordering of Events in a Distributed System",
+ * CACM 21(7), 1978), over the steps of a stored run.
  *
- * One sweep over the events gives each side. Backwards, an event belongs to the past when its own node has a later event there,
- * or when it caused one of there; forwards the other way round. So nothing is kept but the answer, and events arrive in order.
+ * One sweep over the events gives each side. Backwards, an event belongs to the past when its own node has a later event in the
+ * past, or when it caused an event in the past; the forward sweep is symmetric. So nothing is kept but the answer, and events arrive
+ * in order.
  */
 import { eventOrigins, eventsPerBlock, noCause } from '../../run/folder/event-format.ts';
 import type { EventBlock } from '../../run/folder/event-format.ts';
@@ -22,7 +23,7 @@ const lost = eventOrigins.indexOf('lost');
 export function pastOf(events: EventReader, { place, node, cause, origin }: StoredEvent, limit: number): Side {
   const found: number[] = [];
   const causes = new Set<number>(cause === null ? [] : [cause]);
-  // A message that never came has no part in what its receiver did.
+  // A lost message is not causally related to its receiver's steps.
   const nodes = new Set<number>(origin === 'lost' ? [] : [events.tail.nodes.indexOf(node)]);
   for (const { block, row } of rowsBefore(events, place)) {
     const sequence = block.sequence[row]!;

@@ -1,9 +1,8 @@
 /**
- * The identity of the frame that came as an event, by which a fault can name it.
+ * The identity of the frame that an event delivered, by which a fault can name it.
  *
- * The trace gives the sender and the message of an arrival, but not its occurrence number. So the
- * frames of the sender's life are counted again from its commands, by the counter that its host
- * had.
+ * The trace gives the sender and the message of an arrival, but not its occurrence number. So the frames of the sender's incarnation
+ * are counted again from its commands, with the same counter that its host uses.
  */
 import { frameIdentityText } from '../../host/frames.ts';
 import { KeyCounts } from '../../host/occurrences.ts';
@@ -35,7 +34,7 @@ export function sentBy(records: TraceRecords, step: StoredEvent): SentMessage[] 
   return sent;
 }
 
-/** The definition of a message kind, as its sender means it. */
+/** The definition of a message kind, from the sender's protocols. */
 function definitionOf({ roles }: Pick<Registry, 'roles'>, sender: NodeId, kind: string): MessageDefinition {
   const protocols = roles.get(parseNodeId(sender)!.role)?.protocols ?? [];
   return present(protocols.flatMap(({ messages }) => messages).find((one) => one.kind === kind), `the message kind ${kind}`);
@@ -59,19 +58,19 @@ export function frameOfEvent(events: EventReader, records: TraceRecords, registr
       if (changed <= 1) (changed === 0 ? same : altered).push(frameIdentityText(frame));
     }
   }
-  // Where one step sent the same more than once, they came in their order.
+  // If one step sent the same message several times, they are taken to have arrived in order.
   const earlier = arrivalsBefore(events, cause, event);
   const candidates = same.length > 0 ? same : altered;
   return present(candidates[Math.min(earlier, candidates.length - 1)], `the sending of event ${event.sequence}`);
 }
 
-/** In how many bytes two messages differ: in one where a bit flipped on the way (faults/alter). */
+/** The number of bytes in which two messages differ; 1 if a bit was flipped in transit (faults/alter). */
 function changedBytes(sent: Uint8Array, arrived: Uint8Array): number {
   if (sent.length !== arrived.length) return Infinity;
   return sent.reduce((count, byte, index) => count + Number(byte !== arrived[index]), 0);
 }
 
-/** The steps of a node's life from its start to one of them. */
+/** The steps of a node's incarnation, from its start up to `last`. */
 function lifeUpTo(events: EventReader, last: StoredEvent): StoredEvent[] {
   const steps = [last];
   for (let place = last.place - 1; place >= 0 && steps.at(-1)!.origin !== 'start'; place -= 1) {
@@ -81,7 +80,7 @@ function lifeUpTo(events: EventReader, last: StoredEvent): StoredEvent[] {
   return steps.toReversed();
 }
 
-/** How many messages of the same kind one step had brought to the same node before this one. */
+/** How many messages of the same kind, sent by the same step, reached the same node before this one. */
 function arrivalsBefore(events: EventReader, cause: StoredEvent, { place: until, node, kind }: StoredEvent): number {
   let count = 0;
   for (let place = cause.place + 1; place < until; place += 1) {

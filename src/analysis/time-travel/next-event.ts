@@ -9,7 +9,7 @@ const lost = eventOrigins.indexOf('lost');
 export function nextEvent(events: EventReader, from: number, direction: 'forward' | 'back', node?: NodeId): number | undefined {
   const wanted = node === undefined ? undefined : events.tail.nodes.indexOf(node);
   const step = direction === 'forward' ? 1 : -1;
-  // Towards the end from the first event after it, towards the begin from the last one before it.
+  // Search forward from the first event after `from`, or backward from the last event before it.
   let place = direction === 'forward' ? events.firstFrom('sequence', from + 1) : events.firstFrom('sequence', from) - 1;
   for (; place >= 0 && place < events.length; place += step) {
     const block = events.block(Math.floor(place / eventsPerBlock));

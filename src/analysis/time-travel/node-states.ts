@@ -1,8 +1,8 @@
 /**
- * What a node was before and after any of its steps: its inputs are folded again, from the nearest moment that is known.
+ * Reconstructs a node's state before and after any step, by folding its inputs from the nearest cached state.
  *
- * No world is needed for that, nor any training: what tasks gave stands among the inputs. So it serves simulated and live runs.
- * States are values, so those that were passed are kept as they are, one in `stepsBetweenKept` and the last of each question.
+ * This needs no world and no training, because task results are among the inputs, so it works for simulated and live runs. States
+ * are immutable values and are cached without copying: one every `stepsBetweenKept` steps, and the last of each query.
  */
 import { actorOf, chartsOf } from '../../host/actor.ts';
 import type { Actor, ActorState, ActorStep } from '../../host/actor.ts';
@@ -27,16 +27,16 @@ export interface StepAgain {
   readonly before: ActorState | undefined;
   /** Undefined where the step threw. */
   readonly after: ActorState | undefined;
-  /** What the step threw; empty where it ended well. */
+  /** What the step threw; empty if it did not throw. */
   readonly thrown: string;
 }
 
 const stepsBetweenKept = 256;
 
-/** States that are kept; the oldest are forgotten first. */
+/** Maximum number of cached states; the oldest are evicted first. */
 const statesMax = 4_096;
 
-/** How long folding may go on before others get their turn, in ms. */
+/** How long folding may go on before yielding to the event loop, in ms. */
 const turnMs = 20;
 
 export class NodeStates {
@@ -45,10 +45,10 @@ export class NodeStates {
   readonly #cast: ReadonlyMap<NodeId, NodeSpecification>;
   readonly #isSimulated: boolean;
   readonly #actors = new Map<NodeId, Actor>();
-  /** The state after an event, by the event's place. */
+  /** The state after an event, by the event's index. */
   readonly #kept = new Map<number, ActorState>();
 
-  /** Of a simulated run the commands of each step stand behind its input, and are compared with what the step asks for now. */
+  /** In a simulated run's trace, each step's commands follow its input; they are compared with the commands that the step issues now. */
   constructor(events: EventReader, records: TraceRecords, cast: ReadonlyMap<NodeId, NodeSpecification>, isSimulated: boolean) {
     this.#events = events;
     this.#records = records;
@@ -58,7 +58,7 @@ export class NodeStates {
 
   /**
    * Takes the step of an event again, which must be an input. Throws `TraceRefused` for a damaged trace, and `FolderRefused` where
-   * the node's role is not what it was.
+   * the node's role has changed since the run.
    */
   async at(event: StoredEvent): Promise<StepAgain> {
     const { state: known, places } = this.#wayTo(event);
@@ -88,7 +88,7 @@ export class NodeStates {
     }
   }
 
-  /** The nearest known state before an event, and the places of the node's events between. */
+  /** The nearest cached state before an event, and the indexes of the node's events in between. */
   #wayTo({ node, place: until, origin }: StoredEvent): { state: ActorState | undefined; places: number[] } {
     const places: number[] = [];
     if (origin === 'start') return { state: undefined, places };
@@ -135,7 +135,7 @@ export class NodeStates {
   }
 }
 
-/** Whether commands begin with those that the trace has of their step, which a fault may have cut short (run/fold-trace). */
+/** Whether `commands` start with the traced commands of the step, which a fault may have cut short (run/fold-trace). */
 function asksAsTraced(commands: readonly StepCommand[], records: Iterable<TraceRecord>, node: NodeId): boolean {
   const asked = commands.filter(({ type }) => type !== 'record' && type !== 'act').values();
   for (const { kind, node: by, value } of records) {
@@ -146,7 +146,7 @@ function asksAsTraced(commands: readonly StepCommand[], records: Iterable<TraceR
   return true;
 }
 
-/** A command as the trace has it (simulator/recorder). How often a timer was armed before, only its host knows. */
+/** A command as the trace has it (simulator/recorder). Only the host knows a timer's generation, so it is copied from the trace. */
 function tracedForm(command: StepCommand, traced: Value): Value {
   if (command.type === 'send') return ['send', command.to, command.message];
   if (command.type !== 'arm') return command as unknown as Value;
@@ -161,7 +161,7 @@ interface ShownChart {
   readonly context: Value;
 }
 
-/** What a node holds, for people: of an adversary the charts of all its copies, and its own memory. */
+/** A node's state for display; for an adversary, the charts of all its copies and its own memory. */
 export function shownState(state: ActorState): Value {
   const charts = chartsOf(state).map((chart) => {
     const { value, context } = chart as unknown as ShownChart;
@@ -170,7 +170,7 @@ export function shownState(state: ActorState): Value {
   return 'copies' in state ? { copies: charts, memory: state.memory } : charts[0]!;
 }
 
-/** States that are active, by the names of actors/chart/places, outermost first; those of all copies of an adversary. */
+/** Active states, named as in actors/chart/places, outermost first; for an adversary, those of all its copies. */
 export function activeStates(state: ActorState): string[] {
   const names = chartsOf(state).flatMap((chart) => namesIn((chart as unknown as ShownChart).value, ''));
   return [...new Set(names)];

@@ -1,8 +1,8 @@
 /**
- * Where two stored runs part: the first record that is not the same in both.
+ * Where two stored runs diverge: the first record that is not the same in both.
  *
- * Their scenarios may differ, and with them the heads of their traces and all hashes of the chain. What is compared are the
- * hashes of single segments, which the tables beside the traces have; so only the segment in which they part is read.
+ * Their scenarios may differ, and with them the headers of their traces and all hashes of the chain. So the hashes of individual
+ * segments, from the segment tables, are compared, and only the first differing segment is read.
  */
 import { compareSegments } from '../../judge/first-difference.ts';
 import type { Side } from '../../judge/first-difference.ts';
@@ -27,7 +27,7 @@ export function partingOf(left: TracedRun, right: TracedRun): Parting | undefine
   const segment = a.findIndex(({ hash }, index) => hash !== b[index]?.hash);
   const first = segment < 0 ? a.length : segment;
   if (first === a.length && a.length === b.length) return undefined;
-  // Beyond the last segment of the shorter run there is nothing, from its end on.
+  // Past its last segment, the shorter run is represented by an empty segment at its end.
   const empty = { bytes: new Uint8Array(0), bounds: [0], firstPosition: Math.min(left.records.length, right.records.length) };
   const segmentOf = ({ records }: TracedRun, count: number) => (first < count ? records.segment(first) : empty);
   const found = compareSegments(left.trace.reader, segmentOf(left, a.length), right.trace.reader, segmentOf(right, b.length));

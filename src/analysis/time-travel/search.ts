@@ -1,8 +1,8 @@
 /**
- * Searches a stored run by node, role, kind and text, some of it at a time.
+ * Searches a stored run by node, role, kind and text, incrementally.
  *
- * Nodes and kinds are looked up in the file of events; only where a text is sought is the trace read. An input's text is its
- * value as `{kind:RoundOpened,round:5}`, in small letters and without spaces and quotes, and so is what is sought.
+ * Nodes and kinds are looked up in the file of events; only where a text is sought is the trace read. An input's text is its value
+ * as `{kind:RoundOpened,round:5}`, in lower case and without spaces and quotes; the query is normalized in the same way.
  */
 import type { TraceRecord } from '../../judge/trace-reader.ts';
 import type { Value } from '../../kernel/codec.ts';
@@ -23,7 +23,7 @@ export interface Wanted {
 
 export interface FoundEvent {
   readonly event: StoredEvent;
-  /** What stands around the text; empty where none is sought. */
+  /** The match with its context; empty if the query has no text. */
   readonly excerpt: string;
 }
 

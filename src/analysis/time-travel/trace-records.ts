@@ -1,11 +1,11 @@
-/** Single records of a stored trace by their numbers: a segment is read when one of its records is asked for, and some are kept. */
+/** Random access to the records of a stored trace by sequence number. Segments are read on demand and cached. */
 import { TraceRefused, recordsPerSegment } from '../../judge/trace-format.ts';
 import type { RawSegment, TraceRecord } from '../../judge/trace-reader.ts';
 import type { Input } from '../../kernel/contract.ts';
 import type { StoredTrace } from '../../run/folder/open.ts';
 import { TracedInputs } from '../../run/traced-input.ts';
 
-/** Segments that are kept: half a million records. One of a run that trains has up to a megabyte. */
+/** Maximum number of cached segments: half a million records. A segment of a training run takes up to a megabyte. */
 const segmentsMax = 128;
 
 export class TraceRecords {
@@ -47,7 +47,7 @@ export class TraceRecords {
     throw segment.damage ?? new TraceRefused(`record ${sequence} is missing`, sequence);
   }
 
-  /** The input that the record of a number tells of. */
+  /** The input stored in the record with this sequence number. */
   input(sequence: number): Input {
     return this.#inputs.of(this.record(sequence));
   }
