@@ -1,4 +1,4 @@
-/** branch.json: of which run a run is a branch, and what was changed in it. */
+/** branch.json: the run that this run branched from, and what was changed. */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as Schema from 'effect/Schema';
@@ -6,11 +6,11 @@ import { runFiles } from './place.ts';
 import { orRefuse } from '../../platform/refused.ts';
 
 export const BranchFile = Schema.Struct({
-  /** The trace of the run that it branched off, which names it wherever its folder is. */
+  /** The trace hash of the parent run, which identifies it wherever its folder is. */
   trace: Schema.String,
   /** That run's name for the explorer. */
   of: Schema.String,
-  /** In words, one for each. */
+  /** A description of each change. */
   edits: Schema.Array(Schema.String),
 });
 export type BranchFile = typeof BranchFile.Type;
@@ -22,7 +22,7 @@ export function writeBranchFile(folder: string, branch: BranchFile): void {
   orRefuse('write', path, () => writeFileSync(path, `${JSON.stringify(branch, null, 2)}\n`));
 }
 
-/** Null for a run that is not a branch, or whose file says nothing that can be understood. */
+/** Null for a run that is not a branch, or whose file cannot be read. */
 export function readBranchFile(folder: string): BranchFile | null {
   const path = join(folder, runFiles.branch);
   if (!existsSync(path)) return null;

@@ -1,4 +1,4 @@
-/** Writes checkpoints into the folder of a run. Each takes its name when it is whole, so a killed run leaves no half of one. */
+/** Writes checkpoints into the folder of a run. Each is renamed into place when complete, so a killed run leaves no partial checkpoint. */
 import { mkdirSync, readdirSync, renameSync, rmdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { BatchFile } from '../../platform/batch-file.ts';

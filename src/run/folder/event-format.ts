@@ -22,13 +22,13 @@ export const eventRowBytes = 3 * 8 + 4 + 2 + 1;
 
 export const eventMagic = 'orrevent';
 
-/** Bytes after the tail's JSON: their length, and the magic text. */
+/** Bytes after the tail's JSON: the JSON's length, and the magic text. */
 export const eventEndBytes = 4 + eventMagic.length;
 
 /** The largest tail that a reader accepts. */
 export const eventTailBytesMax = 64 * 1_048_576;
 
-/** Begins and ends of lives that are told, of each the first; a run in which more nodes come and go shows no more of them. */
+/** Maximum number of node starts, and of node ends, that are listed; later ones are omitted. */
 export const livesMax = 100_000;
 
 const Count = Schema.Int.check(Schema.isGreaterThanOrEqualTo(0));
@@ -36,28 +36,28 @@ const Count = Schema.Int.check(Schema.isGreaterThanOrEqualTo(0));
 /** What is known of the whole run. */
 export const EventTail = Schema.Struct({
   events: Count,
-  /** In the order in which they came; columns name nodes and kinds by their places. */
+  /** In order of first appearance; the columns refer to nodes and kinds by index. */
   nodes: Schema.Array(Schema.String),
   kinds: Schema.Array(Schema.String),
   /** What each fault struck, by its id. */
   hits: Schema.Array(Schema.Struct({
     fault: Schema.String, count: Count, firstUs: Count, lastUs: Count, nodes: Schema.Array(Schema.String),
   })),
-  /** When lives began. */
+  /** When incarnations of nodes began. */
   starts: Schema.Array(Schema.Struct({ node: Schema.String, at: Count })),
-  /** When lives ended, and how: `leave`, `kill`, `powerOff`. */
+  /** When incarnations ended, and how: `leave`, `kill`, `powerOff`. */
   ends: Schema.Array(Schema.Struct({ node: Schema.String, at: Count, how: Schema.String })),
 });
 export type EventTail = typeof EventTail.Type;
 
-/** How an event came about. `lost` is not an input: a message that never came, at the moment at which it ended. */
+/** How an event came about. `lost` is not an input: it marks a message that never arrived, at the time it was dropped. */
 export const eventOrigins = ['world', 'message', 'timer', 'save', 'task', 'start', 'lost'] as const;
 export type EventOrigin = (typeof eventOrigins)[number];
 
-/** Stands where an event has no cause. */
+/** The value of `cause` for an event without one. */
 export const noCause = -1;
 
-/** Kinds are numbered in 16 bits; all that come after so many share the last number. */
+/** Kinds are numbered in 16 bits; kinds beyond this limit share the last number. */
 export const kindsMax = 65_535;
 
 /** Some events of a run, column by column. */
@@ -69,11 +69,11 @@ export interface EventBlock {
   readonly at: Float64Array;
   /** Sequence number of the event whose step sent, armed or asked for it; `noCause` where there is none. */
   readonly cause: Float64Array;
-  /** Place in the tail's list of nodes. */
+  /** Index in the tail's list of nodes. */
   readonly node: Uint32Array;
-  /** Place in the tail's list of kinds. */
+  /** Index in the tail's list of kinds. */
   readonly kind: Uint16Array;
-  /** Place in `eventOrigins`. */
+  /** Index in `eventOrigins`. */
   readonly origin: Uint8Array;
 }
 

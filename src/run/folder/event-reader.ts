@@ -1,8 +1,8 @@
 /**
  * Reads the file of events (event-format.ts) block by block, however large it is.
  *
- * Events are found by their place, counted from 0, or by bisection over sequence numbers or times, both of which only grow.
- * Some blocks are kept in memory, those that were asked for last.
+ * Events are found by index, counted from 0, or by bisection over sequence numbers or times, both of which only grow. The most
+ * recently used blocks are cached.
  */
 import * as Schema from 'effect/Schema';
 import { assert } from '../../kernel/assert.ts';
@@ -16,14 +16,14 @@ import type { EventBlock, EventOrigin } from './event-format.ts';
 import type { ByteSource } from '../../judge/trace-reader.ts';
 import { FolderRefused } from '../../platform/refused.ts';
 
-/** One event, as people ask for it. */
+/** One decoded event. */
 export interface StoredEvent {
-  /** Its place in the file. */
+  /** Its index in the file. */
   readonly place: number;
   readonly sequence: number;
   readonly at: Micros;
   readonly node: NodeId;
-  /** A message kind, a timer's event type, or what hosts say. */
+  /** A message kind, a timer's event type, or the type of a host event. */
   readonly kind: string;
   readonly origin: EventOrigin;
   /** Sequence number of the event that caused it; null where none did. */
@@ -32,14 +32,14 @@ export interface StoredEvent {
 
 /** Where a list of events lies: a file, or the memory of a page. */
 export interface EventSource extends ByteSource {
-  /** What people call it. */
+  /** The name used in messages. */
   readonly path: string;
   close(): void;
 }
 
 const decodeTail = Schema.decodeUnknownSync(EventTail);
 
-/** Blocks that are kept: 65 MB of them. */
+/** Maximum number of cached blocks: 65 MB. */
 const blocksMax = 256;
 
 export class EventReader {
@@ -47,7 +47,7 @@ export class EventReader {
   readonly tail: EventTail;
   readonly #source: EventSource;
   readonly #blocks = new Map<number, EventBlock>();
-  /** The block that was asked for last, which is mostly the next one to be asked for. */
+  /** The most recently used block, which is usually the next one requested. */
   #latest: { readonly index: number; readonly block: EventBlock } | undefined;
 
   /** Reads the end of the list. Throws `FolderRefused` for an invalid or incomplete list, and closes it then. */
@@ -90,7 +90,7 @@ export class EventReader {
     return bytes.buffer as ArrayBuffer;
   }
 
-  /** The event at a place. */
+  /** The event at an index. */
   at(place: number): StoredEvent {
     assert(place >= 0 && place < this.length, () => `there is no event at place ${place} of ${this.length}`);
     const block = this.block(Math.floor(place / eventsPerBlock));
@@ -107,14 +107,14 @@ export class EventReader {
     };
   }
 
-  /** The place of an event; undefined where the record of that number is not an event. */
+  /** The index of an event; undefined where the record of that number is not an event. */
   placeOf(sequence: number): number | undefined {
     const place = this.#nearby(sequence) ?? this.firstFrom('sequence', sequence);
     if (place >= this.length) return undefined;
     return this.block(Math.floor(place / eventsPerBlock)).sequence[place % eventsPerBlock] === sequence ? place : undefined;
   }
 
-  /** The same as `firstFrom` where the number lies in the latest block. */
+  /** A shortcut for `firstFrom` when the number lies in the most recently used block. */
   #nearby(sequence: number): number | undefined {
     if (this.#latest === undefined) return undefined;
     const { index, block } = this.#latest;
@@ -122,7 +122,7 @@ export class EventReader {
     return isThere ? index * eventsPerBlock + firstNotBelow(block.sequence, sequence) : undefined;
   }
 
-  /** The place of the first event whose number or time is not below a value; `length` where there is none. */
+  /** The index of the first event whose number or time is not below a value; `length` where there is none. */
   firstFrom(column: 'sequence' | 'at', value: number): number {
     let low = 0;
     let high = this.blocks;
@@ -141,7 +141,7 @@ export class EventReader {
   }
 }
 
-/** Place of the first of some growing numbers that is not below a value. */
+/** The index of the first element of an ascending array that is not below `value`. */
 function firstNotBelow(numbers: Float64Array, value: number): number {
   let low = 0;
   let high = numbers.length;
@@ -181,6 +181,6 @@ function tailOf(json: string): EventTail | undefined {
   try {
     return decodeTail(JSON.parse(json));
   } catch {
-    return undefined; // The caller says so, with the path.
+    return undefined; // The caller reports it, with the path.
   }
 }

@@ -17,7 +17,7 @@ import type { EventOrigin, EventTail } from './event-format.ts';
 
 const text = new TextEncoder();
 
-/** Fates after which a frame still goes on; any other one ends it. */
+/** Fates after which a frame is still in transit; any other fate drops it. */
 const passingFates: ReadonlySet<string> = new Set(['retransmitted', 'stalled', 'held', 'altered', 'reordered', 'duplicated']);
 
 const originOf: Readonly<Record<CauseKind, EventOrigin>> = {
@@ -125,7 +125,7 @@ export class EventWriter implements Witness {
       new Uint8Array(column.buffer, column.byteOffset, this.#used * column.BYTES_PER_ELEMENT));
   }
 
-  /** What stands behind the last whole block of a list that ends here: with it, what was written so far can be read. */
+  /** The bytes that would follow the last full block if the list ended now. They make the data written so far readable. */
   ending(): Uint8Array {
     const whole: EventTail = {
       events: this.#total,

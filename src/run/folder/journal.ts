@@ -1,9 +1,9 @@
 /**
  * journal.jsonl: every input of a run, one line each, in the order in which they were given.
  *
- * A line is { sequence, at, mono, node, dice, event }. Folding the lines of one node through its role
- * gives the same commands and snapshots, so a journal is as private as what the node was told: the
- * file has mode 0600. Reading is by streaming, since a journal may be larger than memory.
+ * A line is { sequence, at, mono, node, dice, event }. Folding the lines of one node through its role gives the same commands and
+ * snapshots, so a journal is as private as the node's inputs: the file has mode 0600. Reading is by streaming, since a journal may
+ * be larger than memory.
  */
 import { closeSync, openSync, readSync } from 'node:fs';
 import { StringDecoder } from 'node:string_decoder';
@@ -27,7 +27,7 @@ export class JournalWriter {
     this.#file.appendText(`${head},"event":${valueToJson(event)}}\n`);
   }
 
-  /** What is there to be read so far. */
+  /** The part of the file that is readable so far. */
   soFar(): PartOfFile {
     return { bytes: this.#file.flush(), ending: new Uint8Array(0) };
   }
@@ -43,7 +43,7 @@ export class JournalWriter {
 
 const readBytes = 1_048_576;
 
-/** The lines of a text file, without their ends; a last line without an end counts too. */
+/** The lines of a text file, without line terminators; a last, unterminated line counts too. */
 export function* linesOf(path: string): Generator<string, void, undefined> {
   const file = orRefuse('read', path, () => openSync(path, 'r'));
   try {
@@ -67,7 +67,7 @@ export function* linesOf(path: string): Generator<string, void, undefined> {
 export interface JournalDifference {
   /** Counted from 1. */
   readonly line: number;
-  /** The sequence number of the input there, by the side that can still be read. */
+  /** The sequence number of the input there, from whichever side can be parsed. */
   readonly sequence: number | undefined;
   /** undefined where that journal has ended. */
   readonly left: string | undefined;

@@ -1,6 +1,4 @@
-/**
- * Ends the folder of a run that was killed, so that it can be read as far as it had said that it can (progress-file.ts).
- */
+/** Finalizes the folder of a killed run, so that it is readable up to its last progress update (progress-file.ts). */
 import { appendFileSync, existsSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { TraceReader } from '../../judge/trace-reader.ts';
@@ -14,12 +12,12 @@ import { storedVerdict } from './succession.ts';
 import { FileSource, traceFileNames } from './trace-files.ts';
 import type { VerdictFile } from './verdict-file.ts';
 
-/** Gives the folder a verdict where it has none yet; undefined where there is no run in it. `place` is where it is to stand. */
+/** Gives the folder a verdict where it has none yet; undefined where there is no run in it. `place` is its final path. */
 export function finishKilled(folder: string, place: string): VerdictFile | undefined {
   const pathOf = (name: string): string => join(folder, name);
   const progressPath = pathOf('progress');
   const stored = storedVerdict(folder);
-  if (typeof stored === 'object') return stored; // It had ended, and was about to take its place.
+  if (typeof stored === 'object') return stored; // It had ended, but was not yet moved into place.
   if (!existsSync(progressPath)) return undefined;
   let progress: RunProgressFile;
   try {
@@ -35,7 +33,7 @@ export function finishKilled(folder: string, place: string): VerdictFile | undef
     const { records, segments } = traceFileNames[chain];
     parts.push([records, progress[chain].records], [segments, progress[chain].segments]);
   }
-  // The system may have lost what it had taken.
+  // The operating system may have lost writes that it had accepted.
   if (parts.some(([name, { bytes }]) => (statSync(pathOf(name), { throwIfNoEntry: false })?.size ?? -1) < bytes)) return undefined;
   return orRefuse('write', folder, () => {
     for (const [name, { bytes, ending }] of parts) {

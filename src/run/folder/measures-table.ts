@@ -1,9 +1,9 @@
 /**
  * measures.csv: the numbers of a run by round, as comma-separated values (RFC 4180, LF line ends).
  *
- * The columns are round, at (µs), node, and one for each measure. Values of one round stand on one
- * line as long as they follow one another; a cell that is already taken, or another round, begins a
- * new line, so that nothing is averaged or thrown away and only one line is ever held.
+ * The columns are round, at (µs), node, and one for each measure. Values of one round share a line as long as they are consecutive;
+ * a cell that is already taken, or another round, begins a new line, so that nothing is averaged or thrown away and only one line is
+ * ever held.
  */
 import type { Observation } from '../../kernel/properties.ts';
 import type { MeasureSource } from '../../judge/measures.ts';
@@ -34,7 +34,7 @@ export class MeasuresTable {
     this.#file.appendText(`${['round', 'at', 'node', ...measures.map(({ name }) => name)].map(quoted).join(',')}\n`);
   }
 
-  /** Takes an observation; adversaries' numbers and kinds that carry no measure are passed over. */
+  /** Takes an observation; adversaries' numbers and kinds that carry no measure are skipped. */
   observe(observation: Observation): void {
     const columns = this.#columnsByKind.get(observation.kind);
     if (columns === undefined || !observation.honest) return;
@@ -50,7 +50,7 @@ export class MeasuresTable {
     const row = this.#row;
     const fits = row !== undefined && row.round === round && row.cells[column] === undefined;
     const sameMoment = row !== undefined && row.at === observation.at && row.nodes.has(observation.node);
-    // Without a round only what one node said at one moment belongs together.
+    // Without a round, only values from the same node and the same time share a row.
     if (!fits || (round === undefined && !sameMoment)) {
       this.#writeRow();
       this.#row = { round, at: observation.at, nodes: new Set(), cells: Array.from({ length: this.#columns }) };
@@ -65,7 +65,7 @@ export class MeasuresTable {
     this.#row = undefined;
   }
 
-  /** What is there to be read so far, with the line that may still grow. */
+  /** The part of the file that is readable so far, with the unfinished row. */
   soFar(): PartOfFile {
     return { bytes: this.#file.flush(), ending: Buffer.from(lineOf(this.#row)) };
   }

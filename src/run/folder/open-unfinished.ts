@@ -1,4 +1,4 @@
-/** Opens the folder of a simulated run that still goes on, as far as it has said that it can be read (progress-file.ts). */
+/** Opens the folder of a simulated run in progress, up to its last progress update (progress-file.ts). */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ChainName } from '../../judge/trace-format.ts';
@@ -20,7 +20,7 @@ export interface UnfinishedRun {
   readonly trace: StoredTrace;
   readonly observations: StoredTrace;
   readonly events: EventReader;
-  /** Closes the files of both traces; the events are closed by themselves. */
+  /** Closes the files of both traces; `events` must be closed separately. */
   close(): void;
 }
 

@@ -1,9 +1,8 @@
 /**
- * Opens the folder of a finished run, for replay and for people's tools.
+ * Opens the folder of a finished run, for replay and for users' tools.
  *
- * What it finds may be half copied, edited or no run at all, and each of these is told apart in
- * words. Hashes are not checked on opening: `verify` does that, and replay must be able to open an
- * edited trace in order to name the record at fault.
+ * The folder may be half copied, edited or not a run at all, and each of these has its own error message. Hashes are not checked on
+ * opening: `verify` does that, and replay must be able to open an edited trace in order to name the record at fault.
  */
 import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -43,21 +42,21 @@ export interface OpenRun {
   close(): void;
 }
 
-/** The line that runs the scenario of a stored run again, as this Orrery does, or explains it. */
+/** The command that reruns or explains the scenario of a stored run with this version of Orrery. */
 export const againLine = (folder: string, verb: 'run' | 'why' = 'run'): string =>
   `npx orrery ${verb} ${shellWord(join(folder, runFiles.scenario))}`;
 
 export interface OpenOptions {
   readonly sha256: Sha256;
-  /** Whether a run that was cut short will do. */
+  /** Whether a run that was cut short is accepted. */
   readonly acceptPartial?: boolean;
-  /** Whether the folder has not taken its place yet: only its own writer reads it then. */
+  /** Whether the folder has not been moved into place yet: only its own writer reads it then. */
   readonly isBeingWritten?: boolean;
-  /** Shown how far the trace is read. */
+  /** Called with the progress of reading the trace. */
   readonly onRead?: ReadingWatch;
 }
 
-/** Opens a run folder or a link to one. Throws `FolderRefused` in words. */
+/** Opens a run folder or a link to one. Throws `FolderRefused`. */
 export function openRunFolder(path: string, options: OpenOptions): OpenRun {
   const { acceptPartial = false, isBeingWritten = false } = options;
   const folder = existingFolder(path, isBeingWritten);
@@ -124,7 +123,7 @@ function openTrace(
   return storedTraceOf(source, readText(folder, traceFileNames[chain].segments), chain, sha256);
 }
 
-/** A chain by its records and the text of its table. Throws `FolderRefused` for invalid data. */
+/** Opens a chain from its records and the text of its table. Throws `FolderRefused` for invalid data. */
 export function storedTraceOf(
   source: ByteSource & { readonly path: string }, tableText: string, chain: ChainName, sha256: Sha256,
 ): StoredTrace {

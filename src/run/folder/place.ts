@@ -1,9 +1,9 @@
 /**
- * Where a run folder stands, and how it takes its place there.
+ * The location of a run folder, and how it is moved into place.
  *
- * A run is written as DIR.tmp and renamed when it has ended, so DIR is a run that can be read or is not there. What
- * becomes of an earlier run at DIR is decided in succession.ts. Only what consists of a run's own files is ever replaced,
- * moved or removed: `--out` may name another folder by mistake.
+ * A run is written as DIR.tmp and renamed when it has ended, so DIR is either a readable run or absent. What becomes of an earlier
+ * run at DIR is decided in succession.ts. Only a folder that holds nothing but a run's own files is ever replaced, moved or removed:
+ * `--out` may name another folder by mistake.
  */
 import {
   existsSync, lstatSync, mkdirSync, readdirSync, readlinkSync, renameSync, rmSync, rmdirSync, symlinkSync, writeFileSync,
@@ -29,25 +29,25 @@ export const runFiles = Object.freeze({
   model: 'model.safetensors',
   journal: 'journal.jsonl',
   measures: 'measures.csv',
-  /** Who was given what by whom, in few bytes. */
+  /** A compact list of inputs with their receivers and causes. */
   events: 'events',
   report: 'report.html',
-  /** Of a run that still goes on: what the others lack to be read. */
+  /** For a run in progress: the data needed to read its unfinished files. */
   progress: 'progress',
-  /** Of a live run: the public keys of its nodes. */
+  /** For a live run: the public keys of its nodes. */
   roster: 'roster.json',
-  /** Of a re-created run: the recording of the live one. */
+  /** For a re-created run: the recording of the live one. */
   recording: 'recording',
-  /** Of a run that branched off another one: which, and what was changed. */
+  /** For a branch: its parent run, and what was changed. */
   branch: 'branch.json',
-  /** Of a run that stepped aside, until another one does. */
+  /** Marks a run that was moved aside and may be replaced by the next one that is moved aside. */
   replaceable: 'replaceable',
 } as const);
 
-/** The folder with those of the nodes, where a run was live. */
+/** The parent of the node folders of a live run. */
 export const nodesFolder = 'nodes';
 
-/** The folder with the data files of the user's that a replay needs. */
+/** The folder with the user's data files that a replay needs. */
 export const dataFolder = 'data';
 
 const ownNames = new Set<string>([
@@ -63,15 +63,15 @@ const ownNames = new Set<string>([
   ...Object.values(traceFileNames).flatMap(({ records, segments }) => [records, segments]),
 ]);
 
-/** What a folder of a run has one of at least. Other projects have a folder `data` and a `report.html` as well. */
+/** A run folder contains at least one of these. `data` or `report.html` is not enough, since other projects have them too. */
 const tellingNames = new Set<string>([
   runFiles.scenario, runFiles.verdict, runFiles.journal, lockFileName, traceFileNames.trace.records,
 ]);
 
-/** Folders of that name are ours beside a scenario, or while a run is written: nothing looks at what is in them. */
+/** Folders with these names count as ours only next to a resolved scenario or a lock file; their contents are not checked. */
 const folderNames = new Set<string>([checkpointsFolder, answersFolder, rolesFolder, dataFolder]);
 
-/** Where a run is written, and which links are to name it. */
+/** Where a run is written, and which links will point to it. */
 export interface RunPaths {
   readonly folder: string;
   /** A link to the newest run of all. */
@@ -87,8 +87,8 @@ interface RunName {
 }
 
 /**
- * Where a run is kept unless the user says otherwise: `runs/<scenario>/<seed>` under `root`. Live runs, of which none
- * happens twice, have folders of their own beside it, and the newest is found under that path too.
+ * Where a run is kept unless the user says otherwise: `runs/<scenario>/<seed>` under `root`. Live runs, which cannot be reproduced,
+ * have folders of their own beside it, and the newest is found under that path too.
  */
 export function defaultPlace(root: string, { name, seed, world }: RunName, ending = ''): RunPaths {
   const path = `${defaultRunPath(root, name, seed)}${ending}`;
@@ -125,7 +125,7 @@ function foreignIn(path: string): string | undefined {
     (names.some((name) => tellingNames.has(name)) ? undefined : names[0]);
 }
 
-/** What is at a path and is not a run folder, as a sentence; undefined where nothing does. */
+/** A message if something other than a run folder is at the path; otherwise undefined. */
 function foreignAt(path: string): string | undefined {
   const found = look(path);
   if (found === undefined || isLinkToLiveRun(path)) return undefined;
@@ -139,17 +139,17 @@ function refuseForeign(path: string): void {
   if (words !== undefined) throw new FolderRefused(`${words}; it stays as it is`, path);
 }
 
-/** How a run took its place. */
+/** The result of moving a run into place. */
 export interface Settled {
-  /** Where it stands. */
+  /** Its final path. */
   readonly path: string;
-  /** What became of the run that stood where it was to stand; `foreign` where something else came to stand there meanwhile. */
+  /** What happened to the earlier run at the target path; `foreign` if something other than a run appeared there meanwhile. */
   readonly fate: Fate | 'foreign';
-  /** Where that is, if it is still there. */
+  /** The path of the earlier run, if it still exists. */
   readonly earlier?: string;
 }
 
-/** A place that was taken for a run: its temporary folder, until `settle` or `leave`. */
+/** A path claimed for a run: its temporary folder, until `settle` or `leave`. */
 export class RunPlace {
   readonly path: string;
   readonly temporaryPath: string;
@@ -157,7 +157,7 @@ export class RunPlace {
   readonly #firstParentMade: string | undefined;
   readonly #inode: number;
 
-  /** Makes DIR.tmp and its parents. Throws `FolderRefused` and leaves nothing behind. */
+  /** Creates DIR.tmp and its parents. Throws `FolderRefused` and leaves nothing behind. */
   constructor(path: string, latest?: string, newest?: string) {
     this.path = resolve(path);
     this.temporaryPath = `${this.path}.tmp`;
@@ -200,13 +200,13 @@ export class RunPlace {
     try {
       return putInPlace(this.temporaryPath, this.path);
     } catch (error) {
-      // Without its lock the next command takes it up (recoverKilled).
+      // With its lock removed, the next command recovers it (recoverKilled).
       if (this.#isOurs) rmSync(join(this.temporaryPath, lockFileName), { force: true });
       throw error;
     }
   }
 
-  /** Takes away what was written; an earlier run stays as it was. */
+  /** Removes what was written; an earlier run stays as it was. */
   leave(): void {
     if (this.#isOurs) rmSync(this.temporaryPath, { recursive: true, force: true });
     this.#removeParents();
@@ -225,7 +225,7 @@ export class RunPlace {
   }
 }
 
-/** Puts a run that has ended where it belongs, and the run that is there where that one belongs. */
+/** Moves a finished run to its path, and replaces, moves or keeps the run that is already there. */
 function putInPlace(from: string, path: string): Settled {
   if (foreignAt(path) !== undefined) return putBeside(from, path, 'foreign');
   const fate = fateOf(storedVerdict(path), storedVerdict(from));
@@ -233,7 +233,7 @@ function putInPlace(from: string, path: string): Settled {
   const stands = look(path);
   // The live run that a link leads to has a folder of its own, and the link only named the newest.
   const isKept = fate !== 'replaced' && stands?.isSymbolicLink() === false;
-  // A run of that name is a copy that the user made, and anything else is the user's as well.
+  // A run at DIR.old is a copy that the user made, and foreign files there are the user's too.
   const isFree = foreignAt(`${path}.old`) === undefined && storedVerdict(`${path}.old`) === 'none';
   const old = isFree ? `${path}.old` : `${path}.${process.pid}.old`;
   const aside = isKept ? placeOfEarlier(path, fate) : old;
@@ -246,7 +246,7 @@ function putInPlace(from: string, path: string): Settled {
       if (stands !== undefined) renameSync(aside, path);
       throw error;
     }
-    // Only now, since without its lock another run would have taken the folder.
+    // Unlock only after the rename, or another run could have claimed the folder.
     rmSync(join(path, lockFileName), { force: true });
     rmSync(old, { recursive: true, force: true });
   });
@@ -255,7 +255,7 @@ function putInPlace(from: string, path: string): Settled {
   return { path, fate, earlier: aside };
 }
 
-/** Puts a run beside the place that it was made for, where something stays. */
+/** Moves a run next to its target path, because what is at that path must stay. */
 function putBeside(from: string, path: string, fate: 'stays' | 'foreign'): Settled {
   const beside = fate === 'stays' ? placeBeside(path, 'partial', mayGo(isRepeatablePart)) : placeBeside(path, 'kept', () => false);
   orRefuse('make', beside, () => renameSync(from, beside));
@@ -269,17 +269,17 @@ const placeOfEarlier = (path: string, fate: 'before' | 'kept'): string =>
 
 const replaceableText = 'The next run that steps aside takes the place of this one. Remove this file to keep it.\n';
 
-/** Tells a run that stepped aside from a copy of that name that the user made. */
+/** Marks a run that was moved aside, to distinguish it from a user's copy with the same name. */
 function markReplaceable(folder: string): void {
   const path = join(folder, runFiles.replaceable);
   orRefuse('write', path, () => writeFileSync(path, replaceableText));
 }
 
-/** Whether a folder beside a run is one that stepped aside there, holds nothing else, and gives way by its verdict. */
+/** Whether a sibling folder may be deleted: it is marked replaceable, holds no foreign files, and its verdict allows it. */
 const mayGo = (givesWay: (there: StoredVerdict) => boolean) => (folder: string): boolean =>
   existsSync(join(folder, runFiles.replaceable)) && foreignIn(folder) === undefined && givesWay(storedVerdict(folder));
 
-/** Has the path of a scenario and seed lead to a live run, unless that was cut short and a whole one is there. */
+/** Links the path of a scenario and seed to a live run, unless that run was cut short and a complete one is there. */
 function nameNewest(settled: Settled, newest: string): Settled {
   const fate = foreignAt(newest) === undefined ? fateOf(storedVerdict(newest), storedVerdict(settled.path)) : 'foreign';
   if (fate === 'stays' || fate === 'foreign') return { ...settled, fate, earlier: newest };
@@ -297,8 +297,8 @@ function nameNewest(settled: Settled, newest: string): Settled {
 }
 
 /**
- * Takes up what a run left that was killed: one that can be read as far as it came takes its place as a run that was cut
- * short, and one that had ended already takes it whole. Does nothing while a run is being written there.
+ * Recovers the folder of a killed run. If it is readable up to some point, it is moved into place as a partial run; if the run had
+ * already ended, as a complete one. Does nothing while a run is being written there.
  */
 export function recoverKilled(run: string): void {
   const path = resolve(run);
@@ -310,18 +310,18 @@ export function recoverKilled(run: string): void {
   const verdict = finishKilled(left, path);
   if (verdict === undefined) return;
   const settled = putInPlace(left, path);
-  // Where it was to stand, the scenario of another run may be.
+  // Update the replay command: the original target path may hold another run's scenario.
   if (settled.path !== path && verdict.partial === true) replaceVerdict(settled.path, { ...verdict, replay: againFrom(settled.path) });
 }
 
 /**
- * Makes DIR.tmp with this process's lock in it, and gives its inode. It is made under another name
- * and renamed, which fails while a folder with anything in it is there; so of two runs that
- * begin at one moment, one gets the place and the other is refused. Throws `FolderRefused`.
+ * Creates DIR.tmp with this process's lock in it, and gives its inode. It is created under another name and renamed, which fails
+ * while a non-empty folder is there; so of two runs that begin at one moment, one gets the place and the other is refused. Throws
+ * `FolderRefused`.
  */
 function takeTemporary(path: string): number {
   const prepared = `${path}.${process.pid}`;
-  // One that is there already was left by a killed process that had the same number.
+  // One that is there already was left by a killed process that had the same pid.
   if (look(prepared) !== undefined) orRefuse('remove', prepared, () => rmSync(prepared, { recursive: true }));
   orRefuse('make', path, () => mkdirSync(prepared));
   try {
@@ -337,7 +337,7 @@ function takeTemporary(path: string): number {
   }
 }
 
-/** How often a place is tried that other runs take and leave meanwhile. */
+/** Maximum attempts to claim a path that other runs claim and release concurrently. */
 const takingAttemptsMax = 3;
 
 function refusedToSecond(path: string, pid?: number): FolderRefused {
@@ -345,17 +345,17 @@ function refusedToSecond(path: string, pid?: number): FolderRefused {
   return new FolderRefused(`${path} is being written by ${who} of the same path; use --out for a second one`, path);
 }
 
-/** Removes what a run left that was killed before it could clean up, but for a live one; refuses while that run lives. */
+/** Removes the leftovers of a killed run; those of a live run are moved aside instead. Throws if the owner is still running. */
 function removeAbandoned(path: string): void {
   if (look(path) === undefined) return;
   const owner = livingOwner(path);
   if (owner !== undefined) throw refusedToSecond(path, owner.pid);
-  // The journals of its nodes cannot be had again.
+  // The journals of its nodes cannot be regenerated.
   const isLive = existsSync(join(path, nodesFolder));
   const aside = isLive ? placeBeside(path.replace(/\.tmp$/u, ''), 'killed', () => false) : `${path}.${process.pid}.old`;
   orRefuse('remove', path, () => {
     renameSync(path, aside);
-    // A third run may have cleared and taken the place between the look and the renaming.
+    // A third run may have cleared and taken the place between the check and the rename.
     const taker = livingOwner(aside);
     if (taker !== undefined) {
       renameSync(aside, path);
@@ -377,7 +377,7 @@ function renamedOnto(from: string, to: string): boolean {
   });
 }
 
-/** Points a symbolic link at a folder in one step, so that it never dangles in between. */
+/** Points a symbolic link at a folder atomically, so that it never dangles in between. */
 function linkTo(folder: string, link: string): void {
   const next = `${link}.${process.pid}.tmp`;
   orRefuse('link', link, () => {

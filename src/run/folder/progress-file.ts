@@ -1,10 +1,9 @@
 /**
- * `progress`: what the files of a run lack to be read while it still goes on.
+ * `progress`: the data needed to read the files of a run in progress.
  *
- * The files of a run are only appended to. So a reader that knows how long each was at
- * one moment, and which bytes would follow if the run had ended then, can read a whole run, however
- * far the files have grown since. The file is replaced in one step and is gone when the run is
- * over.
+ * The files of a run are only appended to. So a reader that knows how long each was at one moment, and which bytes would follow if
+ * the run had ended then, can read a whole run, however far the files have grown since. The file is replaced atomically and is gone
+ * when the run is over.
  */
 import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import * as Schema from 'effect/Schema';
@@ -15,7 +14,7 @@ import { FindingEntry } from './verdict-file.ts';
 
 const Count = Schema.Int.check(Schema.isGreaterThanOrEqualTo(0));
 
-/** Bytes of a file that count, and what would follow them. */
+/** The valid length of a file, and the bytes that would complete it. */
 const PartOfFile = Schema.Struct({ bytes: Count, ending: Schema.Uint8Array });
 export type PartOfFile = typeof PartOfFile.Type;
 
@@ -31,17 +30,17 @@ export const RunProgressFile = Schema.Struct({
   observations: PartOfTrace,
   journal: PartOfFile,
   measures: PartOfFile,
-  /** Promises that are broken already. */
+  /** Properties violated so far. */
   findings: Schema.Array(FindingEntry),
 });
 export type RunProgressFile = typeof RunProgressFile.Type;
 
 const isProgress = Schema.is(RunProgressFile);
 
-/** The name under which a file is written before it takes the place of the last one. */
+/** The temporary name of a new progress file, before it replaces the previous one. */
 export const nextProgress = 'progress.next';
 
-/** `pathOf` gives where a file of the run stands. Throws `FolderRefused`. */
+/** `pathOf` gives the path of a file of the run. Throws `FolderRefused`. */
 export function writeProgress(pathOf: (name: string) => string, name: string, progress: RunProgressFile): void {
   const [path, next] = [pathOf(name), pathOf(nextProgress)];
   orRefuse('write', path, () => {

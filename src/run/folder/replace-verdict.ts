@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { orRefuse } from '../../platform/refused.ts';
 import type { VerdictFile } from './verdict-file.ts';
 
-/** Writes verdict.json again, whole or not at all. Throws `FolderRefused`. */
+/** Rewrites verdict.json atomically. Throws `FolderRefused`. */
 export function replaceVerdict(folder: string, verdict: VerdictFile): void {
   const path = join(folder, 'verdict.json');
   orRefuse('write', path, () => {

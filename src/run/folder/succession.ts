@@ -1,9 +1,8 @@
 /**
- * What becomes of a run that stands where a new one is to stand.
+ * Decides what happens to an existing run when a new one is written to the same path.
  *
- * A run of the simulator can be made again from its scenario and seed, so it may give way. What cannot be made again is
- * kept: live runs, runs that came out differently once, and runs that the machine ended. Nothing whole gives way to a run
- * that was cut short.
+ * A simulated run can be reproduced from its scenario and seed, so it may be replaced. Runs that cannot be reproduced are kept: live
+ * runs, nondeterministic runs, and runs ended by a failure of the machine. A complete run is never replaced by a partial one.
  */
 import { existsSync, readFileSync, readdirSync, rmSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
@@ -21,19 +20,19 @@ export function storedVerdict(folder: string): StoredVerdict {
   return 'verdict' in parsed ? parsed.verdict : 'unreadable';
 }
 
-/** Whether a run went on to its own end. One that the machine could not serve did not. */
+/** Whether a run is complete. An `invalid` one, which the machine could not execute, is not. */
 const isWhole = (run: VerdictFile): boolean => run.partial !== true && run.verdict !== 'invalid';
 
-/** Whether the same scenario, seed and code make the same run again. */
+/** Whether the same scenario, seed and code reproduce the run. */
 function isRepeatable({ world, verdict, findings }: VerdictFile): boolean {
-  // A crash in a role's step names its node; any other one is the machine's.
+  // A crash in a role's step names its node; any other crash is attributed to the machine.
   const isOfMachine = verdict === 'crash' && findings.some((finding) => finding.class === 'crash' && finding.node === '');
   return world === 'sim' && verdict !== 'nondeterministic' && !isOfMachine;
 }
 
 /**
- * `replaced`: it is removed. `before`: it steps aside until the next one does. `kept`: it steps aside for good. `stays`: the
- * new one steps aside.
+ * The fate of the earlier run. `replaced`: it is removed. `before`: it is moved aside until the next such run replaces it. `kept`:
+ * it is moved aside permanently. `stays`: it stays, and the new run is put next to it.
  */
 export type Fate = 'replaced' | 'before' | 'kept' | 'stays';
 
@@ -44,7 +43,7 @@ export function fateOf(earlier: StoredVerdict, now: StoredVerdict): Fate {
   if (isWhole(earlier) && isCutShort) return 'stays';
   if (typeof now !== 'object' || !isRepeatable(earlier)) return isSame(earlier, now) ? 'replaced' : 'kept';
   if (!isWhole(earlier) || isSame(earlier, now)) return 'replaced';
-  // Two runs of one thing that differ are what cannot be had by trying again.
+  // Two differing runs with the same id show nondeterminism, which a rerun may not reproduce.
   return earlier.id === now.id && now.world === 'sim' ? 'kept' : 'before';
 }
 
@@ -54,7 +53,7 @@ function isSame(earlier: VerdictFile, now: StoredVerdict): boolean {
   return earlier.id === now.id && earlier.trace === now.trace;
 }
 
-/** A place beside a run: `1-partial`, or `1-partial-2` where what is there may not go. A folder that may is removed. */
+/** A free path next to a run: `1-partial`, or `1-partial-2` if that is taken. A folder that `mayGo` accepts is removed to free it. */
 export function placeBeside(path: string, word: string, mayGo: (folder: string) => boolean): string {
   for (let number = 1; ; number += 1) {
     const place = number === 1 ? `${path}-${word}` : `${path}-${word}-${number}`;
@@ -65,10 +64,10 @@ export function placeBeside(path: string, word: string, mayGo: (folder: string) 
   }
 }
 
-/** Whether a run that stepped aside gives way to the next one that does. */
+/** Whether a run that was moved aside may be replaced by the next such run. */
 export const mayGiveWay = (there: StoredVerdict): boolean => typeof there === 'object' && isRepeatable(there);
 
-/** Whether a run that was cut short gives way to the next one that is. */
+/** Whether a partial run may be replaced by the next partial run. */
 export const isRepeatablePart = (there: StoredVerdict): boolean => mayGiveWay(there) && !isWhole(there as VerdictFile);
 
 const liveWord = 'live';

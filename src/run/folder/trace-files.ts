@@ -1,9 +1,8 @@
 /**
  * The trace of a run on disk: `trace` and `observations` with their segment tables.
  *
- * Segments arrive from the judge's writer as views that are valid during the call, and go straight
- * into batches, so what is held does not grow with the run. A table's last line is written when the
- * run is over; a table without one belongs to a run that never ended.
+ * Segments arrive from the judge's writer as views that are valid during the call, and go straight into batches, so memory use does
+ * not grow with the run. A table's last line is written when the run is over; a table without one belongs to a run that never ended.
  */
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { segmentLine, segmentTableEnd, segmentTableHead } from '../../judge/segment-table.ts';
@@ -45,7 +44,7 @@ export class TraceFiles {
     this.#hash = segment.chainHash;
   }
 
-  /** What is there to be read so far, with the records that no segment has yet. */
+  /** The part that is readable so far, with the records of the unfinished segment. */
   soFar(unfinished: TraceSegment | undefined): PartOfTrace {
     const line = unfinished === undefined ? '' : segmentLine(unfinished);
     const end = segmentTableEnd(this.#count + (unfinished?.records ?? 0), toHex(unfinished?.chainHash ?? this.#hash));
@@ -70,7 +69,7 @@ export class TraceFiles {
   }
 }
 
-/** Is told at which share of a file something was read, from 0 to 1: how far a reader is that reads it in order. */
+/** Called with the offset of each read as a fraction of the file, from 0 to 1: the progress of a sequential reader. */
 export type ReadingWatch = (share: number) => void;
 
 /** Random access to a file; `close` it when nothing is read any more. */

@@ -1,8 +1,8 @@
 /**
- * verdict.json: what a run came to, as one JSON object; `--json` prints the same on one line.
+ * verdict.json: the result of a run, as one JSON object; `--json` prints the same on one line.
  *
- * The schema is the contract with programs that read verdicts. Keys that are not listed are refused
- * on reading, so that a misspelt or foreign file is named and not half understood.
+ * The schema is the contract with programs that read verdicts. Keys that are not listed are refused on reading, so that a misspelt
+ * or foreign file is reported rather than half understood.
  */
 import * as Schema from 'effect/Schema';
 import { exitCodes } from '../../judge/verdict.ts';
@@ -21,13 +21,13 @@ export const FindingEntry = Schema.Struct({
   /** µs of virtual time. */
   at: Count,
   node: Schema.String,
-  /** Sequence number of the event at which it showed. */
+  /** Sequence number of the event at which it was detected. */
   event: Schema.Int,
   message: Schema.String,
   facts: Schema.optionalKey(Schema.Array(FactEntry)),
 });
 
-/** The number of the format below. It grows when a key changes its meaning or goes, and not when one is added. */
+/** The version of the format below. It grows when a key changes its meaning or is removed, and not when one is added. */
 export const verdictFormat = 1;
 
 export const VerdictFile = Schema.Struct({
@@ -52,9 +52,12 @@ export const VerdictFile = Schema.Struct({
   sometimes: Schema.Record(Schema.String, Count),
   rejected: Schema.Record(Schema.String, Count),
   findings: Schema.Array(FindingEntry),
-  /** The line to paste. */
+  /** The command that repeats the run. */
   replay: Schema.String,
-  /** Present where a live run was re-created: its events, those that happened again at their moment, and others that followed the model. */
+  /**
+   * Present for a re-created live run: counts of recorded events, of those reproduced at their recorded time, and of unmatched
+   * events, which followed the simulator's model.
+   */
   recreation: Schema.optionalKey(Schema.Struct({ recorded: Count, recreated: Count, unmatched: Count })),
   /** Present when the run was cut short. */
   partial: Schema.optionalKey(Schema.Literal(true)),
