@@ -1,8 +1,7 @@
 /**
- * What the fault injector of a live run does to nodes, one line each while it happens, for programs
- * that follow the run.
+ * What the fault injector of a live run does to nodes, one line each while it happens, for programs that follow the run.
  *
- * The nodes cannot write it down themselves: it is what ends them. When the run is over all of it is in the trace.
+ * The nodes cannot record it themselves, because it kills them. When the run is over all of it is in the trace.
  */
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import type { InjectorEvent } from './fault-injection/fault-injector.ts';
@@ -18,7 +17,7 @@ export function noteConducted(path: string, event: InjectorEvent): void {
   }
 }
 
-/** All that was done so far; a line that is not whole yet comes with the next question. */
+/** All events so far; an incomplete last line is left for the next call. */
 export function readConducted(path: string): InjectorEvent[] {
   if (!existsSync(path)) return [];
   return readFileSync(path, 'utf8').split('\n').slice(0, -1).map((line) => JSON.parse(line) as InjectorEvent);

@@ -1,4 +1,4 @@
-/** How the last life of a node ended, read from its folder: a node that has finished has no control server to say so. */
+/** How the last incarnation of a node ended, read from its folder: a node that has finished has no control server to say so. */
 import { livingOwner } from '../../node/storage/lock.ts';
 import { JournalRefused } from '../../node/storage/refused.ts';
 import { countLives, journalBytes } from '../../node/storage/journals.ts';

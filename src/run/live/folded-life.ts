@@ -1,8 +1,8 @@
 /**
- * One life of a live node, folded offline by the same host: its journal must say what comes out.
+ * Folds one incarnation of a live node offline, with the same host; the output must match its journal.
  *
- * The host writes what its actor asks for into a journal of its own, with the writer that the live node had, and
- * the two are compared entry by entry. Nothing is carried out.
+ * The host writes its actor's commands into a journal of its own, with the writer that the live node had, and the two are compared
+ * entry by entry. Nothing is carried out.
  */
 import { HostedNode } from '../../host/node.ts';
 import type { NodeSpecification } from '../../host/node.ts';
@@ -17,16 +17,16 @@ import type { Timer } from '../../host/timers.ts';
 import type { InputTaken, JournalEntry, LifeBegun } from '../../node/host/journal-entry.ts';
 import { NodeJournal } from '../../node/host/node-journal.ts';
 
-/** Told of each command of an actor but `record`, with the generation of a timer or the frame of a message. */
+/** Called for each command of an actor except `record`, with the generation of a timer or the frame of a message. */
 export type HearCommand = (command: StepCommand, generation: number, frame: Frame | undefined) => void;
 
 export class FoldedLife {
   readonly #hosted: HostedNode;
   readonly #journal: NodeJournal;
   readonly #adversary: string | undefined;
-  /** What the latest step asked for and the stored journal has not shown yet. */
+  /** Entries that the latest step produced and that have not yet been matched in the stored journal. */
   #asked: JournalEntry[] = [];
-  /** The timer whose firing the latest input was, if it was one. */
+  /** The timer that fired as the latest input, if any. */
   fired: Timer | undefined;
 
   constructor(specification: NodeSpecification, life: LifeBegun, root: DrawKey, hear: HearCommand) {
@@ -40,13 +40,13 @@ export class FoldedLife {
     this.#hosted.livedBefore(life.incarnation);
   }
 
-  /** Whether an entry is what the actor asked for; the others are by its host or the fault injector. */
+  /** Whether an entry comes from the actor, rather than from its host or the fault injector. */
   #isAskedFor(entry: JournalEntry): boolean {
     if (entry.entry === 'observed') return !entry.kind.startsWith('world-');
     return entry.entry === 'command' || entry.entry === 'sent' || (entry.entry === 'hit' && entry.fault === this.#adversary);
   }
 
-  /** Takes the next input; says in words what the step before it asked for beyond what was written down. */
+  /** Applies the next input; returns a message if the previous step issued commands that the journal lacks. */
   take({ input, cause, frame }: InputTaken): string | undefined {
     const [missing] = this.#asked;
     if (missing !== undefined) return `the journal does not have what the step before it asks for: ${valueText(withoutTime(missing))}`;
@@ -58,7 +58,7 @@ export class FoldedLife {
     return undefined;
   }
 
-  /** Holds a stored entry against what was folded; says in words where they part. */
+  /** Compares a stored entry with the folded one; returns a message if they differ. */
   compare(stored: JournalEntry): string | undefined {
     if (stored.entry === 'state') return differenceOf('snapshot', stored.snapshot, this.#hosted.persisted);
     if (!this.#isAskedFor(stored)) return undefined;
@@ -81,7 +81,10 @@ function differenceOf(what: string, stored: Value, folded: Value | undefined): s
   return `${what} differs in ${path}: the journal has ${valueText(left)}, and its inputs give ${valueText(right)}`;
 }
 
-/** Writes down and carries nothing out. Keys are gone with the run, and no journal holds a signature of its own node. */
+/**
+ * Ports that journal commands without executing them. Signatures are dummies: the keys were discarded after the run, and no journal
+ * holds a signature of its own node.
+ */
 function portsOf(journal: NodeJournal, hear: HearCommand): HostPorts {
   const nothing = (): void => {};
   return {

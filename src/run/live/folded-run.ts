@@ -1,9 +1,9 @@
 /**
  * All journals of a live run, folded side by side in order of time.
  *
- * Each life must ask for what its journal says, and no node may hold a frame that its sender's inputs do not give:
- * a frame's identity and the step that sent it are looked up among those that folding gave. What a killed node had
- * no time to write down counts as sent, because its step had been taken.
+ * Each incarnation must issue the commands in its journal, and every received frame must follow from its sender's inputs: its
+ * identity and sending step are looked up among the frames that folding produced. A frame that a killed node had no time to journal
+ * counts as sent, because its step had been taken.
  */
 import type { NodeSpecification } from '../../host/node.ts';
 import { frameIdentityText } from '../../host/frames.ts';
@@ -38,7 +38,7 @@ export class FoldedRun {
   /** The step that sent each frame, by the frame's identity. */
   readonly #sent = new Map<string, number>();
 
-  /** `hear` is told of each command of each life. */
+  /** `hear` is called for each command of each incarnation. */
   constructor(cast: ReadonlyMap<NodeId, NodeSpecification>, root: DrawKey, sha256: Sha256, hear: HearCommandOf = () => {}) {
     this.#cast = cast;
     this.#root = root;
@@ -46,12 +46,12 @@ export class FoldedRun {
     this.#hear = hear;
   }
 
-  /** The life of an entry that was taken. */
+  /** The incarnation that an already processed entry belongs to. */
   lifeOf({ node, incarnation }: PlacedEntry): FoldedLife | undefined {
     return this.#lives.get(`${node}#${incarnation}`)?.life;
   }
 
-  /** Takes the next entry; says in words what of it does not follow from what stood before. */
+  /** Processes the next entry; returns a message if it does not follow from the earlier ones. */
   take(placed: PlacedEntry): string | undefined {
     const { node, incarnation, entry } = placed;
     if (entry.entry === 'life') return this.#begin(placed, entry);
@@ -96,7 +96,7 @@ export class FoldedRun {
     }
   }
 
-  /** What is wrong with where a message came from. */
+  /** Checks the origin of a received message; returns the problem, if any. */
   #withoutSender(to: NodeId, { input: { event }, frame, cause }: InputTaken): string | undefined {
     if (frame === undefined) return undefined;
     const from = String(event['from']);

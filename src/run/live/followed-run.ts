@@ -1,10 +1,9 @@
 /**
- * A live run that goes on, reported as far as its nodes have written it to their journals.
+ * Follows a live run in progress, as far as its nodes have written their journals.
  *
- * Their journals grow side by side, and are merged as they are when the run is over (merged-journals.ts). An entry is told with the
- * second look after it was written: by then all earlier entries of other nodes are in their
- * journals too, unless one of them stands still. What such a node says late is told late. So this
- * is what a person sees meanwhile, and no verdict comes from it.
+ * The journals grow concurrently, and are merged in the same way as after the run (merged-journals.ts). An entry is reported at the
+ * second poll after it was written: by then all earlier entries of other nodes are in their journals too, unless a node is stalled.
+ * Entries that such a node writes late are reported late. So this is only a preview, and no verdict is based on it.
  */
 import { join } from 'node:path';
 import type { NodeSpecification } from '../../host/node.ts';
@@ -29,14 +28,14 @@ import { ToldRun } from './told-run.ts';
 /** Bytes of the trace that are kept; a longer run is followed up to there. */
 const traceBytesMax = 512 * 1_048_576;
 
-/** How long others wait for their turn, in ms. */
+/** How long to work before yielding to the event loop, in ms. */
 const turnMs = 20;
 
 interface FollowedLife {
   readonly node: NodeId;
   readonly incarnation: number;
   readonly journal: JournalTail;
-  /** Whether more is in it than was read. */
+  /** Whether the journal may have unread entries. */
   hasMore: boolean;
   /** The latest moment so far: entries keep their order, also where a step was stamped with an earlier moment. */
   at: Micros;
@@ -55,7 +54,7 @@ export class FollowedRun {
   readonly #lives = new Map<NodeId, FollowedLife[]>();
   #waiting: Waiting[] = [];
   #conducted = 0;
-  /** The latest moment that the last look found. */
+  /** The latest timestamp seen by the last poll. */
   #seen: Micros = -1;
   #isFull = false;
 
@@ -92,12 +91,12 @@ export class FollowedRun {
     return this.#isFull;
   }
 
-  /** Promises that are broken already. */
+  /** Properties violated so far. */
   findings(): readonly Finding[] {
     return this.#judged.progress().findings?.() ?? [];
   }
 
-  /** Reads on in all journals. Says whether anything new was told. */
+  /** Polls all journals. Returns whether anything new was reported. */
   async look(): Promise<boolean> {
     if (this.#isFull) return false;
     const seenBefore = this.#seen;
@@ -112,11 +111,11 @@ export class FollowedRun {
       if (known === Infinity || this.#isFull) break;
       if (await this.#tellUntil(known - 1, pause)) toldAny = true;
     }
-    // Where nothing more was written, nothing is to come that would have to stand before.
+    // If nothing new was written, no earlier entry is still to come, so everything can be reported.
     return (await this.#tellUntil(this.#seen > seenBefore ? seenBefore : Infinity, pause)) || toldAny;
   }
 
-  /** The lives of a node, those that have begun since the last look among them. */
+  /** The incarnations of a node, including those started since the last poll. */
   #livesOf(node: NodeId): readonly FollowedLife[] {
     const lives = this.#lives.get(node) ?? [];
     this.#lives.set(node, lives);
@@ -171,7 +170,7 @@ export class FollowedRun {
 
 const entriesPerTurn = 500;
 
-/** Lets others in whenever a turn has been long enough. */
+/** Returns a function that yields to the event loop once `turnMs` has passed. */
 function turns(): () => Promise<void> {
   let began = performance.now();
   return async () => {

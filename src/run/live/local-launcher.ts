@@ -1,4 +1,4 @@
-/** Hosts live nodes in this process: all of the world `memory`, some of the world `tcp`. */
+/** Hosts live nodes in this process: all nodes in the world `memory`, a subset in the world `tcp`. */
 import { join } from 'node:path';
 import type { NodeSpecification } from '../../host/node.ts';
 import type { TaskRunner } from '../../host/task-runner.ts';
@@ -15,7 +15,7 @@ import type { LiveNetwork } from '../../service/live-network.ts';
 
 export interface LocalLauncherOptions {
   readonly network: LiveNetwork;
-  /** The folder that has those of the nodes. */
+  /** The parent of the node folders. */
   readonly folder: string;
   /** Secret seeds of the nodes' keys. */
   readonly secrets: ReadonlyMap<NodeId, Uint8Array>;
@@ -29,7 +29,7 @@ export class LocalLauncher implements Launcher {
   readonly #options: LocalLauncherOptions;
   readonly #cast: ReadonlyMap<NodeId, NodeSpecification>;
   readonly #lives = new Map<NodeId, Life>();
-  /** Lives that begin, each until it has begun or could not. */
+  /** Node starts in progress, each until it succeeds or fails. */
   readonly #beginning = new Set<Promise<void>>();
 
   constructor(options: LocalLauncherOptions) {
@@ -58,11 +58,11 @@ export class LocalLauncher implements Launcher {
       transportOptions: { listen: present(network.peers.find((peer) => peer.id === id), `the address of ${id}`).addresses },
     });
     this.#lives.set(id, life);
-    // The listener may send orders at once, and they have to find the node.
+    // The listener may send orders at once, so the node must be registered first.
     hear(id, present(started, `the beginning of ${id}`));
   }
 
-  /** What is told of a life that has ended: a full disk is not a clean exit. */
+  /** The report for an incarnation that has ended: a full disk is not a clean exit. */
   #ended(id: NodeId, report: Extract<NodeReport, { kind: 'ended' }>): NodeReport {
     try {
       this.#forget(id);
@@ -102,7 +102,7 @@ export class LocalLauncher implements Launcher {
   }
 
   async close(): Promise<void> {
-    // A node that went on starting would run on, and nothing could end it.
+    // Wait for pending starts: a node that came up later would keep running, with nothing to stop it.
     await Promise.allSettled(this.#beginning);
     await Promise.all([...this.#lives.keys()].map((id) => this.stop(id)));
     await this.#options.closed?.();

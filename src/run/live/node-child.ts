@@ -1,4 +1,4 @@
-/** One process of a live run, seen from the run: what it is told, what it says, and how it ended. */
+/** The parent's handle on one process of a live run: the messages in both directions, and how the process ended. */
 import { fork } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { flushCompileCache, getCompileCacheDir } from 'node:module';
@@ -12,16 +12,16 @@ import type { FromNodeProcess, ToNodeProcess } from './process-messages.ts';
 /** The end of what a process wrote, kept to be shown when it fails. */
 const bytesMax = 8_192;
 
-/** How long a process may take to leave before it is killed. */
+/** How long a process may take to exit before it is killed. */
 const leaveMsMax = 8_000;
 
 export interface ChildEvents {
   readonly said: (message: Extract<FromNodeProcess, { kind: 'report' }>) => void;
-  /** It ended without an order to end; `words` say how, with its last lines. */
+  /** The process ended unexpectedly; `words` says how, with its last lines of output. */
   readonly died: (words: string) => void;
 }
 
-/** A process starts in half the time where it finds the code compiled, which the run has done already. */
+/** Sharing the compile cache that the parent has already filled halves the startup time of a process. */
 function environment(): NodeJS.ProcessEnv {
   const given = { ...nodeEnvironment, ...process.env };
   const folder = getCompileCacheDir(); // one for each version, under the folder that the variable names
@@ -30,7 +30,7 @@ function environment(): NodeJS.ProcessEnv {
   return { ...given, NODE_COMPILE_CACHE: dirname(folder) };
 }
 
-/** Young objects of one node need little room: measured, a process takes a quarter less memory and no more time. */
+/** One node needs only a small young generation: measured, a process takes a quarter less memory and no more time. */
 const lean = ['--max-semi-space-size=2'];
 
 export class NodeChild {
@@ -46,7 +46,7 @@ export class NodeChild {
   #output = '';
 
   constructor(setting: Omit<Extract<ToNodeProcess, { kind: 'host' }>, 'kind'>, events: ChildEvents) {
-    // The module has the ending of this one: .ts in a checkout, .js in a package.
+    // The module has the same extension as this one: .ts in a checkout, .js in a package.
     const entry = new URL(import.meta.url.endsWith('.ts') ? './node-process.ts' : './node-process.js', import.meta.url);
     this.#process = fork(entry, [], {
       serialization: 'advanced',
@@ -54,16 +54,16 @@ export class NodeChild {
       execArgv: [...process.execArgv, ...lean],
       env: environment(),
     });
-    // It notices the end of this process by itself, unless it is stopped or still reads its code.
+    // The child detects its parent's exit by itself, unless it is stopped or still loading its code.
     this.#process.on('exit', guardProcess(this.#process.pid));
     for (const stream of [this.#process.stdout, this.#process.stderr]) {
       stream?.setEncoding('utf8').on('data', (text: string) => {
         this.#output = (this.#output + text).slice(-bytesMax);
       });
     }
-    // Only then its last lines and reports have all come; at `exit` some may be on their way.
+    // Only at `close` have all its output and reports arrived; at `exit` some may be in transit.
     this.#process.on('close', (code, signal) => this.#over(`its process ended with ${signal ?? `code ${code}`}`, events));
-    // One that is ending takes no message any more, which its end tells better; one that never began has no end.
+    // Errors from sending to an exiting process are ignored, as `close` says more. A process that never started has no exit to report.
     this.#process.on('error', ({ message }) => {
       if (this.#process.pid === undefined) this.#over(`its process could not be started: ${message}`, events);
     });
@@ -95,7 +95,7 @@ export class NodeChild {
     if (this.#process.connected) this.#process.send(message);
   }
 
-  /** Has something done to a node. Rejects in words where it could not be done. */
+  /** Asks the process to start, kill or stop a node. Rejects with the reason if that fails. */
   async ask(message: Extract<ToNodeProcess, { kind: 'start' | 'kill' | 'stop' }>): Promise<void> {
     await this.#ready.promise;
     const words = this.#end ?? await new Promise<string>((answer) => {
@@ -123,12 +123,12 @@ export class NodeChild {
     await this.#closed.promise;
   }
 
-  /** Has it end in order, and ends it by force where it does not. */
+  /** Asks the process to exit gracefully, and kills it if it does not. */
   async leave(): Promise<void> {
     this.#mayEnd = true;
-    // One that still reads its code has no node that could lose anything, and one without power must not wake up for this.
+    // A process that is still loading its code has no node that could lose anything, and one without power must not wake up for this.
     if (!this.#isReady || this.#isDark) return this.kill();
-    this.signal('SIGCONT'); // A stopped process hears nothing.
+    this.signal('SIGCONT'); // A stopped process handles no messages.
     this.tell({ kind: 'leave' });
     const late = setTimeout(() => this.#process.kill('SIGKILL'), leaveMsMax);
     await this.#closed.promise;

@@ -1,7 +1,7 @@
 /**
- * Nodes of the world `tcp` as processes of this machine. With one node a process, to kill it is SIGKILL and to
- * pause it SIGSTOP; where several share one, the process does the same to one of them. Only a power failure
- * cannot strike one of several, so a node that may lose its power has a process of its own.
+ * Nodes of the world `tcp` as processes of this machine. With one node per process, a kill is SIGKILL and a pause is SIGSTOP; a
+ * process with several nodes emulates these for one node. Only a power failure cannot be emulated, so a node that may lose its power
+ * has a process of its own.
  */
 import { selectionsOf } from '../../faults/effects.ts';
 import type { Fault } from '../../faults/faults.ts';
@@ -15,7 +15,7 @@ import { NodeChild } from './node-child.ts';
 
 export interface ProcessLauncherOptions {
   readonly networkFile: string;
-  /** The folder that has those of the nodes. */
+  /** The parent of the node folders. */
   readonly folder: string;
   /** Secret seeds of the nodes' keys, in id order. */
   readonly secrets: ReadonlyMap<NodeId, Uint8Array>;
@@ -69,7 +69,7 @@ export class ProcessLauncher implements Launcher {
     const hosted = this.#hosted(place);
     return new NodeChild({ networkFile, folder, pack: hosted.length }, {
       said: ({ node, report }) => {
-        // Its only node has left, and nothing keeps the process any more.
+        // Its only node has ended, so the process is no longer needed.
         if (report.kind === 'ended' && hosted.length === 1) void this.#children.get(place)?.leave();
         hear(node, report);
       },
@@ -111,7 +111,7 @@ export class ProcessLauncher implements Launcher {
   }
 }
 
-/** The number of the process that hosts each node: in order, `pack` to one, but for those that a fault needs alone. */
+/** The number of the process that hosts each node: in order, `pack` nodes per process, except those that a fault requires to run alone. */
 export function placesOf(nodes: readonly NodeId[], { pack, faults }: Pick<ProcessLauncherOptions, 'pack' | 'faults'>): Map<NodeId, number> {
   const needsOwn = (node: NodeId): boolean => faults.some(({ effect }) => {
     if (faultKindOf(effect).needsOwnProcess !== true) return false;

@@ -1,8 +1,8 @@
-/** What a run and the processes of its nodes say to each other, over the channel that Node gives to a forked child. */
+/** Messages between a run and the processes of its nodes, over Node's IPC channel to a forked child. */
 import type { NodeId } from '../../kernel/ids.ts';
 import type { NodeOrder, NodeReport, Standing } from '../../node/host/orders.ts';
 
-/** To a process. The first one names the network; secrets travel here and never as words of a command line. */
+/** To a process. The first one names the network; secrets travel here and never as command-line arguments. */
 export type ToNodeProcess =
   | { readonly kind: 'host'; readonly networkFile: string; readonly folder: string; readonly pack: number }
   | { readonly kind: 'start'; readonly node: NodeId; readonly secret: Uint8Array; readonly standing: Standing }
@@ -15,5 +15,5 @@ export type FromNodeProcess =
   /** It knows its network, and can host nodes. */
   | { readonly kind: 'ready' }
   | { readonly kind: 'report'; readonly node: NodeId; readonly report: NodeReport }
-  /** An order to start, kill or stop a node has been carried out; `words` say why it could not be. */
+  /** An order to start, kill or stop a node has been carried out; `words` is the error message, or empty on success. */
   | { readonly kind: 'done'; readonly node: NodeId; readonly words: string };

@@ -1,8 +1,8 @@
 /**
  * Makes the recording of a live run, from which the simulator re-creates it, out of the journals of its nodes.
  *
- * The journals are folded on the way, so that what they lack is known too: a killed node had asked for more than it
- * could write down.
+ * The journals are folded on the way, so that what they lack is known too: a killed node may have issued commands that it had no
+ * time to journal.
  */
 import { join } from 'node:path';
 import { faultKindNamed } from '../../faults/registry.ts';
@@ -26,7 +26,7 @@ import { mergedJournals } from '../../node/storage/merged-journals.ts';
 import type { PlacedEntry } from '../../node/storage/merged-journals.ts';
 import { LifeInRecording } from './recorded-life.ts';
 
-/** A life that was cut short, and the moment at which the next one began. */
+/** An incarnation that was killed, and the moment at which the next one began. */
 export interface Death {
   readonly node: NodeId;
   readonly at: Micros;
@@ -62,7 +62,7 @@ export function recordRun(stored: OpenRun, { seed, salt }: ResolvedScenario, cas
   return maker.finish(killsOf(stored));
 }
 
-/** When, how and for which fault lives were ended by force, as the run noted it. */
+/** When, how and for which fault incarnations were killed, as the run noted it. */
 function killsOf({ observations, trace }: OpenRun): ReadonlyMap<string, Kill> {
   const kills = new Map<string, Kill>();
   const hits: TraceRecord[] = [];
@@ -98,7 +98,7 @@ class RecordingMaker {
     else life.lastAt = Math.max(life.lastAt, entry.at);
   }
 
-  /** A step that is folded asks for something. */
+  /** Handles a command of the step being folded. */
   readonly hear: HearCommandOf = ({ node, incarnation }, command, generation, frame) => {
     const life = this.#lives.get(`${node}#${incarnation}`)!;
     if (frame === undefined) life.hear(command, generation);

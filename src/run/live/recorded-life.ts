@@ -1,6 +1,4 @@
-/**
- * One life of a live node on its way into a recording: what it was given, and what it had asked for that never came.
- */
+/** Builds the recording of one incarnation of a live node: its inputs, and its requests that were never answered. */
 import type { StepCommand } from '../../host/stepper/stepper.ts';
 import type { Timer } from '../../host/timers.ts';
 import { equalBytes } from '../../kernel/bytes.ts';
@@ -13,7 +11,7 @@ import type { InputTaken } from '../../node/host/journal-entry.ts';
 import { peerOfEvent, sourceOfEvent, sourceOfFrame, sourceOfSave, sourceOfTask, sourceOfTimer } from '../../simulator/recording.ts';
 import type { RecordedInput, RecordedLife, UnheardInput } from '../../simulator/recording.ts';
 
-/** What the disk gives back at the beginning of a life. */
+/** What is restored from disk at the start of an incarnation. */
 interface Restored {
   readonly records: ValueMap;
   readonly damaged: readonly string[];
@@ -22,7 +20,7 @@ interface Restored {
 interface Asked {
   readonly source: string;
   readonly occurrence: number;
-  /** Of a save: what it would leave on the disk. */
+  /** For a save: what it would leave on the disk. */
   readonly saves?: { readonly key: string; readonly value: Value };
 }
 
@@ -37,10 +35,10 @@ export class LifeInRecording {
   readonly #timesAnswered = new Map<string, number>();
   /** The source of each timer that is armed, by its id. */
   readonly #armed = new Map<string, string>();
-  /** How often each timer was armed by the lives before: the simulator counts on. */
+  /** How often earlier incarnations armed each timer; the simulator keeps counting across restarts. */
   readonly #armedBefore: ReadonlyMap<string, number>;
   readonly generations: Map<string, number>;
-  /** The disk as far as its answers tell. */
+  /** The disk's contents, according to the acknowledged saves. */
   readonly #disk = new Map<string, Value>();
   /** What the disk had at the beginning. */
   restored: Restored = { records: {}, damaged: [] };
@@ -59,7 +57,7 @@ export class LifeInRecording {
     return this.inputs[0]?.at ?? this.lastAt;
   }
 
-  /** An input begins: its moment, later than the one before. */
+  /** Sets the time of the next input, strictly later than the previous one. */
   enter(at: Micros): void {
     this.lastAt = Math.max(at, (this.inputs.at(-1)?.at ?? -1) + 1);
   }
@@ -91,7 +89,7 @@ export class LifeInRecording {
     return (this.#armedBefore.get(id) ?? 0) + generation;
   }
 
-  /** Counts an answer, and gives which one of its source it is. */
+  /** Counts a response, and returns its occurrence number within its source. */
   #answer(source: string, { type }: InputEvent): number {
     const occurrence = this.#timesAnswered.get(source) ?? 0;
     const name = `${occurrence} ${source}`;
@@ -108,7 +106,7 @@ export class LifeInRecording {
     for (const [key, value] of Object.entries(restored.records)) this.#disk.set(key, value);
   }
 
-  /** The step of the latest input asks for something. */
+  /** Handles a command issued by the step of the latest input. */
   hear(command: StepCommand, generation: number): void {
     if (command.type === 'arm') {
       this.#takeBack(command.id);
@@ -132,7 +130,7 @@ export class LifeInRecording {
     this.#asked.set(`${occurrence} ${source}`, { source, occurrence, ...(saves === undefined ? {} : { saves }) });
   }
 
-  /** The life as the recording has it; `after` is what the disk gave back to the next one. */
+  /** The incarnation in recorded form; `after` is what the next incarnation restored from disk. */
   recorded(until: Micros, after: Restored | undefined): RecordedLife {
     const { node, incarnation, inputs, restored: { damaged } } = this;
     const open = [...[...this.#armed.values()].map((source) => ({ source, occurrence: 0 })), ...this.#asked.values()];
@@ -140,7 +138,7 @@ export class LifeInRecording {
     return { node, incarnation, until, damaged, savesKept: after === undefined ? 0 : this.#savesKept(after), inputs, unheard };
   }
 
-  /** How many of the unanswered saves the disk had kept: with those it has what came back. */
+  /** How many of the unacknowledged saves were persisted: the shortest prefix that yields the restored records. */
   #savesKept({ records: after, damaged }: Restored): number {
     const wanted = encode(after);
     const disk = new Map(this.#disk);

@@ -1,9 +1,9 @@
 /**
  * From a live run and a scenario to the scenario that re-creates the run in the simulator: `--from-journal`.
  *
- * What the live run's own faults did is in its recording, so they are not there a second time; only the deaths are,
- * each as a fault at its moment. Other faults of the scenario strike the re-created run too, and a fault that was
- * removed from it kills no node.
+ * The effects of the live run's own faults are in its recording, so those faults are not injected again; only node deaths are, each
+ * as a fault at its recorded time. Other faults of the scenario strike the re-created run too, and a fault that was removed from it
+ * kills no node.
  */
 import type { SystemDefinition } from '../../actors/system.ts';
 import type { Fault } from '../../faults/faults.ts';
@@ -52,13 +52,13 @@ export async function openLiveRun(
 
 export interface Recreated {
   readonly scenario: ResolvedScenario;
-  /** The recording, as the scenario's file of that name. */
+  /** The encoded recording: the content of the file that the scenario names as `recording`. */
   readonly recording: Uint8Array;
   /** What the user should know although nothing is wrong, a sentence each. */
   readonly notes: readonly string[];
 }
 
-/** The scenario with the live run in it. */
+/** The scenario that re-creates the live run. */
 export function recreate(scenario: ResolvedScenario, { scenario: live, recording, deaths }: RecordedSource): Recreated {
   const known = live.faults.map((fault) => encode(fault as unknown as Value));
   const isSpent = (fault: Fault): boolean => known.some((other) => equalBytes(other, encode(fault as unknown as Value)));

@@ -1,9 +1,9 @@
 /**
- * Replays a live run: no run happens twice, but its nodes must have done what their inputs ask for.
+ * Replays a live run. It cannot be executed again identically, but what its nodes did must follow from their inputs.
  *
- * The journals are folded in order of time (folded-run.ts) and compared with the run's own trace, which has every
- * input too, so that nothing can be missing at the end of a journal. The verdict is that of the run, unless
- * something differs: then it is `nondeterministic`, and the first difference is named.
+ * The journals are folded in order of time (folded-run.ts) and compared with the run's own trace, which has every input too, so that
+ * nothing can be missing at the end of a journal. The verdict is that of the run, unless something differs: then it is
+ * `nondeterministic`, and the first difference is named.
  */
 import { join } from 'node:path';
 import type { NodeSpecification } from '../../host/node.ts';
@@ -39,7 +39,7 @@ import { journaledNodes, mergedJournals } from '../../node/storage/merged-journa
 import type { JournalEnded, PlacedEntry } from '../../node/storage/merged-journals.ts';
 import { readRoster } from '../../service/roster.ts';
 
-/** Folds a stored live run. Throws `FolderRefused` where something is missing without which nothing can be compared. */
+/** Folds a stored live run. Throws `FolderRefused` if something needed for the comparison is missing. */
 export async function replayLive(
   stored: OpenRun, scenario: StoredScenario, request: ReplayRequest, shownFolder: string,
 ): Promise<RunResult> {
@@ -62,12 +62,12 @@ export async function replayLive(
 
 type Cast = ReadonlyMap<NodeId, NodeSpecification>;
 
-/** Who the nodes were, by the scenario, its data and the public keys that the run left. */
+/** Rebuilds the node specifications from the scenario, its data and the public keys that the run left. */
 export async function castAgain(stored: Pick<OpenRun, 'path'>, scenario: StoredScenario): Promise<Cast> {
   return castOf(await castingAgain(stored, scenario));
 }
 
-/** What decides who they were. */
+/** The inputs from which the node specifications are built. */
 export async function castingAgain({ path }: Pick<OpenRun, 'path'>, { scenario, registry, files }: StoredScenario): Promise<Casting> {
   const file = join(path, runFiles.roster);
   const roster = await readRoster(file, scenario.nodes);
@@ -84,7 +84,7 @@ function reportOf({ verdict, scenario, seed, replay, findings }: RunResult['verd
   return [`${verdict.toUpperCase()}  ${scenario}, seed ${seed}`, ...findings.map(({ message }) => message)].join('\n');
 }
 
-/** Entries between two looks at signals. */
+/** Entries between two checks of the abort signal. */
 const turnEntries = 2_000;
 
 class LiveReplay {
@@ -163,7 +163,7 @@ class LiveReplay {
     return this.#folded.take(placed);
   }
 
-  /** The run's trace was told from the journals, so it has the same inputs in the same order. */
+  /** The run's trace was built from the journals, so it has the same inputs in the same order. */
   #againstTrace({ node, incarnation }: PlacedEntry, { number, input }: InputTaken, record?: TraceRecord): string | undefined {
     const where = `${node}, life ${incarnation}, event ${number}`;
     if (record === undefined) return `${where}: the run's trace ends before it`;

@@ -1,8 +1,8 @@
 /**
  * Runs a scenario in a live world: the same actors, in real time, over real connections.
  *
- * While it runs, nodes write their journals and a fault injector strikes them. When it is over the journals are read
- * in order to the judge that judges simulated runs, and the folder is of the same form.
+ * While it runs, nodes write their journals and a fault injector strikes them. When it is over the journals are fed in order to the
+ * same judge as for simulated runs, and the folder is of the same form.
  */
 import { once } from 'node:events';
 import { mkdirSync, rmSync } from 'node:fs';
@@ -96,7 +96,7 @@ class LiveRun {
     const sections = prepareSections(scenario, registry, { files: options.files, gunzip: gunzipData }, shared);
     this.#secrets = new Map(nodeIdsOf(scenario.nodes).map((id) => [id, crypto.getRandomValues(new Uint8Array(secretBytes))]));
     const medium = scenario.world === 'tcp' ? 'tcp' : 'memory';
-    // Runs of one process share its memory, and each has addresses of its own there.
+    // Runs in one process share the memory transport, so each needs its own addresses.
     const addressOf = (id: NodeId, index: number): string =>
       medium === 'tcp' ? `/ip4/127.0.0.1/tcp/${ports[index]}` : `/memory/${this.#originNs}-${id}`;
     const peers = [...this.#secrets].map(([id, secret], index): Peer => {
@@ -108,7 +108,7 @@ class LiveRun {
 
   async run(): Promise<FinishedRun> {
     const place = join(this.#folder.writtenPath, nodesFolder);
-    // With them alone the nodes' configuration can be worked out again; ports are gone when the run is.
+    // The public keys suffice to rebuild the nodes' configuration; ports mean nothing after the run.
     this.#folder.writeRoster(rosterText(this.#network.peers.map((peer) => ({ ...peer, addresses: [] }))));
     const progress = new LiveProgress(this.#network, this.#options);
     const hear: HearReport = (node, report) => {
@@ -123,7 +123,7 @@ class LiveRun {
     let end: LiveEnd;
     try {
       end = await this.#conduct(injector);
-      // A terminal's Ctrl-C also reaches processes that still read their code, and their end may be heard of first.
+      // A terminal's Ctrl-C also reaches processes that are still loading their code, and their exit may be noticed first.
       if (this.#options.signal.aborted) end = { kind: 'interrupted' };
     } finally {
       injector.close();
@@ -178,7 +178,7 @@ class LiveRun {
     const told = new ToldRun(judged.watcher, cast);
     told.tell(mergedJournals(place), this.#events);
     const { now, counters } = told;
-    // What led to a crash led to the last step of that node; others may have gone on for a moment.
+    // A crash is attributed to the crashed node's last step; other nodes may have gone on for a moment.
     const event = (end.kind === 'crashed' ? told.lastInputOf(end.node) : undefined) ?? judged.lastSequence;
     const finding = findingOf(end, injector.unfinished(), { at: now, event });
     const complete = end.kind === 'concluded' || end.kind === 'time';
@@ -205,7 +205,7 @@ const endWords: Readonly<Record<LiveEnd['kind'], string>> = {
   crashed: 'a node crashed',
 };
 
-/** What the end of the run itself says against it. */
+/** The finding, if any, that follows from how the run ended. */
 function findingOf(end: LiveEnd, unfinished: readonly NodeId[], { at, event }: { at: number; event: number }): Finding | undefined {
   const base = { property: '', at, event, facts: [] };
   if (end.kind === 'crashed') return { ...base, class: 'crash', node: end.node, message: end.words };
@@ -228,19 +228,18 @@ function bringModel(judged: JudgedRun, place: string, nodes: Iterable<NodeId>, b
 // Ports of this machine on which no process listens.
 
 /**
- * Below the ports that systems give to outgoing connections (Linux from 32768, others from 49152 on): one of those
- * could be taken while a killed node is down, and it would not find its place again.
+ * Below the ports that systems give to outgoing connections (Linux from 32768, others from 49152 on): one of those could be taken
+ * while a killed node is down, and the node could not listen on it again.
  */
 const lowest = 10_240;
 const highest = 32_767;
 
-/** Ports that are tried for each one that is wanted, before this machine counts as full. */
+/** Attempts per requested port before giving up. */
 const triesMax = 200;
 
 /**
- * Different TCP ports that are free now. They are held until all are found and then given free, so
- * another process may take one before it is used; then the node that should have had it reports
- * this.
+ * Different TCP ports that are free now. They are held until all are found and then released, so another process may take one before
+ * it is used; then the node that should have had it reports this.
  */
 export async function freePorts(count: number): Promise<number[]> {
   const servers: Server[] = [];
@@ -254,7 +253,7 @@ export async function freePorts(count: number): Promise<number[]> {
   return ports;
 }
 
-/** Drawn, so that two runs that begin at once look in different places. */
+/** Random, so that two runs that start together try different ports. */
 function drawnPort(): number {
   const [word] = crypto.getRandomValues(new Uint32Array(1));
   return lowest + (word! % (highest - lowest + 1));
@@ -272,7 +271,7 @@ async function listenOn(port: number): Promise<Server | undefined> {
   }
 }
 
-// Who launches the nodes of a live run: this process for the world `memory`, processes of their own for `tcp`.
+// Chooses what hosts the nodes of a live run: this process for the world `memory`, processes of their own for `tcp`.
 
 export interface LaunchRequest {
   readonly network: LiveNetwork;
@@ -280,7 +279,7 @@ export interface LaunchRequest {
   readonly originNs: bigint;
   /** The folder of the run as it is written, with the resolved scenario in it. */
   readonly runFolder: string;
-  /** The folder that has those of the nodes. */
+  /** The parent of the node folders. */
   readonly folder: string;
   /** Secret seeds of the nodes' keys. */
   readonly secrets: ReadonlyMap<NodeId, Uint8Array>;
@@ -294,7 +293,7 @@ export function launcherOf(request: LaunchRequest): Launcher {
 
 function processesOf({ network, originNs, runFolder, folder, secrets, options, hear }: LaunchRequest): Launcher {
   mkdirSync(folder, { recursive: true });
-  void stopIdlePrograms(); // Each process of nodes starts its own.
+  void stopIdlePrograms(); // Each node process starts its own.
   const networkFile = join(folder, 'network.cbor');
   writeNetwork(networkFile, network, join(runFolder, runFiles.scenario), originNs);
   return new ProcessLauncher({ networkFile, folder, secrets, pack: options.pack ?? 1, faults: network.scenario.faults, hear });

@@ -27,9 +27,9 @@ const told = { drawKey: { low: 0, high: 0 }, protocol: '', transport: 'stream', 
 export class ToldRun {
   readonly #recorder: Recorder;
   readonly #cast: ReadonlyMap<NodeId, NodeSpecification>;
-  /** For each life, the trace's number of each of its inputs. */
+  /** For each incarnation, the trace's number of each of its inputs. */
   readonly #numbers = new Map<string, number[]>();
-  /** The same of the latest input of each node. */
+  /** The trace's number of the latest input of each node. */
   readonly #latest = new Map<NodeId, number>();
   #now: Micros = 0;
 
@@ -53,7 +53,7 @@ export class ToldRun {
     return this.#latest.get(node);
   }
 
-  /** Tells what nodes wrote down and what was done to them, in order of time. */
+  /** Reports the nodes' journal entries and the injector's events, in order of time. */
   tell(entries: Iterable<PlacedEntry>, events: readonly InjectorEvent[]): void {
     let next = 0;
     for (const placed of entries) {

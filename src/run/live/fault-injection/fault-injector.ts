@@ -1,8 +1,8 @@
 /**
  * Runs live nodes: starts them, injects the scenario's faults, and detects when the run is over.
  *
- * Triggers, selections and rules are those of the simulator's fault engine. A fault that waits for an observation
- * strikes while the node that made it stands still, before anything that it asked for afterwards has left.
+ * Triggers, selections and rules are those of the simulator's fault engine. A fault that waits for an observation strikes while the
+ * node that made it is blocked, before any of its later commands take effect.
  */
 import type { Fault } from '../../../faults/faults.ts';
 import { assert } from '../../../kernel/assert.ts';
@@ -20,14 +20,14 @@ import { StandingFaults } from './standing-faults.ts';
 export interface InjectorOptions {
   /** All nodes in id order. */
   readonly nodes: readonly NodeId[];
-  /** Nodes whose end ends the run. */
+  /** Nodes whose completion ends the run. */
   readonly concluding: readonly NodeId[];
   readonly faults: readonly Fault[];
-  /** Where the draws of faults begin. */
+  /** The root key for the random draws of faults. */
   readonly root: DrawKey;
   readonly now: () => Micros;
   readonly launcher: Launcher;
-  /** Told of everything that it does to nodes, for the judge. */
+  /** Called for everything that the injector does to nodes, for the judge. */
   readonly note: (event: InjectorEvent) => void;
 }
 
@@ -49,11 +49,11 @@ interface Conducted {
   incarnation: number;
   states: readonly string[];
   restarting: boolean;
-  /** Faults that pause its present life. */
+  /** Faults that pause its current incarnation. */
   readonly pausedBy: Set<string>;
-  /** Settles when the life before is over, and its place free. */
+  /** Settles when the previous incarnation has ended and released its resources. */
   death: Promise<void>;
-  /** Strikes that met it while it started: processes take a while for that, and the simulator's nodes none. */
+  /** Faults that hit the node while it was starting, deferred until it is up. Processes take time to start; simulated nodes do not. */
   readonly onceUp: (() => void)[];
 }
 
@@ -65,10 +65,10 @@ export class FaultInjector {
   readonly #nodes: ReadonlyMap<NodeId, Conducted>;
   readonly #engine: FaultEngine;
   readonly #standing: StandingFaults;
-  /** Calls off what is to happen later. */
+  /** Cancel functions of the scheduled actions. */
   readonly #awaited = new Set<() => void>();
   readonly #ended = Promise.withResolvers<InjectedEnd>();
-  /** When times of the scenario begin to count: once all nodes are up. */
+  /** The zero point of scenario time: the moment when all nodes were up. */
   #origin: Micros = 0;
   #hasBegun = false;
   #isOver = false;
@@ -83,7 +83,7 @@ export class FaultInjector {
     });
   }
 
-  /** Settles when the nodes whose end ends the run are over, or when one has crashed. */
+  /** Settles when the nodes in `concluding` have ended, or when one has crashed. */
   get ended(): Promise<InjectedEnd> {
     return this.#ended.promise;
   }
@@ -102,8 +102,8 @@ export class FaultInjector {
   }
 
   /**
-   * All nodes listen: now the actors take their first steps, and times of the scenario count, as they do in the
-   * simulator from the start of its nodes.
+   * Called once all nodes are listening: the actors take their first steps and scenario time starts, as it does in the simulator
+   * when the nodes start.
    */
   begin(): void {
     if (this.#isOver) return;
@@ -115,7 +115,7 @@ export class FaultInjector {
     this.#standing.spread();
   }
 
-  /** Starts a node's first life, whose actor waits for `begin`. One that cannot start ends the run. */
+  /** Starts a node's first incarnation, whose actor waits for `begin`. One that cannot start ends the run. */
   async start(id: NodeId): Promise<void> {
     const node = this.#node(id);
     assert(node.status === 'waiting', () => `${id} has been started`);
@@ -132,11 +132,11 @@ export class FaultInjector {
       await this.#options.launcher.start(id, this.#hasBegun ? standing : waiting);
       for (const strike of node.onceUp.splice(0)) strike();
     } catch (error) {
-      if (this.#node(id).status !== 'down') this.#failed(id, error); // Else it was killed in its first moment.
+      if (this.#node(id).status !== 'down') this.#failed(id, error); // Otherwise it was killed just as it started.
     }
   }
 
-  /** A node says something of itself. */
+  /** Handles a report from a node. */
   readonly hear = (id: NodeId, report: NodeReport): void => {
     const node = this.#node(id);
     switch (report.kind) {
@@ -153,12 +153,12 @@ export class FaultInjector {
           this.#engine.recorded(report.record, report.data);
           this.#standing.spread();
         }
-        // A node that was killed for it is not told to carry on.
+        // A node that the triggered fault killed is not told to continue.
         if (this.#isUp(id)) this.#options.launcher.order(id, { kind: 'carryOn', number: report.awaits });
         return;
       }
       case 'ended':
-        // A node that had finished before it could be killed does not return.
+        // A node that had finished before it could be killed is not restarted.
         node.status = 'left';
         node.restarting = false;
         if (report.how === 'crashed') this.#ended.resolve({ kind: 'crashed', node: id, words: report.words });
@@ -257,7 +257,7 @@ export class FaultInjector {
     node.restarting = restartAfterUs !== undefined;
     node.death = launcher.kill(id, how).then(() => {
       if (node.status !== 'down') return;
-      // Only now: until then it may have written something down.
+      // Note the kill only now: until it was dead, the node could still write to its journal.
       note({ kind: 'killed', at: now(), node: id, incarnation, how });
       if (restartAfterUs !== undefined) this.#restartAfter(id, restartAfterUs);
     }).catch((error: unknown) => this.#failed(id, error));
@@ -281,7 +281,7 @@ export class FaultInjector {
     return true;
   }
 
-  /** Strikes and starts no more nodes. */
+  /** Stops injecting faults and starting nodes. */
   close(): void {
     this.#isOver = true;
     for (const callOff of this.#awaited) callOff();

@@ -3,15 +3,15 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import type { NodeOrder, NodeReport, Standing } from '../../../node/host/orders.ts';
 
 export interface Launcher {
-  /** Begins a life. Resolves when the node listens; rejects, in words for a person, where it cannot. */
+  /** Starts an incarnation. Resolves when the node is listening; rejects with a readable message if it cannot start. */
   start(node: NodeId, standing: Standing): Promise<void>;
   order(node: NodeId, order: NodeOrder): void;
   /**
-   * Ends a life at once: SIGKILL, or what comes nearest to it. The machine closes the connections
-   * of a killed process, so its peers learn of it; after `powerOff` they are told nothing.
+   * Kills a node at once: SIGKILL, or the closest equivalent. The machine closes the connections of a killed process, so its peers
+   * learn of it; after `powerOff` they are told nothing.
    */
   kill(node: NodeId, how: 'kill' | 'powerOff'): Promise<void>;
-  /** Ends a life in order. */
+  /** Stops a node gracefully. */
   stop(node: NodeId): Promise<void>;
   /** Keeps a node from doing anything until `resume`. */
   pause(node: NodeId): void;
@@ -20,5 +20,5 @@ export interface Launcher {
   close(): Promise<void>;
 }
 
-/** Hears what a node says of itself. */
+/** Receives a report from a node. */
 export type HearReport = (node: NodeId, report: NodeReport) => void;

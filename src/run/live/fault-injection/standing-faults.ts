@@ -13,11 +13,11 @@ type Lasting = Extract<NodeOrder, { kind: 'compute' | 'disk' | 'clock' }>;
 
 interface Told {
   frames: FrameFaults;
-  /** Of tasks and disks by fault, and of the clock all that ever came. */
+  /** Task and disk orders by fault, and every clock order so far. */
   readonly lasting: Map<string, Lasting>;
-  /** Orders for the clock so far. */
+  /** The number of clock orders so far. */
   clocks: number;
-  /** What has changed while the node starts and cannot be told anything; undefined at all other times. */
+  /** Orders queued while the node is starting and cannot receive them; undefined at all other times. */
   late: NodeOrder[] | undefined;
 }
 
@@ -64,7 +64,7 @@ export class StandingFaults {
     else late.push(order);
   }
 
-  /** Tells every node what faults say about its frames, where that has changed. */
+  /** Sends each node its frame faults, if they have changed. */
   spread(): void {
     for (const node of this.#nodes) {
       const told = this.#told.get(node)!;
