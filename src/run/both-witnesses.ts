@@ -1,4 +1,4 @@
-/** Joins two witnesses of one run: each is told of everything, the first one first. */
+/** Combines two witnesses of one run: every call goes to `first`, then to `second`. */
 import type { Witness } from '../simulator/recorder.ts';
 
 export function bothWitnesses(first: Witness, second: Witness): Witness {

@@ -1,9 +1,9 @@
 /**
  * Stops a run in the debugger at one event: `replay --break-at EVENT`.
  *
- * Node's inspector is opened on this machine alone, the run waits until a debugger is attached, and the
- * step of the actor that is given the event stops before it begins. What a debugger may look at then is
- * the simulator's own: keys there are made from the seed and worth nothing elsewhere.
+ * Node's inspector is opened on loopback only, the run waits until a debugger is attached, and the step of the actor that is given
+ * the event stops before it begins. The debugger sees only the simulator's data, whose keys are derived from the seed and are
+ * worthless elsewhere.
  */
 import { stopAtNextStep } from '../host/step.ts';
 import type { NodeId } from '../kernel/ids.ts';
@@ -12,11 +12,11 @@ import type { JournalEntry, RunRecorder } from './recorder.ts';
 export interface BreakPoint {
   /** Sequence number of an event, as reports and traces have it; a number between two inputs means the later one. */
   readonly event: number;
-  /** Told where the run is about to stop. */
+  /** Called with the place at which the run is about to stop. */
   readonly onBreak: (where: { readonly event: number; readonly node: NodeId; readonly type: string }) => void;
 }
 
-/** A recorder that hands everything on and, once, asks the next step to stop. */
+/** A recorder that forwards every call and, once, asks the next step to stop. */
 export function breakingRecorder(recorder: RunRecorder, { event, onBreak }: BreakPoint): RunRecorder {
   let over = false;
   const appendInput = (entry: JournalEntry): void => {
@@ -51,7 +51,7 @@ export async function openInspector(port: number): Promise<() => void> {
   }
   inspector.open(port, '127.0.0.1', false);
   if (inspector.url() === undefined) throw new Error(`the port ${port} of 127.0.0.1 is taken`);
-  // Waiting blocks this thread, so that no handler would hear Ctrl-C: until then it ends the process at once.
+  // Waiting blocks this thread, so no SIGINT handler could run. Without handlers, Ctrl-C ends the process at once.
   const handlers = process.listeners('SIGINT') as NodeJS.SignalsListener[];
   process.removeAllListeners('SIGINT');
   inspector.waitForDebugger();

@@ -1,4 +1,4 @@
-/** The end of a run in any world: its verdict in words, its folder in its place. */
+/** Concludes a run in any world: writes its verdict and moves its folder into place. */
 import { basename, dirname, join } from 'node:path';
 import { shellWord } from '../kernel/plain-words.ts';
 import { roleFilesOf } from '../scenario/role-files.ts';
@@ -15,15 +15,15 @@ import { findingOfSecondRun } from './second-run.ts';
 import { reportOf, verdictFileOf } from './verdict-of.ts';
 import type { Naming } from './verdict-of.ts';
 
-/** Takes the folder of a run, so that one that cannot be written is told before anything happens. Throws `FolderRefused`. */
+/** Claims the folder of a run, so that an unwritable one is reported before the run starts. Throws `FolderRefused`. */
 export function takeFolder(path: string, registry: Registry, { latest, newest }: Pick<RunOptions, 'latest' | 'newest'>): RunFolder {
   const links = { ...(latest === undefined ? {} : { latest }), ...(newest === undefined ? {} : { newest }) };
   return new RunFolder({ path, measures: [...registry.measures.values()], ...links });
 }
 
 /**
- * Writes verdict, model and report into the run's folder, and has the run made a second time where that is wanted.
- * `notesOnInputs` are those of keep-inputs.ts.
+ * Writes verdict, model and report into the run's folder, and repeats the run if `twice` is set. `notesOnInputs` are those of
+ * keep-inputs.ts.
  */
 export async function concludeRun(
   scenario: ResolvedScenario,
@@ -54,7 +54,7 @@ export async function concludeRun(
       const finding = await findingOfSecondRun(settled.path, options);
       if (finding !== undefined) {
         verdict = verdictFileOf(scenario, execution, naming, [finding]);
-        // The first run is whole, however the second one ended: its folder stays as it is where nothing was compared.
+        // The first run is complete however the second ended, so its folder is unchanged if nothing was compared.
         if (finding.class !== 'interrupted') {
           replaceVerdict(settled.path, verdict);
           await reportWhatCanBe(options, settled.path, registry);
@@ -68,7 +68,7 @@ export async function concludeRun(
   };
 }
 
-/** Says where an earlier run is that stood in the place of this one. */
+/** Notes on what happened to an earlier run at this path. */
 function notesOf({ path, fate, earlier }: Settled, named: (path: string) => string): string[] {
   if (earlier === undefined) return [];
   const [here, there] = [named(path), named(earlier)];
@@ -89,7 +89,7 @@ function notesOf({ path, fate, earlier }: Settled, named: (path: string) => stri
   }
 }
 
-/** Writes the report. A run keeps its verdict even when its report fails; then that is said, and `orrery report` can try again. */
+/** Writes the report. A run keeps its verdict even when its report fails; the failure is reported, and `orrery report` can try again. */
 async function reportWhatCanBe({ writeReport, onReportFailed }: RunOptions, folder: string, registry: Registry): Promise<void> {
   try {
     await writeReport?.(folder, registry);

@@ -3,7 +3,7 @@ import { describeDifference } from '../judge/first-difference.ts';
 import type { TraceDifference } from '../judge/first-difference.ts';
 import type { Finding } from '../judge/verdict.ts';
 
-/** Names the record in which two traces part; `sides` says which run is which. */
+/** Names the record in which two traces diverge; `sides` says which run is which. */
 export function findingOfDifference(difference: TraceDifference, sides: readonly [string, string]): Finding {
   const [head, left, right] = describeDifference(difference);
   const message = `${head}; ${sides[0]} run: ${withoutSide(left)}; ${sides[1]} run: ${withoutSide(right)}`;

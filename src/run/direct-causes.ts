@@ -1,20 +1,20 @@
 /**
- * The direct cause of each step of a run: the step that sent the message, armed the timer, asked for the save or task, or
- * ended the life before.
+ * The direct cause of each step of a run: the step that sent the message, armed the timer, asked for the save or task, or ended the
+ * previous incarnation.
  *
- * The world knows the sender of a message and the step that armed a timer; the step that asked for
- * a save or a task is remembered here until the answer comes.
+ * The world knows the sender of a message and the step that armed a timer; the step that asked for a save or a task is remembered
+ * here until the answer comes.
  */
 import type { StepCommand } from '../host/stepper/stepper.ts';
 import type { Input } from '../kernel/contract.ts';
 import type { NodeId } from '../kernel/ids.ts';
 
-/** How a step was caused. `none`: an initial start, or word from the world itself, such as a broken link. */
+/** How a step was caused. `none`: an initial start, or a notification from the world itself, such as a broken link. */
 export type CauseKind = 'none' | 'message' | 'timer' | 'save' | 'task' | 'life';
 
 export class DirectCauses {
   readonly #latest = new Map<NodeId, number>();
-  /** By node and what was asked: the step that asked and has no answer yet. */
+  /** Pending requests: the requesting step, by node and request. */
   readonly #asked = new Map<string, number>();
 
   /** A node asked its host for something; the answer to a save or a task is caused by the step that asked last. */
@@ -23,7 +23,7 @@ export class DirectCauses {
     else if (command.type === 'compute') this.#asked.set(`${node} task ${command.task} ${command.key}`, step);
   }
 
-  /** Takes the next step of the run, and says how it was caused and by which one; `cause` is what the world knows of it. */
+  /** Registers the next step and returns the kind and step of its cause; `cause` is the cause as far as the world knows it. */
   input(step: number, node: NodeId, { event }: Input, cause: number | null): readonly [CauseKind, number | undefined] {
     const [kind, by] = this.#causeOf(node, event, cause);
     this.#latest.set(node, step);
@@ -34,7 +34,7 @@ export class DirectCauses {
     switch (event.type) {
       case 'start':
         return ['life', this.#latest.get(node)];
-      // Journals of live nodes know who asked, and the simulator does not.
+      // Journals of live nodes record the requesting step; the simulator does not.
       case 'saved':
       case 'saveFailed':
         return ['save', this.#answered(`${node} save ${String(event['key'])} ${String(event['ticket'])}`) ?? cause ?? undefined];

@@ -43,24 +43,24 @@ import type { Progress } from '../simulator/world.ts';
 
 /** What a run takes from its surroundings. */
 export interface ExecutePorts extends Omit<Supplies, 'sha256' | 'publicKeyOf'> {
-  /** SHA-256; the pure one where there is none of the platform's own, as in a browser. The bytes are equal. */
+  /** SHA-256; defaults to the pure implementation, for platforms without a native one, such as a browser. Results are equal. */
   readonly sha256?: Sha256;
-  /** Ed25519; the pure one where there is none of the platform's own. Bytes and verdicts are equal. */
+  /** Ed25519; defaults to the pure implementation, for platforms without a native one. Signatures and verification results are equal. */
   readonly signatures?: SignatureScheme;
-  /** Who computes tasks whose results land in `blobs`. */
+  /** Creates the task runner that stores its results in `blobs`. */
   readonly runnerFor: (blobs: BlobStore) => TaskRunner;
   /** Seconds of a monotonic clock. */
   readonly wallSeconds: () => number;
-  /** How long the loop runs before it lets signals and messages in; 0.02 where nothing is said. */
+  /** How long the loop runs before it yields to the event loop; 0.02 by default. */
   readonly sliceSecondsMax?: number;
-  /** Lets signals and messages of threads in. */
+  /** Yields to the event loop, so that signals and messages from threads are handled. */
   readonly yieldTurn: () => Promise<void>;
   readonly signal: AbortSignal;
   readonly onProgress: (progress: RunProgress) => void;
   readonly recorder?: RunRecorder;
-  /** Takes figures while the run goes on. */
+  /** Collects figures during the run. */
   readonly watch?: RunWatch;
-  /** Is told of everything that happens, to explain it. */
+  /** Is notified of everything that happens, so that the run can be explained. */
   readonly witness?: Witness;
   /** Runs a slice of the loop and ends it when a step is stuck (see watchdog.ts); without it, just runs it. */
   readonly watched?: <T>(slice: () => T) => T;
@@ -70,15 +70,15 @@ export interface ExecutePorts extends Omit<Supplies, 'sha256' | 'publicKeyOf'> {
   readonly digest?: JudgedRunPorts['digest'];
   /** Where the start of a warm run is loaded from, or saved. Not with a recorder, watch or witness, which would miss its events. */
   readonly start?: StartSlot | undefined;
-  /** The watch behind `honestRole`, whose marks are part of a start. */
+  /** The watch behind `honestRole`, whose coverage marks are saved with a warm start. */
   readonly coverage?: Pick<IntentWatch, 'save' | 'load'>;
 }
 
-/** What a simulated run came to, with figures that only a simulator has. */
+/** The result of a simulated run, with figures that only a simulator has. */
 export interface Execution extends FinishedRun {
   readonly bytesByKind: Readonly<Record<string, number>>;
   readonly blobBytesPeak: number;
-  /** Most events that waited in the queue at the end of a batch of events. */
+  /** The peak length of the event queue, sampled after each batch of events. */
   readonly pendingPeak: number;
 }
 
@@ -98,10 +98,10 @@ const endWords: Readonly<Record<EndReason, string>> = {
   events: 'it had used up its events',
 };
 
-/** Events between two looks at the clock. */
+/** Events between two clock checks. */
 const batchEvents = 100;
 
-/** A slice also ends by its events, on any clock: the first of 20 ms after 500, and each further one 500 later. */
+/** Slices are also limited by event count, regardless of the clock: with 20 ms slices, 500 for the first and 500 more for each next one. */
 const sliceEventsPerSecond = 25_000;
 const sliceEventsMax = 50_000;
 
@@ -117,7 +117,7 @@ class RunningScenario {
   readonly #signer: SignerPort;
   #pendingPeak = 0;
   #sliceEvents = 0;
-  /** While the run is in a start that it will save. */
+  /** Set while the run is in a warm start that it will save. */
   #saving: { readonly slot: StartSlot; readonly untilUs: number; readonly observations: Observation[] } | undefined;
 
   constructor(scenario: ResolvedScenario, registry: Registry, ports: ExecutePorts) {
@@ -126,7 +126,7 @@ class RunningScenario {
     this.#began = ports.wallSeconds();
     const { recorder, sha256 = sha256Pure, signatures: scheme = ed25519Pure } = ports;
     const identities = new SimulatedIdentities({ seed: startSeedOf(scenario), sha256, scheme });
-    // No closure: a saved start keeps this function, and would keep the whole run with it.
+    // Bound rather than a closure: a saved start retains this function, and a closure would retain the whole run.
     const publicKeyOf = identities.publicKeyOf.bind(identities);
     this.#blobs = new BlobStore(sha256);
     const saved = ports.start?.saved;
@@ -167,7 +167,7 @@ class RunningScenario {
     });
   }
 
-  /** The recording that the scenario names. The code that read its file has checked that it is one. */
+  /** The recording that the scenario names. The code that read its file has validated it. */
   #recording(): Recording | undefined {
     if (this.#scenario.recording === undefined) return undefined;
     return decodeRecording(present(this.#ports.files.get(recordingName), 'the recording of the scenario'));
@@ -243,7 +243,7 @@ class RunningScenario {
     }
   }
 
-  /** Handles some events, and saves the start when the run has come to its end. */
+  /** Handles some events, and saves the warm start once the run reaches the end of that start. */
   #advance(events: number): Progress {
     const world = this.#world;
     if (this.#saving === undefined) return world.advance(events);
@@ -314,7 +314,7 @@ function orAborted(promise: Promise<void>, signal: AbortSignal): Promise<void> {
   });
 }
 
-// In which states nodes waited when a run ended without their end, in words.
+// Describes the states in which nodes were waiting when a run ended before they finished.
 
 /** A node that is up, and the innermost states of its chart. */
 export interface WaitingNode {
@@ -322,7 +322,7 @@ export interface WaitingNode {
   readonly states: readonly string[];
 }
 
-/** Groups of nodes that are told; there are seldom more than a few a role. */
+/** Maximum number of node groups reported; there are seldom more than a few per role. */
 const groupsMax = 12;
 
 /** A line for each group of nodes of a role that are in the same states, `unfinished` nodes first. */

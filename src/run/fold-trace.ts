@@ -1,10 +1,10 @@
 /**
- * Folds a stored trace: every node is stepped through its recorded inputs without any world, and must
- * ask for exactly what the trace says that it asked for.
+ * Folds a stored trace: every node is stepped through its recorded inputs without any world, and must issue exactly the commands in
+ * the trace.
  *
- * It proves of a stored run that its actors depend on nothing but their inputs, and it names the
- * first command that does not follow from them. A step that a fault cut short (the node was stopped
- * by its own record) has fewer commands in the trace; those it has must still be the first ones.
+ * It proves that the run's actors depend on nothing but their inputs, and it names the first command that does not follow from them.
+ * A step that a fault cut short (the node was stopped by a fault that its own observation triggered) has fewer commands in the
+ * trace; those it has must still be the first ones.
  */
 import type { NodeSpecification } from '../host/node.ts';
 import { Fold } from '../host/fold.ts';
@@ -54,7 +54,7 @@ function findingAt({ sequence, at, node }: TraceRecord, message: string): Findin
   return { class: 'nondeterministic', property: '', at, node, event: sequence, message: `record ${sequence}: ${message}`, facts: [] };
 }
 
-/** Takes an input; complains when the step before it asked for more than the trace shows. */
+/** Applies an input; returns a message if the previous step issued more commands than the trace shows. */
 function stepThrough(node: FoldedNode, record: TraceRecord, input: Input): string | undefined {
   const [missing] = node.expected;
   if (missing !== undefined && input.event.type !== 'start') {
@@ -65,7 +65,7 @@ function stepThrough(node: FoldedNode, record: TraceRecord, input: Input): strin
   return undefined;
 }
 
-/** Observations have a chain of their own, and an adversary's acts stand among the hits of faults. */
+/** Observations have a chain of their own, and an adversary's acts are traced as fault hits. */
 function isTraced({ type }: StepCommand): boolean {
   return type !== 'record' && type !== 'act';
 }

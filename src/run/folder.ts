@@ -1,9 +1,9 @@
 /**
  * Writes the folder of a run.
  *
- * The folder is taken before the run begins, so that one that cannot be written is told at once; it
- * is filled while the run goes on, with bounded memory, and takes its place when the verdict is
- * written. The caller that opens one must end it by `finish` or `abandon`. Reading is in folder/open.ts.
+ * The folder is claimed before the run begins, so that one that cannot be written is reported at once; it is filled while the run
+ * goes on, with bounded memory, and is moved into place when the verdict is written. The caller that opens one must end it by
+ * `finish` or `abandon`. Reading is in folder/open.ts.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
@@ -28,7 +28,7 @@ import type { JournalEntry, RunRecorder, TraceUnderWay } from './recorder.ts';
 import type { RunProgress } from './result.ts';
 
 export interface RunFolderOptions {
-  /** The folder of the run; its parents are made. */
+  /** The folder of the run; its parents are created. */
   readonly path: string;
   /** Symbolic links that are pointed at the run when it has ended (see place.ts). */
   readonly latest?: string;
@@ -39,7 +39,7 @@ export interface RunFolderOptions {
 
 const msBetweenShown = 400;
 
-/** How long a run goes on undisturbed after it was shown, in times of what that took. */
+/** The interval after a progress update is at least this multiple of the time that the update took. */
 const restPerWork = 50;
 
 /** The recorder that keeps a run as a folder. Each method is described at `RunRecorder`. */
@@ -53,7 +53,7 @@ export class RunFolder implements RunRecorder {
   #nextShownMs = 0;
   #ended = false;
 
-  /** Makes DIR.tmp. Throws `FolderRefused`, after which nothing is left behind. */
+  /** Creates DIR.tmp. Throws `FolderRefused`, after which nothing is left behind. */
   constructor({ path, latest, newest, measures }: RunFolderOptions) {
     this.#place = new RunPlace(path, latest, newest);
     let journal: JournalWriter | undefined;
@@ -68,7 +68,7 @@ export class RunFolder implements RunRecorder {
     }
   }
 
-  /** Where the folder is to stand, as an absolute path. */
+  /** The final, absolute path of the folder. */
   get path(): string {
     return this.#place.path;
   }
@@ -101,7 +101,7 @@ export class RunFolder implements RunRecorder {
     return this.#events.writer;
   }
 
-  /** Has everything so far be readable, a few times a second, so that the run can be looked at while it goes on. */
+  /** Makes everything written so far readable, a few times a second, so that the run can be inspected while it is running. */
   show({ virtualUs, events: inputs, findings = () => [] }: RunProgress): void {
     const beganMs = performance.now();
     const [trace, observations] = [this.#traces.get('trace'), this.#traces.get('observations')];
@@ -129,7 +129,7 @@ export class RunFolder implements RunRecorder {
     this.#write(runFiles.scenario, text);
   }
 
-  /** Writes a copy of what the run was made from, by its path in the folder. As private as the trace, which tells as much. */
+  /** Writes a copy of an input file of the run, by its path in the folder. As private as the trace, which reveals as much. */
   writeInput(name: string, bytes: Uint8Array): void {
     const path = this.#place.pathOf(name);
     orRefuse('write', path, () => {
@@ -168,7 +168,7 @@ export class RunFolder implements RunRecorder {
     this.settle();
   }
 
-  /** The first half of `finish`: every file is whole, and can be read where `writtenPath` says. Where that fails, nothing is left. */
+  /** The first half of `finish`: completes every file under `writtenPath`. On failure the folder is removed. */
   close(verdict: VerdictFile, hashes: TraceHashes | null): void {
     assert(!this.#ended, 'a run folder is finished once');
     assert(hashes !== null || this.#traces.size === 0, 'an opened trace is closed with its hashes');
@@ -178,19 +178,19 @@ export class RunFolder implements RunRecorder {
       this.#measures.close();
       this.#events?.writer.close();
       this.#write(runFiles.verdict, `${JSON.stringify(verdict, null, 2)}\n`);
-      // Only now: the folder of a killed run is read by one or the other.
+      // Only after the verdict is written: the folder of a killed run needs one of the two files to be readable.
       removeProgress(this.#place.pathOf(runFiles.progress));
     });
   }
 
-  /** Where the files are until the folder takes its place. */
+  /** Where the files are until the folder is moved into place. */
   get writtenPath(): string {
     return this.#place.temporaryPath;
   }
 
   /**
-   * The second half of `finish`: the folder takes its place, or one beside it where an earlier run stays. A whole run is
-   * never given up: where it cannot take a place, it stays where it was written, and the next command tries again.
+   * The second half of `finish`: moves the folder to its final path, or next to it if an earlier run must stay. A complete run is
+   * never discarded: if it cannot be moved, it stays where it was written, and the next command tries again.
    */
   settle(): Settled {
     assert(!this.#ended, 'a run folder is finished once');

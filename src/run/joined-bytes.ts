@@ -8,7 +8,7 @@ export class JoinedBytes implements EventSource {
   readonly #bytes: number;
   readonly #ending: Uint8Array;
 
-  /** The first `bytes` of the source count. */
+  /** Only the first `bytes` bytes of the source are used. */
   constructor(source: EventSource, bytes: number, ending: Uint8Array) {
     this.path = source.path;
     this.length = bytes + ending.length;

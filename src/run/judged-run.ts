@@ -1,8 +1,8 @@
 /**
- * What a run is compared with while it goes on: trace, properties, causes and outcome, fed by one watcher.
+ * Judges a run in progress: trace, properties, causes and outcome, fed by one watcher.
  *
- * It does not depend on the runtime. The simulator feeds it as things happen; of a live run the journals of
- * all nodes are read to it in order when the run is over.
+ * It does not depend on the runtime. The simulator feeds it as things happen; for a live run, the journals of all nodes are fed to
+ * it in order when the run is over.
  */
 import { CauseRing } from '../judge/causes.ts';
 import type { Cause } from '../judge/causes.ts';
@@ -35,7 +35,7 @@ import type { RunProgress } from './result.ts';
 export interface JudgedRunPorts {
   readonly sha256: Sha256;
   readonly digest?: TraceWriterOptions['digest'];
-  /** Keeps what is judged, as a folder. */
+  /** Stores the run, for example as a folder. */
   readonly recorder?: RunRecorder;
   /** The blobs of the run, from which the recorder gets checkpoints. */
   readonly blobs?: BlobStore;
@@ -43,14 +43,14 @@ export interface JudgedRunPorts {
   readonly onObservation?: (observation: Observation) => void;
 }
 
-/** What was judged of the start of a run. Properties may keep any state, so they are given its observations again. */
+/** The judge's state after a warm start. Properties may keep any state, so they are given its observations again. */
 export interface JudgedStart {
   readonly trace: Value;
   readonly causes: Value;
   readonly observations: readonly Observation[];
 }
 
-/** How a run ended, for promises that were not kept in time. */
+/** How a run ended, for properties that were not satisfied in time. */
 export interface JudgedEnd {
   readonly at: Micros;
   readonly complete: boolean;
@@ -61,7 +61,7 @@ export interface JudgedEnd {
 export interface Judged {
   readonly summary: EvaluationSummary;
   readonly hashes: TraceHashes;
-  /** The hash of the trace as it would be without its header: equal for scenarios that made no difference. */
+  /** The hash of the trace as it would be without its header: equal for scenarios whose differences had no effect. */
   readonly traceWithoutHeader: string;
   readonly outcome: Outcome;
   /** Why the rounds ended before the last one, if they did. */
@@ -70,7 +70,7 @@ export interface Judged {
   readonly ancestors: (sequence: number, count: number) => readonly Cause[];
 }
 
-/** What a run came to in any world, before it is put into words. */
+/** The result of a run in any world, before formatting. */
 export interface FinishedRun extends Judged {
   /** Findings of the run itself: crash, stall, interruption. Those of properties are in `summary`. */
   readonly findings: readonly Finding[];
@@ -78,13 +78,13 @@ export interface FinishedRun extends Judged {
   /** Inputs that actors were given, and messages among them. */
   readonly events: number;
   readonly messages: number;
-  /** Virtual time; of a live run the real one. */
+  /** Virtual time; real time for a live run. */
   readonly virtualUs: Micros;
   readonly wallSeconds: number;
   readonly rejected: Readonly<Record<string, number>>;
   readonly activeFaults: readonly string[];
   readonly data: Prepared['data'];
-  /** How much of a live run has happened again, where one was re-created. */
+  /** For a re-created live run, how much of it was reproduced. */
   readonly recreation?: Recreation;
 }
 
@@ -158,7 +158,7 @@ export class JudgedRun {
     if (checkpoint !== undefined) this.#ports.recorder?.writeCheckpoint?.(checkpoint, stays);
   }
 
-  /** Whether the blobs at hand are too few for a checkpoint of the latest round. */
+  /** Whether blobs that a checkpoint of the latest round needs are missing. */
   get lacksCheckpoint(): boolean {
     return this.#checkpoints !== undefined && this.#checkpoints.latest() === undefined;
   }
@@ -168,7 +168,7 @@ export class JudgedRun {
     return { trace: this.#writer.save(), causes: this.#causes.save(), observations };
   }
 
-  /** Takes the start of another run for that of this one, which has not begun. */
+  /** Restores another run's warm start into this run, which has not begun. */
   load({ trace, causes, observations }: JudgedStart): void {
     this.#writer.load(trace);
     this.#causes.load(causes);
@@ -203,8 +203,8 @@ export class JudgedRun {
 }
 
 function headerOf(scenario: ResolvedScenario, { specifications, data }: Prepared): TraceHeader {
-  // Paths differ between the scenario's own file and the resolved one; a role's name says enough, and a recording's digest.
-  // How long a run may stand still decides nothing that happens in it.
+  // Paths differ between the scenario's own file and the resolved one; a role's name and a recording's digest are enough. The stall limit
+  // does not affect the events of a run.
   const { world: _, recording: __, dataFolder: ___, stalledAfterUs: ____, programFolder: _____, roles, ...rest } = scenario;
   const named = { ...rest, roles: Object.keys(roles) } as unknown as Value;
   return { scenario: named, seed: scenario.seed, nodes: inIdOrder(specifications.map(({ id }) => id)), data };

@@ -15,7 +15,7 @@ import { programFileName } from '../kernel/programs.ts';
 import { AnswersInFolder, openingKey } from '../platform/programs/kept-answers.ts';
 import { programOf } from '../scenario/programs.ts';
 
-/** Writes all of it, and says in sentences what a replay elsewhere would lack. */
+/** Writes these inputs, and returns notes on what a replay on another machine would lack. */
 export function keepInputs(
   folder: RunFolder, scenario: ResolvedScenario, registry: Registry, { scenarioFile, files }: Pick<RunOptions, 'scenarioFile' | 'files'>,
 ): readonly string[] {
@@ -28,7 +28,7 @@ export function keepInputs(
     answers.set(openingKey, opening.reply);
     answers.log(opening.output);
   }
-  // Published files can be had from where they are published.
+  // Published data files are not copied, since they can be downloaded again.
   const own = [...files].filter(([name]) => name !== recordingName && name !== programFileName && knownDataFile(name) === undefined);
   const isSmall = own.reduce((sum, [, bytes]) => sum + bytes.length, 0) <= limits.storedDataBytesMax;
   if (isSmall) for (const [name, bytes] of own) folder.writeInput(`${dataFolder}/${name}`, bytes);

@@ -1,5 +1,6 @@
 /**
- * A stored run that this code does not repeat, because other code made it: another version of Orrery, of its role files or its scenario.
+ * Handles a stored run that this code does not reproduce, because other code made it: another version of Orrery, of its role files
+ * or its scenario.
  *
  * That is not a verdict about the run. Its record can still be read, and its scenario can be run again.
  */
@@ -19,7 +20,7 @@ export function isMadeByOtherCode({ verdict }: Pick<OpenRun, 'verdict'>, { file,
   return runId(scenario, roleFilesOf(scenario, file), data) !== verdict.id;
 }
 
-/** The end of a replay that met a difference in a run by other code. `folder` is how the user names it. */
+/** The result of a replay that found a difference in a run made by other code. `folder` is how the user names it. */
 export function endOfOtherCode({ verdict }: Pick<OpenRun, 'verdict'>, folder: string, difference: Finding): RunResult {
   const reason = 'this run was made by another version of Orrery, its role files or its scenario, and is not repeated bit for bit';
   const message = `${reason}: ${difference.message}`;

@@ -1,4 +1,4 @@
-/** Follows what a run comes to: rounds, measures, and the final model. */
+/** Tracks the outcome of a run: rounds, measures, and the final model. */
 import type { ProgressDefinition } from '../actors/system.ts';
 import type { BlobStore } from '../kernel/blobs.ts';
 import type { ValueMap } from '../kernel/codec.ts';

@@ -1,8 +1,8 @@
 /**
  * The interface through which a run hands over its trace, observations and files while it goes on.
  *
- * run/execute speaks to this interface only, so that it needs no file system and runs in a browser;
- * run/folder.ts is the recorder that writes a folder. All calls are synchronous and cheap.
+ * run/execute uses this interface only, so that it needs no file system and runs in a browser; run/folder.ts is the recorder that
+ * writes a folder. All calls are synchronous and cheap.
  */
 import type { InputEvent } from '../kernel/contract.ts';
 import type { Dice } from '../kernel/draws.ts';
@@ -29,7 +29,7 @@ export interface JournalEntry {
 export interface TraceUnderWay {
   /** What a file of one chain begins with. */
   fileHead(chain: ChainName): Uint8Array;
-  /** Records that no finished segment has yet, as one; undefined where there are none. */
+  /** The records after the last finished segment, as a segment; undefined if there are none. */
   unfinished(chain: ChainName): TraceSegment | undefined;
 }
 
@@ -41,7 +41,7 @@ export interface RunRecorder {
   appendInput(entry: JournalEntry): void;
   /** Offers an observation to the table of measures. */
   observe(observation: Observation): void;
-  /** Who wants to be told of everything; `lastSequence` gives the number of the trace's latest record. */
+  /** Creates a witness that is notified of everything; `lastSequence` gives the number of the trace's latest record. */
   witness?(lastSequence: () => number): Witness;
   /** Keeps the resolved scenario, as YAML text. */
   writeScenario(text: string): void;
@@ -55,7 +55,7 @@ export interface RunRecorder {
   abandon(): void;
 }
 
-/** Takes figures while a run goes on: it sees what was counted up to the moment of an observation. */
+/** Collects figures during a run; with each observation it gets the counters up to that moment. */
 export interface RunWatch {
   observe(observation: Observation, counters: Readonly<Counters>): void;
 }

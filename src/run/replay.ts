@@ -1,9 +1,9 @@
 /**
- * Replays a run folder: executes its scenario again and compares journal, trace and observations. Of a live run the
- * journals of its nodes are folded instead (live/replay-live.ts).
+ * Replays a run folder: executes its scenario again and compares journal, trace and observations. For a live run, the journals of
+ * its nodes are folded instead (live/replay-live.ts).
  *
- * A stored run may have been edited, or made by other code (other-code.ts); either way the first difference is
- * named by its sequence number, and nothing is written into the folder.
+ * A stored run may have been edited, or made by other code (other-code.ts); either way the first difference is named by its sequence
+ * number, and nothing is written into the folder.
  */
 import { join } from 'node:path';
 import type { SystemDefinition } from '../actors/system.ts';
@@ -35,7 +35,7 @@ export async function replayFolder(folder: string, systems: readonly SystemDefin
     const scenario = await loadAgain(stored, systems, request.dataFolder);
     if (stored.verdict.world !== 'sim') return await replayLive(stored, scenario, request, folder);
     const result = await executeAgain(scenario, request, again, folder);
-    // A replay that could not go on, as without a kept answer, has shown no difference.
+    // A replay that could not continue, for example because a stored answer is missing, has shown no difference.
     if (result.verdict.partial === true || result.verdict.verdict === 'invalid') return { ...result, folder: null };
     const difference = compare(stored, again) ?? foldAgain(stored, scenario);
     if (difference !== undefined && isMadeByOtherCode(stored, scenario)) return endOfOtherCode(stored, folder, difference);

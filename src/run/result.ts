@@ -1,8 +1,7 @@
 /**
  * The options and the result of a run: the contract between execute and its callers.
  *
- * Types only. The words of an answer are cli/verdict-line; the JSON of it is `verdict`, the same
- * object that verdict.json holds.
+ * Types only. cli/verdict-line formats a result as text; its JSON form is `verdict`, the same object that verdict.json holds.
  */
 import type { StepperName } from '../host/stepper/stepper.ts';
 import type { WireForm } from '../simulator/world-options.ts';
@@ -14,7 +13,7 @@ import type { Micros } from '../kernel/time.ts';
 import type { VerdictFile } from './folder/verdict-file.ts';
 import type { Registry } from '../scenario/registry.ts';
 
-/** How far a run is. */
+/** The progress of a run. */
 export interface RunProgress {
   readonly virtualUs: Micros;
   readonly events: number;
@@ -24,16 +23,16 @@ export interface RunProgress {
   readonly rounds: number | null;
   /** The latest value of each measure. */
   readonly measures: Readonly<Record<string, number>>;
-  /** Promises that are known to be broken; missing where the judge reads the journals later. */
+  /** Properties known to be violated; missing where the judge reads the journals later. */
   readonly findings?: () => readonly Finding[];
   /** Counted when it is read, since most progress is never shown; missing where no network runs, as when journals are folded. */
   readonly standing?: () => Standing;
 }
 
-/** How the network is at a moment. */
+/** The current status of the network. */
 export interface Standing {
   readonly nodesUp: number;
-  /** Ids of the faults that last. */
+  /** Ids of the faults in effect. */
   readonly activeFaults: readonly string[];
 }
 
@@ -42,36 +41,36 @@ export interface RunOptions {
   readonly scenarioFile: string;
   /** Bytes of the data files that the scenario's sections ask for (see data-files.ts). */
   readonly files: ReadonlyMap<string, Uint8Array>;
-  /** Ends the run as `interrupted`, with what there is so far. */
+  /** Ends the run as `interrupted`, with the results so far. */
   readonly signal: AbortSignal;
   /** Called often; the caller throttles what it shows. */
   readonly onProgress: (progress: RunProgress) => void;
-  /** Sees what nodes record while they run. */
+  /** Called with the nodes' observations during the run. */
   readonly onObservation?: (observation: Observation) => void;
   /** Runs a second time, in a fresh process with an empty cache, and compares. */
   readonly twice: boolean;
   /** Steps each input twice and compares, which finds state outside of snapshots. */
   readonly pure?: boolean;
-  /** With `bytes` receivers read their own copy of each message; `objects` where it is not said. No run shows which it was. */
+  /** With `bytes`, each receiver decodes its own copy of a message; the default is `objects`. The choice does not affect the run. */
   readonly wire?: WireForm | undefined;
-  /** What takes the steps of charts (see host/stepper); the compiled one where it is not said. No run shows which it was. */
+  /** The stepper that executes charts (see host/stepper); the compiled one by default. The choice does not affect the run. */
   readonly stepper?: StepperName;
-  /** Compute threads; as many as the machine has processors where it is not said. */
+  /** Compute threads; one per processor by default. */
   readonly threads?: number;
-  /** What earlier runs have computed, for runs that have much in common; a run of its own where it is not said. */
+  /** A cache of task results to share between similar runs; by default each run has its own. */
   readonly taskMemory?: TaskCache;
-  /** Nodes in one process of the world `tcp`; one where it is not said. */
+  /** Nodes in one process of the world `tcp`; one by default. */
   readonly pack?: number;
   /** The folder to write; undefined where none is wanted. */
   readonly folder?: string;
-  /** The folder that reports name, where it is another: a replay's own folder is gone when they are read. */
+  /** The folder that reports name, if it differs from `folder`: a replay's own folder is gone when they are read. */
   readonly shownFolder?: string;
   /** Symbolic links to be pointed at the folder: the newest run of all, and the newest of its scenario and seed. */
   readonly latest?: string;
   readonly newest?: string;
-  /** Writes the report into a folder whose other files are whole; without it a folder has none. */
+  /** Writes the report into a folder whose other files are complete; without it a folder has none. */
   readonly writeReport?: ReportWriter;
-  /** Told why when the report could not be written; the run and its verdict stay. */
+  /** Called with the reason when the report could not be written; the run and its verdict stay. */
   readonly onReportFailed?: (words: string) => void;
   /** The line to paste that repeats this run. */
   readonly replayLine: string;

@@ -1,7 +1,7 @@
 /**
  * The recorder that keeps a run in memory, in the same bytes as a run folder, so that one reader serves both.
  *
- * A page has no folders, and what it simulates is looked at at once.
+ * A page has no folders, and displays what it simulates immediately.
  */
 import { contradiction } from '../judge/segment-table.ts';
 import type { ChainName } from '../judge/trace-format.ts';
@@ -36,7 +36,7 @@ export class RunInMemory implements RunRecorder {
   #bytes = 0;
   #verdict: VerdictFile | undefined;
 
-  /** `full` is told when the trace has more bytes than `bytesMax`, and is to end what is written here. */
+  /** `full` is called when the trace exceeds `bytesMax`, and must stop further writing. */
   constructor(sha256: Sha256, bytesMax: number, full: () => void) {
     this.#sha256 = sha256;
     this.#bytesMax = bytesMax;
@@ -106,7 +106,7 @@ function entryOf({ records, bytes, hash, chainHash }: TraceSegment): SegmentEntr
   return { records, bytes: bytes.length, hash: toHex(hash), chainHash: toHex(chainHash) };
 }
 
-// Bytes that are appended to and read in memory, where there is no file: in pieces, so that nothing is copied when they grow.
+// An append-only byte store in memory, used instead of a file. It is chunked, so that growing copies nothing.
 
 const pieceBytes = 1_048_576;
 
@@ -115,7 +115,7 @@ export class MemoryBytes implements EventSource, EventSink {
   #pieces: Uint8Array[] = [];
   #length = 0;
 
-  /** `path` is what people are told that they read. */
+  /** `path` is the name used in messages. */
   constructor(path: string) {
     this.path = path;
   }

@@ -39,7 +39,7 @@ export async function findingOfSecondRun(
     const flags = ['--pure', '--wire', 'bytes', '--stepper', stepper, '--threads', '1', '--json', '--quiet', '--no-report'];
     const arguments_ = ['run', scenario, '--out', second, '--kept-answers', ...flags];
     const verdict = await verdictOfProcess(arguments_, signal);
-    // A terminal's Ctrl-C may end the second process before this one has heard of it.
+    // A terminal's Ctrl-C may end the second process before this one has handled the signal.
     if (signal.aborted || (typeof verdict !== 'string' && verdict.partial === true)) return interrupted();
     if (typeof verdict === 'string') return finding('nondeterministic', `the second run gave no verdict: ${verdict}`);
     const refused = verdict.findings.find((one) => one.class === 'invalid');
@@ -66,7 +66,7 @@ function verdictOfProcess(arguments_: readonly string[], signal: AbortSignal): P
   return new Promise((resolve) => {
     const child = spawn(process.execPath, [launcher, ...arguments_], { stdio: ['ignore', 'pipe', 'pipe'] });
     const release = guardProcess(child.pid);
-    // SIGINT may have reached it from the terminal, and a second one would kill it; SIGTERM is heard once more.
+    // SIGINT may have reached it from the terminal, and a second one would kill it; SIGTERM is still handled gracefully.
     const stop = (): void => void child.kill('SIGTERM');
     signal.addEventListener('abort', stop, { once: true });
     let output = '';
@@ -83,11 +83,11 @@ function verdictOfProcess(arguments_: readonly string[], signal: AbortSignal): P
   });
 }
 
-// Compares two run folders of one scenario: everything that must repeat, the telling parts first.
+// Compares two run folders of one scenario: everything that must repeat, the most informative parts first.
 //
-// Traces come first, because their first difference names node and event; then the observations,
-// which have a chain of their own; then the numbers of the verdicts, which either chain explains
-// unless something outside of both went into them. Wall time and paths are not compared.
+// Traces come first, because their first difference names node and event; then the observations, which have a chain of their own; then the
+// numbers of the verdicts, which follow from the two chains unless something outside of both affected them. Wall time and paths are not
+// compared.
 
 /** The first difference of two whole runs; undefined when there is none. Throws `FolderRefused`. */
 export function differenceOfRuns(first: string, second: string): Finding | undefined {
@@ -108,7 +108,7 @@ function differs(message: string, from: Partial<Finding> = {}): Finding {
   return { class: 'nondeterministic', property: '', at: 0, node: '', event: 0, facts: [], ...from, message };
 }
 
-/** The second run steps each input twice, so it may crash over what the first could not see. */
+/** The second run steps each input twice, so it may crash on a defect that the first could not detect. */
 function newCrash(first: VerdictFile, second: VerdictFile): Finding | undefined {
   const crash = second.findings.find((one) => one.class === 'crash');
   if (crash === undefined || first.verdict === 'crash') return undefined;
@@ -127,7 +127,7 @@ function differingChain(left: OpenRun, right: OpenRun): Finding | undefined {
   return undefined;
 }
 
-/** What of a verdict must repeat. */
+/** The fields of a verdict that must be reproduced. */
 function resultOf(verdict: VerdictFile): ValueMap {
   const { trace, modelHash, events, messages, virtualSeconds, rounds, accuracy, rejected, sometimes, faultHits } = verdict;
   return { verdict: verdict.verdict, trace, modelHash, events, messages, virtualSeconds, rounds, accuracy, rejected, sometimes, faultHits };

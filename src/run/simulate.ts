@@ -1,8 +1,8 @@
 /**
  * Runs a scenario on this machine: threads, folder, second run. The Node side of run/execute.
  *
- * The folder is taken first, so that one that cannot be written is told before anything is computed;
- * after that, the folder is either finished or removed.
+ * The folder is claimed first, so that one that cannot be written is reported before anything is computed; after that, the folder is
+ * either finished or removed.
  */
 import { availableParallelism } from 'node:os';
 import { useStepper } from '../host/step.ts';

@@ -8,12 +8,12 @@ import { sha256Node } from '../platform/sha256.ts';
 import { simulatedCast } from './simulated-cast.ts';
 import type { StoredScenario } from './stored-scenario.ts';
 
-/** The cast of a simulated run, by what this machine has for keys and digests. */
+/** The nodes of a simulated run, built with Node's implementations of keys and digests. */
 export function castOfSimulated({ scenario, registry, files }: StoredScenario): readonly NodeSpecification[] {
   return simulatedCast(scenario, registry, { files, gunzip: gunzipData, sha256: sha256Node, signatures: ed25519Node });
 }
 
-/** The cast of any run. Throws `FolderRefused` where a live run lacks its roster. */
+/** The nodes of any run. Throws `FolderRefused` where a live run lacks its roster. */
 export async function storedCast(
   stored: Pick<OpenRun, 'path'>, scenario: StoredScenario,
 ): Promise<ReadonlyMap<NodeId, NodeSpecification>> {

@@ -11,7 +11,7 @@ import type { ResolvedScenario } from '../scenario/resolved.ts';
 import type { RunOptions } from './result.ts';
 import { problemText } from '../scenario/problems.ts';
 
-/** What a replay is told besides its folder. */
+/** The options of a replay, besides its folder. */
 export type ReplayRequest = Pick<RunOptions, 'signal' | 'onProgress' | 'replayLine' | 'breakPoint'> & {
   readonly dataFolder: string | undefined;
 };

@@ -1,8 +1,8 @@
 /**
- * Inputs as a trace has them (simulator/recorder): a stamp, and then an event, or of a message who sent it and what it says.
+ * Decodes inputs from a trace (simulator/recorder): a stamp, followed by an event or, for a message, its sender and content.
  *
- * Of a signed frame its sender's life is there too. Its signature does where the run was a live one; in a simulated one it
- * follows from the seed, and is made again when it is read.
+ * A signed frame also has its sender's incarnation. The signature is stored only for live runs; in a simulated run it follows from
+ * the seed, and is recomputed when it is read.
  */
 import { sha256Pure } from '../crypto/digest.ts';
 import { ed25519Pure } from '../crypto/ed25519.ts';
@@ -28,7 +28,7 @@ export class TracedInputs {
     this.#identities = new SimulatedIdentities({ seed, sha256: sha256Pure, scheme: ed25519Pure });
   }
 
-  /** The input of an input's record. */
+  /** Decodes an input record. */
   of({ node, value }: Pick<TraceRecord, 'node' | 'value'>): Input {
     const [at, mono, dice, ...rest] = value as [number, number, Dice, ...Value[]];
     return { at, mono, dice, event: this.#eventOf(node, rest) };

@@ -1,9 +1,8 @@
 /**
  * Executes scenarios in this process, one after another: no folder, no threads, nothing written.
  *
- * Studies and hunts run one such process a processor; shrinking and asking why try out many small
- * changes of one scenario. Tasks are computed on this thread and their answers remembered from run to
- * run, since such runs often train from the same first model.
+ * Studies and hunts run one such process per processor; `shrink` and `why` try out many small changes of one scenario. Tasks are
+ * computed on this thread and their results cached from run to run, since such runs often train from the same initial model.
  */
 import type { BlobStore } from '../kernel/blobs.ts';
 import { inOrderOfWeight, verdictOf } from '../judge/verdict.ts';
@@ -32,12 +31,12 @@ import { AnswersInMemory } from '../platform/programs/kept-answers.ts';
 import { programOf } from '../scenario/programs.ts';
 
 /**
- * A trial's progress is not shown, and each slice costs a thread for its watchdog, which waits for a processor
- * where trials keep all of them busy.
+ * Slices are long because a trial's progress is not shown, and each slice needs a watchdog thread, which has to wait for a processor
+ * when trials keep them all busy.
  */
 const sliceSecondsMax = 0.25;
 
-/** Bytes of task results that one process remembers. */
+/** Bytes of task results that one process caches. */
 const cacheBytesMax = 256 * 1024 * 1024;
 
 export interface TrialOptions {
@@ -51,13 +50,13 @@ export interface TrialOptions {
   readonly recorder?: RunRecorder;
   readonly signal?: AbortSignal;
   readonly onProgress?: (progress: RunProgress) => void;
-  /** Sees what the run takes of its roles' charts. */
+  /** Collects the run's coverage of its roles' charts. */
   readonly intent?: IntentWatch;
   /** As in a hunt: the hashes are fingerprints, and a warm start is restored where this runner has simulated it before. */
   readonly quick?: boolean;
 }
 
-/** Executes scenarios with one memory of task results. */
+/** Executes scenarios with a shared cache of task results. */
 export class TrialRunner {
   readonly #cache = new TaskCache({ sha256: sha256Node, numerics, bytesMax: cacheBytesMax });
   readonly #answers = new AnswersInMemory();

@@ -1,4 +1,4 @@
-/** Puts an execution into words: verdict.json and the failure report. Pure. */
+/** Formats an execution as verdict.json and the failure report. Pure. */
 import type { Fault } from '../faults/faults.ts';
 import { faultWords } from '../faults/naming.ts';
 import { failureReport } from '../judge/failure-report.ts';
@@ -17,7 +17,7 @@ export interface Naming {
   readonly replayLine: string;
 }
 
-/** The verdict with all findings, weightiest first; `further` come from comparisons with other runs. */
+/** The verdict with all findings, most severe first; `further` come from comparisons with other runs. */
 export function verdictFileOf(
   scenario: ResolvedScenario,
   execution: FinishedRun,
@@ -54,7 +54,7 @@ export function verdictFileOf(
 
 const ancestorsMax = 7;
 
-/** One screen about a run that did not pass; null for one that did. `folder` is how the user names that of the run, if it has one. */
+/** One screen about a run that did not pass; null for one that did. `folder` is how the user names the run's folder, if it has one. */
 export function reportOf(scenario: ResolvedScenario, execution: FinishedRun, verdict: VerdictFile, folder: string | null): string | null {
   if (verdict.verdict === 'pass') return null;
   const findings = verdict.findings.map((finding) => ({ facts: [], ...finding }));
@@ -82,7 +82,7 @@ export function reportOf(scenario: ResolvedScenario, execution: FinishedRun, ver
   });
 }
 
-/** Classes of failures that are the scenario's own, so that they can be explained and made smaller. */
+/** Classes of failures that the scenario itself causes, and that can therefore be explained and shrunk. */
 const ownFailures: ReadonlySet<VerdictClass> = new Set(['fail', 'crash', 'stalled']);
 
 /** What can be done with the folder of a run that did not pass. */

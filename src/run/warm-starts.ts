@@ -1,8 +1,8 @@
 /**
  * The starts of warm runs (scenario/warm), kept as plain values that later runs load in place of simulating them.
  *
- * It is a cache: a run is the same with and without it. A start is kept under everything that decides it, which is the
- * scenario without its seed and its faults.
+ * It is a cache: a run is the same with and without it. A start is keyed by everything that determines it, which is the scenario
+ * without its seed and its faults.
  */
 import { faultKindOf } from '../faults/registry.ts';
 import type { SavedMarks } from '../host/intent.ts';
@@ -15,7 +15,7 @@ import type { Prepared } from '../scenario/prepare.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import type { JudgedStart } from './judged-run.ts';
 
-/** A run at the end of its start. */
+/** The state of a run at the end of its warm start. */
 export interface SavedStart {
   readonly prepared: Prepared;
   readonly signer: SignerPort;
@@ -27,7 +27,7 @@ export interface SavedStart {
 /** The place of one start in the cache. */
 export interface StartSlot {
   readonly saved: SavedStart | undefined;
-  /** Whether the cache has room for a start with so many inputs and bytes of blobs. */
+  /** Whether the cache has room for a start with this many inputs and bytes of blobs. */
   readonly fits: (size: StartSize) => boolean;
   readonly keep: (start: SavedStart, size: StartSize) => void;
 }
@@ -37,7 +37,10 @@ export interface StartSize {
   readonly blobBytes: number;
 }
 
-/** Of all starts together. Starts come in turn, so a full cache keeps what it has: evicting would make every run a miss. */
+/**
+ * The limit for all starts together. Starts are used in rotation, so a full cache keeps what it has: evicting would make every run a
+ * miss.
+ */
 const sizeMax: StartSize = { inputs: 100_000, blobBytes: 256 * 1024 * 1024 };
 
 export class WarmStarts {
@@ -46,8 +49,8 @@ export class WarmStarts {
   #size: StartSize = { inputs: 0, blobBytes: 0 };
 
   /**
-   * The slot of a scenario's start; undefined where it shares none. `supplies` are the objects that decide a run besides its
-   * scenario, such as its data files. Other ones empty the cache.
+   * The slot of a scenario's start; undefined where it shares none. `supplies` are the objects that determine a run besides its
+   * scenario, such as its data files. The cache is cleared when they change.
    */
   slotOf(scenario: ResolvedScenario, supplies: readonly unknown[]): StartSlot | undefined {
     if (!sharesStart(scenario)) return undefined;
@@ -70,7 +73,7 @@ export class WarmStarts {
   }
 }
 
-/** A fault within the start makes it the run's own. */
+/** A warm start cannot be shared if a fault acts during it. */
 function sharesStart({ warm, faults }: ResolvedScenario): boolean {
   return warm !== undefined && !faults.some(({ trigger, effect }) =>
     faultKindOf(effect).fromStart === true || (trigger.kind === 'time' && trigger.atUs < warm.untilUs));
