@@ -58,6 +58,8 @@ export interface Explanation {
   /** The number of early steps that the step log has dropped. */
   readonly forgotten: number;
   readonly facts: readonly number[];
+  /** The kinds of observations that the property watches. */
+  readonly watches: ReadonlySet<string>;
   readonly cut: CausalSlice;
   /** Present where the failure is that something did not happen. */
   readonly standstill: Standstill | null;
@@ -139,7 +141,7 @@ export function chooseFinding(findings: readonly Finding[], property?: string): 
   return `the run does not break "${property}"; it breaks "${nearest}"`;
 }
 
-type Told = Pick<Explanation, 'ancestors' | 'facts' | 'cut' | 'standstill'>;
+type Told = Pick<Explanation, 'ancestors' | 'facts' | 'watches' | 'cut' | 'standstill'>;
 
 /** The slice of the focus or, if a required event did not happen, of the steps at which the run stalled. */
 function tell({ scenario, registry, depth }: WhyRequest, { log, details, watch }: Seen, finding: Finding, focus: Focus): Told {
@@ -147,7 +149,8 @@ function tell({ scenario, registry, depth }: WhyRequest, { log, details, watch }
   const watches = new Set(propertyNamed(scenario, registry, finding.property)?.watches ?? []);
   if (focus !== null) {
     const { facts, past } = focus;
-    return { ancestors: past.size, facts, cut: causalSliceOf(log, details, { facts, watches, keyFields, depth }), standstill: null };
+    const cut = causalSliceOf(log, details, { facts, watches, keyFields, depth });
+    return { ancestors: past.size, facts, watches, cut, standstill: null };
   }
   const standstill = watch.end(watches, waitersOf(finding, scenario, registry), details.troubles);
   const facts = standingSteps(log, standstill);
@@ -157,7 +160,7 @@ function tell({ scenario, registry, depth }: WhyRequest, { log, details, watch }
   const keyFacts = progress === undefined ? facts : [progress.sequence];
   const kinds = new Set(lastProgress === null ? watches : [...watches, lastProgress.kind]);
   const cut = causalSliceOf(log, details, { facts, keyFacts, watches: kinds, keyFields, depth });
-  return { ancestors: causalPast(log, facts).size, facts, cut, standstill };
+  return { ancestors: causalPast(log, facts).size, facts, watches, cut, standstill };
 }
 
 /** The steps of the last progress and of each waiting node's last observation or, failing that, last input. */

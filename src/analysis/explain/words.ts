@@ -10,7 +10,7 @@ import { reportColumnsMax, reportLinesMax } from '../../judge/failure-report.ts'
 import type { NodeId } from '../../kernel/ids.ts';
 import { microsPerSecond, toSecondsText } from '../../kernel/time.ts';
 import type { Micros } from '../../kernel/time.ts';
-import type { CausalSlice, SliceEdge, SliceStep, Reason } from './causal-slice.ts';
+import type { SliceEdge, SliceStep, Reason } from './causal-slice.ts';
 import type { Explanation } from './explain.ts';
 import { grouped } from './standstill.ts';
 import type { Standstill, Waiting } from './standstill.ts';
@@ -61,12 +61,12 @@ export function whyLines(explanation: Explanation, { scenario, seed, faults }: W
     ...(standstill === null ? [] : standstillLines(standstill)),
   ].map(shortened);
   const legend = '  time (s)  event: what happened  (* a fact, ! a fault, - never came)';
-  return [...head, legend, ...inTime(entriesOf(cut, faults), reportLinesMax - head.length - 2)];
+  return [...head, legend, ...inTime(entriesOf(explanation, faults), reportLinesMax - head.length - 2)];
 }
 
-function entriesOf(cut: CausalSlice, faults: ReadonlyMap<string, string>): Entry[] {
+function entriesOf({ cut, watches }: Explanation, faults: ReadonlyMap<string, string>): Entry[] {
   const into = Map.groupBy(cut.edges.filter(({ troubles }) => troubles.length > 0), ({ to }) => to);
-  const steps = cut.steps.map((one) => stepEntry(one, into.get(one.step.sequence) ?? [], ranks[one.reason]));
+  const steps = cut.steps.map((one) => stepEntry(one, into.get(one.step.sequence) ?? [], watches));
   const missing = grouped(cut.missing).map(({ from, to, kind, fate, count, lastAt }): Entry => {
     const words = `${kind} from ${from} was ${fate}${count === 1 ? '' : `, ${count} times`}`;
     return { at: lastAt, event: '', mark: '-', node: to, tell: () => ({ words, left: '' }), rank: missingRank };
@@ -83,14 +83,17 @@ function strikeEntries(strikes: readonly Strike[], faults: ReadonlyMap<string, s
   });
 }
 
-function stepEntry(one: SliceStep, edges: readonly SliceEdge[], rank: number): Entry {
+function stepEntry(one: SliceStep, edges: readonly SliceEdge[], watches: ReadonlySet<string>): Entry {
+  const rank = ranks[one.reason];
   const { at, sequence, node } = one.step;
-  return { at, event: String(sequence), mark: one.reason === 'fact' ? '*' : ' ', node, tell: () => toldOf(one, edges), rank };
+  return { at, event: String(sequence), mark: one.reason === 'fact' ? '*' : ' ', node, tell: () => toldOf(one, edges, watches), rank };
 }
 
-function toldOf(one: SliceStep, edges: readonly SliceEdge[]): Told {
+function toldOf(one: SliceStep, edges: readonly SliceEdge[], watches: ReadonlySet<string>): Told {
   const { detail } = one;
   const said = (detail?.records ?? []).filter(({ kind }) => !kind.startsWith('world-'));
+  // A long line loses its end, so what the property saw comes first.
+  said.sort((a, b) => Number(watches.has(b.kind)) - Number(watches.has(a.kind)));
   const left = said.map(({ kind, data }) => observationWords(kind, data));
   if (detail !== null && detail.saves.length > 0) left.push(`saves ${[...new Set(detail.saves)].join(', ')}`);
   return { words: `${givenWords(one)}${troubleText(edges)}`, left: left.join('; ') };
