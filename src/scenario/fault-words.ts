@@ -75,7 +75,10 @@ export function faultWords(roleNames: readonly string[]) {
   return Schema.Struct({
     id: Schema.String.check(
       Schema.isPattern(/^[A-Za-z0-9][A-Za-z0-9_-]*$/u, { expected: 'an id of letters, digits, - and _' }),
-    ).annotateKey({ description: 'A unique name, used in reports and by --set.' }),
+    ).annotateKey({
+      description: 'A unique name, used in reports and by --set.',
+      messageMissingKey: 'is missing; give the fault a name of your choice, such as "id: first-crash"',
+    }),
     at: described(optional(At), 'When the fault begins: a time, a round or an observation. Required except for `frame`.'),
     for: optional(DurationUs.annotate({ description: 'How long it lasts; for ever when left out.' })),
     drawn: described(optional(Schema.Boolean), 'Marks a fault that chaos drew. Such a fault need not hit.'),

@@ -75,7 +75,7 @@ function problemsOf(issue: Issue, path: KeyPath, root: unknown, depth: number): 
     case 'UnexpectedKey':
       return [unexpectedKey(path, issue.ast)];
     case 'MissingKey':
-      return [{ path, message: 'is missing' }];
+      return [{ path, message: issue.annotations?.messageMissingKey ?? 'is missing' }];
     case 'InvalidType':
       return [expected(path, issue.ast, valueAt(root, path.slice(depth)))];
     default: {
