@@ -48,11 +48,12 @@ describe('orrery shrink', () => {
     const { file, out } = written();
     const ended = await orrery(['shrink', file, '--seed', '4', '--out', out], engine);
     expect([ended.exitCode, endOf(ended)]).toEqual([0, ['minimal', 'small-bug', '3..2', '5..3']]);
-    expect(ended.words.at(-4)).toMatch(/^It fails as fail "the keeper is not fooled" at keeper, ticker after .*: a late word fooled/u);
-    expect(ended.words.slice(-3)).toEqual([
+    expect(ended.words.at(-5)).toMatch(/^It fails as fail "the keeper is not fooled" at keeper, ticker after .*: a late word fooled/u);
+    expect(ended.words.slice(-4)).toEqual([
       '6 removals tried, none fails the same way: 6 pass.',
       '3 faults and 5 nodes became 2 faults and 3 nodes.',
       `The scenario is in ${out}: npx orrery run ${out}`,
+      `To see what led to its failure: npx orrery why ${out}`,
     ]);
     const text = readFileSync(out, 'utf8');
     expect(text.split('\n').filter((line) => /^(?:name|nodes|network|seed|  ticks|  -)/u.test(line))).toEqual([

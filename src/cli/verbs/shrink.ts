@@ -126,6 +126,7 @@ function endShrunk(shrunk: Shrunk, file: string, asked: ShrinkRequest): number {
   terminal.words(`${counted(before.faults, 'fault')} and ${counted(before.nodes, 'node')} became ` +
     `${counted(after.faults, 'fault')} and ${counted(after.nodes, 'node')}.`);
   terminal.words(`The scenario is in ${file}: npx orrery run ${shellWord(file)}`);
+  terminal.words(`To see what led to its failure: npx orrery why ${shellWord(file)}`);
   const json = { shape, message: finding.message, file, removals };
   return last(end, { before, after, tries }, asked, flags.json === true ? json : undefined);
 }
