@@ -21,7 +21,7 @@ describe('schemas of quantities', () => {
   });
 
   it.each([[{ quorum: 0.7 }], [{ timeout: 4 }], [{ timeout: '0.5us' }], [{ heartbeat: 'never' }]])('refuses %j', (words) => {
-    expect(() => Schema.decodeUnknownSync(options)(words)).toThrow(/Expected|digits/u);
+    expect(() => Schema.decodeUnknownSync(options)(words)).toThrow(/Expected|more precise/u);
   });
 
   it('says of a share beyond the whole where shares lie, and not that it has too many digits', () => {

@@ -278,7 +278,7 @@ describe('opening a run', () => {
     ['has a truncated table', (path) => truncateSync(join(path, 'trace.segments'), 60), 'line 2 of the segment table is damaged'],
     ['has its chains swapped', (path) => renameSync(join(path, 'observations'), join(path, 'trace')), 'it holds the observations'],
     ['has a trace of another format', (path) => changeFormat(join(path, 'trace')), 'has format 1; this version reads formats 2 and 3'],
-    ['is a circle of links', (path) => (rmSync(path, { recursive: true }), symlinkSync(path, path)), 'circle'],
+    ['is a cycle of links', (path) => (rmSync(path, { recursive: true }), symlinkSync(path, path)), 'cycle'],
   ];
 
   it.each(damages)('is refused in words when it %s', (_what, damage, words) => {

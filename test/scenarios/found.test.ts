@@ -1,7 +1,7 @@
 /**
  * The memory of failures: what hunts found and `orrery shrink --keep` made small, in scenarios/found.
  *
- * A file whose comment has a line `# Mended: …` tells of a bug that is gone, and has to pass. Any other is
+ * A file whose comment has a line `# Fixed: …` tells of a bug that is gone, and has to pass. Any other is
  * open: it has to fail as its first line says, so that nobody mends a bug without noticing.
  */
 import { globSync, readFileSync } from 'node:fs';
@@ -24,18 +24,18 @@ async function endOf(file: string): Promise<string> {
 
 const files = globSync('scenarios/found/*.yaml', { cwd: repositoryRoot }).sort();
 const textOf = (file: string): string => readFileSync(join(repositoryRoot, file), 'utf8');
-const isMended = (file: string): boolean => /^# Mended: \S.{9,}$/mu.test(textOf(file));
+const isFixed = (file: string): boolean => /^# Fixed: \S.{9,}$/mu.test(textOf(file));
 
 test('every kept failure tells its story', () => {
   for (const file of files) expect(textOf(file), file).toMatch(/^# \S.{9,}\n(?:#.*\n)+/u);
 });
 
-for (const file of files.filter(isMended)) {
+for (const file of files.filter(isFixed)) {
   test(`${file} is mended and passes`, async () => expect(await endOf(file)).toBe('pass'));
 }
 
-for (const file of files.filter((one) => !isMended(one))) {
-  test(`${file} is open and fails as it says; a mended one has a line "# Mended: …"`, async () => {
+for (const file of files.filter((one) => !isFixed(one))) {
+  test(`${file} is open and fails as it says; a fixed one has a line "# Fixed: …"`, async () => {
     const property = /^# "(?<property>[^"]+)" is broken/u.exec(textOf(file))?.groups?.['property'];
     const end = await endOf(file);
     expect(end).not.toBe('pass');

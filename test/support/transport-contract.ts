@@ -268,7 +268,7 @@ const blobs: readonly TransportCase[] = [
       const a = await nodes.start(0);
       const b = await nodes.start(1, { limits: { blobBytesMax: 1_000 } });
       const missing = { blob: '0'.repeat(64), bytes: 10 };
-      const words = 'blobs that peer-00 named did not arrive: it has 000000000000 no more';
+      const words = 'blobs that peer-00 named did not arrive: it no longer has 000000000000';
       await expect(b.transport.fetch(a.id, [missing])).rejects.toThrow(words);
       await expect(b.transport.fetch(a.id, [{ ...missing, bytes: 1_001 }])).rejects.toThrow('1001 bytes are more than 1000');
       await a.transport.close();

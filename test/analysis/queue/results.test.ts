@@ -69,7 +69,7 @@ describe.skipIf(postgresMissing !== undefined)('a result', () => {
 
   it.each([
     ['6', '{"code":', 'cannot be read'],
-    ['7', 'x'.repeat(100_000), 'more than 65536 letters'],
+    ['7', 'x'.repeat(100_000), 'more than 65536 characters'],
     ['8', JSON.stringify(entryOf(digestOf('9'), 1)), 'of another run'],
     ['a', JSON.stringify(entryOf(digestOf('a'), 2)), 'of another run'],
   ])('that somebody else put there in another form is refused in words (%#)', async (digit, text, words) => {
