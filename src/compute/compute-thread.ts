@@ -11,7 +11,7 @@ import { BlobStore } from '../kernel/blobs.ts';
 import { BackendUnavailable } from '../ml/backend.ts';
 import { runTask } from './inline-runner.ts';
 import { buffersToMove, copyForThread } from './thread-messages.ts';
-import type { FromThread, ThreadSetup, ToThread } from './thread-messages.ts';
+import type { FromThread, NamedBlob, ThreadSetup, ToThread } from './thread-messages.ts';
 import { startBackendOnNode } from '../platform/backend.ts';
 import { createRegistry } from '../scenario/registry.ts';
 import { importKnownFiles } from '../scenario/role-files.ts';
@@ -38,13 +38,14 @@ async function serve({ number, task: name, input, blobs }: ToThread): Promise<Fr
   const task = present(tasks.get(name), `the task "${name}"`);
   const given = new Map(blobs.map(([ref, bytes]) => [ref.blob, bytes]));
   const store = new BlobStore(sha256Node);
-  const made: Uint8Array[] = [];
+  const made: NamedBlob[] = [];
   const answer = runTask(task, input, {
     get: (ref) => present(given.get(ref.blob) ?? store.find(ref), `the blob ${ref.blob.slice(0, 12)}`),
     put: (bytes) => {
       const kept = copyForThread(bytes);
-      made.push(kept);
-      return store.put(kept);
+      const ref = store.put(kept);
+      made.push([ref, kept]);
+      return ref;
     },
   });
   return { kind: 'answered', number, answer, blobs: made };

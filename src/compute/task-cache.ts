@@ -10,16 +10,25 @@ import { forEachBlobRef } from '../kernel/blobs.ts';
 import { toHex } from '../kernel/bytes.ts';
 import type { Sha256 } from '../kernel/blobs.ts';
 import { encode } from '../kernel/codec.ts';
-import type { Value } from '../kernel/codec.ts';
 import { assert } from '../kernel/assert.ts';
 import type { TaskDefinition } from '../kernel/tasks.ts';
 import type { Job, TaskAnswer, TaskRunner } from '../host/task-runner.ts';
+import type { NamedBlob } from './thread-messages.ts';
 
 interface Remembered {
   readonly answer: TaskAnswer;
-  readonly blobs: readonly Uint8Array[];
+  readonly blobs: readonly NamedBlob[];
   readonly sizeBytes: number;
 }
+
+/** A job that several nodes may wait for. */
+interface SharedJob {
+  readonly ready: Job['ready'];
+  readonly result: () => Remembered | undefined;
+}
+
+/** Jobs under way that are found again. The job of a node that died is never answered, and leaves only by this limit. */
+const underWayMax = 8;
 
 export interface TaskCacheOptions {
   readonly sha256: Sha256;
@@ -53,44 +62,44 @@ export class TaskCache {
     this.#options = options;
   }
 
-  /** A runner that passes a task to `runner` only where the cache has no answer. */
+  /**
+   * A runner that passes a task to `runner` only where the cache has no answer, and the same task is not under way: the members
+   * of a committee ask for the same verification at nearly the same time.
+   */
   over(runner: TaskRunner, blobs: BlobStore): TaskRunner {
-    return { begin: (task, input) => this.#begin(runner, blobs, task, input) };
-  }
-
-  #begin(runner: TaskRunner, blobs: BlobStore, task: TaskDefinition, input: Value): Job {
-    const key = toHex(this.#options.sha256(encode([task.name, task.version, numberOf(task.run), this.#options.numerics, input])));
-    const known = this.#answers.get(key);
-    if (known !== undefined) {
-      this.hits += 1;
-      this.#answers.delete(key);
-      this.#answers.set(key, known); // marks it as the most recently used
-      let answer: TaskAnswer | undefined;
-      return { answer: () => (answer ??= recall(known, blobs)), ready: () => Promise.resolve() };
-    }
-    this.misses += 1;
-    const job = runner.begin(task, input);
-    let kept = false;
+    const underWay = new Map<string, SharedJob>();
     return {
-      ready: () => job.ready(),
-      answer: () => {
-        const answer = job.answer();
-        if (answer !== undefined && !kept) {
-          kept = true;
-          this.#keep(key, answer, blobs);
-        }
-        return answer;
+      begin: (task, input) => {
+        const key = toHex(this.#options.sha256(encode([task.name, task.version, numberOf(task.run), this.#options.numerics, input])));
+        let shared = this.#finished(key) ?? underWay.get(key);
+        if (shared === undefined) {
+          this.misses += 1;
+          shared = sharedJob(runner.begin(task, input), blobs, (result) => {
+            underWay.delete(key);
+            this.#keep(key, result);
+          });
+          if (underWay.size === underWayMax) underWay.delete(underWay.keys().next().value!);
+          underWay.set(key, shared);
+        } else this.hits += 1;
+        const { ready, result } = shared;
+        let answer: TaskAnswer | undefined;
+        return { ready, answer: () => (answer ??= recall(result(), blobs)) };
       },
     };
   }
 
-  #keep(key: string, answer: TaskAnswer, blobs: BlobStore): void {
+  #finished(key: string): SharedJob | undefined {
+    const known = this.#answers.get(key);
+    if (known === undefined) return undefined;
+    this.#answers.delete(key);
+    this.#answers.set(key, known); // marks it as the most recently used
+    return { result: () => known, ready: () => Promise.resolve() };
+  }
+
+  #keep(key: string, result: Remembered): void {
     if (this.#answers.has(key)) return;
-    const made: Uint8Array[] = [];
-    if ('result' in answer) forEachBlobRef(answer.result, (ref) => made.push(blobs.get(ref)));
-    const sizeBytes = made.reduce((sum, bytes) => sum + bytes.length, 512);
-    this.#answers.set(key, { answer, blobs: made, sizeBytes });
-    this.#bytes += sizeBytes;
+    this.#answers.set(key, result);
+    this.#bytes += result.sizeBytes;
     for (const [oldest, { sizeBytes: freed }] of this.#answers) {
       if (this.#bytes <= this.#options.bytesMax) return;
       this.#answers.delete(oldest);
@@ -99,8 +108,24 @@ export class TaskCache {
   }
 }
 
-/** Puts the blobs of a cached answer back into the store, which names them by their contents. */
-function recall(known: Remembered, blobs: BlobStore): TaskAnswer {
-  for (const bytes of known.blobs) blobs.put(bytes);
-  return known.answer;
+function sharedJob(job: Job, blobs: BlobStore, onResult: (result: Remembered) => void): SharedJob {
+  let result: Remembered | undefined;
+  return {
+    ready: () => job.ready(),
+    result() {
+      const answer = result === undefined ? job.answer() : undefined;
+      if (answer === undefined) return result;
+      const made: NamedBlob[] = [];
+      if ('result' in answer) forEachBlobRef(answer.result, (ref) => made.push([ref, blobs.get(ref)]));
+      result = { answer, blobs: made, sizeBytes: made.reduce((sum, [ref]) => sum + ref.bytes, 512) };
+      onResult(result);
+      return result;
+    },
+  };
+}
+
+/** Puts the blobs of an answer into the store, which may have dropped them since another node got it. */
+function recall(known: Remembered | undefined, blobs: BlobStore): TaskAnswer | undefined {
+  for (const [ref, bytes] of known?.blobs ?? []) blobs.putHashed(ref, bytes);
+  return known?.answer;
 }

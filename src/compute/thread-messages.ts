@@ -10,16 +10,19 @@ export interface ThreadSetup {
   readonly roleFiles: readonly OwnRole[];
 }
 
+/** Bytes with their name, so that they are hashed once. */
+export type NamedBlob = readonly [BlobRef, Uint8Array];
+
 export interface ToThread {
   readonly number: number;
   readonly task: string;
   readonly input: Value;
-  /** The blobs that the input names, in shared memory. */
-  readonly blobs: readonly (readonly [BlobRef, Uint8Array])[];
+  /** The blobs that the input names. */
+  readonly blobs: readonly NamedBlob[];
 }
 
 export type FromThread =
-  | { readonly kind: 'answered'; readonly number: number; readonly answer: TaskAnswer; readonly blobs: readonly Uint8Array[] }
+  | { readonly kind: 'answered'; readonly number: number; readonly answer: TaskAnswer; readonly blobs: readonly NamedBlob[] }
   /** The task threw an error that is not a refusal: a bug. */
   | { readonly kind: 'threw'; readonly number: number; readonly words: string }
   /** This machine cannot compute at all; `words` says why. */
@@ -54,6 +57,6 @@ export function copyForThread(bytes: Uint8Array): Uint8Array {
   return copy;
 }
 
-export function buffersToMove(copies: readonly Uint8Array[]): ArrayBuffer[] {
-  return copies.map(({ buffer }) => buffer).filter((buffer) => buffer instanceof ArrayBuffer);
+export function buffersToMove(copies: readonly NamedBlob[]): ArrayBuffer[] {
+  return copies.map(([, { buffer }]) => buffer).filter((buffer) => buffer instanceof ArrayBuffer);
 }

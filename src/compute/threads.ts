@@ -12,7 +12,7 @@ import { forEachBlobRef } from '../kernel/blobs.ts';
 import type { Value } from '../kernel/codec.ts';
 import type { TaskDefinition } from '../kernel/tasks.ts';
 import { buffersToMove, copyForThread, sharedBytesMin, ThreadFailure } from './thread-messages.ts';
-import type { FromThread, ThreadSetup, ToThread } from './thread-messages.ts';
+import type { FromThread, NamedBlob, ThreadSetup, ToThread } from './thread-messages.ts';
 
 interface Waiting {
   readonly number: number;
@@ -24,7 +24,7 @@ interface Waiting {
    * is computed.
    */
   readonly inputBlobs: readonly (readonly [BlobRef, Uint8Array])[];
-  readonly made: Uint8Array[];
+  readonly made: NamedBlob[];
   answer: TaskAnswer | undefined;
   stored: boolean;
   readonly done: () => void;
@@ -90,7 +90,7 @@ export class ThreadPool {
       const { number, task, input } = waiting;
       const blobs = waiting.inputBlobs.map(([ref, bytes]) => [ref, this.#share(bytes)] as const);
       const message: ToThread = { number, task, input, blobs };
-      thread.postMessage(message, buffersToMove(blobs.map(([, bytes]) => bytes)));
+      thread.postMessage(message, buffersToMove(blobs));
     }
   }
 
@@ -172,7 +172,7 @@ export class ThreadPool {
 function settle(waiting: Waiting): TaskAnswer | undefined {
   if (waiting.answer !== undefined && !waiting.stored) {
     waiting.stored = true;
-    for (const bytes of waiting.made) waiting.blobs.put(bytes);
+    for (const [ref, bytes] of waiting.made) waiting.blobs.putHashed(ref, bytes);
   }
   return waiting.answer;
 }

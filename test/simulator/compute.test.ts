@@ -1,12 +1,12 @@
 /** Tasks in virtual time: when results come, when they do not, and that whoever computes leaves no mark. */
 import { describe, expect, test } from 'vitest';
-import type { BlobStore } from '../../src/kernel/blobs.ts';
+import { BlobStore } from '../../src/kernel/blobs.ts';
 import type { TaskRunner } from '../../src/host/task-runner.ts';
 import { InlineRunner } from '../../src/compute/inline-runner.ts';
 import { TaskCache } from '../../src/compute/task-cache.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
 import { LateRunner } from '../support/late-runner.ts';
-import { speech, upTo } from '../support/puppet.ts';
+import { doubling, speech, upTo } from '../support/puppet.ts';
 import { contentOf, fault, nodes, simulated, SimulatedRun } from '../support/sim-world.ts';
 import type { Setting } from '../support/sim-world.ts';
 
@@ -112,6 +112,18 @@ describe('a task cache', () => {
     expect(cache.hits - hitsOfFirst).toBe(16);
     const none = cacheOf(0);
     expect(simulated({ parts: repeated, runnerFor: over(none) }).hashes()).toEqual(plain);
-    expect(none.hits).toBe(0);
+    expect(none.hits).toBe(8); // Both nodes ask at the same time.
+  });
+
+  test('computes a task under way once, and gives its blob to the later node although the store has dropped it', () => {
+    const blobs = new BlobStore(sha256Node);
+    let runs = 0;
+    const task: typeof doubling = { ...doubling, run: (_, context) => context.write(Uint8Array.of((runs += 1))) };
+    const runner = over(cacheOf(0))(blobs);
+    const [early, late] = [runner.begin(task, 1), runner.begin(task, 1)];
+    const { result } = early.answer() as { result: { blob: string; bytes: number } };
+    blobs.collect([]);
+    expect(blobs.has(result)).toBe(false);
+    expect([late.answer(), blobs.get(result), runs]).toEqual([{ result }, Uint8Array.of(1), 1]);
   });
 });

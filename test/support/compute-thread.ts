@@ -7,7 +7,7 @@ import { parentPort } from 'node:worker_threads';
 import { BlobStore } from '../../src/kernel/blobs.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
 import { runTask } from '../../src/compute/inline-runner.ts';
-import type { FromThread, ToThread } from '../../src/compute/thread-messages.ts';
+import type { FromThread, NamedBlob, ToThread } from '../../src/compute/thread-messages.ts';
 import { doubling } from './puppet.ts';
 
 /** A value at which a thread dies without a word, one at which its task throws, one at which it hangs. */
@@ -19,12 +19,13 @@ parentPort!.on('message', ({ number, input, blobs }: ToThread) => {
   if (value === endless) return;
   const given = new Map(blobs.map(([ref, bytes]) => [ref.blob, bytes]));
   const store = new BlobStore(sha256Node);
-  const made: Uint8Array[] = [];
+  const made: NamedBlob[] = [];
   const answer = runTask(doubling, input, {
     get: (ref) => given.get(ref.blob)!,
     put: (bytes) => {
-      made.push(bytes);
-      return store.put(bytes);
+      const ref = store.put(bytes);
+      made.push([ref, bytes]);
+      return ref;
     },
   });
   const answered: FromThread = { kind: 'answered', number, answer, blobs: made };

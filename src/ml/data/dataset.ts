@@ -241,7 +241,8 @@ export function selectSamples<Kind extends Dataset>(dataset: Kind, indices: Arra
 export function pixelStatistics(pixels: Uint8Array): { readonly mean: number; readonly deviation: number } {
   let sum = 0;
   let sumOfSquares = 0;
-  for (const pixel of pixels) {
+  for (let at = 0; at < pixels.length; at += 1) {
+    const pixel = pixels[at]!;
     sum += pixel;
     sumOfSquares += pixel * pixel;
   }

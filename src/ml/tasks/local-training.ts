@@ -11,7 +11,7 @@ import { flipLabels } from '../attacks/flipped-labels.ts';
 import { encodeDataset, selectSamples } from '../data/dataset.ts';
 import type { Dataset } from '../data/dataset.ts';
 import { bytesOfFloats, floatsOfBytes } from '../floats.ts';
-import { coordinateMax, isMergeable } from '../merging/merge.ts';
+import { coordinateMax } from '../merging/merge.ts';
 import { tensorsOf } from '../models/models.ts';
 import { quadraticSamplesPerWorker } from '../models/quadratic.ts';
 import { Answer } from '../strategies/checks.ts';
@@ -146,14 +146,19 @@ export function finishTraining(input: Input, begun: BegunTraining, trained: Trai
 /** after − before, in float32; refused where a merge would refuse it. */
 function changeSince(before: Float32Array, after: Float32Array): Float32Array {
   const update = new Float32Array(after.length);
-  for (let index = 0; index < after.length; index += 1) {
-    const change = Math.fround(after[index]! - before[index]!);
-    if (!isMergeable(change)) {
-      throw new TaskRefused(`training diverged: coordinate ${index} of the update is ${change}; lower the learning rate`);
-    }
-    update[index] = change;
+  const index = subtractWithin(after, before, update, coordinateMax);
+  if (index < 0) return update;
+  throw new TaskRefused(`training diverged: coordinate ${index} of the update is ${update[index]}; lower the learning rate`);
+}
+
+/** Writes a − b up to the first difference that is not within ±limit, and returns its index; −1 if there is none. */
+function subtractWithin(a: Float32Array, b: Float32Array, into: Float32Array, limit: number): number {
+  for (let index = 0; index < into.length; index += 1) {
+    const difference = Math.fround(a[index]! - b[index]!);
+    into[index] = difference;
+    if (!(Math.abs(difference) < limit)) return index;
   }
-  return update;
+  return -1;
 }
 
 function updateByStrategy(
