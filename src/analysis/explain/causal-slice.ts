@@ -14,7 +14,6 @@
  * - *watched*: on such a node, the last step before each fact that made an observation of a watched kind, regardless of its keys.
  * - *life*: on such a node, every restart and what it restored from disk, because memory was lost there.
  * - *led to state*: `stateDepth` direct causes back from a state, watched or life step.
- * - *crossed a fault*: the sending of a frame that was disrupted and whose arrival is kept.
  *
  * Program order alone therefore keeps nothing. The slice also lists frames that are not in the past because they never arrived:
  * those lost or held on the way to a node while one of its kept timers was running, and those lost or held between kept nodes that
