@@ -1,0 +1,58 @@
+/**
+ * How acts are defined. An act is the only code that sees secrets: a function of its input, the vault's entries and the vault's
+ * entropy. Its result goes to the actor, and must be public.
+ */
+import type { Value, ValueMap } from '../kernel/codec.ts';
+import type { TaskContext } from '../kernel/tasks.ts';
+import type { Handle, VaultCall } from '../kernel/vault.ts';
+import type { Primitives } from './primitives.ts';
+
+/** An entry in `memory` ends with the incarnation; one on `disk` survives it. */
+export type Keep = 'memory' | 'disk';
+
+export interface ActContext {
+  readonly primitives: Primitives;
+  /** Blobs are not secret: a node may store them. */
+  readonly blobs: TaskContext;
+  /** Secret random bytes. They never come from `dice`, because journals keep dice. */
+  random(bytes: number): Uint8Array;
+  /** Entries are immutable: `put` a new value to change one. */
+  get(handle: Handle): Value | undefined;
+  put(handle: Handle, value: Value, keep: Keep): void;
+  /** Erases an entry, from the disk too. */
+  forget(handle: Handle): void;
+  /** The handles that begin with `prefix`, sorted. */
+  list(prefix: string): readonly Handle[];
+}
+
+export interface ActDefinition<Input extends ValueMap = never, Result extends Value = Value> {
+  /** `area/verb`. */
+  readonly name: string;
+  /** Throws `ActRefused` for bad input from outside; any other error is a bug. */
+  readonly run: (input: Input, vault: ActContext) => Result;
+  /** The call for a `vault` command. */
+  readonly call: (input: Input) => VaultCall;
+}
+
+export function defineAct<Input extends ValueMap, Result extends Value>(
+  name: string,
+  run: (input: Input, vault: ActContext) => Result,
+): ActDefinition<Input, Result> {
+  return { name, run, call: (input) => ({ act: name, input }) };
+}
+
+/** Its message is the `reason` of `vaultRefused`: one word in camel case, and never a secret. */
+export class ActRefused extends Error {
+  static override readonly name = 'ActRefused';
+  override readonly name = 'ActRefused';
+}
+
+/** The entry under a `sessionHandle`. It is kept in memory only, so that no restart can reuse a nonce. */
+export type SessionEntry = { readonly cipher: string; readonly state: Value };
+
+/** How the host seals and opens the messages of a session. Both functions throw `ActRefused`. */
+export interface SessionCipher<State extends Value = never> {
+  readonly name: string;
+  readonly seal: (state: State, plaintext: Uint8Array, vault: ActContext) => { readonly state: Value; readonly sealed: Uint8Array };
+  readonly open: (state: State, sealed: Uint8Array, vault: ActContext) => { readonly state: Value; readonly plaintext: Uint8Array };
+}

@@ -1,0 +1,32 @@
+/**
+ * How an actor works with secrets without holding them: it asks its node's vault to run named acts (crypto/acts), and receives
+ * public values. Snapshots, records, journals and traces therefore contain handles and public bytes only.
+ */
+import type { Value, ValueMap } from './codec.ts';
+import type { NodeId } from './ids.ts';
+
+/** The name of an entry of a node's vault. */
+export type Handle = string;
+
+export type VaultCall = { readonly act: string; readonly input: ValueMap };
+
+/**
+ * Runs all acts in order, or none. The answer is the node's next input, at the same time. If an act changes an entry on disk, the
+ * answer waits until the change is durable. `ticket` is returned as it is.
+ */
+export interface VaultCommand {
+  readonly type: 'vault';
+  readonly ticket: Value;
+  readonly calls: readonly VaultCall[];
+}
+
+export type VaultEvent =
+  | { readonly type: 'vaultDone'; readonly ticket: Value; readonly results: readonly Value[] }
+  /** `call` is the index of the act that refused, or −1 if the disk failed. */
+  | { readonly type: 'vaultRefused'; readonly ticket: Value; readonly call: number; readonly reason: string };
+
+/** The entry with which the host seals and opens messages. Both ends use the same `session`. */
+export const sessionHandle = (peer: NodeId, session: string): Handle => `session/${peer}/${session}`;
+
+/** Stands for private content, such as the text of a chat message. The entry under the handle holds its bytes. */
+export type PrivateRef = { readonly private: Handle };
