@@ -12,7 +12,7 @@ const worlds = ['src/simulator', 'src/checker', 'src/node'];
 const upToScenario = [...hosts, 'src/platform', ...worlds, 'src/judge', 'src/scenario'];
 const upToRun = [...upToScenario, 'src/compute', 'src/service', 'src/run'];
 const upToAnalysis = [...upToRun, 'src/analysis'];
-const everySource = [...upToAnalysis, 'src/report', 'src/server', 'src/deploy', 'src/browser', 'src/testing', 'src/cli'];
+const everySource = [...upToAnalysis, 'src/peer', 'src/report', 'src/server', 'src/deploy', 'src/browser', 'src/testing', 'src/cli'];
 
 /** Each folder with the folders that it may import; a folder may always import itself. No import points up in this list. */
 export const folders: ReadonlyMap<string, readonly string[]> = new Map([
@@ -33,6 +33,8 @@ export const folders: ReadonlyMap<string, readonly string[]> = new Map([
   ['src/scenario', upToScenario],
   ['src/compute', upToScenario],
   ['src/service', [...upToScenario, 'src/compute']],
+  // The live side of the system `peers`: a node for strangers, and how its owner operates it.
+  ['src/peer', [...upToScenario, 'src/compute', 'src/service']],
   ['src/run', upToRun],
   ['src/analysis', upToRun],
   ['src/report', upToAnalysis],
@@ -40,7 +42,7 @@ export const folders: ReadonlyMap<string, readonly string[]> = new Map([
   ['src/deploy', upToAnalysis],
   ['src/browser', upToAnalysis],
   ['src/testing', upToAnalysis],
-  ['src/cli', [...upToAnalysis, 'src/report', 'src/server', 'src/deploy']],
+  ['src/cli', [...upToAnalysis, 'src/peer', 'src/report', 'src/server', 'src/deploy']],
   ['page', ['src/kernel', 'src/judge', 'src/report', 'src/server', 'page/simulator']],
   ['page/simulator', [...upToAnalysis, 'src/browser', 'src/report', 'src/server']],
   ['bin', ['src/cli']],
@@ -149,7 +151,8 @@ export const libraryRules: readonly LibraryRule[] = [
     allowedIn: ['src/analysis/queue/'],
     instead: 'go through src/analysis/queue, which knows the tables and keeps passwords to itself',
   },
-  { pattern: /^ws$/u, allowedIn: ['src/server/'], instead: 'tell the page through src/server/explorer' },
+  { pattern: /^ws$/u, allowedIn: ['src/server/', 'src/node/'], instead: 'go through src/server/explorer or a transport of src/node' },
+  { pattern: /^socks$/u, allowedIn: ['src/node/'], instead: 'dial through src/node/proxy' },
   { pattern: /^vega(?:-lite)?$/u, allowedIn: ['src/report/'], instead: 'draw in src/report' },
   {
     pattern: /^(?:preact|preact-render-to-string|htm)(?:$|\/)/u,
