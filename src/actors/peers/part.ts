@@ -1,0 +1,113 @@
+/**
+ * The role `peer` consists of parts, such as chat. A part addresses peers by name and receives only messages that arrived sealed
+ * in a session with an accepted peer. It never sees links or handshakes.
+ */
+import type * as Schema from 'effect/Schema';
+import type { ActDefinition } from '../../crypto/acts.ts';
+import type { Value, ValueMap } from '../../kernel/codec.ts';
+import type { HostEvent, Message, StartInput } from '../../kernel/contract.ts';
+import type { Dice } from '../../kernel/draws.ts';
+import type { NodeId } from '../../kernel/ids.ts';
+import type { TaskDefinition } from '../../kernel/tasks.ts';
+import type { Micros } from '../../kernel/time.ts';
+import type { VaultCall } from '../../kernel/vault.ts';
+import type { ProtocolDefinition } from '../../protocols/define.ts';
+import type { Contact, Encryption, PeerName } from '../../protocols/sessions/contacts.ts';
+
+export type { Contact, Encryption, PeerName };
+
+/** What a handler can read and do. Its calls become the context and the commands of one step. Call the methods on the object. */
+export interface PartNode<State> {
+  readonly self: NodeId;
+  readonly incarnation: number;
+  /** This node's X25519 public key, in hexadecimal. */
+  readonly key: string;
+  readonly encryption: Encryption;
+  /** `mono` of this step. */
+  readonly now: Micros;
+  readonly dice: Dice;
+  /** Immutable plain values: assign a new state to change it. */
+  state: State;
+  /** The accepted peers, ordered by name. */
+  contacts(): readonly Contact[];
+  contact(peer: PeerName): Contact | undefined;
+  contactByKey(key: string): Contact | undefined;
+  /** Adds a contact that a peer has vouched for, unless the key is known. Undefined if the admission policy or a limit forbids it. */
+  introduce(key: string, address: string | null): Contact | undefined;
+  isConnected(peer: PeerName): boolean;
+  /** Opens a session unless there is one; `sessionUp` or `sessionDown` then follows. */
+  connect(peer: PeerName): void;
+  /** Seals and sends, connecting first if necessary. A message arrives at most once, and may be lost. */
+  send(peer: PeerName, message: Message): void;
+  vault(ticket: Value, ...calls: VaultCall[]): void;
+  compute(task: string, key: string, input: Value): void;
+  /** Each part has its own keys of records and tasks. */
+  save(key: string, value: Value, ticket?: string): void;
+  /** Asks for `wake` at this `mono`. Only the earliest request is kept, so `wake` asks again for the deadlines that remain. */
+  wakeAt(mono: Micros): void;
+  observe(kind: string, data: ValueMap): void;
+  reject(reason: string, data?: ValueMap): void;
+  /** Rejects what no honest peer sends, and counts it towards a ban. */
+  blame(peer: PeerName, reason: string): void;
+  /** Ends an operation, in this step or a later one. */
+  answer(id: string, result: ValueMap): void;
+  decline(id: string, reason: string): void;
+  /** Issues an operation of any part, as the owner would, after this handler. `operated` gets the outcome with the `ticket`. */
+  operate(name: string, input: ValueMap, ticket?: string): void;
+}
+
+/** What the owner of a node can ask for. The HTTP routes and the command line are derived from it. */
+export interface OperationDefinition {
+  /** `area.verb`. */
+  readonly name: string;
+  readonly about: string;
+  /** As the owner writes it in JSON, without transformations or defaults. The role checks all fields but the private ones. */
+  readonly input: Schema.Struct<Schema.Struct.Fields>;
+  readonly result: Schema.Struct<Schema.Struct.Fields>;
+  /** Input fields that reach the handler as `PrivateRef`s. */
+  readonly privateFields?: readonly string[];
+  /** Whether it changes nothing. */
+  readonly readOnly?: boolean;
+}
+
+export interface Operation<State> extends OperationDefinition {
+  readonly run: (node: PartNode<State>, input: never, id: string) => void;
+}
+
+export type Outcome = { readonly result: ValueMap } | { readonly reason: string };
+
+type Happened<Type extends HostEvent['type']> = Extract<HostEvent, { type: Type }>;
+
+/** Handlers never run inside each other. */
+export interface Part<State = unknown> {
+  /** One word in lower case. */
+  readonly name: string;
+  /** All its messages are declared `sealed`. */
+  readonly protocol: ProtocolDefinition;
+  readonly acts?: readonly ActDefinition[];
+  readonly tasks?: readonly TaskDefinition[];
+  readonly operations?: readonly Operation<State>[];
+  /** By kind of message. */
+  readonly on: Readonly<Record<string, (node: PartNode<State>, message: never, from: PeerName) => void>>;
+  /** `config.known.peer` lists the peers of a scenario. */
+  initial(start: StartInput): State;
+  /** Runs first, once identity and contacts are loaded. A part without work does nothing here, which keeps model checking small. */
+  start?(node: PartNode<State>, records: ValueMap, damaged: readonly string[]): void;
+  /** Also when a new session replaces an old one, whose messages in flight may be lost. */
+  sessionUp?(node: PartNode<State>, peer: PeerName): void;
+  /** The last session has ended, or a dial has failed and its waiting messages are dropped. The next `send` dials again. */
+  sessionDown?(node: PartNode<State>, peer: PeerName, reason: string): void;
+  wake?(node: PartNode<State>): void;
+  vaultDone?(node: PartNode<State>, ticket: never, results: readonly Value[]): void;
+  vaultRefused?(node: PartNode<State>, ticket: never, reason: string, call: number): void;
+  saved?(node: PartNode<State>, event: Happened<'saved'>): void;
+  saveFailed?(node: PartNode<State>, event: Happened<'saveFailed'>): void;
+  computed?(node: PartNode<State>, event: Happened<'computed'>): void;
+  computeFailed?(node: PartNode<State>, event: Happened<'computeFailed'>): void;
+  operated?(node: PartNode<State>, ticket: string, outcome: Outcome): void;
+}
+
+/** Hides the type of the state, so that parts fit into one list. */
+export function definePart<State>(part: Part<State>): Part {
+  return part as unknown as Part;
+}

@@ -1,0 +1,29 @@
+/** How peers and links are named. */
+
+/**
+ * A node's own name for a key: the node id in a scenario, otherwise the name that the owner gave, or the key's fingerprint. A peer
+ * has no say in its name, so it cannot capture another's. Between nodes, only keys identify peers.
+ */
+export type PeerName = string;
+
+export type Contact = {
+  readonly name: PeerName;
+  /** The X25519 public key, in hexadecimal. */
+  readonly key: string;
+  /** The link to dial; null for a peer that can only call. */
+  readonly address: string | null;
+};
+
+export const handshakes = ['hardened', 'compatible'] as const;
+export const chatModes = ['ratchet', 'symmetric', 'rsa', 'none'] as const;
+
+export type Encryption = { readonly handshake: (typeof handshakes)[number]; readonly mode: (typeof chatModes)[number] };
+
+/**
+ * A link is the `to` or `from` of a frame, and proves nothing. A transport that accepts strangers names their connections
+ * `ADDRESS#NUMBER`; limits apply to the address.
+ */
+export function addressOf(link: string): string {
+  const mark = link.indexOf('#');
+  return mark < 0 ? link : link.slice(0, mark);
+}
