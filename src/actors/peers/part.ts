@@ -1,6 +1,6 @@
 /**
  * The role `peer` consists of parts, such as chat. A part addresses peers by name and receives only messages that arrived sealed
- * in a session with an accepted peer. It never sees links or handshakes.
+ * in a session with an accepted peer. It takes no part in handshakes.
  */
 import type * as Schema from 'effect/Schema';
 import type { ActDefinition } from '../../crypto/acts.ts';
@@ -15,6 +15,9 @@ import type { ProtocolDefinition } from '../../protocols/define.ts';
 import type { Contact, Encryption, PeerName } from '../../protocols/sessions/contacts.ts';
 
 export type { Contact, Encryption, PeerName };
+
+/** Its entry in the vault is `sessionHandle(link, id)`. */
+export type SessionName = { readonly link: string; readonly id: string };
 
 /** What a handler can read and do. Its calls become the context and the commands of one step. Call the methods on the object. */
 export interface PartNode<State> {
@@ -35,6 +38,10 @@ export interface PartNode<State> {
   /** Adds a contact that a peer has vouched for, unless the key is known. Undefined if the admission policy or a limit forbids it. */
   introduce(key: string, address: string | null): Contact | undefined;
   isConnected(peer: PeerName): boolean;
+  /** The session in which `send` would seal now. */
+  session(peer: PeerName): SessionName | undefined;
+  /** The session of the message that is being handled. */
+  readonly arrivedIn: SessionName | undefined;
   /** Opens a session unless there is one; `sessionUp` or `sessionDown` then follows. */
   connect(peer: PeerName): void;
   /** Seals and sends, connecting first if necessary. A message arrives at most once, and may be lost. */
