@@ -8,11 +8,12 @@
 import { spawn, spawnSync } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { chownSync, existsSync, mkdirSync, mkdtempSync, readdirSync, realpathSync, rmSync } from 'node:fs';
-import { connect, createServer } from 'node:net';
+import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import pg from 'pg';
 
 /** Where Debian and its kin put each version's programs. */
 const debianFolder = '/usr/lib/postgresql';
@@ -114,10 +115,10 @@ export class PostgresServer {
     return { cwd: this.#folder, ...(typeof user === 'object' ? user : {}) };
   }
 
-  /** Its port takes connections a moment before it serves; whoever connects then is told to wait, and does. */
+  /** Its port opens before it serves, so only a login shows that it is ready. */
   async #answering(): Promise<void> {
     for (let tries = 0; tries < 6_000; tries += 1) {
-      if (await listens(this.#port)) return;
+      if (await serves(this.url())) return;
       await sleep(50);
     }
     throw new Error('PostgreSQL did not answer within five minutes');
@@ -132,13 +133,14 @@ async function freePort(): Promise<number> {
   return port;
 }
 
-function listens(port: number): Promise<boolean> {
-  return new Promise((settle) => {
-    const socket = connect(port, '127.0.0.1');
-    socket.once('connect', () => {
-      socket.destroy();
-      settle(true);
-    });
-    socket.once('error', () => settle(false));
-  });
+async function serves(url: string): Promise<boolean> {
+  const client = new pg.Client(url);
+  try {
+    await client.connect();
+    return true;
+  } catch {
+    return false;
+  } finally {
+    await client.end();
+  }
 }
