@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { sha256Pure as sha256 } from '../../src/crypto/digest.ts';
 import { merkleTree, verifyMerkleProof } from '../../src/crypto/merkle.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { checkedAdd, checkedScale, checkedSubtract, compareUnsigned, fromBigInt, isUnsigned, toBigInt } from '../../src/kernel/integers.ts';
 

@@ -1,5 +1,5 @@
 import { createHmac } from 'node:crypto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { concatBytes, equalBytes, fromHex, toHex } from '../../../src/kernel/bytes.ts';
 import { dispatch } from '../../../src/protocols/ueps/dispatcher.ts';
