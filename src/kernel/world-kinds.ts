@@ -3,6 +3,8 @@ export const worldKinds: Readonly<Record<string, string>> = {
   'world-adversary-started': 'an adversary started an incarnation: `as` says which',
   'world-fault-hit': 'a fault changed something: `fault` is its id, `what` what it did',
   'world-frame-fate': 'a frame was not delivered normally: what happened to it',
+  'world-intruder-learned': 'the intruder can compute the value that `node` calls `secret`',
+  'world-key-leaked': 'the intruder has read the static keys of `node`',
   'world-killed': 'an incarnation ended: `incarnation` counts it, `how` says whether by a kill or a loss of power',
   'world-left': 'a node shut down gracefully',
   'world-rejected': 'a message was refused, and why',
