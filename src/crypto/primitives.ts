@@ -8,11 +8,15 @@
 
 /** Both give 32 bytes. */
 export type HashName = 'SHA256' | 'BLAKE2s';
-/** All take a key of 32 bytes and append a tag of 16. The nonce has 12 bytes, or 24 for XChaChaPoly. */
-export type CipherName = 'ChaChaPoly' | 'AESGCM' | 'XChaChaPoly';
+/**
+ * All take a key of 32 bytes and append a tag of 16. The nonce has 12 bytes, or 24 for XChaChaPoly and for SMSG, the cipher of the
+ * go-p2p network (crypto/sigil).
+ */
+export type CipherName = 'ChaChaPoly' | 'AESGCM' | 'XChaChaPoly' | 'SMSG';
 
 export const keyBytes = 32;
 export const tagBytes = 16;
+export const nonceBytes: Readonly<Record<CipherName, number>> = { ChaChaPoly: 12, AESGCM: 12, XChaChaPoly: 24, SMSG: 24 };
 
 export interface Primitives {
   hash(hash: HashName, bytes: Uint8Array): Uint8Array;

@@ -1,0 +1,30 @@
+/** Real primitives in JavaScript alone, by noble. platform/primitives is faster, and gives the same bytes and verdicts. */
+import { gcm } from '@noble/ciphers/aes.js';
+import { chacha20poly1305 } from '@noble/ciphers/chacha.js';
+import { x25519 } from '@noble/curves/ed25519.js';
+import { blake2s } from '@noble/hashes/blake2.js';
+import { hmac } from '@noble/hashes/hmac.js';
+import { sha256 } from '@noble/hashes/sha2.js';
+import { ed25519Pure } from './ed25519.ts';
+import { primitivesOf } from './primitives-engine.ts';
+import type { Aead } from './primitives-engine.ts';
+import type { Primitives } from './primitives.ts';
+import { rsaPure } from './rsa.ts';
+
+const hashes = { SHA256: sha256, BLAKE2s: blake2s };
+
+const aeadOf = (cipher: typeof gcm | typeof chacha20poly1305): Aead => ({
+  seal: (key, nonce, bound, plaintext) => cipher(key, nonce, bound).encrypt(plaintext),
+  open: (key, nonce, bound, sealed) => cipher(key, nonce, bound).decrypt(sealed),
+});
+
+export const primitivesPure: Primitives = primitivesOf({
+  hash: (hash, bytes) => hashes[hash](bytes),
+  mac: (hash, key, bytes) => hmac(hashes[hash], key, bytes),
+  chaChaPoly: aeadOf(chacha20poly1305),
+  aesGcm: aeadOf(gcm),
+  publicKey: (secret) => x25519.getPublicKey(secret),
+  agree: (secret, publicKey) => x25519.getSharedSecret(secret, publicKey),
+  signatures: ed25519Pure,
+  rsa: rsaPure,
+});
