@@ -2,6 +2,7 @@
  * The contract of Transport, Clock, Store and Compute, run by the simulator and by the live worlds.
  *
  * Each case is a scenario that a person can run as well: `orrery run test/contract/cases/break.yaml --world tcp`.
+ * A fault that needs a connection waits for the first parcel, because a dial takes any time on a busy machine.
  * What it demands are the promises of its story (parcels.ts), so that one judge speaks for all worlds. Over TCP only
  * a few run here, in one process; the long tests run all of them there, and give each node a process of its own.
  */

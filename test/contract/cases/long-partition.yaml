@@ -3,8 +3,9 @@ about: The two are cut off until their keep-alive gives up. Both hear of it, and
 roles: { courier: ../courier.ts, depot: ../depot.ts }
 nodes: { courier: 1, depot: 1 }
 network: { profile: lan, keepAlive: 600ms }
+parcels: { count: 75 }
 faults:
-  - { id: cut, at: 300ms, for: 1500ms, partition: [{ courier: all }, { depot: all }] }
+  - { id: cut, at: { record: parcel-received }, for: 2500ms, partition: [{ courier: all }, { depot: all }] }
 expect:
   - sometimes: a parcel arrived
   - sometimes: a connection broke

@@ -3,8 +3,9 @@ about: The depot stands still for a moment. Frames wait for it.
 roles: { courier: ../courier.ts, depot: ../depot.ts }
 nodes: { courier: 1, depot: 1 }
 network: { profile: lan }
+parcels: { count: 75 }
 faults:
-  - { id: nap, at: 300ms, pause: { depot: 1 }, for: 400ms }
+  - { id: nap, at: { record: parcel-received }, pause: { depot: 1 }, for: 400ms }
 expect:
   - sometimes: a parcel arrived
   - eventually: every parcel arrived

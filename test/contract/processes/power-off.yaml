@@ -3,8 +3,9 @@ about: The courier loses its power and returns. Nothing that it handed over is u
 roles: { courier: ../courier.ts, depot: ../depot.ts }
 nodes: { courier: 1, depot: 1 }
 network: { profile: lan, keepAlive: 600ms }
+parcels: { count: 75 }
 faults:
-  - { id: dark, at: 400ms, powerOff: { courier: 1 }, restart: 1500ms }
+  - { id: dark, at: { record: parcel-received }, powerOff: { courier: 1 }, restart: 1500ms }
 expect:
   - sometimes: a parcel arrived
   - sometimes: a courier returned
