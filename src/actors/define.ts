@@ -7,14 +7,18 @@
  */
 import { raise as xstateRaise, setup } from 'xstate';
 import type { ActionFunction, AnyMachineSnapshot, AnyStateMachine } from 'xstate';
+import type { AnyAct, SessionCipher } from '../crypto/acts.ts';
 import { assert } from '../kernel/assert.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import type {
-  ComputeCommand, HostEvent, Message, RecordCommand, RejectCommand, SaveCommand, SendCommand, Stamp, StartInput,
+  AnswerCommand, ComputeCommand, DeclineCommand, HostEvent, Message, RecordCommand, RejectCommand, SaveCommand, SendCommand, Stamp,
+  StartInput,
 } from '../kernel/contract.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import type { Property } from '../kernel/properties.ts';
 import type { TaskDefinition } from '../kernel/tasks.ts';
+import { sealedKind } from '../kernel/vault.ts';
+import type { VaultCall, VaultCommand } from '../kernel/vault.ts';
 import type { Measure, ProtocolDefinition, SectionDefinition } from '../protocols/define.ts';
 import type { SignedFrame } from '../protocols/signed-frames.ts';
 import type { AdversaryDefinition } from './adversaries/define.ts';
@@ -30,6 +34,10 @@ export interface RoleDefinition {
   /** Roles whose public keys are in its configuration, as `config.publicKeys[node]`: 64 hexadecimal digits. */
   readonly knowsKeysOf?: readonly string[];
   readonly tasks: readonly TaskDefinition[];
+  /** What its `vault` commands may call. A role without `acts` and `ciphers` has no vault. */
+  readonly acts?: readonly AnyAct[];
+  /** The ciphers of its sessions. Sealed messages of all kinds travel on the role's first protocol, so that they keep one order. */
+  readonly ciphers?: readonly SessionCipher[];
   /** Whether a run is over once every living node of this role has reached a final state. */
   readonly concludes?: boolean;
   /**
@@ -75,7 +83,8 @@ export interface ChartAgreement {
 export type ChartStates = string | { readonly [region: string]: ChartStates };
 
 /** What an action may issue. Timers come from the chart's `after`, never from here. */
-export type IssuedCommand = SendCommand | ComputeCommand | SaveCommand | RecordCommand | RejectCommand;
+export type IssuedCommand =
+  | SendCommand | ComputeCommand | SaveCommand | RecordCommand | RejectCommand | VaultCommand | AnswerCommand | DeclineCommand;
 
 /** The events of a role: its messages by kind, host events, and events that it raises itself. */
 export type RoleEvent<Messages extends Message = Message, Raised extends { type: string } = never> =
@@ -90,6 +99,8 @@ type MessageEvent<Received extends Message> = Stamp & {
   readonly message: Received;
   /** The frame as proof for others, where the kind is a signed one (protocols/signed-frames). */
   readonly signed?: SignedFrame;
+  /** The session under which it was sealed; absent if it came in the clear. */
+  readonly session?: string;
 };
 
 /** What an action returns: changes of the context, and commands in the order they are carried out. */
@@ -201,7 +212,11 @@ function stampedLike(stamp: Stamp, event: { readonly type: string }): { readonly
   return Object.defineProperties({ ...event, dice }, { at, mono }) as { readonly type: string } & Stamp;
 }
 
-export const send = (to: NodeId, message: Message): SendCommand => ({ type: 'send', to, message });
+export const send = (to: NodeId, message: Message, session?: string): SendCommand =>
+  (session === undefined ? { type: 'send', to, message } : { type: 'send', to, message, session });
+export const vault = (ticket: Value, ...calls: readonly VaultCall[]): VaultCommand => ({ type: 'vault', ticket, calls });
+export const answer = (id: string, result: Value): AnswerCommand => ({ type: 'answer', id, result });
+export const decline = (id: string, reason: string): DeclineCommand => ({ type: 'decline', id, reason });
 export const compute = (task: string, key: string, input: Value): ComputeCommand => ({ type: 'compute', task, key, input });
 export const save = (key: string, value: Value, ticket = ''): SaveCommand => ({ type: 'save', key, value, ticket });
 export const observe = (kind: string, data: ValueMap): RecordCommand => ({ type: 'record', kind, data });
@@ -220,5 +235,7 @@ export function defineRole(definition: RoleDefinition): RoleDefinition {
   const kinds = definition.protocols.flatMap((protocol) => protocol.messages.map((message) => message.kind));
   const twice = kinds.find((kind, index) => kinds.indexOf(kind) < index);
   assert(twice === undefined, `role ${name} uses two protocols that define the same message kind, ${twice}: rename it in one`);
+  const hidesSealed = definition.ciphers !== undefined && kinds.includes(sealedKind);
+  assert(!hidesSealed, `role ${name} has ciphers, so the host uses the message kind ${sealedKind}: rename the role's own`);
   return Object.freeze(definition);
 }

@@ -4,7 +4,8 @@
  */
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { TaskContext } from '../kernel/tasks.ts';
-import type { Handle, VaultCall } from '../kernel/vault.ts';
+import { privateHandle } from '../kernel/vault.ts';
+import type { Handle, PrivateRef, VaultCall } from '../kernel/vault.ts';
 import type { Primitives } from './primitives.ts';
 
 /** An entry in `memory` ends with the incarnation; one on `disk` survives it. */
@@ -23,6 +24,8 @@ export interface ActContext {
   forget(handle: Handle): void;
   /** The handles that begin with `prefix`, sorted. */
   list(prefix: string): readonly Handle[];
+  /** Names bytes that an intruder must not learn, for the property `secret`. It has no effect on a live node. */
+  markSecret(name: string, bytes: Uint8Array): void;
 }
 
 export interface ActDefinition<Input extends ValueMap = never, Result extends Value = Value> {
@@ -33,6 +36,9 @@ export interface ActDefinition<Input extends ValueMap = never, Result extends Va
   /** The call for a `vault` command. */
   readonly call: (input: Input) => VaultCall;
 }
+
+/** An act of any input and result. */
+export type AnyAct = ActDefinition;
 
 export function defineAct<Input extends ValueMap, Result extends Value>(
   name: string,
@@ -56,3 +62,16 @@ export interface SessionCipher<State extends Value = never> {
   readonly seal: (state: State, plaintext: Uint8Array, vault: ActContext) => { readonly state: Value; readonly sealed: Uint8Array };
   readonly open: (state: State, sealed: Uint8Array, vault: ActContext) => { readonly state: Value; readonly plaintext: Uint8Array };
 }
+
+// The acts that every vault has.
+
+export const forgetEntries = defineAct('vault/forget', ({ handles }: { readonly handles: readonly Handle[] }, vault): null => {
+  for (const handle of handles) vault.forget(handle);
+  return null;
+});
+
+/** For simulated workloads, which make up their content. The input is recorded, so real content must come through an operation. */
+export const keepPrivate = defineAct('vault/keep', (input: { readonly name: string; readonly bytes: Uint8Array }, vault): PrivateRef => {
+  vault.put(privateHandle(input.name), input.bytes, 'memory');
+  return { private: privateHandle(input.name) };
+});

@@ -19,6 +19,7 @@ import { ShortHash } from '../kernel/short-hash.ts';
 import { declaredKey } from '../protocols/define.ts';
 import type { MessageDefinition, ProtocolDefinition } from '../protocols/define.ts';
 import type { FrameStatement, SignedFrame } from '../protocols/signed-frames.ts';
+import type { Plain } from './sealing.ts';
 
 export interface Frame {
   readonly from: NodeId;
@@ -51,6 +52,8 @@ export interface Frame {
   number?: number;
   /** In a simulator: whether it has passed its receiver's checks when it was sent. A copy with another message says false. */
   readonly isChecked?: boolean;
+  /** Of a sealed frame, whose `message` is a `Sealed`: what the actor sent, for traces and journals. `kind` and `key` are of this. */
+  plain?: Plain;
 }
 
 /** Identity and length of a frame on the wire, rounded. */
@@ -175,6 +178,15 @@ export class Vocabulary {
     return this.#words.get(kind)?.definition.signed === true;
   }
 
+  privateFieldOf(kind: string): string | undefined {
+    return this.#words.get(kind)?.definition.private;
+  }
+
+  /** Whether a kind is refused in the clear. */
+  isSealed(kind: string): boolean {
+    return this.#words.get(kind)?.definition.sealed === true;
+  }
+
   /** Whether a message passes those before it that wait for their blobs. It may come from outside, so it is checked first. */
   isUrgent(message: Message): boolean {
     const definition = this.#words.get(message.kind)?.definition;
@@ -219,6 +231,10 @@ export function messageEvent(frame: Omit<ReceivedFrame, 'bytes'>, type = frame.m
   const { from, message } = frame;
   return 'signature' in frame ? { type, from, message, signed: proofOf(frame) } : { type, from, message };
 }
+
+/** What the actor sees of a sealed frame. */
+export const openedEvent = (from: NodeId, { message, session }: Omit<Plain, 'bytes'>): InputEvent =>
+  ({ type: message.kind, from, message, session });
 
 // The size limit on inline values in messages and task inputs.
 //

@@ -8,8 +8,10 @@
 import type { Wrapping } from '../actors/adversaries/define.ts';
 import type { RoleDefinition } from '../actors/define.ts';
 import { assert, InvariantViolation, present } from '../kernel/assert.ts';
+import { ActRefused } from '../crypto/acts.ts';
 import { signatureBytes } from '../crypto/identity.ts';
-import { forEachBlobRef, namesBlobs } from '../kernel/blobs.ts';
+import { usesVault } from '../crypto/vault.ts';
+import { blobBytesIn, forEachBlobRef, namesBlobs } from '../kernel/blobs.ts';
 import { fromHex, toHex } from '../kernel/bytes.ts';
 import { CanonicalWriter } from '../kernel/canonical-writer.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
@@ -17,15 +19,19 @@ import type { ComputeCommand, Input, InputEvent, Message, SendCommand, Stamp } f
 import type { DrawKey, DrawsVersion } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
+import { sealedKind, sessionHandle } from '../kernel/vault.ts';
+import type { SealedMessage, VaultCommand, VaultEvent } from '../kernel/vault.ts';
 import { bytesToSign, isSignatureText } from '../protocols/signed-frames.ts';
 import { actorOf, chartsOf, isFinished, valuesOf } from './actor.ts';
 import type { Actor, ActorState, ActorStep } from './actor.ts';
 import { Destinations } from './destinations.ts';
 import type { Destination } from './destinations.ts';
-import { assertInline, envelopeBytes, isAsSigned, signedLate, Vocabulary } from './frames.ts';
+import { assertInline, envelopeBytes, isAsSigned, openedEvent, signedLate, Vocabulary } from './frames.ts';
 import type { BlobBounds, DeclaredKey, Frame, ReceivedFrame, SignStatement, Word } from './frames.ts';
+import { endOperation } from './operations.ts';
 import type { HostPorts, SignerPort } from './ports.ts';
 import { stepTwice } from './purity.ts';
+import { forgetReceived, isSealedMessage, openMessage, sealMessage } from './sealing.ts';
 import type { Snapshot, StepCommand } from './stepper/stepper.ts';
 import { TimerTable } from './timers.ts';
 
@@ -51,6 +57,13 @@ interface Content {
   readonly isSound: boolean;
 }
 
+/** A sealed frame at its turn: the event of its message with that message's bytes, or `openFailed` with the reason. */
+export interface Opened {
+  readonly event: InputEvent;
+  readonly bytes?: Uint8Array;
+  readonly refusal?: string;
+}
+
 const noBlobs = { blobBytes: 0, areThere: true };
 const messageWriter = new CanonicalWriter();
 
@@ -73,6 +86,9 @@ export class HostedNode {
   #index: number | undefined;
   #incarnation = -1;
   #state: ActorState | undefined;
+  /** Answers of the vault that the actor has yet to get, and how many it has got since there were none. */
+  #answers: VaultEvent[] | undefined;
+  #answersInARow = 0;
 
   /** With `pure` each input is stepped twice and the answers are compared. */
   constructor(specification: NodeSpecification, ports: HostPorts, root: DrawKey, pure = false) {
@@ -113,7 +129,9 @@ export class HostedNode {
 
   /** What it holds in memory. */
   get values(): readonly Value[] {
-    return this.#state === undefined ? [] : valuesOf(this.#state);
+    const ofActor = this.#state === undefined ? [] : valuesOf(this.#state);
+    const { vault } = this.#ports;
+    return vault === undefined ? ofActor : [...ofActor, vault.entries(), this.#answers ?? []];
   }
 
   /** Its state as a plain value; undefined while it is down. */
@@ -148,6 +166,8 @@ export class HostedNode {
   /** Ends the incarnation: everything in memory is gone. */
   stop(): void {
     this.#state = undefined;
+    this.#answers = undefined;
+    this.#answersInARow = 0;
     this.timers.clear();
   }
 
@@ -159,6 +179,43 @@ export class HostedNode {
     const result = this.#pure ? this.#stepTwice(before, input) : this.#actor.step(this.id, before, input);
     this.#state = result.state;
     this.#carry(result.commands, input, sequence);
+    if (this.#ports.vault !== undefined) forgetReceived(this.#ports.vault);
+  }
+
+  /** Takes the vault's oldest answer. A world gives these to the actor before any other input but `restored`. */
+  nextAnswer(): VaultEvent | undefined {
+    const answer = this.finished ? undefined : this.#answers?.shift();
+    this.#answersInARow = answer === undefined ? 0 : this.#answersInARow + 1;
+    if (this.#answersInARow <= limits.vaultAnswersInARowMax) return answer;
+    const words = `${this.id} got ${limits.vaultAnswersInARowMax} answers of its vault in a row: does each answer cause another command?`;
+    throw new InvariantViolation(words, { node: this.id });
+  }
+
+  /** Whether a message has to go through `open`. */
+  isSealed(message: Message): message is SealedMessage {
+    return this.role.ciphers !== undefined && message.kind === sealedKind;
+  }
+
+  hasSession(peer: NodeId, session: string): boolean {
+    return this.#ports.vault?.get(sessionHandle(peer, session)) !== undefined;
+  }
+
+  /** Opens a frame that has passed `refusalOf`. Call it just before the step, because the input before may install its session. */
+  open(from: NodeId, sealed: SealedMessage): Opened {
+    try {
+      const plain = openMessage(this.#ports.vault!, from, sealed, (message, blobs) => {
+        const { kind } = message;
+        const refusal = this.vocabulary.refusalOf(kind, message) ?? (this.vocabulary.isSigned(kind) ? 'badSignature' : undefined);
+        if (refusal !== undefined || blobs.length === 0) return refusal;
+        const { blobsMax, bytesMax } = this.blobsOf(kind);
+        if (blobs.length > blobsMax || blobs.some(({ bytes }) => bytes > bytesMax)) return 'tooLarge';
+        return this.#blobsIn(sealed).areThere ? undefined : 'missingBlob';
+      }, this.vocabulary);
+      return { event: openedEvent(from, plain), bytes: plain.bytes };
+    } catch (error) {
+      if (!(error instanceof ActRefused)) throw error;
+      return { event: { type: 'openFailed', peer: from, session: sealed.session, reason: error.message }, refusal: error.message };
+    }
   }
 
   #stepTwice(before: ActorState, input: Input): ActorStep {
@@ -175,8 +232,9 @@ export class HostedNode {
     const hasSignature = 'signature' in frame;
     // Check the signature first, so that a tampered frame is always rejected for that reason.
     if (hasSignature && !isAsSigned(frame) && !this.#isSigned(frame, frame.signature!)) return 'badSignature';
-    const refusal = this.vocabulary.refusalOf(message.kind, message);
+    const refusal = this.isSealed(message) && isSealedMessage(message) ? undefined : this.vocabulary.refusalOf(message.kind, message);
     if (refusal !== undefined) return refusal;
+    if (this.vocabulary.isSealed(message.kind)) return 'notSealed';
     if (this.vocabulary.isSigned(message.kind) !== hasSignature) return 'badSignature';
     return namesBlobs(message) && !this.#blobsIn(message).areThere ? 'missingBlob' : undefined;
   }
@@ -212,7 +270,8 @@ export class HostedNode {
       const command = commands[index]!;
       if (command.type === 'send') {
         if (content === undefined || content.message !== command.message) content = this.#contentOf(command.message);
-        this.#send(command, content, sequence);
+        if (command.session === undefined) this.#send(command, content, sequence);
+        else this.#sendSealed(command, command.session, content, sequence);
       } else if (!this.#carryOne(command, stamp)) return;
     }
   }
@@ -252,7 +311,22 @@ export class HostedNode {
         observer.command(this.id, command, 0, undefined);
         observer.reject(this.id, command);
         return true;
+      case 'vault':
+        observer.command(this.id, command, 0, undefined);
+        this.#askVault(command);
+        return true;
+      case 'answer':
+      case 'decline':
+        observer.command(this.id, command, 0, undefined);
+        this.#ports.owner?.answered(command.id, endOperation(this.#ports.vault, command));
+        return true;
     }
+  }
+
+  #askVault(command: VaultCommand): void {
+    const { vault } = this.#ports;
+    if (vault !== undefined) (this.#answers ??= []).push(vault.run(command));
+    else assert(usesVault(this.role), `role ${this.role.name} issued a vault command, and has no vault: give the role \`acts\``);
   }
 
   #contentOf(message: Message): Content {
@@ -265,13 +339,47 @@ export class HostedNode {
     return { message, word, key, bytes, blobBytes, urgent: blobBytes === 0 && word.definition.isUrgent(message), isSound };
   }
 
-  #send(command: SendCommand, { message, word, key, bytes, blobBytes, urgent, isSound }: Content, cause: number): void {
+  #send(command: SendCommand, content: Content, cause: number): void {
     const { observer, transport } = this.#ports;
+    const { kind, signed, sealed } = content.word.definition;
+    if (sealed === true && this.honest) throw new InvariantViolation(`${this.id} sent a ${kind} in the clear: name a session in \`send\``);
+    const frame = this.#frameOf(command.to, sealed === true ? { ...content, isSound: false } : content, content.word.protocol, cause);
+    if (signed) signedLate(frame, (this.#sign ??= signingAs(this.id, this.#ports.signer)));
+    observer.command(this.id, command, 0, frame);
+    if (frame.bytes.length > limits.frameBytesMax) transport.refuse(frame, 'tooLarge');
+    else transport.send(frame);
+  }
+
+  #sendSealed(command: SendCommand, session: string, content: Content, cause: number): void {
+    const { observer, transport, vault } = this.#ports;
+    const { word, key } = content;
+    assert(this.role.ciphers !== undefined, () => `role ${this.role.name} sent under a session: give the role \`ciphers\``);
+    assert(!word.definition.signed, () => `${this.id} sent the signed kind ${word.definition.kind} under a session: send it without`);
+    const plain = { session, message: content.message, bytes: content.bytes };
+    let message: Message = { kind: sealedKind };
+    let refusal = content.blobBytes > 0 && !this.#blobsIn(plain.message).areThere ? 'missingBlob' : undefined;
+    try {
+      if (vault !== undefined && refusal === undefined) message = sealMessage(vault, command.to, plain, word.definition.private);
+    } catch (error) {
+      if (!(error instanceof ActRefused)) throw error;
+      refusal = error.message;
+    }
+    const bytes = messageWriter.begin().value(message).take();
+    const sealed = { message, word, key, bytes, blobBytes: blobBytesIn(message['blobs'] ?? null), urgent: false, isSound: false };
+    const frame = this.#frameOf(command.to, sealed, this.role.protocols[0]!, cause);
+    frame.plain = plain;
+    observer.command(this.id, command, 0, frame);
+    if (refusal === undefined && bytes.length <= limits.frameBytesMax) transport.send(frame);
+    else transport.refuse(frame, refusal ?? 'tooLarge');
+  }
+
+  #frameOf(to: NodeId, content: Content, protocol: Word['protocol'], cause: number): Frame {
+    const { message, word, key, bytes, blobBytes, urgent, isSound } = content;
     const { kind, signed } = word.definition;
-    const destination = this.#destinations.of(command.to, kind);
+    const destination = this.#destinations.of(to, kind);
     if (destination.receiver === undefined) this.#findReceiver(destination, word);
     const occurrence = key.text === '' ? destination.counts.next('') : destination.counts.nextOfNumber(key.number);
-    const frame: Frame = {
+    return {
       from: this.id,
       incarnation: this.#incarnation,
       to: destination.to,
@@ -279,8 +387,8 @@ export class HostedNode {
       key: key.text,
       occurrence,
       drawKey: this.#destinations.drawKeyOf(destination, key, occurrence),
-      protocol: word.protocol.name,
-      transport: word.protocol.transport,
+      protocol: protocol.name,
+      transport: protocol.transport,
       message,
       bytes,
       sizeBytes: bytes.length + blobBytes + envelopeBytes + (signed ? signatureBytes : 0),
@@ -292,10 +400,6 @@ export class HostedNode {
       number: 0,
       isChecked: isSound && destination.checksAlike,
     };
-    if (signed) signedLate(frame, (this.#sign ??= signingAs(this.id, this.#ports.signer)));
-    observer.command(this.id, command, 0, frame);
-    if (bytes.length > limits.frameBytesMax) transport.refuse(frame, 'tooLarge');
-    else transport.send(frame);
   }
 
   #findReceiver(destination: Destination, { definition }: Word): void {
@@ -321,11 +425,13 @@ export class HostedNode {
       actor: this.#state === undefined ? null : this.#actor.persist(this.#state),
       timers: this.timers.save(),
       occurrences: this.#destinations.save(),
+      ...(this.#answers === undefined ? {} : { answers: [...this.#answers] }),
     };
   }
 
   load(saved: Value): void {
-    const state = saved as unknown as { incarnation: number; actor: Value; timers: Value; occurrences: Value };
+    const state = saved as unknown as { incarnation: number; actor: Value; timers: Value; occurrences: Value; answers?: VaultEvent[] };
+    this.#answers = state.answers?.slice();
     this.#incarnation = state.incarnation;
     this.#state = state.actor === null ? undefined : this.#actor.revive(state.actor);
     this.timers.load(state.timers);

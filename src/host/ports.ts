@@ -2,11 +2,13 @@
  * What a host asks of its world. Simulator and live worlds implement the same ports; an actor never
  * sees them.
  */
+import type { Vault } from '../crypto/vault.ts';
 import type { ComputeCommand, Input, RejectCommand, RecordCommand, SaveCommand } from '../kernel/contract.ts';
 import type { BlobRef } from '../kernel/blobs.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { Frame, Vocabulary } from './frames.ts';
+import type { OperationOutcome } from './operations.ts';
 import type { StepCommand } from './stepper/stepper.ts';
 import type { Timer } from './timers.ts';
 
@@ -76,4 +78,8 @@ export interface HostPorts {
   readonly observer: ObserverPort;
   readonly blobs: BlobPort;
   readonly signer: SignerPort;
+  /** Absent if the role has none, and in a fold, where the vault's answers are among the recorded inputs. */
+  readonly vault?: Vault | undefined;
+  /** Receives the outcomes of operations. */
+  readonly owner?: { answered(id: string, outcome: OperationOutcome): void };
 }

@@ -179,7 +179,8 @@ export function stampedEvent({ event, at, mono, dice }: Input): StampedEvent {
     for (const key in event) if (key !== 'type' && key !== 'at' && key !== 'mono' && key !== 'dice') stamped[key] = event[key]!;
     return stamped as StampedEvent;
   }
-  const { from, signed } = event;
+  const { from, signed, session } = event;
+  if (session !== undefined) return { type, from: from!, message, session, at, mono, dice };
   const stamped = signed === undefined ? { type, from, message, at, mono, dice } : { type, from, message, signed, at, mono, dice };
   return stamped as StampedEvent;
 }

@@ -10,6 +10,7 @@ import type { Value, ValueMap } from './codec.ts';
 import type { Dice } from './draws.ts';
 import type { NodeId } from './ids.ts';
 import type { Micros } from './time.ts';
+import type { VaultCommand, VaultEvent } from './vault.ts';
 
 /** What a host stamps on every input. */
 export interface Stamp {
@@ -36,7 +37,12 @@ export type HostEvent =
   | { readonly type: 'computeFailed'; readonly task: string; readonly key: string; readonly reason: string }
   | { readonly type: 'linkUp'; readonly peer: NodeId }
   | { readonly type: 'linkDown'; readonly peer: NodeId; readonly reason: string }
-  | { readonly type: 'sendRefused'; readonly to: NodeId; readonly kind: string; readonly reason: string };
+  | { readonly type: 'sendRefused'; readonly to: NodeId; readonly kind: string; readonly reason: string }
+  | VaultEvent
+  /** A sealed message was refused. `peer` and `session` are what its frame claimed. */
+  | { readonly type: 'openFailed'; readonly peer: NodeId; readonly session: string; readonly reason: string }
+  /** A request of the node's owner, which the actor ends with `answer` or `decline`. */
+  | { readonly type: 'operation'; readonly id: string; readonly name: string; readonly input: ValueMap };
 
 /** One input of the fold. `start` opens an incarnation; timers carry the chart's own event type. */
 export interface Input extends Stamp {
@@ -61,13 +67,18 @@ export type Command =
   | ComputeCommand
   | SaveCommand
   | RecordCommand
-  | RejectCommand;
+  | RejectCommand
+  | VaultCommand
+  | AnswerCommand
+  | DeclineCommand;
 
 /** Sends a message; the link gives no answer, and a broken one loses what was in flight. */
 export interface SendCommand {
   readonly type: 'send';
   readonly to: NodeId;
   readonly message: Message;
+  /** The host seals the message and its blobs under the vault's entry `sessionHandle(to, session)`. */
+  readonly session?: string;
 }
 
 /** Arms a timer of the chart; arming an id again replaces it and raises its generation. */
@@ -117,4 +128,18 @@ export interface RejectCommand {
   readonly type: 'reject';
   readonly reason: string;
   readonly data: ValueMap;
+}
+
+/** Ends an operation. The owner gets the content of each `PrivateRef` in the result. */
+export interface AnswerCommand {
+  readonly type: 'answer';
+  readonly id: string;
+  readonly result: Value;
+}
+
+/** Ends an operation without a result. */
+export interface DeclineCommand {
+  readonly type: 'decline';
+  readonly id: string;
+  readonly reason: string;
 }

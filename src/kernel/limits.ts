@@ -37,6 +37,19 @@ export const limits = {
   recordsPerNodeMax: 4_096,
   /** Tasks that one node may have under way. */
   tasksPerNodeMax: 256,
+  /** Entries of one node's vault, their bytes in all, and the bytes of one. */
+  vaultEntriesMax: 65_536,
+  vaultBytesMax: 64 * 1024 * 1024,
+  vaultEntryBytesMax: 4 * 1024 * 1024,
+  /** Characters of a handle, and of the name of a session. */
+  handleLengthMax: 512,
+  sessionNameLengthMax: 128,
+  /** Acts in one `vault` command. */
+  callsPerCommandMax: 4_096,
+  /** Answers of its vault that a node may get with no other input between them; a role that asks for ever ends here as `crash`. */
+  vaultAnswersInARowMax: 65_536,
+  /** Operations of its owner that a live node has yet to answer. */
+  operationsPerNodeMax: 1_024,
   /** Bytes of one node's disk unless the scenario says otherwise. */
   diskBytesMax: 1024 * 1024 * 1024,
   /** One entry of a live node's journal; the largest is what a restart restores, with all records in it. */

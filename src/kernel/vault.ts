@@ -2,6 +2,7 @@
  * How an actor works with secrets without holding them: it asks its node's vault to run named acts (crypto/acts), and receives
  * public values. Snapshots, records, journals and traces therefore contain handles and public bytes only.
  */
+import type { BlobRef } from './blobs.ts';
 import type { Value, ValueMap } from './codec.ts';
 import type { NodeId } from './ids.ts';
 
@@ -12,7 +13,7 @@ export type VaultCall = { readonly act: string; readonly input: ValueMap };
 
 /**
  * Runs all acts in order, or none. The answer is the node's next input, at the same time. If an act changes an entry on disk, the
- * answer waits until the change is durable. `ticket` is returned as it is.
+ * node waits until the change is durable. `ticket` is returned as it is.
  */
 export interface VaultCommand {
   readonly type: 'vault';
@@ -25,8 +26,28 @@ export type VaultEvent =
   /** `call` is the index of the act that refused, or −1 if the disk failed. */
   | { readonly type: 'vaultRefused'; readonly ticket: Value; readonly call: number; readonly reason: string };
 
+export const sessionPrefix = 'session/';
+
 /** The entry with which the host seals and opens messages. Both ends use the same `session`. */
-export const sessionHandle = (peer: NodeId, session: string): Handle => `session/${peer}/${session}`;
+export const sessionHandle = (peer: NodeId, session: string): Handle => `${sessionPrefix}${peer}/${session}`;
 
 /** Stands for private content, such as the text of a chat message. The entry under the handle holds its bytes. */
 export type PrivateRef = { readonly private: Handle };
+
+/** Only entries under such handles are ever shown to the node's owner, so that no answer can reveal a key. */
+export const privateHandle = (name: string): Handle => `private/${name}`;
+
+export function isPrivateRef(value: Value): value is PrivateRef {
+  const handle = (value as ValueMap | null)?.['private'];
+  return typeof handle === 'string' && handle.startsWith(privateHandle('')) && Object.keys(value!).length === 1;
+}
+
+export const sealedKind = 'Sealed';
+
+/** What travels in place of a message that was sent under a session (host/sealing). */
+export type SealedMessage = {
+  readonly kind: typeof sealedKind;
+  readonly session: string;
+  readonly body: Uint8Array;
+  readonly blobs?: readonly BlobRef[];
+};

@@ -31,6 +31,13 @@ export interface MessageDefinition {
   readonly key: readonly string[];
   /** Whether the sender's host signs its frames, so that a receiver can prove what it was told. */
   readonly signed: boolean;
+  /** Whether it travels only under a session; in the clear it is refused as `notSealed`. */
+  readonly sealed?: boolean;
+  /**
+   * Of a sealed kind: a field that holds a `PrivateRef`. The content travels in its place, and the receiver gets a reference that
+   * lasts until the commands of its step have run.
+   */
+  readonly private?: string | undefined;
   /** The size limit of the blobs that it references; undefined if only the global limit applies. */
   readonly largestBlob: LargestBlob | undefined;
   /** The maximum number of blobs that it references, for messages that embed other nodes' frames and so have no bound in their schema. */
@@ -49,7 +56,7 @@ export interface MessageDefinition {
  */
 export type LargestBlob = (config: ValueMap) => number;
 
-type MessageOptions = Partial<Pick<MessageDefinition, 'signed' | 'largestBlob' | 'blobsMax' | 'isUrgent'>>;
+type MessageOptions = Partial<Pick<MessageDefinition, 'signed' | 'sealed' | 'private' | 'largestBlob' | 'blobsMax' | 'isUrgent'>>;
 
 const neverUrgent = (): boolean => false;
 
@@ -58,13 +65,17 @@ export function defineMessage(
   kind: string,
   fields: Schema.Struct.Fields,
   key: readonly string[] = [],
-  { signed = false, largestBlob, blobsMax = Infinity, isUrgent = neverUrgent }: MessageOptions = {},
+  { signed = false, sealed = false, private: privateField, largestBlob, blobsMax = Infinity, isUrgent = neverUrgent }: MessageOptions = {},
 ): MessageDefinition {
   assert(messageKindPattern.test(kind), `message "${kind}" is not in PascalCase`);
+  assert(!(signed && sealed), `message ${kind} is both signed and sealed: seal it, and put a signed statement into a field`);
+  assert(privateField === undefined || (sealed && privateField in fields), `\`private\` of ${kind} must name a field of a sealed message`);
   for (const field of key) assert(field in fields, `key field "${field}" of ${kind} is not one of its fields`);
   const schema: MessageDefinition['schema'] = Schema.Struct({ kind: Schema.Literal(kind), ...fields });
   const names = new Set(['kind', ...Object.keys(fields)]);
-  return Object.freeze({ kind, fields: names, schema, accepts: acceptanceOf(schema), key, signed, largestBlob, blobsMax, isUrgent });
+  return Object.freeze({
+    kind, fields: names, schema, accepts: acceptanceOf(schema), key, signed, sealed, private: privateField, largestBlob, blobsMax, isUrgent,
+  });
 }
 
 /** A node id on the wire. */
@@ -75,6 +86,9 @@ export const BlobRefSchema = Schema.Struct({
   blob: Schema.String.check(Schema.isPattern(/^[0-9a-f]{64}$/u)),
   bytes: Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: limits.blobBytesMax })),
 });
+
+/** The field that a message declares as `private`. */
+export const PrivateRefSchema = Schema.Struct({ private: Schema.String.check(Schema.isMaxLength(limits.handleLengthMax)) });
 
 /** A SHA-256 on the wire, in lower-case hexadecimal. */
 export const DigestSchema = Schema.String.check(Schema.isPattern(/^[0-9a-f]{64}$/u));

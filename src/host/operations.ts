@@ -1,0 +1,52 @@
+/** Private content on its way between a node's owner and its vault. The actor between them sees references. */
+import { ActRefused } from '../crypto/acts.ts';
+import type { Vault } from '../crypto/vault.ts';
+import type { Value, ValueMap } from '../kernel/codec.ts';
+import type { AnswerCommand, DeclineCommand, InputEvent } from '../kernel/contract.ts';
+import { isPrivateRef, privateHandle } from '../kernel/vault.ts';
+
+export interface Operation {
+  readonly id: string;
+  readonly name: string;
+  readonly input: ValueMap;
+  /** The fields of `input` that go into the vault. Each is bytes, or text, which is kept as UTF-8. */
+  readonly privateFields: readonly string[];
+}
+
+/** In a result, the bytes of private content stand in place of each `PrivateRef`. */
+export type OperationOutcome = { readonly result: Value } | { readonly declined: string };
+
+const prefixOf = (id: string): string => privateHandle(`operation/${id}/`);
+const utf8 = new TextEncoder();
+
+/** The event for an operation. Throws `ActRefused`. */
+export function beginOperation(vault: Vault | undefined, { id, name, input, privateFields }: Operation): InputEvent {
+  const shown: Record<string, Value> = { ...input };
+  const fields = privateFields.filter((field) => input[field] !== undefined);
+  if (fields.length > 0 && vault === undefined) throw new ActRefused('noVault');
+  vault?.transact((context) => {
+    for (const field of fields) {
+      const content = input[field];
+      if (typeof content !== 'string' && !(content instanceof Uint8Array)) throw new ActRefused('badPrivateField');
+      context.put(prefixOf(id) + field, typeof content === 'string' ? utf8.encode(content) : new Uint8Array(content), 'memory');
+      shown[field] = { private: prefixOf(id) + field };
+    }
+  });
+  return { type: 'operation', id, name, input: shown };
+}
+
+/** Resolves the references in an answer, and forgets the private fields of its operation unless an act has moved them to the disk. */
+export function endOperation(vault: Vault | undefined, command: AnswerCommand | DeclineCommand): OperationOutcome {
+  const outcome = command.type === 'decline' ? { declined: command.reason } : { result: revealed(vault, command.result) };
+  vault?.transact((context) => {
+    for (const handle of context.list(prefixOf(command.id))) if (vault.keepOf(handle) === 'memory') context.forget(handle);
+  });
+  return outcome;
+}
+
+function revealed(vault: Vault | undefined, value: Value): Value {
+  if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return value;
+  if (Array.isArray(value)) return value.map((item) => revealed(vault, item));
+  if (isPrivateRef(value)) return vault?.get(value.private) ?? null;
+  return Object.fromEntries(Object.entries(value).map(([key, part]) => [key, revealed(vault, part)]));
+}

@@ -1,0 +1,118 @@
+/**
+ * Sealed messages: how the host turns a message into the `Sealed` that travels, and back.
+ *
+ * The session's cipher encrypts the message's canonical bytes. If the message names blobs, it encrypts `[key, message]` instead,
+ * and each blob travels encrypted under that fresh key. So a session spends one nonce on a message of any size.
+ */
+import { ActRefused } from '../crypto/acts.ts';
+import { keyBytes, tagBytes } from '../crypto/primitives.ts';
+import type { Vault } from '../crypto/vault.ts';
+import { forEachBlobRef, isBlobRef, namesBlobs } from '../kernel/blobs.ts';
+import type { BlobRef } from '../kernel/blobs.ts';
+import { decode, encode } from '../kernel/codec.ts';
+import type { Value } from '../kernel/codec.ts';
+import type { Message } from '../kernel/contract.ts';
+import type { NodeId } from '../kernel/ids.ts';
+import { limits } from '../kernel/limits.ts';
+import { isPrivateRef, privateHandle, sealedKind, sessionHandle } from '../kernel/vault.ts';
+import type { SealedMessage } from '../kernel/vault.ts';
+
+/** A message as the actors at both ends see it. */
+export interface Plain {
+  readonly session: string;
+  readonly message: Message;
+  /** Its canonical bytes. */
+  readonly bytes: Uint8Array;
+}
+
+/** Room in a frame for the session's name, a blob key and what the cipher adds; and for the reference to each encrypted blob. */
+const [reservedBytes, blobRefBytes] = [512, 84];
+const receivedHandle = privateHandle('received');
+const nothing = new Uint8Array(0);
+
+/** The distinct blobs of a message, by name: the order of an object's keys differs between sender and receiver. */
+function blobsIn(message: Message): readonly BlobRef[] {
+  if (!namesBlobs(message)) return [];
+  const refs = new Map<string, BlobRef>();
+  forEachBlobRef(message, (ref) => refs.set(`${ref.blob} ${ref.bytes}`, ref));
+  return [...refs.keys()].sort().map((name) => refs.get(name)!);
+}
+
+function nonceOf(index: number): Uint8Array {
+  const nonce = new Uint8Array(12);
+  new DataView(nonce.buffer).setUint32(8, index);
+  return nonce;
+}
+
+/** Whether a message from outside is a well-formed `Sealed`. */
+export function isSealedMessage(message: Message): message is SealedMessage {
+  const { kind, session, body, blobs } = message;
+  if (kind !== sealedKind || typeof session !== 'string' || session.length > limits.sessionNameLengthMax) return false;
+  if (!(body instanceof Uint8Array) || Object.keys(message).length !== (blobs === undefined ? 3 : 4)) return false;
+  return blobs === undefined || (Array.isArray(blobs) && blobs.every(isBlobRef));
+}
+
+/** The message with private content in place of its reference. */
+function withContent(vault: Vault, plain: Plain, field: string): Plain {
+  const ref = plain.message[field];
+  if (ref === undefined) return plain;
+  const content = isPrivateRef(ref) ? vault.get(ref.private) : undefined;
+  if (!(content instanceof Uint8Array)) throw new ActRefused('unknownContent');
+  const message = { ...plain.message, [field]: content };
+  return { session: plain.session, message, bytes: encode(message) };
+}
+
+/** Throws `ActRefused`, and has then spent no nonce. */
+export function sealMessage(vault: Vault, to: NodeId, plain: Plain, privateField?: string): SealedMessage {
+  const { session, message, bytes } = privateField === undefined ? plain : withContent(vault, plain, privateField);
+  const handle = sessionHandle(to, session);
+  const refs = blobsIn(message);
+  const fits = bytes.length + reservedBytes + refs.length * blobRefBytes <= limits.frameBytesMax;
+  if (!fits || refs.some((ref) => ref.bytes + tagBytes > limits.blobBytesMax)) throw new ActRefused('tooLarge');
+  if (session.length > limits.sessionNameLengthMax) throw new ActRefused('unknownSession');
+  if (refs.length === 0) return { kind: sealedKind, session, body: vault.seal(handle, bytes) };
+  const key = vault.transact((context) => context.random(keyBytes));
+  const body = vault.seal(handle, encode([key, message]));
+  const encrypted = vault.transact(({ primitives, blobs }) =>
+    refs.map((ref, index) => blobs.write(primitives.seal('ChaChaPoly', key, nonceOf(index), nothing, blobs.read(ref)))));
+  return { kind: sealedKind, session, body, blobs: encrypted };
+}
+
+/** Why a decrypted message with these blobs is refused; undefined if it is valid. */
+export type CheckOpened = (message: Message, blobs: readonly BlobRef[]) => string | undefined;
+
+/**
+ * Decrypts a message and checks it. Only then do its blobs go into the store, and its private content into the vault, under
+ * `receivedHandle`. Throws `ActRefused`.
+ */
+export function openMessage(
+  vault: Vault, from: NodeId, sealed: SealedMessage, check: CheckOpened, kinds?: { privateFieldOf(kind: string): string | undefined },
+): Plain {
+  const { session, body, blobs: encrypted = [] } = sealed;
+  const plaintext = vault.open(sessionHandle(from, session), body);
+  const value = decode(plaintext);
+  const [key, decoded] = (Array.isArray(value) && value.length === 2 ? value : [undefined, value]) as [Value?, Message?];
+  if (typeof decoded?.kind !== 'string') throw new ActRefused('malformed');
+  const field = kinds?.privateFieldOf(decoded.kind);
+  const content = field === undefined ? undefined : decoded[field];
+  if (content !== undefined && !(content instanceof Uint8Array)) throw new ActRefused('schema');
+  const message = content === undefined ? decoded : { ...decoded, [field!]: { private: receivedHandle } };
+  const refs = blobsIn(message);
+  const refusal = check(message, refs) ?? (refs.length === encrypted.length ? undefined : 'missingBlob');
+  if (refusal !== undefined) throw new ActRefused(refusal);
+  if (message === value && refs.length === 0) return { session, message, bytes: plaintext };
+  vault.transact(({ primitives, blobs, put }) => {
+    for (const [index, ref] of refs.entries()) {
+      if (!(key instanceof Uint8Array) || key.length !== keyBytes) throw new ActRefused('malformed');
+      const bytes = primitives.open('ChaChaPoly', key, nonceOf(index), nothing, blobs.read(encrypted[index]!));
+      if (bytes?.length !== ref.bytes || blobs.write(bytes).blob !== ref.blob) throw new ActRefused('badBlob');
+    }
+    if (content !== undefined) put(receivedHandle, content, 'memory');
+  });
+  return { session, message, bytes: encode(message) };
+}
+
+/** Erases the private content of the message whose step is over. */
+export function forgetReceived(vault: Vault): void {
+  if (vault.keepOf(receivedHandle) === 'memory') vault.transact(({ forget }) => forget(receivedHandle));
+}
