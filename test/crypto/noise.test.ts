@@ -30,17 +30,19 @@ function follow(p: Primitives, vector: Vector): void {
   });
   for (const { payload, ciphertext } of vector.messages) {
     const [from, to] = [ends[0]!, ends[1]!];
+    let found: Uint8Array[];
     if (isFinished(from.state)) {
       const sent = sealInSession(p, from.session ?? sessionOf(split(p, from.state)), fromHex(payload));
       const read = openInSession(p, to.session ?? sessionOf(split(p, to.state)), sent.sealed);
-      expect([sent.sealed.subarray(8), read.plaintext].map(toHex)).toEqual([ciphertext, payload]);
+      found = [sent.sealed.subarray(8), read.plaintext];
       [from.session, to.session] = [sent.state, read.state];
     } else {
       const sent = writeMessage(p, from.state, fromHex(payload), from.random);
       const read = readMessage(p, to.state, sent.message);
-      expect([concatBytes(...Object.values(sent.message)), read.payload].map(toHex)).toEqual([ciphertext, payload]);
+      found = [concatBytes(...Object.values(sent.message)), read.payload];
       [from.state, to.state] = [sent.state, read.state];
     }
+    expect(found.map(toHex)).toEqual([ciphertext, payload]);
     if (pattern !== 'X') ends = [to, from];
   }
   for (const { state } of ends) expect(toHex(state.h)).toBe(vector['handshake_hash']);

@@ -4,6 +4,7 @@ import type { ActContext } from '../../crypto/acts.ts';
 import { sha256Pure } from '../../crypto/digest.ts';
 import type { KeyPair } from '../../crypto/noise.ts';
 import { keyBytes } from '../../crypto/primitives.ts';
+import { scenarioKey } from '../../crypto/scenario-keys.ts';
 import { equalBytes, toHex } from '../../kernel/bytes.ts';
 
 export const identityHandle = 'identity';
@@ -30,15 +31,10 @@ export function signingSecretOf(vault: ActContext): Uint8Array {
   return vault.primitives.mac('SHA256', identityOf(vault).secret, encoder.encode('orrery/signing key'));
 }
 
-/** INSECURE: anyone can compute it. It lets the nodes of a scenario know each other's keys. */
-function scenarioSecret(vault: ActContext, node: string): Uint8Array {
-  return vault.primitives.hash('SHA256', encoder.encode(`orrery/insecure identity/${node}`));
-}
-
-/** Gives the public key. Without an identity it makes one: at random, or from `scenarioNode`. It never replaces a damaged one. */
+/** Gives the public key. It makes a missing identity: at random, or insecurely from `scenarioNode`. It never replaces a damaged one. */
 export const loadIdentity = defineAct('identity/load', ({ scenarioNode }: { readonly scenarioNode?: string }, vault): Uint8Array => {
   if (vault.get(identityHandle) === undefined) {
-    const secret = scenarioNode === undefined ? vault.random(keyBytes) : scenarioSecret(vault, scenarioNode);
+    const secret = scenarioNode === undefined ? vault.random(keyBytes) : scenarioKey(vault.primitives, scenarioNode);
     vault.put(identityHandle, { secret, publicKey: vault.primitives.publicKey(secret) }, 'disk');
   }
   const { secret, publicKey } = identityOf(vault);
@@ -48,4 +44,4 @@ export const loadIdentity = defineAct('identity/load', ({ scenarioNode }: { read
 
 /** The public keys of the nodes of a scenario. */
 export const scenarioKeys = defineAct('identity/scenario-keys', ({ nodes }: { readonly nodes: readonly string[] }, vault): Uint8Array[] =>
-  nodes.map((node) => vault.primitives.publicKey(scenarioSecret(vault, node))));
+  nodes.map((node) => vault.primitives.publicKey(scenarioKey(vault.primitives, node))));

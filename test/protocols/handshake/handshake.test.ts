@@ -68,7 +68,7 @@ describe.each(['compatible', 'XX', 'XK', 'IK', 'X'] as const)('%s', (handshake) 
     const [alice, bob] = pair(handshake);
     connect(alice, bob);
     const sealed = alice.vault.seal(handle, text);
-    expect(() => bob.vault.open(handle, sealed.with(-1, sealed.at(-1)! ^ 1))).toThrow('notAuthentic');
+    expect(() => bob.vault.open(handle, sealed.with(sealed.length - 1, sealed.at(-1)! ^ 1))).toThrow('notAuthentic');
     expect(bob.vault.open(handle, sealed)).toEqual(text);
     expect(() => bob.vault.open(handle, sealed)).toThrow('replayed');
     expect(() => alice.vault.open(handle, sealed)).toThrow(/^(?:notAuthentic|replayed|oneWay)$/u);
