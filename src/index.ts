@@ -16,8 +16,15 @@ export type { TaskDefinition } from './kernel/tasks.ts';
 export { Count, Duration, NodeId, Schema, Share, withDefault } from './actors/handlers/fields.ts';
 
 // Roles that write their own chart.
-export { act, compute, defineRole, observe, raise, reject, roleSetup, save, send } from './actors/define.ts';
+export { act, answer, compute, decline, defineRole, observe, raise, reject, roleSetup, save, send, vault } from './actors/define.ts';
 export type { RoleDefinition, RoleEvent } from './actors/define.ts';
+
+// Secrets (docs/vault.md).
+export { ActRefused, defineAct, forgetEntries, keepPrivate } from './crypto/acts.ts';
+export type { ActContext, SessionCipher } from './crypto/acts.ts';
+export { privateHandle, sessionHandle } from './kernel/vault.ts';
+export type { PrivateRef } from './kernel/vault.ts';
+export { PrivateRefSchema as Private } from './protocols/define.ts';
 
 // Learning: models, strategies and aggregation rules, with arithmetic that is the same on every engine.
 export { defineTrainable } from './ml/models/own-model.ts';

@@ -64,18 +64,21 @@ function takeEffect(effects: Effect[], { type, to, message }: Fields): Effect | 
 /** A command in a few words. */
 export function commandWords(fields: Fields): string {
   const { type, to, message, id, delayUs, task, key, kind, reason } = fields;
-  if (type === 'send') return `send ${String((message as Fields)['kind'])} to ${String(to)}`;
+  if (type === 'send') return `send ${String((message as Fields)['kind'])} to ${String(to)}${'session' in fields ? ', sealed' : ''}`;
   if (type === 'arm') return `arm ${withTimerNames(String(id))} for ${durationWords(Number(delayUs))}`;
   if (type === 'cancel') return `cancel ${withTimerNames(String(id))}`;
   if (type === 'compute') return `compute ${String(task)} ${String(key)}`;
   if (type === 'save') return `save ${String(key)}`;
   if (type === 'record') return `observe ${String(kind)}`;
   if (type === 'reject') return `reject: ${String(reason)}`;
+  if (type === 'vault') return `vault: ${(fields['calls'] as readonly Fields[]).map(({ act }) => String(act)).join(', ')}`;
+  if (type === 'answer') return `answer operation ${String(id)}`;
+  if (type === 'decline') return `decline operation ${String(id)}: ${String(reason)}`;
   return String(type);
 }
 
 /** The details that the summary omits. */
-function bodyOf({ type, message, value, data, input, generation, event }: Fields): Json {
+function bodyOf({ type, message, value, data, input, generation, event, calls, result }: Fields): Json {
   if (type === 'arm') return { generation: generation ?? null, event: event ?? null };
-  return { send: message, save: value, record: data, reject: data, compute: input }[String(type)] ?? null;
+  return { send: message, save: value, record: data, reject: data, compute: input, vault: calls, answer: result }[String(type)] ?? null;
 }

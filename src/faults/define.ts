@@ -6,6 +6,7 @@ import type * as Schema from 'effect/Schema';
 import type { NodeId } from '../kernel/ids.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { ProtocolDefinition } from '../protocols/define.ts';
+import type { Attacker, AttackerWorld } from './attacker.ts';
 import type { DrawnKind } from './drawn-kind.ts';
 import type { ComputeFault, DiskFault, FrameVerdict, LinkFault, Selection } from './faults.ts';
 import type { SelectorWords } from './selector-words.ts';
@@ -54,6 +55,8 @@ export interface FaultKind<Effect extends BasicEffect, Words> {
   /** A hit ends the node's incarnation. */
   readonly endsLives?: true;
   frames?(effect: Effect): FrameFault;
+  /** Makes the fault's attacker, once for each simulated world. */
+  attacker?(effect: Effect, world: AttackerWorld): Attacker;
 
   // Descriptions.
 
@@ -126,6 +129,8 @@ export interface NodeFaults {
   turnClock(node: NodeId, jumpUs: number, driftPpm: number): boolean;
   /** Begins a fault of a node's disk, which hits whenever a save or a restart meets it; null ends it. */
   faultDisk(node: NodeId, fault: string, disk: DiskFault | null): void;
+  /** Lets the fault's attacker strike a node; only the simulator can. */
+  attack?(node: NodeId, fault: string): boolean;
 }
 
 /** What a fault does to frames while it lasts. */

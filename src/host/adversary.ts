@@ -3,7 +3,7 @@
  *
  * The fold is that of any actor, (state, Input) → (state, commands), so that the trace or journal
  * of an adversary folds offline like any other. The second copy has timers, tasks and records of
- * its own under a prefix, and its own dice; both have one identity on the wire.
+ * its own under a prefix, and its own dice; both have one identity on the wire, and one vault.
  */
 import type { Given, Turn, Wrapping } from '../actors/adversaries/define.ts';
 import { ownPrefix } from '../actors/adversaries/define.ts';
@@ -130,9 +130,13 @@ function isIssued(command: StepCommand): command is IssuedCommand {
   return command.type !== 'arm' && command.type !== 'cancel' && command.type !== 'act';
 }
 
+const isOfVault = ({ type }: InputEvent): boolean => type === 'vaultDone' || type === 'vaultRefused';
+const isOwnTicket = (ticket: Value | undefined): boolean => typeof ticket === 'string' && ticket.startsWith(ownPrefix);
+
 /** Whether an event concerns the adversary alone. */
 function isItsOwn(event: InputEvent): boolean {
   if (event.type === 'overheard' || event.type.startsWith(ownPrefix)) return true;
+  if (isOfVault(event)) return isOwnTicket(event['ticket']);
   return (event.type === 'computed' || event.type === 'computeFailed') && String(event['key']).startsWith(ownPrefix);
 }
 
@@ -151,6 +155,8 @@ function underTwin(command: StepCommand): StepCommand {
     case 'compute':
     case 'save':
       return { ...command, key: twinName(command.key) };
+    case 'vault':
+      return isOwnTicket(command.ticket) ? command : { ...command, ticket: { [twinPrefix]: command.ticket } };
     default:
       return command;
   }
@@ -164,6 +170,11 @@ function routed(event: InputEvent, copies: 1 | 2): readonly Given[] {
   if (copies === 1) return [{ copy: 0, event }];
   if (event.type.startsWith(twinPrefix)) return [{ copy: 1, event: { ...event, type: event.type.slice(twinPrefix.length) } }];
   if (event.type.startsWith('xstate.after')) return [{ copy: 0, event }];
+  if (event.type === 'operation') return [{ copy: 0, event }];
+  if (isOfVault(event)) {
+    const ticket = (event['ticket'] as ValueMap | null)?.[twinPrefix];
+    return [ticket === undefined ? { copy: 0, event } : { copy: 1, event: { ...event, ticket } }];
+  }
   if (answers.has(event.type)) {
     const key = String(event['key']);
     if (!key.startsWith(twinPrefix)) return [{ copy: 0, event }];

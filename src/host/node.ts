@@ -10,6 +10,7 @@ import type { RoleDefinition } from '../actors/define.ts';
 import { assert, InvariantViolation, present } from '../kernel/assert.ts';
 import { ActRefused } from '../crypto/acts.ts';
 import { signatureBytes } from '../crypto/identity.ts';
+import { tagBytes } from '../crypto/primitives.ts';
 import { usesVault } from '../crypto/vault.ts';
 import { blobBytesIn, forEachBlobRef, namesBlobs } from '../kernel/blobs.ts';
 import { fromHex, toHex } from '../kernel/bytes.ts';
@@ -89,6 +90,7 @@ export class HostedNode {
   /** Answers of the vault that the actor has yet to get, and how many it has got since there were none. */
   #answers: VaultEvent[] | undefined;
   #answersInARow = 0;
+  #awaitsRestored = false;
 
   /** With `pure` each input is stepped twice and the answers are compared. */
   constructor(specification: NodeSpecification, ports: HostPorts, root: DrawKey, pure = false) {
@@ -161,6 +163,7 @@ export class HostedNode {
     const result = this.#pure ? this.#takeTwice(event.type, undefined, () => this.#actor.start(input)) : this.#actor.start(input);
     this.#state = result.state;
     this.#carry(result.commands, stamp, sequence);
+    this.#awaitsRestored = this.#answers !== undefined;
   }
 
   /** Ends the incarnation: everything in memory is gone. */
@@ -179,12 +182,19 @@ export class HostedNode {
     const result = this.#pure ? this.#stepTwice(before, input) : this.#actor.step(this.id, before, input);
     this.#state = result.state;
     this.#carry(result.commands, input, sequence);
-    if (this.#ports.vault !== undefined) forgetReceived(this.#ports.vault);
+    if (this.#ports.vault === undefined) return;
+    this.#awaitsRestored = false;
+    forgetReceived(this.#ports.vault);
   }
 
-  /** Takes the vault's oldest answer. A world gives these to the actor before any other input but `restored`. */
+  /** Whether an answer of the vault is due. Answers precede every other input but `restored`. */
+  get hasAnswers(): boolean {
+    return this.#answers !== undefined && this.#answers.length > 0 && !this.#awaitsRestored && !this.finished;
+  }
+
+  /** Takes the vault's oldest answer, if one is due. */
   nextAnswer(): VaultEvent | undefined {
-    const answer = this.finished ? undefined : this.#answers?.shift();
+    const answer = this.hasAnswers ? this.#answers!.shift() : undefined;
     this.#answersInARow = answer === undefined ? 0 : this.#answersInARow + 1;
     if (this.#answersInARow <= limits.vaultAnswersInARowMax) return answer;
     const words = `${this.id} got ${limits.vaultAnswersInARowMax} answers of its vault in a row: does each answer cause another command?`;
@@ -246,7 +256,10 @@ export class HostedNode {
 
   /** The blob limits for an incoming message of this kind. Simulated links carry and charge for the referenced blobs. */
   blobsOf(kind: string): BlobBounds {
-    return this.vocabulary.blobsOf(kind, this.config);
+    if (kind !== sealedKind || this.role.ciphers === undefined) return this.vocabulary.blobsOf(kind, this.config);
+    // The kind inside is not known yet; `open` applies its own limits.
+    const all = this.role.protocols.flatMap(({ messages }) => messages.map((one) => this.vocabulary.blobsOf(one.kind, this.config)));
+    return { blobsMax: Math.max(...all.map((one) => one.blobsMax)), bytesMax: Math.max(...all.map((one) => one.bytesMax)) + tagBytes };
   }
 
   #blobsIn(message: Message): typeof noBlobs {
@@ -425,13 +438,16 @@ export class HostedNode {
       actor: this.#state === undefined ? null : this.#actor.persist(this.#state),
       timers: this.timers.save(),
       occurrences: this.#destinations.save(),
-      ...(this.#answers === undefined ? {} : { answers: [...this.#answers] }),
+      ...(this.#answers === undefined ? {} : { answers: [...this.#answers], inARow: this.#answersInARow, early: this.#awaitsRestored }),
     };
   }
 
   load(saved: Value): void {
-    const state = saved as unknown as { incarnation: number; actor: Value; timers: Value; occurrences: Value; answers?: VaultEvent[] };
-    this.#answers = state.answers?.slice();
+    const state = saved as unknown as { incarnation: number; actor: Value; timers: Value; occurrences: Value };
+    const { answers, inARow = 0, early = false } = saved as { answers?: VaultEvent[]; inARow?: number; early?: boolean };
+    this.#answers = answers?.slice();
+    this.#answersInARow = inARow;
+    this.#awaitsRestored = early;
     this.#incarnation = state.incarnation;
     this.#state = state.actor === null ? undefined : this.#actor.revive(state.actor);
     this.timers.load(state.timers);

@@ -42,6 +42,9 @@ export function isPrivateRef(value: Value): value is PrivateRef {
   return typeof handle === 'string' && handle.startsWith(privateHandle('')) && Object.keys(value!).length === 1;
 }
 
+/** The vault's key on a simulated disk. It is among the `damaged` of `restored` if bit rot has emptied the vault. */
+export const vaultRecord = '$vault';
+
 export const sealedKind = 'Sealed';
 
 /** What travels in place of a message that was sent under a session (host/sealing). */

@@ -16,11 +16,14 @@ export class DirectCauses {
   readonly #latest = new Map<NodeId, number>();
   /** Pending requests: the requesting step, by node and request. */
   readonly #asked = new Map<string, number>();
+  /** The steps whose vault commands are not answered yet, oldest first. Such an answer counts as that of a task. */
+  readonly #askedVault = new Map<NodeId, number[]>();
 
   /** A node asked its host for something; the answer to a save or a task is caused by the step that asked last. */
   command(step: number, node: NodeId, command: StepCommand): void {
     if (command.type === 'save') this.#asked.set(`${node} save ${command.key} ${command.ticket}`, step);
     else if (command.type === 'compute') this.#asked.set(`${node} task ${command.task} ${command.key}`, step);
+    else if (command.type === 'vault') this.#askedVault.set(node, [...(this.#askedVault.get(node) ?? []), step]);
   }
 
   /** Registers the next step and returns the kind and step of its cause; `cause` is the cause as far as the world knows it. */
@@ -33,7 +36,11 @@ export class DirectCauses {
   #causeOf(node: NodeId, event: Input['event'], cause: number | null): readonly [CauseKind, number | undefined] {
     switch (event.type) {
       case 'start':
+        this.#askedVault.delete(node);
         return ['life', this.#latest.get(node)];
+      case 'vaultDone':
+      case 'vaultRefused':
+        return ['task', this.#askedVault.get(node)?.shift()];
       // Journals of live nodes record the requesting step; the simulator does not.
       case 'saved':
       case 'saveFailed':

@@ -8,6 +8,8 @@
 import { sha256Pure } from '../crypto/digest.ts';
 import { ed25519Pure } from '../crypto/ed25519.ts';
 import type { SignatureScheme } from '../crypto/identity.ts';
+import type { Primitives } from '../crypto/primitives.ts';
+import { primitivesPure } from '../crypto/primitives-pure.ts';
 import { SimulatedIdentities } from '../crypto/simulated-identities.ts';
 import type { IntentWatch } from '../host/intent.ts';
 import type { SignerPort } from '../host/ports.ts';
@@ -33,6 +35,7 @@ import type { Prepared, Supplies } from '../scenario/prepare.ts';
 import type { Registry } from '../scenario/registry.ts';
 import { startSeedOf } from '../scenario/resolved.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
+import { hasAttacker } from '../simulator/attackers.ts';
 import type { Witness } from '../simulator/recorder.ts';
 import { decodeRecording, recordingName } from '../simulator/recording.ts';
 import type { Recording } from '../simulator/recording.ts';
@@ -47,6 +50,8 @@ export interface ExecutePorts extends Omit<Supplies, 'sha256' | 'publicKeyOf'> {
   readonly sha256?: Sha256;
   /** Ed25519; defaults to the pure implementation, for platforms without a native one. Signatures and verification results are equal. */
   readonly signatures?: SignatureScheme;
+  /** Real cryptography, for runs that need it; defaults to the pure implementation. Results are equal. */
+  readonly primitives?: Primitives;
   /** Creates the task runner that stores its results in `blobs`. */
   readonly runnerFor: (blobs: BlobStore) => TaskRunner;
   /** Seconds of a monotonic clock. */
@@ -159,6 +164,7 @@ class RunningScenario {
       runner: this.#ports.runnerFor(this.#blobs),
       blobs: this.#blobs,
       signer,
+      primitives: this.#scenario.cryptography === 'real' || hasAttacker(faults) ? (this.#ports.primitives ?? primitivesPure) : undefined,
       pinned: this.#prepared.pinned,
       watcher: this.#judged.watcher,
       pure: this.#ports.pure,

@@ -10,6 +10,7 @@ import { breakingRecorder } from './break-point.ts';
 import { concludeRun, takeFolder } from './conclude.ts';
 import { ownRolesOf } from '../scenario/role-files.ts';
 import { ed25519Node } from '../platform/ed25519.ts';
+import { primitivesNode } from '../platform/primitives.ts';
 import { execute } from './execute.ts';
 import type { RunFolder } from './folder.ts';
 import { gunzipData } from '../platform/gunzip.ts';
@@ -41,6 +42,7 @@ export async function simulateScenario(scenario: ResolvedScenario, registry: Reg
       gunzip: gunzipData,
       sha256: sha256Node,
       signatures: ed25519Node,
+      primitives: primitivesNode,
       runnerFor: program.beside(cachedRunners(pool, options.taskMemory)),
       wallSeconds: () => performance.now() / 1_000,
       yieldTurn: () => new Promise((done) => setImmediate(done)),

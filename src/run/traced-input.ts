@@ -1,6 +1,7 @@
 /**
  * Decodes inputs from a trace (simulator/recorder): a stamp, followed by an event or, for a message, its sender and content.
  *
+ * A sealed message is stored as its actor saw it, with its session.
  * A signed frame also has its sender's incarnation. The signature is stored only for live runs; in a simulated run it follows from
  * the seed, and is recomputed when it is read.
  */
@@ -9,7 +10,7 @@ import { ed25519Pure } from '../crypto/ed25519.ts';
 import { SimulatedIdentities } from '../crypto/simulated-identities.ts';
 import { signedLate } from '../host/frames.ts';
 import type { SignStatement } from '../host/frames.ts';
-import { messageEvent } from '../host/frames.ts';
+import { messageEvent, openedEvent } from '../host/frames.ts';
 import { toHex } from '../kernel/bytes.ts';
 import type { Value } from '../kernel/codec.ts';
 import type { Input, InputEvent, Message } from '../kernel/contract.ts';
@@ -39,6 +40,7 @@ export class TracedInputs {
     const from = rest[0] as NodeId;
     const message = rest.at(-1) as Message;
     if (rest.length === 2) return messageEvent({ from, incarnation: 0, to, message });
+    if (typeof rest[1] === 'string') return openedEvent(from, { session: rest[1], message });
     const statement = { from, incarnation: rest[1] as number, to, message };
     if (rest.length === 4) return messageEvent({ ...statement, signature: rest[2] as string });
     return messageEvent(signedLate(statement, this.#sign));

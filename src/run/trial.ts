@@ -16,6 +16,7 @@ import type { Witness } from '../simulator/recorder.ts';
 import { InlineRunner } from '../compute/inline-runner.ts';
 import { TaskCache } from '../compute/task-cache.ts';
 import { ed25519Node } from '../platform/ed25519.ts';
+import { primitivesNode } from '../platform/primitives.ts';
 import { execute } from './execute.ts';
 import type { Execution } from './execute.ts';
 import { gunzipData } from '../platform/gunzip.ts';
@@ -73,6 +74,7 @@ export class TrialRunner {
       gunzip: gunzipData,
       sha256: sha256Node,
       signatures: ed25519Node,
+      primitives: primitivesNode,
       runnerFor: program.beside((blobs) => this.#runner(blobs)),
       wallSeconds: () => performance.now() / 1_000,
       sliceSecondsMax,

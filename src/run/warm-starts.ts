@@ -13,6 +13,7 @@ import type { Value } from '../kernel/codec.ts';
 import { murmur128 } from '../kernel/murmur.ts';
 import type { Prepared } from '../scenario/prepare.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
+import { hasAttacker } from '../simulator/attackers.ts';
 import type { JudgedStart } from './judged-run.ts';
 
 /** The state of a run at the end of its warm start. */
@@ -75,6 +76,6 @@ export class WarmStarts {
 
 /** A warm start cannot be shared if a fault acts during it. */
 function sharesStart({ warm, faults }: ResolvedScenario): boolean {
-  return warm !== undefined && !faults.some(({ trigger, effect }) =>
+  return warm !== undefined && !hasAttacker(faults) && !faults.some(({ trigger, effect }) =>
     faultKindOf(effect).fromStart === true || (trigger.kind === 'time' && trigger.atUs < warm.untilUs));
 }

@@ -136,6 +136,7 @@ class Resolver {
       seed,
       salt,
       ...(words[youngerKey('draws', this.#registry)] === 2 ? { draws: 2 } : {}),
+      ...(words[youngerKey('cryptography', this.#registry)] === 'real' ? { cryptography: 'real' } : {}),
       ...(warm === undefined ? {} : { warm }),
       world: this.#options.world ?? words.world ?? 'sim',
       nodes,

@@ -70,6 +70,8 @@ export interface ResolvedScenario {
   readonly reseed: readonly Reseed[];
   /** The share of buggify points that are enabled, above 0 (see kernel/buggify); left out where none are. */
   readonly buggify?: number;
+  /** Left out where simulated vaults may use stand-ins. */
+  readonly cryptography?: 'real';
   /** The recording of a live run that is re-created, by its path relative to the scenario file; left out where there is none. */
   readonly recording?: string;
   /** Where data files are looked for besides the scenario's own folder, relative to it; left out where nothing is said. */

@@ -110,6 +110,10 @@ const dataFolderWord = optional(
   Schema.String.annotate({ description: 'Where data files of your own are looked for first: a path from the folder of this file.' }),
 );
 
+const cryptographyWord = optional(Schema.Literals(['stand-in', 'real']).annotate({
+  description: 'What simulated vaults compute with: fast stand-ins when left out, unless a fault attacks secrets. Live nodes ignore it.',
+}));
+
 const drawsWord = optional(Schema.Literals([1, 2]).annotate({
   description: 'The version of random draws; 1 when left out. Version 2 is faster, and makes another run of the same seed.',
 }));
@@ -139,6 +143,7 @@ function makeSchema(registry: Registry): LooseSchema {
     [dataFolderKey(registry)]: dataFolderWord,
     [youngerKey('programFolder', registry)]: programFolderWord,
     [youngerKey('draws', registry)]: drawsWord,
+    [youngerKey('cryptography', registry)]: cryptographyWord,
     [youngerKey('warm', registry)]: optional(warmWords),
   };
   const lifted = [...registry.sections.values()].flatMap(({ topLevel = {} }) => Object.entries(topLevel));

@@ -63,6 +63,7 @@ export function scenarioWordsOf(scenario: ResolvedScenario, registry: Registry):
     seed: scenario.seed,
     salt: scenario.salt,
     [youngerKey('draws', registry)]: scenario.draws ?? 1,
+    ...(scenario.cryptography === undefined ? {} : { [youngerKey('cryptography', registry)]: scenario.cryptography }),
     ...(warm === undefined ? {} : { [youngerKey('warm', registry)]: { until: warm.untilUs, seed: warm.seed } }),
     world: scenario.world,
     nodes: Object.fromEntries(Object.entries(scenario.nodes).map(([role, indices]) => [role, nodeWordsOf(indices)])),

@@ -11,12 +11,13 @@ import type { Value } from '../kernel/codec.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { deviceFailed } from '../kernel/tasks.ts';
 import type { Micros } from '../kernel/time.ts';
+import { vaultRecord } from '../kernel/vault.ts';
 import type { DiskFault } from '../faults/faults.ts';
 import type { Chance } from './chance.ts';
 import type { SimCompute } from './compute.ts';
 import type { SavedEvent, SimEvent } from './timeline.ts';
 import type { FaultWorld } from '../faults/fault-engine.ts';
-import type { Intake } from './sim-node.ts';
+import type { Intake } from './intake.ts';
 import type { Network } from './network.ts';
 import type { Playback } from './playback.ts';
 import type { Recorder } from './recorder.ts';
@@ -74,6 +75,7 @@ export class Lifecycle {
     const rotting = playback?.damagedAt(id, incarnation, timeline.now);
     const { records, revisions, removed, damaged, lost, rotten } = node.disk.recover(key, node.diskFault, rotting);
     for (const _ of rotten) for (const fault of node.diskFaultsThat((disk) => (disk.bitRot ?? 0) > 0)) recorder.hit(fault, 'bitRot', id);
+    if (rotten.includes(vaultRecord)) node.secrets?.vault.load([]);
     if (incarnation > 0 || Object.keys(records).length > 0) {
       recorder.observe(id, 'world-restored', { incarnation, revisions, removed, damaged, lost }, true);
     }
@@ -110,7 +112,8 @@ export class Lifecycle {
 
   // Saves and tasks.
 
-  store(node: SimNode, command: SaveCommand): void {
+  /** Returns why the save will fail, or ''. */
+  store(node: SimNode, command: SaveCommand): string {
     const { timeline, chance, recorder } = this.#parts;
     const { now } = timeline;
     const { incarnation } = node.hosted;
@@ -128,6 +131,7 @@ export class Lifecycle {
     const at = playback?.momentOf(node, what, occurrence, now, answerAt) ?? answerAt;
     const answer = { kind: 'saved', node: node.id, incarnation, revision, key, ticket, failed: reason ?? failed } as const;
     timeline.push(at, chance.ofNode(node.id, incarnation, what, occurrence), answer);
+    return answer.failed;
   }
 
   /** A save is answered, unless the disk stalls: then it is kept, and all behind it, in order. */
@@ -142,9 +146,18 @@ export class Lifecycle {
       return;
     }
     const { key, ticket, failed } = event;
+    if (key === vaultRecord && node.secrets !== undefined) return this.#vaultWritten(node, event);
     if (failed !== '') return intake.inform(node, { type: 'saveFailed', key, ticket, reason: failed }, drawKey);
     this.#acknowledge(node, event);
     intake.inform(node, { type: 'saved', key, ticket }, drawKey);
+  }
+
+  /** The vault has answered a failed write at once. */
+  #vaultWritten(node: SimNode, event: SavedEvent): void {
+    if (event.failed !== '') return;
+    this.#acknowledge(node, event);
+    node.secrets!.written();
+    this.#parts.intake.carryOn(node);
   }
 
   #acknowledge(node: SimNode, { key, revision }: SavedEvent): void {
@@ -221,7 +234,7 @@ export class Lifecycle {
         const node = get(id);
         if (!node.pausedBy.has(fault)) return;
         node.pausedBy = withFault(node.pausedBy, fault, null);
-        if (node.mailboxSize > 0) this.#parts.intake.scheduleWake(node);
+        if (node.mailboxSize > 0 || node.hosted.hasAnswers) this.#parts.intake.scheduleWake(node);
       },
       slowNode: (id, fault, factor) => {
         const node = get(id);

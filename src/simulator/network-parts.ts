@@ -18,7 +18,8 @@ import type { SimEvent, Timeline } from './timeline.ts';
 import type { Carriage, Links, Load } from './links.ts';
 import type { Arrival, Playback } from './playback.ts';
 import type { Recorder } from './recorder.ts';
-import type { Intake, SimNode } from './sim-node.ts';
+import type { Intake } from './intake.ts';
+import type { SimNode } from './sim-node.ts';
 
 /** How a node looks to a handshake: `closed` refuses, `paused` keeps silent, `dark` is not there. */
 export type Reachability = 'up' | 'paused' | 'closed' | 'dark';

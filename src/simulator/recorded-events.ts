@@ -7,7 +7,7 @@ import type { DrawKey } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import type { Chance } from './chance.ts';
 import type { SimEvent } from './timeline.ts';
-import type { Intake } from './sim-node.ts';
+import type { Intake } from './intake.ts';
 import type { Network } from './network.ts';
 import type { Playback } from './playback.ts';
 import { peerOfEvent } from './recording.ts';

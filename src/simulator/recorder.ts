@@ -12,7 +12,7 @@ import type { StepCommand } from '../host/stepper/stepper.ts';
 import { encodedText } from '../kernel/canonical-writer.ts';
 import type { CanonicalWriter, EncodedText } from '../kernel/canonical-writer.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
-import type { Input } from '../kernel/contract.ts';
+import type { Input, SendCommand } from '../kernel/contract.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { withoutNotes } from '../kernel/notes.ts';
 import { NameTable } from '../kernel/name-table.ts';
@@ -178,6 +178,8 @@ export class Recorder {
 
   /** What is before a message in the record of its arrival; run/traced-input reads it. */
   #messageHead(record: CanonicalWriter, input: Input, sender: number | undefined): CanonicalWriter {
+    const session = input.event['session'] as string | undefined;
+    if (session !== undefined) return this.#peer(stamped(record, 6, input), input.event['from'] as NodeId, sender).spelledOut(session);
     const signed = input.event['signed'] as SignedFrame | undefined;
     this.#peer(stamped(record, signed === undefined ? 5 : this.#keepsSignatures ? 7 : 6, input), input.event['from'] as NodeId, sender);
     if (signed === undefined) return record;
@@ -198,7 +200,9 @@ export class Recorder {
     if (frame !== undefined) {
       frame.number = trace.sequence;
       this.counters.charge(frame.kind, frame.sizeBytes);
-      this.#peer(record.array(3).encoded(sendWord), frame.to, frame.receiver).written(frame.bytes);
+      const { plain } = frame;
+      this.#peer(record.array(plain === undefined ? 3 : 4).encoded(sendWord), frame.to, frame.receiver).written((plain ?? frame).bytes);
+      if (plain !== undefined) record.spelledOut(plain.session);
     } else {
       this.#otherCommand(record, command, generation);
     }
@@ -299,6 +303,10 @@ export class Recorder {
     this.#lastInput = state.lastInput;
   }
 }
+
+/** A `send` as readers of a trace get it. */
+export const tracedSend = ({ to, message, session }: SendCommand): Value =>
+  (session === undefined ? ['send', to, message] : ['send', to, message, session]);
 
 /** The start of an input's record; its other elements follow. */
 function stamped(record: CanonicalWriter, elements: number, { at, mono, dice }: Input): CanonicalWriter {

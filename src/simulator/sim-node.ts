@@ -6,9 +6,10 @@
  *
  * A node is its own host's port for timers and records, so that no event looks a node up by its id.
  */
+import { usesVault } from '../crypto/vault.ts';
 import type { NodeClock } from '../faults/clocks.ts';
 import type { ComputeFault, DiskFault } from '../faults/faults.ts';
-import { messageEvent, readAgain } from '../host/frames.ts';
+import { messageEvent } from '../host/frames.ts';
 import type { Frame, Vocabulary } from '../host/frames.ts';
 import { HostedNode } from '../host/node.ts';
 import type { NodeSpecification } from '../host/node.ts';
@@ -18,21 +19,22 @@ import type { StepCommand } from '../host/stepper/stepper.ts';
 import type { Timer } from '../host/timers.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { Input, InputEvent, RecordCommand, RejectCommand, Stamp } from '../kernel/contract.ts';
+import { numberedKey } from '../kernel/draws.ts';
 import type { DrawKey } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
 import { NameTable } from '../kernel/name-table.ts';
 import { ShortHash } from '../kernel/short-hash.ts';
 import type { Micros } from '../kernel/time.ts';
+import type { SealedMessage } from '../kernel/vault.ts';
 import type { Chance } from './chance.ts';
 import type { Pending, SavedEvent } from './timeline.ts';
-import type { Playback } from './playback.ts';
 import type { RecordedNode, Recorder } from './recorder.ts';
+import { SimVault } from './sim-vault.ts';
+import type { VaultSurroundings } from './sim-vault.ts';
 import type { Standstill } from './standstill.ts';
 import type { Disk } from './storage.ts';
-import type { Timeline } from './timeline.ts';
 import type { SimTimers, TimerSlot } from './timers.ts';
-import type { WireForm } from './world-options.ts';
 
 /** `waiting` has not started yet, `dark` lost power, `closed` lost its process, `left` shut down gracefully. */
 export type NodeStatus = 'waiting' | 'up' | 'dark' | 'closed' | 'left';
@@ -47,6 +49,8 @@ export interface StalledSave {
 export interface NodeSurroundings {
   readonly ports: Omit<HostPorts, 'timers' | 'observer'>;
   readonly pure: boolean;
+  readonly vaults: VaultSurroundings;
+  readonly attackers: { observed(node: NodeId, kind: string, data: ValueMap): void } | undefined;
   readonly chance: Chance;
   readonly recorder: Recorder;
   readonly timers: SimTimers;
@@ -69,6 +73,9 @@ export function withFault<Effect>(faults: InForce<Effect>, id: string, effect: E
   return inForce(effect === null ? [...faults].filter(([other]) => other !== id) : [...faults, [id, effect]]);
 }
 
+/** Derives the draws of a vault's answer from those of the input before it; frames use other numbers (network-parts). */
+const answerBranch = 6;
+
 const observationHash = new ShortHash();
 
 export class SimNode implements ObserverPort, TimerPort, RecordedNode {
@@ -79,6 +86,7 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
   readonly hosted: HostedNode;
   readonly clock: NodeClock;
   readonly disk: Disk;
+  readonly secrets: SimVault | undefined;
   status: NodeStatus = 'waiting';
   /** A paused process keeps its memory and handles nothing. */
   pausedBy: InForce<true> = noFaults;
@@ -103,11 +111,16 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
   /** Of the input that is being handed to the host: its frame, and the step that caused it. */
   #frame: Frame | undefined;
   #cause: number | null = null;
+  /** Of a node with a vault: the draws and the number of its latest input. */
+  #latest: { readonly key: DrawKey; readonly step: number } | null = null;
 
   constructor(specification: NodeSpecification, index: number, clock: NodeClock, disk: Disk, world: NodeSurroundings) {
     const { transport, store, compute, blobs, signer } = world.ports;
-    const ports = { transport, store, compute, blobs, signer, timers: this, observer: this };
-    this.id = specification.id;
+    const { id, role } = specification;
+    const secrets = usesVault(role) ? new SimVault(id, role, disk, world.chance.standing(`${id} vault`), world.vaults) : undefined;
+    const ports = { transport: secrets ?? transport, store, compute, blobs, signer, timers: this, observer: this, vault: secrets?.vault };
+    this.secrets = secrets;
+    this.id = id;
     this.index = index;
     this.role = specification.role.name;
     this.hosted = new HostedNode(specification, ports, world.chance.root, world.pure);
@@ -184,7 +197,11 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
 
   /** Whether an input that arrives now can be handled at once. */
   idleAt(now: Micros): boolean {
-    return !this.stepping && !this.paused && this.busyUntil <= now && this.mailboxSize === 0;
+    return !this.stepping && !this.paused && this.busyUntil <= now && this.mailboxSize === 0 && !this.awaitsVault;
+  }
+
+  get awaitsVault(): boolean {
+    return this.secrets !== undefined && (this.secrets.isWriting || this.hosted.hasAnswers);
   }
 
   get mailboxFull(): boolean {
@@ -221,16 +238,47 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
 
   /** Handles one input now, or drops a stale timer, which costs no service time. A recorded stamp sets the clock. */
   handle(pending: Pending, now: Micros, serviceUs: Micros, recorded?: Stamp): void {
+    const frame = pending.kind === 'message' ? pending.frame : undefined;
+    if (this.secrets !== undefined && frame !== undefined && this.hosted.isSealed(frame.message)) {
+      return this.#handleSealed(frame, frame.message, now, serviceUs);
+    }
     const event = this.#eventOf(pending);
     if (event === undefined) return;
-    const frame = pending.kind === 'message' ? pending.frame : undefined;
     if (recorded !== undefined) this.clock.set(now, recorded);
-    const dice = recorded?.dice ?? this.#world.chance.dice(pending.kind === 'message' ? pending.frame.drawKey : pending.drawKey);
     this.#frame = frame;
     this.#cause = pending.kind === 'timer' ? pending.cause : (frame?.cause ?? null);
+    this.#step(event, pending.kind === 'message' ? pending.frame.drawKey : pending.drawKey, now, serviceUs, frame?.bytes, recorded);
+  }
+
+  #handleSealed(frame: Frame, sealed: SealedMessage, now: Micros, serviceUs: Micros): void {
+    const { event, bytes, refusal } = this.hosted.open(frame.from, sealed);
+    if (refusal === undefined) {
+      this.#frame = frame;
+    } else {
+      this.#world.recorder.fate(frame, refusal);
+      this.#world.recorder.reject(this.id, refusal);
+    }
+    this.#cause = refusal === undefined ? frame.cause : null;
+    this.#step(event, frame.drawKey, now, serviceUs, bytes);
+  }
+
+  /** Gives the actor the answers of its vault, all at this moment, until there are none or it has to wait. */
+  takeAnswers(now: Micros, serviceUs: Micros): void {
+    while (this.up && !this.paused && this.secrets?.isWriting === false) {
+      const answer = this.hosted.nextAnswer();
+      if (answer === undefined) return;
+      this.#cause = this.#latest!.step;
+      this.#step(answer, numberedKey(this.#latest!.key, answerBranch), now, serviceUs);
+    }
+  }
+
+  #step(event: InputEvent, key: DrawKey, now: Micros, serviceUs: Micros, bytes?: Uint8Array, recorded?: Stamp): void {
+    const { chance, recorder } = this.#world;
+    const dice = recorded?.dice ?? chance.dice(key);
     this.#beginStep(now, serviceUs);
-    this.hosted.handle({ at: this.clock.wall(now), mono: this.clock.mono(now), dice, event }, frame?.bytes);
+    this.hosted.handle({ at: this.clock.wall(now), mono: this.clock.mono(now), dice, event }, bytes);
     this.stepping = false;
+    if (this.secrets !== undefined) this.#latest = { key, step: recorder.lastInput };
   }
 
   // The ports of its host.
@@ -251,6 +299,7 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
     const { honest } = this.hosted;
     recorder.observeBy(this, kind, data, honest, standstill && observationHash.begin().word(this.index));
     standstill?.observed(observationHash.end());
+    this.#world.attackers?.observed(this.id, kind, data);
     // A fault triggered by this observation applies here, before the step's next command.
     if (honest) triggers.recorded(kind, data);
     return this.up;
@@ -295,11 +344,13 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
     this.busyUntil = 0;
     this.stalledSaves = [];
     this.hosted.stop();
+    this.secrets?.crash();
   }
 
   *values(): Generator<Value> {
     yield* this.hosted.values;
     yield* this.disk.values();
+    yield* this.secrets?.values() ?? [];
     for (const pending of this.#mailbox) {
       if (pending.kind === 'message') yield pending.frame.message;
       else if (pending.kind === 'host') yield pending.event;
@@ -321,6 +372,7 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
       busyUntil: this.busyUntil,
       wakePending: this.wakePending,
       mailbox: this.#mailbox.slice(this.#mailbox.length - this.#mailboxSize) as unknown as Value,
+      ...(this.secrets === undefined ? {} : { secrets: this.secrets.save(), latest: this.#latest as unknown as Value }),
     };
   }
 
@@ -329,7 +381,10 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
       hosted: Value; clock: Value; disk: Value; uses: Value; status: NodeStatus; pausedBy: [string, true][];
       slowedBy: [string, number][]; diskFaults: [string, DiskFault][]; computeFaults: [string, ComputeFault][];
       stalledSaves: StalledSave[]; busyUntil: Micros; wakePending: boolean; mailbox: Pending[];
+      secrets?: Value; latest?: { key: DrawKey; step: number };
     };
+    this.secrets?.load(state.secrets!);
+    this.#latest = state.latest ?? null;
     this.hosted.load(state.hosted);
     this.clock.load(state.clock);
     this.disk.load(state.disk);
@@ -344,100 +399,5 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
     this.wakePending = state.wakePending;
     this.#mailbox = [...state.mailbox];
     this.#mailboxSize = state.mailbox.length;
-  }
-}
-
-// How an input reaches its actor: at once, or through the mailbox of a node that is busy or paused.
-//
-// What comes from outside is checked here against the role's vocabulary. Only messages may find a
-// mailbox full; timers and answers of the own host always fit, because their number is bounded by
-// limits of their own and an actor that lost one would wait forever.
-
-export interface IntakeParts {
-  readonly timeline: Timeline;
-  readonly byIndex: readonly SimNode[];
-  readonly recorder: Recorder;
-  /** Time that a node needs for one input. */
-  readonly serviceUs: Micros;
-  /** Whether receivers are given their own copy of each message. */
-  readonly wire: WireForm | undefined;
-  /** Told of a node whose chart has reached a final state. */
-  readonly onFinished: (node: SimNode) => void;
-  /** Where the run of live nodes is re-created: it knows the moments, clocks and dice of their inputs. */
-  readonly playback: Playback | undefined;
-}
-
-export class Intake {
-  readonly #parts: IntakeParts;
-
-  constructor(parts: IntakeParts) {
-    this.#parts = parts;
-  }
-
-  /** A frame has arrived at its receiver. */
-  deliver(sent: Frame): void {
-    const { byIndex, recorder, wire } = this.#parts;
-    const frame = wire === 'bytes' ? readAgain(sent) : sent;
-    const node = byIndex[frame.receiver!]!;
-    if (!node.up) return recorder.fate(frame, 'lost');
-    const refusal = frame.isChecked === true ? undefined : node.hosted.refusalOf(frame);
-    if (refusal === undefined) this.hand(node, { kind: 'message', frame });
-    else this.#refuse(frame, refusal);
-  }
-
-  #refuse(frame: Frame, reason: string): void {
-    this.#parts.recorder.fate(frame, reason);
-    this.#parts.recorder.reject(frame.to, reason);
-  }
-
-  /** Delivers a host event; does nothing if the node is down. */
-  inform(node: SimNode, event: InputEvent, drawKey: DrawKey): void {
-    this.hand(node, { kind: 'host', event, drawKey });
-  }
-
-  /** Gives a node something: at once, or later where it is busy. Nothing when the node is down. */
-  hand(node: SimNode, pending: Pending): void {
-    if (!node.up) return;
-    const { playback, timeline } = this.#parts;
-    const recorded = playback === undefined || node.paused ? undefined : playback.take(node, pending, timeline.now);
-    // The live node was free to handle it at this moment.
-    if (recorded !== undefined) return this.#handle(node, pending, recorded.stamp);
-    if (node.idleAt(timeline.now)) return this.#handle(node, pending);
-    if (pending.kind === 'message' && node.mailboxFull) return this.#refuse(pending.frame, 'mailboxFull');
-    node.enqueue(pending);
-    this.scheduleWake(node);
-  }
-
-  #handle(node: SimNode, pending: Pending, recorded?: Stamp): void {
-    const { timeline, serviceUs } = this.#parts;
-    node.handle(pending, timeline.now, serviceUs, recorded);
-    this.leaveIfFinished(node);
-  }
-
-  leaveIfFinished(node: SimNode): void {
-    if (node.up && node.hosted.finished) this.#parts.onFinished(node);
-  }
-
-  /** Schedules a mailbox check for when the node is free. */
-  scheduleWake(node: SimNode): void {
-    if (node.wakePending || node.paused) return;
-    const { timeline } = this.#parts;
-    node.wakePending = true;
-    const { incarnation } = node.hosted;
-    timeline.push(Math.max(timeline.now, node.busyUntil), node.wakeKey, { kind: 'wake', node: node.index, incarnation });
-  }
-
-  /** A node is free again: it takes inputs from its mailbox until one keeps it busy. */
-  wake(node: SimNode, incarnation: number): void {
-    if (node.hosted.incarnation !== incarnation || !node.up) return;
-    node.wakePending = false;
-    if (node.paused) return;
-    while (node.busyUntil <= this.#parts.timeline.now) {
-      const pending = node.dequeue();
-      if (pending === undefined) return;
-      this.#handle(node, pending);
-      if (!node.up || node.paused) return;
-    }
-    if (node.mailboxSize > 0) this.scheduleWake(node);
   }
 }

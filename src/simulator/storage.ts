@@ -17,6 +17,7 @@ import type { DrawKey } from '../kernel/draws.ts';
 import { limits } from '../kernel/limits.ts';
 import type { Micros } from '../kernel/time.ts';
 import { compareText } from '../kernel/ids.ts';
+import { vaultRecord } from '../kernel/vault.ts';
 
 interface StoredRecord {
   readonly value: Value;
@@ -94,6 +95,11 @@ export class Disk {
     return this.#liveRecords + this.#unsettled.length >= limits.recordsPerNodeMax && !this.#isLive(key) ? 'tooManyRecords' : '';
   }
 
+  /** The value of a key that no crash can undo. */
+  settled(key: string): Value | undefined {
+    return this.#records.get(key)?.value;
+  }
+
   #isLive(key: string): boolean {
     const record = this.#records.get(key);
     return record !== undefined && record.value !== null;
@@ -147,7 +153,7 @@ export class Disk {
       } else if (save.acknowledged) {
         this.#lost.add(save.key);
         lies.push(save.lie);
-      } else if (fault.tornWrites === true && index === cut) {
+      } else if (fault.tornWrites === true && index === cut && save.key !== vaultRecord) {
         this.#tear(save.key);
         tornKeys.push(save.key);
       }
@@ -181,7 +187,7 @@ export class Disk {
       if (record.value === null) {
         removed[name] = record.revision;
       } else {
-        records[name] = record.value;
+        if (name !== vaultRecord) records[name] = record.value;
         revisions[name] = record.revision;
       }
     }

@@ -161,6 +161,7 @@ export type SimEvent =
   | { readonly kind: 'keepAlive'; readonly node: NodeId; readonly peer: NodeId; readonly connection: number; readonly cutSince: number }
   | { readonly kind: 'faultBegin'; readonly fault: string }
   | { readonly kind: 'faultEnd'; readonly fault: string }
+  | { readonly kind: 'attacker'; readonly fault: string }
   | { readonly kind: 'reseed'; readonly salt: number }
   | { readonly kind: 'wake'; readonly node: number; readonly incarnation: number }
   /** What the node's own host told it in the recording of a live run. */

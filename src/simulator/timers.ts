@@ -11,7 +11,7 @@ import type { DrawKey } from '../kernel/draws.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { Chance } from './chance.ts';
 import type { TimerEvent } from './timeline.ts';
-import type { Intake } from './sim-node.ts';
+import type { Intake } from './intake.ts';
 import type { Playback } from './playback.ts';
 import type { Recorder } from './recorder.ts';
 import { sourceOfTimer } from './recording.ts';

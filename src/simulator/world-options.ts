@@ -1,4 +1,5 @@
 /** What a simulated world is made of. */
+import type { Primitives } from '../crypto/primitives.ts';
 import type { Fault, Reseed } from '../faults/faults.ts';
 import type { NodeSpecification } from '../host/node.ts';
 import type { SignerPort } from '../host/ports.ts';
@@ -39,6 +40,8 @@ export interface SimWorldOptions {
   readonly blobs: BlobStore;
   /** The keys of all nodes (see signing.ts). It is not part of a checkpoint: options bring it again. */
   readonly signer: SignerPort;
+  /** What vaults compute with; stand-ins by default. A run with an attacker among its faults needs real ones. */
+  readonly primitives?: Primitives | undefined;
   /** Blobs that stay although no actor names them: the data set. */
   readonly pinned: readonly Value[];
   readonly watcher: Watcher;

@@ -5,12 +5,14 @@
  * awaits: when a task's result is due and not there yet it says so, and its caller waits. Where it
  * is sliced leaves no mark on the trace. `checkpoint` gives the whole world as canonical bytes.
  */
+import { standInPrimitives } from '../crypto/stand-in-primitives.ts';
 import { drawnClock } from '../faults/clocks.ts';
 import { FaultEngine } from '../faults/fault-engine.ts';
 import type { NodeSpecification } from '../host/node.ts';
 import type { Snapshot } from '../host/stepper/stepper.ts';
 import type { Job } from '../host/task-runner.ts';
 import { installTripwires } from '../host/tripwires.ts';
+import { blobsForActs } from '../host/vault-ports.ts';
 import { assert } from '../kernel/assert.ts';
 import { decode, encode } from '../kernel/codec.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
@@ -20,6 +22,7 @@ import { compareNodeIds } from '../kernel/ids.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
 import type { Micros } from '../kernel/time.ts';
+import { Attackers, hasAttacker } from './attackers.ts';
 import { Chance } from './chance.ts';
 import { checkpointOf, restoreCheckpoint } from './checkpoint.ts';
 import type { WorldParts } from './checkpoint.ts';
@@ -32,7 +35,8 @@ import { Playback } from './playback.ts';
 import type { Recreation } from './playback.ts';
 import { Recorder } from './recorder.ts';
 import type { Counters } from './recorder.ts';
-import { Intake, SimNode } from './sim-node.ts';
+import { Intake } from './intake.ts';
+import { SimNode } from './sim-node.ts';
 import type { NodeSurroundings } from './sim-node.ts';
 import { Standstill } from './standstill.ts';
 import { Disk } from './storage.ts';
@@ -62,6 +66,7 @@ export class SimWorld {
   readonly #timers: SimTimers;
   readonly #lifecycle: Lifecycle;
   readonly #intake: Intake;
+  readonly #attackers: Attackers | undefined;
   readonly #playback: Playback | undefined;
   readonly #told: RecordedEvents | undefined;
   readonly #standstill: Standstill | undefined;
@@ -98,7 +103,11 @@ export class SimWorld {
     this.#network = new Network(around, options.environment.network, chance, specifications.length, new Taps(specifications, timeline));
     this.#told = playback && new RecordedEvents({ playback, timeline, chance, nodes, network: this.#network, intake });
     this.#standstill = this.#makeStandstill(specifications);
-    this.#addNodes(specifications);
+    const forActs = { primitives: options.primitives ?? standInPrimitives, blobs: blobsForActs(options.blobs) };
+    const attacked = { ...forActs, timeline, chance, recorder, nodes, network: this.#network };
+    this.#attackers = hasAttacker(options.faults) ? new Attackers(attacked) : undefined;
+    this.#addNodes(specifications, forActs);
+    this.#attackers?.add(options.faults);
     this.#concluding = [...this.#nodes.values()].filter((node) => node.hosted.role.concludes === true);
   }
 
@@ -120,14 +129,19 @@ export class SimWorld {
     }
   }
 
-  #addNodes(specifications: readonly NodeSpecification[]): void {
+  #addNodes(specifications: readonly NodeSpecification[], forActs: Pick<NodeSurroundings['vaults'], 'primitives' | 'blobs'>): void {
     const { blobs, signer, pure, environment } = this.#options;
+    const attackers = this.#attackers;
+    const transport = attackers ?? this.#network;
+    const store: NodeSurroundings['vaults']['store'] = (id, command) => this.#lifecycle.store(this.#node(id), command);
     const surroundings: NodeSurroundings = {
+      attackers,
+      vaults: { ...forActs, pure, transport, store, keepsMarks: attackers !== undefined },
       ports: {
         blobs,
         signer,
-        transport: this.#network,
-        store: { save: (id, command) => this.#lifecycle.store(this.#node(id), command) },
+        transport,
+        store: { save: store },
         compute: { compute: (id, command) => this.#lifecycle.compute(this.#node(id), command) },
       },
       pure, chance: this.#chance, recorder: this.#recorder, timers: this.#timers, standstill: this.#standstill, triggers: this,
@@ -153,6 +167,7 @@ export class SimWorld {
       this.#timeline.push(atUs, this.#chance.named(`reseed ${salt}`), { kind: 'reseed', salt });
     }
     this.#faults.schedule(0, this.#branchAt);
+    this.#attackers?.begin();
   }
 
   #branch(): void {
@@ -180,6 +195,7 @@ export class SimWorld {
       get now() { return timeline.now; },
       schedule: (at, fault, kind) => timeline.push(at, this.#chance.named(`fault ${fault} ${kind}`), { kind, fault }),
       ...this.#lifecycle.faultPorts(),
+      attack: (node, fault) => this.#attackers?.of(fault)?.strike?.(node) === true,
       cutsChanged: () => this.#network.cutsChanged(),
       release: (fault) => this.#network.release(fault),
       hit: (fault, what, node) => this.#recorder.hit(fault, what, node),
@@ -270,6 +286,8 @@ export class SimWorld {
         return this.#faults.begin(event.fault);
       case 'faultEnd':
         return this.#faults.end(event.fault);
+      case 'attacker':
+        return this.#attackers?.of(event.fault)?.wake?.();
       case 'reseed':
         this.#chance.reseed(event.salt);
         this.#reseedNodes();
@@ -329,6 +347,7 @@ export class SimWorld {
     yield* this.#timeline.values();
     yield* this.#network.values();
     yield* this.#compute.values();
+    if (this.#attackers !== undefined) yield this.#attackers.save();
   }
 
   #parts(): WorldParts {
@@ -336,6 +355,7 @@ export class SimWorld {
     const own = { timeline, network, compute, faults, lifecycle: this.#lifecycle, recorder: this.#recorder };
     const rest = {
       ...own,
+      ...(this.#attackers === undefined ? {} : { attackers: this.#attackers }),
       ...(this.#playback === undefined ? {} : { playback: this.#playback }),
       ...(this.#standstill === undefined ? {} : { standstill: this.#standstill }),
     };

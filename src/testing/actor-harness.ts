@@ -4,11 +4,16 @@
  * The actor is hosted as in every world (host/node): messages are checked, timers have their generations,
  * signed kinds are signed, and each input is stepped twice to find state outside of the snapshot. Time stands
  * still until the test moves it; saves and tasks wait until the test answers them. The inputs can be printed
- * as lines to paste (input-script.ts).
+ * as lines to paste (input-script.ts). The vault answers at once, and its answers count as part of the input that asked.
  */
 import { SimulatedIdentities } from '../crypto/simulated-identities.ts';
+import { usesVault, Vault } from '../crypto/vault.ts';
+import type { VaultEntry } from '../crypto/vault.ts';
 import type { RoleDefinition } from '../actors/define.ts';
 import { HostedNode } from '../host/node.ts';
+import { beginOperation } from '../host/operations.ts';
+import type { OperationOutcome } from '../host/operations.ts';
+import { blobsForActs, seededBytes } from '../host/vault-ports.ts';
 import { persistSnapshot } from '../host/step.ts';
 import type { Snapshot, StepCommand } from '../host/stepper/stepper.ts';
 import type { Timer } from '../host/timers.ts';
@@ -25,6 +30,7 @@ import { decodeMessage, messageEvent } from '../host/frames.ts';
 import { KeyCounts } from '../host/occurrences.ts';
 import { bytesToSign } from '../protocols/signed-frames.ts';
 import { ed25519Node } from '../platform/ed25519.ts';
+import { primitivesNode } from '../platform/primitives.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import { installNodeTripwires } from '../platform/tripwires.ts';
 import { AskedPorts } from './asked-ports.ts';
@@ -62,6 +68,9 @@ export class ActorHarness {
   #startedUs = 0;
   readonly #asked: AskedPorts;
   #stored: Record<string, Value>;
+  readonly #vault: Vault | undefined;
+  #vaultFailure: string | undefined;
+  #operations = 0;
 
   constructor(role: RoleDefinition, options: HarnessOptions) {
     installNodeTripwires();
@@ -72,10 +81,21 @@ export class ActorHarness {
     this.#identities = new SimulatedIdentities({ seed: this.#seed, sha256: sha256Node, scheme: ed25519Node });
     const publicKeyOf = (node: NodeId): Uint8Array => this.#identities.publicKeyOf(node);
     const config = configurationFor(role, options, { blobs: this.blobs, publicKeyOf });
-    this.#asked = new AskedPorts(this.blobs, this.#identities);
+    this.#vault = usesVault(role) ? this.#makeVault() : undefined;
+    this.#asked = new AskedPorts(this.blobs, this.#identities, this.#vault);
     this.#node = new HostedNode({ id: this.self, role, config }, this.#asked.ports, seedKey(this.#seed, 0), true);
     this.#script = new InputScript(role.name, options);
     this.#begin();
+  }
+
+  #makeVault(): Vault {
+    const entropy = childKey(seedKey(this.#seed, 0), `${this.self} vault`);
+    let draws = 0;
+    return new Vault(this.role, {
+      primitives: primitivesNode, blobs: blobsForActs(this.blobs), pure: true,
+      random: (bytes) => seededBytes(numberedKey(entropy, (draws += 1)), bytes),
+      write: () => this.#vaultFailure,
+    });
   }
 
   #begin(): void {
@@ -97,6 +117,9 @@ export class ActorHarness {
     assert(this.#node.running, `${this.self} is down: call restart() first`);
     this.#asked.commands = commands;
     this.#node.handle({ ...this.#stamp(identity), event });
+    for (let answer = this.#node.nextAnswer(); answer !== undefined; answer = this.#node.nextAnswer()) {
+      this.#node.handle({ ...this.#stamp('vault'), event: answer });
+    }
   }
 
   /**
@@ -119,7 +142,24 @@ export class ActorHarness {
       this.#asked.refusals.push(`${message.kind} from ${from}: ${refusal}`);
       return this;
     }
-    this.#give(messageEvent({ ...frame, ...proof }), `${from} ${message.kind}`);
+    const opened = this.#node.isSealed(received) ? this.#node.open(from, received) : undefined;
+    if (opened?.refusal !== undefined) this.#asked.refusals.push(`${message.kind} from ${from}: ${opened.refusal}`);
+    this.#give(opened?.event ?? messageEvent({ ...frame, ...proof }), `${from} ${message.kind}`);
+    return this;
+  }
+
+  /** Begins an operation of the node's owner. Its id is its number, from '1'. */
+  operate(name: string, input: ValueMap = {}, privateFields: readonly string[] = []): this {
+    this.#script.add('operate', name, input, privateFields);
+    this.#operations += 1;
+    this.#give(beginOperation(this.#vault, { id: String(this.#operations), name, input, privateFields }), `operation ${name}`);
+    return this;
+  }
+
+  /** From now on the vault's writes to the disk fail for this reason; with null they succeed again. */
+  failVaultWrites(reason: string | null = 'diskFull'): this {
+    this.#script.add('failVaultWrites', reason);
+    this.#vaultFailure = reason ?? undefined;
     return this;
   }
 
@@ -212,6 +252,7 @@ export class ActorHarness {
     for (const save of this.#asked.saves.slice(0, kept)) this.#keep(save);
     this.#asked.forget();
     this.#node.stop();
+    this.#vault?.crash();
     this.#begin();
     return this;
   }
@@ -224,6 +265,22 @@ export class ActorHarness {
   /** Messages of the latest input, with their receivers. */
   get sent(): readonly { readonly to: NodeId; readonly message: Message }[] {
     return this.#asked.commands.flatMap((command) => (command.type === 'send' ? [{ to: command.to, message: command.message }] : []));
+  }
+
+  /** The same as they travel, for another harness to `hear`: a `Sealed` in place of each that was sent under a session. */
+  get wire(): readonly { readonly to: NodeId; readonly message: Message }[] {
+    const { commands, onWire } = this.#asked;
+    return commands.flatMap((one) => (one.type === 'send' && onWire.has(one) ? [{ to: one.to, message: onWire.get(one)! }] : []));
+  }
+
+  /** How each operation has ended, in the order of `operate`; undefined while it has not. */
+  get outcomes(): readonly (OperationOutcome | undefined)[] {
+    return Array.from({ length: this.#operations }, (_, index) => this.#asked.outcomes.get(String(index + 1)));
+  }
+
+  /** The entries of its vault. */
+  get secrets(): readonly VaultEntry[] {
+    return this.#vault?.entries() ?? [];
   }
 
   /** Observations of the latest input. */

@@ -5,7 +5,8 @@ import { choose, uniform } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { dimensions, readQuantity } from '../../kernel/units.ts';
-import { compute, reject, save } from '../define.ts';
+import type { VaultCall } from '../../kernel/vault.ts';
+import { answer, compute, decline, reject, save, vault } from '../define.ts';
 import type { IssuedCommand } from '../define.ts';
 import { checkKeys, frozen, unknownName } from './mistakes.ts';
 import type { CheckedCommands, DataArgument, Kinds } from './protocol.ts';
@@ -60,6 +61,15 @@ export interface RoleNode<T extends RoleTypes> extends Speaker<T['messages'], T[
   save<Key extends keyof T['disk'] & string>(key: Key, value: Frozen<T['disk'][Key]>): AfterSave<T['messages'], T['observations']>;
   /** Runs one of the role's `tasks`; `computed` or `computeFailed` follows, with the same key. */
   compute(task: string, key: string, input: Value): void;
+  /** Runs some of the role's `acts`, all or none. `vaultDone` or `vaultRefused` is the next input, with the same ticket. */
+  vault(ticket: Value, ...calls: readonly VaultCall[]): void;
+  /** Sends a message encrypted, under a session that an act has installed. */
+  sendSealed<Kind extends keyof T['messages'] & string>(
+    to: NodeId, session: string, kind: Kind, ...data: DataArgument<T['messages'][Kind]>
+  ): void;
+  /** Ends an `operation` of the node's owner. */
+  answer(id: string, result: Value): void;
+  decline(id: string, reason: string): void;
   /** Counts an input as refused. */
   reject(reason: string, data?: ValueMap): void;
   /** One of the items, by the run's seed. The checker tries each. */
@@ -121,14 +131,16 @@ export function speakerInto(commands: Draft['commands'], checked: CheckedCommand
   };
 }
 
+type Origin = { readonly from?: NodeId | undefined; readonly session?: string | undefined };
+
 /** The functions are closures, so that a handler can take them out of the node. */
-export function nodeOf(role: RoleFacts, draft: Draft, event: Stamp & { readonly from?: NodeId }): RoleNode<RoleTypes> {
+export function nodeOf(role: RoleFacts, draft: Draft, event: Stamp & Origin): RoleNode<RoleTypes> {
   const { context, commands } = draft;
   const { send, observe } = speakerInto(commands, role.checked);
   let draws = 0;
   // A context that was read from a checkpoint is not frozen yet.
-  const node: RoleNode<RoleTypes> & { readonly from: NodeId | undefined } = {
-    self: context.self, incarnation: context.incarnation, from: event.from, send, observe,
+  const node: RoleNode<RoleTypes> & Origin = {
+    self: context.self, incarnation: context.incarnation, from: event.from, session: event.session, send, observe,
     known: frozen(context.known, 'known'), options: frozen(context.options, 'options'),
     get state() {
       return frozen(context.state, 'state');
@@ -143,6 +155,18 @@ export function nodeOf(role: RoleFacts, draft: Draft, event: Stamp & { readonly 
     cancel: (timer) => void cancelTimer(role, draft, timer),
     save: (key, value) => saveRecord(role, draft, key, value),
     compute: (task, key, input) => void commands.push(compute(task, key, input)),
+    vault(ticket, ...calls) {
+      if (calls.length === 0 || calls.some((call) => typeof call?.act !== 'string')) {
+        throw new Error('vault takes a ticket and calls of acts, as in vault(\'key\', makeKey.call({}))');
+      }
+      commands.push(vault(frozen(ticket, 'ticket'), ...frozen(calls, 'input')));
+    },
+    sendSealed(to, session, kind, data?: object) {
+      if (typeof session !== 'string' || typeof kind !== 'string') throw new Error('sendSealed takes a node, a session, a kind and fields');
+      commands.push({ ...role.checked.send(to, kind, data), session });
+    },
+    answer: (id, result) => void commands.push(answer(id, frozen(result, 'result'))),
+    decline: (id, reason) => void commands.push(decline(id, reason)),
     reject: (reason, data) => void commands.push(reject(reason, data)),
     pick(items) {
       if (!(items?.length > 0)) throw new Error('pick needs a list with at least one item');

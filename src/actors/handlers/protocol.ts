@@ -4,7 +4,7 @@ import type { ValueMap } from '../../kernel/codec.ts';
 import type { RecordCommand, SendCommand } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { acceptanceOf } from '../../protocols/acceptance.ts';
-import { defineMessage, defineProtocol } from '../../protocols/define.ts';
+import { defineMessage, defineProtocol, PrivateRefSchema } from '../../protocols/define.ts';
 import type { Measure, ProtocolDefinition, SectionDefinition } from '../../protocols/define.ts';
 import { observe, send } from '../define.ts';
 import { checkCall, checkKeys, checkSchemas, frozen, unknownName, wrongFields } from './mistakes.ts';
@@ -27,6 +27,8 @@ export interface ProtocolParts<Messages extends Kinds, Observations extends Kind
   readonly options?: Options;
   /** Fields that identify one use of a message, such as its round. They let a fault name that use. */
   readonly keys?: NoInfer<{ readonly [Kind in keyof Messages]?: readonly (keyof Messages[Kind] & string)[] }>;
+  /** Kinds that are refused unless they are sent by `sendSealed`. */
+  readonly sealed?: NoInfer<readonly (keyof Messages & string)[]>;
   readonly measures?: readonly Measure[];
 }
 
@@ -40,7 +42,7 @@ export type MessageOf<P extends Protocol> = {
   [Kind in keyof P['fields']['messages'] & string]: { readonly kind: Kind } & DataOf<P['fields']['messages'][Kind]>;
 }[keyof P['fields']['messages'] & string];
 
-const partNames = ['messages', 'observations', 'options', 'keys', 'measures', 'about', 'version', 'transport', 'tolerates'];
+const partNames = ['messages', 'observations', 'options', 'keys', 'sealed', 'measures', 'about', 'version', 'transport', 'tolerates'];
 
 /** Defines a protocol. Messages travel over streams unless `transport` says otherwise. */
 export function protocol<Messages extends Kinds, Observations extends Kinds = None, Options extends Fields = None>(
@@ -48,7 +50,7 @@ export function protocol<Messages extends Kinds, Observations extends Kinds = No
   parts: ProtocolParts<Messages, Observations, Options>,
 ): Protocol<Messages, Observations, Options> {
   checkCall('protocol', name, parts, partNames);
-  const { messages = {}, observations = {}, options, keys = {}, ...others } = parts as ProtocolParts<Kinds, Kinds, Fields>;
+  const { messages = {}, observations = {}, options, keys = {}, sealed = [], ...others } = parts as ProtocolParts<Kinds, Kinds, Fields>;
   for (const [kind, fields] of Object.entries(messages)) {
     checkSchemas(`the message ${kind}`, fields);
     if ('kind' in fields) throw new Error(`the message ${kind} has a field "kind", which holds the name of every message: rename it`);
@@ -58,15 +60,23 @@ export function protocol<Messages extends Kinds, Observations extends Kinds = No
     if (kind.startsWith('world-')) throw new Error(`the observation "${kind}" begins with "world-", as only the world's own do: rename it`);
   }
   checkKeys(`the protocol "${name}" has no message`, keys, Object.keys(messages));
+  checkKeys(`the protocol "${name}" has no message`, Object.fromEntries(sealed.map((kind) => [kind, true])), Object.keys(messages));
   const aboutOf = (fields: Fields): string => `an observation of ${name}, with ${Object.keys(fields).join(', ') || 'no field'}`;
   const definition: Protocol = {
     name, about: `The protocol ${name}.`, version: 1, transport: 'stream', tolerates: { crash: 'not stated', byzantine: 'none' },
-    messages: Object.entries(messages).map(([kind, fields]) => defineMessage(kind, fields, keys[kind])),
+    messages: Object.entries(messages).map(([kind, fields]) =>
+      defineMessage(kind, fields, keys[kind], { sealed: sealed.includes(kind), private: privateFieldOf(kind, fields) })),
     records: Object.fromEntries(Object.entries(observations).map(([kind, fields]) => [kind, aboutOf(fields)])),
     invariants: [], phrases: [], measures: [], ...sectionOf(name, options), ...others,
     fields: { messages, observations, options: options ?? {} },
   };
   return defineProtocol(definition) as Protocol<Messages, Observations, Options>;
+}
+
+function privateFieldOf(kind: string, fields: Fields): string | undefined {
+  const [field, second] = Object.keys(fields).filter((name) => fields[name] === PrivateRefSchema);
+  if (second !== undefined) throw new Error(`the message ${kind} has two Private fields, "${field}" and "${second}": it may have one`);
+  return field;
 }
 
 /** The section of a scenario that holds some options. */

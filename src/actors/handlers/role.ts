@@ -22,13 +22,18 @@ import type { DataOf, Fields, None, Protocol } from './protocol.ts';
 /** Unlike `void` alone, this refuses a promise and a returned state. An arrow function may end with a `save`. */
 type Nothing = void | { readonly thenSend: unknown };
 
-const hostEvents = ['computed', 'computeFailed', 'linkUp', 'linkDown', 'sendRefused'] as const;
+const hostEvents = [
+  'computed', 'computeFailed', 'linkUp', 'linkDown', 'sendRefused', 'vaultDone', 'vaultRefused', 'openFailed', 'operation',
+] as const;
 const diskEvents = ['saved', 'saveFailed'];
 
 type SavedRecord<Disk> = { [Key in keyof Disk]: { readonly key: Key; readonly value: Frozen<Disk[Key]> } }[keyof Disk];
 
+/** `session` is that under which the message was sealed. */
+type Sender = { readonly from: NodeId; readonly session?: string };
+
 type Handlers<T extends RoleTypes> = {
-  readonly [Kind in keyof T['messages']]?: (message: DataOf<T['messages'][Kind]>, node: RoleNode<T> & { readonly from: NodeId }) => Nothing;
+  readonly [Kind in keyof T['messages']]?: (message: DataOf<T['messages'][Kind]>, node: RoleNode<T> & Sender) => Nothing;
 } & {
   readonly [Type in (typeof hostEvents)[number]]?: (event: Extract<HostEvent, { type: Type }>, node: RoleNode<T>) => Nothing;
 } & {
@@ -42,7 +47,7 @@ export interface RoleParts<
     messages: P['fields']['messages']; observations: P['fields']['observations']; options: DataOf<P['fields']['options']> & DataOf<Options>;
     state: State; disk: Disk; known: Known; timer: Timer;
   },
-> extends Partial<Pick<RoleDefinition, 'about' | 'concludes' | 'tasks' | 'ticks' | 'adversaries'>> {
+> extends Partial<Pick<RoleDefinition, 'about' | 'concludes' | 'tasks' | 'ticks' | 'adversaries' | 'acts' | 'ciphers'>> {
   readonly protocol: P;
   /** Roles whose nodes it finds in `known`. */
   readonly knows?: readonly Known[];
@@ -67,7 +72,7 @@ type Handle = (node: RoleNode<RoleTypes>, event: AnyEvent, draft: Draft) => unkn
 
 const partNames = [
   'protocol', 'knows', 'options', 'state', 'disk', 'properties', 'start', 'on', 'timers', 'about', 'concludes', 'tasks', 'ticks',
-  'adversaries',
+  'adversaries', 'acts', 'ciphers',
 ];
 
 /** Defines a role by its handlers. A role with states of its own writes a chart and calls `defineRole`. */
@@ -82,6 +87,7 @@ export function role<
   return defineRole({
     name, about, protocols: [protocol], knows, tasks, concludes, ticks, adversaries, machine: chartOf(name, parts),
     ...sectionOf(name, parts.options), ...byStanding(parts.properties),
+    ...(parts.acts && { acts: parts.acts }), ...(parts.ciphers && { ciphers: parts.ciphers }),
   });
 }
 

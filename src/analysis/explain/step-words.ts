@@ -60,7 +60,7 @@ export function inputWords(event: InputEvent, fields: ReadonlySet<string>): stri
     const message = event['message'] as ValueMap;
     let words = type;
     for (const field in message) if (isKey(field, message[field], fields)) words += ` ${field}=${String(message[field])}`;
-    return short(`${words} from ${String(event['from'])}`);
+    return short(`${words} from ${String(event['from'])}${'session' in event ? ', sealed' : ''}`);
   }
   switch (type) {
     case 'start':
@@ -87,6 +87,14 @@ export function inputWords(event: InputEvent, fields: ReadonlySet<string>): stri
       return short(`link down to ${String(event['peer'])}: ${String(event['reason'])}`);
     case 'sendRefused':
       return short(`sending ${String(event['kind'])} to ${String(event['to'])} was refused: ${String(event['reason'])}`);
+    case 'vaultDone':
+      return short(`the vault answered ${valueText(event['ticket']).replaceAll('"', '')}`);
+    case 'vaultRefused':
+      return short(`the vault refused (${String(event['reason'])}) ${valueText(event['ticket']).replaceAll('"', '')}`);
+    case 'openFailed':
+      return short(`a sealed message from ${String(event['peer'])} was refused: ${String(event['reason'])}`);
+    case 'operation':
+      return short(`operation ${String(event['name'])}`);
     default:
       return short(timerWords(type));
   }

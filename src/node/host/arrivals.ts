@@ -15,9 +15,10 @@ import type { Message } from '../../kernel/contract.ts';
 import { limits } from '../../kernel/limits.ts';
 import type { ArrivedFrame, Transport } from '../transport/transport.ts';
 import { BlobBudget } from './blob-budget.ts';
+import type { FrameName } from './journal-entry.ts';
 import type { Mailbox } from './mailbox.ts';
 import type { NodeJournal } from './node-journal.ts';
-import type { PendingMessage } from './pending.ts';
+import type { PendingEvent, PendingMessage } from './pending.ts';
 
 export interface ArrivalsParts {
   readonly hosted: HostedNode;
@@ -48,7 +49,9 @@ export class Arrivals {
     this.#underWay.add(message);
     try {
       const refusal = hosted.refusalOf(frame);
-      if (refusal === undefined) await this.#deliver(frame);
+      // No blob is fetched for a stranger: without its session the frame fails to open.
+      const isStranger = refusal === 'missingBlob' && hosted.isSealed(message) && !hosted.hasSession(frame.from, message.session);
+      if (refusal === undefined || isStranger) await this.#deliver(frame);
       else if (refusal === 'missingBlob') await this.#complete(frame, gone);
       else this.#refuse({ ...arrived, kind: message.kind }, refusal);
     } finally {
@@ -96,17 +99,33 @@ export class Arrivals {
   }
 
   async #deliver(frame: ArrivedFrame & ReceivedFrame): Promise<void> {
-    const { mailbox } = this.#parts;
+    const { mailbox, hosted } = this.#parts;
     const { from, incarnation, key, occurrence, cause, message } = frame;
     if (mailbox.full) return this.#refuse({ ...frame, kind: message.kind }, 'mailboxFull');
     const step = { node: from, incarnation, number: cause };
-    const taken = mailbox.put({ kind: 'message', event: messageEvent(frame), frame: { incarnation, key, occurrence }, cause: step });
+    const [event, sealed] = [messageEvent(frame), hosted.isSealed(message) ? message : undefined];
+    const taken = mailbox.put({ kind: 'message', event, frame: { incarnation, key, occurrence }, cause: step, sealed });
     // From now on the actor's state determines which blobs are kept: an unreferenced one can be freed after the step.
     this.#underWay.delete(message);
     await taken;
   }
 
-  #refuse({ from, incarnation, kind, key, occurrence }: Omit<ArrivedFrame, 'bytes'> & { kind: string }, reason: string): void {
+  /** Opens a sealed message whose turn has come. */
+  opened(pending: PendingMessage): PendingMessage | PendingEvent {
+    const { sealed, frame, cause } = pending;
+    if (sealed === undefined) return pending;
+    const { hosted } = this.#parts;
+    const from = pending.event['from'] as string;
+    const { event, refusal } = hosted.open(from, sealed);
+    if (refusal !== undefined) {
+      this.#refuse({ from, ...frame, kind: sealed.kind }, refusal);
+      return { kind: 'host', event, cause: null };
+    }
+    const message = event['message'] as Message;
+    return { kind: 'message', event, frame: { ...frame, key: hosted.vocabulary.spoken(message).keyOf(message).text }, cause };
+  }
+
+  #refuse({ from, incarnation, kind, key, occurrence }: Omit<FrameName, 'to'>, reason: string): void {
     const { hosted, journal } = this.#parts;
     journal.fate({ from, incarnation, to: hosted.id, kind, key, occurrence }, reason);
     journal.rejected(reason);

@@ -61,6 +61,8 @@ export interface FrameSent {
   readonly occurrence: number;
   readonly message: Message;
   readonly sizeBytes: number;
+  /** The session under which the message was sealed. */
+  readonly session?: string;
 }
 
 /** An observation that the node recorded or, for kinds that begin with `world-`, that its host made about it. */

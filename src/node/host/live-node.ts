@@ -5,11 +5,14 @@
  * libp2p, a folder on disk, threads that compute. Each input is written to the journal before its step is
  * taken, and the effects of the step follow after it, in order.
  */
+import { usesVault } from '../../crypto/vault.ts';
+import type { Vault } from '../../crypto/vault.ts';
 import { NodeClock } from '../../faults/clocks.ts';
 import type { Environment } from '../../faults/environment.ts';
 import type { Frame } from '../../host/frames.ts';
 import { HostedNode } from '../../host/node.ts';
 import type { NodeSpecification } from '../../host/node.ts';
+import type { OperationOutcome } from '../../host/operations.ts';
 import type { HostPorts, SignerPort } from '../../host/ports.ts';
 import type { TaskRunner } from '../../host/task-runner.ts';
 import { placeOfThrown, wordsOfThrown } from '../../host/thrown-words.ts';
@@ -31,6 +34,7 @@ import type { NodeCounters } from './node-journal.ts';
 import { NodeRecords } from './node-records.ts';
 import { NodeTasks } from './node-tasks.ts';
 import { NodeTimers } from './node-timers.ts';
+import { NodeOperations, openLiveVault } from './node-vault.ts';
 import type { NodeOrder, NodeReport, Standing } from './orders.ts';
 import { Outbox } from './outbox.ts';
 import type { Inform, Origin, Pending } from './pending.ts';
@@ -78,6 +82,8 @@ export class LiveNode {
   readonly #tasks: NodeTasks;
   readonly #sender: SenderPort;
   readonly #arrivals: Arrivals;
+  readonly #vault: Vault | undefined;
+  readonly #operations: NodeOperations;
   readonly #shown: ShownObservations;
   /** The origin of the current input. */
   #origin: Origin = { at: 0, cause: null, frame: undefined };
@@ -91,6 +97,9 @@ export class LiveNode {
     installTripwires();
     this.#options = options;
     const { specification, folder, now, blobs, environment, standing, root } = options;
+    const fault = (): string | undefined => this.#records.faultOfVault((until) => this.#outbox.hold(until));
+    this.#vault = usesVault(specification.role) ? openLiveVault(specification.role, folder.path, blobs, fault) : undefined;
+    this.#operations = new NodeOperations(this.#vault, folder.lives, (event) => this.#inform(event, null));
     this.#shown = new ShownObservations({ ...options, outbox: this.#outbox, keep: () => this.#journal.flush() });
     this.#journal = this.#openJournal();
     const [journal, failed] = [this.#journal, (error: unknown) => this.#crashed(error)];
@@ -136,7 +145,7 @@ export class LiveNode {
 
   #ports(): HostPorts {
     const { blobs, signer, specification } = this.#options;
-    return livePorts({
+    const ports = livePorts({
       outbox: this.#outbox, journal: this.#journal, timers: this.#timers, records: this.#records, tasks: this.#tasks, blobs, signer,
       origin: () => this.#origin,
       step: () => ({ node: specification.id, incarnation: this.#hosted.incarnation, number: this.#journal.lastInput }),
@@ -146,6 +155,17 @@ export class LiveNode {
         if (this.#hosted.honest) this.#shown.observed(kind, data);
       },
     });
+    const answered = (id: string, outcome: OperationOutcome): void => this.#outbox.add(() => this.#operations.answered(id, outcome));
+    return { ...ports, vault: this.#vault, owner: { answered } };
+  }
+
+  /**
+   * Gives the actor an operation of the node's owner, and waits for its outcome. The actor and the journal get references in place
+   * of the `privateFields` of the input. `signal` ends the wait, and not the operation.
+   */
+  async operate(name: string, input: ValueMap, privateFields: readonly string[] = [], signal?: AbortSignal): Promise<OperationOutcome> {
+    if (this.#ended || this.#transport === undefined) return { declined: 'nodeStopped' };
+    return this.#operations.begin({ name, input, privateFields }, signal);
   }
 
   get counters(): NodeCounters {
@@ -184,8 +204,22 @@ export class LiveNode {
     return { at: this.#clock.wall(now), mono: this.#clock.mono(now), dice: this.#options.dice() };
   }
 
+  /** Handles an input, and then the answers of the vault. */
+  #handle(first: Pending | undefined): void | Promise<void> {
+    for (let next = first?.kind === 'message' ? this.#arrivals.opened(first) : first; next !== undefined; next = this.#nextAnswer()) {
+      const held = this.#step(next);
+      if (held !== undefined) return held.then(() => this.#handle(this.#nextAnswer()));
+    }
+  }
+
+  #nextAnswer(): Pending | undefined {
+    const event = this.#ended ? undefined : this.#hosted.nextAnswer();
+    const { id, incarnation } = this.#hosted;
+    return event && { kind: 'host', event, cause: { node: id, incarnation, number: this.#journal.lastInput } };
+  }
+
   /** Takes one step, and carries out its commands. */
-  #handle(pending: Pending): void | Promise<void> {
+  #step(pending: Pending): void | Promise<void> {
     const at = this.#options.now();
     if (pending.kind === 'start') {
       this.#origin = { at, cause: null, frame: undefined };
@@ -213,7 +247,8 @@ export class LiveNode {
 
   #launch(frame: Frame): void {
     if (frame.to === frame.from) void this.#arrivals.take(frame);
-    else this.#transport?.send(frame);
+    // A declared key consists of fields of the message, so the envelope of a sealed frame has none.
+    else this.#transport?.send(frame.plain === undefined ? frame : { ...frame, key: '' });
   }
 
   #refuse({ to, kind }: Frame, reason: string): void {
@@ -280,7 +315,7 @@ export class LiveNode {
     this.#mailbox.close();
     this.#timers.close();
     this.#sender.close();
-    this.#hosted.stop();
+    this.#forgetAll();
     await this.#transport?.abort();
   }
 
@@ -298,8 +333,14 @@ export class LiveNode {
     assert(this.#ended, 'a life ends once');
     this.#journal.end(how, words, how === 'crashed' ? undefined : this.#hosted.persisted);
     this.#sender.close();
-    this.#hosted.stop();
+    this.#forgetAll();
     this.#options.report({ kind: 'ended', how, words });
+  }
+
+  #forgetAll(): void {
+    this.#hosted.stop();
+    this.#operations.close();
+    this.#vault?.load([]);
   }
 }
 

@@ -73,10 +73,11 @@ export class NodeJournal {
     this.#append({ entry: 'command', command: command as unknown as Value, generation });
   }
 
-  sent({ to, key, occurrence, message, sizeBytes }: Frame): void {
+  sent({ to, key, occurrence, message, sizeBytes, plain }: Frame): void {
     this.counters.framesSent += 1;
     this.counters.bytesSent += sizeBytes;
-    this.#append({ entry: 'sent', to, key, occurrence, message, sizeBytes });
+    const content = plain === undefined ? { message } : { message: plain.message, session: plain.session };
+    this.#append({ entry: 'sent', to, key, occurrence, ...content, sizeBytes });
   }
 
   observed(kind: string, data: ValueMap): void {

@@ -10,6 +10,7 @@ import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { InputEvent, SaveCommand } from '../../kernel/contract.ts';
 import { childKey, drawUniform, purposes } from '../../kernel/draws.ts';
 import type { DrawKey } from '../../kernel/draws.ts';
+import { vaultRecord } from '../../kernel/vault.ts';
 import { FaultyRecords } from '../storage/faulty-records.ts';
 import type { RecordStore } from '../storage/node-folder.ts';
 import { SaveFailed } from '../storage/save-failed.ts';
@@ -96,11 +97,7 @@ export class NodeRecords {
     const kept: Kept = value === null ? { revision, gone: true } : { revision, value };
     if (value === null) this.#removals.set(key, revision);
     else this.#removals.delete(key);
-    for (const [fault, { full, slowFactor = 1 }] of this.#faults) {
-      if (full === true) journal.hit(fault, 'full');
-      if (slowFactor > 1) journal.hit(fault, 'slow');
-      if (this.#store.isStalled && this.#faults.get(fault)?.stall === true) journal.hit(fault, 'stall');
-    }
+    this.#countHits();
     this.#saving.add(value);
     this.#store.save(key, kept as unknown as Value, (ref) => blobs.get(ref)).then(
       () => {
@@ -116,6 +113,24 @@ export class NodeRecords {
         else failed(error);
       },
     ).catch(failed); // The journal may be full when the disk has acknowledged the save.
+  }
+
+  #countHits(): void {
+    const { journal } = this.#parts;
+    for (const [fault, { full, slowFactor = 1, stall }] of this.#faults) {
+      if (full === true) journal.hit(fault, 'full');
+      if (slowFactor > 1) journal.hit(fault, 'slow');
+      if (this.#store.isStalled && stall === true) journal.hit(fault, 'stall');
+    }
+  }
+
+  /** Applies the disk faults to a write of the vault: returns why it fails, or gives `hold` the delay of a slow or stalled disk. */
+  faultOfVault(hold: (until: Promise<void>) => void): string | undefined {
+    if (this.#faults.size === 0) return undefined;
+    this.#countHits();
+    if (this.#store.isFull) return 'diskFull';
+    hold(this.#store.save(vaultRecord, null, (ref) => this.#parts.blobs.get(ref)).catch(() => {}));
+    return undefined;
   }
 
   /** Called when a removal's acknowledgement is in the journal; queues its tombstone for the next batch of deletions. */

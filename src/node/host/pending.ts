@@ -2,6 +2,7 @@
 import type { Frame } from '../../host/frames.ts';
 import type { InputEvent } from '../../kernel/contract.ts';
 import type { Micros } from '../../kernel/time.ts';
+import type { SealedMessage } from '../../kernel/vault.ts';
 import type { StepName } from './journal-entry.ts';
 
 /** The fields that identify a frame among those with its sender, receiver and kind. */
@@ -24,6 +25,8 @@ export interface PendingMessage {
   readonly kind: 'message';
   readonly event: InputEvent;
   readonly frame: FrameUse;
+  /** Set if the message has yet to be opened. */
+  readonly sealed?: SealedMessage | undefined;
   readonly cause: StepName | null;
 }
 

@@ -3,6 +3,7 @@
  *
  *     identity.pem   its Ed25519 key, mode 0600
  *     records.sqlite its keyed records, with the blobs that they name
+ *     vault          the durable entries of its vault, if it has any, mode 0600
  *     journal/       the inputs and commands of its actor, one file for each life, mode 0600
  *     node.lock      empty; the node's process holds a lock on it, and run.lock names that process
  */

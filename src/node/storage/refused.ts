@@ -39,3 +39,9 @@ export class JournalRefused extends NodeFolderRefused {
   static override readonly name = 'JournalRefused';
   override readonly name = 'JournalRefused';
 }
+
+/** Thrown where the file of the vault is damaged, open to other users, or of a later version. */
+export class VaultFileRefused extends NodeFolderRefused {
+  static override readonly name = 'VaultFileRefused';
+  override readonly name = 'VaultFileRefused';
+}

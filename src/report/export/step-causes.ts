@@ -32,15 +32,19 @@ export interface Cause {
 /** The pending requests of one node in its current life, each with its step. */
 export class StepCauses {
   readonly #asked = new Map<string, Cause>();
+  /** The vault answers in order. */
+  #askedVault: Cause[] = [];
 
   /** Handles the input of a step, and returns its cause. */
   given(step: StepMark, event: Value): Cause | null {
     if (!isMap(event)) return null;
     if (event['type'] === 'start') {
       this.#asked.clear();
+      this.#askedVault = [];
       this.#asked.set('restored', { step, wait: 'start', frame: null });
       return null;
     }
+    if (event['type'] === 'vaultDone' || event['type'] === 'vaultRefused') return this.#askedVault.shift() ?? null;
     const name = nameOfAnswer(event);
     const found = this.#asked.get(name);
     if (found === undefined) return null;
@@ -55,6 +59,7 @@ export class StepCauses {
     const { type } = command;
     if (type === 'cancel') this.#asked.delete(String(command['id']));
     else if (type === 'save') this.#asked.set(nameOfSave(command), { step, wait: 'disk', frame: null });
+    else if (type === 'vault') this.#askedVault.push({ step, wait: 'disk', frame: null });
     else if (type === 'compute') this.#asked.set(nameOfTask(command), { step, wait: 'computation', frame: null });
   }
 }

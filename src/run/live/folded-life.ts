@@ -64,7 +64,9 @@ export class FoldedLife {
     if (!this.#isAskedFor(stored)) return undefined;
     const asked = this.#asked.shift();
     if (asked === undefined) return `the journal has ${valueText(withoutTime(stored))}, and the actor asks for nothing more`;
-    return differenceOf('what it asks for', withoutTime(stored), withoutTime(asked));
+    // A fold has no keys, so it cannot know the size of a ciphertext.
+    const size = stored.entry === 'sent' && stored.session !== undefined ? { sizeBytes: stored.sizeBytes } : {};
+    return differenceOf('what it asks for', withoutTime(stored), withoutTime({ ...asked, ...size }));
   }
 }
 

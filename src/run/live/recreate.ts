@@ -6,6 +6,7 @@
  * kills no node.
  */
 import type { SystemDefinition } from '../../actors/system.ts';
+import { usesVault } from '../../crypto/vault.ts';
 import type { Fault } from '../../faults/faults.ts';
 import { equalBytes } from '../../kernel/bytes.ts';
 import { encode } from '../../kernel/codec.ts';
@@ -39,12 +40,16 @@ export async function openLiveRun(
       throw new FolderRefused(words, path);
     }
     const again = await loadAgain(stored, systems, dataFolder);
+    const cast = await castAgain(stored, again);
+    if ([...cast.values()].some(({ role }) => usesVault(role))) {
+      throw new FolderRefused(`${path} cannot be re-created, because no journal holds its nodes' secrets: use \`orrery replay\``, path);
+    }
     const request = { dataFolder, signal: new AbortController().signal, onProgress: () => {}, replayLine: '' };
     const { verdict } = await replayLive(stored, again, request, path);
     if (verdict.verdict === 'nondeterministic' || verdict.verdict === 'invalid') {
       throw new FolderRefused(`${path} cannot be re-created, because it does not replay: ${verdict.findings[0]!.message}`, path);
     }
-    return { ...recordRun(stored, again.scenario, await castAgain(stored, again)), scenario: again.scenario };
+    return { ...recordRun(stored, again.scenario, cast), scenario: again.scenario };
   } finally {
     stored.close();
   }

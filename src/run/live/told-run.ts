@@ -129,8 +129,9 @@ export class ToldRun {
   }
 }
 
-function sentFrame(from: NodeId, incarnation: number, { to, key, occurrence, message, sizeBytes }: FrameSent): Frame {
-  return { ...told, from, incarnation, to, kind: message.kind, key, occurrence, message, bytes: encode(message), sizeBytes };
+function sentFrame(from: NodeId, incarnation: number, { to, key, occurrence, message, sizeBytes, session }: FrameSent): Frame {
+  const frame = { ...told, from, incarnation, to, kind: message.kind, key, occurrence, message, bytes: encode(message), sizeBytes };
+  return session === undefined ? frame : { ...frame, plain: { session, message, bytes: frame.bytes } };
 }
 
 function namedFrame(named: Named): Frame {

@@ -71,7 +71,7 @@ function withoutRoles({ records, events }: ShownRun, event: StoredEvent, given: 
 function commandOf(value: Value): Value {
   if (!Array.isArray(value)) return value;
   const [type = null, first = null, second = null, third = null, fourth = null] = value as readonly Value[];
-  if (type === 'send') return { type, to: first, message: second };
+  if (type === 'send') return { type, to: first, message: second, ...(third === null ? {} : { session: third }) };
   return { type, id: first, generation: second, delayUs: third, event: fourth };
 }
 
