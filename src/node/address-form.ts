@@ -1,5 +1,6 @@
 /** Checks addresses at which a live node can listen or be reached: multiaddrs over TCP. */
 import { multiaddr } from '@multiformats/multiaddr';
+import { isOnion } from './proxy/proxy.ts';
 
 const hosts = new Set(['ip4', 'ip6', 'dns', 'dns4', 'dns6']);
 
@@ -16,3 +17,6 @@ export function isTcpAddress(text: string): boolean {
     return false; // The library throws for a text that is not a multiaddr.
   }
 }
+
+/** Whether a multiaddr begins with the name of an onion service: `/dns4/NAME.onion/tcp/4001`. */
+export const isOnionAddress = (text: string): boolean => isOnion(text.split('/')[2] ?? '');

@@ -30,6 +30,7 @@ import { liveRefusals } from './honoured.ts';
 import { castOf, wallClock } from './live-network.ts';
 import type { LiveNetwork } from './live-network.ts';
 import type { NodeConfiguration } from './node-configuration.ts';
+import { readProxyFile } from './proxy-settings.ts';
 import { readRoster } from './roster.ts';
 import { readNetworkKey } from './secret-file.ts';
 import { workOf } from './work.ts';
@@ -126,8 +127,10 @@ function faultNotes({ scenario }: LoadedScenario): string[] {
  * need one.
  */
 function transportOptionsOf(configuration: NodeConfiguration, problems: Problem[]): LoadedNode['transportOptions'] {
-  const { listen, announce, bootstrap, networkKey, relay } = configuration;
-  const transportOptions = { listen, announce, bootstrap, relaying: { serves: relay === 'serve', isServed: relay === 'use' } };
+  const { listen, announce, bootstrap, networkKey, relay, proxyFile } = configuration;
+  const proxy = proxyFile === undefined ? configuration.proxy : readProxyFile(proxyFile, problems);
+  const relaying = { serves: relay === 'serve', isServed: relay === 'use' };
+  const transportOptions = { listen, announce, bootstrap, relaying, ...(proxy === undefined ? {} : { proxy }) };
   if (networkKey === undefined) return transportOptions;
   const read = readNetworkKey(networkKey);
   if (read.kind === 'read') return { ...transportOptions, networkKey: read.key };

@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { makeNodeId, parseNodeId } from '../kernel/ids.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { isLoopback } from '../node/control/loopback.ts';
+import type { Proxy } from '../node/proxy/proxy.ts';
 import { readText } from '../scenario/load.ts';
 import { decodeSource } from '../scenario/decode-source.ts';
 import { inOrderOfPlace } from '../scenario/problems.ts';
@@ -20,6 +21,7 @@ import { environmentLayer, fileLayer, flagLayer, joinLayers, unknownVariables } 
 import type { Environment, NodeFlags } from './node-layers.ts';
 import { controlAddressOf, nodeSchema } from './node-words.ts';
 import type { ControlAddress, NodeWords } from './node-words.ts';
+import { proxySettingsOf } from './proxy-settings.ts';
 
 /** Paths are relative to the working folder. */
 export interface NodeConfiguration {
@@ -37,6 +39,9 @@ export interface NodeConfiguration {
   readonly announce: readonly string[];
   readonly bootstrap: readonly string[];
   readonly relay: 'serve' | 'use' | 'off';
+  /** A SOCKS5 proxy without credentials, or the file with the address of one. */
+  readonly proxy?: Proxy;
+  readonly proxyFile?: string;
   /** The file with the pre-shared key of a private network. */
   readonly networkKey: string | undefined;
   readonly journal: 'write' | 'fsync';
@@ -124,6 +129,7 @@ function configurationOf(words: NodeWords, hostname: string, report: Report): No
     announce: words.announce ?? [],
     bootstrap: words.bootstrap ?? [],
     relay: words.relay ?? 'off',
+    ...proxySettingsOf(words, report),
     networkKey: words.networkKey,
     journal: words.journal ?? 'write',
     journalMax: words.journalMax ?? 4 * 1_073_741_824,

@@ -29,6 +29,8 @@ export const nodeKeys = {
   announce: { form: 'addresses', about: 'addresses to advertise to peers', default: 'the listen addresses' },
   bootstrap: { form: 'addresses', about: 'addresses of the bootstrap nodes', default: 'none' },
   relay: { form: 'text', about: '"serve" to relay for other nodes, "use" to be reached through a relay, or "off"', default: 'off' },
+  proxy: { form: 'text', about: 'the SOCKS5 proxy for all connections to peers, such as socks5://127.0.0.1:9050', default: 'none' },
+  proxyFile: { form: 'path', about: 'the file with the address of a proxy that needs a password', default: 'none' },
   networkKey: { form: 'path', about: 'the file with the key that all nodes of a private network share', default: 'none' },
   journal: { form: 'text', about: '"write" passes each step to the operating system; "fsync" also waits for the disk', default: 'write' },
   journalMax: { form: 'text', about: 'the disk space for all journals of the node, at least 64 KiB', default: '4 GiB' },

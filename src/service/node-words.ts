@@ -44,6 +44,8 @@ const fields = {
   announce: optional(Schema.Array(Address)),
   bootstrap: optional(Schema.Array(Address)),
   relay: optional(Schema.Literals(['serve', 'use', 'off'])),
+  proxy: optional(FilledText),
+  proxyFile: optional(FilledText),
   networkKey: optional(FilledText),
   journal: optional(Schema.Literals(['write', 'fsync'])),
   journalMax: optional(SizeBytes.check(Schema.isGreaterThanOrEqualTo(65_536, { expected: 'at least 64 KiB' }))),

@@ -8,6 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Connection, Libp2p } from '@libp2p/interface';
 import { multiaddr } from '@multiformats/multiaddr';
 import type { Multiaddr } from '@multiformats/multiaddr';
+import { ProxyFailed } from '../proxy/proxy-dialer.ts';
 import { isOvertaken, reasonOf } from './dial.ts';
 import type { Directory } from './directory.ts';
 import { StrangerAnswered } from './connection-gater.ts';
@@ -74,6 +75,7 @@ function isSelf(error: unknown): boolean {
 }
 
 function wordsFor(error: unknown): string {
+  if (error instanceof ProxyFailed) return 'is not reached through the proxy';
   if (error instanceof StrangerAnswered) return 'belongs to a node that is not in the roster';
   if (/identity key|remote peer/iu.test((error as Error).message)) return 'belongs to another node than it says';
   return reasonOf(error, false, false) === 'refused' ? 'refuses the connection' : 'does not answer';

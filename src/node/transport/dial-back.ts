@@ -34,7 +34,8 @@ export function dialAgain(node: Libp2p, peer: PeerId, addresses: readonly Multia
 
 /** Whether the peer could be dialed. libp2p announces the new connection. */
 export async function dialBack(parts: DialParts, { peerId, addresses, rank }: KnownPeer): Promise<boolean> {
-  const { node, directory, limits, turns, over } = parts;
+  const { node, directory, limits, turns, over, hasProxy } = parts;
+  if (hasProxy) return false;
   const known = (): readonly Multiaddr[] =>
     directOnes([...directory.addressesOf(peerId), ...addresses.map((address) => multiaddr(address))]);
   if (known().length === 0) await directory.ask(peerId);

@@ -9,6 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Connection, Libp2p } from '@libp2p/interface';
 import { multiaddr } from '@multiformats/multiaddr';
 import type { Multiaddr } from '@multiformats/multiaddr';
+import { ProxyFailed } from '../proxy/proxy-dialer.ts';
 import type { Directory } from './directory.ts';
 import { Overtaken } from './connection-gater.ts';
 import type { TransportLimits } from './options.ts';
@@ -21,6 +22,7 @@ export interface DialParts {
   readonly directory: Directory;
   readonly limits: TransportLimits;
   readonly mayTalk: MayTalk;
+  readonly hasProxy: boolean;
   /** Limits the number of concurrent dials of this node. */
   readonly turns: Turns;
   /** Aborts when this node has ended. */
@@ -123,6 +125,7 @@ function isSilence(error: unknown): boolean {
 }
 
 function isRefusal(error: unknown): boolean {
+  if (error instanceof ProxyFailed) return error.reason !== 'proxyTimeout';
   const { code, name } = error as { readonly code?: string; readonly name?: string };
   // The memory transport throws the second one when no node has the address.
   return code === 'ECONNREFUSED' || name === 'ConnectionFailedError';

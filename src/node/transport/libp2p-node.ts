@@ -14,6 +14,9 @@ import { createLibp2p } from 'libp2p';
 import type { Libp2pOptions } from 'libp2p';
 import { assert } from '../../kernel/assert.ts';
 import { toHex } from '../../kernel/bytes.ts';
+import { isOnionAddress } from '../address-form.ts';
+import type { ProxyDialer } from '../proxy/proxy-dialer.ts';
+import { proxiedTcp } from './proxied-tcp.ts';
 import type { Relaying, TransportLimits, TransportOptions } from './options.ts';
 import { HolePunching } from './hole-punching.ts';
 import type { HolePunchingComponents } from './hole-punching.ts';
@@ -86,6 +89,7 @@ export interface NodeParts {
   readonly limits: TransportLimits;
   /** The local ports for outgoing connections; set only if this node is reached through relays. */
   readonly ports: SharedPorts | undefined;
+  readonly proxy?: ProxyDialer | undefined;
   /** Aborts when this node has ended. */
   readonly over: AbortSignal;
 }
@@ -117,16 +121,23 @@ function relayingOf({ serves }: Relaying, peers: number, { ports, limits, over }
   };
 }
 
+const hidesLocation = (address: Multiaddr): boolean => isOnionAddress(address.toString()) || address.toString().includes('/p2p-circuit');
+
 /** Creates a node without starting it. */
 export function createNode(options: TransportOptions, parts: NodeParts): Promise<Libp2p<OwnServices>> {
-  const { key, gater, routing, limits, ports } = parts;
+  const { key, gater, routing, limits, ports, proxy } = parts;
   const { medium, listen, announce = [], networkKey, relaying, peers } = options;
   assert(relaying === undefined || medium === 'tcp', 'a relay carries connections over sockets only');
-  const wire = medium === 'tcp' ? (ports?.transport ?? tcp()) : memory();
+  const sockets = proxy === undefined ? (ports?.transport ?? tcp()) : proxiedTcp(proxy);
+  const wire = medium === 'tcp' ? sockets : memory();
   const settings: Libp2pOptions = {
     start: false,
     privateKey: key,
-    addresses: { listen: relaying?.isServed === true ? [...listen, '/p2p-circuit'] : [...listen], announce: [...announce] },
+    addresses: {
+      listen: relaying?.isServed === true ? [...listen, '/p2p-circuit'] : [...listen],
+      announce: [...announce],
+      ...(proxy === undefined ? {} : { announceFilter: (addresses: Multiaddr[]) => addresses.filter(hidesLocation) }),
+    },
     transports: relaying === undefined ? [wire] : [wire, circuitRelayTransport()],
     services: {
       ...(medium === 'tcp' ? { publicAddresses } : {}),
@@ -135,11 +146,14 @@ export function createNode(options: TransportOptions, parts: NodeParts): Promise
     connectionEncrypters: [unhurriedNoise],
     streamMuxers: [patientYamux],
     ...(networkKey === undefined ? {} : { connectionProtector: protectorOf(networkKey) }),
-    connectionGater: gater,
+    // RFC 7686 §2: an onion name must not reach the DNS.
+    connectionGater: { ...gater, denyDialMultiaddr: (address) => proxy === undefined && isOnionAddress(address.toString()) },
     peerRouters: [() => routing],
     // Links check by themselves whether a peer is alive (pulse), because they must report why they end.
     connectionMonitor: { enabled: false },
     connectionManager: {
+      // libp2p would look up a /dnsaddr that a peer announces.
+      ...(proxy === undefined ? {} : { resolvers: {} }),
       inboundUpgradeTimeout: limits.handshakeTimeoutMs,
       dialTimeout: limits.dialTimeoutMs,
       // One address that does not answer leaves time for another.

@@ -2,6 +2,7 @@
 import type { BlobStore } from '../../kernel/blobs.ts';
 import { limits } from '../../kernel/limits.ts';
 import type { NodeId } from '../../kernel/ids.ts';
+import type { Proxy } from '../proxy/proxy.ts';
 import type { HearReach } from './reach.ts';
 import type { Clock, Rate } from './token-bucket.ts';
 import type { WallClock } from './wall-clock.ts';
@@ -48,6 +49,8 @@ export interface TransportOptions {
   readonly relaying?: Relaying;
   /** A secret of 32 bytes that all nodes of a private network share; without it a handshake fails. */
   readonly networkKey?: Uint8Array;
+  /** Makes all outgoing connections. The node then announces only onion and relay addresses, and never tries for a direct connection. */
+  readonly proxy?: Proxy;
   readonly limits?: Partial<TransportLimits>;
   /** A monotonic clock in milliseconds, for rates and time limits. */
   readonly now?: Clock;
@@ -126,3 +129,6 @@ export const defaultLimits: TransportLimits = {
   connectionsOfAddress: { perSecond: 50, burst: 500 },
   handshakesOfAddressMax: 100,
 };
+
+/** Tor may have to build circuits before it connects. */
+export const proxyLimits: Partial<TransportLimits> = { dialTimeoutMs: 90_000 };

@@ -48,6 +48,8 @@ export interface ReachParts {
   readonly over: AbortSignal;
   readonly now: Clock;
   readonly ports: SharedPorts | undefined;
+  /** A node behind a proxy neither asks for such dials nor makes them. */
+  readonly hasProxy: boolean;
   readonly hear: HearReach | undefined;
 }
 
@@ -87,8 +89,8 @@ export class Reach {
 
   /** Asks at growing intervals until a peer has dialed this node. */
   async watch(): Promise<void> {
-    const { node, limits, over, hear } = this.#parts;
-    if (hear === undefined) return;
+    const { node, limits, over, hear, hasProxy } = this.#parts;
+    if (hear === undefined || hasProxy) return;
     for (let waitMs = limits.reachPatienceMs; ; waitMs = Math.min(2 * waitMs, pauseMsMax)) {
       await sleep(waitMs, undefined, { signal: over, ref: false }).catch(() => {});
       if (over.aborted || this.#isReached === true) return;
@@ -120,7 +122,7 @@ export class Reach {
   async reply(question: Value | undefined, asker: PeerId): Promise<boolean | null> {
     const { node, limits } = this.#parts;
     const [name, addresses] = [asker.toString(), addressesIn(question)];
-    if (addresses.length === 0 || this.#trials.has(name) || !this.#rates.take(name)) return null;
+    if (this.#parts.hasProxy || addresses.length === 0 || this.#trials.has(name) || !this.#rates.take(name)) return null;
     this.#trials.add(name);
     try {
       // The asker waits twice as long for the answer.

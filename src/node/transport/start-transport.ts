@@ -5,6 +5,7 @@ import type { Frame } from '../../host/frames.ts';
 import type { BlobRef } from '../../kernel/blobs.ts';
 import { inIdOrder } from '../../kernel/ids.ts';
 import type { NodeId } from '../../kernel/ids.ts';
+import { ProxyDialer } from '../proxy/proxy-dialer.ts';
 import { BlobExchange } from './blob-exchange.ts';
 import { Bootstraps } from './bootstraps.ts';
 import { Directory } from './directory.ts';
@@ -14,14 +15,15 @@ import { createNode } from './libp2p-node.ts';
 import type { OwnServices } from './libp2p-node.ts';
 import { Link } from './link.ts';
 import type { LinkParts } from './link.ts';
-import { defaultLimits } from './options.ts';
+import { defaultLimits, proxyLimits } from './options.ts';
 import type { TransportLimits, TransportOptions } from './options.ts';
 import { ask } from './questions.ts';
 import { Reach } from './reach.ts';
 import { Roster } from './roster.ts';
 import { SharedPorts } from './shared-ports.ts';
 import { Stillness } from './stillness.ts';
-import type { Transport, TransportEvents } from './transport.ts';
+import { hushable } from './transport.ts';
+import type { HushedEvents, Transport } from './transport.ts';
 import { Turns } from './turns.ts';
 import { aheadMsOf } from './wall-clock.ts';
 
@@ -185,42 +187,28 @@ class Libp2pTransport implements Transport {
 export async function startTransport(options: TransportOptions): Promise<Transport> {
   const { mayTalk = () => true, now = () => performance.now(), log = () => {} } = options;
   await Promise.all(options.listen.map((address) => leaving.get(address)));
-  const limits: TransportLimits = { ...defaultLimits, ...options.limits };
+  const hasProxy = options.proxy !== undefined;
+  const limits: TransportLimits = { ...defaultLimits, ...(hasProxy ? proxyLimits : {}), ...options.limits };
   const roster = new Roster(options.id, options.peers);
   const events = hushable(options.events);
   const key = await generateKeyPairFromSeed('Ed25519', options.secret);
   const stillness = new Stillness();
   const gater = connectionGaterOf({ roster, events, limits, mayTalk, now, stillness });
   const directory: Directory = new Directory({ key, roster, limits, wallClock: options.wallClock?.now ?? Date.now, node: () => node });
-  const ports = options.relaying?.isServed === true ? new SharedPorts() : undefined;
+  const ports = options.relaying?.isServed === true && !hasProxy ? new SharedPorts() : undefined;
+  const count = (reason: string): void => events.turnedAway(reason, undefined);
+  // libp2p gives one address half the time of a dial, and a silent proxy must be noticed before that.
+  const proxy = options.proxy && new ProxyDialer(options.proxy, { timeoutMs: limits.dialTimeoutMs / 3, count, log });
   const life = new AbortController();
   const over = life.signal;
-  const node: Libp2p<OwnServices> = await createNode(options, { key, gater, routing: directory.routing, limits, ports, over });
+  const node: Libp2p<OwnServices> = await createNode(options, { key, gater, routing: directory.routing, limits, ports, proxy, over });
   const protocols = new Map(options.protocols.map((protocol) => [protocol.name, protocol]));
   const { punching } = node.services;
   const turns = new Turns(limits.dialsMax);
   const transport = new Libp2pTransport({
-    options, limits, roster, events, node, directory, protocols, now, log, life, over, ports, punching, turns, stillness,
+    options, limits, roster, events, node, directory, protocols, now, log, life, over, ports, punching, turns, stillness, hasProxy,
     mayTalk: (peer) => !stillness.isStill && mayTalk(peer),
   });
   await transport.listen();
   return transport;
-}
-
-/** Transport events that can be muted, so that a node that has stopped or died receives no more. */
-export interface HushedEvents extends TransportEvents {
-  hush(): void;
-}
-
-export function hushable(events: TransportEvents): HushedEvents {
-  let isHushed = false;
-  return {
-    arrived: (frame, gone) => (isHushed ? Promise.resolve() : events.arrived(frame, gone)),
-    isUrgent: (frame) => events.isUrgent?.(frame) === true,
-    linkUp: (peer) => void (isHushed || events.linkUp(peer)),
-    linkDown: (peer, reason) => void (isHushed || events.linkDown(peer, reason)),
-    refused: (frame, reason) => void (isHushed || events.refused(frame, reason)),
-    turnedAway: (reason, peer) => void (isHushed || events.turnedAway(reason, peer)),
-    hush: () => void (isHushed = true),
-  };
 }

@@ -77,10 +77,28 @@ export interface TransportEvents {
   /**
    * A connection or frame was rejected. Connections: a key that is not in the roster (`stranger`), no proof
    * of a key in time (`handshake`). From a peer: `malformed` or `tooLarge` frames, another `version`. From
-   * either, more than its rate allows (`flood`).
+   * either, more than its rate allows (`flood`). Failures of a proxy are counted here too (`ProxyFailure`).
    */
   turnedAway(reason: string, peer: NodeId | undefined): void;
 }
 
 /** Whether there may be a connection to a peer now: a partition forbids it, in both directions. */
 export type MayTalk = (peer: NodeId) => boolean;
+
+/** Transport events that can be muted, so that a node that has stopped or died receives no more. */
+export interface HushedEvents extends TransportEvents {
+  hush(): void;
+}
+
+export function hushable(events: TransportEvents): HushedEvents {
+  let isHushed = false;
+  return {
+    arrived: (frame, gone) => (isHushed ? Promise.resolve() : events.arrived(frame, gone)),
+    isUrgent: (frame) => events.isUrgent?.(frame) === true,
+    linkUp: (peer) => void (isHushed || events.linkUp(peer)),
+    linkDown: (peer, reason) => void (isHushed || events.linkDown(peer, reason)),
+    refused: (frame, reason) => void (isHushed || events.refused(frame, reason)),
+    turnedAway: (reason, peer) => void (isHushed || events.turnedAway(reason, peer)),
+    hush: () => void (isHushed = true),
+  };
+}
