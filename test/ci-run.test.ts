@@ -23,7 +23,7 @@ afterEach(() => {
 
 /** Programs that some tests need, which .ci/run installs where they are missing. */
 const needed = {
-  chromium: 'exit 0', initdb: 'exit 0', nft: 'exit 0',
+  chromium: 'exit 0', initdb: 'exit 0', nft: 'exit 0', tor: 'exit 0',
   python3: 'if [[ $2 == venv ]]; then mkdir -p "$4/bin"; ln -s "$0" "$4/bin/python"; else echo "python $*"; fi',
 };
 
@@ -159,5 +159,26 @@ describe.each([
     expect({ status, lastLine }).toEqual({ status: 0, lastLine: '42 passed, 0 failed' });
     expect(stdout).toContain(words);
     expect(stdout).toContain(`so ${tests} are skipped`);
+  });
+});
+
+describe('Tor', () => {
+  const { tor: _itself, ...others } = needed;
+
+  test('is unpacked with its libraries, so that its service never starts', () => {
+    const unpack = 'if [[ $1 == --extract ]]; then mkdir -p "$3/usr/bin"; ln -s "$0" "$3/usr/bin/tor"; else echo libevent; fi';
+    const { stdout } = runWith(allWell, { ...others, 'apt-get': 'echo "apt-get $*"', 'dpkg-deb': unpack, id: 'echo 0' });
+    expect(stdout.match(/^(?:apt-get|proxies:) .*$/gmu)).toEqual([
+      'apt-get update -qq',
+      'apt-get download -qq tor',
+      'apt-get satisfy -y -qq --no-install-recommends libevent',
+      'proxies: Tor was installed',
+    ]);
+  });
+
+  test('may be missing', () => {
+    const { status, stdout } = runWith(allWell, { ...others, 'apt-get': 'exit 100', id: 'echo 0' });
+    expect(status).toBe(0);
+    expect(stdout).toContain('the test with Tor is skipped');
   });
 });

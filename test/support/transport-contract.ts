@@ -11,7 +11,7 @@ export interface TransportCase {
   readonly name: string;
   /** How many nodes it wants. */
   readonly nodes: number;
-  run(nodes: LiveNodes): Promise<void>;
+  run(nodes: Pick<LiveNodes, 'start' | 'startAll'>): Promise<void>;
 }
 
 /** What the frames said that came in, in their order. */
