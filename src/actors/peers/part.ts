@@ -102,7 +102,10 @@ export interface Part<State = unknown> {
   start?(node: PartNode<State>, records: ValueMap, damaged: readonly string[]): void;
   /** Also when a new session replaces an old one, whose messages in flight may be lost. */
   sessionUp?(node: PartNode<State>, peer: PeerName): void;
-  /** The last session has ended, or a dial has failed and its waiting messages are dropped. The next `send` dials again. */
+  /**
+   * The last session has ended, a dial has failed and its waiting messages are dropped, or the contact was `removed`. The next `send`
+   * dials again and may fail within its step, so retry from `wake`.
+   */
   sessionDown?(node: PartNode<State>, peer: PeerName, reason: string): void;
   wake?(node: PartNode<State>): void;
   vaultDone?(node: PartNode<State>, ticket: never, results: readonly Value[]): void;

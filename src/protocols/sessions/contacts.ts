@@ -1,4 +1,5 @@
 /** How peers and links are named. */
+import * as Schema from 'effect/Schema';
 
 /**
  * A node's own name for a key: the node id in a scenario, otherwise the name that the owner gave, or the key's fingerprint. A peer
@@ -13,6 +14,14 @@ export type Contact = {
   /** The link to dial; null for a peer that can only call. */
   readonly address: string | null;
 };
+
+export const contactsMax = 1_000;
+
+const text = (pattern: RegExp, expected: string): Schema.Codec<string> => Schema.String.check(Schema.isPattern(pattern, { expected }));
+
+export const PeerNameSchema: Schema.Codec<string> = text(/^[A-Za-z0-9][\w.-]{0,63}$/u, 'up to 64 letters, digits, dots and dashes');
+export const KeySchema: Schema.Codec<string> = text(/^[0-9a-f]{64}$/u, 'a public key of 64 hexadecimal digits');
+export const AddressSchema: Schema.Codec<string> = text(/^[\w.:/[\]~%-]{1,300}$/u, 'an address such as ws://host:9091/ws');
 
 export const handshakes = ['hardened', 'compatible'] as const;
 export const chatModes = ['ratchet', 'symmetric', 'rsa', 'none'] as const;

@@ -1,0 +1,70 @@
+/** A peer's contacts and settings, and their records on the disk. */
+import * as Schema from 'effect/Schema';
+import { fromHex } from '../../kernel/bytes.ts';
+import type { Value, ValueMap } from '../../kernel/codec.ts';
+import { compareText } from '../../kernel/ids.ts';
+import { acceptanceOf } from '../../protocols/acceptance.ts';
+import { idOf } from '../../protocols/handshake/identity.ts';
+import { AddressSchema, chatModes, handshakes, KeySchema, PeerNameSchema } from '../../protocols/sessions/contacts.ts';
+import type { Contact, Encryption, PeerName } from '../../protocols/sessions/contacts.ts';
+import { save } from '../define.ts';
+import { ownName } from './session-state.ts';
+import type { Step } from './session-state.ts';
+
+const format = 1;
+
+export const contactRecord = (key: string): string => `${ownName}/contact/${key}`;
+export const encryptionRecord = `${ownName}/encryption`;
+
+export const EncryptionSchema = Schema.Struct({ handshake: Schema.Literals(handshakes), mode: Schema.Literals(chatModes) });
+const isEncryption = acceptanceOf(EncryptionSchema);
+export const isContact = acceptanceOf(Schema.Struct({ name: PeerNameSchema, key: KeySchema, address: Schema.NullOr(AddressSchema) }));
+
+export const contactNamed = ({ profile }: Step, name: PeerName): Contact | undefined => profile.contacts.find((one) => one.name === name);
+export const contactWithKey = ({ profile }: Step, key: string): Contact | undefined => profile.contacts.find((one) => one.key === key);
+
+/** The name of a peer that the owner has not named. */
+export const defaultName = (key: string): PeerName => idOf(fromHex(key));
+
+const byName = (a: Contact, b: Contact): number => compareText(a.name, b.name);
+
+export function dropContact(step: Step, name: PeerName): void {
+  const { contacts, guests } = step.profile;
+  step.set({ contacts: contacts.filter((one) => one.name !== name), guests: guests.filter((guest) => guest !== name) });
+}
+
+export function putContact(step: Step, contact: Contact): void {
+  dropContact(step, contact.name);
+  step.set({ contacts: [...step.profile.contacts, contact].sort(byName) });
+}
+
+/** Null removes the record. */
+export function saveRecord(step: Step, key: string, value: Value, ticket: string = ''): void {
+  step.commands.push(save(key, value === null ? null : { format, value }, ticket));
+}
+
+/** Whether the contact comes from the configuration or the scenario. Such a contact is never saved, so deleting it there revokes it. */
+export function isConfigured({ profile: { options, known } }: Step, { name }: Contact): boolean {
+  return options.contacts.some((one) => one.name === name) || known.slice(0, known.length - options.outsiders).includes(name);
+}
+
+/** Of two contacts with one name or key, the configured one stays. */
+export function restoreContacts(step: Step, ofScenario: readonly Contact[], records: ValueMap): void {
+  const found: Contact[] = [...step.profile.options.contacts.map((one) => ({ address: null, ...one })), ...ofScenario];
+  for (const key of Object.keys(records).filter((one) => one.startsWith(`${ownName}/`)).sort()) {
+    const record = records[key] as ValueMap | null;
+    const value = record?.['format'] === format ? record['value'] : undefined;
+    if (key === encryptionRecord && isEncryption(value)) step.set({ encryption: value as Encryption });
+    else if (isContact(value)) found.push(value as Contact);
+    else step.reject('damagedRecord', { key });
+  }
+  const [names, keys] = [new Set<string>(), new Set([step.profile.key])];
+  const contacts: Contact[] = [];
+  for (const contact of found) {
+    if (names.has(contact.name) || keys.has(contact.key)) continue;
+    names.add(contact.name);
+    keys.add(contact.key);
+    contacts.push(contact);
+  }
+  step.set({ contacts: contacts.sort(byName) });
+}
