@@ -6,6 +6,7 @@
  */
 import { concatBytes } from '../kernel/bytes.ts';
 import { ActRefused } from './acts.ts';
+import { joinCiphertext } from './ciphertext.ts';
 import { decrypt, encrypt, noBytes, noiseMessageBytesMax, rekey, writeCounter } from './noise-cipher.ts';
 import type { CipherKey } from './noise-cipher.ts';
 import type { TransportKeys } from './noise.ts';
@@ -66,7 +67,7 @@ export function sealInSession(
   primitives: Primitives, { send, receive, missing, exporter }: NoiseSession, plaintext: Uint8Array,
 ): { readonly state: NoiseSession; readonly sealed: Uint8Array } {
   if (send === null) throw new ActRefused('oneWay');
-  const sealed = concatBytes(counterOf(send.next), inPieces(primitives, encrypt, send.key, send.next, plaintext, pieceBytes));
+  const sealed = joinCiphertext(counterOf(send.next), inPieces(primitives, encrypt, send.key, send.next, plaintext, pieceBytes));
   const next = send.next + noncesFor(plaintext);
   return { state: { send: advanced(primitives, send, next, next), receive, missing, exporter }, sealed };
 }

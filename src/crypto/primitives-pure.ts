@@ -18,10 +18,12 @@ const aeadOf = (cipher: typeof gcm | typeof chacha20poly1305): Aead => ({
   open: (key, nonce, bound, sealed) => cipher(key, nonce, bound).decrypt(sealed),
 });
 
+export const chaChaPolyPure: Aead = aeadOf(chacha20poly1305);
+
 export const primitivesPure: Primitives = primitivesOf({
   hash: (hash, bytes) => hashes[hash](bytes),
   mac: (hash, key, bytes) => hmac(hashes[hash], key, bytes),
-  chaChaPoly: aeadOf(chacha20poly1305),
+  chaChaPoly: chaChaPolyPure,
   aesGcm: aeadOf(gcm),
   publicKey: (secret) => x25519.getPublicKey(secret),
   agree: (secret, publicKey) => x25519.getSharedSecret(secret, publicKey),

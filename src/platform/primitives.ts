@@ -3,20 +3,71 @@
  * crypto/primitives-pure, so simulations may use them too. Results are plain byte arrays, never Buffers.
  */
 import {
-  checkPrimeSync, constants, createCipheriv, createDecipheriv, createHmac, createPrivateKey, createPublicKey, diffieHellman, hash,
-  privateDecrypt, publicEncrypt,
+  checkPrimeSync, constants, createCipheriv, createDecipheriv, createHmac, createPrivateKey, createPublicKey, createSecretKey,
+  diffieHellman, hash, privateDecrypt, publicEncrypt,
 } from 'node:crypto';
 import type { CipherGCMTypes, KeyObject } from 'node:crypto';
+import { joinCiphertext } from '../crypto/ciphertext.ts';
 import { primitivesOf } from '../crypto/primitives-engine.ts';
 import type { Aead } from '../crypto/primitives-engine.ts';
+import { chaChaPolyPure } from '../crypto/primitives-pure.ts';
 import { tagBytes } from '../crypto/primitives.ts';
-import type { Primitives } from '../crypto/primitives.ts';
+import type { HashName, Primitives } from '../crypto/primitives.ts';
 import { rsaNumbers } from '../crypto/rsa.ts';
 import type { RsaEngine } from '../crypto/rsa.ts';
-import { concatBytes, equalBytes, fromHex } from '../kernel/bytes.ts';
+import { equalBytes, fromHex } from '../kernel/bytes.ts';
 import { ed25519Node } from './ed25519.ts';
 
 const hashes = { SHA256: 'sha256', BLAKE2s: 'blake2s256' };
+
+/** Short inputs are copied here, because Node would first move each small array off the heap. Secrets are wiped after use. */
+const scratch = new Uint8Array(2_048);
+const prefixes = Array.from<Uint8Array | undefined>({ length: scratch.length + 1 });
+/** Of both hashes. */
+const blockBytes = 64;
+const digestBytes = 32;
+
+/** A digest as text costs a third of one in a Buffer. */
+function hashScratch(name: HashName, length: number, into: Uint8Array, at: number): Uint8Array {
+  const digest = hash(hashes[name], (prefixes[length] ??= scratch.subarray(0, length)), 'binary');
+  scratch.fill(0, 0, length);
+  for (let index = 0; index < digestBytes; index += 1) into[at + index] = digest.codePointAt(index)!;
+  return into;
+}
+
+function digestOf(name: HashName, bytes: Uint8Array): Uint8Array {
+  if (bytes.length > scratch.length) return new Uint8Array(hash(hashes[name], bytes, 'buffer'));
+  scratch.set(bytes);
+  return hashScratch(name, bytes.length, new Uint8Array(digestBytes), 0);
+}
+
+function padKey(key: Uint8Array, pad: number): void {
+  scratch.fill(pad, 0, blockBytes);
+  for (let index = 0; index < key.length; index += 1) scratch[index] = key[index]! ^ pad;
+}
+
+/** For short inputs, the two hashes of RFC 2104 cost less than making an Hmac object. */
+function macOf(name: HashName, key: Uint8Array, bytes: Uint8Array): Uint8Array {
+  if (key.length > blockBytes || blockBytes + bytes.length > scratch.length) {
+    return new Uint8Array(createHmac(hashes[name], symmetricKeyOf(key)).update(bytes).digest());
+  }
+  padKey(key, 0x36);
+  scratch.set(bytes, blockBytes);
+  hashScratch(name, blockBytes + bytes.length, scratch, blockBytes);
+  padKey(key, 0x5c);
+  return hashScratch(name, blockBytes + digestBytes, new Uint8Array(digestBytes), 0);
+}
+
+/** Node 24 tells the forms of a key apart by throwing errors, whose stack traces cost as much as an X25519 operation. */
+function withoutStackTraces<Result>(work: () => Result): Result {
+  const { stackTraceLimit } = Error;
+  Reflect.set(Error, 'stackTraceLimit', 0);
+  try {
+    return work();
+  } finally {
+    Reflect.set(Error, 'stackTraceLimit', stackTraceLimit);
+  }
+}
 
 const base64url = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64url');
 
@@ -26,11 +77,13 @@ function importedOnce<Key>(importKey: (bytes: Uint8Array) => Key): (bytes: Uint8
   return (bytes) => {
     const known = imported.get(bytes);
     if (known !== undefined && equalBytes(known.bytes, bytes)) return known.key;
-    const key = importKey(bytes);
+    const key = withoutStackTraces(() => importKey(bytes));
     imported.set(bytes, { bytes: new Uint8Array(bytes), key });
     return key;
   };
 }
+
+const symmetricKeyOf = importedOnce((key) => createSecretKey(key));
 
 /** The DER bytes before an X25519 secret (RFC 8410 §7). */
 const secretHead = fromHex('302e020100300506032b656e04220420');
@@ -46,18 +99,25 @@ const secretKeyOf = importedOnce((secret): KeyObject => {
 
 const publicKeyOf = importedOnce((bytes) => createPublicKey({ format: 'jwk', key: { kty: 'OKP', crv: 'X25519', x: base64url(bytes) } }));
 
+const nonceSpace = scratch.subarray(0, 12);
+
+function offHeap(nonce: Uint8Array): Uint8Array {
+  nonceSpace.set(nonce);
+  return nonceSpace;
+}
+
 function aeadOf(name: 'aes-256-gcm' | 'chacha20-poly1305'): Aead {
   const algorithm = name as CipherGCMTypes; // Both have the same methods.
   return {
     seal(key, nonce, bound, plaintext) {
-      const cipher = createCipheriv(algorithm, key, nonce);
+      const cipher = createCipheriv(algorithm, symmetricKeyOf(key), offHeap(nonce));
       if (bound.length > 0) cipher.setAAD(bound);
       const ciphertext = cipher.update(plaintext);
       cipher.final();
-      return concatBytes(ciphertext, cipher.getAuthTag());
+      return joinCiphertext(ciphertext, cipher.getAuthTag());
     },
     open(key, nonce, bound, sealed) {
-      const cipher = createDecipheriv(algorithm, key, nonce);
+      const cipher = createDecipheriv(algorithm, symmetricKeyOf(key), offHeap(nonce));
       cipher.setAuthTag(sealed.subarray(-tagBytes));
       if (bound.length > 0) cipher.setAAD(bound);
       const plaintext = cipher.update(sealed.subarray(0, -tagBytes));
@@ -66,6 +126,10 @@ function aeadOf(name: 'aes-256-gcm' | 'chacha20-poly1305'): Aead {
     },
   };
 }
+
+const chaChaPolyNode = aeadOf('chacha20-poly1305');
+/** For the short fields of a handshake, JavaScript is done before OpenSSL is set up. */
+const chaChaPolyFor = ({ length }: Uint8Array): Aead => (length <= 256 ? chaChaPolyPure : chaChaPolyNode);
 
 function jwkNumber(number: bigint): string {
   const digits = number.toString(16);
@@ -88,9 +152,12 @@ const rsa: RsaEngine = {
 };
 
 export const primitivesNode: Primitives = primitivesOf({
-  hash: (name, bytes) => new Uint8Array(hash(hashes[name], bytes, 'buffer')),
-  mac: (name, key, bytes) => new Uint8Array(createHmac(hashes[name], key).update(bytes).digest()),
-  chaChaPoly: aeadOf('chacha20-poly1305'),
+  hash: digestOf,
+  mac: macOf,
+  chaChaPoly: {
+    seal: (key, nonce, bound, plaintext) => chaChaPolyFor(plaintext).seal(key, nonce, bound, plaintext),
+    open: (key, nonce, bound, sealed) => chaChaPolyFor(sealed).open(key, nonce, bound, sealed),
+  },
   aesGcm: aeadOf('aes-256-gcm'),
   publicKey: (secret) => new Uint8Array(Buffer.from(secretKeyOf(secret).export({ format: 'jwk' }).x ?? '', 'base64url')),
   agree: (secret, publicKey) => new Uint8Array(diffieHellman({ privateKey: secretKeyOf(secret), publicKey: publicKeyOf(publicKey) })),

@@ -99,6 +99,12 @@ describe('a session', () => {
     expect(equalBytes(open(sealed), plaintext)).toBe(true);
   });
 
+  test('leaves earlier ciphertexts intact, although they share buffers', () => {
+    const { seal, open } = loop();
+    const plaintexts = Array.from({ length: 120 }, (_, index) => new Uint8Array(index * 37).fill(index));
+    expect(plaintexts.map((each) => seal(each)).every((sealed, index) => equalBytes(open(sealed), plaintexts[index]!))).toBe(true);
+  });
+
   test('refuses pieces that are cut off, swapped or sent alone', () => {
     const { seal, open } = loop();
     const sealed = seal(new Uint8Array(3 * 65_519));

@@ -20,7 +20,7 @@ function both<Result>(use: (primitives: Primitives) => Result): Result {
 }
 
 test.each([['SHA256', 'sha256'], ['BLAKE2s', 'blake2s256']] as const)('%s gives equal digests, MACs and derived keys', (hash, name) => {
-  for (const length of [0, 1, 32, 64, 65, 2_048, 2_049, 5]) {
+  for (const length of [0, 1, 32, 64, 65, 1_984, 1_985, 2_048, 2_049, 5]) {
     const data = bytes(length, 1);
     both((p) => p.hash(hash, data));
     both((p) => p.mac(hash, data, key));
