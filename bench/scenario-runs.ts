@@ -56,6 +56,15 @@ export async function observedRun(file: URL, overrides: readonly string[]): Prom
   return { scenario, observations, bytesByKind };
 }
 
+/** Runs a scenario once, and counts its inputs by their type. */
+export async function inputCounts(file: URL): Promise<ReadonlyMap<string, number>> {
+  const { scenario, registry } = await load(file, []);
+  const counts = new Map<string, number>();
+  const appendInput: RunRecorder['appendInput'] = ({ event: { type } }) => void counts.set(type, (counts.get(type) ?? 0) + 1);
+  await passingRun(scenario, registry, { ...recorderInto([]), appendInput });
+  return counts;
+}
+
 async function load(file: URL, overrides: readonly string[]): Promise<{ scenario: ResolvedScenario; registry: Registry }> {
   const loaded = await loadScenario({ file: file.pathname, overrides, systems });
   if (loaded.kind === 'refused') throw new Error(loaded.problems.map(problemText).join('\n'));

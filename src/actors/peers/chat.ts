@@ -148,7 +148,9 @@ function start(node: ChatNode, { peers }: { peers: readonly PeerName[] }, id: st
 }
 
 function onMessage(node: ChatNode, message: ChatMessage, from: PeerName): void {
-  node.vault(['message', from], takeMessage.call({ from: node.contact(from)!.key, message, mode: node.encryption.mode }));
+  const contact = node.contact(from);
+  if (contact === undefined) return node.reject('unknownPeer');
+  node.vault(['message', from], takeMessage.call({ from: contact.key, message, mode: node.encryption.mode }));
 }
 
 export const chatPart: Part = definePart<ChatState>({

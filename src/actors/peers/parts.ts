@@ -1,4 +1,5 @@
 /** The parts of the built-in role `peer`. */
+import { chatPart } from './chat.ts';
 import type { Part } from './part.ts';
 
-export const parts: readonly Part[] = [];
+export const parts: readonly Part[] = [chatPart];

@@ -37,6 +37,6 @@ test.each<[string, Property, Seen[]]>([
   const watched = [...history, ['', 'world-run-ended'] as Seen].filter(([, kind]) => property.watches.includes(kind));
   const outcomes = watched.map(([node, kind, data], sequence) =>
     property.observe(state, { sequence, at: 0, node, role: 'peer', honest: true, kind, data: { chat: 'c', ...data } }));
-  const complaints = outcomes.filter(({ holds }) => !holds).map(({ because }) => because);
-  expect(complaints).toEqual(complaint === '' ? [] : [expect.stringContaining(complaint)]);
+  const complaints = outcomes.filter(({ holds }) => !holds).map(({ because }) => because!.slice(0, complaint.length));
+  expect(complaints).toEqual(complaint === '' ? [] : [complaint]);
 });
