@@ -17,10 +17,10 @@ import type { Metadata } from './safetensors.ts';
 const modelFormat = 1;
 
 /** `format` is what Python's libraries look for, `orrery` is our own mark. Files of the first versions have neither. */
-const marks: Metadata = { format: 'pt', orrery: String(modelFormat) };
+export const modelFileMarks: Metadata = { format: 'pt', orrery: String(modelFormat) };
 
 /** The file of a parameter blob; PyTorch loads it as a state dictionary. */
-export function modelFileOf(model: Model, blob: Uint8Array, metadata: Metadata = marks): Uint8Array {
+export function modelFileOf(model: Model, blob: Uint8Array, metadata: Metadata = modelFileMarks): Uint8Array {
   const parameters = floatsOfBytes(blob);
   const tensors = tensorsOf(model).map(({ name, shape, offset, length }) => ({
     name,

@@ -1,0 +1,205 @@
+/** The owner's operations on workers, ratings and bundles. */
+import * as Schema from 'effect/Schema';
+import { encode } from '../../../kernel/codec.ts';
+import type { Value } from '../../../kernel/codec.ts';
+import type { OpenedBundle } from '../../../protocols/bundles/acts.ts';
+import { CountSchema, DigestSchema } from '../../../protocols/define.ts';
+import { between, BundleName, Line, logLinesMax, statisticsFields, WorkState } from '../../../protocols/requests/messages.ts';
+import type { ReplyBody } from '../../../protocols/requests/messages.ts';
+import type { PacketSource } from '../../../protocols/ueps/acts.ts';
+import { intents } from '../../../protocols/ueps/dispatcher.ts';
+import type { Intent } from '../../../protocols/ueps/dispatcher.ts';
+import type { PeerName } from '../part.ts';
+import { answered, continuation, isError, save } from './continuations.ts';
+import { field, FileContent, keyOf, keysOf, Name, operation, optional, Peer, Peers, surveyedMax } from './operation.ts';
+import type { WorkOperation } from './operation.ts';
+import { errorWords, request, requestStatistics } from './requests.ts';
+import { nearest, ratingOf } from './scores.ts';
+import { change, entriesOf, nameOf, put, take } from './state.ts';
+import type { Question, WorkNode } from './state.ts';
+import { observeAuthorized, PauseSeconds, statisticsOf, switchWork } from './worker.ts';
+
+const authorizedMax = 64;
+
+const relayed = continuation('relayed', (node, { id, key, isPing }: { id: string; key: string; isPing: boolean }, reply: ReplyBody) => {
+  if (isError(reply)) return node.decline(id, errorWords(nameOf(node, key), reply));
+  const { kind: _kind, ...result } = reply;
+  node.answer(id, isPing ? { ...result, latencyMs: ratingOf(node, key).latencyMs } : result);
+});
+
+/** Answers an operation with a peer's reply. */
+function relay(node: WorkNode, id: string, peer: PeerName, question: Question, isPing = false): void {
+  const key = keyOf(node, id, peer);
+  if (key !== undefined) request(node, key, question, relayed({ id, key, isPing }));
+}
+
+const packet = (intent: Intent, payload: Value, header: Pick<PacketSource, 'generation' | 'threatScore'> = {}): Question =>
+  ({ kind: 'Packet', source: { ...header, intent: intents[intent], payload: encode(payload) } });
+
+const authorizedNames = (node: WorkNode): string[] => node.state.authorized.map((key) => nameOf(node, key)).sort();
+
+const switchOperation = (name: string, state: 'started' | 'stopped', about: string): WorkOperation => operation({
+  name,
+  about,
+  input: { peer: optional(Name, 'The name of a peer. Default: this node.') },
+  result: { state: WorkState },
+  run(node, { peer }, id) {
+    if (peer === undefined) switchWork(node, state, 'the owner', answered({ id, result: { state } }));
+    else relay(node, id, peer, { kind: state === 'started' ? 'StartWork' : 'StopWork' });
+  },
+});
+
+const listed = continuation('listed', (node, { id, keys }: { id: string; keys: readonly string[] }, replies: readonly ReplyBody[]) => {
+  const rows = replies.map(({ kind: _kind, ...fields }, place) => ({ peer: nameOf(node, keys[place]!), ...fields }));
+  node.answer(id, { peers: rows.filter((row) => !('code' in row)), errors: rows.filter((row) => 'code' in row) });
+});
+
+const workOperations = [
+  operation({
+    name: 'work.authorize',
+    about: 'Allows a peer to give this node work and bundles, to start, stop and pause its work, and to read its work log.',
+    input: { peer: Peer, allowed: optional(Schema.Boolean, 'False withdraws the authorisation. Default: true.') },
+    result: { authorized: Schema.Array(Name) },
+    run(node, { peer, allowed = true }, id) {
+      const key = keyOf(node, id, peer);
+      if (key === undefined) return;
+      const others = node.state.authorized.filter((other) => other !== key);
+      if (allowed && others.length >= authorizedMax) return node.decline(id, `${authorizedMax} peers are authorised; withdraw one first`);
+      change(node, { authorized: allowed ? [...others, key] : others });
+      observeAuthorized(node);
+      save(node, `authorized/${key}`, allowed ? true : null, answered({ id, result: { authorized: authorizedNames(node) } }));
+    },
+  }),
+  operation({
+    name: 'work.status',
+    about: 'Shows what this node does for others.',
+    readOnly: true,
+    input: {},
+    result: {
+      ...statisticsFields,
+      authorized: Schema.Array(Name),
+      bundles: Schema.Array(Schema.Struct({ peer: Name, name: BundleName, root: DigestSchema, bytes: CountSchema })),
+      log: Schema.Array(Schema.String),
+    },
+    run(node, _input, id) {
+      const bundles = entriesOf(node.state.bundles)
+        .map(([path, { name, root, archive }]) => ({ peer: nameOf(node, path.split('/')[0]!), name, root, bytes: archive.bytes }));
+      node.answer(id, { ...statisticsOf(node), authorized: authorizedNames(node), bundles, log: node.state.log });
+    },
+  }),
+  switchOperation('work.start', 'started', 'Makes a worker accept rounds again.'),
+  switchOperation('work.stop', 'stopped', 'Makes a worker refuse rounds until it is started, also after a restart.'),
+  operation({
+    name: 'work.pause',
+    about: 'Makes a worker refuse rounds for a time.',
+    input: { peer: Peer, seconds: field(PauseSeconds, 'The length of the pause; 0 ends it.') },
+    result: { state: WorkState },
+    run: (node, { peer, seconds }, id) => relay(node, id, peer, packet('rehab', seconds)),
+  }),
+  operation({
+    name: 'work.note',
+    about: 'Writes a line into the work log of a peer.',
+    input: { peer: Peer, text: field(Line, 'One line. It is not private: journals and logs keep it.') },
+    result: { state: WorkState },
+    run: (node, { peer, text }, id) => relay(node, id, peer, packet('custom', text)),
+  }),
+  operation({
+    name: 'work.logs',
+    about: 'Reads the end of the work log of a peer.',
+    input: { peer: Peer, lines: optional(between(1, logLinesMax), `How many lines. Default: ${logLinesMax}.`) },
+    result: { lines: Schema.Array(Schema.String) },
+    run: (node, { peer, lines = logLinesMax }, id) => relay(node, id, peer, { kind: 'GetLogs', lines }),
+  }),
+  operation({
+    name: 'work.stats',
+    about: 'Asks many peers at once for their statistics.',
+    input: { peers: optional(Peers, `The peers to ask. Default: the nearest ${surveyedMax}.`) },
+    result: {
+      peers: Schema.Array(Schema.Struct({ peer: Name, ...statisticsFields })),
+      errors: Schema.Array(Schema.Struct({ peer: Name, code: CountSchema, reason: Schema.String })),
+    },
+    run(node, { peers }, id) {
+      const keys = keysOf(node, id, peers);
+      if (keys !== undefined) requestStatistics(node, keys, listed({ id, keys }));
+    },
+  }),
+];
+
+const ratingFields = { score: CountSchema, latencyMs: Schema.NullOr(Schema.Finite), hops: CountSchema, km: CountSchema };
+
+const ratingOperations = [
+  operation({
+    name: 'peers.ping',
+    about: 'Measures the round trip to a worker with a UEPS packet.',
+    input: {
+      peer: Peer,
+      generation: optional(Schema.Literals([1, 2]), 'The format of the packet. Default: 2.'),
+      threatScore: optional(between(0, 0xffff), 'The peer drops a packet with more than 50000. Default: 0.'),
+    },
+    result: { state: WorkState, latencyMs: Schema.Finite },
+    run: (node, { peer, ...header }, id) => relay(node, id, peer, packet('handshake', null, header), true),
+  }),
+  operation({
+    name: 'peers.locate',
+    about: 'Sets how far away a peer is.',
+    input: { peer: Peer, hops: optional(between(0, 255), 'Network hops.'), km: optional(between(0, 40_000), 'Kilometres.') },
+    result: ratingFields,
+    run(node, { peer, ...place }, id) {
+      const key = keyOf(node, id, peer);
+      if (key === undefined) return;
+      const result = { ...ratingOf(node, key), ...place };
+      put(node, 'ratings', key, result);
+      save(node, `rating/${key}`, result, answered({ id, result }));
+    },
+  }),
+  operation({
+    name: 'peers.nearest',
+    about: 'Lists the nearest peers by latency, hops, distance and score.',
+    readOnly: true,
+    input: { count: optional(between(1, surveyedMax), 'How many peers. Default: 10.') },
+    result: { peers: Schema.Array(Schema.Struct({ peer: Name, distance: Schema.Finite, ...ratingFields })) },
+    run(node, { count = 10 }, id) {
+      const found = nearest(node, node.contacts().map(({ key }) => key), count);
+      node.answer(id, { peers: found.map(({ name, key, distance }) => ({ peer: name, distance, ...ratingOf(node, key) })) });
+    },
+  }),
+];
+
+const bundleFields = { peer: Peer, name: field(BundleName, 'The name of the bundle.') };
+
+function withBundle(node: WorkNode, id: string, peer: PeerName, name: string, use: (bundle: OpenedBundle, path: string) => void): void {
+  const path = `${node.contact(peer)?.key}/${name}`;
+  const bundle = node.state.bundles[path];
+  if (bundle === undefined) node.decline(id, `there is no bundle "${name}" from ${peer}; work.status lists the bundles`);
+  else use(bundle, path);
+}
+
+const bundleOperations = [
+  operation({
+    name: 'bundle.send',
+    about: 'Sends files to a peer as a sealed bundle, which replaces an earlier one of the same name.',
+    input: { ...bundleFields, tar: field(FileContent, 'An uncompressed tar archive of at most 512 KiB.') },
+    result: { root: DigestSchema },
+    run: (node, { peer, name, tar }, id) => relay(node, id, peer, { kind: 'Deploy', source: { name, content: tar, piece: null } }),
+  }),
+  operation({
+    name: 'bundle.get',
+    about: 'Gives a bundle that this node has received, as a tar archive.',
+    readOnly: true,
+    input: bundleFields,
+    result: { root: DigestSchema, tar: FileContent },
+    run: (node, { peer, name }, id) => withBundle(node, id, peer, name, ({ root, archive }) => node.answer(id, { root, tar: archive })),
+  }),
+  operation({
+    name: 'bundle.remove',
+    about: 'Deletes a bundle that this node has received.',
+    input: bundleFields,
+    result: { root: DigestSchema },
+    run: (node, { peer, name }, id) => withBundle(node, id, peer, name, ({ root }, path) => {
+      take(node, 'bundles', path);
+      save(node, `bundle/${path}`, null, answered({ id, result: { root } }));
+    }),
+  }),
+];
+
+export const controlOperations: readonly WorkOperation[] = [...workOperations, ...ratingOperations, ...bundleOperations];

@@ -1,0 +1,78 @@
+/** The part `work` of a peer: requests, scores, bundles and training. Every peer can be both a coordinator and a worker. */
+import type { ValueMap } from '../../../kernel/codec.ts';
+import { deviceFailed } from '../../../kernel/tasks.ts';
+import { openBundle, sealBundle } from '../../../protocols/bundles/acts.ts';
+import { refusalWords } from '../../../protocols/bundles/limits.ts';
+import { peerWorkProtocol } from '../../../protocols/peer-training/protocol.ts';
+import { peerTasks } from '../../../protocols/peer-training/tasks.ts';
+import { replyMessages, requestError, requestMessages } from '../../../protocols/requests/messages.ts';
+import { signPacket, verifyPacket } from '../../../protocols/ueps/acts.ts';
+import { definePart } from '../part.ts';
+import type { Part } from '../part.ts';
+import { complete, fireTimers, resume } from './continuations.ts';
+import { controlOperations } from './control-operations.ts';
+import { expireRequests, failRequests, receiveReply, sendWaiting } from './requests.ts';
+import { restoreTraining } from './rounds.ts';
+import { change, entriesOf, initialState, take } from './state.ts';
+import type { Continuation, WorkNode, WorkState } from './state.ts';
+import { trainingOperations } from './training-operations.ts';
+import { observeAuthorized, serve } from './worker.ts';
+import { continueWorkload } from './workload.ts';
+
+/** A contact that the owner removes loses its authorisation, rating and bundles. */
+function forgetRemoved(node: WorkNode): void {
+  const isRemoved = (path: string): boolean => node.contactByKey(path.split('/')[0]!) === undefined;
+  for (const key of node.state.authorized.filter(isRemoved)) {
+    change(node, { authorized: node.state.authorized.filter((other) => other !== key) });
+    node.save(`authorized/${key}`, null);
+  }
+  for (const [table, prefix] of [['ratings', 'rating'], ['bundles', 'bundle']] as const) {
+    for (const path of Object.keys(node.state[table]).filter(isRemoved).sort()) {
+      take(node, table, path);
+      node.save(`${prefix}/${path}`, null);
+    }
+  }
+}
+
+function start(node: WorkNode, records: ValueMap, damaged: readonly string[]): void {
+  change(node, {
+    authorized: entriesOf(records, 'authorized/').map(([key]) => key),
+    ratings: Object.fromEntries(entriesOf(records, 'rating/')) as WorkState['ratings'],
+    bundles: Object.fromEntries(entriesOf(records, 'bundle/')) as WorkState['bundles'],
+    isStopped: records['stopped'] === true || damaged.includes('stopped'),
+    problem: damaged.includes('training') ? 'the saved model is damaged; run training.start again' : null,
+  });
+  forgetRemoved(node);
+  if (node.state.authorized.length > 0) observeAuthorized(node);
+  restoreTraining(node, records);
+  continueWorkload(node);
+}
+
+export const workPart: Part = definePart<WorkState>({
+  name: 'work',
+  protocol: peerWorkProtocol,
+  acts: [sealBundle, openBundle, signPacket, verifyPacket],
+  tasks: peerTasks,
+  operations: [...trainingOperations, ...controlOperations],
+  on: Object.fromEntries([...requestMessages.map(({ kind }) => [kind, serve]), ...replyMessages.map(({ kind }) => [kind, receiveReply])]),
+  initial: initialState,
+  start,
+  sessionUp: sendWaiting,
+  sessionDown(node, peer, reason) {
+    failRequests(node, peer, reason);
+    forgetRemoved(node);
+  },
+  wake(node) {
+    expireRequests(node);
+    fireTimers(node);
+  },
+  vaultDone: (node, next: Continuation, [result]) => resume(node, next, result!),
+  vaultRefused: (node, next: Continuation, reason) => resume(node, next, requestError('invalid', refusalWords(reason))),
+  saved: (node, { ticket }) => complete(node, ticket, null),
+  saveFailed: (node, { ticket, reason }) =>
+    complete(node, ticket, requestError('failed', `the change could not be saved (${reason}), and a restart would undo it`)),
+  computed: (node, { key, result }) => complete(node, key, result),
+  // The owner gets the whole reason; it is shortened only for a peer.
+  computeFailed: (node, { key, reason }) =>
+    complete(node, key, { ...requestError(reason === deviceFailed ? 'timeout' : 'failed', ''), reason }),
+});

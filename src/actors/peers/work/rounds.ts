@@ -1,0 +1,180 @@
+/**
+ * The coordinator's rounds of federated averaging (B. McMahan et al., "Communication-efficient learning of deep networks from
+ * decentralized data", AISTATS 2017, algorithm 1).
+ *
+ * A round needs an update from a worker or from the owner. A worker that fails is left out until it answers a probe.
+ */
+import type { BlobRef } from '../../../kernel/blobs.ts';
+import { encode } from '../../../kernel/codec.ts';
+import type { ValueMap } from '../../../kernel/codec.ts';
+import { fromMs } from '../../../kernel/time.ts';
+import { parametersOf, trainingLimits } from '../../../protocols/peer-training/rules.ts';
+import { inspectTask, nextModelTask, trainShardTask } from '../../../protocols/peer-training/tasks.ts';
+import type { Evaluated, Shard } from '../../../protocols/peer-training/tasks.ts';
+import { errorCodes, requestError } from '../../../protocols/requests/messages.ts';
+import type { ReplyBody, RequestError } from '../../../protocols/requests/messages.ts';
+import { intents } from '../../../protocols/ueps/dispatcher.ts';
+import { after, compute, continuation, gather, isError, resume, save } from './continuations.ts';
+import type { Fallible, Next } from './continuations.ts';
+import { deliver, obstacleOf, remoteShards, restoredDataset } from './distribution.ts';
+import { errorWords, request } from './requests.ts';
+import { score } from './scores.ts';
+import { change, entriesOf, nameOf, newId, put, take } from './state.ts';
+import type { Continuation, CurvePoint, Training, WorkNode } from './state.ts';
+
+/** Keeps a fast training well below a session's rate limit. */
+const pauseBetweenRounds = fromMs(100);
+const probeInterval = fromMs(2_000);
+
+type Contribution = Fallible<{ readonly update: BlobRef }>;
+
+const isRunning = ({ state }: WorkNode): boolean => state.training?.phase === 'running';
+/** The device failed or was busy, so the same task may succeed later. */
+const isTransient = ({ code }: RequestError): boolean => code === errorCodes.timeout;
+
+export function scheduleRound(node: WorkNode): void {
+  if (isRunning(node) || node.state.submitted.length > 0) after(node, 'round', pauseBetweenRounds, openRound(null));
+}
+
+const openRound: Next<null> = continuation('openRound', (node) => {
+  const { attempt: current, absent, submitted, dataset } = node.state;
+  const present = isRunning(node) ? remoteShards(node).filter(({ key }) => !(key in absent)) : [];
+  if (current !== null || present.length + submitted.length === 0) return;
+  const [attempt, shards] = [newId(node), isRunning(node) ? [dataset!.shards[0]!, ...present] : []];
+  change(node, { attempt });
+  gather(node, shards, (shard, next) => ask(node, shard, attempt, next), collected({ attempt, shards }));
+});
+
+type Asked = { readonly shard: Shard; readonly attempt: string; readonly next: Continuation };
+
+function ask(node: WorkNode, shard: Shard, attempt: string, next: Continuation): void {
+  const { settings, weights, round, timeoutSeconds } = node.state.training!;
+  const order = { ...settings, round: round + 1, weights: weights.blob, shard: shard.data.blob, shardBytes: shard.data.bytes };
+  if (shard.key === node.key) return compute(node, trainShardTask, { order, weights, data: shard.data }, next);
+  const source = { intent: intents.compute, payload: encode(order), weights };
+  request(node, shard.key, { kind: 'Packet', source }, contributed({ shard, attempt, next }), timeoutSeconds);
+}
+
+const contributed = continuation('contributed', (node, asked: Asked, reply: Contribution) => {
+  if (node.state.attempt !== asked.attempt) return resume(node, asked.next, reply);
+  if (isError(reply)) return leaveOut(node, asked, reply);
+  const { update } = reply;
+  compute(node, inspectTask, { update, parameters: parametersOf(node.state.training!.settings) }, inspected({ ...asked, update }));
+});
+
+const inspected = continuation('inspected', (node, asked: Asked & { update: BlobRef }, result: Fallible<{ fault: string | null }>) => {
+  if (isError(result)) return resume(node, asked.next, result);
+  if (result.fault === null) return resume(node, asked.next, { update: asked.update });
+  score(node, asked.shard.key, 'failure');
+  node.blame(nameOf(node, asked.shard.key), result.fault);
+  leaveOut(node, asked, requestError('invalid', `its update is refused (${result.fault})`));
+});
+
+function leaveOut(node: WorkNode, { shard, next }: Asked, error: RequestError): void {
+  put(node, 'absent', shard.key, errorWords(nameOf(node, shard.key), error));
+  if (error.code === errorCodes.notFound) deliver(node, shard, probeLater(shard.key));
+  else resume(node, probeLater(shard.key), null);
+  resume(node, next, error);
+}
+
+const probeLater: Next<string> = continuation('probeLater', (node, key: string) =>
+  after(node, `probe/${nameOf(node, key)}`, probeInterval, probe(key)));
+
+const probe = continuation('probe', (node, key: string) => {
+  if (isRunning(node) && key in node.state.absent) request(node, key, { kind: 'GetStats' }, probed(key));
+});
+
+const probed = continuation('probed', (node, key: string, reply: ReplyBody) => {
+  if (take(node, 'absent', key) === undefined) return;
+  const obstacle = obstacleOf(node, key, reply);
+  if (obstacle === undefined) return scheduleRound(node);
+  put(node, 'absent', key, obstacle);
+  resume(node, probeLater(key), null);
+});
+
+type Attempt = { readonly attempt: string; readonly shards: readonly Shard[] };
+
+const collected = continuation('collected', (node, { attempt, shards }: Attempt, results: readonly Contribution[]) => {
+  const { training, dataset, submitted } = node.state;
+  if (node.state.attempt !== attempt) return;
+  const own = results[0] ?? null;
+  if (isError(own) && !isTransient(own)) return halt(node, own.reason);
+  // An update weighs as much as the shard that the coordinator gave, so a worker cannot claim more.
+  const trained = shards.flatMap(({ key, samples }, place) => {
+    const result = results[place]!;
+    return isError(result) ? [] : [{ worker: key, update: result.update, samples }];
+  });
+  const workers = trained.filter(({ worker }) => worker !== node.key).map(({ worker }) => nameOf(node, worker));
+  if (workers.length + submitted.length === 0) return endAttempt(node);
+  const updates = [...trained, ...submitted];
+  const input = { settings: training!.settings, weights: training!.weights, test: dataset!.test, updates };
+  const operations = submitted.map(({ worker }) => worker);
+  compute(node, nextModelTask, input, merged({ attempt, workers, updates: updates.length, operations }));
+});
+
+export function endAttempt(node: WorkNode): void {
+  change(node, { attempt: null });
+  scheduleRound(node);
+}
+
+function halt(node: WorkNode, problem: string): void {
+  for (const { worker } of node.state.submitted) node.decline(worker, problem);
+  change(node, { training: { ...node.state.training!, phase: 'stopped' }, attempt: null, submitted: [], problem });
+  node.save('training', node.state.training);
+}
+
+type Merge = { attempt: string; workers: readonly string[]; updates: number; operations: readonly string[] };
+
+const merged = continuation('merged', (node, { attempt, workers, updates, operations }: Merge, model: Fallible<Evaluated>) => {
+  if (node.state.attempt !== attempt) return;
+  if (isError(model)) return isTransient(model) ? endAttempt(node) : halt(node, model.reason);
+  const [before, { weights, accuracy, loss }] = [node.state.training!, model];
+  const round = before.round + 1;
+  const phase = round >= before.rounds ? 'finished' : before.phase;
+  const point = { round, accuracy, loss, updates };
+  const missing = remoteShards(node).length - workers.length;
+  const report = { ...point, training: before.id, phase, workers, missing, weights: weights.blob };
+  change(node, { submitted: node.state.submitted.slice(operations.length) });
+  const training = { ...before, weights, round, rounds: Math.max(round, before.rounds), phase };
+  adopt(node, training, point, roundSaved({ attempt, operations, report }));
+});
+
+/** Makes a model the current one, and saves it with its point of the curve. */
+export function adopt(node: WorkNode, training: Training, point: CurvePoint, next: Continuation): void {
+  const { curvePointsMax } = trainingLimits;
+  change(node, { training, curve: point.round === 0 ? [point] : [...node.state.curve, point].slice(-curvePointsMax), problem: null });
+  node.save(`point/${point.round % curvePointsMax}`, { training: training.id, point });
+  save(node, 'training', training, next);
+}
+
+type Closing = Pick<Merge, 'attempt' | 'operations'> & { report: CurvePoint };
+
+const roundSaved = continuation('roundSaved', (node, closing: Closing, failure: Fallible) => {
+  const { attempt, operations, report } = closing;
+  const isCurrent = node.state.attempt === attempt;
+  for (const id of operations) {
+    if (failure === null) node.answer(id, { round: report.round });
+    else node.decline(id, `the gradient was applied, but ${failure.reason}`);
+  }
+  if (failure === null) node.observe('peer-round-closed', report);
+  if (!isCurrent) return;
+  change(node, { problem: failure?.reason ?? null });
+  if (failure === null) endAttempt(node);
+  else after(node, `save/${attempt}`, probeInterval, saveAgain({ ...closing, operations: [] }));
+});
+
+const saveAgain: Next<Closing> = continuation('saveAgain', (node, closing: Closing) => {
+  if (node.state.attempt === closing.attempt) save(node, 'training', node.state.training, roundSaved(closing));
+});
+
+export function restoreTraining(node: WorkNode, records: ValueMap): void {
+  const [dataset, training] = [restoredDataset(records), records['training'] as Training | undefined];
+  change(node, { dataset });
+  if (training === undefined) return;
+  const points = entriesOf(records, 'point/').map(([, record]) => record as { training: string; point: CurvePoint });
+  const curve = points.filter((one) => one.training === training.id && one.point.round <= training.round).map(({ point }) => point);
+  change(node, { training, curve: curve.sort((a, b) => a.round - b.round) });
+  if (isRunning(node) && training.dataset !== dataset?.id) halt(node, 'the data set was lost; run dataset.distribute again');
+  node.observe('peer-training-restored', { training: training.id, round: training.round, phase: node.state.training!.phase });
+  scheduleRound(node);
+}

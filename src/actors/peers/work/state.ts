@@ -1,0 +1,134 @@
+/** The state of the part `work`. Peers appear in it by their public keys, so that a name that is reused inherits nothing. */
+import type { BlobRef } from '../../../kernel/blobs.ts';
+import type { Value, ValueMap } from '../../../kernel/codec.ts';
+import type { StartInput } from '../../../kernel/contract.ts';
+import type { Micros } from '../../../kernel/time.ts';
+import { toSecondsText } from '../../../kernel/time.ts';
+import type { OpenedBundle } from '../../../protocols/bundles/acts.ts';
+import { peerWorkSection } from '../../../protocols/peer-training/options.ts';
+import type { Workload } from '../../../protocols/peer-training/options.ts';
+import type { Settings } from '../../../protocols/peer-training/rules.ts';
+import type { HeldModel, SplitData, Update } from '../../../protocols/peer-training/tasks.ts';
+import type { BundleSource } from '../../../protocols/bundles/acts.ts';
+import { lineOf, logLinesMax } from '../../../protocols/requests/messages.ts';
+import type { ReplyBody, RequestBody } from '../../../protocols/requests/messages.ts';
+import type { Rating } from '../../../protocols/requests/rules.ts';
+import type { PacketSource } from '../../../protocols/ueps/acts.ts';
+import type { PartNode } from '../part.ts';
+
+export type Table<Entry> = { readonly [key: string]: Entry };
+
+/** What to do with a result, as a plain value (continuations.ts). */
+export type Continuation = { readonly name: string; readonly data: Value };
+
+/** Bundles and packets get their bytes only once there is a session, whose key they need. */
+export type Question =
+  | Exclude<RequestBody, { kind: 'Deploy' | 'Packet' }>
+  | { readonly kind: 'Deploy'; readonly source: BundleSource }
+  | { readonly kind: 'Packet'; readonly source: PacketSource };
+
+export type PendingRequest = {
+  readonly key: string;
+  readonly question: Question;
+  /** Null while it waits for a session. */
+  readonly sentAt: Micros | null;
+  readonly deadline: Micros;
+  readonly next: Continuation;
+};
+
+export type Dataset = SplitData & { readonly id: string; readonly name: string; readonly seed: number };
+
+export type Training = HeldModel & {
+  readonly id: string;
+  readonly dataset: string;
+  readonly phase: 'running' | 'stopped' | 'finished';
+  readonly rounds: number;
+  readonly timeoutSeconds: number;
+};
+
+export type CurvePoint = { readonly round: number; readonly accuracy: number; readonly loss: number; readonly updates: number };
+
+export type WorkState = {
+  readonly serial: number;
+  readonly requests: Table<PendingRequest>;
+  /** Tasks and saves under way. */
+  readonly awaited: Table<Continuation>;
+  readonly timers: Table<{ readonly at: Micros; readonly next: Continuation }>;
+  readonly gatherings: Table<{ readonly replies: readonly (ReplyBody | null)[]; readonly next: Continuation }>;
+  readonly ratings: Table<Rating>;
+  readonly log: readonly string[];
+
+  // As a worker.
+  readonly authorized: readonly string[];
+  /** By `KEY/NAME`. */
+  readonly bundles: Table<OpenedBundle>;
+  readonly isStopped: boolean;
+  readonly pausedUntil: Micros;
+  readonly trainingFor: readonly string[];
+  readonly done: { readonly rounds: number; readonly samples: number; readonly loss: number | null };
+  readonly received: { readonly settings: Settings; readonly round: number; readonly weights: BlobRef } | null;
+
+  // As a coordinator.
+  /** Whether a distribution or a first model is under way. */
+  readonly isPreparing: boolean;
+  readonly dataset: Dataset | null;
+  readonly training: Training | null;
+  readonly curve: readonly CurvePoint[];
+  /** The id of the attempt at a round that is under way. */
+  readonly attempt: string | null;
+  /** Workers that rounds do not wait for, with the reason. */
+  readonly absent: Table<string>;
+  /** The owner's gradients for the next round; `worker` is the id of the operation. */
+  readonly submitted: readonly Update[];
+  readonly problem: string | null;
+
+  readonly workload: (Workload & { readonly peers: readonly string[] }) | null;
+};
+
+export type WorkNode = PartNode<WorkState>;
+
+export function initialState({ config }: StartInput): WorkState {
+  const workload = config[peerWorkSection.key] as Workload | undefined;
+  const peers = ((config['known'] as ValueMap | undefined)?.['peer'] ?? []) as readonly string[];
+  return {
+    serial: 0, requests: {}, awaited: {}, timers: {}, gatherings: {}, ratings: {}, log: [],
+    authorized: [], bundles: {}, isStopped: false, pausedUntil: 0, trainingFor: [], done: { rounds: 0, samples: 0, loss: null },
+    received: null,
+    isPreparing: false, dataset: null, training: null, curve: [], attempt: null, absent: {}, submitted: [], problem: null,
+    workload: workload !== undefined && workload.rounds > 0 && peers.length > 1 ? { ...workload, peers } : null,
+  };
+}
+
+export function change(node: WorkNode, changes: Partial<WorkState>): void {
+  node.state = { ...node.state, ...changes };
+}
+
+type TableName = 'requests' | 'awaited' | 'timers' | 'gatherings' | 'ratings' | 'bundles' | 'absent';
+
+export function put<Name extends TableName>(node: WorkNode, table: Name, key: string, entry: WorkState[Name][string]): void {
+  change(node, { [table]: { ...node.state[table], [key]: entry } });
+}
+
+/** Removes an entry and returns it. */
+export function take<Name extends TableName>(node: WorkNode, table: Name, key: string): WorkState[Name][string] | undefined {
+  const { [key]: entry, ...others } = node.state[table] as Table<unknown>;
+  if (entry !== undefined) change(node, { [table]: others });
+  return entry as WorkState[Name][string] | undefined;
+}
+
+/** The entries whose keys begin with `prefix`, without it, in the order of the keys. */
+export function entriesOf<Entry>(table: Table<Entry>, prefix = ''): [key: string, entry: Entry][] {
+  return Object.keys(table).filter((key) => key.startsWith(prefix)).sort().map((key) => [key.slice(prefix.length), table[key]!]);
+}
+
+/** Unique across restarts, so that a late reply cannot match a new request. */
+export function newId(node: WorkNode): string {
+  change(node, { serial: node.state.serial + 1 });
+  return `${node.incarnation}.${node.state.serial}`;
+}
+
+export const nameOf = (node: WorkNode, key: string): string => (key === node.key ? node.self : node.contactByKey(key)?.name ?? key);
+
+export function log(node: WorkNode, text: string): void {
+  change(node, { log: [...node.state.log, lineOf(`${toSecondsText(node.now)} ${text}`)].slice(-logLinesMax) });
+}

@@ -1,0 +1,208 @@
+/** The owner's six operations of learning. */
+import * as Schema from 'effect/Schema';
+import type { BlobRef } from '../../../kernel/blobs.ts';
+import type { ValueMap } from '../../../kernel/codec.ts';
+import { CountSchema, DigestSchema } from '../../../protocols/define.ts';
+import { excessOf, parametersOf, Settings, trainingLimits } from '../../../protocols/peer-training/rules.ts';
+import { gradientTask, modelFileTask, nextModelTask } from '../../../protocols/peer-training/tasks.ts';
+import type { Evaluated } from '../../../protocols/peer-training/tasks.ts';
+import { between } from '../../../protocols/requests/messages.ts';
+import { answered, compute, continuation, isError, save } from './continuations.ts';
+import type { Fallible } from './continuations.ts';
+import { distribute, remoteShards } from './distribution.ts';
+import { FileContent, keysOf, Name, operation, optional, Peers } from './operation.ts';
+import type { WorkOperation } from './operation.ts';
+import { adopt, endAttempt, scheduleRound } from './rounds.ts';
+import { change, nameOf, newId } from './state.ts';
+import type { Training, WorkNode } from './state.ts';
+
+const noModel = 'this node has no model; run dataset.distribute and training.start first';
+const stillPreparing = 'a distribution or a start is under way; try again when it has ended';
+
+/** Why the data set and the model cannot be replaced now. */
+function occupationOf({ state }: WorkNode): string | undefined {
+  if (state.training?.phase === 'running') return 'a training is running; end it with training.stop first';
+  if (state.submitted.length > 0) return 'a gradient is being applied; try again';
+  return state.isPreparing ? stillPreparing : undefined;
+}
+
+function oversizeOf(file: BlobRef | undefined): string | undefined {
+  const { fileBytesMax } = trainingLimits;
+  return file !== undefined && file.bytes > fileBytesMax ? `the file has ${file.bytes} bytes, and the limit is ${fileBytesMax}` : undefined;
+}
+
+const datasetDistribute = operation({
+  name: 'dataset.distribute',
+  about: 'Divides a data set between this node and the nearest peers that have authorised it.',
+  input: {
+    csv: optional(FileContent, 'A table to classify. Default: the built-in digits.'),
+    label: optional(Name, 'The column of the table that holds the classes.'),
+    samples: optional(between(40, 8_000), 'Training images of the built-in digits. Default: 1000.'),
+    peers: optional(Peers, 'The peers to choose from. Default: all.'),
+    workers: optional(between(1, trainingLimits.workersMax), 'How many peers get a shard, at most. Default: 8.'),
+    seed: optional(CountSchema, 'The seed of the split and of the training. Default: 1.'),
+  },
+  result: {
+    name: Schema.String, samples: CountSchema, features: CountSchema, classes: CountSchema,
+    shards: Schema.Array(Schema.Struct({ peer: Name, samples: CountSchema, delivered: Schema.Boolean })),
+    notes: Schema.Array(Schema.String),
+  },
+  run(node, { peers, workers = 8, ...source }, id) {
+    const obstacle = occupationOf(node) ?? oversizeOf(source.csv);
+    if (obstacle !== undefined) return node.decline(id, obstacle);
+    if ((source.csv === undefined ? source.label : source.samples) !== undefined) {
+      return node.decline(id, '`label` applies only with `csv`, and `samples` only without it');
+    }
+    const keys = keysOf(node, id, peers);
+    if (keys !== undefined) distribute(node, { id, keys, workers, source: { samples: 1_000, seed: 1, ...source } });
+  },
+});
+
+const statusFields = {
+  phase: Schema.Literals(['idle', 'running', 'stopped', 'finished']),
+  round: CountSchema,
+  rounds: CountSchema,
+  parameters: CountSchema,
+  dataset: Schema.NullOr(Schema.String),
+  workers: Schema.Array(Name),
+  problem: Schema.NullOr(Schema.String),
+  curve: Schema.Array(Schema.Struct({ round: CountSchema, accuracy: Schema.Finite, loss: Schema.Finite, updates: CountSchema })),
+};
+
+function statusOf(node: WorkNode): ValueMap {
+  const { training, dataset, curve, absent, problem } = node.state;
+  const { phase = 'idle', round = 0, rounds = 0 } = training ?? {};
+  const absences = remoteShards(node).flatMap(({ key }) => absent[key] ?? []);
+  return {
+    phase, round, rounds, curve,
+    parameters: training === null ? 0 : parametersOf(training.settings),
+    dataset: dataset?.name ?? null,
+    workers: remoteShards(node).map(({ key }) => nameOf(node, key)),
+    problem: problem ?? (absences.slice(0, 3).join('; ') || null),
+  };
+}
+
+const statusSaved = continuation('statusSaved', (node, id: string, failure: Fallible) => {
+  if (failure === null) node.answer(id, statusOf(node));
+  else node.decline(id, failure.reason);
+});
+
+const trainingStart = operation({
+  name: 'training.start',
+  about: 'Starts rounds of federated averaging. It continues from the current model unless the data set or `hidden` has changed.',
+  input: {
+    rounds: optional(between(1, 1_000_000), 'How many more rounds to train. Default: 10.'),
+    hidden: optional(Settings.fields.hidden, 'Units of the hidden layer; 0 is softmax regression. Default: as before, or 0.'),
+    epochs: optional(Settings.fields.epochs, 'Passes over a shard in each round. Default: as before, or 1.'),
+    batch: optional(Settings.fields.batch, 'Samples in each step. Default: as before, or 16.'),
+    rate: optional(Settings.fields.rate, 'The learning rate. Default: as before, or 0.02.'),
+    timeoutSeconds: optional(between(1, 3_600), 'How long a round waits for a worker. Default: 60.'),
+    fresh: optional(Schema.Boolean, 'Discards the current model and its settings.'),
+  },
+  result: statusFields,
+  run(node, { rounds = 10, timeoutSeconds = 60, fresh = false, ...chosen }, id) {
+    const { dataset, training } = node.state;
+    if (dataset === null) return node.decline(id, occupationOf(node) ?? 'there is no data set; run dataset.distribute first');
+    const { inputs, classes, seed, test, description } = dataset;
+    const before = !fresh && training?.dataset === dataset.id ? training : null;
+    const settings = { inputs, classes, seed, hidden: 0, epochs: 1, batch: 16, rate: 0.02, ...before?.settings, ...chosen };
+    const obstacle = occupationOf(node) ?? excessOf(settings, Math.max(...dataset.shards.map(({ data }) => data.bytes)));
+    if (obstacle !== undefined) return node.decline(id, obstacle);
+    const plan = { settings, timeoutSeconds, phase: 'running' } as const;
+    change(node, { absent: {}, problem: null });
+    if (before?.settings.hidden === settings.hidden) {
+      change(node, { training: { ...before, ...plan, rounds: before.round + rounds } });
+      save(node, 'training', node.state.training, statusSaved(id));
+      return scheduleRound(node);
+    }
+    change(node, { isPreparing: true });
+    const first = { ...plan, id: newId(node), dataset: dataset.id, description, round: 0, rounds };
+    compute(node, nextModelTask, { settings, test, weights: null, updates: [] }, initialised({ id, first }));
+  },
+});
+
+type Start = { readonly id: string; readonly first: Omit<Training, 'weights'> };
+
+const initialised = continuation('initialised', (node, { id, first }: Start, model: Fallible<Evaluated>) => {
+  change(node, { isPreparing: false });
+  if (isError(model)) return node.decline(id, model.reason);
+  const { weights, accuracy, loss } = model;
+  adopt(node, { ...first, weights }, { round: 0, accuracy, loss, updates: 0 }, statusSaved(id));
+  endAttempt(node);
+});
+
+const trainingStatus = operation({
+  name: 'training.status',
+  about: 'Shows the progress of the training that this node coordinates, with its curve on the test data.',
+  readOnly: true,
+  input: {},
+  result: statusFields,
+  run: (node, _input, id) => node.answer(id, statusOf(node)),
+});
+
+const trainingStop = operation({
+  name: 'training.stop',
+  about: 'Abandons the current round and keeps the model.',
+  input: {},
+  result: statusFields,
+  run(node, _input, id) {
+    const { training, isPreparing } = node.state;
+    if (isPreparing) return node.decline(id, stillPreparing);
+    if (training === null || training.phase === 'finished') return node.answer(id, statusOf(node));
+    change(node, { training: { ...training, phase: 'stopped' } });
+    save(node, 'training', node.state.training, statusSaved(id));
+    endAttempt(node);
+  },
+});
+
+const gradientSubmit = operation({
+  name: 'gradient.submit',
+  about: 'Adds the update −rate × gradient to the next round. If no training is running, it makes a round by itself.',
+  input: {
+    gradient: optional(
+      Schema.Array(Schema.Finite).check(Schema.isMaxLength(trainingLimits.parametersMax)),
+      'One number for each parameter, with the tensors in the order of their names.',
+    ),
+    safetensors: optional(FileContent, 'The gradient as a file with the tensors of the model.'),
+    samples: optional(between(1, trainingLimits.submittedSamplesMax), 'Its weight in the mean. Default: 1.'),
+    rate: optional(Settings.fields.rate, 'Default: the rate of the training.'),
+  },
+  result: { round: CountSchema },
+  run(node, { gradient: numbers, safetensors, samples = 1, ...chosen }, id) {
+    const [{ training }, gradient, oversize] = [node.state, numbers ?? safetensors, oversizeOf(safetensors)];
+    if (training === null) return node.decline(id, noModel);
+    if (gradient === undefined || (numbers && safetensors)) return node.decline(id, 'give either `gradient` or `safetensors`');
+    if (oversize !== undefined) return node.decline(id, oversize);
+    const settings = { ...training.settings, ...chosen };
+    compute(node, gradientTask, { settings, gradient }, gradientRead({ id, samples, training: training.id }));
+  },
+});
+
+type Submission = { readonly id: string; readonly samples: number; readonly training: string };
+
+const gradientRead = continuation('gradientRead', (node, submission: Submission, result: Fallible<{ update: BlobRef }>) => {
+  const [{ id, samples }, { training, dataset, submitted, isPreparing }] = [submission, node.state];
+  if (isError(result)) return node.decline(id, result.reason);
+  if (isPreparing || training?.id !== submission.training || training.dataset !== dataset?.id) {
+    return node.decline(id, 'the model or its data set has been replaced; submit a gradient of the model after training.start');
+  }
+  if (submitted.length >= trainingLimits.submittedMax) return node.decline(id, `${submitted.length} gradients already wait; try again`);
+  change(node, { submitted: [...submitted, { worker: id, update: result.update, samples }] });
+  scheduleRound(node);
+});
+
+const modelGet = operation({
+  name: 'model.get',
+  about: 'Gives the current model as a safetensors file. A worker gives the last model that it received.',
+  readOnly: true,
+  input: {},
+  result: { round: CountSchema, parameters: CountSchema, digest: DigestSchema, safetensors: FileContent },
+  run(node, _input, id) {
+    const model = node.state.training ?? node.state.received;
+    if (model === null) node.decline(id, noModel);
+    else compute(node, modelFileTask, { description: null, ...model }, answered({ id }));
+  },
+});
+
+export const trainingOperations: readonly WorkOperation[] =
+  [datasetDistribute, gradientSubmit, modelGet, trainingStart, trainingStatus, trainingStop];

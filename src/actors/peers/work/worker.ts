@@ -1,0 +1,157 @@
+/** Serves the requests of peers that the owner has authorised. */
+import * as Schema from 'effect/Schema';
+import type { BlobRef } from '../../../kernel/blobs.ts';
+import { decode } from '../../../kernel/codec.ts';
+import { microsPerSecond } from '../../../kernel/time.ts';
+import { openBundle } from '../../../protocols/bundles/acts.ts';
+import type { OpenedBundle } from '../../../protocols/bundles/acts.ts';
+import { excessOf, isOrder, parametersOf, pieceNames } from '../../../protocols/peer-training/rules.ts';
+import type { Order } from '../../../protocols/peer-training/rules.ts';
+import { missingShard, trainShardTask } from '../../../protocols/peer-training/tasks.ts';
+import type { Trained } from '../../../protocols/peer-training/tasks.ts';
+import { between, Line, requestError } from '../../../protocols/requests/messages.ts';
+import type { ReplyBody, RequestBody } from '../../../protocols/requests/messages.ts';
+import { verifyPacket } from '../../../protocols/ueps/acts.ts';
+import { dispatch } from '../../../protocols/ueps/dispatcher.ts';
+import type { Packet } from '../../../protocols/ueps/packet.ts';
+import type { PeerName } from '../part.ts';
+import { compute, continuation, isError, save } from './continuations.ts';
+import type { Fallible } from './continuations.ts';
+import { repliedOnceSaved, reply } from './requests.ts';
+import type { Caller } from './requests.ts';
+import { change, entriesOf, log, nameOf, put } from './state.ts';
+import type { Continuation, WorkNode } from './state.ts';
+
+const bundlesPerPeerMax = 32;
+const bundlesMax = 256;
+const ordersAtOnceMax = 4;
+
+export const PauseSeconds = between(0, 3_600);
+const isPause = Schema.is(PauseSeconds);
+const isLine = Schema.is(Line);
+
+export function statisticsOf({ state, now }: WorkNode): Omit<Extract<ReplyBody, { kind: 'Stats' }>, 'kind'> {
+  const unlessStopped = state.pausedUntil > now ? 'paused' : 'started';
+  return { state: state.isStopped ? 'stopped' : unlessStopped, uptimeSeconds: Math.floor(now / microsPerSecond), ...state.done };
+}
+
+/** Starting also ends a pause. */
+export function switchWork(node: WorkNode, state: 'started' | 'stopped', by: string, next: Continuation): void {
+  const isStopped = state === 'stopped';
+  change(node, { isStopped, pausedUntil: 0 });
+  log(node, `${state} by ${by}`);
+  node.observe('work-switched', { state, life: node.incarnation });
+  save(node, 'stopped', isStopped ? true : null, next);
+}
+
+export function observeAuthorized(node: WorkNode): void {
+  node.observe('work-authorized', { peers: node.state.authorized.map((key) => nameOf(node, key)) });
+}
+
+function refuse(node: WorkNode, caller: Caller, reason: string, words: string = reason): void {
+  node.reject(reason);
+  log(node, `refused a request of ${nameOf(node, caller.key)}: ${words}`);
+  reply(node, caller, requestError('invalid', words));
+}
+
+/** Also asked after the vault has answered, because the owner may have withdrawn the authorisation meanwhile. */
+function admits(node: WorkNode, caller: Caller): boolean {
+  if (node.state.authorized.includes(caller.key)) return true;
+  node.reject('unauthorizedRequest');
+  reply(node, caller, requestError('unauthorized', 'its owner has not authorised this node with work.authorize'));
+  return false;
+}
+
+export function serve(node: WorkNode, message: RequestBody & { id: string }, from: PeerName): void {
+  const [caller, session] = [{ key: node.contact(from)!.key, id: message.id }, node.arrivedIn!];
+  if (!admits(node, caller)) return;
+  node.observe('request-served', { peer: from, request: message.kind });
+  switch (message.kind) {
+    case 'GetStats':
+      return reply(node, caller, { kind: 'Stats', ...statisticsOf(node) });
+    case 'GetLogs':
+      return reply(node, caller, { kind: 'Logs', lines: node.state.log.slice(-message.lines) });
+    case 'StartWork':
+    case 'StopWork': {
+      const state = message.kind === 'StartWork' ? 'started' : 'stopped';
+      return switchWork(node, state, from, repliedOnceSaved({ caller, body: { kind: 'WorkAck', state } }));
+    }
+    case 'Deploy':
+      return node.vault(opened(caller), openBundle.call({ session, bundle: message.bundle, root: message.root }));
+    case 'Packet':
+      return node.vault(verified({ caller, weights: message.weights }), verifyPacket.call({ session, packet: message.packet }));
+  }
+}
+
+const opened = continuation('opened', (node, caller: Caller, bundle: Fallible<OpenedBundle>) => {
+  if (!admits(node, caller)) return;
+  if (isError(bundle)) return refuse(node, caller, 'invalidBundle', bundle.reason);
+  const [{ bundles }, { name, root }] = [node.state, bundle];
+  const path = `${caller.key}/${name}`;
+  if (!(path in bundles) && (entriesOf(bundles, caller.key).length >= bundlesPerPeerMax || Object.keys(bundles).length >= bundlesMax)) {
+    return refuse(node, caller, 'tooManyBundles', 'it holds too many bundles; reuse a name, or ask its owner to run bundle.remove');
+  }
+  put(node, 'bundles', path, bundle);
+  log(node, `received the bundle ${name} from ${nameOf(node, caller.key)}`);
+  node.observe('bundle-accepted', { peer: nameOf(node, caller.key), name, root });
+  save(node, `bundle/${path}`, bundle, repliedOnceSaved({ caller, body: { kind: 'DeployAck', root } }));
+});
+
+type Arrival = { readonly caller: Caller; readonly weights: BlobRef | null };
+
+const verified = continuation('verified', (node, { caller, weights }: Arrival, packet: Fallible<Packet>) => {
+  if (!admits(node, caller)) return;
+  if (isError(packet)) return refuse(node, caller, 'invalidPacket', `the packet is refused (${packet.reason})`);
+  const peer = nameOf(node, caller.key);
+  const acknowledge = (): void => reply(node, caller, { kind: 'WorkAck', state: statisticsOf(node).state });
+  const given = <Payload>(isValid: (value: unknown) => value is Payload, handle: (payload: Payload) => void) => (): void => {
+    const payload = decode(packet.payload);
+    if (isValid(payload)) handle(payload);
+    else refuse(node, caller, 'invalidPayload', 'the payload does not fit the intent');
+  };
+  const routed = dispatch(packet, {
+    handshake: acknowledge,
+    compute: given(isOrder, (order) => train(node, { caller, weights }, order)),
+    rehab: given<number>(isPause, (seconds) => {
+      change(node, { pausedUntil: node.now + seconds * microsPerSecond });
+      log(node, `paused for ${seconds} s by ${peer}`);
+      node.observe('work-paused', { until: node.state.pausedUntil, life: node.incarnation });
+      acknowledge();
+    }),
+    custom: given<string>(isLine, (text) => {
+      log(node, `note from ${peer}: ${text}`);
+      acknowledge();
+    }),
+  });
+  if ('dropped' in routed) refuse(node, caller, routed.dropped, `the packet was dropped (${routed.dropped})`);
+});
+
+function train(node: WorkNode, { caller, weights }: Arrival, order: Order): void {
+  const excess = excessOf(order, order.shardBytes);
+  if (excess !== undefined) return refuse(node, caller, 'oversizeOrder', excess);
+  if (weights?.blob !== order.weights || weights.bytes !== 4 * parametersOf(order)) {
+    return refuse(node, caller, 'wrongWeights', 'the weights are not those of the order');
+  }
+  const [{ state }, { trainingFor, bundles }] = [statisticsOf(node), node.state];
+  if (state !== 'started') return reply(node, caller, requestError('failed', `its work is ${state}`));
+  if (trainingFor.includes(caller.key) || trainingFor.length >= ordersAtOnceMax) {
+    return reply(node, caller, requestError('failed', 'it is busy with another round'));
+  }
+  const data = pieceNames(order.shardBytes).flatMap((name) => bundles[`${caller.key}/${name}`]?.archive ?? []);
+  change(node, { trainingFor: [...trainingFor, caller.key] });
+  node.observe('work-begun', { peer: nameOf(node, caller.key), round: order.round, mono: node.now, life: node.incarnation });
+  compute(node, trainShardTask, { order, weights, data }, trained({ caller, order, weights }));
+}
+
+const trained = continuation('trained', (node, job: { caller: Caller; order: Order; weights: BlobRef }, result: Fallible<Trained>) => {
+  const [{ caller, order, weights }, { done, trainingFor }] = [job, node.state];
+  change(node, { trainingFor: trainingFor.filter((key) => key !== caller.key) });
+  const outcome = isError(result) ? result.reason : `${result.samples} samples, loss ${result.loss.toFixed(4)}`;
+  log(node, `round ${order.round} for ${nameOf(node, caller.key)}: ${outcome}`);
+  if (isError(result)) return reply(node, caller, requestError(result.reason === missingShard ? 'notFound' : 'failed', result.reason));
+  change(node, {
+    done: { rounds: done.rounds + 1, samples: done.samples + result.samples, loss: result.loss },
+    received: { settings: order, round: order.round - 1, weights },
+  });
+  reply(node, caller, { kind: 'Gradient', update: result.update });
+});

@@ -1,0 +1,72 @@
+/** Requests between peers and their replies. A reply repeats the `id` of its request as `replyTo`. All travel sealed. */
+import * as Schema from 'effect/Schema';
+import { bundleLimits } from '../bundles/limits.ts';
+import { BlobRefSchema, CountSchema, defineMessage, DigestSchema } from '../define.ts';
+import type { MessageDefinition } from '../define.ts';
+
+/** The error codes of the go-p2p network. */
+export const errorCodes = { unknown: 1000, invalid: 1001, unauthorized: 1002, notFound: 1003, failed: 1004, timeout: 1005 } as const;
+
+export const logLinesMax = 50;
+export const lineLengthMax = 240;
+/** A shard travels in at most this many bundles. */
+export const piecesMax = 16;
+
+export const between = (minimum: number, maximum: number) => Schema.Int.check(Schema.isBetween({ minimum, maximum }));
+
+/** Text from a peer reaches terminals, so it has no control characters. */
+export const Line = Schema.String.check(Schema.isMaxLength(lineLengthMax), Schema.isPattern(/^[^\p{Cc}\p{Cs}]*$/u));
+export const lineOf = (text: string): string => text.slice(0, lineLengthMax).replaceAll(/[\p{Cc}\p{Cs}]/gu, ' ');
+
+export const BundleName = Schema.String.check(Schema.isPattern(/^[A-Za-z0-9][\w.-]{0,63}$/u));
+export const WorkState = Schema.Literals(['started', 'paused', 'stopped']);
+
+/** What a node did for others since it started. `loss` is that of its last round. */
+export const statisticsFields = {
+  state: WorkState,
+  uptimeSeconds: CountSchema,
+  rounds: CountSchema,
+  samples: CountSchema,
+  loss: Schema.NullOr(Schema.Finite),
+} as const;
+
+const Id = Schema.String.check(Schema.isPattern(/^[\w.-]{1,64}$/u));
+
+const requestFields = {
+  GetStats: {},
+  GetLogs: { lines: between(1, logLinesMax) },
+  StartWork: {},
+  StopWork: {},
+  /** `bundle` is a STIM container, and `root` the Merkle root of its files. */
+  Deploy: { bundle: BlobRefSchema, root: DigestSchema },
+  /** A UEPS packet. One with the intent `compute` names the digest of `weights` in its payload. */
+  Packet: { packet: Schema.Uint8Array, weights: Schema.NullOr(BlobRefSchema) },
+} as const;
+
+const replyFields = {
+  Stats: statisticsFields,
+  Logs: { lines: Schema.Array(Line).check(Schema.isMaxLength(logLinesMax)) },
+  WorkAck: { state: WorkState },
+  DeployAck: { root: DigestSchema },
+  Gradient: { update: BlobRefSchema },
+  RequestError: { code: between(errorCodes.unknown, errorCodes.timeout), reason: Line },
+} as const;
+
+type Bodies<Table extends Record<string, Schema.Struct.Fields>> = {
+  [Kind in keyof Table]: { readonly kind: Kind } & { readonly [Field in keyof Table[Kind]]: Table[Kind][Field]['Type'] };
+}[keyof Table];
+
+export type RequestBody = Bodies<typeof requestFields>;
+export type ReplyBody = Bodies<typeof replyFields>;
+export type RequestError = Extract<ReplyBody, { kind: 'RequestError' }>;
+
+export function requestError(code: keyof typeof errorCodes, reason: string): RequestError {
+  return { kind: 'RequestError', code: errorCodes[code], reason: lineOf(reason) };
+}
+
+const options = { sealed: true, blobsMax: 1, largestBlob: (): number => bundleLimits.sealedBytesMax };
+
+export const requestMessages: readonly MessageDefinition[] =
+  Object.entries(requestFields).map(([kind, fields]) => defineMessage(kind, { id: Id, ...fields }, ['id'], options));
+export const replyMessages: readonly MessageDefinition[] =
+  Object.entries(replyFields).map(([kind, fields]) => defineMessage(kind, { replyTo: Id, ...fields }, ['replyTo'], options));
