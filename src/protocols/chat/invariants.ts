@@ -1,4 +1,5 @@
 /** Properties of chat. They share no code with the protocol, and assume no order between the observations of different nodes. */
+import type { Value } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Observation, Outcome, Property } from '../../kernel/properties.ts';
 import { factOf, irrelevant, satisfied, unmet, violated } from '../../kernel/properties.ts';
@@ -17,7 +18,8 @@ export const readOnceInOrder: Property<Record<string, Reader>> = {
   watches: ['chat-read', 'chat-confirmed', 'chat-resumed'],
   start: () => ({}),
   observe(readers, observation) {
-    const { node, kind } = observation;
+    const { node, kind, honest } = observation;
+    if (!honest) return irrelevant;
     const { chat, from, number, index } = observation.data as Data;
     const reader = (readers[`${chat} ${node}`] ??= { confirmed: 0, unconfirmed: [], shown: 0, last: {} });
     if (kind === 'chat-resumed') reader.shown = reader.confirmed;
@@ -116,6 +118,22 @@ function readInTheEnd(name: string, owes: (author: Seat, reader: NodeId, isAutho
 export const acknowledgedIsRead = readInTheEnd('every acknowledged chat message is read', (author, by) => author.acknowledged[by] ?? 0);
 
 export const sentIsRead = readInTheEnd('every chat message reaches every member', ({ isIn, sent }, _, isUp) => (isIn && isUp ? sent : 0));
+
+/** Restricts a property to what honest nodes observe of honest authors. */
+export function amongHonest(property: Property): Property<{ byzantine: NodeId[]; inner: Value }> {
+  const seesStarts = property.watches.includes('chat-started');
+  return {
+    ...property,
+    watches: seesStarts ? property.watches : [...property.watches, 'chat-started'],
+    start: () => ({ byzantine: [], inner: property.start() }),
+    observe({ byzantine, inner }, observation) {
+      const { node, honest, kind, data } = observation;
+      if (kind === 'chat-started' && !honest && !byzantine.includes(node)) byzantine.push(node);
+      const isSkipped = byzantine.includes(node) || byzantine.includes(data['from'] as NodeId) || (kind === 'chat-started' && !seesStarts);
+      return isSkipped ? irrelevant : property.observe(inner, observation);
+    },
+  };
+}
 
 function sometimes(name: string, kind: string, holds: (data: Observation['data']) => boolean = () => true): Property<null> {
   return { name, kind: 'sometimes', watches: [kind], start: () => null, observe: (_, { data }) => (holds(data) ? satisfied : irrelevant) };

@@ -1,7 +1,9 @@
 /** Ephemeral chat: end-to-end encrypted messages between the members of a group, each pair with keys of its own. */
 import { defineProtocol } from '../define.ts';
 import type { ProtocolDefinition } from '../define.ts';
-import { acknowledgedIsRead, chatOccasions, freshNonces, oneMode, readAsWritten, readOnceInOrder, sentIsRead } from './invariants.ts';
+import {
+  acknowledgedIsRead, amongHonest, chatOccasions, freshNonces, oneMode, readAsWritten, readOnceInOrder, sentIsRead,
+} from './invariants.ts';
 import { chatMessages } from './messages.ts';
 import { chatSection } from './options.ts';
 
@@ -13,6 +15,7 @@ export const chatProtocol: ProtocolDefinition = defineProtocol({
   tolerates: {
     crash: 'any members, as long as their disks keep what they have confirmed',
     byzantine: 'a member cannot speak for another, but can send different texts to different members',
+    liars: ['peer'],
   },
   messages: chatMessages,
   records: {
@@ -29,7 +32,7 @@ export const chatProtocol: ProtocolDefinition = defineProtocol({
     'chat-erased': 'a node erased a chat with its keys and texts',
   },
   section: chatSection,
-  invariants: [readOnceInOrder, readAsWritten, oneMode, freshNonces],
-  phrases: [acknowledgedIsRead, sentIsRead, ...chatOccasions],
+  invariants: [readOnceInOrder, ...[readAsWritten, oneMode, freshNonces].map(amongHonest)],
+  phrases: [amongHonest(acknowledgedIsRead), amongHonest(sentIsRead), ...chatOccasions],
   measures: [],
 });

@@ -80,6 +80,9 @@ export const idsUnder = (vault: ActContext, prefix: string): string[] => vault.l
 /** Names a text in observations. */
 export const digestOf = (primitives: Primitives, text: Uint8Array): string => toHex(primitives.hash('SHA256', text).slice(0, 8));
 
+/** Stored with the chat, because a map finds a string that it has seen before much faster than a newly joined one. */
+type Handles = { readonly written: Handle; readonly inbox: Handle; readonly channels: readonly Handle[] };
+
 /** One chat, during one act. */
 export class ChatStore {
   readonly vault: ActContext;
@@ -87,14 +90,14 @@ export class ChatStore {
   readonly settings: Settings;
   readonly effects: Effect[] = [];
   readonly prefix: string;
-  #chat: Chat | undefined;
+  #chat: (Chat & { readonly handles: Handles }) | undefined;
 
   constructor(vault: ActContext, id: string) {
     this.vault = vault;
     this.id = id;
     this.settings = vault.get(settingsHandle) as Settings;
     this.prefix = `${partsPrefix}${id}/`;
-    this.#chat = vault.get(chatsPrefix + id) as Chat | undefined;
+    this.#chat = vault.get(chatsPrefix + id) as (Chat & { handles: Handles }) | undefined;
   }
 
   get exists(): boolean {
@@ -106,24 +109,26 @@ export class ChatStore {
   }
 
   set chat(chat: Chat) {
-    this.#chat = chat;
-    this.vault.put(chatsPrefix + this.id, chat, 'disk');
+    const { prefix } = this;
+    const channels = chat.members.map((_, member) => `${prefix}with/${member}`);
+    this.#chat = { ...chat, handles: { written: `${prefix}written`, inbox: `${prefix}inbox`, channels } };
+    this.vault.put(chatsPrefix + this.id, this.#chat, 'disk');
   }
 
   get written(): Written {
-    return this.vault.get(`${this.prefix}written`) as Written;
+    return this.vault.get(this.#chat!.handles.written) as Written;
   }
 
   set written(written: Written) {
-    this.vault.put(`${this.prefix}written`, written, 'disk');
+    this.vault.put(this.#chat!.handles.written, written, 'disk');
   }
 
   get inbox(): Inbox {
-    return this.vault.get(`${this.prefix}inbox`) as Inbox;
+    return this.vault.get(this.#chat!.handles.inbox) as Inbox;
   }
 
   set inbox(inbox: Inbox) {
-    this.vault.put(`${this.prefix}inbox`, inbox, 'disk');
+    this.vault.put(this.#chat!.handles.inbox, inbox, 'disk');
   }
 
   /** The index up to which this incarnation has handed out messages to a reader without a cursor. */
@@ -151,11 +156,11 @@ export class ChatStore {
   }
 
   channel(member: number): Channel {
-    return this.vault.get(`${this.prefix}with/${member}`) as Channel;
+    return this.vault.get(this.#chat!.handles.channels[member]!) as Channel;
   }
 
   setChannel(member: number, channel: Channel): void {
-    this.vault.put(`${this.prefix}with/${member}`, channel, 'disk');
+    this.vault.put(this.#chat!.handles.channels[member]!, channel, 'disk');
   }
 
   textHandle(author: number, number: number): Handle {

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
 import type { Property } from '../../../src/kernel/properties.ts';
 import {
-  acknowledgedIsRead, freshNonces, oneMode, readAsWritten, readOnceInOrder, sentIsRead,
+  acknowledgedIsRead, amongHonest, freshNonces, oneMode, readAsWritten, readOnceInOrder, sentIsRead,
 } from '../../../src/protocols/chat/invariants.ts';
 
 type Seen = readonly [node: string, kind: string, data?: ValueMap];
@@ -23,6 +23,8 @@ test.each<[string, Property, Seen[]]>([
   ['b read message 2 of a where message 1 was due', readOnceInOrder, [read(1, 2)]],
   ['', readAsWritten, [sent, read(2, 2)]],
   ['message 2 of a in chat c is e at b', readAsWritten, [sent, read(2, 2, 'e')]],
+  ['', amongHonest(readAsWritten), [['a', 'chat-started', { honest: false }], sent, read(2, 2), read(2, 2, 'e')]],
+  ['message 2 of a', amongHonest(readAsWritten), [['a', 'chat-started'], sent, read(2, 2, 'e')]],
   ['the mode of chat c is none at b', oneMode, [['a', 'chat-joined', { mode: 'rsa' }], resumed]],
   ['nonce 00 is that of message 2', freshNonces, [stored(1), stored(2)]],
   ['no chat message was read', acknowledgedIsRead, []],
@@ -36,7 +38,7 @@ test.each<[string, Property, Seen[]]>([
   const state = property.start();
   const watched = [...history, ['', 'world-run-ended'] as Seen].filter(([, kind]) => property.watches.includes(kind));
   const outcomes = watched.map(([node, kind, data], sequence) =>
-    property.observe(state, { sequence, at: 0, node, role: 'peer', honest: true, kind, data: { chat: 'c', ...data } }));
+    property.observe(state, { sequence, at: 0, node, role: '', honest: data?.['honest'] !== false, kind, data: { chat: 'c', ...data } }));
   const complaints = outcomes.filter(({ holds }) => !holds).map(({ because }) => because!.slice(0, complaint.length));
   expect(complaints).toEqual(complaint === '' ? [] : [complaint]);
 });
