@@ -2,12 +2,14 @@
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import { factOf, irrelevant, satisfied, unmet, violated } from '../../kernel/properties.ts';
 import type { Observation, Outcome, Property } from '../../kernel/properties.ts';
+import { isWorldKind } from '../../kernel/world-kinds.ts';
 import { errorCodes } from '../requests/messages.ts';
 
 function always<Entry extends Value>(
   name: string, watches: readonly string[], observe: (state: Record<string, Entry>, seen: Observation) => Outcome,
 ): Property<Record<string, Entry>> {
-  return { name, kind: 'always', watches, start: () => ({}), observe: (state, seen) => (seen.honest ? observe(state, seen) : irrelevant) };
+  const counts = ({ honest, kind }: Observation): boolean => honest || isWorldKind(kind);
+  return { name, kind: 'always', watches, start: () => ({}), observe: (state, seen) => (counts(seen) ? observe(state, seen) : irrelevant) };
 }
 
 const unless = (isBroken: boolean, seen: Observation, words: string): Outcome =>
@@ -42,13 +44,13 @@ export const requestsEndOnce = always<string>(
 
 export const bundlesAreAuthentic = always<boolean>(
   'an accepted bundle has the files that its sender sealed',
-  ['bundle-sealed', 'bundle-accepted'],
+  ['bundle-sealed', 'bundle-accepted', 'world-adversary-started'],
   (state, seen) => {
     const { peer, root } = seen.data as { peer: string; root: string };
-    if (seen.kind === 'bundle-sealed') {
-      state[`${seen.node} ${peer} ${root}`] = true;
-      return irrelevant;
-    }
+    if (seen.kind === 'world-adversary-started') state[seen.node] = true;
+    if (seen.kind === 'bundle-sealed') state[`${seen.node} ${peer} ${root}`] = true;
+    // A Byzantine sender need not report what it seals.
+    if (seen.kind !== 'bundle-accepted' || state[peer] === true) return irrelevant;
     return unless(!state[`${peer} ${seen.node} ${root}`], seen, `accepted a bundle that ${peer} did not seal for it`);
   },
 );

@@ -13,6 +13,7 @@ export const peerWorkProtocol: ProtocolDefinition = defineProtocol({
   tolerates: {
     crash: 'any nodes; a training advances while its coordinator and one worker are connected',
     byzantine: 'unauthorised requests and malformed updates are refused, but a chosen worker can bias the mean',
+    liars: ['peer'],
   },
   messages: [...requestMessages, ...replyMessages],
   records: {
