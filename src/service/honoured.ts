@@ -1,13 +1,15 @@
 /** Lists the settings of a scenario that a live world cannot apply, so that it is refused instead of run without them. */
 import type { AdversaryDefinition } from '../actors/adversaries/define.ts';
+import type { RoleDefinition } from '../actors/define.ts';
 import { faultWords } from '../faults/naming.ts';
 import { faultKindOf } from '../faults/registry.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 
 /** The reasons why a scenario cannot run in its live world, one sentence each; none where it can. */
 export function liveRefusals(
-  { world, faults, reseed, wrap }: ResolvedScenario,
+  { world, faults, reseed, wrap, nodes: cast }: ResolvedScenario,
   adversaries: ReadonlyMap<string, AdversaryDefinition>,
+  roles: ReadonlyMap<string, RoleDefinition> = new Map(),
 ): string[] {
   const refusals = faults.flatMap((fault) => {
     const why = faultKindOf(fault.effect).liveRefusal?.(fault.effect, world);
@@ -18,6 +20,9 @@ export function liveRefusals(
   for (const { id, as, nodes } of wrap) {
     if (nodes.length === 0 || adversaries.get(as)?.tap === 'own') continue;
     refusals.push(`${id}: ${as} overhears what others send, and a live network encrypts every connection`);
+  }
+  for (const { name, proxies } of roles.values()) {
+    if (proxies !== undefined && (cast[name]?.length ?? 0) > 0) refusals.push(`nodes.${name}: live nodes use a real proxy, set by --proxy`);
   }
   return refusals.map((refusal) => `${refusal}. The world sim can do it.`);
 }

@@ -113,7 +113,7 @@ type LoadedScenario = Extract<Loaded, { kind: 'loaded' }>;
 
 /** Settings that no live world can apply. Faults are ignored, because a deployed node has no fault injector. */
 function refusalsOf({ scenario, registry }: LoadedScenario, file: string): Problem[] {
-  const refusals = liveRefusals({ ...scenario, world: 'tcp', faults: [] }, registry.adversaries);
+  const refusals = liveRefusals({ ...scenario, world: 'tcp', faults: [] }, registry.adversaries, registry.roles);
   return refusals.map((message) => ({ at: { file }, path: '', message }));
 }
 

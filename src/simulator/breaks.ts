@@ -125,6 +125,7 @@ export class Breaks {
   sentIntoNothing(connection: Connection, frame: Frame): void {
     const { world, links } = this.#parts;
     if (connection.cutSince >= 0 || connection.closedBy !== '' || world.reachable(frame.to) === 'dark') return;
+    if (world.proxying?.carries(frame.from, frame.to) === true && world.reachable(world.proxying.node) === 'dark') return;
     const there = links.latency(frame.drawKey, frame.from, frame.to);
     const back = links.latency(numberedKey(frame.drawKey, frameBranches.reset), frame.to, frame.from);
     this.#scheduleViewDown(connection, frame.from, 'reset', world.now + there + back, true);
@@ -145,6 +146,22 @@ export class Breaks {
     if (how === 'powerOff') this.watchSilence(connection, peer);
     else if (how === 'leave') this.announceClose(connection);
     else this.#scheduleViewDown(connection, peer, 'reset', world.now + links.latency(key, node, peer), true);
+  }
+
+  /** The proxy that carries a connection is gone, with all that was in flight. */
+  proxyStopped(connection: Connection, proxy: NodeId, how: 'kill' | 'powerOff' | 'leave'): void {
+    const { world, chance } = this.#parts;
+    const key = pairKey(chance, connection, `proxy stopped ${connection.number}`);
+    if (how === 'powerOff') {
+      this.#sever(connection, key, '');
+      for (const node of [connection.a, connection.b]) this.watchSilence(connection, node);
+    } else {
+      this.break(connection, proxy, 'reset', key);
+    }
+    for (const direction of [connection.forth, connection.back]) {
+      direction.cut = Math.min(direction.cut, direction.delivered);
+      direction.severedAt = Math.min(direction.severedAt, world.now);
+    }
   }
 
   /** Frames that waited for a dial die with their sender; a dial for which no frame waits is given up. */

@@ -62,7 +62,7 @@ export class Dialing {
     }
     const obstacle = this.#obstacle(connection);
     if (obstacle === '') return this.#connected(connection);
-    if (obstacle === 'refused' || last) return this.#failed(connection, obstacle);
+    if (obstacle === 'refused' || obstacle === 'proxyUnreachable' || last) return this.#failed(connection, obstacle);
     const { world, environment, chance } = this.#parts;
     const { a, b } = connection;
     const at = Math.max(world.now + 1, connection.dialStartedAt + environment.dialTimeoutUs);
@@ -71,11 +71,13 @@ export class Dialing {
 
   #obstacle(connection: Connection): string {
     const { world } = this.#parts;
+    const atProxy = world.proxying?.route(connection.a, connection.b) ?? '';
     const cut = world.cutBy(connection.a, connection.b);
     if (cut !== '') {
       world.hit(cut, connection.pending[0]!, 'dial');
-      return 'unreachable';
+      return atProxy || 'unreachable';
     }
+    if (atProxy !== '') return atProxy;
     const ends: Reachability[] = [];
     for (const node of [connection.a, connection.b]) if (!this.#isLeaving(connection, node)) ends.push(world.reachable(node));
     if (ends.includes('dark')) return 'unreachable';
@@ -117,6 +119,7 @@ export class Dialing {
     const senders = new Set(pending.map((frame) => frame.from));
     for (const node of [connection.a, connection.b]) {
       if (!senders.has(node)) continue;
+      this.#parts.world.proxying?.dialFailed(node, reason);
       const event = { type: 'linkDown', peer: peerOf(connection, node), reason };
       this.#parts.world.inform(node, event, pairKey(this.#parts.chance, connection, `${node} undialed ${connection.attempt}`));
     }

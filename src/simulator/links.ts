@@ -15,6 +15,7 @@ import type { DrawKey } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { Chance } from './chance.ts';
+import type { Proxying } from './proxying.ts';
 
 /** Time that a frame occupies a wire. */
 export function wireTime(sizeBytes: number, bitsPerSecond: number): Micros {
@@ -65,6 +66,7 @@ function wireOf(wires: Map<string, Wire>, name: string): Wire {
 export class Links {
   readonly #environment: NetworkEnvironment;
   readonly #chance: Chance;
+  readonly #proxying: Proxying | undefined;
   /** By the index of their node. */
   #egress: Wire[];
   #ingress: Wire[];
@@ -72,7 +74,8 @@ export class Links {
   readonly #pairs = new Map<string, Wire>();
   readonly #regions = new Map<NodeId, number>();
 
-  constructor(environment: NetworkEnvironment, chance: Chance, nodes: number) {
+  constructor(environment: NetworkEnvironment, chance: Chance, nodes: number, proxying?: Proxying) {
+    this.#proxying = proxying;
     this.#egress = Array.from({ length: nodes }, idleWire);
     this.#ingress = Array.from({ length: nodes }, idleWire);
     this.#environment = environment;
@@ -89,7 +92,9 @@ export class Links {
   };
 
   latency(key: DrawKey, from: NodeId, to: NodeId): Micros {
-    return drawLatency(this.#environment.latency, key, this.#region, from, to);
+    if (this.#proxying?.carries(from, to) !== true) return drawLatency(this.#environment.latency, key, this.#region, from, to);
+    const { node } = this.#proxying;
+    return this.latency(key, from, node) + this.latency(childKey(key, 'second leg'), node, to);
   }
 
   /**

@@ -17,6 +17,7 @@ import type { Connection, ConnectionTable } from './connections.ts';
 import type { SimEvent, Timeline } from './timeline.ts';
 import type { Carriage, Links, Load } from './links.ts';
 import type { Arrival, Playback } from './playback.ts';
+import type { Proxying } from './proxying.ts';
 import type { Recorder } from './recorder.ts';
 import type { Intake } from './intake.ts';
 import type { SimNode } from './sim-node.ts';
@@ -32,14 +33,17 @@ export interface AroundNetwork {
   readonly intake: Intake;
   readonly faults: FaultEngine;
   readonly playback: Playback | undefined;
+  readonly proxying: Proxying | undefined;
 }
 
 /** What the network asks of the loop. A class, so that the code which the engine compiled for one run serves the next. */
 export class NetworkWorld {
   readonly #parts: AroundNetwork;
+  readonly proxying: Proxying | undefined;
 
   constructor(parts: AroundNetwork) {
     this.#parts = parts;
+    this.proxying = parts.proxying;
   }
 
   get now(): Micros {
@@ -105,7 +109,7 @@ export class NetworkWorld {
 
   /** The partition that separates two nodes; empty when none does. */
   cutBy(a: NodeId, b: NodeId): string {
-    return this.#parts.faults.cutBy(a, b);
+    return this.proxying?.carries(a, b) === true ? this.proxying.cutBy(a, b) : this.#parts.faults.cutBy(a, b);
   }
 
   /** The recorded arrival time of a frame sent now; undefined if the simulated network decides. */

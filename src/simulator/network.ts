@@ -51,7 +51,7 @@ export class Network implements TransportPort {
 
   constructor(world: NetworkWorld, environment: NetworkEnvironment, chance: Chance, nodes: number, taps: Taps) {
     const connections = new ConnectionTable(nodes, (id) => world.node(id).index);
-    this.#parts = { world, environment, chance, connections, links: new Links(environment, chance, nodes) };
+    this.#parts = { world, environment, chance, connections, links: new Links(environment, chance, nodes, world.proxying) };
     this.#taps = taps;
     this.#datagrams = new Datagrams(this.#parts);
     this.#breaks = new Breaks(this.#parts);
@@ -77,7 +77,8 @@ export class Network implements TransportPort {
         kind: 'frame', frame, connection: withoutConnection, order: 0, blobBytes: 0, left: world.now, admitted: true,
       });
     } else if (frame.transport === 'datagram') {
-      this.#datagrams.send(frame);
+      if (world.proxying?.serves(frame.from, frame.to) === true) this.refuse(frame, 'proxyRefused'); // As Tor, it carries no datagrams.
+      else this.#datagrams.send(frame);
     } else {
       this.#sendStream(frame);
     }
@@ -112,12 +113,14 @@ export class Network implements TransportPort {
     if (connection !== undefined) {
       const direction = directionOf(connection, frame.from);
       direction.delivered = Math.max(direction.delivered, event.order); // Channels overtake each other.
+      world.proxying?.arrived(event);
     }
     world.deliver(frame);
   }
 
   connect({ a, b, attempt, last }: Extract<SimEvent, { kind: 'connect' }>): void {
     this.#dialing.connect(this.#parts.connections.between(a, b), attempt, last);
+    if (this.#parts.world.proxying?.serves(a, b) === true) this.cutsChanged(); // The dial may have changed the route.
   }
 
   viewDown(event: ViewDownEvent, key: DrawKey): void {
@@ -159,6 +162,10 @@ export class Network implements TransportPort {
   nodeStopped(node: NodeId, how: 'kill' | 'powerOff' | 'leave'): void {
     for (const connection of this.#parts.connections.of(node)) this.#breaks.nodeStopped(connection, node, how);
     if (how !== 'leave') this.#parts.links.clearEgress(this.#parts.world.node(node).index);
+    const { world: { proxying }, connections } = this.#parts;
+    if (proxying?.node !== node) return;
+    for (const connection of connections.where(({ a, b }) => proxying.carries(a, b))) this.#breaks.proxyStopped(connection, node, how);
+    this.cutsChanged();
   }
 
   /** Applies a recorded link-up or link-down event; frames outside the recording use that link. */

@@ -33,6 +33,7 @@ import { Network } from './network.ts';
 import { NetworkWorld } from './network-parts.ts';
 import { Playback } from './playback.ts';
 import type { Recreation } from './playback.ts';
+import { Proxying } from './proxying.ts';
 import { Recorder } from './recorder.ts';
 import type { Counters } from './recorder.ts';
 import { Intake } from './intake.ts';
@@ -67,6 +68,7 @@ export class SimWorld {
   readonly #lifecycle: Lifecycle;
   readonly #intake: Intake;
   readonly #attackers: Attackers | undefined;
+  readonly #proxying: Proxying | undefined;
   readonly #playback: Playback | undefined;
   readonly #told: RecordedEvents | undefined;
   readonly #standstill: Standstill | undefined;
@@ -99,7 +101,8 @@ export class SimWorld {
       told: playback && { inform: (node, restored, key) => this.#told!.inform(node, restored, key) },
     });
     this.#faults = new FaultEngine(this.#faultWorld(), options.faults, seedKey((options.branch ?? options).seed, options.salt));
-    const around = new NetworkWorld({ timeline, nodes, recorder, intake, faults: this.#faults, playback });
+    this.#proxying = Proxying.of(specifications, { nodes, recorder, faults: this.#faults });
+    const around = new NetworkWorld({ timeline, nodes, recorder, intake, faults: this.#faults, playback, proxying: this.#proxying });
     this.#network = new Network(around, options.environment.network, chance, specifications.length, new Taps(specifications, timeline));
     this.#told = playback && new RecordedEvents({ playback, timeline, chance, nodes, network: this.#network, intake });
     this.#standstill = this.#makeStandstill(specifications);
@@ -191,10 +194,18 @@ export class SimWorld {
 
   #faultWorld(): ConstructorParameters<typeof FaultEngine>[0] {
     const timeline = this.#timeline;
+    const ports = this.#lifecycle.faultPorts();
+    // A paused proxy holds up the connections that it carries.
+    const rerouted = <Result>(node: NodeId, result: Result): Result => {
+      if (node === this.#proxying?.node) this.#network.cutsChanged();
+      return result;
+    };
     return {
       get now() { return timeline.now; },
       schedule: (at, fault, kind) => timeline.push(at, this.#chance.named(`fault ${fault} ${kind}`), { kind, fault }),
-      ...this.#lifecycle.faultPorts(),
+      ...ports,
+      pauseNode: (node, fault) => rerouted(node, ports.pauseNode(node, fault)),
+      resumeNode: (node, fault) => rerouted(node, ports.resumeNode(node, fault)),
       attack: (node, fault) => this.#attackers?.of(fault)?.strike?.(node) === true,
       cutsChanged: () => this.#network.cutsChanged(),
       release: (fault) => this.#network.release(fault),
@@ -355,6 +366,7 @@ export class SimWorld {
     const own = { timeline, network, compute, faults, lifecycle: this.#lifecycle, recorder: this.#recorder };
     const rest = {
       ...own,
+      ...(this.#proxying === undefined ? {} : { proxying: this.#proxying }),
       ...(this.#attackers === undefined ? {} : { attackers: this.#attackers }),
       ...(this.#playback === undefined ? {} : { playback: this.#playback }),
       ...(this.#standstill === undefined ? {} : { standstill: this.#standstill }),

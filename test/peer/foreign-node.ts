@@ -3,7 +3,7 @@ import { createHash, createHmac, randomBytes, randomUUID } from 'node:crypto';
 import { on } from 'node:events';
 import { xchacha20poly1305 } from '@noble/ciphers/chacha.js';
 import { x25519 } from '@noble/curves/ed25519.js';
-import { expect } from 'vitest';
+import { assert } from 'vitest';
 import type { WebSocket } from 'ws';
 
 export interface ForeignMessage {
@@ -42,20 +42,20 @@ export class ForeignNode {
     const challenge = randomBytes(32).toString('base64');
     this.#socket.send(this.#json('handshake', { identity: this.identity, challenge, version: '1.0', ...changes }));
     const { payload } = await this.#text('handshake_ack');
-    if (payload['accepted'] === true) expect(payload['challengeResponse']).toBe(this.#respond(payload, challenge));
+    if (payload['accepted'] === true) assert.deepEqual(payload['challengeResponse'], this.#respond(payload, challenge));
     return payload;
   }
 
   async answer(changes = {}): Promise<void> {
     const { payload } = await this.#text('handshake');
-    expect(payload['version']).toBe('1.0');
+    assert.deepEqual(payload['version'], '1.0');
     const challengeResponse = this.#respond(payload, payload['challenge'] as string);
     this.#socket.send(this.#json('handshake_ack', { identity: this.identity, challengeResponse, accepted: true, ...changes }));
   }
 
   #respond({ identity }: ForeignMessage['payload'], challenge: string): string {
     const { id, publicKey } = identity as ForeignNode['identity'];
-    expect(id).toBe(idOf(Buffer.from(publicKey, 'base64')));
+    assert.deepEqual(id, idOf(Buffer.from(publicKey, 'base64')));
     this.#shared = sha256(x25519.getSharedSecret(this.#secret, Buffer.from(publicKey, 'base64')));
     return createHmac('sha256', this.#shared).update(challenge, 'base64').digest('base64');
   }
@@ -67,7 +67,7 @@ export class ForeignNode {
   async #text(type: string): Promise<ForeignMessage> {
     const [data, isBinary] = (await this.#packets.next()).value as [Buffer, boolean];
     const message = JSON.parse(data.toString()) as ForeignMessage;
-    expect([message.type, isBinary]).toEqual([type, false]);
+    assert.deepEqual([message.type, isBinary], [type, false]);
     return message;
   }
 
@@ -84,11 +84,11 @@ export class ForeignNode {
   /** The next message of one of these types; others are skipped. */
   async receive(...types: string[]): Promise<ForeignMessage> {
     const [data] = (await this.#packets.next()).value as [Buffer];
-    expect(data.subarray(0, head.length)).toEqual(head);
+    assert.deepEqual(data.subarray(0, head.length), head);
     const nonce = data.subarray(head.length, head.length + 24);
     const plaintext = Buffer.from(masked(nonce, this.#cipher(nonce).decrypt(data.subarray(head.length + 24))));
     const message = JSON.parse((JSON.parse(plaintext.toString()) as { body: string }).body) as ForeignMessage;
-    expect(message.id).toMatch(/^\w{8}-\w{4}-4\w{3}-[89ab]\w{3}-\w{12}$/u);
+    assert.match(message.id, /^\w{8}-\w{4}-4\w{3}-[89ab]\w{3}-\w{12}$/u);
     return types.includes(message.type) ? message : this.receive(...types);
   }
 }

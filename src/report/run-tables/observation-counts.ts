@@ -16,6 +16,8 @@ const worldKinds: Readonly<Record<string, string>> = {
   'world-left': 'a node shut down cleanly',
   'world-fault-hit': 'a fault changed something',
   'world-frame-fate': 'a frame was not delivered normally',
+  'world-frame-routed': 'a frame from or to a client of a proxy arrived',
+  'world-proxy-failed': 'a dial failed at the proxy',
   'world-rejected': 'a node rejected an input',
 };
 

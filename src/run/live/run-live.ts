@@ -61,7 +61,7 @@ import { programOf } from '../../scenario/programs.ts';
 /** Executes a scenario live. Throws `FolderRefused` or `SectionRefused`, after which nothing is left. */
 export async function runLive(scenario: ResolvedScenario, registry: Registry, options: RunOptions): Promise<RunResult> {
   assert(options.folder !== undefined, 'a live run needs a folder for its journals');
-  const [refusal] = liveRefusals(scenario, registry.adversaries);
+  const [refusal] = liveRefusals(scenario, registry.adversaries, registry.roles);
   if (refusal !== undefined) throw new SectionRefused(refusal, []);
   installNodeTripwires();
   const folder = takeFolder(options.folder, registry, options);

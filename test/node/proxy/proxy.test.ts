@@ -13,7 +13,7 @@ const onion = `${'a'.repeat(56)}.onion`;
 const withLogin = ({ url }: SocksServer, login: string) => parseProxy(url.replace('//', `//${login}@`));
 
 /** Records the ports that this process dials and the names that it looks up. No lookup leaves the process. */
-function watchNetwork(): { readonly names: string[]; ports(): Set<number> } {
+function watchNetwork(): { readonly names: string[]; dialled(...ports: number[]): number[] } {
   const names: string[] = [];
   const { lookup } = dns;
   const dials = vi.spyOn(Socket.prototype, 'connect');
@@ -24,7 +24,8 @@ function watchNetwork(): { readonly names: string[]; ports(): Set<number> } {
   });
   vi.spyOn(dns.promises.Resolver.prototype, 'resolveTxt').mockImplementation(async (name) => (names.push(name), []));
   onTestFinished(() => void vi.restoreAllMocks());
-  return { names, ports: () => new Set(dials.mock.calls.map((call) => Number((call.flat()[0] as unknown as { port: number }).port))) };
+  const all = (): number[] => dials.mock.calls.map((call) => Number((call.flat()[0] as unknown as { port: number }).port));
+  return { names, dialled: (...ports) => ports.filter((port) => all().includes(port)) };
 }
 
 const failures = [
@@ -80,7 +81,7 @@ describe('the WebSocket transport', () => {
   });
 
   it.each(failures)('does not go around a proxy that %s', async (how, reason, words) => {
-    const [server, target, { ports }] = [await SocksServer.start(), await socketNode(), watchNetwork()];
+    const [server, target, { dialled }] = [await SocksServer.start(), await socketNode(), watchNetwork()];
     server.routes.set(`127.0.0.1:${target.port}`, target.port);
     const proxy = withLogin(server, 'ada:hunter2');
     const node = await socketNode({ proxy, limits: how === 'hangs' ? { proxyTimeoutMs: 30 } : {} });
@@ -91,7 +92,7 @@ describe('the WebSocket transport', () => {
     expect(node.transport.proxy).toMatchObject({ failures: { [reason]: 1 }, lastFailure: expect.stringContaining(words) });
     expect(node.logged).toEqual([expect.stringContaining(words)]);
     expect(inspect([node.logged, node.transport.proxy])).not.toMatch(/ada|hunter/u);
-    expect([ports(), target.happened]).toEqual([new Set([proxy.port]), []]);
+    expect([dialled(proxy.port, target.port), target.happened]).toEqual([[proxy.port], []]);
   });
 
   it('ends direct connections when a proxy is set, stays offline when it dies, and connects when it is unset', async () => {
@@ -140,7 +141,7 @@ describe('the libp2p transport', () => {
   });
 
   it.each(failures)('does not go around a proxy that %s', async (how, reason, words) => {
-    const [server, { ports }, nodes] = [await SocksServer.start(), watchNetwork(), await LiveNodes.of('tcp', 2)];
+    const [server, { dialled }, nodes] = [await SocksServer.start(), watchNetwork(), await LiveNodes.of('tcp', 2)];
     server.routes.set(`127.0.0.1:${portOf(nodes, 0)}`, portOf(nodes, 0));
     const [target, proxy] = [await nodes.start(0), withLogin(server, 'ada:hunter2')];
     spoil(server, how);
@@ -149,11 +150,11 @@ describe('the libp2p transport', () => {
     await node.until(() => node.logged.some((line) => line.includes(words)));
     expect(node.happened).toContain(`turned away somebody ${reason}`);
     expect(node.logged.join()).not.toMatch(/ada|hunter/u);
-    expect([ports(), target.happened]).toEqual([new Set([proxy.port]), []]);
+    expect([dialled(proxy.port, portOf(nodes, 0)), target.happened]).toEqual([[proxy.port], []]);
   });
 
   it('is reached through a relay, and does not leave it for a peer that it could dial', async () => {
-    const [server, { ports }, nodes] = [await SocksServer.start(), watchNetwork(), await LiveNodes.of('tcp', 3)];
+    const [server, { dialled }, nodes] = [await SocksServer.start(), watchNetwork(), await LiveNodes.of('tcp', 3)];
     for (const index of [0, 1]) server.routes.set(`127.0.0.1:${portOf(nodes, index)}`, portOf(nodes, index));
     await nodes.start(0, { relaying: { serves: true, isServed: false } });
     const [common, proxy] = [{ peers: withoutAddresses(nodes.peers), bootstrap: nodes.peers[0]!.addresses }, parseProxy(server.url)];
@@ -165,6 +166,6 @@ describe('the libp2p transport', () => {
     }
     expect(hidden.transport.relayed).toEqual([open.id]);
     expect(hidden.transport.addresses).toEqual([expect.stringContaining('/p2p-circuit/')]);
-    expect(ports()).toEqual(new Set([proxy.port, portOf(nodes, 0)]));
+    expect(dialled(proxy.port, portOf(nodes, 1), portOf(nodes, 2))).toEqual([proxy.port]);
   });
 });

@@ -1,0 +1,15 @@
+/** The role `proxy`: a node that faults can strike. Forwarding is the network's job, as it is the transport's on live nodes. */
+import { proxyProtocol } from '../../protocols/proxy/protocol.ts';
+import type { ProxyOptions } from '../../protocols/proxy/protocol.ts';
+import { defineRole, roleSetup } from '../define.ts';
+import type { RoleDefinition } from '../define.ts';
+
+export const proxy: RoleDefinition = defineRole({
+  name: 'proxy',
+  about: 'Carries all connections of its clients, in the simulator.',
+  machine: roleSetup().createMachine({ id: 'proxy', context: {}, initial: 'forwarding', states: { forwarding: {} } }),
+  protocols: [proxyProtocol],
+  knows: [],
+  tasks: [],
+  proxies: (config) => config['proxy'] as ProxyOptions,
+});
