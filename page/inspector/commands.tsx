@@ -61,6 +61,10 @@ function takeEffect(effects: Effect[], { type, to, message }: Fields): Effect | 
   return index < 0 ? undefined : effects.splice(index, 1)[0];
 }
 
+/** A trace has only the names; a folded step has the calls. */
+const actsOf = ({ acts, calls }: Fields): readonly unknown[] =>
+  (acts as readonly string[] | undefined) ?? (calls as readonly Fields[]).map(({ act }) => act);
+
 /** A command in a few words. */
 export function commandWords(fields: Fields): string {
   const { type, to, message, id, delayUs, task, key, kind, reason } = fields;
@@ -71,7 +75,7 @@ export function commandWords(fields: Fields): string {
   if (type === 'save') return `save ${String(key)}`;
   if (type === 'record') return `observe ${String(kind)}`;
   if (type === 'reject') return `reject: ${String(reason)}`;
-  if (type === 'vault') return `vault: ${(fields['calls'] as readonly Fields[]).map(({ act }) => String(act)).join(', ')}`;
+  if (type === 'vault') return `vault: ${actsOf(fields).join(', ')}`;
   if (type === 'answer') return `answer operation ${String(id)}`;
   if (type === 'decline') return `decline operation ${String(id)}: ${String(reason)}`;
   return String(type);

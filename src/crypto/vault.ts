@@ -52,7 +52,7 @@ function bytesIn(value: Value): number {
     assert(value !== undefined, 'an entry of the vault holds undefined: leave the field out, or use null');
     return 8;
   }
-  if (value instanceof Uint8Array) return value.length + 1;
+  if (ArrayBuffer.isView(value)) return value.length + 1;
   let sum = 1;
   if (Array.isArray(value)) for (const item of value) sum += bytesIn(item);
   else for (const key in value) sum += key.length + bytesIn((value as ValueMap)[key]!);
@@ -200,22 +200,19 @@ export class Vault {
     const before = this.#entries.get(handle);
     const hasPlace = before !== undefined || this.#entries.size < limits.vaultEntriesMax;
     if (!hasPlace || this.#bytes + entry.bytes - (before?.bytes ?? 0) > limits.vaultBytesMax) throw new ActRefused('vaultFull');
-    this.#change(handle, entry);
+    this.#change(handle, entry, before ?? null);
   }
 
-  #change(handle: Handle, entry: Stored | null): void {
-    const before = this.#set(handle, entry);
+  #change(handle: Handle, entry: Stored | null, before = this.#entries.get(handle) ?? null): void {
+    this.#set(handle, entry, before);
     this.#undo.push({ handle, before });
     this.#changesDisk ||= before?.keep === 'disk' || entry?.keep === 'disk';
   }
 
-  /** Returns the entry that was replaced. */
-  #set(handle: Handle, entry: Stored | null): Stored | null {
-    const before = this.#entries.get(handle) ?? null;
+  #set(handle: Handle, entry: Stored | null, before = this.#entries.get(handle) ?? null): void {
     this.#bytes += (entry?.bytes ?? 0) - (before?.bytes ?? 0);
     if (entry === null) this.#entries.delete(handle);
     else this.#entries.set(handle, entry);
-    return before;
   }
 
   #rollBack(): void {

@@ -223,7 +223,8 @@ export function decodeMessage(bytes: Uint8Array): Message | undefined {
 
 /** The frame as it comes out of its bytes; one whose bytes hold no message was altered, and stays what it is. */
 export function readAgain(frame: Frame): Frame {
-  return { ...frame, message: decodeMessage(frame.bytes) ?? frame.message, isChecked: false };
+  const { plain: _, ...onWire } = frame;
+  return { ...onWire, message: decodeMessage(frame.bytes) ?? frame.message, isChecked: false };
 }
 
 /** What the actor sees of a frame; with a signature it can show the frame to others. */

@@ -211,7 +211,7 @@ export class HostedNode {
   }
 
   /** Opens a frame that has passed `refusalOf`. Call it just before the step, because the input before may install its session. */
-  open(from: NodeId, sealed: SealedMessage): Opened {
+  open(from: NodeId, sealed: SealedMessage, sent?: Frame['plain']): Opened {
     try {
       const plain = openMessage(this.#ports.vault!, from, sealed, (message, blobs) => {
         const { kind } = message;
@@ -220,7 +220,7 @@ export class HostedNode {
         const { blobsMax, bytesMax } = this.blobsOf(kind);
         if (blobs.length > blobsMax || blobs.some(({ bytes }) => bytes > bytesMax)) return 'tooLarge';
         return this.#blobsIn(sealed).areThere ? undefined : 'missingBlob';
-      }, this.vocabulary);
+      }, this.vocabulary, sent);
       return { event: openedEvent(from, plain), bytes: plain.bytes };
     } catch (error) {
       if (!(error instanceof ActRefused)) throw error;
@@ -242,7 +242,9 @@ export class HostedNode {
     const hasSignature = 'signature' in frame;
     // Check the signature first, so that a tampered frame is always rejected for that reason.
     if (hasSignature && !isAsSigned(frame) && !this.#isSigned(frame, frame.signature!)) return 'badSignature';
-    const refusal = this.isSealed(message) && isSealedMessage(message) ? undefined : this.vocabulary.refusalOf(message.kind, message);
+    const isSealed: boolean = this.isSealed(message);
+    if (isSealed && !isSealedMessage(message)) return 'schema';
+    const refusal = isSealed ? undefined : this.vocabulary.refusalOf(message.kind, message);
     if (refusal !== undefined) return refusal;
     if (this.vocabulary.isSealed(message.kind)) return 'notSealed';
     if (this.vocabulary.isSigned(message.kind) !== hasSignature) return 'badSignature';

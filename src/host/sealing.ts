@@ -9,13 +9,14 @@ import { keyBytes, tagBytes } from '../crypto/primitives.ts';
 import type { Vault } from '../crypto/vault.ts';
 import { forEachBlobRef, isBlobRef, namesBlobs } from '../kernel/blobs.ts';
 import type { BlobRef } from '../kernel/blobs.ts';
+import { equalBytes } from '../kernel/bytes.ts';
 import { decode, encode } from '../kernel/codec.ts';
-import type { Value } from '../kernel/codec.ts';
+import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { Message } from '../kernel/contract.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
 import { isPrivateRef, privateHandle, sealedKind, sessionHandle } from '../kernel/vault.ts';
-import type { SealedMessage } from '../kernel/vault.ts';
+import type { Handle, SealedMessage } from '../kernel/vault.ts';
 
 /** A message as the actors at both ends see it. */
 export interface Plain {
@@ -29,6 +30,21 @@ export interface Plain {
 const [reservedBytes, blobRefBytes] = [512, 84];
 const receivedHandle = privateHandle('received');
 const nothing = new Uint8Array(0);
+
+/** By session, and then by peer. A string that is kept is hashed once, and not at each look-up of an entry. */
+const handles = new Map<string, Map<NodeId, Handle>>();
+const handlesMax = 8_192;
+let handleCount = 0;
+
+function handleOf(peer: NodeId, session: string): Handle {
+  const known = handles.get(session)?.get(peer);
+  if (known !== undefined) return known;
+  handleCount = (handleCount + 1) % handlesMax;
+  if (handleCount === 0) handles.clear();
+  const handle = sessionHandle(peer, session);
+  handles.set(session, (handles.get(session) ?? new Map<NodeId, Handle>()).set(peer, handle));
+  return handle;
+}
 
 /** The distinct blobs of a message, by name: the order of an object's keys differs between sender and receiver. */
 function blobsIn(message: Message): readonly BlobRef[] {
@@ -65,7 +81,7 @@ function withContent(vault: Vault, plain: Plain, field: string): Plain {
 /** Throws `ActRefused`, and has then spent no nonce. */
 export function sealMessage(vault: Vault, to: NodeId, plain: Plain, privateField?: string): SealedMessage {
   const { session, message, bytes } = privateField === undefined ? plain : withContent(vault, plain, privateField);
-  const handle = sessionHandle(to, session);
+  const handle = handleOf(to, session);
   const refs = blobsIn(message);
   const fits = bytes.length + reservedBytes + refs.length * blobRefBytes <= limits.frameBytesMax;
   if (!fits || refs.some((ref) => ref.bytes + tagBytes > limits.blobBytesMax)) throw new ActRefused('tooLarge');
@@ -78,25 +94,31 @@ export function sealMessage(vault: Vault, to: NodeId, plain: Plain, privateField
   return { kind: sealedKind, session, body, blobs: encrypted };
 }
 
+/** A message as its receiver's actor sees it, with that node's own reference in the private field. */
+export function asReceived<Sent extends ValueMap>(message: Sent, field: string | undefined): Sent {
+  return field === undefined || message[field] === undefined ? message : { ...message, [field]: { private: receivedHandle } };
+}
+
 /** Why a decrypted message with these blobs is refused; undefined if it is valid. */
 export type CheckOpened = (message: Message, blobs: readonly BlobRef[]) => string | undefined;
 
 /**
  * Decrypts a message and checks it. Only then do its blobs go into the store, and its private content into the vault, under
- * `receivedHandle`. Throws `ActRefused`.
+ * `receivedHandle`. A simulator knows what was `sent`, which saves decoding it. Throws `ActRefused`.
  */
 export function openMessage(
   vault: Vault, from: NodeId, sealed: SealedMessage, check: CheckOpened, kinds?: { privateFieldOf(kind: string): string | undefined },
+  sent?: Plain,
 ): Plain {
   const { session, body, blobs: encrypted = [] } = sealed;
-  const plaintext = vault.open(sessionHandle(from, session), body);
-  const value = decode(plaintext);
+  const plaintext = vault.open(handleOf(from, session), body);
+  const value = sent !== undefined && equalBytes(sent.bytes, plaintext) ? sent.message : decode(plaintext);
   const [key, decoded] = (Array.isArray(value) && value.length === 2 ? value : [undefined, value]) as [Value?, Message?];
   if (typeof decoded?.kind !== 'string') throw new ActRefused('malformed');
   const field = kinds?.privateFieldOf(decoded.kind);
   const content = field === undefined ? undefined : decoded[field];
   if (content !== undefined && !(content instanceof Uint8Array)) throw new ActRefused('schema');
-  const message = content === undefined ? decoded : { ...decoded, [field!]: { private: receivedHandle } };
+  const message = asReceived(decoded, field);
   const refs = blobsIn(message);
   const refusal = check(message, refs) ?? (refs.length === encrypted.length ? undefined : 'missingBlob');
   if (refusal !== undefined) throw new ActRefused(refusal);

@@ -15,7 +15,7 @@ import type { TraceReader, TraceRecord } from '../judge/trace-reader.ts';
 import type { Value } from '../kernel/codec.ts';
 import type { Input } from '../kernel/contract.ts';
 import type { Finding } from '../judge/verdict.ts';
-import { tracedSend } from '../simulator/recorder.ts';
+import { tracedCommand } from '../simulator/recorder.ts';
 import { TracedInputs } from './traced-input.ts';
 
 interface FoldedNode {
@@ -73,12 +73,11 @@ function isTraced({ type }: StepCommand): boolean {
 
 /** A command as the trace holds it (see simulator/recorder). */
 function recordOf(timers: TimerTable, input: Input, command: StepCommand): Value {
-  if (command.type === 'send') return tracedSend(command);
   if (command.type === 'arm') {
     const { generation } = timers.arm(command.id, input.mono + command.delayUs, command.event);
     return ['arm', command.id, generation, command.delayUs, command.event];
   }
-  return command as unknown as Value;
+  return tracedCommand(command);
 }
 
 function matches(node: FoldedNode, { value, node: id }: TraceRecord): string | undefined {

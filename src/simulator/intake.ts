@@ -80,6 +80,8 @@ export class Intake {
 
   /** A node that waited for its vault goes on. */
   carryOn(node: SimNode): void {
+    if (node.paused) return;
+    node.secrets?.release();
     node.takeAnswers(this.#parts.timeline.now, this.#parts.serviceUs);
     this.leaveIfFinished(node);
     if (node.mailboxSize > 0) this.scheduleWake(node);

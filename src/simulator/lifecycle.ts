@@ -234,7 +234,7 @@ export class Lifecycle {
         const node = get(id);
         if (!node.pausedBy.has(fault)) return;
         node.pausedBy = withFault(node.pausedBy, fault, null);
-        if (node.mailboxSize > 0 || node.hosted.hasAnswers) this.#parts.intake.scheduleWake(node);
+        if (node.mailboxSize > 0 || node.awaitsVault) this.#parts.intake.scheduleWake(node);
       },
       slowNode: (id, fault, factor) => {
         const node = get(id);

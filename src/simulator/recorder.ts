@@ -12,7 +12,7 @@ import type { StepCommand } from '../host/stepper/stepper.ts';
 import { encodedText } from '../kernel/canonical-writer.ts';
 import type { CanonicalWriter, EncodedText } from '../kernel/canonical-writer.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
-import type { Input, SendCommand } from '../kernel/contract.ts';
+import type { Input } from '../kernel/contract.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { withoutNotes } from '../kernel/notes.ts';
 import { NameTable } from '../kernel/name-table.ts';
@@ -219,7 +219,7 @@ export class Recorder {
     } else if (command.type === 'cancel' && isShort) {
       record.array(2).encoded(cancelWord).text(command.id);
     } else {
-      record.value(command as unknown as Value);
+      record.value(tracedCommand(command));
     }
   }
 
@@ -304,9 +304,13 @@ export class Recorder {
   }
 }
 
-/** A `send` as readers of a trace get it. */
-export const tracedSend = ({ to, message, session }: SendCommand): Value =>
-  (session === undefined ? ['send', to, message] : ['send', to, message, session]);
+/** A command other than `arm` as readers of a trace get it. The inputs of acts are left out: a fold gives them again. */
+export function tracedCommand(command: StepCommand): Value {
+  if (command.type === 'vault') return { type: 'vault', acts: command.calls.map(({ act }) => act) };
+  if (command.type !== 'send') return command as unknown as Value;
+  const { to, message, session } = command;
+  return session === undefined ? ['send', to, message] : ['send', to, message, session];
+}
 
 /** The start of an input's record; its other elements follow. */
 function stamped(record: CanonicalWriter, elements: number, { at, mono, dice }: Input): CanonicalWriter {

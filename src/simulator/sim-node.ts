@@ -201,7 +201,7 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
   }
 
   get awaitsVault(): boolean {
-    return this.secrets !== undefined && (this.secrets.isWriting || this.hosted.hasAnswers);
+    return this.secrets !== undefined && (this.secrets.isWriting || this.secrets.holdsFrames || this.hosted.hasAnswers);
   }
 
   get mailboxFull(): boolean {
@@ -251,7 +251,7 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
   }
 
   #handleSealed(frame: Frame, sealed: SealedMessage, now: Micros, serviceUs: Micros): void {
-    const { event, bytes, refusal } = this.hosted.open(frame.from, sealed);
+    const { event, bytes, refusal } = this.hosted.open(frame.from, sealed, frame.plain);
     if (refusal === undefined) {
       this.#frame = frame;
     } else {

@@ -90,10 +90,17 @@ export class SimVault implements TransportPort {
 
   /** The disk has acknowledged the oldest write. */
   written(): void {
-    const state = this.#state;
-    state.underWay -= 1;
+    this.#state.underWay -= 1;
     this.#settle();
-    if (state.underWay === 0) for (const frame of state.held.splice(0)) this.#world.transport.send(frame);
+  }
+
+  get holdsFrames(): boolean {
+    return this.#state.held.length > 0;
+  }
+
+  /** Sends the held frames, if all writes are durable. */
+  release(): void {
+    if (!this.isWriting) for (const frame of this.#state.held.splice(0)) this.#world.transport.send(frame);
   }
 
   #settle(): void {

@@ -6,6 +6,7 @@
  */
 import { frameIdentityText } from '../../host/frames.ts';
 import { KeyCounts } from '../../host/occurrences.ts';
+import { asReceived } from '../../host/sealing.ts';
 import { present } from '../../kernel/assert.ts';
 import { encode } from '../../kernel/codec.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
@@ -35,17 +36,18 @@ export function sentBy(records: TraceRecords, step: StoredEvent): SentMessage[] 
 }
 
 /** The definition of a message kind, from the sender's protocols. */
-function definitionOf({ roles }: Pick<Registry, 'roles'>, sender: NodeId, kind: string): MessageDefinition {
+function definitionOf({ roles }: Pick<Registry, 'roles'>, sender: NodeId, kind: string): MessageDefinition | undefined {
   const protocols = roles.get(parseNodeId(sender)!.role)?.protocols ?? [];
-  return present(protocols.flatMap(({ messages }) => messages).find((one) => one.kind === kind), `the message kind ${kind}`);
+  return protocols.flatMap(({ messages }) => messages).find((one) => one.kind === kind);
 }
 
-/** The identity of the frame behind an event whose origin is a message. */
-export function frameOfEvent(events: EventReader, records: TraceRecords, registry: Registry, event: StoredEvent): string {
+/** The identity of the frame behind an event whose origin is a message; undefined if an attacker has injected it. */
+export function frameOfEvent(events: EventReader, records: TraceRecords, registry: Registry, event: StoredEvent): string | undefined {
   const cause = events.at(present(events.placeOf(present(event.cause, 'the cause of a message')), 'the event that sent a message'));
   const steps = lifeUpTo(events, cause);
   const incarnation = Number(records.input(steps[0]!.sequence).event['incarnation']);
   const definition = definitionOf(registry, cause.node, event.kind);
+  if (definition === undefined) return undefined;
   const arrived = encode(records.input(event.sequence).event['message'] as Value);
   const counts = new KeyCounts();
   const [same, altered]: [string[], string[]] = [[], []];
@@ -54,14 +56,14 @@ export function frameOfEvent(events: EventReader, records: TraceRecords, registr
       if (to !== event.node || message['kind'] !== event.kind) continue;
       const key = declaredKey(definition, message);
       const frame = { from: cause.node, incarnation, to, kind: event.kind, key, occurrence: counts.next(key) };
-      const changed = step === cause ? changedBytes(encode(message), arrived) : Infinity;
+      const changed = step === cause ? changedBytes(encode(asReceived(message, definition.private)), arrived) : Infinity;
       if (changed <= 1) (changed === 0 ? same : altered).push(frameIdentityText(frame));
     }
   }
   // If one step sent the same message several times, they are taken to have arrived in order.
   const earlier = arrivalsBefore(events, cause, event);
   const candidates = same.length > 0 ? same : altered;
-  return present(candidates[Math.min(earlier, candidates.length - 1)], `the sending of event ${event.sequence}`);
+  return candidates[Math.min(earlier, candidates.length - 1)];
 }
 
 /** The number of bytes in which two messages differ; 1 if a bit was flipped in transit (faults/alter). */

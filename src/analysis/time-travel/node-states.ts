@@ -18,7 +18,7 @@ import { eventOrigins, eventsPerBlock } from '../../run/folder/event-format.ts';
 import type { EventReader, StoredEvent } from '../../run/folder/event-reader.ts';
 import { FolderRefused } from '../../platform/refused.ts';
 import type { TraceRecords } from './trace-records.ts';
-import { tracedSend } from '../../simulator/recorder.ts';
+import { tracedCommand } from '../../simulator/recorder.ts';
 
 /** One step, taken again. */
 export interface StepAgain {
@@ -149,8 +149,7 @@ function asksAsTraced(commands: readonly StepCommand[], records: Iterable<TraceR
 
 /** A command as the trace has it (simulator/recorder). Only the host knows a timer's generation, so it is copied from the trace. */
 function tracedForm(command: StepCommand, traced: Value): Value {
-  if (command.type === 'send') return tracedSend(command);
-  if (command.type !== 'arm') return command as unknown as Value;
+  if (command.type !== 'arm') return tracedCommand(command);
   const generation = Array.isArray(traced) ? (traced as readonly Value[])[2] ?? null : null;
   return ['arm', command.id, generation, command.delayUs, command.event];
 }

@@ -9,6 +9,7 @@
  */
 import { signatureBytes } from '../../crypto/identity.ts';
 import { envelopeBytes } from '../../host/frames.ts';
+import { asReceived } from '../../host/sealing.ts';
 import type { TraceRecord } from '../../judge/trace-reader.ts';
 import { forEachBlobRef, namesBlobs } from '../../kernel/blobs.ts';
 import { decode, encode } from '../../kernel/codec.ts';
@@ -96,7 +97,8 @@ export class FrameLedger implements RunReader {
     if (!isMap(message)) return;
     const kind = String(message['kind']);
     const incarnation = this.#incarnations.get(from) ?? 0;
-    const frame: InTransit = { kind, from, to, at, incarnation, sequence, message, entry: undefined, note: undefined };
+    const arriving = asReceived(message, this.#definitions.get(kind)?.private);
+    const frame: InTransit = { kind, from, to, at, incarnation, sequence, message: arriving, entry: undefined, note: undefined };
     if (this.#onTheWay.size >= framesOnTheWayMax) this.#forgetOldest();
     if (sequence >= this.#copiedUntil + 2 * recordsUntilCopy) this.#copyMessages(sequence - recordsUntilCopy);
     this.#onTheWay.set(sequence, frame);
