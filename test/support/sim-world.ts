@@ -5,6 +5,7 @@
  * switches on by itself.
  */
 import type { RoleDefinition } from '../../src/actors/define.ts';
+import type { Primitives } from '../../src/crypto/primitives.ts';
 import type { Fault, FaultEffect, Reseed, Selection, Trigger } from '../../src/faults/faults.ts';
 import type { NodeSpecification } from '../../src/host/node.ts';
 import type { SignerPort } from '../../src/host/ports.ts';
@@ -62,6 +63,7 @@ export interface Setting {
   readonly ownRoles?: ReadonlySet<string>;
   readonly runnerFor?: (blobs: BlobStore) => TaskRunner;
   readonly pure?: boolean;
+  readonly primitives?: Primitives;
   /** In the place of the keys that the seed gives. */
   readonly signer?: SignerPort;
   /** A live run that is to happen again. */
@@ -134,6 +136,7 @@ export class SimulatedRun {
       runner: setting.runnerFor?.(this.blobs) ?? new InlineRunner(this.blobs),
       watcher: { ...this.#watcher(), ...(setting.trace === undefined ? {} : { trace: setting.trace }) },
       recording: setting.recording,
+      primitives: setting.primitives,
       branch: setting.branch,
       stalledAfterUs: setting.stalledAfterUs,
       ownRoles: setting.ownRoles,

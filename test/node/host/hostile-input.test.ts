@@ -36,7 +36,7 @@ function connectionGaterOf(blobsOf: HostedNode['blobsOf'], fetch: Transport['fet
   const { journal } = countedJournal();
   const fetched: BlobRef[] = [];
   const arrivals = new Arrivals({
-    journal, hosted: { id: 'worker-00', refusalOf: () => 'missingBlob', blobsOf } as unknown as HostedNode,
+    journal, hosted: { id: 'worker-00', refusalOf: () => 'missingBlob', isSealed: () => false, blobsOf } as unknown as HostedNode,
     hasBlob: () => false,
     transport: () => ({
       fetch: (peer, refs) => {

@@ -69,6 +69,7 @@ function takeBlobsOf(peer: NodeId, node: LiveNode): () => number {
     hosted: {
       id: node.id, blobsOf: () => ({ blobsMax: Infinity, bytesMax: allLimits.blobBytesMax }),
       refusalOf: ({ message }: ReceivedFrame) => (namesBlobs(message) ? 'missingBlob' : undefined),
+      isSealed: () => false,
     } as unknown as HostedNode,
     journal: { fate: () => {}, rejected: () => {} } as unknown as NodeJournal,
     hasBlob: (ref) => node.blobs.has(ref),
