@@ -33,7 +33,8 @@ describe.each(breakingScenarioFiles('scenarios/**/*.yaml'))('%s', (file) => {
 });
 
 describe.each([['mean', 0, 0], ['multi-krum', 3, 0.8]] as const)('against the rule %s', (aggregate, byzantine, accuracyMin) => {
-  test.each([...builtinAdversaries.keys()])('three of twelve workers that do %s stop nothing', async (as) => {
+  const ofWorkers = [...builtinAdversaries.values()].filter(({ roles }) => roles?.includes('worker') ?? true);
+  test.each(ofWorkers.map(({ name }) => name))('three of twelve workers that do %s stop nothing', async (as) => {
     const set = [
       'nodes.worker=12', 'nodes.aggregator=3', 'training.rounds=4', 'training.quorum=50%', `training.aggregate=${aggregate}`,
       `training.byzantine=${byzantine}`, `wrap.worker={ as: ${as}, count: 3 }`, 'committee={ checkpointEvery: 1 }',

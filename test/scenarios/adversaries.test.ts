@@ -47,7 +47,8 @@ describe('scenarios that break promises on purpose', () => {
 const counts: Simulation['counts'] = { bootstrap: 3, aggregator: 3, worker: 12, client: 1 };
 const liars = ['worker-02', 'worker-07', 'worker-08'];
 /** All that flips labels needs some. */
-const names = [...builtinAdversaries.keys()].filter((name) => name !== 'label-flip');
+const names = [...builtinAdversaries.values()].filter(({ roles }) => roles?.includes('worker') ?? true)
+  .map(({ name }) => name).filter((name) => name !== 'label-flip');
 
 describe.each([['mean', 0], ['multi-krum', 3]] as const)('against the rule %s', (aggregate, byzantine) => {
   it.each(names)('three liars of twelve that do %s stop nothing', (as) => {

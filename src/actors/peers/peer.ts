@@ -79,7 +79,7 @@ function begin(parts: readonly Part[], step: Step, { results }: Happened<'vaultD
     const own = (names: readonly string[]): string[] =>
       names.filter((name) => name.startsWith(prefix)).map((name) => name.slice(prefix.length));
     const ownRecords = Object.fromEntries(own(Object.keys(records).sort()).map((name) => [name, records[prefix + name]!]));
-    part.start?.(new PartView(step, part.name, index), ownRecords, own(damaged));
+    part.start?.(new PartView(step, part.name, index), ownRecords, [...own(damaged), ...damaged.filter((name) => name === '$vault')]);
   }
   for (const { from, to } of options.dials) if (from === self) dial(step, to);
   if (options.probeEvery !== null) step.wakeAt(step.now + options.probeEvery, 'probe');

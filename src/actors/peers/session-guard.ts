@@ -31,9 +31,8 @@ export function spend(step: Step, rate: 'addressRate' | 'identityRate' | 'offenc
 
 /** Whether a contact is dialled at this address, or has called from it. */
 export function isTrusted(step: Step, address: string): boolean {
-  const { contacts, guests } = step.profile;
   return isListed(step, 'trusted', address)
-    || contacts.some((contact) => contact.address !== null && hostOf(contact.address) === address && !guests.includes(contact.name));
+    || step.profile.contacts.some((contact) => contact.address?.includes(address) === true && hostOf(contact.address) === address);
 }
 
 const hostOf = (address: string): string => address.replace(/^\w+:\/\//u, '').replace(/(?::\d+)?(?:\/.*)?$/u, '').replaceAll(/[[\]]/gu, '');

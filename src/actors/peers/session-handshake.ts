@@ -7,11 +7,11 @@ import { fromHex, toHex } from '../../kernel/bytes.ts';
 import type { Message } from '../../kernel/contract.ts';
 import { sessionHandle } from '../../kernel/vault.ts';
 import { initiate, proceed, respond } from '../../protocols/handshake/acts.ts';
-import type { HandshakeFields, HandshakeStep } from '../../protocols/handshake/steps.ts';
+import type { HandshakeStep } from '../../protocols/handshake/steps.ts';
 import { claimAgreement, claimSecret, offerAgreement } from '../../protocols/security.ts';
 import { addressOf, AddressSchema } from '../../protocols/sessions/contacts.ts';
 import type { PeerName } from '../../protocols/sessions/contacts.ts';
-import { closeCodes, handshakeKinds, protocolVersion } from '../../protocols/sessions/messages.ts';
+import { closeCodes, fieldsOf, handshakeKinds, prologue, protocolVersion } from '../../protocols/sessions/messages.ts';
 import type { HandshakeMessage, HandshakeRefused } from '../../protocols/sessions/messages.ts';
 import { send, vault } from '../define.ts';
 import { contactNamed } from './session-contacts.ts';
@@ -26,7 +26,6 @@ import type { Session, Step } from './session-state.ts';
 export type HandshakeTicket = { readonly link: string; readonly id: string; readonly read: number; readonly deferred?: true };
 
 const [encoder, decoder] = [new TextEncoder(), new TextDecoder()];
-const prologue = encoder.encode(`orrery/peers ${protocolVersion}`);
 const isAddress = Schema.is(AddressSchema);
 
 const handshakeOf = ({ profile }: Step): keyof typeof handshakeKinds =>
@@ -34,11 +33,6 @@ const handshakeOf = ({ profile }: Step): keyof typeof handshakeKinds =>
 
 const advertised = ({ profile: { options: { advertise } } }: Step): { readonly payload?: Uint8Array } =>
   (advertise === undefined ? {} : { payload: encoder.encode(advertise) });
-
-function fieldsOf(message: HandshakeMessage): HandshakeFields {
-  const { kind: _kind, session: _session, version: _version, deferred: _deferred, ...fields } = message;
-  return fields;
-}
 
 function begin(step: Step, link: string, id: string, side: Session['side'], peer: PeerName, key: string): Session {
   const session: Session = {

@@ -6,6 +6,8 @@ import type { HandshakeFields } from '../handshake/steps.ts';
 import { MacSchema, NonceSchema, PublicKeySchema, sealedSchema } from '../security.ts';
 
 export const protocolVersion = '1.0';
+/** Noise authenticates it, so a forger cannot join two versions. */
+export const prologue: Uint8Array = new TextEncoder().encode(`orrery/peers ${protocolVersion}`);
 
 /** The disconnect codes of the go-p2p network. */
 export const closeCodes = { normal: 1000, goingAway: 1001, protocol: 1002, timeout: 1003, shutdown: 1004 } as const;
@@ -28,6 +30,12 @@ export type HandshakeMessage = HandshakeFields & {
 };
 export type HandshakeRefused = { readonly kind: 'HandshakeRefused'; readonly session: string; readonly reason: string };
 export type SessionClosed = { readonly kind: 'SessionClosed'; readonly code: number; readonly reason: string };
+
+/** What the vault reads of a message. */
+export function fieldsOf(message: HandshakeMessage): HandshakeFields {
+  const { kind: _kind, session: _session, version: _version, deferred: _deferred, ...fields } = message;
+  return fields;
+}
 
 const session = Schema.String.check(Schema.isPattern(/^[\w.-]{1,80}$/u));
 const reason = Schema.String.check(Schema.isPattern(/^[A-Za-z]{1,40}$/u));

@@ -15,6 +15,7 @@ import { blobNamed } from '../../support/stepped-actor.ts';
 import { SteppedLiar, trained, training } from '../../support/stepped-liar.ts';
 
 const adversaries = [...builtinAdversaries.values()];
+const config = { sessions: { handshake: 'hardened', pattern: 'XX' } };
 const schemaOf = (name: string) => optionSchemas[name as OptionName] as unknown as Schema.Codec<unknown, unknown>;
 /** A value of each option, as a scenario file would say it. */
 const words: Readonly<Record<OptionName, unknown>> = {
@@ -25,6 +26,7 @@ const words: Readonly<Record<OptionName, unknown>> = {
 
 it('all attacks that are known have an adversary that makes them, and the plan has all its adversaries', () => {
   const expected = [...attacks.map(({ name }) => name), 'stale-replay', 'equivocation', 'silence', 'twins'];
+  expected.push('identity-flood', 'slow-handshakes', 'bad-keys', 'other-version', 'handshake-replay', 'handshake-reflection');
   expect([...builtinAdversaries.keys()]).toEqual([...expected].sort());
   for (const [name, adversary] of builtinAdversaries) expect(adversary.name).toBe(name);
 });
@@ -52,7 +54,7 @@ describe.each(adversaries)('$name', ({ roles, tap, overhears, reads, copies, abo
     const valueOf = (option: string) => Schema.decodeUnknownSync(schemaOf(option))(words[option as OptionName]);
     const given = Object.fromEntries(Object.keys(reads).map((option) => [option, valueOf(option)]));
     const [usual, changed] = [reads, given].map((options) =>
-      toHex(encode(start({ self: 'worker-00', incarnation: 0, config: {}, ...stamp, liars: [], honest: [], options }))));
+      toHex(encode(start({ self: 'worker-00', incarnation: 0, config, ...stamp, liars: [], honest: [], options }))));
     expect(changed === usual).toBe(Object.keys(reads).length === 0);
   });
 });
