@@ -71,6 +71,8 @@ function checkOptions(section: ValueMap, { counts }: PrepareInput): ValueMap {
   const ids = new Set(Array.from({ length: peers }, (_, index) => makeNodeId('peer', index)));
   const odd = dials.find(({ from, to }) => from === to || !ids.has(from) || !ids.has(to));
   if (odd !== undefined) throw new SectionRefused(`${odd.from} cannot dial ${odd.to}: name two peers of this scenario`, ['dials']);
+  const blind = dials.find(({ to }) => [...ids].indexOf(to) >= peers - outsiders);
+  if (blind !== undefined) throw new SectionRefused(`${blind.from} cannot dial ${blind.to}: no peer knows an outsider's key`, ['dials']);
   return section;
 }
 
