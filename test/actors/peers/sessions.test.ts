@@ -1,8 +1,9 @@
 /** Sessions between peers, frame by frame, with real cryptography. */
 import * as Schema from 'effect/Schema';
 import { describe, expect, test } from 'vitest';
-import { operations } from '../../../src/actors/peers/peer.ts';
+import { operations, peer as role } from '../../../src/actors/peers/peer.ts';
 import { choose } from '../../../src/kernel/draws.ts';
+import { actorHarness } from '../../../src/testing/actor-harness.ts';
 import { friends, PeerNetwork } from '../../support/peer-network.ts';
 
 const connected = { result: { status: 'connected' } };
@@ -253,6 +254,13 @@ describe('the owner', () => {
     ann.send(bob, 2);
     net.deliver();
     expect([ann.numbers.got, bob.numbers.got]).toEqual([[1], [2]]);
+  });
+
+  test('keeps the sound records beside damaged ones', () => {
+    const value = { name: 'bob', key: 'ab'.repeat(32), address: null };
+    const records = { 'sessions/contact/a': { format: 1, value }, 'sessions/contact/b': { format: 2, value }, 'sessions/encryption': 7 };
+    const { outcomes } = actorHarness(role, { records }).operate('peers.list').operate('encryption.get');
+    expect(outcomes).toMatchObject([{ result: { peers: [value], refused: { damagedRecord: 2 } } }, { result: { handshake: 'hardened' } }]);
   });
 
   test('removes a contact for good, and turns a request away', () => {
