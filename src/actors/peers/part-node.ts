@@ -11,7 +11,7 @@ import { contactNamed, contactWithKey } from './session-contacts.ts';
 import { introduce } from './session-operations.ts';
 import { partOperation } from './session-state.ts';
 import type { Step } from './session-state.ts';
-import { blame, connect, sendTo } from './session-traffic.ts';
+import { blame, connect, sendOrQueue } from './session-traffic.ts';
 
 export class PartView implements PartNode<unknown> {
   readonly #step: Step;
@@ -90,7 +90,7 @@ export class PartView implements PartNode<unknown> {
   }
 
   send(peer: PeerName, message: Message): void {
-    sendTo(this.#step, peer, message);
+    sendOrQueue(this.#step, peer, message);
   }
 
   vault(ticket: Value, ...calls: VaultCall[]): void {

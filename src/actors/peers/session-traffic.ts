@@ -16,7 +16,7 @@ export function connect(step: Step, peer: PeerName): void {
   else dial(step, peer);
 }
 
-export function sendTo(step: Step, peer: PeerName, message: Message): void {
+export function sendOrQueue(step: Step, peer: PeerName, message: Message): void {
   const session = step.current(peer);
   const waiting = step.outbox(peer)?.messages ?? [];
   if (session !== undefined && waiting.length === 0 && sendPaced(step, session, message)) return;
@@ -101,5 +101,5 @@ export function probe(step: Step): void {
   const targets = contacts.filter(({ name }) => !guests.includes(name));
   step.set({ probes: probes + 1 });
   step.wakeAt(step.now + options.probeEvery!, 'probe');
-  if (targets.length > 0) sendTo(step, targets[probes % targets.length]!.name, { kind: 'SessionPing', number: probes + 1 });
+  if (targets.length > 0) sendOrQueue(step, targets[probes % targets.length]!.name, { kind: 'SessionPing', number: probes + 1 });
 }
