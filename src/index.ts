@@ -26,6 +26,13 @@ export { privateHandle, sessionHandle } from './kernel/vault.ts';
 export type { PrivateRef } from './kernel/vault.ts';
 export { PrivateRefSchema as Private } from './protocols/define.ts';
 
+// What the checker's intruder attacks (docs/intruder.md).
+export { scenarioKey } from './crypto/scenario-keys.ts';
+export {
+  MacSchema, NonceSchema, PublicKeySchema, SignatureSchema, VerifyingKeySchema, agreement, honestPeersAgree, intruderFinishes, sealedSchema,
+  secret, securityObservations,
+} from './protocols/security.ts';
+
 // Learning: models, strategies and aggregation rules, with arithmetic that is the same on every engine.
 export { defineTrainable } from './ml/models/own-model.ts';
 export type { Batch, Prediction, Trainable, Weights } from './ml/models/own-model.ts';

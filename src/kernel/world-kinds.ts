@@ -4,6 +4,8 @@ export const worldKinds: Readonly<Record<string, string>> = {
   'world-fault-hit': 'a fault changed something: `fault` is its id, `what` what it did',
   'world-frame-fate': 'a frame was not delivered normally: what happened to it',
   'world-frame-routed': 'a frame from or to a client of a proxy arrived: `isDirect` says whether it went around the proxy',
+  'world-intruder-failed': 'the fault `intrude` cannot evaluate a recipe: `step` counts from 1, `reason` says why',
+  'world-intruder-finished': 'the fault `intrude` has taken its last step',
   'world-intruder-learned': 'the intruder can compute the value that `node` calls `secret`',
   'world-key-leaked': 'the intruder has read the static keys of `node`',
   'world-killed': 'an incarnation ended: `incarnation` counts it, `how` says whether by a kill or a loss of power',

@@ -62,6 +62,23 @@ export const securityRecords: Readonly<Record<string, string>> = {
   'secret-claimed': 'a node believes that only the owner of the key `peer` shares the value named `secret`',
 };
 
+const optional = Schema.optionalKey;
+const conversation = { peer: Schema.String, binding: Schema.String };
+
+/** The same for the `observations` of a protocol in the short form. The types below explain the fields. */
+export const securityObservations = {
+  'key-owned': { key: Schema.String },
+  'agreement-offered': conversation,
+  'agreement-claimed': {
+    ...conversation,
+    side: Schema.Literals(['initiator', 'responder']),
+    presented: optional(Schema.String),
+    source: optional(Schema.Int),
+    replayable: optional(Schema.Boolean),
+  },
+  'secret-claimed': { secret: Schema.String, peer: Schema.String, destination: optional(Schema.Int) },
+};
+
 /** Keys and bindings are in hexadecimal. */
 export type Offer = {
   /** Empty while the node does not know whom it talks to. */
@@ -117,7 +134,8 @@ function noteKeys({ owners, leaked }: Keys, { kind, node, honest, data }: Observ
   return keyKinds.includes(kind);
 }
 
-type Agreements = Keys & { offers: Names; accepted: Names };
+/** `offers` holds, by node and binding, the keys to which it was offered. */
+type Agreements = Keys & { offers: Record<string, Names>; accepted: Names };
 
 function judgeClaim({ owners, leaked, offers, accepted }: Agreements, observation: Observation): Outcome {
   const { node } = observation;
@@ -125,7 +143,7 @@ function judgeClaim({ owners, leaked, offers, accepted }: Agreements, observatio
   const owner = owners[peer];
   if (owner === undefined || source === 0 || owner in leaked || (source === 1 && node in leaked)) return irrelevant;
   const fact = factOf(observation, `accepts a message as ${owner}'s`);
-  if (!(`${owner} ${binding} ${node}` in offers || `${owner} ${binding} ` in offers)) {
+  if (!Object.keys(offers[`${owner} ${binding}`] ?? {}).some((to) => to === '' || owners[to] === node)) {
     return violated(`the ${side} ${node} believes that it talks to ${owner}, which had no such conversation with it`, fact);
   }
   if (replayable) return satisfied;
@@ -145,8 +163,7 @@ function agreementOf(name: string, sides: readonly string[]): Property<Agreement
       if (noteKeys(state, observation) || !honest) return irrelevant;
       if (kind === 'agreement-claimed') return sides.includes(data['side'] as string) ? judgeClaim(state, observation) : irrelevant;
       const { peer, binding } = data as Offer;
-      const to = peer === '' ? '' : state.owners[peer];
-      if (to !== undefined) state.offers[`${node} ${binding} ${to}`] = true;
+      (state.offers[`${node} ${binding}`] ??= {})[peer] = true;
       return irrelevant;
     },
   };
@@ -157,7 +174,8 @@ export const agreement: Property = agreementOf('agreement', ['initiator', 'respo
 export const initiatorAgreement: Property = agreementOf('no initiator is deceived', ['initiator']);
 export const responderAgreement: Property = agreementOf('no responder is deceived', ['responder']);
 
-type Secrets = Keys & { claims: Record<string, { owner: NodeId; survivesLeak: boolean }>; learned: Names };
+/** A claim names its peer by key, because that node may start later. */
+type Secrets = Keys & { claims: Record<string, { peer: string; survivesLeak: boolean; leakedBefore: Names }>; learned: Names };
 
 /** The intruder learns no value that a node shares with an honest peer. */
 export const secret: Property = {
@@ -173,35 +191,35 @@ export const secret: Property = {
     const node = isClaim ? observation.node : (observation.data['node'] as string);
     const id = `${node} ${name}`;
     if (isClaim) {
-      const owner = owners[peer];
-      if (!observation.honest || owner === undefined || destination < 2 || owner in leaked) return irrelevant;
-      claims[id] = { owner, survivesLeak: destination === 5 || (destination === 4 && !(node in leaked)) };
+      if (!observation.honest || destination < 2) return irrelevant;
+      claims[id] = { peer, survivesLeak: destination === 5 || (destination === 4 && !(node in leaked)), leakedBefore: { ...leaked } };
     } else {
       learned[id] = true;
     }
     const claim = claims[id];
-    if (claim === undefined || (claim.owner in leaked && !claim.survivesLeak)) return irrelevant;
+    const owner = claim && owners[claim.peer];
+    if (owner === undefined || owner in (claim!.survivesLeak ? claim!.leakedBefore : leaked)) return irrelevant;
     if (!(id in learned)) return satisfied;
-    return violated(`the intruder knows "${name}", which ${node} meant for ${claim.owner} alone`, factOf(observation, `"${name}" is lost`));
+    return violated(`the intruder knows "${name}", which ${node} meant for ${owner} alone`, factOf(observation, `"${name}" is lost`));
   },
 };
 
 /** Both by responder: the initiator that dialled it and met a stranger, and whether it met a stranger itself. */
 type Ends = Keys & { diverted: Record<NodeId, NodeId>; reached: Names };
 
-/** Violated when an initiator and the node that it dialled have both finished, each with a key that no honest node owns. */
+/** Violated when an initiator and the node that it dialled have both finished, each with a stranger's key or a leaked one. */
 export const noManInTheMiddle: Property = {
   name: 'no man in the middle',
   kind: 'always',
-  watches: ['key-owned', 'agreement-claimed'],
+  watches: [...keyKinds, 'agreement-claimed'],
   start: (): Ends => ({ owners: {}, leaked: {}, diverted: {}, reached: {} }),
   observe(state: Ends, observation) {
     if (noteKeys(state, observation) || !observation.honest) return irrelevant;
-    const { owners, diverted, reached } = state;
+    const { owners, leaked, diverted, reached } = state;
     const { side, peer, presented = peer } = observation.data as AgreementClaim;
     const responder = side === 'initiator' ? owners[peer] : observation.node;
-    if (responder === undefined) return irrelevant;
-    if (presented in owners) return satisfied;
+    if (responder === undefined || responder in leaked) return irrelevant;
+    if (presented in owners && leaked[owners[presented]!] !== true) return satisfied;
     if (side === 'initiator') diverted[responder] = observation.node;
     else reached[responder] = true;
     if (!(responder in diverted && responder in reached)) return satisfied;
@@ -227,6 +245,15 @@ export const honestPeersAgree: Property = {
   },
 };
 
+/** In a scenario: the fault `intrude` did not get stuck waiting for a frame. */
+export const intruderFinishes: Property = {
+  name: 'the intruder takes all its steps',
+  kind: 'sometimes',
+  watches: ['world-intruder-finished'],
+  start: () => null,
+  observe: () => satisfied,
+};
+
 /** For the `phrases` of a protocol. */
 export const securityProperties: readonly Property[] =
-  [secret, agreement, initiatorAgreement, responderAgreement, noManInTheMiddle, honestPeersAgree];
+  [secret, agreement, initiatorAgreement, responderAgreement, noManInTheMiddle, honestPeersAgree, intruderFinishes];
