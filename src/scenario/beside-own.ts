@@ -130,15 +130,15 @@ class Renaming {
 
   /** The same property about the same observations, which it sees under the names that it knows. */
   #property(property: Property): Property {
-    const named = this.#named('property', property);
-    if (!property.watches.some((kind) => this.#kinds.has(kind))) return named;
+    if (!property.watches.some((kind) => this.#kinds.has(kind))) return this.#named('property', property);
     const formerly = new Map([...this.#kinds].map(([kind, now]) => [now, kind]));
-    return {
-      ...named,
+    // This is another property than the original, which an own role may use too.
+    return this.#named<Property>('property', {
+      ...property,
       watches: property.watches.map((kind) => this.#kinds.get(kind) ?? kind),
       observe: (state, observation) =>
         property.observe(state, { ...observation, kind: formerly.get(observation.kind) ?? observation.kind }),
-    };
+    });
   }
 
   /** What reads observations of a kind. */
