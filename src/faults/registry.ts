@@ -10,6 +10,7 @@ import { compute } from './kinds/compute.ts';
 import { disk } from './kinds/disk.ts';
 import { frame } from './kinds/frame.ts';
 import { gate } from './kinds/gate.ts';
+import { intrude } from './kinds/intrude.ts';
 import { kill } from './kinds/kill.ts';
 import { link } from './kinds/link.ts';
 import { partition } from './kinds/partition.ts';
@@ -18,7 +19,7 @@ import { powerOff } from './kinds/power-off.ts';
 import { restart } from './kinds/restart.ts';
 import { slow } from './kinds/slow.ts';
 
-const builtinKinds = [kill, powerOff, restart, pause, slow, compute, clock, disk, partition, gate, link, frame] as const;
+const builtinKinds = [kill, powerOff, restart, pause, slow, compute, clock, disk, partition, gate, link, frame, intrude] as const;
 
 type EffectOf<Kind> = Kind extends FaultKind<infer Effect, infer _Words> ? Effect : never;
 

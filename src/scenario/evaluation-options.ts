@@ -44,7 +44,10 @@ function wrappingIds({ wrap }: ResolvedScenario): string[] {
 function declaredFaults(scenario: ResolvedScenario): DeclaredFault[] {
   const wrapped = wrappingIds(scenario).map((id) => ({ id, drawn: false }));
   // Shrinking names frames one by one, and one that is not sent any more must not make a run vacuous.
-  return [...wrapped, ...scenario.faults.map(({ id, drawn, effect }) => ({ id, drawn: drawn || faultKindOf(effect).fromStart === true }))];
+  return [...wrapped, ...scenario.faults.map(({ id, drawn, effect }) => {
+    const kind = faultKindOf(effect);
+    return { id, drawn: drawn || (kind.fromStart === true && kind.attacker === undefined) };
+  })];
 }
 
 function judged(expectation: Expectation, vocabulary: Registry): JudgedExpectation {
