@@ -74,7 +74,9 @@ test('every file of src is reached from the command line, and every file of the 
   const testing = [...sources.keys()].filter((path) => path.startsWith('src/testing/'));
   // What models of systems import, and former import paths (package.json, exports).
   const formerPlaces = [...sources.keys()].filter((path) => path.startsWith('src/worlds/') || path.endsWith('/former-names.ts'));
-  const models = ['src/checker/linearizable-property.ts', 'src/checker/model-file.ts', ...formerPlaces];
+  const models = [
+    'src/checker/linearizable-property.ts', 'src/checker/model-file.ts', 'src/checker/intruder/intruder-model.ts', ...formerPlaces,
+  ];
   // What roles of others import, and lists of what ships.
   const roles = [
     'src/index.ts', 'src/actors/registry.ts', 'src/actors/adversaries/registry.ts', 'src/kernel/well-formed.ts',

@@ -14,6 +14,8 @@ export interface Model<State, Action> {
   readonly name: string;
   /** One or two sentences for people. */
   readonly about: string;
+  /** What a verdict rests on, such as an intruder's budgets. Each sentence is printed above the verdicts. */
+  readonly assumptions?: readonly string[];
 
   /** The states in which it may begin; at least one. */
   init(): readonly State[];

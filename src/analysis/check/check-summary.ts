@@ -19,6 +19,7 @@ export interface CheckSummary {
   readonly check: CheckClass;
   readonly model: string;
   readonly parameters: LoadedModel['values'];
+  readonly assumptions?: readonly string[];
   readonly order: 'bfs' | 'dfs';
   readonly symmetry: boolean;
   readonly reduction: boolean;
@@ -89,6 +90,7 @@ function countsOf(
   return {
     model: model.name,
     parameters: values,
+    ...(model.assumptions === undefined ? {} : { assumptions: model.assumptions }),
     order,
     symmetry: options.symmetry,
     reduction: options.reduction,

@@ -15,6 +15,7 @@ export function checkReport(summary: CheckSummary): readonly string[] {
   const { properties, crash } = summary;
   const failed = properties.filter((property) => property.verdict === 'fails');
   return [
+    ...(summary.assumptions ?? []).map(printable),
     ...properties.map(propertyLine),
     ...failed.flatMap((property) => (property.path === null ? [] : ['', ...counterexample(property, property.path)])),
     ...(crash === null ? [] : ['', ...crashLines(crash)]),

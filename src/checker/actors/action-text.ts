@@ -49,7 +49,7 @@ function textOfMessage({ kind, ...fields }: Message): string {
   return `${kind}${told.join('')}`;
 }
 
-function textOfChoices(choices: readonly Choice[]): string {
+export function textOfChoices(choices: readonly Choice[]): string {
   if (choices.length === 0) return '';
   return ` (${choices.map(({ purpose, outcomes, chosen }) => `${purpose}: ${chosen} of ${outcomes}`).join(', ')})`;
 }

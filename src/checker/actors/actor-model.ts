@@ -7,6 +7,8 @@
  * change of the partition.
  */
 import type { Model, ModelProperty } from '../model.ts';
+import { SymbolicPrimitives } from '../../crypto/symbolic/primitives.ts';
+import { usesVault } from '../../crypto/vault.ts';
 import type { Property } from '../../kernel/properties.ts';
 import { describeState, textOfMove } from './action-text.ts';
 import { FrameTable, Inboxes } from './network.ts';
@@ -38,14 +40,15 @@ export class ActorSystem {
   readonly promises: Promises;
   readonly nodes: readonly NodeMoves[];
   readonly layout: StateLayout;
+  readonly primitives: SymbolicPrimitives = new SymbolicPrimitives();
   readonly #cuts: readonly CutMove[];
 
-  constructor(system: CheckedSystem) {
+  constructor(system: CheckedSystem, frames: FrameTable = new FrameTable(system)) {
     this.system = system;
-    this.frames = new FrameTable(system);
+    this.frames = frames;
     this.inboxes = new Inboxes(system.network, this.frames);
     this.promises = new Promises(system.properties ?? promisedBy(system), system.nodes);
-    const shared = { system, frames: this.frames, promises: this.promises };
+    const shared = { system, frames: this.frames, promises: this.promises, primitives: this.primitives };
     this.nodes = system.nodes.map((node, place) => new NodeMoves(place, node, shared));
     this.layout = new StateLayout(system, this.promises.properties.length);
     this.#cuts = (system.budgets?.partitions ?? 0) > 0 ? cutsOf(system.nodes.length) : [];
@@ -113,6 +116,12 @@ export class ActorSystem {
       const at = layout.inboxAt(to);
       state[at] = this.inboxes.with(state[at]!, frame);
     }
+    this.observe(state, observations);
+  }
+
+  /** Folds observations into the properties of a state that is being made. */
+  observe(state: CheckedState, observations: readonly number[]): void {
+    const { layout } = this;
     for (const observation of observations) {
       for (let index = 0; index < this.promises.properties.length; index += 1) {
         const at = layout.propertyAt(index);
@@ -180,7 +189,10 @@ export function actorModel(declared: CheckedSystem): ActorModel {
 }
 
 /** Rejects budgets and node counts that the checker does not support. */
-function refuseUnfit({ nodes, network, budgets = {} }: CheckedSystem): void {
+function refuseUnfit({ nodes, network, budgets = {}, interchangeable = [] }: CheckedSystem): void {
+  if (interchangeable.length > 0 && nodes.some(({ role }) => usesVault(role))) {
+    throw new CheckRefused('the keys in a vault cannot be renamed with their nodes: leave out `interchangeable`');
+  }
   if (nodes.length > nodesMax) throw new CheckRefused(`a checked system has at most ${nodesMax} nodes, and this one has ${nodes.length}`);
   for (const name of ['losses', 'duplications'] as const) {
     if (network === 'unordered' || (budgets[name] ?? 0) === 0) continue;
@@ -188,7 +200,7 @@ function refuseUnfit({ nodes, network, budgets = {} }: CheckedSystem): void {
   }
 }
 
-function propertiesOf(system: ActorSystem, views: SystemViews): ModelProperty<CheckedState>[] {
+export function propertiesOf(system: ActorSystem, views: SystemViews = new SystemViews(system)): ModelProperty<CheckedState>[] {
   const { promises, layout } = system;
   const folds = promises.properties.map((property, index): ModelProperty<CheckedState> => {
     const isSettled = (state: CheckedState) => promises.isSettled(index, state[layout.propertyAt(index)]!);

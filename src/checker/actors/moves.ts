@@ -12,6 +12,7 @@ import { unborn, withSaved } from './node-states.ts';
 import type { NodeState, NodeStates } from './node-states.ts';
 import { NodeSteps, idle, isIdle } from './node-steps.ts';
 import type { NodeStep, SharedParts } from './node-steps.ts';
+import { vaultAfterCrash } from './node-vault.ts';
 import { PairMemory } from './pair-memory.ts';
 import { fitted } from './parts.ts';
 import { CheckRefused } from './refused.ts';
@@ -35,10 +36,10 @@ export interface NodeMove extends NodeStep {
 /** The moves of one node. */
 export class NodeMoves {
   readonly states: NodeStates;
+  readonly steps: NodeSteps;
   readonly #place: number;
   readonly #node: CheckedNode;
   readonly #shared: SharedParts;
-  readonly #steps: NodeSteps;
   /** By node state and frame. */
   readonly #onFrames = new PairMemory<readonly NodeMove[]>();
   /** Moves that need no frame, by node state. */
@@ -48,13 +49,13 @@ export class NodeMoves {
     this.#place = place;
     this.#node = node;
     this.#shared = shared;
-    this.#steps = new NodeSteps(place, node, shared);
-    this.states = this.#steps.states;
+    this.steps = new NodeSteps(place, node, shared);
+    this.states = this.steps.states;
   }
 
   /** How the node may begin its first incarnation. */
   births(): readonly NodeStep[] {
-    return this.#steps.begin(unborn);
+    return this.steps.begin(unborn);
   }
 
   /** What may become of a frame that may arrive in a state. */
@@ -73,7 +74,7 @@ export class NodeMoves {
     const before = this.states.stateOf(number);
     const move = (kind: MoveKind, step: NodeStep, cost?: BudgetName): NodeMove =>
       ({ ...step, kind, node: this.#place, frame, from: frames.frameOf(frame).from, about: '', cost });
-    const steps = before.snapshot < 0 ? [] : this.#steps.give(before, frames.eventOf(frame));
+    const steps = before.snapshot < 0 ? [] : this.steps.give(before, frames.eventOf(frame));
     const changes = steps.filter((step) => network === 'ordered' || !isIdle(step, number));
     const moves = changes.map((step) => move('deliver', step));
     if ((budgets.duplications ?? 0) > 0 && network === 'unordered') {
@@ -88,12 +89,12 @@ export class NodeMoves {
     const move = (kind: MoveKind, about: string, step: NodeStep, cost?: BudgetName): NodeMove =>
       ({ ...step, kind, node: this.#place, frame: -1, from: -1, about, cost });
     if (before.failure !== '') return [];
-    if (before.snapshot < 0) return this.#steps.begin(before).map((step) => move('restart', '', step));
+    if (before.snapshot < 0) return this.steps.begin(before).map((step) => move('restart', '', step));
     const { firings } = this.#shared.system.budgets ?? {};
     const fired = this.#firings(before).filter(({ step }) => !isIdle(step, number));
     return [
       ...fired.map(({ id, step }) => move('fire', id, step, firings === undefined ? undefined : 'firings')),
-      ...this.#acknowledgements(before).map((step) => move('saved', before.saves[0]!.key, step)),
+      ...this.acknowledgements(before).map((step) => move('saved', before.saves[0]!.key, step)),
       ...before.tasks.flatMap((task, index) =>
         this.#answers(before, index).map((step) => move('computed', `${task.task} ${task.key}`, step))),
       ...this.#crashes(before).map((step, kept) => move('crash', String(kept), step, 'crashes')),
@@ -104,15 +105,16 @@ export class NodeMoves {
     if (this.#shared.system.budgets?.firings === 0) return [];
     return before.timers.flatMap(([id, event], index) => {
       const after = { ...before, timers: before.timers.toSpliced(index, 1) };
-      return this.#steps.give(after, { type: event }).map((step) => ({ id, step }));
+      return this.steps.give(after, { type: event }).map((step) => ({ id, step }));
     });
   }
 
-  #acknowledgements(before: NodeState): readonly NodeStep[] {
+  /** The oldest unanswered save reaches the disk. */
+  acknowledgements(before: NodeState): readonly NodeStep[] {
     const [oldest] = before.saves;
     if (oldest === undefined) return [];
     const after = { ...before, records: withSaved(before.records, [oldest]), saves: before.saves.slice(1) };
-    return this.#steps.give(after, { type: 'saved', key: oldest.key, ticket: oldest.ticket });
+    return this.steps.give(after, { type: 'saved', key: oldest.key, ticket: oldest.ticket });
   }
 
   #answers(before: NodeState, index: number): readonly NodeStep[] {
@@ -123,7 +125,7 @@ export class NodeMoves {
     const eventOf = (answer: TaskAnswer): InputEvent => 'result' in answer
       ? { type: 'computed', task, key, result: answer.result }
       : { type: 'computeFailed', task, key, reason: answer.failed };
-    return answers.flatMap((answer) => this.#steps.give(after, eventOf(answer)));
+    return answers.flatMap((answer) => this.steps.give(after, eventOf(answer)));
   }
 
   /** The node stops: of its unanswered saves none, the first, the first two… are on its disk. */
@@ -133,10 +135,11 @@ export class NodeMoves {
     // A node that has finished has left the network gracefully.
     if (!mayCrash || this.states.snapshotOf(before.snapshot).status !== 'active') return [];
     const { incarnation, saves } = before;
-    const told = this.#steps.told('world-killed', { incarnation, how: 'powerOff' });
+    const vault = before.vault === undefined ? {} : { vault: vaultAfterCrash(before.vault) };
+    const told = this.steps.told('world-killed', { incarnation, how: 'powerOff' });
     return Array.from({ length: saves.length + 1 }, (_, kept) => {
       const records = withSaved(before.records, saves.slice(0, kept));
-      return { ...idle(this.states.numberOf({ ...unborn, incarnation, records })), observations: told };
+      return { ...idle(this.states.numberOf({ ...unborn, incarnation, records, ...vault })), observations: told };
     });
   }
 }

@@ -12,6 +12,7 @@ import { assert } from '../../kernel/assert.ts';
 import type { Value } from '../../kernel/codec.ts';
 import type { InputEvent, Message } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
+import { sealedKind } from '../../kernel/vault.ts';
 import { PairMemory } from './pair-memory.ts';
 import { ListTable, PartTable } from './parts.ts';
 import { CheckRefused } from './refused.ts';
@@ -31,15 +32,20 @@ interface KnownFrame extends CheckedFrame {
   readonly channel: number;
 }
 
+const isSealedFor = ({ ciphers }: RoleDefinition, { kind }: Message): boolean => ciphers !== undefined && kind === sealedKind;
+
 export class FrameTable {
   readonly #nodes: readonly CheckedNode[];
   readonly #places: ReadonlyMap<NodeId, number>;
   readonly #vocabularies = new Map<RoleDefinition, Vocabulary>();
   readonly #sign: CheckedSystem['sign'];
+  readonly #keepsRefused: boolean;
   readonly #table = new PartTable();
   readonly #known: KnownFrame[] = [];
 
-  constructor({ nodes, sign }: CheckedSystem) {
+  /** With `keepsRefused`, a frame that its receiver would refuse has a number too: an intruder hears it. */
+  constructor({ nodes, sign }: CheckedSystem, keepsRefused = false) {
+    this.#keepsRefused = keepsRefused;
     this.#nodes = nodes;
     this.#sign = sign;
     this.#places = new Map(nodes.map(({ id }, place) => [id, place]));
@@ -56,9 +62,18 @@ export class FrameTable {
   /** The number of a frame; undefined for one that its receiver's host would refuse. */
   sent(from: number, incarnation: number, to: NodeId, message: Message): number | undefined {
     const place = this.placeOf(to);
-    this.#vocabularies.get(this.#nodes[from]!.role)!.spoken(message);
-    if (this.#vocabularies.get(this.#nodes[place]!.role)!.refusalOf(message.kind, message) !== undefined) return undefined;
-    return this.numberOf({ from, incarnation, to: place, message });
+    const { id, role } = this.#nodes[from]!;
+    if (!isSealedFor(role, message)) {
+      const { sealed } = this.#vocabularies.get(role)!.spoken(message).definition;
+      assert(sealed !== true, () => `${id} sent a ${message.kind} in the clear: name a session in \`send\``);
+    }
+    return this.#keepsRefused || this.accepts(place, message) ? this.numberOf({ from, incarnation, to: place, message }) : undefined;
+  }
+
+  /** Whether a node's host passes a message on. */
+  accepts(place: number, message: Message): boolean {
+    const { role } = this.#nodes[place]!;
+    return isSealedFor(role, message) || this.#vocabularies.get(role)!.refusalOf(message.kind, message) === undefined;
   }
 
   numberOf(frame: CheckedFrame): number {

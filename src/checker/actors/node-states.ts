@@ -11,6 +11,7 @@ import type { RoleDefinition } from '../../actors/define.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import { compareText } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
+import type { VaultState } from './node-vault.ts';
 import { PartTable } from './parts.ts';
 
 /** A save whose answer is outstanding, oldest first in its list. */
@@ -32,6 +33,8 @@ export type NodeState = {
   readonly tasks: readonly UnderwayTask[];
   /** Why the node's chart ended in an error; empty while it did not. */
   readonly failure: string;
+  /** Absent if the role has none. */
+  readonly vault?: VaultState;
 };
 
 /** A node before its first incarnation. */

@@ -3,6 +3,9 @@
  *
  * A chart is stepped once for each snapshot and event, independent of the timers and the disk.
  */
+import { reject } from '../../actors/define.ts';
+import type { SymbolicPrimitives } from '../../crypto/symbolic/primitives.ts';
+import { usesVault } from '../../crypto/vault.ts';
 import type { InputEvent } from '../../kernel/contract.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { ActorSteps } from './actor-steps.ts';
@@ -11,6 +14,8 @@ import type { Choice } from './choices.ts';
 import type { FrameTable } from './network.ts';
 import { NodeStates, afterCommands, hasOnlyItsChart, unborn } from './node-states.ts';
 import type { NodeState } from './node-states.ts';
+import { NodeVault, emptyVault } from './node-vault.ts';
+import type { VaultState } from './node-vault.ts';
 import { PairMemory } from './pair-memory.ts';
 import { PartTable, fitted } from './parts.ts';
 import type { Promises } from './promises.ts';
@@ -42,16 +47,22 @@ export interface SharedParts {
   readonly system: CheckedSystem;
   readonly frames: FrameTable;
   readonly promises: Promises;
+  /** Needed if a role has a vault. */
+  readonly primitives?: SymbolicPrimitives;
 }
 
+/** The outcome of an input, with the vault afterwards if the role has one. */
+export type NodeOutcome = StepOutcome & { readonly vault?: VaultState };
+
 /** An outcome whose snapshot is known by its number; −1 when the step ended in an error. */
-type NumberedOutcome = Omit<StepOutcome, 'snapshot'> & { readonly snapshot: number };
+type NumberedOutcome = Omit<NodeOutcome, 'snapshot'> & { readonly snapshot: number };
 
 export class NodeSteps {
   readonly states: NodeStates;
   readonly #place: number;
   readonly #shared: SharedParts;
   readonly #actor: ActorSteps;
+  readonly #vault: NodeVault | undefined;
   readonly #events = new PartTable();
   readonly #outcomes = new PairMemory<readonly NumberedOutcome[]>();
 
@@ -60,13 +71,30 @@ export class NodeSteps {
     this.#shared = shared;
     this.states = new NodeStates(node.role);
     this.#actor = new ActorSteps(node, shared.system.uniforms ?? {});
+    this.#vault = usesVault(node.role) ? new NodeVault(node, this.#actor, shared.primitives!) : undefined;
   }
 
   /** Opens the next incarnation of a node that is down. */
   begin(before: NodeState): readonly NodeStep[] {
     const incarnation = before.incarnation + 1;
-    const outcomes = this.#numbered(this.#actor.begin(incarnation, before.records));
-    return outcomes.map((outcome) => this.#stepOf({ ...before, incarnation }, outcome));
+    const outcomes = this.#actor.begin(incarnation, before.records)
+      .flatMap((outcome): readonly NodeOutcome[] => this.#vault?.settle(before.vault ?? emptyVault, outcome) ?? [outcome]);
+    return this.stepsOf({ ...before, incarnation }, outcomes);
+  }
+
+  /** The outcomes of an event. Nothing is numbered or cached, so the caller may discard them. */
+  attempt(before: NodeState, event: InputEvent): readonly NodeOutcome[] {
+    const snapshot = this.states.snapshotOf(before.snapshot);
+    const vault = this.#vault;
+    if (vault === undefined) return this.#actor.give(snapshot, event);
+    const [opened, state] = vault.opened(before.vault!, event);
+    // The host rejects a frame that it cannot open.
+    const ofHost = opened.type === 'openFailed' ? [reject(opened['reason'] as string)] : [];
+    return this.#actor.give(snapshot, opened).flatMap((step) => vault.settle(state, { ...step, commands: [...ofHost, ...step.commands] }));
+  }
+
+  stepsOf(before: NodeState, outcomes: readonly NodeOutcome[]): readonly NodeStep[] {
+    return this.#numbered(outcomes).map((outcome) => this.#stepOf(before, outcome));
   }
 
   /** Gives an event to a node that is up. */
@@ -75,18 +103,19 @@ export class NodeSteps {
   }
 
   #outcomesOf(before: NodeState, event: InputEvent): readonly NumberedOutcome[] {
-    const work = () => this.#numbered(this.#actor.give(this.states.snapshotOf(before.snapshot), event));
+    const work = () => this.#numbered(this.attempt(before, event));
+    if (this.#vault !== undefined) return work();
     // Nothing else varies in such a state, so moves.ts already caches the same result.
     if (hasOnlyItsChart(before)) return work();
     return this.#outcomes.of(before.snapshot, this.#events.numberOf(event), work);
   }
 
-  #numbered(outcomes: readonly StepOutcome[]): readonly NumberedOutcome[] {
+  #numbered(outcomes: readonly NodeOutcome[]): readonly NumberedOutcome[] {
     return outcomes.map(({ snapshot, ...rest }) =>
       ({ ...rest, snapshot: snapshot === undefined ? -1 : this.states.numberOfSnapshot(snapshot) }));
   }
 
-  #stepOf(before: NodeState, { snapshot, commands, failure, choices, stoodFor }: NumberedOutcome): NodeStep {
+  #stepOf(before: NodeState, { snapshot, commands, failure, choices, stoodFor, vault }: NumberedOutcome): NodeStep {
     if (snapshot < 0) {
       return { ...idle(this.states.numberOf({ ...unborn, incarnation: before.incarnation, failure: failure! })), choices };
     }
@@ -99,7 +128,7 @@ export class NodeSteps {
       const frame = frames.sent(this.#place, before.incarnation, command.to, command.message);
       if (frame !== undefined) sends.push({ to: frames.placeOf(command.to), frame });
     }
-    const nodeAfter = this.states.numberOf(afterCommands(before, snapshot, commands));
+    const nodeAfter = this.states.numberOf(afterCommands(vault === undefined ? before : { ...before, vault }, snapshot, commands));
     const armed = commands.flatMap((command) =>
       command.type === 'arm' ? [{ id: command.id, delayUs: command.delayUs, isDrawn: stoodFor }] : []);
     return { nodeAfter, sends: fitted(sends), observations: fitted(observations), choices: fitted(choices), armed: fitted(armed) };

@@ -24,7 +24,7 @@ type PromiseState = { readonly open: Value } | { readonly settled: string };
 export class Promises {
   readonly properties: readonly Property[];
   readonly #nodes: readonly CheckedNode[];
-  readonly #watched: ReadonlySet<string>;
+  readonly #watched: Set<string>;
   /** Kinds that no property has to look at. */
   readonly #passedOver: Set<string>;
   readonly #observations = new PartTable();
@@ -47,6 +47,11 @@ export class Promises {
     this.#folded = properties.map(() => new PairMemory<number>());
   }
 
+  /** Numbers observations of these kinds, even if no property looks at them. */
+  watch(...kinds: readonly string[]): void {
+    for (const kind of kinds) this.#watched.add(kind);
+  }
+
   /** The numbers with which a path begins, one per property. */
   first(): number[] {
     return this.properties.map((property, index) => this.#states[index]!.numberOf({ open: property.start() }));
@@ -57,6 +62,10 @@ export class Promises {
     if (this.#watched.has(kind)) return this.#observations.numberOf({ node, kind, data });
     if (!this.#passedOver.has(kind)) this.#passOver(node, kind);
     return undefined;
+  }
+
+  observationOf(number: number): { readonly node: number; readonly kind: string; readonly data: ValueMap } {
+    return this.#observations.valueOf(number) as { node: number; kind: string; data: ValueMap };
   }
 
   /** A misspelt kind would hide a violation; other undeclared kinds are allowed (scenario/observation-kinds). */
@@ -86,7 +95,7 @@ export class Promises {
     const states = this.#states[index]!;
     const before = states.valueOf(state) as PromiseState;
     const property = this.properties[index]!;
-    const { node, kind, data } = this.#observations.valueOf(number) as { node: number; kind: string; data: ValueMap };
+    const { node, kind, data } = this.observationOf(number);
     if ('settled' in before || !property.watches.includes(kind)) return state;
     const { id, role } = this.#nodes[node]!;
     const observation: Observation = { sequence: 0, at: 0, node: id, role: role.name, honest: true, kind, data };

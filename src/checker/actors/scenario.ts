@@ -103,7 +103,7 @@ function stepsOf(system: ActorSystem, { first, firstIndex, steps }: SystemPath):
   return all;
 }
 
-function refuseUnrepeatable(system: ActorSystem, { choices }: NodeStep, move: NodeMove | undefined): void {
+export function refuseUnrepeatable(system: ActorSystem, { choices }: NodeStep, move: NodeMove | undefined): void {
   const [choice] = choices;
   if (choice !== undefined) {
     throw new CheckRefused(`the path depends on the random draw for "${choice.purpose}", and a run draws its own value`);
@@ -165,18 +165,18 @@ function faultsOfCrashes(system: ActorSystem, steps: readonly PathStep[], times:
   });
 }
 
-function rolesOf({ system }: ActorSystem, { builtIn = [] }: ScenarioFrame, modelImport: string): ValueMap {
+export function rolesOf({ system }: ActorSystem, { builtIn = [] }: Pick<ScenarioFrame, 'builtIn'>, modelImport: string): ValueMap {
   const names = new Set(system.nodes.map(({ role }) => role.name));
   return Object.fromEntries([...names].filter((name) => !builtIn.includes(name)).map((name) => [name, modelImport]));
 }
 
 /** A section named `draws` goes before the scenario's key of that name (see `youngerKey` of scenario/registry). */
-function drawsKeyOf({ system }: ActorSystem): string {
+export function drawsKeyOf({ system }: ActorSystem): string {
   const isTaken = system.nodes.some(({ role }) => [role, ...role.protocols].some(({ section }) => section?.key === 'draws'));
   return isTaken ? 'built-in-draws' : 'draws';
 }
 
-function countsOf({ system }: ActorSystem): ValueMap {
+export function countsOf({ system }: ActorSystem): ValueMap {
   const indices: Record<string, number[]> = {};
   for (const { id, role } of system.nodes) (indices[role.name] ??= []).push(parseNodeId(id)!.index);
   return Object.fromEntries(Object.entries(indices).map(([role, list]) =>
@@ -186,7 +186,7 @@ function countsOf({ system }: ActorSystem): ValueMap {
 const quantity = (us: Micros): string => writeQuantity(us, dimensions.duration);
 
 /** YAML with one key or item per line; deeper levels use flow style, as handwritten scenarios do. */
-function textOf(words: ValueMap): string {
+export function textOf(words: ValueMap): string {
   const lines = Object.entries(words).flatMap(([key, value]) => {
     if (!Array.isArray(value)) return [`${key}: ${inline(value)}`];
     return value.length === 0 ? [`${key}: []`] : [`${key}:`, ...value.map((item) => `  - ${itemText(item)}`)];
@@ -206,7 +206,7 @@ const plainText = /^(?:\.{0,2}\/)?[A-Za-z][\w./-]*(?: [\w./-]+)*$/u;
 const plainQuantity = /^\d+(?:\.\d+)?[a-z]+$/u;
 const wordsOfYaml = new Set(['true', 'false', 'null', 'yes', 'no', 'on', 'off', 'y', 'n']);
 
-function inline(value: Value): string {
+export function inline(value: Value): string {
   if (typeof value === 'string') {
     const isPlain = (plainText.test(value) || plainQuantity.test(value)) && !wordsOfYaml.has(value.toLowerCase());
     return isPlain ? value : JSON.stringify(value);

@@ -4,6 +4,7 @@
  * These are declarations only. Roles are the same definitions that the simulator runs; what a checker
  * has to be told beyond them is where chance and computation come from, since it tries every outcome.
  */
+import * as Schema from 'effect/Schema';
 import type { RoleDefinition } from '../../actors/define.ts';
 import { assert } from '../../kernel/assert.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
@@ -134,4 +135,11 @@ export function nodesOf(populations: readonly Population[], sections: Readonly<R
     const config = { counts, known, ...Object.fromEntries(keys.map((key) => [key, sections[key]!])) };
     return ids(role.name).map((id) => ({ id, role, config }));
   });
+}
+
+/** For `nodesOf`: sections in the words of a scenario, decoded and with their defaults. A section's `prepare` is not run. */
+export function decodedSections(populations: readonly Population[], words: Readonly<Record<string, ValueMap>>): Record<string, ValueMap> {
+  const sections = populations.flatMap(({ role }) => [...role.protocols, role].flatMap(({ section }) => section ?? []));
+  return Object.fromEntries(sections.map(({ key, schema }) =>
+    [key, Schema.decodeUnknownSync(schema)(words[key] ?? {}, { onExcessProperty: 'error' }) as ValueMap]));
 }

@@ -1,0 +1,148 @@
+/** What the intruder has at one moment: the frames that it has heard, what it computes from them, and what it can put into a field. */
+import { keyBytes, tagBytes } from '../../crypto/primitives.ts';
+import { recipeOf } from '../../crypto/recipes.ts';
+import { Knowledge } from '../../crypto/symbolic/knowledge.ts';
+import type { Given } from '../../crypto/symbolic/knowledge.ts';
+import { isSealedWith } from '../../crypto/symbolic/primitives.ts';
+import type { Demand } from '../../crypto/symbolic/primitives.ts';
+import { piecesOf } from '../../crypto/symbolic/terms.ts';
+import type { Term, Terms } from '../../crypto/symbolic/terms.ts';
+import { toHex } from '../../kernel/bytes.ts';
+import { encode } from '../../kernel/codec.ts';
+import type { Value } from '../../kernel/codec.ts';
+import { compareText } from '../../kernel/ids.ts';
+import type { Atom } from '../../protocols/security.ts';
+import type { CheckedFrame } from '../actors/network.ts';
+import { product } from './shapes.ts';
+import type { Slot } from './shapes.ts';
+import type { Intruder } from './system.ts';
+
+/** A value for a slot. Equal values have equal keys. */
+export interface Filling {
+  readonly key: string | number;
+  readonly value: Value;
+  /** Of a byte string. */
+  readonly term?: Term;
+}
+
+/** A field of a heard frame, at any depth. Its recipe is `@FRAME.path`, until a scenario names the frame. */
+export interface HeardField extends Filling {
+  readonly name: string;
+  readonly recipe: string;
+}
+
+export interface HeardFrame extends CheckedFrame {
+  readonly number: number;
+  /** Equal for equal messages. */
+  readonly key: string;
+  readonly fields: readonly HeardField[];
+  readonly given: readonly Given[];
+}
+
+export const keyOf = (value: Value): string => toHex(encode(value));
+export const fillingOf = (term: Term): Filling => ({ key: term.number, value: term.bytes, term });
+
+const fillingOfValue = (terms: Terms, value: Value): Filling =>
+  (value instanceof Uint8Array ? fillingOf(terms.read(value)) : { key: keyOf(value), value });
+
+export function heardFrame(terms: Terms, number: number, { from, incarnation, to, message }: CheckedFrame): HeardFrame {
+  const fieldsIn = (owner: Value, path: string): HeardField[] => {
+    if (typeof owner !== 'object' || owner === null || owner instanceof Uint8Array) return [];
+    return Object.entries(owner).flatMap(([name, value]: [string, Value]) =>
+      [{ ...fillingOfValue(terms, value), name, recipe: `${path}.${name}` }, ...fieldsIn(value, `${path}.${name}`)]);
+  };
+  const fields = fieldsIn(message, `@${number}`);
+  const given = fields.flatMap(({ term, value, recipe }): Given[] => {
+    const shown = typeof value === 'string' ? terms.readHex(value) : undefined;
+    return term !== undefined ? [[term, recipe]] : shown === undefined ? [] : [[shown, recipeOf('fromHex', recipe)]];
+  });
+  return { from, incarnation, to, message, number, key: keyOf(message), fields, given };
+}
+
+/** Tried in a plain field for which the model lists no values, where the schema allows them. */
+const madeUp: readonly Value[] = ['intruder', 0, []];
+
+export class Hearsay {
+  /** In an order that does not depend on the search, so that a path means the same in every process. */
+  readonly frames: readonly HeardFrame[];
+  readonly knowledge: Knowledge;
+  readonly #terms: Terms;
+  readonly #intruder: Required<Intruder>;
+  readonly #keys: readonly Given[];
+  readonly #fillings = new Map<Slot, readonly Filling[]>();
+
+  /** `keys` are the static keys that it has: all public ones, and the secret ones that have leaked. */
+  constructor(terms: Terms, intruder: Required<Intruder>, frames: readonly HeardFrame[], keys: readonly Given[]) {
+    this.#terms = terms;
+    this.#intruder = intruder;
+    this.#keys = keys;
+    this.frames = frames.toSorted((a, b) => a.from - b.from || a.to - b.to || compareText(a.key, b.key));
+    this.knowledge = new Knowledge(terms, [...keys, ...this.frames.flatMap(({ given }) => given)]);
+  }
+
+  /** What a slot may hold. Ciphertexts, MACs and signatures are holes at first. */
+  fillings(slot: Slot): readonly Filling[] {
+    let fillings = this.#fillings.get(slot);
+    if (fillings === undefined) {
+      const all = slot.meaning === undefined ? this.#plain(slot) : this.#cryptographic(slot).map(fillingOf);
+      fillings = [...new Map(all.map((filling) => [filling.key, filling])).values()];
+      this.#fillings.set(slot, fillings);
+    }
+    return fillings;
+  }
+
+  /** Everything that it can make and that passes an act's test. */
+  meeting(demand: Demand, { meaning }: Slot): readonly Term[] {
+    const { knowledge } = this;
+    if ('exactly' in demand) return knowledge.has(demand.exactly) ? [demand.exactly] : [];
+    const { sealedWith } = demand;
+    const heard = knowledge.held.filter((term) => isSealedWith(term, sealedWith));
+    if (!sealedWith.every((part) => knowledge.has(part))) return heard;
+    const plaintexts = meaning?.is === 'sealed'
+      ? meaning.contents.flatMap((atoms) => product(atoms.map((atom) => this.#atoms(atom)))).map((atoms) => this.#terms.concat(atoms))
+      : this.#held('seal').map(({ parts }) => parts[4]!).filter((plaintext) => knowledge.has(plaintext));
+    return [...heard, ...plaintexts.map((plain) => this.#terms.apply('seal', plain.bytes.length + tagBytes, ...sealedWith, plain))];
+  }
+
+  /** For a hole that no act tests: the heard terms of its kind, and those of `computed` that it can make. */
+  guesses({ meaning }: Slot, computed: readonly Term[]): readonly Term[] {
+    if (meaning?.is === 'mac') return [...this.#held('mac'), ...computed.filter((mac) => this.knowledge.has(mac))];
+    return this.#held(meaning?.is === 'signature' ? 'sign' : 'seal');
+  }
+
+  #held(is: Term['is']): readonly Term[] {
+    return this.knowledge.held.filter((term) => term.is === is);
+  }
+
+  #hole({ path }: Slot, length: number): Term {
+    return this.#terms.leaf('hole', path.join('.'), length);
+  }
+
+  #cryptographic(slot: Slot): readonly Term[] {
+    const meaning = slot.meaning!;
+    if (meaning.is === 'sealed') return meaning.contents.map((atoms) => this.#hole(slot, keyBytes * atoms.length + tagBytes));
+    if (meaning.is === 'mac' || meaning.is === 'signature') return [this.#hole(slot, meaning.is === 'mac' ? keyBytes : 2 * keyBytes)];
+    return this.#atoms(meaning.is);
+  }
+
+  #atoms(atom: Atom): readonly Term[] {
+    const name = atom === 'nonce' ? 'nonce' : 'key';
+    const own = Array.from({ length: this.#intruder.ownValues }, (_, index) => this.#terms.leaf('own', `${name}${index + 1}`, keyBytes));
+    if (atom !== 'nonce') return [...own.map((secret) => this.#terms.apply(atom, keyBytes, secret)), ...this.#held(atom)];
+    return [...own, ...this.#held('random').filter((term) => term.bytes.length === keyBytes && !this.#keys.some(([key]) => key === term))];
+  }
+
+  #plain(slot: Slot): readonly Filling[] {
+    const name = slot.path.at(-1)!;
+    const heard = this.frames.flatMap(({ fields }) => fields.filter((field) => field.name === name));
+    const invented = [...slot.listed, ...(this.#intruder.values[name] ?? madeUp)].map((value) => fillingOfValue(this.#terms, value));
+    return [...heard.map((field) => this.#withHole(slot, field)), ...invented].filter(({ value }) => slot.accepts(value));
+  }
+
+  /** Bytes that end in a ciphertext, as the body of a sealed frame does, keep what stands before it. */
+  #withHole(slot: Slot, field: Filling): Filling {
+    const pieces = field.term === undefined ? [] : piecesOf(field.term);
+    const last = pieces.at(-1);
+    return last?.is === 'seal' ? fillingOf(this.#terms.concat([...pieces.slice(0, -1), this.#hole(slot, last.bytes.length)])) : field;
+  }
+}
