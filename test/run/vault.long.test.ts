@@ -67,6 +67,13 @@ test('the explorer shows every step without a secret, and drops a sealed message
   expect(await client.ended(job)).toMatchObject({ state: 'ended', verdict: 'pass' });
 });
 
+test('`why` leads from a sealed message to the answer of the vault', async () => {
+  const { folder, orrery } = project();
+  const file = join(folder, 'whispers.ts');
+  writeFileSync(file, readFileSync(file, 'utf8').replace('node.finish()', 'throw new Error("a bug")'));
+  expect(await orrery('why whispers.yaml')).toMatch(/from speaker-00, sealed\n.*\* listener-00 the vault answered read/u);
+});
+
 test('the example of the manual runs', async () => {
   const { folder, orrery } = project();
   const page = readFileSync(new URL('../../docs/vault.md', import.meta.url), 'utf8');

@@ -105,21 +105,28 @@ function troubleText(edges: readonly SliceEdge[]): string {
   return fates.size === 0 ? '' : ` (${[...fates].join(', ')})`;
 }
 
+/** Orders the steps that one node took at one moment, such as a message and the vault's answer. Other entries keep their places. */
+function inStepOrder(entries: readonly Entry[]): Entry[] {
+  const isStep = ({ event }: Entry): boolean => /^\d+$/u.test(event);
+  const steps = entries.filter(isStep).sort((a, b) => Number(a.event) - Number(b.event));
+  const next = ({ at, node }: Entry): Entry => steps.splice(steps.findIndex((step) => step.at === at && step.node === node), 1)[0]!;
+  return entries.map((entry) => (isStep(entry) ? next(entry) : entry));
+}
+
 /** The entries that fit, in the order of time, and how many did not. */
 function inTime(entries: readonly Entry[], linesMax: number): string[] {
   const width = longest(entries.map(({ event }) => event));
   const nodeWidth = longest(entries.map(({ node }) => node));
   // Steps of a chain that are nearer to the facts are more informative.
   const byRank = entries.toSorted((a, b) => a.rank - b.rank || (a.rank === ranks.chain ? Number(b.event) - Number(a.event) : b.at - a.at));
-  const chosen: { readonly at: Micros; readonly lines: readonly string[] }[] = [];
+  const chosen: Entry[] = [];
   let used = 0;
   for (const entry of byRank) {
-    const lines = entryLines(entry, width, nodeWidth);
-    used += lines.length;
+    used += entryLines(entry, width, nodeWidth).length;
     if (used > linesMax) break;
-    chosen.push({ at: entry.at, lines });
+    chosen.push(entry);
   }
-  const texts = chosen.sort((a, b) => a.at - b.at).flatMap(({ lines }) => lines);
+  const texts = inStepOrder(chosen.sort((a, b) => a.at - b.at)).flatMap((entry) => entryLines(entry, width, nodeWidth));
   const hidden = entries.length - chosen.length;
   return hidden === 0 ? texts : [...texts, `  … and ${hidden} more, in --json and --svg`];
 }
