@@ -1,5 +1,5 @@
 /**
- * Builds what the package ships into dist: code and declarations, the explorer's page, and the examples.
+ * Builds what the package ships into dist: code and declarations, the pages, and the examples.
  *
  * npm runs this as `prepare --when-installed` on three occasions. After `npm ci` in a checkout there is nothing to do, because a
  * checkout runs from its sources. `npm pack` and `npm publish` have built already, by `prepack`. A git dependency, and a folder
@@ -23,7 +23,8 @@ async function build() {
     return 1;
   }
   rmSync('dist', { recursive: true, force: true });
-  for (const step of [[compiler, '-p', 'tsconfig.build.json'], [join('page', 'build.ts'), join('dist', 'page')]]) {
+  const pages = [[join('dist', 'page')], [join('dist', 'pages', 'peer'), 'peer']].map((words) => [join('page', 'build.ts'), ...words]);
+  for (const step of [[compiler, '-p', 'tsconfig.build.json'], ...pages]) {
     const { status } = spawnSync(process.execPath, step, { stdio: 'inherit' });
     if (status !== 0) return status ?? 1;
   }

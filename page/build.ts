@@ -1,5 +1,5 @@
 /**
- * Builds the explorer's page: everything that a browser needs, in memory, or with `node page/build.ts FOLDER` in a folder.
+ * Builds the explorer's page: everything that a browser needs, in memory, or with `node page/build.ts FOLDER [PAGE]` in a folder.
  *
  * It takes half a second, so a checkout builds the page again whenever `orrery ui` starts, and no old one is ever served
  * (src/server/page-files.ts). A package brings the page built, because vite is not installed with Orrery.
@@ -10,11 +10,11 @@ import { fileURLToPath } from 'node:url';
 import { build } from 'vite';
 import type { Rolldown } from 'vite';
 
-/** The files of the page by their paths, such as `index.html` and `assets/page.js`. */
-export async function buildPage(): Promise<Map<string, Uint8Array>> {
+/** The files of the page by their paths, such as `index.html` and `assets/page.js`. `page` is the subfolder of another page. */
+export async function buildPage(page = ''): Promise<Map<string, Uint8Array>> {
   const built = (await build({
     configFile: false,
-    root: dirname(fileURLToPath(import.meta.url)),
+    root: join(dirname(fileURLToPath(import.meta.url)), page),
     base: './',
     logLevel: 'warn',
     oxc: { jsx: { runtime: 'automatic', importSource: 'preact' } },
@@ -30,7 +30,7 @@ export async function buildPage(): Promise<Map<string, Uint8Array>> {
 
 if (import.meta.main) {
   const folder = resolve(process.argv[2] ?? 'dist/page');
-  for (const [path, bytes] of await buildPage()) {
+  for (const [path, bytes] of await buildPage(process.argv[3])) {
     mkdirSync(dirname(join(folder, path)), { recursive: true });
     writeFileSync(join(folder, path), bytes);
   }

@@ -1,7 +1,7 @@
 /**
- * Loads the files of the explorer's page for a server.
+ * Loads the files of the explorer's page, or of the page in a subfolder of page/, for a server.
  *
- * A package contains them built, in dist/page. A checkout has their sources instead and builds them in memory
+ * A package contains them built, in dist. A checkout has their sources instead and builds them in memory
  * for each process, so that no build step is needed and two processes never write to one folder.
  */
 import { existsSync } from 'node:fs';
@@ -24,25 +24,26 @@ const types: Readonly<Record<string, string>> = {
   '.wasm': 'application/wasm',
 };
 
-let made: Promise<ReadonlyMap<string, PageFile>> | undefined;
+const made = new Map<string, Promise<ReadonlyMap<string, PageFile>>>();
 
 /** Every file by its path in an address: `/index.html`, `/assets/…`. Read or built once for each process. */
-export function pageFiles(): Promise<ReadonlyMap<string, PageFile>> {
-  made ??= makePageFiles();
-  return made;
+export function pageFiles(page = ''): Promise<ReadonlyMap<string, PageFile>> {
+  if (!made.has(page)) made.set(page, makePageFiles(page));
+  return made.get(page)!;
 }
 
-async function makePageFiles(): Promise<ReadonlyMap<string, PageFile>> {
+async function makePageFiles(page: string): Promise<ReadonlyMap<string, PageFile>> {
   const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
   const builder = join(root, 'page', 'build.ts');
-  const files = existsSync(builder) ? await buildHere(builder) : await readFolder(join(root, 'dist', 'page'));
+  const built = join(root, 'dist', page === '' ? 'page' : 'pages', page);
+  const files = existsSync(builder) ? await buildHere(builder, page) : await readFolder(built);
   return new Map([...files].map(([path, bytes]) => [`/${path}`, { type: types[extname(path)] ?? 'application/octet-stream', bytes }]));
 }
 
 /** The path is in a variable, because vite exists only in a checkout. */
-async function buildHere(builder: string): Promise<Map<string, Uint8Array>> {
-  const { buildPage } = (await import(pathToFileURL(builder).href)) as { buildPage: () => Promise<Map<string, Uint8Array>> };
-  return buildPage();
+async function buildHere(builder: string, page: string): Promise<Map<string, Uint8Array>> {
+  const { buildPage } = (await import(pathToFileURL(builder).href)) as { buildPage: (page: string) => Promise<Map<string, Uint8Array>> };
+  return buildPage(page);
 }
 
 async function readFolder(folder: string): Promise<Map<string, Uint8Array>> {
