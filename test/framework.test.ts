@@ -12,8 +12,9 @@ import { systems } from '../src/actors/systems.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 
-/** What belongs to systems: their roles, the protocols that these speak, and the package's entry point, which offers Raft. */
-const ofSystems = /^src\/(?:index\.ts|actors\/(?:learning|gossip|raft|handlers\/replica\.ts)|protocols\/[a-z-]+)(?:$|\/)/u;
+/** What belongs to systems: their roles, protocols, live sides and verbs, and the package's entry point, which offers Raft. */
+const ofSystems =
+  /^src\/(?:index\.ts|(?:cli\/)?peer|actors\/(?:learning|gossip|peers|raft|handlers\/replica\.ts)|protocols\/[a-z-]+)(?:$|\/)/u;
 
 describe('without any system', () => {
   const folder = mkdtempSync(join(realpathSync(tmpdir()), 'orrery-framework-'));
@@ -35,6 +36,8 @@ describe('without any system', () => {
       join(folder, 'src/actors/systems.ts'),
       "import type { SystemDefinition } from './system.ts';\n\nexport const systems: readonly SystemDefinition[] = [];\n",
     );
+    const verbs = 'export const systemVerbs: Record<string, (...parts: unknown[]) => void> = {};\n';
+    writeFileSync(join(folder, 'src/cli/system-verbs.ts'), verbs);
     writeFileSync(join(folder, 'register.yaml'), `name: register
 roles: { single-copy-server: examples/single-copy-register.ts, register-client: examples/single-copy-register.ts }
 nodes: { single-copy-server: 1, register-client: 2 }

@@ -3,7 +3,8 @@
  *
  * Dependencies are linked from this checkout, because no test reaches a registry.
  */
-import { execFileSync, spawnSync } from 'node:child_process';
+import { execFileSync, spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, relative, resolve } from 'node:path';
@@ -130,6 +131,22 @@ describe('the packed package', () => {
     const page = new TextDecoder().decode(files.get('/index.html')?.bytes);
     const [, script] = /src="\.(\/assets\/[^"]+\.js)"/u.exec(page)!;
     expect(files.get(script!)?.type).toBe('text/javascript; charset=utf-8');
+  });
+
+  test('starts a peer that serves its page', async () => {
+    const words = [join(installed, 'bin', 'orrery.mjs'), 'peer', 'start', '--data', 'alice', '--listen', '127.0.0.1:0'];
+    const peer = spawn(process.execPath, words, { cwd: project, stdio: ['ignore', 'pipe', 'ignore'] });
+    const ended = once(peer, 'exit');
+    try {
+      expect(String(await Promise.race([once(peer.stdout, 'data'), ended]))).toContain('invitation=ws://127.0.0.1:');
+      const page = run('peer', 'page', '--data', 'alice').stdout.trim();
+      const [, script] = /src="([^"]+)"/u.exec(await (await fetch(page)).text())!;
+      expect(await (await fetch(new URL(script!, page))).text()).toContain('Your invitation');
+    } finally {
+      peer.kill('SIGTERM');
+      await ended;
+    }
+    expect(peer.exitCode).toBe(0);
   });
 
   test('runs a role and a scenario of the project that installed it', () => {

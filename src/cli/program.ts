@@ -20,6 +20,7 @@ import { addReport } from './report-command.ts';
 import { addShrink } from './shrink-command.ts';
 import { addStatus } from './status-command.ts';
 import { addStudy } from './study-command.ts';
+import { systemVerbs } from './system-verbs.ts';
 import { addUi } from './ui-command.ts';
 import { version } from './version.ts';
 import { addWhy } from './why-command.ts';
@@ -106,6 +107,7 @@ export function createProgram(surroundings: Surroundings, end: (exitCode: number
   addDeploy(program, surroundings, end);
   addNode(program, surroundings, end);
   addStatus(program, surroundings, end);
+  for (const add of Object.values(systemVerbs)) add(program, surroundings, end);
   addShrink(program, surroundings, end);
   addCheck(program, surroundings, end);
   addUi(program, surroundings, end);

@@ -26,6 +26,8 @@ export interface Terminal {
   readonly screen?: Screen;
   /** The width of standard output, where it is a terminal. */
   readonly resultColumns?: () => number;
+  /** Opens standard input. */
+  readonly input?: () => NodeJS.ReadableStream;
   /** A monotonic clock in milliseconds. */
   readonly nowMs: () => number;
   readonly environment: Readonly<Record<string, string | undefined>>;
@@ -44,6 +46,7 @@ export function processTerminal(): Terminal {
     words: (line) => void process.stderr.write(printableLines(line) + EOL),
     ...screenOf(process.stderr, process.env),
     ...(process.stdout.isTTY ? { resultColumns: () => process.stdout.columns || 80 } : {}),
+    input: () => process.stdin,
     nowMs: () => performance.now(),
     environment: process.env,
     interrupted: interruption.signal,

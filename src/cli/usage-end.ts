@@ -7,6 +7,7 @@
  * here.
  */
 import { printableJson, shellWord } from '../kernel/plain-words.ts';
+import { systemVerbs } from './system-verbs.ts';
 import type { Terminal } from './terminal.ts';
 import { invalidVerdict, verdictLine } from './verdict-line.ts';
 
@@ -37,6 +38,10 @@ export function withoutPasswords(text: string): string {
 export function endUsage(argv: readonly string[], message: string, terminal: Terminal): void {
   const [verb] = argv;
   if (verb === undefined || verb.startsWith('-') || otherVerbs.has(verb)) return;
+  if (Object.hasOwn(systemVerbs, verb)) {
+    if (argv.includes('--json')) terminal.result(printableJson({ error: 'invalid', message }));
+    return;
+  }
   if (verb === 'check') {
     terminal.result(argv.includes('--json') ? printableJson({ check: 'invalid', messages: [message] }) : invalidCheckLine);
     return;

@@ -22,6 +22,9 @@ it.each([
   ['orrery run a.yaml --world ', ['sim', 'memory', 'tcp']],
   ['orrery data f', ['fetch']],
   ['orrery data show digits --part', ['--partition', '--partition-by']],
+  ['orrery peer key', ['key-exchange']],
+  ['orrery peer training st', ['start', 'status', 'stop']],
+  ['orrery peer encryption set --mode r', ['ratchet', 'rsa']],
   ['orrery completion ', ['bash', 'zsh', 'fish', '--help']],
   ['orrery run scen', ['']],
 ])('bash completes "%s"', async (line, words) => {

@@ -39,11 +39,12 @@ function bashScript(name: string, places: readonly Place[]): string {
   const values = places.flatMap(({ path, options }) =>
     options.filter(({ argChoices }) => argChoices !== undefined).map(({ long, argChoices }) =>
       `    ${patternOf([...path, long!])}) words='${argChoices!.join(' ')}' ;;`));
-  // The first words that are not flags select the entry: at most two levels of verbs.
+  // The first words that are not flags select the entry: at most three levels of verbs.
   return `_${name}() {
   local current="\${COMP_WORDS[COMP_CWORD]}" previous="\${COMP_WORDS[COMP_CWORD-1]}" words='' place=''
   [[ $COMP_CWORD -gt 1 ]] && place="\${COMP_WORDS[1]}"
-  [[ $COMP_CWORD -gt 2 && " ${nestedVerbs(places).join(' ')} " == *" $place "* ]] && place="$place \${COMP_WORDS[2]}"
+  [[ $COMP_CWORD -gt 2 && " ${nestedVerbs(places, 1).join(' ')} " == *" $place "* ]] && place="$place \${COMP_WORDS[2]}"
+  [[ $COMP_CWORD -gt 3 && "/${nestedVerbs(places, 2).join('/')}/" == *"/$place/"* ]] && place="$place \${COMP_WORDS[3]}"
   case "$place" in
 ${words.join('\n')}
   esac
@@ -59,8 +60,8 @@ function patternOf(path: readonly string[]): string {
   return `'${path.join(' ')}'`;
 }
 
-function nestedVerbs(places: readonly Place[]): string[] {
-  return places.filter(({ path, commands }) => path.length === 1 && commands.length > 0).map(({ path }) => path[0]!);
+function nestedVerbs(places: readonly Place[], depth: number): string[] {
+  return places.filter(({ path, commands }) => path.length === depth && commands.length > 0).map(({ path }) => path.join(' '));
 }
 
 function fishScript(name: string, places: readonly Place[]): string {

@@ -1,0 +1,214 @@
+/** One chat in a terminal, from the invitation to its close. Typed lines never go to another chat than the one announced. */
+import { setTimeout as delay } from 'node:timers/promises';
+import { counted, printable } from '../../kernel/plain-words.ts';
+import { OperationRefused } from '../../peer/refused.ts';
+import type { Call } from '../../peer/routes.ts';
+import { handshakeWords, membersOf, modeWords, shortName } from '../../peer/views.ts';
+import type { Chat, History, Line, NodeStatus, PeerList } from '../../peer/views.ts';
+import { interruption } from '../interruption.ts';
+
+export interface ChatOutput {
+  readonly message: (line: string) => void;
+  readonly notice: (line: string) => void;
+}
+
+const help = '/who shows the fingerprints, /accept FINGERPRINT [NAME] admits a stranger, /quit erases the chat, // sends a slash.';
+
+const departureWords: Readonly<Record<string, string>> = {
+  left: 'has left',
+  refused: 'has refused the chat: it has too many, or its mode is another',
+  lost: 'has lost the chat, or has been unreachable for too long',
+};
+
+/** Piped input waits while this many messages are undelivered. */
+const unsentMax = 16;
+
+/** How long leaving waits for members that do not answer. */
+const graceMs = 5_000;
+
+/** These pauses keep reading and sending within the rate limit of the API. */
+const pauseMs = { reading: 50, sending: 10 };
+
+/** Every line begins with its sender, so that a peer's text can pass neither for a notice nor for another member's text. */
+export function messageLines(from: string, text: string): string[] {
+  return text.split(/\r?\n/u).map((line) => printable(`${shortName(from)}> ${line.replaceAll('\t', '  ')}`));
+}
+
+export class Conversation {
+  readonly #call: Call;
+  readonly #output: ChatOutput;
+  readonly #ended = new AbortController();
+  /** The last notice on each subject. */
+  readonly #told = new Map<string, string>();
+  #refreshed = Promise.withResolvers<void>();
+  /** The chats that existed at the start. */
+  #older: ReadonlySet<string> = new Set();
+  #id: string | undefined;
+  #chat: Chat | undefined;
+  /** The members that have a session with this node. */
+  #connected: string[] = [];
+  #lastLine = 0;
+  #lastSent = 0;
+  /** Typed messages that the node has not taken. */
+  #untaken = 0;
+  #acceptsNext = false;
+
+  constructor(call: Call, output: ChatOutput) {
+    this.#call = call;
+    this.#output = output;
+  }
+
+  /** Ends with the input, the chat or the signal. Throws `OperationRefused`, also if messages were not delivered. */
+  async run(peers: readonly string[], typed: AsyncIterable<string>, interrupted: AbortSignal): Promise<void> {
+    const talk = async (): Promise<void> => {
+      await this.#begin(peers);
+      await Promise.race([this.#follow(), this.#type(typed)]);
+    };
+    await Promise.race([talk(), interruption(interrupted)]).finally(() => this.#ended.abort());
+    if (this.#id === undefined) return;
+    const { undelivered } = await this.#call<{ undelivered: number }>('chat.close', { chat: this.#id }).catch((error: unknown) => {
+      if (error instanceof OperationRefused && error.kind === 'declined') return { undelivered: 0 }; // The page has closed it.
+      throw error;
+    });
+    this.#notice('The keys and messages of this chat are erased.');
+    // The node may stop next. A session keeps the order, so a member that answers a ping has also received the close.
+    const ping = (peer: string): Promise<unknown> => this.#call('peers.ping', { peer }, AbortSignal.timeout(graceMs));
+    if (this.#chat?.state === 'open') await Promise.allSettled(this.#connected.map(ping));
+    const unconfirmed = this.#chat?.members.some(({ state }) => state === 'joined') ? undelivered : this.#outstanding(Math.max);
+    const lost = unconfirmed + this.#untaken;
+    if (lost > 0) throw new OperationRefused('declined', `${counted(lost, 'message')} may not have been delivered`);
+  }
+
+  #notice(text: string): void {
+    this.#output.notice(printable(`* ${text}`));
+  }
+
+  #tell(subject: string, text: string): void {
+    if (this.#told.get(subject) !== text) this.#notice(text);
+    this.#told.set(subject, text);
+  }
+
+  async #begin(targets: readonly string[]): Promise<void> {
+    const { invitation, fingerprint } = await this.#call<NodeStatus>('node.status');
+    this.#notice(`Your fingerprint: ${fingerprint}`);
+    this.#older = new Set((await this.#call<History>('chat.history')).chats.map(({ chat }) => chat));
+    if (targets.length === 0) {
+      await this.#meetStrangers(await this.#call<PeerList>('peers.list'));
+      this.#acceptsNext = true;
+      this.#notice('Waiting. The first peer that calls is accepted. The other person runs:');
+      return this.#output.notice(`  orrery chat '${invitation}'`);
+    }
+    const { peers: known } = await this.#call<PeerList>('peers.list');
+    const peers: string[] = [];
+    for (const target of targets) {
+      if (!/[:#]/u.test(target)) peers.push(known.find(({ name }) => shortName(name) === target)?.name ?? target);
+      else peers.push((await this.#call<{ peer: string }>('keyExchange.start', { invitation: target }, this.#ended.signal)).peer);
+    }
+    this.#id = (await this.#call<{ chat: string }>('chat.start', { peers })).chat;
+  }
+
+  async #follow(): Promise<void> {
+    const { signal } = this.#ended;
+    for (let after: number | undefined; !signal.aborted; await delay(pauseMs.reading)) {
+      after = (await this.#call<NodeStatus>('node.status', after === undefined ? {} : { after }, signal)).version;
+      const list = await this.#call<PeerList>('peers.list', {}, signal);
+      const { chats, lines } = await this.#call<History>('chat.history', { after: this.#lastLine }, signal);
+      if (signal.aborted) return;
+      // An older chat is taken up only if a peer has written in it; its other end may be gone.
+      const isActive = ({ chat, state }: Chat): boolean =>
+        !this.#older.has(chat) || (state === 'open' && lines.some((line) => line.chat === chat && line.from !== null));
+      this.#id ??= chats.find(isActive)?.chat;
+      await this.#meetStrangers(list);
+      if (this.#id === undefined) continue;
+      const chat = chats.find((one) => one.chat === this.#id);
+      if (chat !== undefined) this.#show(chat, lines, list);
+      if (chat?.state !== 'open') return this.#notice('The chat has ended.');
+      for (const other of chats.filter((one) => one !== chat && !this.#older.has(one.chat))) {
+        this.#tell(other.chat, `Another chat with ${membersOf(other)} is waiting: "orrery peer page" shows all chats.`);
+      }
+      this.#refreshed.resolve();
+      this.#refreshed = Promise.withResolvers();
+    }
+  }
+
+  async #meetStrangers({ requests }: PeerList): Promise<void> {
+    for (const { key, fingerprint } of requests) {
+      if (this.#acceptsNext && this.#id === undefined && !this.#told.has(key)) {
+        this.#acceptsNext = false;
+        await this.#accept(key);
+      } else this.#tell(key, `A stranger asks to connect. To admit it: /accept ${fingerprint.replaceAll(' ', '')}`);
+    }
+  }
+
+  async #accept(peer: string, name?: string): Promise<void> {
+    const { fingerprint } = await this.#call<{ fingerprint: string }>('keyExchange.accept', { peer, ...(name && { name }) });
+    this.#notice(`Accepted the peer with the fingerprint ${fingerprint}`);
+  }
+
+  #show(chat: Chat, lines: readonly Line[], { peers }: PeerList): void {
+    this.#chat = chat;
+    this.#connected = [];
+    this.#tell('chat', `Chat with ${membersOf(chat)}, mode ${chat.mode}. ${modeWords[chat.mode]} /help lists the commands.`);
+    for (const { peer, fingerprint, state } of chat.members) {
+      const name = shortName(peer);
+      const { status, handshake } = peers.find((one) => one.name === peer) ?? {};
+      if (status === 'connected') this.#connected.push(peer);
+      this.#tell(`fingerprint ${peer}`, `Compare by phone or in person. ${name} has the fingerprint ${fingerprint}`);
+      if (handshake === 'compatible') this.#tell('handshake', handshakeWords.compatible);
+      if (state === 'invited') this.#tell(`state ${peer}`, `Waiting for ${name} to join.`);
+      if (state === 'joined') this.#tell(`state ${peer}`, `${name} is ${status === 'connected' ? 'here' : 'offline; messages wait'}.`);
+    }
+    for (const { line, from, text } of lines.filter((one) => one.chat === chat.chat)) {
+      if (from !== null) for (const shown of messageLines(from, text)) this.#output.message(shown);
+      this.#lastLine = line;
+    }
+    for (const { peer, state } of chat.members.filter((member) => !isPresent(member))) {
+      this.#tell(`state ${peer}`, `${shortName(peer)} ${departureWords[state]}.`);
+    }
+  }
+
+  /** The number of sent messages that the slowest (`Math.min`) or the fastest (`Math.max`) of the members has not acknowledged. */
+  #outstanding(pick: typeof Math.min, members: Chat['members'] = this.#chat?.members ?? []): number {
+    return members.length === 0 ? 0 : Math.max(0, this.#lastSent - pick(...members.map(({ acknowledged }) => acknowledged)));
+  }
+
+  /** Commands take effect at once. Messages wait for the chat, and the end of the input waits for their delivery. */
+  async #type(typed: AsyncIterable<string>): Promise<void> {
+    let sending = Promise.resolve();
+    for await (const line of typed) {
+      if (line.trim() === '/quit') return Promise.race([sending.then(() => this.#drained()), delay(graceMs, undefined, { ref: false })]);
+      if (/^\/(?!\/)/u.test(line)) await this.#obey(line.trim().split(/\s+/u)).catch((error: Error) => this.#notice(error.message));
+      else if (line.trim() !== '') {
+        this.#untaken += 1;
+        sending = sending.then(() => this.#send(line.replace(/^\//u, '')));
+      }
+    }
+    await sending;
+    await this.#drained();
+  }
+
+  async #drained(): Promise<void> {
+    while (this.#outstanding(Math.min, this.#chat?.members.filter(isPresent)) > 0) await this.#refreshed.promise;
+  }
+
+  async #send(text: string): Promise<void> {
+    if (this.#chat === undefined) await this.#refreshed.promise;
+    while (this.#outstanding(Math.max) >= unsentMax) await this.#refreshed.promise;
+    try {
+      this.#lastSent = (await this.#call<{ number: number }>('chat.send', { chat: this.#id, text }, this.#ended.signal)).number;
+      this.#untaken -= 1;
+    } catch (error) {
+      if (!this.#ended.signal.aborted) this.#notice(`Not sent: ${(error as Error).message}`);
+    }
+    await delay(pauseMs.sending);
+  }
+
+  async #obey([command, peer, name]: readonly string[]): Promise<void> {
+    if (command === '/accept' && peer !== undefined) return this.#accept(peer, name);
+    if (command !== '/who') return this.#notice(help);
+    if (this.#chat === undefined) return this.#notice('No peer has called yet.');
+    for (const member of this.#chat.members) this.#notice(`${member.peer} (${member.state}): ${member.fingerprint}`);
+  }
+}
+
+const isPresent = ({ state }: Chat['members'][number]): boolean => state === 'invited' || state === 'joined';

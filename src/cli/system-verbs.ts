@@ -1,0 +1,8 @@
+/** The verbs that belong to a system. The command line works with any other list, the empty one included. */
+import type { Command } from 'commander';
+import { addChat, addPeer } from './peer/commands.ts';
+import type { Surroundings } from './surroundings.ts';
+
+type AddVerb = (program: Command, surroundings: Surroundings, end: (exitCode: number) => void) => void;
+
+export const systemVerbs: Readonly<Record<string, AddVerb>> = { peer: addPeer, chat: addChat };
