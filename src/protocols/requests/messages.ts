@@ -15,8 +15,11 @@ export const piecesMax = 16;
 export const between = (minimum: number, maximum: number) => Schema.Int.check(Schema.isBetween({ minimum, maximum }));
 
 /** Text from a peer reaches terminals, so it has no control characters. */
-export const Line = Schema.String.check(Schema.isMaxLength(lineLengthMax), Schema.isPattern(/^[^\p{Cc}\p{Cs}]*$/u));
 export const lineOf = (text: string): string => text.slice(0, lineLengthMax).replaceAll(/[\p{Cc}\p{Cs}]/gu, ' ');
+export const Line = Schema.String.check(
+  Schema.isMaxLength(lineLengthMax),
+  Schema.makeFilter((text: string) => lineOf(text) === text, { expected: 'one line without control characters' }),
+);
 
 export const BundleName = Schema.String.check(Schema.isPattern(/^[A-Za-z0-9][\w.-]{0,63}$/u));
 export const WorkState = Schema.Literals(['started', 'paused', 'stopped']);
