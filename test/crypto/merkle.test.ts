@@ -23,7 +23,7 @@ test('a proof holds for its leaf in its place only', () => {
     const leaves = Array.from({ length: count }, (_, index) => Uint8Array.of(index));
     const tree = merkleTree(sha256, leaves);
     const proof = tree.proofOf(pick % count);
-    const holds = (change, leaf = leaves[proof.index]) => verifyMerkleProof(sha256, tree.root, leaf, { ...proof, ...change });
+    const holds = (change: object, leaf = leaves[proof.index]!) => verifyMerkleProof(sha256, tree.root, leaf, { ...proof, ...change });
     expect(holds({})).toBe(true);
     expect(holds({}, Uint8Array.of(99))).toBe(false);
     for (const index of [(proof.index + 1) % count, -1, count, 0.5]) expect(holds({ index })).toBe(false);
@@ -32,8 +32,8 @@ test('a proof holds for its leaf in its place only', () => {
 });
 
 test('neither an inner node as a leaf nor a repeated last leaf gives the same root', () => {
-  const rootOf = (...leaves) => merkleTree(sha256, leaves).root;
-  const [a, b, c] = reference;
+  const rootOf = (...leaves: Uint8Array[]) => merkleTree(sha256, leaves).root;
+  const [a, b, c] = [reference[0]!, reference[1]!, reference[2]!];
   expect(rootOf(concatBytes(rootOf(a), rootOf(b)))).not.toEqual(rootOf(a, b));
   expect(rootOf(a, b, c, c)).not.toEqual(rootOf(a, b, c));
 });

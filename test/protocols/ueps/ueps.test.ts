@@ -1,12 +1,11 @@
-import { createHmac } from 'node:crypto';
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { concatBytes, equalBytes, fromHex, toHex } from '../../../src/kernel/bytes.ts';
+import { primitivesNode as primitives } from '../../../src/platform/primitives.ts';
 import { dispatch } from '../../../src/protocols/ueps/dispatcher.ts';
 import { packetDefaults, payloadBytesMax, readPacket, writePacket } from '../../../src/protocols/ueps/packet.ts';
+import type { Generation, Packet } from '../../../src/protocols/ueps/packet.ts';
 
-const mac = (_hash, key, bytes) => new Uint8Array(createHmac('sha256', key).update(bytes).digest());
-const primitives = { mac, verifyMac: (hash, key, bytes, given) => equalBytes(mac(hash, key, bytes), given) };
 const key = Uint8Array.from({ length: 32 }, (_, index) => index);
 const hello = { ...packetDefaults, intent: 0x20, payload: new TextEncoder().encode('hello') };
 
@@ -15,22 +14,25 @@ const knownAnswers = {
   2: '010001090200010503000105040001200500020000060020ddb75d9c0fba8b177718592ab51864a57f013e015a926dca10ac48bad0dca8fbff000568656c6c6f',
 };
 
+type Field = number[] | 'mac';
+const header = [[1, 9], [2, 5], [3, 5], [4, 0x20], [5, 0, 0]];
+
+/** A packet of any fields with a right HMAC, in the place of 'mac'. */
+function packetOf(generation: Generation, fields: Field[]) {
+  const field = ([tag, ...value]: number[]) => Uint8Array.of(tag!, ...(generation === 2 ? [0] : []), value.length, ...value);
+  const mac = primitives.mac('SHA256', key, concatBytes(...fields.filter((one) => one !== 'mac').map(field), hello.payload));
+  const payload = generation === 1 ? Uint8Array.of(0xff, ...hello.payload) : field([0xff, ...hello.payload]);
+  return concatBytes(...fields.map((one) => field(one === 'mac' ? [6, ...mac] : one)), payload);
+}
+
 describe.each([1, 2] as const)('generation %i', (generation) => {
-  const read = (bytes) => readPacket(primitives, key, generation, bytes);
-  const write = (packet) => writePacket(primitives, key, generation, packet);
-  const field = ([tag, ...value]) => Uint8Array.of(tag, ...(generation === 2 ? [0] : []), value.length, ...value);
-  const header = [[1, 9], [2, 5], [3, 5], [4, 0x20], [5, 0, 0]];
-  /** A packet of any fields with a right HMAC, in the place of 'mac'. */
-  const packetOf = (fields) => {
-    const signed = concatBytes(...fields.filter((one) => one !== 'mac').map(field), hello.payload);
-    const payload = generation === 1 ? Uint8Array.of(0xff, ...hello.payload) : field([0xff, ...hello.payload]);
-    return concatBytes(...fields.map((one) => field(one === 'mac' ? [6, ...mac('', key, signed)] : one)), payload);
-  };
+  const read = (bytes: Uint8Array) => readPacket(primitives, key, generation, bytes);
+  const write = (packet: Packet) => writePacket(primitives, key, generation, packet);
 
   test('writes and reads the known answer, and refuses that of the other generation', () => {
     expect(toHex(write(hello))).toBe(knownAnswers[generation]);
     expect(read(fromHex(knownAnswers[generation]))).toEqual(hello);
-    expect(read(fromHex(knownAnswers[3 - generation]))).toBeTypeOf('string');
+    expect(read(fromHex(knownAnswers[generation === 1 ? 2 : 1]))).toBeTypeOf('string');
   });
 
   const byte = fc.nat(255);
@@ -44,7 +46,7 @@ describe.each([1, 2] as const)('generation %i', (generation) => {
   test('carries the largest payload and no more', () => {
     const payload = new Uint8Array(payloadBytesMax[generation]).fill(7);
     const bytes = write({ ...hello, payload });
-    expect(equalBytes(read(bytes).payload, payload)).toBe(true);
+    expect(equalBytes((read(bytes) as Packet).payload, payload)).toBe(true);
     expect(read(concatBytes(bytes, Uint8Array.of(0)))).toBe(generation === 1 ? 'tooLarge' : 'trailingBytes');
     expect(() => write({ ...hello, payload: new Uint8Array(payload.length + 1) })).toThrow('too large');
   });
@@ -61,16 +63,16 @@ describe.each([1, 2] as const)('generation %i', (generation) => {
   });
 
   test.each([0, 3, 5, 6])('skips an unknown tag at place %i, and refuses every changed bit', (place) => {
-    const bytes = packetOf([...header, 'mac'].toSpliced(place, 0, [0x42, 1, 2, 3]));
+    const bytes = packetOf(generation, [...header, 'mac' as const].toSpliced(place, 0, [0x42, 1, 2, 3]));
     expect(read(bytes)).toEqual(hello);
     for (let bit = 0; bit < bytes.length * 8; bit += 1) {
-      expect(read(bytes.with(bit >> 3, bytes[bit >> 3] ^ (1 << (bit & 7))))).toBeTypeOf('string');
+      expect(read(bytes.with(bit >> 3, bytes[bit >> 3]! ^ (1 << (bit & 7))))).toBeTypeOf('string');
     }
   });
 
   test.each([
     ...header.flatMap((one, index) => [
-      ['emptyTag', [...header.with(index, [one[0]]), 'mac']],
+      ['emptyTag', [...header.with(index, [one[0]!]), 'mac']],
       ['wrongLength', [...header.with(index, [...one, 0]), 'mac']],
       ['duplicateTag', [...header, one, 'mac']],
       ['missingTag', [...header.toSpliced(index, 1), 'mac']],
@@ -81,7 +83,7 @@ describe.each([1, 2] as const)('generation %i', (generation) => {
     ['missingMac', header],
     ['otherVersion', [...header.with(0, [1, 8]), 'mac']],
   ])('refuses as %s: %j', (refusal, fields) => {
-    expect(read(packetOf(fields))).toBe(refusal);
+    expect(read(packetOf(generation, fields as Field[]))).toBe(refusal);
   });
 
   test('refuses noise without throwing', () => {
