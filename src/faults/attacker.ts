@@ -20,6 +20,8 @@ export interface AttackerWorld {
   roleOf(node: NodeId): RoleDefinition;
   /** A node's vault; only the entries on disk if it is down. */
   entriesOf(node: NodeId): readonly VaultEntry[];
+  /** All values in a node's memory and on its disk, without the bytes of blobs. */
+  valuesOf(node: NodeId): readonly Value[];
   /** Of all its incarnations, oldest first. */
   markedBy(node: NodeId): readonly MarkedSecret[];
   /** Delivers a message under any sender's name. Injections arrive in order, each at least 1 µs later. */

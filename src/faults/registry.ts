@@ -18,8 +18,9 @@ import { pause } from './kinds/pause.ts';
 import { powerOff } from './kinds/power-off.ts';
 import { restart } from './kinds/restart.ts';
 import { slow } from './kinds/slow.ts';
+import { steal } from './kinds/steal.ts';
 
-const builtinKinds = [kill, powerOff, restart, pause, slow, compute, clock, disk, partition, gate, link, frame, intrude] as const;
+const builtinKinds = [kill, powerOff, restart, pause, slow, compute, clock, disk, partition, gate, link, frame, intrude, steal] as const;
 
 type EffectOf<Kind> = Kind extends FaultKind<infer Effect, infer _Words> ? Effect : never;
 

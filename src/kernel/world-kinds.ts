@@ -15,6 +15,7 @@ export const worldKinds: Readonly<Record<string, string>> = {
   'world-restored': 'an incarnation started, with the records restored from its disk',
   'world-run-ended': 'the run is over: `complete` says whether it was cut short',
   'world-save-acknowledged': 'a record is on a disk',
+  'world-thief-tried': 'a thief tried the secrets of this node on a message: its `period`, and whether it was `read`',
 };
 
 /** Kinds that a world observes of itself; no role may record them. */

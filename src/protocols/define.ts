@@ -15,6 +15,7 @@ import type { Property } from '../kernel/properties.ts';
 import { acceptanceOf } from './acceptance.ts';
 import type { CheckpointDefinition } from './checkpoints.ts';
 import type { ProgramRequest } from '../kernel/programs.ts';
+import type { Thief } from './thief.ts';
 
 const messageKindPattern = /^[A-Z][A-Za-z0-9]*$/u;
 
@@ -222,6 +223,8 @@ export interface ProtocolDefinition {
   readonly phrases: readonly Property[];
   readonly measures: readonly Measure[];
   readonly outcome?: RunOutcome;
+  /** What the fault `steal` does with the secrets of a node. */
+  readonly thief?: Thief;
 }
 
 /** Checks a protocol's shape once, where it is defined. */

@@ -54,6 +54,7 @@ export class Attackers implements TransportPort {
       now: () => timeline.now,
       roleOf: (node) => this.#node(node).hosted.role,
       entriesOf: (node) => this.#node(node).secrets?.vault.entries() ?? [],
+      valuesOf: (node) => [...this.#node(node).values()],
       markedBy: (node) => this.#node(node).secrets?.marked ?? [],
       inject: (from, to, message) => this.#inject(from, to, message),
       wakeAfter: (delayUs) => void timeline.push(timeline.now + delayUs, this.#nextKey(), { kind: 'attacker', fault }),

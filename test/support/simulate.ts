@@ -107,7 +107,9 @@ export function decodeSection(
   return definition.prepare?.(section, { files, counts, gunzip, write, module: withoutModules }) ?? section;
 }
 
-function rolesOf({ roles = [] }: Simulation): RoleDefinition[] {
+function rolesOf({ roles = [], counts }: Simulation): RoleDefinition[] {
+  // Peers need no committee, whose section would be refused without aggregators.
+  if ('peer' in counts) return [[...roles, ...builtinRoles].find(({ name }) => name === 'peer')!];
   return builtinRoles.map((role) => roles.find(({ name }) => name === role.name) ?? role);
 }
 

@@ -6,6 +6,7 @@ import {
 } from './invariants.ts';
 import { chatMessages } from './messages.ts';
 import { chatSection } from './options.ts';
+import { chatThief, theftOccasions } from './thief.ts';
 
 export const chatProtocol: ProtocolDefinition = defineProtocol({
   name: 'chat',
@@ -33,6 +34,7 @@ export const chatProtocol: ProtocolDefinition = defineProtocol({
   },
   section: chatSection,
   invariants: [readOnceInOrder, ...[readAsWritten, oneMode, freshNonces].map(amongHonest)],
-  phrases: [amongHonest(acknowledgedIsRead), amongHonest(sentIsRead), ...chatOccasions],
+  phrases: [amongHonest(acknowledgedIsRead), amongHonest(sentIsRead), ...chatOccasions, ...theftOccasions],
+  thief: chatThief,
   measures: [],
 });
