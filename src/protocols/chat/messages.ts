@@ -54,11 +54,9 @@ const upTo = (maximum: number): Schema.Int => Schema.Int.check(Schema.isBetween(
 const [key, rsaBlock, nonce, count, member] = [bytes(keyBytes), bytes(256), bytes(nonceBytes), upTo(0xffff_ffff), upTo(membersMax - 1)];
 const rsaKey = Schema.NullOr(rsaBlock);
 const sealed = Schema.Array(bytes(1, pieceBytes)).check(Schema.isMaxLength(Math.ceil((textBytesMax + tagBytes) / pieceBytes)));
-const absent = Schema.optionalKey(Schema.Never);
-const envelope = Schema.Union([
-  Schema.Struct({ key, previous: count, index: count, nonce, sealed, wrapped: absent }),
-  Schema.Struct({ key: absent, nonce, sealed, wrapped: Schema.optionalKey(rsaBlock) }),
-]);
+const optional = Schema.optionalKey;
+const header = { key: optional(key), previous: optional(count), index: optional(count) };
+const envelope = Schema.Struct({ ...header, nonce, sealed, wrapped: optional(rsaBlock) });
 const members = Schema.Array(Schema.Struct({ key: DigestSchema, address: Schema.NullOr(Schema.String.check(Schema.isMaxLength(300))) }))
   .check(Schema.isMinLength(2), Schema.isMaxLength(membersMax));
 const prekeys = Schema.Struct({ verifyingKey: key, serial: count, signed: key, signature: bytes(64), oneTime: key });

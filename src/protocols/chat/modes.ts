@@ -83,7 +83,8 @@ export function openText(primitives: Primitives, keys: Keys, number: number, env
   const bound = concatBytes(keys.terms, countBytes(number));
   const sealed = envelope.sealed.length === 1 ? envelope.sealed[0]! : concatBytes(...envelope.sealed);
   if ('rootKey' in cipher) {
-    const opened = 'key' in envelope ? ratchetDecrypt(primitives, cipher, bound, { ...envelope, sealed }) : undefined;
+    if (!('key' in envelope && 'previous' in envelope && 'index' in envelope)) return undefined;
+    const opened = ratchetDecrypt(primitives, cipher, bound, { ...envelope, sealed });
     return opened && { keys: { ...keys, cipher: opened.state }, text: opened.plaintext };
   }
   const key = receiveKeyOf(primitives, cipher, envelope);
