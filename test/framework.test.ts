@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { systems } from '../src/actors/systems.ts';
+import { securityProperties, securityRecords } from '../src/protocols/security.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 
@@ -59,7 +60,13 @@ expect: [{ sometimes: somebody got what somebody put }]
 });
 
 /** Words that mean something else outside of their system: frames are lost, and a node's configuration has a key `bootstrap`. */
-const otherwiseUsed = new Set(['loss', 'bootstrap']);
+const otherwiseUsed = new Set([
+  'loss', 'bootstrap',
+  // Every link has a peer, and every node may dial through a proxy.
+  'peer', 'proxy', 'a dial failed at the proxy',
+  // The framework defines these, and systems use them.
+  ...Object.keys(securityRecords), ...securityProperties.map(({ name }) => name),
+]);
 
 it('the framework names no role, message, observation, promise, measure or adversary of a system', () => {
   const parts = systems.flatMap(({ roles }) => roles).flatMap((role) => [role, ...role.protocols]);
