@@ -93,8 +93,8 @@ function microseconds(work: Work): number {
   }
 }
 
-const warmUpCalls = 1_000;
-const repetitionsLeast = 7;
+const warmUpCalls = 2_000;
+const repetitionsLeast = 15;
 
 function figuresOf({ what, work, bare }: Case, repeat: number): Figure[] {
   for (let call = 0; call < warmUpCalls; call += 1) for (const each of [work, bare?.work]) each?.();
