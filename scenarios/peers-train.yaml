@@ -6,8 +6,8 @@ nodes: { peer: 5 }
 peerWork: { rounds: 20, authorizing: 3, samples: 200 }
 network: { profile: lan }
 faults:
-  - { id: worker-dies, at: 2500ms, kill: peer-02 }
-  - { id: coordinator-restarts, at: 3500ms, kill: peer-00, restart: 1s }
+  - { id: worker-dies, at: 2500ms, kill: { id: peer-02 } }
+  - { id: coordinator-restarts, at: 3500ms, kill: { id: peer-00 }, restart: 1s }
 limits: { virtualTime: 20s }
 expect:
   - always: a peer works only for those that its owner authorised

@@ -55,6 +55,10 @@ export const areas: readonly (readonly [area: string, about: string, verbs: read
     ['dataset.distribute', 'distribute [peers...]', 'split a data set among peers', 'bob --csv iris.csv --label species', [
       ['--csv <file>', 'the data set (default: built-in digits)'],
       ['--label <column>', 'the column to predict'],
+      ['--ignore <columns...>', 'columns to leave out'],
+      ['--categories <columns...>', 'columns whose numbers are names of categories'],
+      ['--missing <action>', 'what happens to rows with a missing value', ['skip', 'refuse']],
+      ['--decimal <mark>', 'the decimal mark', ['point', 'comma']],
       ['--samples <n>', 'number of built-in digits'],
       ['--workers <n>', 'maximum number of peers that get a shard'],
       ['--seed <n>', 'seed of the split'],

@@ -11,6 +11,7 @@ import type { DatasetSplit } from '../../ml/data/dataset.ts';
 import { drawDigits } from '../../ml/data/digits.ts';
 import { splitOwnSamples } from '../../ml/data/own-samples.ts';
 import { ownersByHash } from '../../ml/data/sharding.ts';
+import type { TableOptions } from '../../ml/data/table/reading.ts';
 import { bytesOfFloats, floatsOfBytes } from '../../ml/floats.ts';
 import { coordinateMax, faultOfDelta } from '../../ml/merging/merge.ts';
 import { modelFileMarks, modelFileOf, parametersOfFile } from '../../ml/models/model-file.ts';
@@ -53,7 +54,11 @@ function defineTask<Input extends ValueMap, Result extends Value>(
   return { name: `peers/${name}`, version: 1, small: () => false, work, run: apply, apply };
 }
 
-export type DataSource = { readonly csv?: BlobRef; readonly label?: string; readonly samples: number; readonly seed: number };
+export const tableOptions = ['label', 'ignore', 'categories', 'missing', 'decimal'] as const;
+
+export type DataSource = { readonly csv?: BlobRef; readonly samples: number; readonly seed: number } & {
+  readonly [Option in (typeof tableOptions)[number]]?: NonNullable<TableOptions[Option]>;
+};
 export type Shard = { readonly key: string; readonly data: BlobRef; readonly samples: number };
 export type SplitData = {
   readonly inputs: number;
@@ -67,14 +72,14 @@ export type SplitData = {
 /** How a table was read, for the owner. */
 export type Notes = { readonly notes: readonly string[] };
 
-function load({ csv, label, samples, seed }: DataSource, context: TaskContext): DatasetSplit & Notes & { description: object } {
+function load({ csv, samples, seed, ...options }: DataSource, context: TaskContext): DatasetSplit & Notes & { description: object } {
   if (csv === undefined) {
     const split = drawDigits(seed, samples, Math.ceil(samples / 4));
     return { ...split, notes: [], description: { means: [255 * split.train.mean], deviations: [255 * split.train.deviation] } };
   }
   const bytes = context.read(csv);
   if (bytes[0] === 0x1f && bytes[1] === 0x8b) throw new TaskRefused('csv: the file is compressed; unpack it first');
-  const table = parseCsv({ name: 'csv', bytes }, { label }, (packed) => packed);
+  const table = parseCsv({ name: 'csv', bytes }, options, (packed) => packed);
   const split = splitOwnSamples(table, {}, seed);
   const { means = [], deviations = [] } = split.scales?.features ?? {};
   const description = { classes: table.outputs, features: table.reading.features, means: [...means], deviations: [...deviations] };

@@ -167,6 +167,9 @@ test('mistakes of the owner are declined with their remedy', () => {
   expect(asking('dataset.distribute', { csv, label: 'pett' })).toThrow('pett');
   expect(asking('dataset.distribute', { csv: { ...csv, bytes: 9e6 } })).toThrow('the limit is 8388608');
   expect(asking('dataset.distribute', { csv: network.blobs.write(Uint8Array.of(0x1f, 0x8b)) })).toThrow('unpack it first');
+  expect(asking('dataset.distribute', { csv })).toThrow('with `label`');
+  expect(asking('dataset.distribute', { ignore: ['age'] })).toThrow('`ignore` applies only with `csv`');
+  expect(asking('dataset.distribute', { csv, label: 'pet', ignore: ['age'] })()).toMatchObject({ features: 1 });
   asking('training.start', { rate: 1_000, fresh: true })();
   expect(statusAfter(network, 1)).toMatchObject({ phase: 'stopped', problem: expect.stringContaining('lower the learning rate') });
 });

@@ -1,7 +1,7 @@
 /** Distributes a data set: asks which peers will work, chooses the nearest, and sends each its shard. The coordinator keeps one too. */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { pieceNames } from '../../../protocols/peer-training/rules.ts';
-import { splitTask } from '../../../protocols/peer-training/tasks.ts';
+import { splitTask, tableOptions } from '../../../protocols/peer-training/tasks.ts';
 import type { DataSource, Notes, Shard, SplitData } from '../../../protocols/peer-training/tasks.ts';
 import type { ReplyBody } from '../../../protocols/requests/messages.ts';
 import { compute, continuation, gather, isError, resume, save } from './continuations.ts';
@@ -40,7 +40,8 @@ const surveyed = continuation('surveyed', (node, { id, source, keys, workers }: 
 });
 
 /** The reader of tables names its options as a scenario does. */
-const inOwnWords = (text: string): string => text.replaceAll('training.label', '`label`');
+const inOwnWords = (text: string): string => text.replaceAll(/\btraining\.(\w+)/gu, (whole, option: string) =>
+  (tableOptions.some((known) => known === option) ? `\`${option}\`` : `a scenario with ${whole}`));
 
 type Report = Notes & { readonly id: string };
 

@@ -4,7 +4,7 @@ import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { CountSchema, DigestSchema } from '../../../protocols/define.ts';
 import { excessOf, parametersOf, Settings, trainingLimits } from '../../../protocols/peer-training/rules.ts';
-import { gradientTask, modelFileTask, nextModelTask } from '../../../protocols/peer-training/tasks.ts';
+import { gradientTask, modelFileTask, nextModelTask, tableOptions } from '../../../protocols/peer-training/tasks.ts';
 import type { Evaluated } from '../../../protocols/peer-training/tasks.ts';
 import { between } from '../../../protocols/requests/messages.ts';
 import { answered, compute, continuation, isError, save } from './continuations.ts';
@@ -31,12 +31,18 @@ function oversizeOf(file: BlobRef | undefined): string | undefined {
   return file !== undefined && file.bytes > fileBytesMax ? `the file has ${file.bytes} bytes, and the limit is ${fileBytesMax}` : undefined;
 }
 
+const Columns = Schema.Array(Name).check(Schema.isMaxLength(1_000));
+
 const datasetDistribute = operation({
   name: 'dataset.distribute',
   about: 'Divides a data set between this node and the nearest peers that have authorised it.',
   input: {
     csv: optional(FileContent, 'A table to classify. Default: the built-in digits.'),
     label: optional(Name, 'The column of the table that holds the classes.'),
+    ignore: optional(Columns, 'Columns to leave out.'),
+    categories: optional(Columns, 'Columns whose numbers are names of categories.'),
+    missing: optional(Schema.Literals(['skip', 'refuse']), 'What happens to rows with a missing value.'),
+    decimal: optional(Schema.Literals(['point', 'comma']), 'The decimal mark. Default: detected.'),
     samples: optional(between(40, 8_000), 'Training images of the built-in digits. Default: 1000.'),
     peers: optional(Peers, 'The peers to choose from. Default: all.'),
     workers: optional(between(1, trainingLimits.workersMax), 'How many peers get a shard, at most. Default: 8.'),
@@ -50,9 +56,8 @@ const datasetDistribute = operation({
   run(node, { peers, workers = 8, ...source }, id) {
     const obstacle = occupationOf(node) ?? oversizeOf(source.csv);
     if (obstacle !== undefined) return node.decline(id, obstacle);
-    if ((source.csv === undefined ? source.label : source.samples) !== undefined) {
-      return node.decline(id, '`label` applies only with `csv`, and `samples` only without it');
-    }
+    const unused = (source.csv === undefined ? tableOptions : ['samples']).find((option) => option in source);
+    if (unused !== undefined) return node.decline(id, `\`${unused}\` applies only ${source.csv ? 'without' : 'with'} \`csv\``);
     const keys = keysOf(node, id, peers);
     if (keys !== undefined) distribute(node, { id, keys, workers, source: { samples: 1_000, seed: 1, ...source } });
   },

@@ -1,0 +1,47 @@
+/** Training between simulated peers, with chaos, and with real cryptography under both handshakes. */
+import { expect, test } from 'vitest';
+import { runScenario } from '../../src/testing/run-scenario.ts';
+import { seedsFrom, verdictOf } from '../support/shipped-scenarios.ts';
+
+const shipped = 'scenarios/peers-train.yaml';
+const chaos = `
+name: work-chaos
+draws: 2
+nodes: { peer: 4 }
+peerWork: { rounds: 15, authorizing: 2, samples: 40, control: true }
+network: { profile: wan }
+chaos:
+  until: 8s
+  strikes: 6..20
+  atOnce: { peer: all }
+  kinds: [kill, powerOff, pause, slow, partition, gate, link, disk, tornWrites, lyingSync, clock, compute]
+limits: { virtualTime: 90s }
+expect:
+  - sometimes: an unauthorised request was refused
+  - sometimes: a coordinator resumed its training
+  - sometimes: a request timed out
+  - eventually: the peers finish their training
+`;
+
+test('the training finishes under every kind of fault', async () => {
+  const reached = new Set<string>();
+  for (const seed of seedsFrom(1, 40)) {
+    const { findings, sometimes } = await runScenario(chaos, { seed, records: [] });
+    expect(findings, `seed ${seed}`).toEqual([]);
+    for (const [name, count] of Object.entries(sometimes)) if (count > 0) reached.add(name);
+  }
+  expect(reached.size).toBe(3);
+});
+
+test.each(['hardened', 'compatible'])('real cryptography gives the rounds of the stand-ins, with the handshake %s', async (handshake) => {
+  const roundsWith = async (set: object): Promise<readonly unknown[]> => {
+    const run = await runScenario(shipped, { set: { ...set, 'sessions.handshake': handshake }, records: ['peer-round-closed'] });
+    expect([run.findings, run.observations.length]).toEqual([[], 20]);
+    return run.observations.map(({ at, data }) => [at, data]);
+  };
+  expect(await roundsWith({ cryptography: 'real' })).toEqual(await roundsWith({}));
+});
+
+test('its steps are pure', async () => {
+  expect(await verdictOf(shipped, 1, 'trained', { pure: true })).toMatchObject({ findings: [], verdict: 'pass' });
+});
