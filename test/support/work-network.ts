@@ -32,6 +32,7 @@ export class WorkNetwork {
   readonly rejected: string[] = [];
   /** One way, for messages to the node. */
   readonly latencyMs: Record<string, number> = {};
+  readonly undialable = new Set<string>();
   readonly fullDisks = new Set<string>();
   /** Undefined drops the message. */
   alter: (message: Message, from: string, to: string) => Message | undefined = (message) => message;
@@ -83,7 +84,7 @@ export class WorkNetwork {
       contactByKey: (wanted) => contacts().find(({ key }) => key === wanted),
       session: (peer) => (isConnected(peer) ? session : undefined),
       connect: (peer) => this.#later(self, 1_000, (node) => {
-        if (!this.nodes.has(peer)) return part.sessionDown!(node, peer, 'refused');
+        if (!this.nodes.has(peer) || this.undialable.has(peer)) return part.sessionDown!(node, peer, 'refused');
         this.#connected.add(`${self} ${peer}`).add(`${peer} ${self}`);
         part.sessionUp!(node, peer);
       }),

@@ -52,9 +52,11 @@ export function modelOf({ inputs, hidden, classes }: Settings): NetworkModel {
 
 export const parametersOf = (settings: Settings): number => parameterCount(modelOf(settings));
 
+export const pieceName = (piece: number): string => `shard-${piece}`;
+
 /** The names of the bundles that hold a shard. */
 export function pieceNames(shardBytes: number): string[] {
-  return Array.from({ length: Math.ceil(shardBytes / pieceBytes) }, (_, piece) => `shard-${piece}`);
+  return Array.from({ length: Math.ceil(shardBytes / pieceBytes) }, (_, piece) => pieceName(piece));
 }
 
 /** Why a round would be too large; undefined if it is within the limits. */

@@ -109,6 +109,16 @@ test('a silent worker delays one round, and takes part again when it returns', (
   expect(statusAfter(network, 10).curve.at(-1)).toMatchObject({ round: 60, updates: 3 });
 });
 
+test.each(['ann', 'bob'])('a worker that cannot be dialled calls back after a restart of %s', (name) => {
+  const network = started(['bob'], 5);
+  network.undialable.add('bob');
+  network.run(0.2);
+  network.kill(name);
+  network.run(20);
+  network.start(name);
+  expect(statusAfter(network, 10)).toMatchObject({ phase: 'finished' });
+});
+
 test('a coordinator that has lost a shard stops and says so', () => {
   const network = started(['bob'], 5);
   delete network.disks['ann']!['shard/1'];

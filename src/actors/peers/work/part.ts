@@ -4,6 +4,7 @@ import { deviceFailed } from '../../../kernel/tasks.ts';
 import { openBundle, sealBundle } from '../../../protocols/bundles/acts.ts';
 import { refusalWords } from '../../../protocols/bundles/limits.ts';
 import { peerWorkProtocol } from '../../../protocols/peer-training/protocol.ts';
+import { pieceName } from '../../../protocols/peer-training/rules.ts';
 import { peerTasks } from '../../../protocols/peer-training/tasks.ts';
 import { replyMessages, requestError, requestMessages } from '../../../protocols/requests/messages.ts';
 import { signPacket, verifyPacket } from '../../../protocols/ueps/acts.ts';
@@ -16,7 +17,7 @@ import { restoreTraining } from './rounds.ts';
 import { change, entriesOf, initialState, take } from './state.ts';
 import type { Continuation, WorkNode, WorkState } from './state.ts';
 import { trainingOperations } from './training-operations.ts';
-import { observeAuthorized, serve } from './worker.ts';
+import { callBackLater, expectOrders, observeAuthorized, serve } from './worker.ts';
 import { continueWorkload } from './workload.ts';
 
 /** A contact that the owner removes loses its authorisation, rating and bundles. */
@@ -44,6 +45,10 @@ function start(node: WorkNode, records: ValueMap, damaged: readonly string[]): v
   });
   forgetRemoved(node);
   if (node.state.authorized.length > 0) observeAuthorized(node);
+  for (const { key } of node.contacts().filter((contact) => `${contact.key}/${pieceName(0)}` in node.state.bundles)) {
+    expectOrders(node, key);
+    callBackLater(node, key);
+  }
   restoreTraining(node, records);
   continueWorkload(node);
 }
@@ -61,6 +66,8 @@ export const workPart: Part = definePart<WorkState>({
   sessionDown(node, peer, reason) {
     failRequests(node, peer, reason);
     forgetRemoved(node);
+    const key = node.contact(peer)?.key;
+    if (key !== undefined && reason !== 'disconnected') callBackLater(node, key);
   },
   wake(node) {
     expireRequests(node);

@@ -64,6 +64,8 @@ export type WorkState = {
   readonly bundles: Table<OpenedBundle>;
   readonly isStopped: boolean;
   readonly pausedUntil: Micros;
+  /** Until when a coordinator is dialled if there is no session with it. */
+  readonly callBackUntil: Table<Micros>;
   readonly trainingFor: readonly string[];
   readonly done: { readonly rounds: number; readonly samples: number; readonly loss: number | null };
   readonly received: { readonly settings: Settings; readonly round: number; readonly weights: BlobRef } | null;
@@ -93,7 +95,7 @@ export function initialState({ config }: StartInput): WorkState {
   return {
     serial: 0, requests: {}, awaited: {}, timers: {}, gatherings: {}, ratings: {}, log: [],
     authorized: [], bundles: {}, isStopped: false, pausedUntil: 0, trainingFor: [], done: { rounds: 0, samples: 0, loss: null },
-    received: null,
+    received: null, callBackUntil: {},
     isPreparing: false, dataset: null, training: null, curve: [], attempt: null, absent: {}, submitted: [], problem: null,
     workload: workload !== undefined && workload.rounds > 0 && peers.length > 1 ? { ...workload, peers } : null,
   };
@@ -103,7 +105,7 @@ export function change(node: WorkNode, changes: Partial<WorkState>): void {
   node.state = { ...node.state, ...changes };
 }
 
-type TableName = 'requests' | 'awaited' | 'timers' | 'gatherings' | 'ratings' | 'bundles' | 'absent';
+type TableName = 'requests' | 'awaited' | 'timers' | 'gatherings' | 'ratings' | 'bundles' | 'absent' | 'callBackUntil';
 
 export function put<Name extends TableName>(node: WorkNode, table: Name, key: string, entry: WorkState[Name][string]): void {
   change(node, { [table]: { ...node.state[table], [key]: entry } });

@@ -15,7 +15,7 @@ import { verifyPacket } from '../../../protocols/ueps/acts.ts';
 import { dispatch } from '../../../protocols/ueps/dispatcher.ts';
 import type { Packet } from '../../../protocols/ueps/packet.ts';
 import type { PeerName } from '../part.ts';
-import { compute, continuation, isError, save } from './continuations.ts';
+import { after, compute, continuation, isError, save } from './continuations.ts';
 import type { Fallible } from './continuations.ts';
 import { repliedOnceSaved, reply } from './requests.ts';
 import type { Caller } from './requests.ts';
@@ -25,6 +25,8 @@ import type { Continuation, WorkNode } from './state.ts';
 const bundlesPerPeerMax = 32;
 const bundlesMax = 256;
 const ordersAtOnceMax = 4;
+const callBackInterval = 5 * microsPerSecond;
+const callBackSpan = 3_600 * microsPerSecond;
 
 export const PauseSeconds = between(0, 3_600);
 const isPause = Schema.is(PauseSeconds);
@@ -47,6 +49,20 @@ export function switchWork(node: WorkNode, state: 'started' | 'stopped', by: str
 export function observeAuthorized(node: WorkNode): void {
   node.observe('work-authorized', { peers: node.state.authorized.map((key) => nameOf(node, key)) });
 }
+
+export function expectOrders(node: WorkNode, key: string): void {
+  put(node, 'callBackUntil', key, node.now + callBackSpan);
+}
+
+/** A coordinator cannot dial a worker behind a router or proxy, so the worker restores the session. */
+export function callBackLater(node: WorkNode, key: string): void {
+  if ((node.state.callBackUntil[key] ?? 0) > node.now) after(node, `call/${nameOf(node, key)}`, callBackInterval, callBack(key));
+}
+
+const callBack = continuation('callBack', (node, key: string) => {
+  const contact = node.contactByKey(key);
+  if (contact?.address && node.state.authorized.includes(key) && !node.state.isStopped) node.connect(contact.name);
+});
 
 function refuse(node: WorkNode, caller: Caller, reason: string, words: string = reason): void {
   node.reject(reason);
@@ -137,6 +153,7 @@ function train(node: WorkNode, { caller, weights }: Arrival, order: Order): void
   if (trainingFor.includes(caller.key) || trainingFor.length >= ordersAtOnceMax) {
     return reply(node, caller, requestError('failed', 'it is busy with another round'));
   }
+  expectOrders(node, caller.key);
   const data = pieceNames(order.shardBytes).flatMap((name) => bundles[`${caller.key}/${name}`]?.archive ?? []);
   change(node, { trainingFor: [...trainingFor, caller.key] });
   node.observe('work-begun', { peer: nameOf(node, caller.key), round: order.round, mono: node.now, life: node.incarnation });
