@@ -22,7 +22,7 @@ export async function main(
   let exitCode: number = exitCodes.pass;
   const program = createProgram({ terminal, engine }, (code) => {
     exitCode = code;
-  });
+  }, argv);
   redirectOutput(terminal, program);
   try {
     if (argv.length === 0) {

@@ -83,8 +83,8 @@ const setOption = (): Option =>
 const jsonOption = (): Option => new Option('--json', 'print the verdict as one line of JSON');
 const quietOption = (): Option => new Option('--quiet', 'no progress on standard error');
 
-/** Makes the program; `end` receives the exit code of the verb that ran. */
-export function createProgram(surroundings: Surroundings, end: (exitCode: number) => void): Command {
+/** Makes the program; `end` receives the exit code of the verb that ran. With `argv`, it may leave out what they do not need. */
+export function createProgram(surroundings: Surroundings, end: (exitCode: number) => void, argv?: readonly string[]): Command {
   const program = new Command('orrery')
     .description('A deterministic simulator and test framework for decentralized machine-learning networks.')
     .version(version(), '--version', 'print the version')
@@ -107,7 +107,9 @@ export function createProgram(surroundings: Surroundings, end: (exitCode: number
   addDeploy(program, surroundings, end);
   addNode(program, surroundings, end);
   addStatus(program, surroundings, end);
-  for (const add of Object.values(systemVerbs)) add(program, surroundings, end);
+  for (const [verb, add] of Object.entries(systemVerbs)) {
+    add(program, surroundings, end, argv === undefined || argv.includes(verb) || argv.includes('completion'));
+  }
   addShrink(program, surroundings, end);
   addCheck(program, surroundings, end);
   addUi(program, surroundings, end);

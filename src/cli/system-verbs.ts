@@ -3,6 +3,7 @@ import type { Command } from 'commander';
 import { addChat, addPeer } from './peer/commands.ts';
 import type { Surroundings } from './surroundings.ts';
 
-type AddVerb = (program: Command, surroundings: Surroundings, end: (exitCode: number) => void) => void;
+/** `inFull` is false if the command needs only the verb's name and description. */
+type AddVerb = (program: Command, surroundings: Surroundings, end: (exitCode: number) => void, inFull: boolean) => void;
 
 export const systemVerbs: Readonly<Record<string, AddVerb>> = { peer: addPeer, chat: addChat };

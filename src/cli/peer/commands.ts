@@ -68,11 +68,12 @@ export function addChat(program: Command, { terminal }: Surroundings, end: End):
     .action(async (peers: string[], flags: StartFlags) => end(await (await import('./chat.ts')).chat(peers, flags, terminal)));
 }
 
-export function addPeer(program: Command, surroundings: Surroundings, end: End): void {
+export function addPeer(program: Command, surroundings: Surroundings, end: End, inFull: boolean): void {
   const { terminal } = surroundings;
   const first: Example = ['start a peer, and print its invitation', 'orrery peer start'];
   const peer = program.command('peer').description('run and operate a peer: key exchange, chat, training, proxy').helpCommand(false)
     .addHelpText('after', examples(first, ['list the peers that it knows', 'orrery peer list']));
+  if (!inFull) return;
   withStartFlags(peer.command('start').description('run a peer until it is interrupted'))
     .option(...jsonFlag)
     .addHelpText('after', examples(first, ['dial through Tor', 'orrery peer start --proxy socks5://127.0.0.1:9050']))
