@@ -9,10 +9,15 @@ import * as Schema from 'effect/Schema';
 import * as SchemaAST from 'effect/SchemaAST';
 
 type Accepts = (value: unknown) => boolean;
+/** What happens to fields that a struct does not declare. */
+type Undeclared = 'refused' | 'ignored';
 
-/** Equivalent to `Schema.is(schema)`, except that it rejects values with a field that the schema does not declare. */
-export function acceptanceOf(schema: Schema.Struct<Schema.Struct.Fields>): Accepts {
-  const accepts = fieldsAcceptance(SchemaAST.toType(schema.ast).propertySignatures, 'refused');
+/**
+ * Equivalent to `Schema.is(schema)`, except that it rejects values with a field that the schema does not declare.
+ * `nested` decides the same for the structs inside it, as far as the closures cover them.
+ */
+export function acceptanceOf(schema: Schema.Struct<Schema.Struct.Fields>, nested: Undeclared = 'ignored'): Accepts {
+  const accepts = fieldsAcceptance(SchemaAST.toType(schema.ast).propertySignatures, 'refused', nested);
   const asked = Schema.is(schema);
   return (value) => {
     try {
@@ -24,17 +29,18 @@ export function acceptanceOf(schema: Schema.Struct<Schema.Struct.Fields>): Accep
   };
 }
 
-const partAcceptance = (ast: SchemaAST.AST): Accepts => covered(ast) ?? Schema.is(Schema.make<Schema.Codec<unknown>>(ast));
+const partAcceptance = (ast: SchemaAST.AST, nested: Undeclared): Accepts =>
+  covered(ast, nested) ?? Schema.is(Schema.make<Schema.Codec<unknown>>(ast));
 
 /** The validator for an AST node; undefined if effect must validate it. */
-function covered(ast: SchemaAST.AST): Accepts | undefined {
+function covered(ast: SchemaAST.AST, nested: Undeclared): Accepts | undefined {
   switch (ast._tag) {
     case 'Objects':
-      return objectsAcceptance(ast);
+      return objectsAcceptance(ast, nested);
     case 'Arrays':
-      return listAcceptance(ast);
+      return listAcceptance(ast, nested);
     case 'Union':
-      return unionAcceptance(ast);
+      return unionAcceptance(ast, nested);
     case 'Any':
     case 'Unknown':
       return checked(() => true, ast);
@@ -105,8 +111,8 @@ function textAcceptance(ast: SchemaAST.String): Accepts {
   };
 }
 
-function unionAcceptance({ types, options, checks }: SchemaAST.Union): Accepts | undefined {
-  const members = types.map(covered);
+function unionAcceptance({ types, options, checks }: SchemaAST.Union, nested: Undeclared): Accepts | undefined {
+  const members = types.map((type) => covered(type, nested));
   if (checks !== undefined || options?.mode === 'oneOf' || members.includes(undefined)) return undefined;
   return (value) => {
     for (const accepts of members as readonly Accepts[]) if (accepts(value)) return true;
@@ -117,11 +123,11 @@ function unionAcceptance({ types, options, checks }: SchemaAST.Union): Accepts |
 const lengths = new Set(['effect/schema/isMinLength', 'effect/schema/isMaxLength']);
 
 /** Covers variable-length arrays with at most length checks: effect runs other checks on a copy. */
-function listAcceptance(ast: SchemaAST.Arrays): Accepts | undefined {
+function listAcceptance(ast: SchemaAST.Arrays, nested: Undeclared): Accepts | undefined {
   const [item, ...last] = ast.rest;
   const isCovered = filtersOf(ast.checks).map(representationOf).every(({ id = '' }) => lengths.has(id));
   if (ast.elements.length > 0 || item === undefined || last.length > 0 || !isCovered) return undefined;
-  const accepts = partAcceptance(item);
+  const accepts = partAcceptance(item, nested);
   const isList = checked(Array.isArray, ast);
   return (value) => {
     if (!isList(value)) return false;
@@ -131,18 +137,18 @@ function listAcceptance(ast: SchemaAST.Arrays): Accepts | undefined {
   };
 }
 
-function objectsAcceptance({ propertySignatures, indexSignatures, checks }: SchemaAST.Objects): Accepts | undefined {
+function objectsAcceptance({ propertySignatures, indexSignatures, checks }: SchemaAST.Objects, nested: Undeclared): Accepts | undefined {
   const isRecord = indexSignatures.every(({ parameter }) => parameter._tag === 'String' && parameter.checks === undefined);
   if (checks !== undefined || !isRecord || propertySignatures.length + indexSignatures.length === 0) return undefined;
-  const named = fieldsAcceptance(propertySignatures, 'ignored');
+  const named = fieldsAcceptance(propertySignatures, indexSignatures.length === 0 ? nested : 'ignored', nested);
   if (indexSignatures.length === 0) return named;
-  const others = indexSignatures.map(({ type }) => partAcceptance(type));
+  const others = indexSignatures.map(({ type }) => partAcceptance(type, nested));
   return (value) => named(value) && others.every((accepts) => Object.values(value as object).every((part) => accepts(part)));
 }
 
 /** Maps with the fields of a struct; others are refused or ignored. */
-function fieldsAcceptance(signatures: readonly SchemaAST.PropertySignature[], others: 'refused' | 'ignored'): Accepts {
-  const fields = new Map(signatures.map(({ name, type }) => [name, partAcceptance(type)]));
+function fieldsAcceptance(signatures: readonly SchemaAST.PropertySignature[], others: Undeclared, nested: Undeclared): Accepts {
+  const fields = new Map(signatures.map(({ name, type }) => [name, partAcceptance(type, nested)]));
   const isRight = ({ name, type }: SchemaAST.PropertySignature, map: Readonly<Record<PropertyKey, unknown>>): boolean => {
     // Enumerable fields are already validated. Checking them again would double the work at each level of nesting.
     if (typeof name === 'string' && Object.prototype.propertyIsEnumerable.call(map, name)) return true;

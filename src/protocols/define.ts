@@ -74,8 +74,10 @@ export function defineMessage(
   for (const field of key) assert(field in fields, `key field "${field}" of ${kind} is not one of its fields`);
   const schema: MessageDefinition['schema'] = Schema.Struct({ kind: Schema.Literal(kind), ...fields });
   const names = new Set(['kind', ...Object.keys(fields)]);
+  // Roles pass parts of a message on to tasks and acts, where an undeclared field could break a limit of size or depth.
+  const accepts = acceptanceOf(schema, sealed ? 'refused' : 'ignored');
   return Object.freeze({
-    kind, fields: names, schema, accepts: acceptanceOf(schema), key, signed, sealed, private: privateField, largestBlob, blobsMax, isUrgent,
+    kind, fields: names, schema, accepts, key, signed, sealed, private: privateField, largestBlob, blobsMax, isUrgent,
   });
 }
 
