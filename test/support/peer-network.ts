@@ -38,7 +38,7 @@ export const numbersPart = definePart<Numbers>({
   }],
 });
 
-const role = peerWith([numbersPart]);
+const numbersRole = peerWith([numbersPart]);
 
 type End = { readonly peer: TestPeer; readonly link: string };
 export type Flight = End & { readonly message: Message };
@@ -55,7 +55,7 @@ export class TestPeer {
   constructor(network: PeerNetwork, name: string, sessions: Record<string, unknown>) {
     this.#network = network;
     this.name = name;
-    this.actor = actorHarness(role, { seed: network.peers.length + 1, sections: { sessions } });
+    this.actor = actorHarness(network.role, { seed: network.peers.length + 1, sections: { sessions } });
   }
 
   get context(): PeerContext {
@@ -115,7 +115,12 @@ export class PeerNetwork {
   readonly peers: TestPeer[] = [];
   readonly flying: Flight[] = [];
   readonly arrived: Flight[] = [];
+  readonly role: typeof numbersRole;
   #links = 0;
+
+  constructor(role = numbersRole) {
+    this.role = role;
+  }
 
   add(name: string, sessions: Record<string, unknown> = {}): TestPeer {
     this.peers.push(new TestPeer(this, name, sessions));

@@ -8,8 +8,10 @@ import { chatMessages } from '../../protocols/chat/messages.ts';
 import type { ChatMessage, Member } from '../../protocols/chat/messages.ts';
 import type { ChatOptions } from '../../protocols/chat/options.ts';
 import { chatProtocol } from '../../protocols/chat/protocol.ts';
+import { founder } from '../../protocols/chat/store.ts';
 import type { Effect } from '../../protocols/chat/store.ts';
 import { fingerprintOf, idOf } from '../../protocols/handshake/identity.ts';
+import { onlyIntroduced } from '../../protocols/sessions/contacts.ts';
 import { chatClose, chatReceive, chatSend, chatStart } from './chat-operations.ts';
 import type { ChatNode, ChatState, Tracked, Wait } from './chat-state.ts';
 import { onOutcome, planTurn, startWorkload, wakeWorkload, workloadOf } from './chat-workload.ts';
@@ -22,8 +24,9 @@ type Ticket = readonly ['load' | 'message' | 'operation' | 'read' | 'timer' | 'c
 const doublingsMax = 3;
 /** The fields of observations that name a member. */
 const memberFields = ['from', 'by', 'member'];
-/** Refusals of what no honest member sends. */
-const offences = new Set(['badMembers', 'badPrekeys', 'badKey', 'badOpening', 'wrongMode']);
+/** Refusals of what no honest member sends. A failed opening is not one: the founder may have told the two ends different terms. */
+const offences = new Set(['badMembers', 'badPrekeys', 'wrongMode']);
+const laterEntries = "a later version of Orrery wrote this node's chats: upgrade Orrery";
 
 const nameOf = (node: ChatNode, { key }: Member): PeerName => node.contactByKey(key)?.name ?? idOf(fromHex(key));
 
@@ -57,11 +60,18 @@ function affect(node: ChatNode, chat: string, tracked: Tracked, effect: Effect):
     for (const field of memberFields) if (field in data) data[field] = nameOf(node, members[data[field] as number]!);
     node.observe(effect[1], data);
   } else if (effect[0] === 'introduce') {
-    node.introduce(members[effect[1]]!.key, members[effect[1]]!.address);
+    const { key, address } = members[effect[1]]!;
+    if (![key, node.key].includes(members[founder]!.key)) node.introduce(key, address);
   } else if (effect[0] === 'settle' || (effect[0] === 'await' && waits[effect[1]] === null)) {
     return { ...tracked, waits: waits.with(effect[1], effect[0] === 'settle' ? null : waitOf(node, node.now, 0)) };
   }
   return effect[0] === 'linger' ? lingering(node, tracked) : tracked;
+}
+
+/** An introduced member stays a contact only while it shares a chat with this node. */
+function dismissMembers(node: ChatNode, { members }: Tracked): void {
+  const remaining = new Set(Object.values(node.state.chats).flatMap((other) => other.members.map(({ key }) => key)));
+  for (const { key } of members) if (!remaining.has(key)) node.dismiss(key);
 }
 
 function carryOut(node: ChatNode, { chat, effects }: Report, sender: PeerName = ''): void {
@@ -79,6 +89,7 @@ function carryOut(node: ChatNode, { chat, effects }: Report, sender: PeerName = 
     else planTurn(node);
   }
   if (tracked !== before) track(node, chat, tracked);
+  if (tracked === undefined && before !== undefined) dismissMembers(node, before);
 }
 
 function answerOf(node: ChatNode, readings: readonly Reading[]): ValueMap {
@@ -107,7 +118,7 @@ function vaultDone(node: ChatNode, [purpose, subject]: Ticket, [result]: readonl
 
 /** Nothing has changed, so a retransmission or the next timer tries again. */
 function vaultRefused(node: ChatNode, [purpose, subject]: Ticket, reason: string): void {
-  if (purpose === 'operation' || purpose === 'read') node.decline(subject, reason);
+  if (purpose === 'operation' || purpose === 'read') node.decline(subject, reason === 'laterFormat' ? laterEntries : reason);
   else if (purpose === 'message' && offences.has(reason)) node.blame(subject, reason);
   else node.reject(reason);
 }
@@ -140,9 +151,19 @@ function sessionUp(node: ChatNode, peer: PeerName): void {
   }
 }
 
+/** Otherwise the chat would wait for a member that it can no longer reach. */
+function contactRemoved(node: ChatNode, key: string): void {
+  for (const chat of Object.keys(node.state.chats).sort()) {
+    const member = node.state.chats[chat]!.members.findIndex((other) => other.key === key);
+    if (member >= 0) node.vault(['timer', chat], retry.call({ chat, due: [], silent: [member] }));
+  }
+}
+
 function start(node: ChatNode, { peers }: { peers: readonly PeerName[] }, id: string): void {
   const guests = peers.map((peer) => node.contact(peer));
   if (!guests.every((guest) => guest !== undefined)) return node.decline(id, 'unknownPeer');
+  const unaccepted = guests.find(({ introduced }) => introduced);
+  if (unaccepted !== undefined) return node.decline(id, onlyIntroduced(unaccepted.name));
   const members = [{ key: node.key, address: null }, ...guests.map(({ key, address }) => ({ key, address }))];
   node.vault(['operation', id], startChat.call({ mode: node.encryption.mode, members }));
 }
@@ -150,6 +171,10 @@ function start(node: ChatNode, { peers }: { peers: readonly PeerName[] }, id: st
 function onMessage(node: ChatNode, message: ChatMessage, from: PeerName): void {
   const contact = node.contact(from);
   if (contact === undefined) return node.reject('unknownPeer');
+  if (contact.introduced && message.kind === 'ChatInvite') {
+    node.reject('notAllowed');
+    return node.send(from, { kind: 'ChatGone', chat: message.chat, reason: 'refused' });
+  }
   node.vault(['message', from], takeMessage.call({ from: contact.key, message, mode: node.encryption.mode }));
 }
 
@@ -178,6 +203,7 @@ export const chatPart: Part = definePart<ChatState>({
     wakeWorkload(node);
   },
   sessionUp,
+  contactRemoved,
   vaultDone,
   vaultRefused,
   operated: onOutcome,

@@ -8,7 +8,7 @@ import type { VaultCall } from '../../kernel/vault.ts';
 import { compute, save } from '../define.ts';
 import type { Contact, Encryption, PartNode, PeerName, SessionName } from './part.ts';
 import { contactNamed, contactWithKey } from './session-contacts.ts';
-import { introduce } from './session-operations.ts';
+import { dismiss, introduce } from './session-operations.ts';
 import { partOperation } from './session-state.ts';
 import type { Step } from './session-state.ts';
 import { blame, connect, sendOrQueue } from './session-traffic.ts';
@@ -74,6 +74,10 @@ export class PartView implements PartNode<unknown> {
 
   introduce(key: string, address: string | null): Contact | undefined {
     return introduce(this.#step, key, address);
+  }
+
+  dismiss(key: string): void {
+    dismiss(this.#step, key);
   }
 
   isConnected(peer: PeerName): boolean {

@@ -35,8 +35,10 @@ export interface PartNode<State> {
   contacts(): readonly Contact[];
   contact(peer: PeerName): Contact | undefined;
   contactByKey(key: string): Contact | undefined;
-  /** Adds a contact that a peer has vouched for, unless the key is known. Undefined if the admission policy or a limit forbids it. */
+  /** Adds an `introduced` contact, unless the key is known. Undefined if the admission policy or a limit forbids it. */
   introduce(key: string, address: string | null): Contact | undefined;
+  /** Drops a contact that was only introduced, with its sessions. */
+  dismiss(key: string): void;
   isConnected(peer: PeerName): boolean;
   /** The session in which `send` would seal now. */
   session(peer: PeerName): SessionName | undefined;
@@ -107,6 +109,8 @@ export interface Part<State = unknown> {
    * dials again and may fail within its step, so retry from `wake`.
    */
   sessionDown?(node: PartNode<State>, peer: PeerName, reason: string): void;
+  /** The owner has removed the contact with this key. */
+  contactRemoved?(node: PartNode<State>, key: string): void;
   wake?(node: PartNode<State>): void;
   vaultDone?(node: PartNode<State>, ticket: never, results: readonly Value[]): void;
   vaultRefused?(node: PartNode<State>, ticket: never, reason: string, call: number): void;

@@ -191,6 +191,7 @@ function noticeHandler(parts: readonly Part[]): (step: Step, notice: Notice) => 
     for (const [index, part] of parts.entries()) {
       const view = new PartView(step, part.name, index);
       if (notice.type === 'sessionDown') part.sessionDown?.(view, notice.peer, notice.reason);
+      else if (notice.type === 'contactRemoved') part.contactRemoved?.(view, notice.key);
       else if (view.isConnected(notice.peer)) part.sessionUp?.(view, notice.peer);
     }
   };

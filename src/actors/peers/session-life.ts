@@ -124,12 +124,14 @@ export function evictOne(step: Step, candidates: readonly Session[]): void {
   for (const session of doomed) abort(step, session, closeCodes.goingAway, 'evicted');
 }
 
-/** Whether a session with this peer fits under the cap. A contact takes the place of a guest. */
+/** Whether a session fits under the cap. A contact takes the place of a guest, and the owner's that of an introduced one. */
 function makeRoom(step: Step, peer: PeerName | undefined): boolean {
   if (step.limits === null || connectionsOf(step) < step.limits.connections) return true;
   if (peer === undefined) return false;
   if (step.current(peer) !== undefined) return true;
-  const guests = step.context.sessions.filter((one) => one.stage === 'open' && step.profile.guests.includes(one.peer));
+  const isIntroduced = (name: PeerName): boolean => contactNamed(step, name)?.introduced === true;
+  const yields = (name: PeerName): boolean => step.profile.guests.includes(name) || (isIntroduced(name) && !isIntroduced(peer));
+  const guests = step.context.sessions.filter((one) => one.stage === 'open' && yields(one.peer));
   if (guests.length > 0) evictOne(step, guests);
   return guests.length > 0;
 }
@@ -230,8 +232,8 @@ export function admit(step: Step, session: Session): void {
     putContact(step, { name, key, address: null });
     step.set({ guests: [...step.profile.guests, name] });
   } else if (address !== null && contact.address === null && !step.profile.guests.includes(name)) {
-    putContact(step, { name, key, address });
-    if (!isConfigured(step, contact)) saveRecord(step, contactRecord(key), { name, key, address });
+    putContact(step, { ...contact, address });
+    if (!isConfigured(step, contact) && !contact.introduced) saveRecord(step, contactRecord(key), { name, key, address });
   }
   open(step, session, name);
 }

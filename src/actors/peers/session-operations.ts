@@ -26,6 +26,18 @@ type Texts<Field extends string> = { readonly [Name in Field]?: string };
 /** How many `keyExchange.start` may be under way for one peer. */
 const dialsMax = 4;
 
+function expel(step: Step, name: PeerName, reason: string): void {
+  for (const session of step.context.sessions) if (session.peer === name) abort(step, session, closeCodes.normal, reason);
+  dialFailed(step, name, 'unknownPeer');
+  dropContact(step, name);
+}
+
+/** `PartNode.dismiss`. */
+export function dismiss(step: Step, key: string): void {
+  const contact = contactWithKey(step, key);
+  if (contact?.introduced) expel(step, contact.name, 'disconnected');
+}
+
 function apply(step: Step, id: string, change: Change): void {
   if (change.type === 'encrypt') {
     const { encryption } = change;
@@ -36,11 +48,10 @@ function apply(step: Step, id: string, change: Change): void {
   }
   const { name, key } = change.contact;
   if (change.type === 'remove') {
-    for (const session of step.context.sessions) if (session.peer === name) abort(step, session, closeCodes.normal, 'notAllowed');
-    dialFailed(step, name, 'unknownPeer');
-    dropContact(step, name);
-    step.notices.push({ type: 'sessionDown', peer: name, reason: 'removed' });
+    expel(step, name, 'notAllowed');
+    step.notices.push({ type: 'sessionDown', peer: name, reason: 'removed' }, { type: 'contactRemoved', key });
   } else {
+    if (contactWithKey(step, key)?.name !== name) dismiss(step, key); // Its sessions bear the former name.
     welcome(step, change.contact);
   }
   if (change.type !== 'dial') return step.finish(id, { result: identityResult(name, key) });
@@ -71,14 +82,15 @@ function conflictOf(step: Step, { name, key }: Contact): string | undefined {
   const all = [...contacts, ...saving.flatMap((change) => (change.type === 'encrypt' ? [] : [change.contact]))];
   if (key === step.profile.key) return 'ownKey';
   if (all.some((one) => one.name === name && one.key !== key)) return 'nameTaken';
-  if (all.some((one) => one.key === key && one.name !== name)) return 'keyHasAnotherName';
+  if (all.some((one) => one.key === key && one.name !== name && !one.introduced)) return 'keyHasAnotherName';
   return all.length - guests.length >= contactsMax && contactWithKey(step, key) === undefined ? 'tooManyContacts' : undefined;
 }
 
 function addContact(step: Step, id: string, type: 'dial' | 'accept', contact: Contact): void {
   const reason = conflictOf(step, contact);
   if (reason !== undefined) return step.finish(id, { reason });
-  const isStored = contactWithKey(step, contact.key)?.address === contact.address && !step.profile.guests.includes(contact.name);
+  const known = contactWithKey(step, contact.key);
+  const isStored = known?.address === contact.address && !known.introduced && !step.profile.guests.includes(contact.name);
   (isStored || isConfigured(step, contact) ? apply : saveThenApply)(step, id, { type, contact });
 }
 
@@ -86,10 +98,9 @@ function addContact(step: Step, id: string, type: 'dial' | 'accept', contact: Co
 export function introduce(step: Step, key: string, address: string | null): Contact | undefined {
   const known = contactWithKey(step, key);
   if (known !== undefined || step.profile.options.strangers === 'refuse' || !isContact({ name: key, key, address })) return known;
-  const contact = { name: defaultName(key), key, address };
+  const contact: Contact = { name: defaultName(key), key, address, introduced: true };
   // Half of the places stay free for the owner's own contacts.
   if (step.profile.contacts.length >= contactsMax / 2 || conflictOf(step, contact) !== undefined) return undefined;
-  saveRecord(step, contactRecord(key), contact);
   welcome(step, contact);
   return contact;
 }

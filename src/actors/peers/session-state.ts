@@ -94,6 +94,7 @@ export interface PeerContext {
 
 /** Work for the parts, which runs once the current handler has returned. */
 export type Notice =
+  | { readonly type: 'contactRemoved'; readonly key: string }
   | { readonly type: 'sessionUp'; readonly peer: PeerName }
   | { readonly type: 'sessionDown'; readonly peer: PeerName; readonly reason: string }
   | { readonly type: 'operation'; readonly id: string; readonly name: string; readonly input: ValueMap }

@@ -1,15 +1,16 @@
 /** The acts of chat: one for each operation, one for messages and one for timers. */
 import { ActRefused, defineAct } from '../../crypto/acts.ts';
 import type { ActContext, ActDefinition } from '../../crypto/acts.ts';
+import { keyBytes } from '../../crypto/primitives.ts';
 import { toHex } from '../../kernel/bytes.ts';
 import { privateHandle } from '../../kernel/vault.ts';
 import type { PrivateRef } from '../../kernel/vault.ts';
 import { abandon, bidFarewell, depart, endFarewell, eraseRead, present } from './closing.ts';
 import { acknowledge, onAck, onText, transmit, unsentOf, write } from './delivery.ts';
-import { create, greet, onConfirmation, onInvite, onOpen, onPrekeys } from './joining.ts';
+import { chatIdOf, create, greet, onConfirmation, onInvite, onOpen, onPrekeys } from './joining.ts';
 import type { ChatMessage, Departure, Member } from './messages.ts';
 import type { Mode } from './modes.ts';
-import { ChatStore, chatsPrefix, farewellsPrefix, founder, idsUnder, settingsHandle } from './store.ts';
+import { ChatStore, chatsPrefix, farewellsPrefix, format, formatHandle, founder, idsUnder, settingsHandle, settingsOf } from './store.ts';
 import type { Channel, Effect, Settings } from './store.ts';
 
 export type Report = { readonly chat: string; readonly effects: readonly Effect[] };
@@ -25,11 +26,12 @@ function joined(vault: ActContext, chat: string): ChatStore {
 function resend(store: ChatStore, member: number): void {
   const { id: chat, effects } = store;
   if (store.farewell?.owed.includes(member) === true) {
-    effects.push(['send', member, { kind: 'ChatClose', chat }], ['await', member]);
+    effects.push(['introduce', member], ['send', member, { kind: 'ChatClose', chat }], ['await', member]);
     return;
   }
   const channel = store.exists ? store.channel(member) : undefined;
   if (channel === undefined || channel.phase === 'ended') return endFarewell(store, member);
+  effects.push(['introduce', member]);
   if (channel.phase === 'open') return transmit(store, member, channel, 0);
   greet(store, member);
   if (store.chat.own !== founder && member !== founder) effects.push(['send', founder, { kind: 'ChatAskMember', chat, member }]);
@@ -37,6 +39,7 @@ function resend(store: ChatStore, member: number): void {
 
 /** Resumes the chats on disk. */
 export const loadChats = defineAct('chat/load', (settings: Settings, vault): Report[] => {
+  if ((vault.get(formatHandle) ?? format) !== format) throw new ActRefused('laterFormat');
   vault.put(settingsHandle, settings, 'memory');
   return [...new Set([...idsUnder(vault, chatsPrefix), ...idsUnder(vault, farewellsPrefix)])].map((id) => {
     const store = new ChatStore(vault, id);
@@ -52,9 +55,10 @@ export const loadChats = defineAct('chat/load', (settings: Settings, vault): Rep
 });
 
 export const startChat = defineAct('chat/start', (terms: { mode: Mode; members: readonly Member[] }, vault) => {
-  const store = new ChatStore(vault, toHex(vault.random(8)));
+  const salt = vault.random(keyBytes);
+  const store = new ChatStore(vault, chatIdOf(vault, terms.members, salt));
   if (vault.list(chatsPrefix).length >= store.settings.chatsMax) throw new ActRefused('tooManyChats');
-  create(store, terms);
+  create(store, { ...terms, salt });
   return { ...reportOf(store), answer: { chat: store.id, mode: terms.mode } };
 });
 
@@ -114,6 +118,7 @@ function readingOf(store: ChatStore, after: number | undefined): Reading {
 
 /** A message is erased by the reading after the one that showed it, so a crash between the two loses nothing. */
 export const readChats = defineAct('chat/read', ({ chat, after }: { chat?: string; after?: number }, vault): Reading[] => {
+  settingsOf(vault);
   if (chat === undefined && (after ?? 0) > 0) throw new ActRefused('afterNeedsChat');
   const stores = chat === undefined ? idsUnder(vault, chatsPrefix).map((id) => new ChatStore(vault, id)) : [joined(vault, chat)];
   if (stores.some(({ inbox }) => (after ?? 0) > inbox.read + inbox.unread.length)) throw new ActRefused('unknownIndex');
@@ -122,12 +127,14 @@ export const readChats = defineAct('chat/read', ({ chat, after }: { chat?: strin
 
 /** Answers a sender with which this node has no channel. No record of closed chats is needed: unknown means left. */
 function turnAway(store: ChatStore, from: string, { kind, chat }: ChatMessage, reason: Departure | undefined): void {
-  if (kind === 'ChatGone' || kind === 'ChatClose') {
-    const member = store.farewell?.members.findIndex(({ key }) => key === from) ?? -1;
-    if (member >= 0) endFarewell(store, member);
+  if (kind !== 'ChatGone' && kind !== 'ChatAskPrekeys') {
+    store.effects.push(['reply', { kind: 'ChatGone', chat, reason: reason ?? (kind === 'ChatPrekeys' ? 'notJoined' : 'left') }]);
   }
-  if (kind === 'ChatGone' || kind === 'ChatAskPrekeys') return;
-  store.effects.push(['reply', { kind: 'ChatGone', chat, reason: reason ?? (kind === 'ChatPrekeys' ? 'notJoined' : 'left') }]);
+  const { members = [], owed = [] } = store.farewell ?? {};
+  const member = members.findIndex(({ key }) => key === from);
+  if (member < 0 || (kind !== 'ChatGone' && kind !== 'ChatClose')) return;
+  // A founder that closes tells all members itself.
+  for (const told of kind === 'ChatClose' && member === founder ? owed : [member]) endFarewell(store, told);
 }
 
 function onMembership(store: ChatStore, from: number, message: Extract<ChatMessage, { member: number }>): void {

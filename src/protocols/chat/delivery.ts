@@ -2,7 +2,7 @@
 import { ActRefused } from '../../crypto/acts.ts';
 import { equalBytes, toHex } from '../../kernel/bytes.ts';
 import { abandon, eraseWritten, present } from './closing.ts';
-import { textBytesMax, windowSize } from './messages.ts';
+import { earlyMax, textBytesMax, windowSize } from './messages.ts';
 import type { ChatAck, ChatPlainText, ChatText } from './messages.ts';
 import { nextReceipt, openText, sealText } from './modes.ts';
 import type { Opened } from './modes.ts';
@@ -71,6 +71,11 @@ function opened({ vault, chat }: ChatStore, { keys }: OpenChannel, message: Chat
   return text instanceof Uint8Array ? { keys, text } : undefined;
 }
 
+function earlyCountOf(store: ChatStore): number {
+  const channels = store.others().map((member) => store.channel(member));
+  return channels.reduce((sum, channel) => sum + (channel.phase === 'open' ? channel.early.length : 0), 0);
+}
+
 export function onText(store: ChatStore, member: number, before: OpenChannel, message: ChatText | ChatPlainText): void {
   const { number } = message;
   let { received, lastReceived } = before;
@@ -80,8 +85,11 @@ export function onText(store: ChatStore, member: number, before: OpenChannel, me
   if (before.early.some((held) => held.number === number)) return;
   const { inbox } = store;
   if (inbox.unread.length >= store.settings.unreadMax) throw new ActRefused('tooManyUnread');
+  if (number > received + 1 && earlyCountOf(store) >= earlyMax) throw new ActRefused('tooManyEarly');
   const result = opened(store, before, message);
   if (result === undefined || result.text.length > textBytesMax) throw new ActRefused('badText');
+  // Each key that an honest sender skips belongs to a missing message of the window.
+  if ('skipped' in result.keys.cipher && result.keys.cipher.skipped.length >= windowSize) throw new ActRefused('beyondWindow');
   const { nonce } = message.kind === 'ChatText' ? message.envelope : message;
   store.vault.put(store.textHandle(member, number), result.text, 'disk');
   store.observe('chat-stored', { from: member, number, nonce: toHex(nonce), early: number > received + 1 });

@@ -12,11 +12,11 @@ import { encode } from '../../kernel/codec.ts';
 import { identityOf, signingSecretOf } from '../handshake/identity.ts';
 import { abandon, eraseWritten } from './closing.ts';
 import { acknowledge, transmit, withText } from './delivery.ts';
-import type { ChatAck, ChatInvite, ChatMessage, ChatOpen, ChatPrekeys } from './messages.ts';
+import type { ChatAck, ChatInvite, ChatMessage, ChatOpen, ChatPrekeys, Member } from './messages.ts';
 import { keysOf, nextReceipt, openText, sealText } from './modes.ts';
 import type { Agreement, Keys, Mode } from './modes.ts';
 import { countBytes } from './ratchet.ts';
-import { chatsPrefix, founder } from './store.ts';
+import { chatsPrefix, digestOf, format, formatHandle, founder } from './store.ts';
 import type { Channel, Chat, ChatStore, OpenChannel } from './store.ts';
 import { initiate, prekeyStatement, respond } from './x3dh.ts';
 import type { Prekeys } from './x3dh.ts';
@@ -66,10 +66,9 @@ function termsOf({ vault, id, chat }: ChatStore, pair: readonly number[], offer:
 
 /** Sends, or sends again, what a channel needs in order to open. */
 export function greet(store: ChatStore, member: number): void {
-  const { id: chat, chat: { own, mode, members } } = store;
+  const { id: chat, chat: { own, mode, members, salt } } = store;
   const channel = store.channel(member);
-  const question: ChatMessage = own === founder ? { kind: 'ChatInvite', chat, mode, members } : { kind: 'ChatAskPrekeys', chat };
-  if (own !== founder && member !== founder) store.effects.push(['introduce', member]);
+  const question: ChatMessage = own === founder ? { kind: 'ChatInvite', chat, mode, members, salt } : { kind: 'ChatAskPrekeys', chat };
   store.effects.push(['send', member, 'message' in channel ? channel.message : question], ['await', member]);
 }
 
@@ -85,6 +84,7 @@ function beginChannels(store: ChatStore, members: readonly number[]): void {
   const { own, state, mode } = store.chat;
   for (const member of members) {
     store.setChannel(member, own < member ? { phase: 'asking' } : newOffer(store));
+    store.effects.push(['introduce', member]);
     greet(store, member);
   }
   if (state !== 'open') return;
@@ -92,11 +92,16 @@ function beginChannels(store: ChatStore, members: readonly number[]): void {
   store.effects.push(['changed']);
 }
 
-export function create(store: ChatStore, { mode, members }: Pick<Chat, 'mode' | 'members'>): void {
+/** An id names its founder, so a member cannot invite the others to a chat of its own under the same id. */
+export const chatIdOf = ({ primitives }: ActContext, members: readonly Member[], salt: Uint8Array): string =>
+  digestOf(primitives, encode(['orrery/chat/id/1', members[founder]!.key, salt]));
+
+export function create(store: ChatStore, { mode, members, salt }: Pick<Chat, 'mode' | 'members' | 'salt'>): void {
   const keys = members.map(({ key }) => key);
   const own = keys.indexOf(toHex(identityOf(store.vault).publicKey));
   if (own < 0 || new Set(keys).size < keys.length) throw new ActRefused('badMembers');
-  store.chat = { mode, members: members.map(({ key, address }) => ({ key, address })), own, state: own === founder ? 'open' : 'joining' };
+  store.vault.put(formatHandle, format, 'disk');
+  store.chat = { mode, members, salt, own, state: own === founder ? 'open' : 'joining' };
   store.written = { sent: 0, erased: 0 };
   store.inbox = { read: 0, unread: [] };
   store.effects.push(['track', store.chat.members]);
@@ -106,9 +111,13 @@ export function create(store: ChatStore, { mode, members }: Pick<Chat, 'mode' | 
 /** A node joins in its own mode or in `ratchet`, so an invitation cannot weaken what its owner chose. */
 export function onInvite(store: ChatStore, from: string, invite: ChatInvite, ownMode: Mode): void {
   const { vault, settings: { chatsMax } } = store;
-  if (invite.members[founder]!.key !== from) throw new ActRefused('badMembers');
-  const founders = vault.list(chatsPrefix).map((handle) => (vault.get(handle) as Chat).members[founder]!.key);
-  const hasRoom = founders.length < chatsMax && founders.filter((key) => key === from).length < chatsMax / 4;
+  const isFounder = invite.members[founder]!.key === from && chatIdOf(vault, invite.members, invite.salt) === store.id;
+  if (!isFounder) throw new ActRefused('badMembers');
+  const chats = vault.list(chatsPrefix).map((handle) => vault.get(handle) as Chat);
+  const inviters = chats.filter(({ own }) => own !== founder).map(({ members }) => members[founder]!.key);
+  // A quarter stays free for the owner, who can neither see nor close a chat that is still joining.
+  const quarter = chatsMax / 4;
+  const hasRoom = chats.length < chatsMax && inviters.length < 3 * quarter && inviters.filter((key) => key === from).length < quarter;
   const isModeAllowed = invite.mode === ownMode || invite.mode === 'ratchet';
   if (hasRoom && isModeAllowed) return create(store, invite);
   store.effects.push(['reply', { kind: 'ChatGone', chat: store.id, reason: 'refused' }]);

@@ -14,6 +14,8 @@ export const membersMax = 50;
 export const textBytesMax = 4_096;
 /** How many messages a sender has in flight to one member, and so how far ahead of a gap a receiver stores. */
 export const windowSize = 16;
+/** How many messages of all members a chat stores ahead of gaps. */
+export const earlyMax = 64;
 
 /** A member closed the chat; declined the invitation; or was silent too long, or forgot its state. */
 export const departures = ['left', 'refused', 'lost'] as const;
@@ -25,8 +27,8 @@ export type Member = { readonly key: string; readonly address: string | null };
 type Of<Kind, Fields = unknown> = { readonly kind: Kind; readonly chat: string } & Readonly<Fields>;
 type Numbered = { number: number; acknowledged: number };
 
-/** From the founder, which is the first member. */
-export type ChatInvite = Of<'ChatInvite', { mode: Mode; members: readonly Member[] }>;
+/** From the founder, which is the first member. The chat's id is derived from its key and `salt`. */
+export type ChatInvite = Of<'ChatInvite', { mode: Mode; members: readonly Member[]; salt: Uint8Array }>;
 export type ChatPrekeys = Of<'ChatPrekeys', { prekeys: Prekeys; rsaKey: Uint8Array | null }>;
 /** X3DH's initial message. Its envelope is number 0 and holds no text. */
 export type ChatOpen = Of<'ChatOpen', { ephemeral: Uint8Array; rsaKey: Uint8Array | null; envelope: Envelope }>;
@@ -65,7 +67,7 @@ const define = (kind: ChatMessage['kind'], fields: Schema.Struct.Fields = {}, op
   defineMessage(kind, { chat: ChatIdSchema, ...fields }, [], { sealed: true, ...options });
 
 export const chatMessages: readonly MessageDefinition[] = [
-  define('ChatInvite', { mode: Schema.Literals(chatModes), members }),
+  define('ChatInvite', { mode: Schema.Literals(chatModes), members, salt: key }),
   define('ChatAskPrekeys'),
   define('ChatPrekeys', { prekeys, rsaKey }),
   define('ChatOpen', { ephemeral: key, rsaKey, envelope }),

@@ -2,6 +2,7 @@
  * A chat's entries in the vault. Keys, counters and texts change in one transaction, and the actor gets the messages to send only
  * when it is durable. So nothing is acknowledged before it is stored, and no key is used again after a crash.
  */
+import { ActRefused } from '../../crypto/acts.ts';
 import type { ActContext } from '../../crypto/acts.ts';
 import type { Primitives } from '../../crypto/primitives.ts';
 import { toHex } from '../../kernel/bytes.ts';
@@ -22,6 +23,7 @@ export type Settings = ChatLimits & { readonly observed: boolean };
 export type Chat = {
   readonly mode: Mode;
   readonly members: readonly Member[];
+  readonly salt: Uint8Array;
   readonly own: number;
   /** An invited node is `joining` until its channel with the founder is open. */
   readonly state: 'joining' | 'open' | 'closed';
@@ -68,12 +70,22 @@ export type Effect =
   | readonly ['changed' | 'linger' | 'forget'];
 
 export const settingsHandle: Handle = 'chat-settings';
+/** The version of all entries of chat on disk. The first chat writes it. */
+export const format = 1;
+export const formatHandle: Handle = 'chat-format';
 export const chatsPrefix = 'chats/';
 export const partsPrefix = 'chat/';
 export const farewellsPrefix = 'chat-farewells/';
 
 /** The members that have yet to confirm that this node closed a chat. */
 export type Farewell = { readonly members: readonly Member[]; readonly owed: readonly number[] };
+
+/** A vault of a later format gets no settings, so no act reads or changes its chats. */
+export function settingsOf(vault: ActContext): Settings {
+  const settings = vault.get(settingsHandle);
+  if (settings === undefined) throw new ActRefused('laterFormat');
+  return settings as Settings;
+}
 
 export const idsUnder = (vault: ActContext, prefix: string): string[] => vault.list(prefix).map((handle) => handle.slice(prefix.length));
 
@@ -95,7 +107,7 @@ export class ChatStore {
   constructor(vault: ActContext, id: string) {
     this.vault = vault;
     this.id = id;
-    this.settings = vault.get(settingsHandle) as Settings;
+    this.settings = settingsOf(vault);
     this.prefix = `${partsPrefix}${id}/`;
     this.#chat = vault.get(chatsPrefix + id) as (Chat & { handles: Handles }) | undefined;
   }

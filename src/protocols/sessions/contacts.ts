@@ -13,7 +13,12 @@ export type Contact = {
   readonly key: string;
   /** The link to dial; null for a peer that can only call. */
   readonly address: string | null;
+  /** Another peer vouched for it, and the owner has not accepted it. It is never saved. */
+  readonly introduced?: true;
 };
+
+export const onlyIntroduced = (peer: PeerName): string =>
+  `${peer} is known only from a group chat; compare fingerprints, and make it a contact with keyExchange.accept`;
 
 export const contactsMax = 1_000;
 

@@ -4,9 +4,12 @@ import { describe, expect, test } from 'vitest';
 import { encode } from '../../../src/kernel/codec.ts';
 import type { Value } from '../../../src/kernel/codec.ts';
 import { primitivesNode } from '../../../src/platform/primitives.ts';
-import { expire, readChats, retry } from '../../../src/protocols/chat/acts.ts';
-import { textBytesMax, windowSize } from '../../../src/protocols/chat/messages.ts';
+import { expire, readChats, retry, startChat } from '../../../src/protocols/chat/acts.ts';
+import { earlyMax, textBytesMax, windowSize } from '../../../src/protocols/chat/messages.ts';
 import type { ChatMessage, ChatText } from '../../../src/protocols/chat/messages.ts';
+import { sealText } from '../../../src/protocols/chat/modes.ts';
+import { ChatStore, format, formatHandle } from '../../../src/protocols/chat/store.ts';
+import type { OpenChannel } from '../../../src/protocols/chat/store.ts';
 import { readWithStolen } from '../../../src/protocols/chat/theft.ts';
 import { chatModes } from '../../../src/protocols/sessions/contacts.ts';
 import { Room } from './room.ts';
@@ -117,7 +120,48 @@ describe('delivery', () => {
   });
 });
 
+test('chats of a later format are refused and left as they are', () => {
+  const room = new Room(2).start().flow();
+  const vault = room.vaults[0]!;
+  expect(vault.get(formatHandle)).toBe(format);
+  const later = vault.entries('disk').map((entry) => (entry.handle === formatHandle ? { ...entry, value: format + 1 } : entry));
+  vault.load(later);
+  room.restart(0);
+  room.send(1, 'hello');
+  room.flow().start().read(0);
+  room.close(0);
+  expect([room.refusals, vault.entries()]).toEqual([Array.from({ length: 5 }, () => 'laterFormat'), later]);
+});
+
 describe('limits', () => {
+  test('a chat stores only so many messages ahead of gaps, and loses none', () => {
+    const room = new Room(6, 'none').start().settle();
+    for (let count = 0; count < 5 * windowSize; count += 1) room.send(1 + (count % 5), 'text');
+    room.flow((letter) => ((letter.message as ChatText).number === 1 ? undefined : letter));
+    expect(room.traces(0).filter((handle) => handle.startsWith('private/'))).toHaveLength(earlyMax);
+    expect(room.settle().read(0)).toHaveLength(5 * windowSize);
+  });
+
+  test('a sender cannot make a receiver keep more skipped keys than a window has messages', () => {
+    const room = new Room(2).start().flow();
+    const { envelope } = room.vaults[0]!.transact((vault) => {
+      let { keys } = new ChatStore(vault, room.chat).channel(1) as OpenChannel;
+      for (let count = 0; count < windowSize; count += 1) ({ keys } = sealText(vault, keys, 1, zeros(1)));
+      return sealText(vault, keys, 1, zeros(1));
+    });
+    room.deliver({ from: 0, to: 1, message: { kind: 'ChatText', chat: room.chat, number: 1, acknowledged: 0, envelope } });
+    expect(room.refusals).toEqual(['beyondWindow']);
+  });
+
+  test('invitations that never open leave the owner room for a chat', () => {
+    const room = new Room(5, 'ratchet', { chatsMax: 4 });
+    for (const from of [1, 2, 3, 4]) {
+      room.act(from, startChat.call({ mode: 'ratchet', members: [from, 0].map((who) => ({ key: room.keys[who]!, address: null })) }));
+      room.deliver({ ...room.queue.pop()!, to: 0 });
+    }
+    expect([room.start().look(0)?.summary?.founded, room.refusals]).toEqual([true, ['tooManyChats']]);
+  });
+
   test('a full inbox holds the sender back, and loses nothing', () => {
     const room = new Room(2, 'ratchet', { unreadMax: 2, unsentMax: 2 }).start();
     const accepted = ['x'.repeat(textBytesMax + 1), 'a', 'b', 'c', 'd', 'e'].map((text) => room.flow().send(0, text));
@@ -135,6 +179,12 @@ describe('limits', () => {
 });
 
 describe('bad input', () => {
+  test("a member that is invited first cannot take the chat's id for one of its own", () => {
+    const room = new Room(3).start();
+    room.deliver(editing('ChatInvite', ({ members }) => ({ members: members.slice(1) }))({ ...room.queue[1]!, from: 1 }));
+    expect([statesAt(room.settle(), 2), room.refusals]).toEqual([['joined', 'joined'], ['badMembers']]);
+  });
+
   test('an invitation to a weaker mode is refused, and all members learn it; one to the ratchet is accepted', () => {
     const [weak, strong] = [new Room(3, 'symmetric'), new Room(2, 'none')];
     weak.modes[2] = 'ratchet';
@@ -190,6 +240,12 @@ describe('bad input', () => {
 });
 
 describe('closing', () => {
+  test("the founder's notice ends a member's farewell to all others", () => {
+    const room = new Room(3).start().settle();
+    for (const who of [0, 1]) room.close(who);
+    expect(room.flow(without(2)).traces(1)).toEqual([]);
+  });
+
   test('a group outlives a member, even one that leaves before another has joined', () => {
     const room = new Room(3).start().flow(without(2));
     room.close(1);

@@ -157,6 +157,6 @@ export class Room {
   /** The entries of a vault that are not the node's own keys or settings. */
   traces(who: number): string[] {
     return this.vaults[who]!.entries().map(({ handle }) => handle)
-      .filter((name) => !/^(?:identity|chat-settings|prekeys|signed)/u.test(name));
+      .filter((name) => !/^(?:identity|chat-settings|chat-format|prekeys|signed)/u.test(name));
   }
 }

@@ -119,6 +119,26 @@ test.each(['ann', 'bob'])('a worker that cannot be dialled calls back after a re
   expect(statusAfter(network, 10)).toMatchObject({ phase: 'finished' });
 });
 
+test('records of a later format are refused and left as they are', () => {
+  const network = started(['bob'], 5);
+  const disk = network.disks['ann']!;
+  for (const record of Object.values(disk)) expect(record).toMatchObject({ format: 1 });
+  disk['training'] = { format: 2 };
+  const before = { ...disk };
+  network.start('ann');
+  for (const name of ['training.status', 'dataset.distribute']) expect(() => network.ask('ann', name)).toThrow('upgrade Orrery');
+  network.run(20);
+  expect([disk, network.rejected]).toEqual([before, ['laterFormat']]);
+});
+
+test('a peer cannot queue saves without limit', () => {
+  const network = new WorkNetwork('ann', ['bob']);
+  const results = Array.from({ length: 65 }, () => network.begin('ann', 'work.stop', { peer: 'bob' }));
+  network.run(1);
+  expect(() => results.map((result) => result())).toThrow('it is busy');
+  expect(network.ask('ann', 'work.start', { peer: 'bob' })).toEqual({ state: 'started' });
+});
+
 test('a coordinator that has lost a shard stops and says so', () => {
   const network = started(['bob'], 5);
   delete network.disks['ann']!['shard/1'];

@@ -8,6 +8,7 @@ import type { Micros } from '../../../kernel/time.ts';
 import type { PeerTask } from '../../../protocols/peer-training/tasks.ts';
 import { requestError } from '../../../protocols/requests/messages.ts';
 import type { ReplyBody, RequestError } from '../../../protocols/requests/messages.ts';
+import { saveRecord } from './records.ts';
 import { entriesOf, newId, put, take } from './state.ts';
 import type { Continuation, WorkNode } from './state.ts';
 
@@ -38,6 +39,9 @@ function ticketFor(node: WorkNode, next: Continuation): string {
 /** Half of what a node allows. */
 const awaitedMax = 128;
 
+/** The requests of peers leave half of the places to the owner. */
+export const isBusy = ({ state }: WorkNode): boolean => Object.keys(state.awaited).length >= awaitedMax / 2;
+
 export function compute<Input extends ValueMap>(
   node: WorkNode, task: PeerTask<Input, unknown>, input: NoInfer<Input>, next: Continuation,
 ): void {
@@ -46,7 +50,7 @@ export function compute<Input extends ValueMap>(
 }
 
 export function save(node: WorkNode, key: string, value: Value, next: Continuation): void {
-  node.save(key, value, ticketFor(node, next));
+  saveRecord(node, key, value, ticketFor(node, next));
 }
 
 /** Continues after a task or a save. */

@@ -11,7 +11,7 @@ import { intents } from '../../../protocols/ueps/dispatcher.ts';
 import type { Intent } from '../../../protocols/ueps/dispatcher.ts';
 import type { PeerName } from '../part.ts';
 import { answered, continuation, isError, save } from './continuations.ts';
-import { field, FileContent, keyOf, keysOf, Name, operation, optional, Peer, Peers, surveyedMax } from './operation.ts';
+import { candidateKeys, field, FileContent, keyOf, keysOf, Name, operation, optional, Peer, Peers, surveyedMax } from './operation.ts';
 import type { WorkOperation } from './operation.ts';
 import { errorWords, request, requestStatistics } from './requests.ts';
 import { nearest, ratingOf } from './scores.ts';
@@ -159,7 +159,7 @@ const ratingOperations = [
     input: { count: optional(between(1, surveyedMax), 'How many peers. Default: 10.') },
     result: { peers: Schema.Array(Schema.Struct({ peer: Name, distance: Schema.Finite, ...ratingFields })) },
     run(node, { count = 10 }, id) {
-      const found = nearest(node, node.contacts().map(({ key }) => key), count);
+      const found = nearest(node, candidateKeys(node), count);
       node.answer(id, { peers: found.map(({ name, key, distance }) => ({ peer: name, distance, ...ratingOf(node, key) })) });
     },
   }),

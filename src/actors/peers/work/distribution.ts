@@ -6,6 +6,7 @@ import type { DataSource, Notes, Shard, SplitData } from '../../../protocols/pee
 import type { ReplyBody } from '../../../protocols/requests/messages.ts';
 import { compute, continuation, gather, isError, resume, save } from './continuations.ts';
 import type { Fallible } from './continuations.ts';
+import { saveRecord } from './records.ts';
 import { errorWords, request, requestStatistics } from './requests.ts';
 import { nearest } from './scores.ts';
 import { change, entriesOf, nameOf, newId } from './state.ts';
@@ -52,7 +53,7 @@ const split = continuation('split', (node, begun: { id: string; name: string; se
   const dataset = { ...data, name, seed, id: newId(node) };
   const count = Math.max(data.shards.length, node.state.dataset?.shards.length ?? 0);
   for (let place = 0; place < count; place += 1) {
-    node.save(`shard/${place}`, place < data.shards.length ? { ...data.shards[place], dataset: dataset.id } : null);
+    saveRecord(node, `shard/${place}`, place < data.shards.length ? { ...data.shards[place], dataset: dataset.id } : null);
   }
   change(node, { dataset, absent: {}, problem: null });
   save(node, 'dataset', { ...dataset, shards: data.shards.length }, datasetSaved({ id, notes: notes.map(inOwnWords) }));

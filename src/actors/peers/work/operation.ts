@@ -1,7 +1,9 @@
 /** What the operations of the part `work` share. */
 import * as Schema from 'effect/Schema';
 import { BlobRefSchema } from '../../../protocols/define.ts';
+import { onlyIntroduced } from '../../../protocols/sessions/contacts.ts';
 import type { Operation, PeerName } from '../part.ts';
+import { laterRecords } from './records.ts';
 import { nearest } from './scores.ts';
 import type { WorkNode, WorkState } from './state.ts';
 
@@ -17,7 +19,9 @@ export function operation<Fields extends Schema.Struct.Fields>(definition: {
   readonly run: (node: WorkNode, input: Schema.Struct<Fields>['Type'], id: string) => void;
 }): WorkOperation {
   const input: Schema.Struct.Fields = definition.input;
-  return { ...definition, input: Schema.Struct(input), result: Schema.Struct(definition.result) };
+  const run: typeof definition.run = (node, given, id) =>
+    (node.state.hasLaterRecords ? node.decline(id, laterRecords) : definition.run(node, given, id));
+  return { ...definition, run, input: Schema.Struct(input), result: Schema.Struct(definition.result) };
 }
 
 export const field = <S extends Schema.Top>(schema: S, description: string): S['Rebuild'] => schema.annotate({ description });
@@ -30,16 +34,20 @@ export const Peer = field(Name, 'The name of a peer.');
 export const surveyedMax = 100;
 export const Peers = Schema.Array(Name).check(Schema.isMaxLength(surveyedMax));
 
-/** Declines the operation if the name is unknown. */
+/** The contacts that may be given work, and with it data. */
+export const candidateKeys = (node: WorkNode): string[] => node.contacts().filter(({ introduced }) => !introduced).map(({ key }) => key);
+
+/** Declines the operation if the name is unknown, or the peer was only introduced. */
 export function keyOf(node: WorkNode, id: string, peer: PeerName): string | undefined {
-  const key = node.contact(peer)?.key;
-  if (key === undefined) node.decline(id, `no peer is named "${peer}"; peers.list shows the names`);
-  return key;
+  const contact = node.contact(peer);
+  if (contact?.introduced) return void node.decline(id, onlyIntroduced(peer));
+  if (contact === undefined) node.decline(id, `no peer is named "${peer}"; peers.list shows the names`);
+  return contact?.key;
 }
 
 /** The keys of the given peers, or else of the nearest contacts. Declines the operation if a name is unknown. */
 export function keysOf(node: WorkNode, id: string, peers: readonly PeerName[] | undefined): readonly string[] | undefined {
-  if (peers === undefined) return nearest(node, node.contacts().map(({ key }) => key), surveyedMax).map(({ key }) => key);
+  if (peers === undefined) return nearest(node, candidateKeys(node), surveyedMax).map(({ key }) => key);
   if (peers.some((peer) => keyOf(node, id, peer) === undefined)) return undefined;
   return [...new Set(peers.map((peer) => node.contact(peer)!.key))];
 }

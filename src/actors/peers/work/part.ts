@@ -12,6 +12,7 @@ import { definePart } from '../part.ts';
 import type { Part } from '../part.ts';
 import { complete, fireTimers, resume } from './continuations.ts';
 import { controlOperations } from './control-operations.ts';
+import { saveRecord, valuesOf } from './records.ts';
 import { expireRequests, failRequests, receiveReply, sendWaiting } from './requests.ts';
 import { restoreTraining } from './rounds.ts';
 import { change, entriesOf, initialState, take } from './state.ts';
@@ -22,20 +23,28 @@ import { continueWorkload } from './workload.ts';
 
 /** A contact that the owner removes loses its authorisation, rating and bundles. */
 function forgetRemoved(node: WorkNode): void {
-  const isRemoved = (path: string): boolean => node.contactByKey(path.split('/')[0]!) === undefined;
+  const isRemoved = (path: string): boolean => {
+    const contact = node.contactByKey(path.split('/')[0]!);
+    return contact === undefined || contact.introduced === true;
+  };
   for (const key of node.state.authorized.filter(isRemoved)) {
     change(node, { authorized: node.state.authorized.filter((other) => other !== key) });
-    node.save(`authorized/${key}`, null);
+    saveRecord(node, `authorized/${key}`, null);
   }
   for (const [table, prefix] of [['ratings', 'rating'], ['bundles', 'bundle']] as const) {
     for (const path of Object.keys(node.state[table]).filter(isRemoved).sort()) {
       take(node, table, path);
-      node.save(`${prefix}/${path}`, null);
+      saveRecord(node, `${prefix}/${path}`, null);
     }
   }
 }
 
-function start(node: WorkNode, records: ValueMap, damaged: readonly string[]): void {
+function start(node: WorkNode, stored: ValueMap, damaged: readonly string[]): void {
+  const records = valuesOf(stored);
+  if (records === undefined) {
+    change(node, { hasLaterRecords: true });
+    return node.reject('laterFormat');
+  }
   change(node, {
     authorized: entriesOf(records, 'authorized/').map(([key]) => key),
     ratings: Object.fromEntries(entriesOf(records, 'rating/')) as WorkState['ratings'],

@@ -29,8 +29,8 @@ const hasIntent = (question: Question, intent: number): boolean => question.kind
 export function request(
   node: WorkNode, key: string, question: Question, next: Continuation, seconds: number = expectations[question.kind].seconds,
 ): void {
-  const peer = node.contactByKey(key)?.name;
-  if (peer === undefined) return resume(node, next, requestError('unknown', 'it is no longer a contact'));
+  const { name: peer, introduced } = node.contactByKey(key) ?? {};
+  if (peer === undefined || introduced) return resume(node, next, requestError('unknown', 'it is no longer a contact'));
   if (Object.keys(node.state.requests).length >= pendingMax) {
     return resume(node, next, requestError('failed', `${pendingMax} requests are under way; try again later`));
   }

@@ -17,6 +17,7 @@ import { intents } from '../../../protocols/ueps/dispatcher.ts';
 import { after, compute, continuation, gather, isError, resume, save } from './continuations.ts';
 import type { Fallible, Next } from './continuations.ts';
 import { deliver, obstacleOf, remoteShards, restoredDataset } from './distribution.ts';
+import { saveRecord } from './records.ts';
 import { errorWords, request } from './requests.ts';
 import { score } from './scores.ts';
 import { change, entriesOf, nameOf, newId, put, take } from './state.ts';
@@ -120,7 +121,7 @@ export function endAttempt(node: WorkNode): void {
 function halt(node: WorkNode, problem: string): void {
   for (const { worker } of node.state.submitted) node.decline(worker, problem);
   change(node, { training: { ...node.state.training!, phase: 'stopped' }, attempt: null, submitted: [], problem });
-  node.save('training', node.state.training);
+  saveRecord(node, 'training', node.state.training);
 }
 
 type Merge = { attempt: string; workers: readonly string[]; updates: number; operations: readonly string[] };
@@ -143,7 +144,7 @@ const merged = continuation('merged', (node, { attempt, workers, updates, operat
 export function adopt(node: WorkNode, training: Training, point: CurvePoint, next: Continuation): void {
   const { curvePointsMax } = trainingLimits;
   change(node, { training, curve: point.round === 0 ? [point] : [...node.state.curve, point].slice(-curvePointsMax), problem: null });
-  node.save(`point/${point.round % curvePointsMax}`, { training: training.id, point });
+  saveRecord(node, `point/${point.round % curvePointsMax}`, { training: training.id, point });
   save(node, 'training', training, next);
 }
 

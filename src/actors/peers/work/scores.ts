@@ -4,6 +4,7 @@ import type { Neighbour } from '../../../protocols/requests/kd-tree.ts';
 import { nearestPeers, scored, unrated } from '../../../protocols/requests/rules.ts';
 import type { Rating, RequestOutcome } from '../../../protocols/requests/rules.ts';
 import { after, continuation } from './continuations.ts';
+import { saveRecord } from './records.ts';
 import { nameOf, put } from './state.ts';
 import type { WorkNode } from './state.ts';
 
@@ -11,7 +12,7 @@ const saveDelay = 5 * microsPerSecond;
 
 export const ratingOf = (node: WorkNode, key: string): Rating => node.state.ratings[key] ?? unrated;
 
-const saveRating = continuation('saveRating', (node, key: string) => node.save(`rating/${key}`, node.state.ratings[key] ?? null));
+const saveRating = continuation('saveRating', (node, key: string) => saveRecord(node, `rating/${key}`, node.state.ratings[key] ?? null));
 
 export function score(node: WorkNode, key: string, outcome: RequestOutcome, measured: Partial<Rating> = {}): void {
   if (node.contactByKey(key) === undefined) return;

@@ -49,6 +49,8 @@ export type Training = HeldModel & {
 export type CurvePoint = { readonly round: number; readonly accuracy: number; readonly loss: number; readonly updates: number };
 
 export type WorkState = {
+  /** The part then does nothing, so that it overwrites none. */
+  readonly hasLaterRecords: boolean;
   readonly serial: number;
   readonly requests: Table<PendingRequest>;
   /** Tasks and saves under way. */
@@ -93,7 +95,7 @@ export function initialState({ config }: StartInput): WorkState {
   const workload = config[peerWorkSection.key] as Workload | undefined;
   const peers = ((config['known'] as ValueMap | undefined)?.['peer'] ?? []) as readonly string[];
   return {
-    serial: 0, requests: {}, awaited: {}, timers: {}, gatherings: {}, ratings: {}, log: [],
+    hasLaterRecords: false, serial: 0, requests: {}, awaited: {}, timers: {}, gatherings: {}, ratings: {}, log: [],
     authorized: [], bundles: {}, isStopped: false, pausedUntil: 0, trainingFor: [], done: { rounds: 0, samples: 0, loss: null },
     received: null, callBackUntil: {},
     isPreparing: false, dataset: null, training: null, curve: [], attempt: null, absent: {}, submitted: [], problem: null,

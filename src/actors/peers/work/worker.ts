@@ -15,7 +15,7 @@ import { verifyPacket } from '../../../protocols/ueps/acts.ts';
 import { dispatch } from '../../../protocols/ueps/dispatcher.ts';
 import type { Packet } from '../../../protocols/ueps/packet.ts';
 import type { PeerName } from '../part.ts';
-import { after, compute, continuation, isError, save } from './continuations.ts';
+import { after, compute, continuation, isBusy, isError, save } from './continuations.ts';
 import type { Fallible } from './continuations.ts';
 import { repliedOnceSaved, reply } from './requests.ts';
 import type { Caller } from './requests.ts';
@@ -81,6 +81,7 @@ function admits(node: WorkNode, caller: Caller): boolean {
 export function serve(node: WorkNode, message: RequestBody & { id: string }, from: PeerName): void {
   const [caller, session] = [{ key: node.contact(from)!.key, id: message.id }, node.arrivedIn!];
   if (!admits(node, caller)) return;
+  if (isBusy(node)) return reply(node, caller, requestError('failed', 'it is busy; try again'));
   node.observe('request-served', { peer: from, request: message.kind });
   switch (message.kind) {
     case 'GetStats':
