@@ -2,6 +2,7 @@
 import type { Value } from '../kernel/codec.ts';
 import { childKey, numberedKey } from '../kernel/draws.ts';
 import type { DrawKey, DrawsVersion } from '../kernel/draws.ts';
+import { parseNodeId } from '../kernel/ids.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { NameTable } from '../kernel/name-table.ts';
 import { hashOfText } from '../kernel/short-hash.ts';
@@ -27,6 +28,9 @@ interface Receivers {
   /** Most nodes send a kind to the same receiver as the time before. */
   last: Destination | undefined;
 }
+
+/** A transport that accepts strangers gives each connection a new name. Their counts are dropped after this many new receivers. */
+export const linksMax = 1_024;
 
 export class Destinations {
   readonly #sender: NodeId;
@@ -62,8 +66,10 @@ export class Destinations {
     if (receivers.last !== undefined && receivers.last.to === to) return receivers.last;
     let destination = receivers.byId.get(to);
     if (destination === undefined) {
+      const { byId } = receivers;
+      if (byId.size % linksMax === 0) for (const name of byId.keys()) if (parseNodeId(name) === undefined) byId.delete(name);
       destination = { to, kind, counts: new KeyCounts(), receiver: undefined, checksAlike: false, prefix: undefined };
-      receivers.byId.set(to, destination);
+      byId.set(to, destination);
     }
     return (receivers.last = destination);
   }

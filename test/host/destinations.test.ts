@@ -1,7 +1,7 @@
 import { fc } from '@fast-check/vitest';
 import * as Schema from 'effect/Schema';
 import { describe, expect, it } from 'vitest';
-import { Destinations } from '../../src/host/destinations.ts';
+import { Destinations, linksMax } from '../../src/host/destinations.ts';
 import { Word } from '../../src/host/frames.ts';
 import { KeyCounts } from '../../src/host/occurrences.ts';
 import { childKey, drawUniform, numberedKey, purposes, seedKey } from '../../src/kernel/draws.ts';
@@ -74,4 +74,12 @@ it('counts keys by their numbers as by their texts', () => {
     const before = texts.map((text, index) => texts.slice(0, index).filter((other) => other === text).length);
     expect(keys.map(({ number }) => counts.nextOfNumber(number))).toEqual(before);
   }));
+});
+
+it('forgets the connections of strangers, and never a node', () => {
+  const destinations = new Destinations('peer-00', seedKey(1, 0));
+  const node = destinations.of('peer-01', 'Hello');
+  for (let number = 0; number < 3 * linksMax; number += 1) destinations.of(`192.0.2.1#${number}`, 'Hello');
+  expect((destinations.save() as unknown[]).length).toBeLessThanOrEqual(linksMax);
+  expect(destinations.of('peer-01', 'Hello')).toBe(node);
 });

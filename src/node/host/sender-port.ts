@@ -65,8 +65,10 @@ export class SenderPort {
   /** Whether no partition separates this node from a peer. */
   readonly mayTalk = (peer: NodeId): boolean => !this.#cuts.has(peer);
 
+  /** Without a fault injector no channel is kept, because strangers can make up receivers without end. */
   send(frame: Frame): void {
     if (frame.transport === 'datagram') this.#sendDatagram(frame);
+    else if (this.#faults === noFrameFaults && this.#channels.size === 0) this.#leave(frame);
     else this.#offer(frame);
   }
 
