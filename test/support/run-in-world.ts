@@ -1,6 +1,7 @@
 /** Runs a scenario file in one of the worlds, as the command line would, into a folder of its own. */
 import { join } from 'node:path';
 import { engine } from '../../src/cli/built-in-engine.ts';
+import type { Observation } from '../../src/kernel/properties.ts';
 import { loadScenario } from '../../src/scenario/load.ts';
 import type { ResolvedScenario } from '../../src/scenario/resolved.ts';
 import type { RunResult } from '../../src/run/result.ts';
@@ -14,13 +15,18 @@ export interface WorldRequest {
   readonly set?: readonly string[];
   /** Where the run's folder is made; a temporary one of the test where none is named. */
   readonly place?: string;
+  /** Interrupts the run at the first observation for which it is true. */
+  readonly until?: (observation: Observation) => boolean;
 }
 
-export async function runInWorld(file: string, { world, pack, set = [], place = temporaryFolder() }: WorldRequest): Promise<RunResult> {
+export async function runInWorld(file: string, request: WorldRequest): Promise<RunResult> {
+  const { world, pack, set = [], place = temporaryFolder(), until } = request;
+  const reached = new AbortController();
   const loaded = await loadScenario({ file, overrides: set, systems: engine.systems, world });
   if (loaded.kind === 'refused') throw new Error(loaded.problems.map(({ message }) => message).join('\n'));
   return engine.executeScenario(loaded.scenario, loaded.registry, {
-    scenarioFile: file, files: new Map(), signal: new AbortController().signal, onProgress: () => {}, twice: false,
+    scenarioFile: file, files: new Map(), signal: reached.signal, onProgress: () => {}, twice: false,
+    ...(until && { onObservation: (observation: Observation) => void (until(observation) && reached.abort()) }),
     pack, threads: 1, folder: join(place, 'run'), replayLine: `orrery run ${file} --world ${world}`,
   });
 }

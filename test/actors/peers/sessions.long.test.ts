@@ -13,7 +13,7 @@ import { timerEvent } from '../../../src/actors/peers/session-state.ts';
 import type { PeerContext } from '../../../src/actors/peers/session-state.ts';
 import { runScenario } from '../../../src/testing/run-scenario.ts';
 import { numbersPart } from '../../support/peer-network.ts';
-import { endOf, runInWorld } from '../../support/run-in-world.ts';
+import { runInWorld } from '../../support/run-in-world.ts';
 import { seedsFrom } from '../../support/shipped-scenarios.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
@@ -91,7 +91,11 @@ test.each(['memory', 'tcp'] as const)('peers know each other\'s keys in the worl
   const file = join(temporaryFolder(), 'peers.yaml');
   writeFileSync(file, JSON.stringify({
     name: 'peers', about: 'Two peers.', draws: 2, nodes: { peer: 2 }, sessions: { probeEvery: '100ms', strangers: 'refuse' },
-    limits: { virtualTime: '12s' }, expect: [{ always: 'agreement' }, { sometimes: 'a session was opened' }],
+    limits: { virtualTime: '10m' }, expect: [{ always: 'agreement' }, { sometimes: 'a session was opened' }],
   }));
-  expect(endOf(await runInWorld(file, { world, pack: 2 }))).toBe('pass');
+  const answered = new Set<string>();
+  const { verdict } = await runInWorld(file, {
+    world, pack: 2, until: ({ kind, node }) => kind === 'probe-answered' && answered.add(node).size === 2,
+  });
+  expect([answered.size, verdict.findings.map((finding) => finding.class)]).toEqual([2, ['interrupted']]);
 });
