@@ -1,6 +1,7 @@
 /** A form for any operation, generated from the node's OpenAPI description. It serves the operations that have no panel. */
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
+import { escapedIn } from '../../src/kernel/plain-words.ts';
 import { Field, useAction } from './controls.tsx';
 import { base64Of, download } from './files.ts';
 import { call, request } from './state.ts';
@@ -39,7 +40,7 @@ function Form({ operation: { operationId, summary, requestBody, responses } }: {
       download(`${operationId.split('.')[0]}.${name}`, result[name] as string);
       delete result[name];
     }
-    shown.value = JSON.stringify(result, null, 2);
+    shown.value = escapedIn(JSON.stringify(result, null, 2));
   });
   return (
     <form onSubmit={run} aria-busy={isBusy} autocomplete="off">

@@ -11,7 +11,7 @@ export function parseInvitation(text: string): Invitation {
   const [address = '', ...rest] = text.replaceAll(/\s/gu, '').replaceAll(/^(?:invitation[=:])?['"`<“‘]*|['"`>”’.,]{1,4}$/gu, '').split('#');
   const key = rest.join('#').toLowerCase();
   const url = URL.parse(address);
-  if (url === null || !/^wss?:$/u.test(url.protocol) || url.username + url.password !== '') {
+  if (url === null || url.protocol !== 'ws:' || url.username + url.password !== '') {
     throw new OperationRefused('invalid', 'an invitation has the form ws://HOST:PORT/ws#KEY');
   }
   if (/^[\da-f]{64}$/u.test(key)) return { address: url.href, key };

@@ -10,6 +10,7 @@ import type { JournalEntry } from '../node/host/journal-entry.ts';
 import { LiveNode } from '../node/host/live-node.ts';
 import type { LiveNodeOptions } from '../node/host/live-node.ts';
 import { unconducted } from '../node/host/orders.ts';
+import { isOnion } from '../node/proxy/proxy.ts';
 import type { Proxy } from '../node/proxy/proxy.ts';
 import type { NodeFolder } from '../node/storage/node-folder.ts';
 import type { TransportEvents } from '../node/transport/transport.ts';
@@ -72,9 +73,12 @@ type Configured = Pick<LiveNodeOptions, 'specification' | 'tasks' | 'environment
 
 const scenarioText = 'name: peer\nnodes: { peer: 1 }\nsessions: { identity: own, strangers: ask }\nexpect: [sometimes: session-opened]\n';
 
+/** The deadline of a handshake includes the dial, for which a proxy has 30 s and the peer 10 s more. */
+const behindProxy = ['sessions.limits.timeout=50s'];
+
 /** The role gets its defaults in the same way as in a simulation: from a scenario, which has this one node. */
-async function configure(folder: NodeFolder, blobs: BlobStore): Promise<Configured> {
-  const loaded = await loadScenario({ file: 'peer.yaml', text: scenarioText, overrides: [], systems: [peers] });
+async function configure(folder: NodeFolder, blobs: BlobStore, hasProxy: boolean): Promise<Configured> {
+  const loaded = await loadScenario({ file: 'peer.yaml', text: scenarioText, overrides: hasProxy ? behindProxy : [], systems: [peers] });
   assert(loaded.kind === 'loaded', () => `the scenario of a live peer is refused: ${JSON.stringify(loaded)}`);
   const { scenario, registry } = loaded;
   const sections = prepareSections(scenario, registry, { files: new Map(), gunzip: gunzipData }, blobs);
@@ -114,15 +118,23 @@ export class Lives {
     return this.#wire!.proxy;
   }
 
+  /** What transport, host and role have refused in this life, by reason. */
+  get refused(): Readonly<Record<string, number>> {
+    return Object.fromEntries(this.#current?.counters.rejected ?? []);
+  }
+
   /** Where others dial this node. Behind a proxy, the transport accepts only calls from this machine. */
   get address(): string {
     const host = this.#proxy === undefined ? reachableHost(this.#listen.host) : '127.0.0.1';
     return this.#options.announce ?? `ws://${host}:${this.#listen.port}/ws`;
   }
 
-  /** Whether the role tells the peers that it dials where to call back. Behind a proxy, only an onion address gives nothing away. */
+  /**
+   * Whether the role tells the peers that it dials where to call back. Through a proxy, an IP address would reveal the node. On a
+   * direct connection, an onion address would reveal where its service runs.
+   */
   get #advertises(): boolean {
-    return this.#proxy === undefined || new URL(this.address).hostname.endsWith('.onion');
+    return (this.#proxy !== undefined) === isOnion(new URL(this.address).hostname);
   }
 
   async setProxy(proxy: Proxy | undefined): Promise<void> {
@@ -130,7 +142,7 @@ export class Lives {
     this.#proxy = proxy;
     this.#wire?.setProxy(proxy);
     if (advertised === this.#advertises) return;
-    // The old life ends at once, so that it cannot send its address through the proxy.
+    // The old life ends at once, so that it cannot send its address by the new route.
     void this.#current?.stop();
     this.#renew();
     await this.#node;
@@ -155,7 +167,8 @@ export class Lives {
 
   /** The transport starts first, because the role's configuration names its port. No event can come before the node has started. */
   async #begin(): Promise<LiveNode> {
-    const { specification: { role, config, ...rest }, ...configured } = await configure(this.#options.folder, this.#blobs);
+    const hasProxy = this.#proxy !== undefined;
+    const { specification: { role, config, ...rest }, ...configured } = await configure(this.#options.folder, this.#blobs, hasProxy);
     let events: TransportEvents | undefined;
     const wire = await startWire({
       listen: this.#listen, events: forwarded(() => events), blobs: this.#blobs, protocols: role.protocols, log: this.#options.log,

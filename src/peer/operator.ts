@@ -3,6 +3,7 @@ import * as Schema from 'effect/Schema';
 import type { OperationDefinition } from '../actors/peers/part.ts';
 import { present } from '../kernel/assert.ts';
 import type { ValueMap } from '../kernel/codec.ts';
+import { urlOf } from '../node/websocket/dial.ts';
 import { decodeStrictly } from '../scenario/schema-problems.ts';
 import type { LooseSchema } from '../scenario/words.ts';
 import type { Changes } from './changes.ts';
@@ -51,6 +52,9 @@ export class Operator {
   };
 
   async #run(name: string, input: ValueMap, signal: AbortSignal | undefined): Promise<object> {
+    if (typeof input['address'] === 'string' && urlOf(input['address']) === undefined) {
+      throw new OperationRefused('invalid', 'address: write ws://HOST:PORT/ws or HOST:PORT');
+    }
     switch (name) {
       case 'node.status':
         return this.#status(await this.#parts.changes.after(input['after'] as number | undefined, signal));
@@ -59,6 +63,8 @@ export class Operator {
         return this.#parts.lives.proxy;
       case 'proxy.get':
         return this.#parts.lives.proxy;
+      case 'peers.list':
+        return this.#list(signal);
       case 'keyExchange.start':
         return this.#ask(name, this.#withoutInvitation(input), signal);
       case 'chat.send':
@@ -89,6 +95,12 @@ export class Operator {
   async #status(version: number): Promise<NodeStatus> {
     const { key, fingerprint } = (this.#identity ??= await this.#ask<PeerList>('peers.list', {}));
     return { invitation: invitationText({ address: this.#parts.lives.address, key }), key, fingerprint, version };
+  }
+
+  /** The role never sees the connections and frames that were refused before it. */
+  async #list(signal: AbortSignal | undefined): Promise<PeerList> {
+    const list = await this.#ask<PeerList>('peers.list', {}, signal);
+    return { ...list, refused: { ...list.refused, ...this.#parts.lives.refused } };
   }
 
   #withoutInvitation({ invitation, ...input }: ValueMap): ValueMap {

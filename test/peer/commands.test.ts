@@ -1,9 +1,10 @@
 /** What the command line does without a running peer. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { PassThrough } from 'node:stream';
 import { Option } from 'commander';
 import { expect, it } from 'vitest';
-import { messageLines } from '../../src/cli/peer/conversation.ts';
+import { Conversation, messageLines, strangersToldMax } from '../../src/cli/peer/conversation.ts';
 import { areas } from '../../src/cli/peer/operation-table.ts';
 import { resultLines } from '../../src/cli/peer/result-lines.ts';
 import { readSettings, writeControl } from '../../src/peer/folder.ts';
@@ -42,6 +43,9 @@ it.each([
   ['peer start --listen nowhere', 'expected PORT or HOST:PORT'],
   ['peer start --control-port 70000', 'expected a port'],
   ['peer start --announce http://a', 'expected HOST:PORT'],
+  ['peer start --announce wss://a.test/ws', 'expected HOST:PORT'],
+  [`peer start --announce ${'a'.repeat(300)}:1`, 'expected HOST:PORT'],
+  ['peer start --proxy socks5://ada:hunter2@proxy.test:1', 'holds credentials'],
   ['peer training start --rate 0,5', 'expected a number'],
   ['peer chat sned', 'did you mean send?'],
 ])('refuses "%s"', async (words, message) => {
@@ -66,7 +70,7 @@ it('reads an invitation as people paste it, and refuses a part of one', () => {
     expect(parseInvitation(text)).toEqual({ address, key });
   }
   for (const text of [address, `${address}#${key.slice(1)}`]) expect(() => parseInvitation(text)).toThrow('copy all of it');
-  for (const text of ['', key, `http://a/#${key}`, `ws://a:b@c/#${key}`]) expect(() => parseInvitation(text)).toThrow('has the form');
+  for (const text of ['', key, `wss://a/#${key}`, `ws://a:b@c/#${key}`]) expect(() => parseInvitation(text)).toThrow('has the form');
 });
 
 it('invites to an address that others can dial', () => {
@@ -91,4 +95,13 @@ it('the transcript keeps each message once, and is bounded', () => {
   expect(transcript.after(0).lines).toHaveLength(linesPerChat);
   for (let count = 0; count <= endedChats; count += 1) transcript.update([{ chat: `${count}` } as Chat]);
   expect(transcript.after(0).lines).toEqual([]);
+});
+
+it('a flood of strangers does not fill the terminal', async () => {
+  const requests = Array.from({ length: 100 }, (_, index) => ({ key: `${index}`, fingerprint: `${index}` }));
+  const [notices, left] = [[] as string[], new AbortController()];
+  const notice = (line: string): void => void (line.includes('Waiting') ? left.abort() : notices.push(line));
+  const conversation = new Conversation(async () => ({ requests, chats: [], lines: [] }) as never, { message: () => {}, notice });
+  await conversation.run([], new PassThrough(), left.signal);
+  expect(notices.filter((line) => line.includes('stranger'))).toHaveLength(strangersToldMax + 1);
 });

@@ -11,6 +11,7 @@ import { servePeer } from '../../src/peer/serve-peer.ts';
 import type { History, Training } from '../../src/peer/views.ts';
 import { SocksServer } from '../support/socks-server.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
+import { plainClient } from '../support/websocket-nodes.ts';
 import { command, eventually, filesWith, introduce, livePeer, onLoopback } from './live-peers.ts';
 import type { LivePeer } from './live-peers.ts';
 
@@ -114,7 +115,7 @@ it('answers as its OpenAPI description says, and refuses other input without quo
   const wrong = [
     ['chat/send', { text: ['hunter2'] }], ['proxy/set', { url: 'http://a:hunter2@127.0.0.1' }], ['proxy/set', 'hunter2'], ['proxy/set', {}],
     ['peers/list', null], ['peers/list', { all: true }], ['training/start', { rounds: -1 }], ['dataset/distribute', { csv: '?' }],
-    ['key-exchange/start', { invitation: alice.invitation.slice(0, -1) }],
+    ['key-exchange/start', { invitation: alice.invitation.slice(0, -1) }], ['key-exchange/start', { peer: 'bob', address: 'nowhere' }],
   ] as const;
   for (const [name, input] of wrong) {
     expect(await http(alice, `/v1/${name}`, input), name).toEqual({ error: 'invalid', message: expect.not.stringContaining('hunter2') });
@@ -154,6 +155,31 @@ it('tells a peer where to call back, but not once a proxy is set', async () => {
   proxy.routes.set(host, Number(port));
   await introduce(alice, carol, 'carol');
   expect(await alice.ask('list')).toMatchObject({ peers: [{ address: bob.invitation.split('#')[0] }, { name: 'carol', address: null }] });
+});
+
+it('tells its onion address only through the proxy', async () => {
+  const [alice, bob, proxy] = [await livePeer(), await livePeer(undefined, '--announce', 'name.onion:9091'), await SocksServer.start()];
+  await introduce(alice, bob, 'bob');
+  expect(await alice.ask('list')).toMatchObject({ peers: [{ address: null }] });
+  const { host, port } = new URL(alice.invitation);
+  proxy.routes.set(host, Number(port));
+  await bob.ask('proxy set', proxy.url);
+  await bob.ask('key-exchange start --peer alice');
+  expect(await alice.ask('list')).toMatchObject({ peers: [{ address: 'ws://name.onion:9091/ws' }] });
+});
+
+it('gives a slow proxy all its time, and then names it as the cause', async () => {
+  const proxy = Object.assign(await SocksServer.start(), { behaviour: 'hangs' });
+  const [alice, bob] = [await livePeer(), await livePeer(undefined, '--proxy', proxy.url)];
+  expect((await bob.run('key-exchange start', alice.invitation)).stderr).toContain('(proxyTimeout)');
+});
+
+it('counts what its transport and its host refuse, and its sessions go on', async () => {
+  const [alice, bob] = await pair();
+  const shortKey = JSON.stringify({ type: 'handshake', payload: { identity: { publicKey: 'AAAA' } } });
+  for (const packet of ['garbage', 'x'.repeat(5_000), shortKey]) (await plainClient(alice.invitation.split('#')[0]!)).send(packet);
+  await eventually(() => alice.ask('list')).toMatchObject({ refused: { malformed: 1, tooLarge: 1, schema: 1 } });
+  expect(await bob.ask('list')).toMatchObject({ peers: [{ status: 'connected' }] });
 });
 
 it('reading does not count as a change, and a change ends the wait for one', async () => {

@@ -37,9 +37,9 @@ function parseListen(text: string): StartFlags['listen'] {
 }
 
 function parseAnnounce(text: string): string {
-  const isValid = /^(?:wss?:\/\/[^\s#@'"]+|[^\s#@'"/]+:\d+)$/u.test(text);
+  const isValid = text.length <= 280 && /^(?:ws:\/\/[\w.:[\]-]+\/ws|[\w.:[\]-]+:\d+)$/u.test(text);
   const url = isValid ? URL.parse(text.includes('://') ? text : `ws://${text}/ws`) : null;
-  if (url === null) throw new InvalidArgumentError('expected HOST:PORT, or an address that begins with ws:// or wss://.');
+  if (url === null) throw new InvalidArgumentError('expected HOST:PORT or ws://HOST:PORT/ws.');
   return url.href;
 }
 

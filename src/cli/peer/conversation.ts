@@ -23,6 +23,9 @@ const departureWords: Readonly<Record<string, string>> = {
 /** Piped input waits while this many messages are undelivered. */
 const unsentMax = 16;
 
+/** Keys cost nothing, so strangers could otherwise fill the screen and the memory. */
+export const strangersToldMax = 20;
+
 /** How long leaving waits for members that do not answer. */
 const graceMs = 5_000;
 
@@ -40,6 +43,8 @@ export class Conversation {
   readonly #ended = new AbortController();
   /** The last notice on each subject. */
   readonly #told = new Map<string, string>();
+  /** The keys of the strangers that were announced. */
+  readonly #strangers = new Set<string>();
   #refreshed = Promise.withResolvers<void>();
   /** The chats that existed at the start. */
   #older: ReadonlySet<string> = new Set();
@@ -132,11 +137,14 @@ export class Conversation {
   }
 
   async #meetStrangers({ requests }: PeerList): Promise<void> {
-    for (const { key, fingerprint } of requests) {
-      if (this.#acceptsNext && this.#id === undefined && !this.#told.has(key)) {
+    for (const { key, fingerprint } of requests.filter((request) => !this.#strangers.has(request.key))) {
+      if (this.#acceptsNext && this.#id === undefined) {
         this.#acceptsNext = false;
         await this.#accept(key);
-      } else this.#tell(key, `A stranger asks to connect. To admit it: /accept ${fingerprint.replaceAll(' ', '')}`);
+      } else if (this.#strangers.size < strangersToldMax) {
+        this.#strangers.add(key);
+        this.#notice(`A stranger asks to connect. To admit it: /accept ${fingerprint.replaceAll(' ', '')}`);
+      } else this.#tell('strangers', 'More strangers ask to connect: "orrery peer list" shows them.');
     }
   }
 

@@ -1,6 +1,7 @@
 /** `orrery peer start`: runs a peer until the user interrupts, which is its normal end. */
 import { printable, printableJson } from '../../kernel/plain-words.ts';
 import { peerFolder } from '../../peer/folder.ts';
+import { OperationRefused } from '../../peer/refused.ts';
 import { servePeer } from '../../peer/serve-peer.ts';
 import type { ServedPeer } from '../../peer/serve-peer.ts';
 import type { NodeStatus, ProxyState } from '../../peer/views.ts';
@@ -13,6 +14,10 @@ import { dataWords, reporting } from './operate.ts';
 const journalBytesMax = 64 * 1_024 * 1_024;
 
 export function startPeer({ data, journal, proxy, ...flags }: StartFlags, terminal: Terminal): Promise<ServedPeer> {
+  if (proxy?.includes('@') === true) {
+    const advice = 'leave them out here, and then give the whole address to "orrery peer proxy set -" on standard input';
+    throw new OperationRefused('invalid', `--proxy holds credentials, which other users could read while the peer runs: ${advice}`);
+  }
   return servePeer({
     ...flags,
     ...(proxy === undefined ? {} : { proxy: proxy === 'off' ? null : proxy }),
