@@ -70,10 +70,10 @@ export function Peers({ list: { peers, requests, refused }, work }: View): JSX.E
     <Panel title="Peers">
       {peers.length + requests.length === 0 && <p class="quiet">No peers yet. Send your invitation, or paste one above.</p>}
       <ul class="peers" aria-live="polite">
-        {peers.map(({ name, fingerprint, status, handshake }) => (
+        {peers.map(({ name, fingerprint, status, handshake, introduced }) => (
           <li key={name} aria-label={name}>
             <div class="row">
-              {peers.length > 1 && (
+              {peers.length > 1 && !introduced && (
                 <input type="checkbox" aria-label={`Add ${name} to a group`} checked={group.includes(name)} onChange={() => tick(name)} />
               )}
               <b class="grow">{shortName(name)}</b>
@@ -82,11 +82,15 @@ export function Peers({ list: { peers, requests, refused }, work }: View): JSX.E
             </div>
             <code>{fingerprint}</code>
             <div class="row">
-              <label class="row grow">
-                <input type="checkbox" role="switch" checked={work.authorized.includes(name)} onChange={() => authorize(name)} />
-                <small>May train here</small>
-              </label>
-              <button onClick={() => chat([name])}>Chat</button>
+              {introduced ? <small class="grow alert">Known only from a group</small> : (
+                <label class="row grow">
+                  <input type="checkbox" role="switch" checked={work.authorized.includes(name)} onChange={() => authorize(name)} />
+                  <small>May train here</small>
+                </label>
+              )}
+              {introduced
+                ? <button onClick={() => run(() => call('keyExchange.accept', { peer: name }))}>Accept</button>
+                : <button onClick={() => chat([name])}>Chat</button>}
               <button onClick={() => remove(name)}>Remove</button>
             </div>
           </li>

@@ -9,7 +9,9 @@ export type ProxyState = Readonly<{ url: string | null; lastFailure: string | nu
 export type PeerList = Readonly<{
   key: string;
   fingerprint: string;
-  peers: readonly Readonly<{ name: string; key: string; fingerprint: string; status: string; handshake: string | null }>[];
+  peers: readonly Readonly<{
+    name: string; key: string; fingerprint: string; status: string; handshake: string | null; introduced: boolean;
+  }>[];
   requests: readonly Readonly<{ key: string; fingerprint: string }>[];
   refused: Readonly<Record<string, number>>;
 }>;

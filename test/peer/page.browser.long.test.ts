@@ -139,6 +139,8 @@ describe.skipIf(chromiumPath === undefined)('the page of a peer', () => {
     await bob.ask('chat send', (await bob.ask<History>('chat history')).chats[0]!.chat, 'hello from bob');
     await eventually(() => carol.ask('chat history')).toMatchObject({ lines: [{}, { text: 'hello from bob' }] });
     await shows(page, 'hello from bob');
+    await press(await pageOf(bob), 'Accept');
+    await eventually(() => bob.ask('list')).toMatchObject({ peers: [{ introduced: false }, { introduced: false }] });
     const { url } = await SocksServer.start();
     await page.getByLabel('Proxy address').fill(url);
     await page.getByLabel('Dial through a proxy').press('Space');

@@ -35,6 +35,10 @@ export const numbersPart = definePart<Numbers>({
       for (const value of values) node.send(to, { kind: 'Number', value });
       node.answer(id, {});
     },
+  }, {
+    name: 'numbers.introduce', about: 'Introduces.', result: Schema.Struct({}),
+    input: Schema.Struct({ key: Schema.String, address: Schema.String }),
+    run: (node, { key, address }: { key: string; address: string }, id) => node.answer(id, { ...node.introduce(key, address) }),
   }],
 });
 

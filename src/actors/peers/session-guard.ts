@@ -29,10 +29,10 @@ export function spend(step: Step, rate: 'addressRate' | 'identityRate' | 'offenc
   return fullAt !== undefined;
 }
 
-/** Whether a contact is dialled at this address, or has called from it. */
+/** Whether a contact of the owner is dialled at this address, or has called from it. */
 export function isTrusted(step: Step, address: string): boolean {
   return isListed(step, 'trusted', address)
-    || step.profile.contacts.some((contact) => contact.address?.includes(address) === true && hostOf(contact.address) === address);
+    || step.profile.contacts.some((one) => !one.introduced && one.address?.includes(address) === true && hostOf(one.address) === address);
 }
 
 const hostOf = (address: string): string => address.replace(/^\w+:\/\//u, '').replace(/(?::\d+)?(?:\/.*)?$/u, '').replaceAll(/[[\]]/gu, '');

@@ -9,7 +9,7 @@ import { sessionHandle } from '../../kernel/vault.ts';
 import { initiate, proceed, respond } from '../../protocols/handshake/acts.ts';
 import type { HandshakeStep } from '../../protocols/handshake/steps.ts';
 import { claimAgreement, claimSecret, offerAgreement } from '../../protocols/security.ts';
-import { addressOf, AddressSchema } from '../../protocols/sessions/contacts.ts';
+import { addressOf, AddressSchema, isPlainAddress } from '../../protocols/sessions/contacts.ts';
 import type { PeerName } from '../../protocols/sessions/contacts.ts';
 import { closeCodes, fieldsOf, handshakeKinds, prologue, protocolVersion } from '../../protocols/sessions/messages.ts';
 import type { HandshakeMessage, HandshakeRefused } from '../../protocols/sessions/messages.ts';
@@ -165,7 +165,7 @@ function finishAnswer(step: Step, before: Session, key: string, result: Handshak
   const dialable = addressOf(link) === link && isAddress(link) ? link : null;
   // Until the reply is sent the initiator has no keys, so a refusal goes in the clear.
   const stage = reply === null ? 'confirming' : 'handshake';
-  const session = step.replace(before, { ...before, stage, key, address: isAddress(told) ? told : dialable });
+  const session = step.replace(before, { ...before, stage, key, address: isPlainAddress(told) ? told : dialable });
   const verdict = judgeCaller(step, session);
   if (verdict !== 'admit' && verdict !== 'defer') return refuse(step, session, verdict);
   observeBeliefs(step, session, key, result);

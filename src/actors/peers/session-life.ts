@@ -22,7 +22,7 @@ const retryDelaysUs: readonly number[] = [250_000, 1_000_000];
 /** Failures that a quick retry does not mend. */
 const lasting: ReadonlySet<string> = new Set([
   'handshakeTimeout', 'otherVersion', 'otherHandshake', 'notAllowed', 'banned', 'keyBanned', 'wrongKey', 'badKey', 'reflected',
-  'notAuthentic', 'unknownPeer', 'noAddress', 'disconnected', 'tooManyConnections', 'needsProxy', 'version',
+  'notAuthentic', 'unknownPeer', 'noAddress', 'disconnected', 'tooManyConnections', 'needsProxy', 'proxyTimeout', 'version',
 ]);
 
 export function sendIn(step: Step, { link, id }: Session, message: Message): void {
@@ -219,7 +219,7 @@ export function judgeCaller(step: Step, { key, link }: Session): string {
     blameAddress(step, link, 'notAllowed');
     return 'notAllowed';
   }
-  if (isProven && contact !== undefined && !step.profile.guests.includes(contact.name)) trust(step, link);
+  if (isProven && contact !== undefined && !contact.introduced && !step.profile.guests.includes(contact.name)) trust(step, link);
   return makeRoom(step, contact?.name) ? 'admit' : 'tooManyConnections';
 }
 

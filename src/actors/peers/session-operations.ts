@@ -4,7 +4,7 @@ import { fromHex } from '../../kernel/bytes.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { fingerprintOf } from '../../protocols/handshake/identity.ts';
 import { described } from '../../protocols/quantities.ts';
-import { addressOf, AddressSchema, contactsMax, KeySchema, PeerNameSchema } from '../../protocols/sessions/contacts.ts';
+import { addressOf, AddressSchema, contactsMax, isPlainAddress, KeySchema, PeerNameSchema } from '../../protocols/sessions/contacts.ts';
 import type { Contact, Encryption, PeerName } from '../../protocols/sessions/contacts.ts';
 import { closeCodes } from '../../protocols/sessions/messages.ts';
 import type { OperationDefinition } from './part.ts';
@@ -95,7 +95,8 @@ function addContact(step: Step, id: string, type: 'dial' | 'accept', contact: Co
 }
 
 /** `PartNode.introduce`. */
-export function introduce(step: Step, key: string, address: string | null): Contact | undefined {
+export function introduce(step: Step, key: string, told: string | null): Contact | undefined {
+  const address = told !== null && isPlainAddress(told) ? told : null;
   const known = contactWithKey(step, key);
   if (known !== undefined || step.profile.options.strangers === 'refuse' || !isContact({ name: key, key, address })) return known;
   const contact: Contact = { name: defaultName(key), key, address, introduced: true };
@@ -163,11 +164,11 @@ function statusOf(step: Step, { name, key }: Contact): string {
 function listPeers(step: Step, _: ValueMap, id: string): void {
   const { key, contacts, encryption, refused } = step.profile;
   const peers = contacts.map((contact) => {
-    const { name, address } = contact;
+    const { name, address, introduced = false } = contact;
     const session = step.current(name);
     // The key of the session, so that comparing fingerprints reveals a man in the middle of `compatible`.
     const handshake = session === undefined ? null : encryption.handshake;
-    return { name, ...shown((session ?? contact).key), address, status: statusOf(step, contact), handshake };
+    return { name, ...shown((session ?? contact).key), address, status: statusOf(step, contact), handshake, introduced };
   });
   const requests = incoming(step, 'waiting').map((one) => ({ ...shown(one.key), address: addressOf(one.link) }));
   step.finish(id, { result: { ...shown(key), peers, requests, refused } });
@@ -197,6 +198,7 @@ export const sessionOperations: readonly SessionOperation[] = [
         name: PeerNameSchema, ...identityFields, address: Schema.NullOr(Schema.String),
         status: Schema.Literals(['connected', 'connecting', 'offline', 'banned']),
         handshake: Schema.NullOr(EncryptionSchema.fields.handshake),
+        introduced: described(Schema.Boolean, 'Whether the peer is known only from a group chat.'),
       })),
       requests: Schema.Array(Schema.Struct({ ...identityFields, address: Schema.String })),
       refused: Schema.Record(Schema.String, Schema.Int),

@@ -28,6 +28,9 @@ export const PeerNameSchema: Schema.Codec<string> = text(/^[A-Za-z0-9][\w.-]{0,6
 export const KeySchema: Schema.Codec<string> = text(/^[0-9a-f]{64}$/u, 'a public key of 64 hexadecimal digits');
 export const AddressSchema: Schema.Codec<string> = text(/^[\w.:/[\]~%-]{1,300}$/u, 'an address such as ws://host:9091/ws');
 
+/** Whether an address that a peer has told may be dialled. With a path of its choice, a peer could make this node request any URL. */
+export const isPlainAddress = (address: string): boolean => /^(?:[\w.:[\]-]{1,290}|ws:\/\/[\w.:[\]-]{1,290}(?:\/ws)?)$/u.test(address);
+
 export const handshakes = ['hardened', 'compatible'] as const;
 export const chatModes = ['ratchet', 'symmetric', 'rsa', 'none'] as const;
 

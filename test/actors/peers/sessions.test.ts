@@ -241,6 +241,29 @@ describe('limits', () => {
   });
 });
 
+describe('an address that a peer tells', () => {
+  test.each([
+    ['ws://a.test:1/ws', true], ['[::1]:1', true], ['ws://a.test/reboot', false], ['ws://a.test/ws/../reboot', false], ['ws:a/b', false],
+  ])('%s is kept: %s', (told, isKept) => {
+    const net = new PeerNetwork();
+    const [ann, bob, address] = [net.add('ann', { advertise: told }), net.add('bob'), isKept ? told : null];
+    ann.dial(bob);
+    bob.operate('keyExchange.accept', { peer: ann.key, name: 'zoe' });
+    bob.operate('numbers.introduce', { key: 'ab'.repeat(32), address: told });
+    const peers = [{ address, introduced: true }, { address, introduced: false }];
+    expect(bob.operate('peers.list')).toMatchObject({ result: { peers } });
+  });
+
+  test('is not shielded from bans by an introduction', () => {
+    const { net, bob } = friends({ limits: fewOffences });
+    const eve = net.add('eve');
+    bob.operate('numbers.introduce', { key: eve.key, address: eve.address });
+    expect(eve.dial(bob)).toMatchObject(connected);
+    for (const number of upTo(4)) bob.hear('eve#9', { ...hello(number), version: '0' });
+    expect(bob.refused).toEqual({ otherVersion: 3, banned: 1 });
+  });
+});
+
 describe('the owner', () => {
   test.each(['XX', 'IK'])('finds identity, settings and contacts with their advertised addresses after a restart (%s)', (pattern) => {
     const net = new PeerNetwork();
