@@ -8,7 +8,7 @@ import { NotSymbolic } from '../../crypto/symbolic/terms.ts';
 import { Vault } from '../../crypto/vault.ts';
 import type { VaultEntry } from '../../crypto/vault.ts';
 import { Vocabulary, openedEvent } from '../../host/frames.ts';
-import { openMessage, sealMessage } from '../../host/sealing.ts';
+import { forgetReceived, openMessage, sealMessage } from '../../host/sealing.ts';
 import type { StepCommand } from '../../host/stepper/stepper.ts';
 import { wordsOfThrown } from '../../host/thrown-words.ts';
 import { assert } from '../../kernel/assert.ts';
@@ -17,7 +17,7 @@ import { encode } from '../../kernel/codec.ts';
 import type { InputEvent, SendCommand } from '../../kernel/contract.ts';
 import { compareText } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
-import { sealedKind } from '../../kernel/vault.ts';
+import { privateHandle, sealedKind } from '../../kernel/vault.ts';
 import type { SealedMessage } from '../../kernel/vault.ts';
 import type { ActorSteps, StepOutcome } from './actor-steps.ts';
 import { CheckRefused } from './refused.ts';
@@ -69,9 +69,10 @@ export class NodeVault {
   opened(state: VaultState, event: InputEvent): readonly [InputEvent, VaultState] {
     if (event.type !== sealedKind || this.#node.role.ciphers === undefined) return [event, state];
     const [from, sealed] = [event['from'] as string, event['message'] as SealedMessage];
+    const kinds = this.#vocabulary;
     return this.#transact(
       state,
-      (vault) => openedEvent(from, openMessage(vault, from, sealed, (message) => this.#vocabulary.refusalOf(message.kind, message))),
+      (vault) => openedEvent(from, openMessage(vault, from, sealed, (message) => kinds.refusalOf(message.kind, message), kinds)),
       (reason) => ({ type: 'openFailed', peer: from, session: sealed.session, reason }),
     );
   }
@@ -84,6 +85,7 @@ export class NodeVault {
     try {
       assert(depth <= limits.vaultAnswersInARowMax, 'each of its answers causes another command');
       for (const command of outcome.commands) vault = this.#carry(vault, command, commands, answers);
+      if (vault.entries.some(({ handle }) => handle.startsWith(privateHandle('')))) [, vault] = this.#transact(vault, forgetReceived);
     } catch (error) {
       if (error instanceof CheckRefused) throw error;
       return [{ ...outcome, vault, snapshot: undefined, failure: `the vault of ${this.#node.id} failed: ${wordsOfThrown(error)}` }];
@@ -109,10 +111,10 @@ export class NodeVault {
       return state;
     }
     const { to, message, session } = command;
-    this.#vocabulary.spoken(message);
+    const { definition } = this.#vocabulary.spoken(message);
     const [sealed, after] = this.#transact<SendCommand | string>(
       state,
-      (vault) => ({ type: 'send', to, message: sealMessage(vault, to, { session, message, bytes: encode(message) }) }),
+      (vault) => ({ type: 'send', to, message: sealMessage(vault, to, { session, message, bytes: encode(message) }, definition.private) }),
       (reason) => reason,
     );
     if (typeof sealed === 'string') answers.push({ type: 'sendRefused', to, kind: message.kind, reason: sealed });

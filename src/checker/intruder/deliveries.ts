@@ -145,7 +145,7 @@ export class Deliveries {
     };
     const { primitives } = this.#actors;
     primitives.watcher = {
-      computed: (mac) => void computed.push(mac),
+      computed: (digest) => void computed.push(digest),
       demanded(hole, demand) {
         // If the key depends on a hole, that one has to be guessed first.
         const inner = holeWithin('exactly' in demand ? [demand.exactly] : demand.sealedWith);
@@ -156,10 +156,10 @@ export class Deliveries {
     const outcomes = this.#attempt(draft, messageOf(shape, (slot) => ({ get: () => get(slot) })));
     primitives.watcher = undefined;
     if (question !== undefined) return { ...question, next: new Map() };
-    // A role may have compared a MAC by itself.
-    const mac = filled.findIndex((filling, slot) => holeOf(filling) !== undefined && shape.slots[slot]!.meaning?.is === 'mac');
-    if (mac < 0 && outcomes.every((outcome) => this.#changes(draft.state, outcome).length === 0)) return fruitless;
-    return { slot: mac < 0 ? open : mac, computed, next: new Map() };
+    // A role may have compared a hole by itself.
+    const untested = filled.findIndex((filling) => holeOf(filling) !== undefined);
+    if (untested < 0 && outcomes.every((outcome) => this.#changes(draft.state, outcome).length === 0)) return fruitless;
+    return { slot: untested < 0 ? open : untested, computed, next: new Map() };
   }
 
   #finished(draft: Draft): Run {

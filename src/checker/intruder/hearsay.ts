@@ -13,6 +13,7 @@ import type { Value } from '../../kernel/codec.ts';
 import { compareText } from '../../kernel/ids.ts';
 import type { Atom } from '../../protocols/security.ts';
 import type { CheckedFrame } from '../actors/network.ts';
+import { CheckRefused } from '../actors/refused.ts';
 import { product } from './shapes.ts';
 import type { Slot } from './shapes.ts';
 import type { Intruder } from './system.ts';
@@ -62,6 +63,9 @@ export function heardFrame(terms: Terms, number: number, { from, incarnation, to
 /** Tried in a plain field for which the model lists no values, where the schema allows them. */
 const madeUp: readonly Value[] = ['intruder', 0, []];
 
+const holeKinds: Readonly<Record<string, Term['is']>> = { mac: 'mac', signature: 'sign', sealed: 'seal' };
+const testedKinds: ReadonlySet<Term['is']> = new Set([...Object.values(holeKinds), 'hash']);
+
 export class Hearsay {
   /** In an order that does not depend on the search, so that a path means the same in every process. */
   readonly frames: readonly HeardFrame[];
@@ -78,6 +82,17 @@ export class Hearsay {
     this.#keys = keys;
     this.frames = frames.toSorted((a, b) => a.from - b.from || a.to - b.to || compareText(a.key, b.key));
     this.knowledge = new Knowledge(terms, [...keys, ...this.frames.flatMap(({ given }) => given)]);
+    this.#refuseReusedNonce();
+  }
+
+  /** Real ciphers then reveal plaintexts and allow forgeries, which terms cannot express. */
+  #refuseReusedNonce(): void {
+    const secure = this.#held('seal').filter(({ parts }) => !this.knowledge.has(parts[1]!));
+    const twice = secure.find((term) => secure.some((other) => other !== term && isSealedWith(other, term.parts.slice(0, 3))));
+    if (twice === undefined) return;
+    const frame = this.frames.find(({ given }) => given.some(([term]) => piecesOf(term).includes(twice)));
+    const where = frame === undefined ? '' : `, one of them in a ${frame.message.kind}`;
+    throw new CheckRefused(`two ciphertexts have the same key and nonce${where}. That breaks the cipher: use each nonce once`);
   }
 
   /** What a slot may hold. Ciphertexts, MACs and signatures are holes at first. */
@@ -104,10 +119,21 @@ export class Hearsay {
     return [...heard, ...plaintexts.map((plain) => this.#terms.apply('seal', plain.bytes.length + tagBytes, ...sealedWith, plain))];
   }
 
-  /** For a hole that no act tests: the heard terms of its kind, and those of `computed` that it can make. */
-  guesses({ meaning }: Slot, computed: readonly Term[]): readonly Term[] {
-    if (meaning?.is === 'mac') return [...this.#held('mac'), ...computed.filter((mac) => this.knowledge.has(mac))];
-    return this.#held(meaning?.is === 'signature' ? 'sign' : 'seal');
+  /** For a hole that no act tests: what it has heard there or of that kind, and the digests among `computed` that it can make. */
+  guesses(slot: Slot, computed: readonly Term[]): readonly Term[] {
+    const { meaning } = slot;
+    const heard = this.#heardTerms(slot).map((term) => (meaning === undefined ? piecesOf(term).at(-1)! : term));
+    const kinds = meaning === undefined ? heard.map(({ is }) => is) : [holeKinds[meaning.is]!];
+    const digests = kinds.includes('mac') || kinds.includes('hash') ? computed.filter((digest) => this.knowledge.has(digest)) : [];
+    return [...this.knowledge.held.filter(({ is }) => kinds.includes(is)), ...heard, ...digests];
+  }
+
+  #heardIn({ path }: Slot): readonly HeardField[] {
+    return this.frames.flatMap(({ fields }) => fields.filter(({ name }) => name === path.at(-1)));
+  }
+
+  #heardTerms(slot: Slot): readonly Term[] {
+    return this.#heardIn(slot).flatMap(({ term, value }) => (term !== undefined && slot.accepts(value) ? [term] : []));
   }
 
   #held(is: Term['is']): readonly Term[] {
@@ -122,27 +148,44 @@ export class Hearsay {
     const meaning = slot.meaning!;
     if (meaning.is === 'sealed') return meaning.contents.map((atoms) => this.#hole(slot, keyBytes * atoms.length + tagBytes));
     if (meaning.is === 'mac' || meaning.is === 'signature') return [this.#hole(slot, meaning.is === 'mac' ? keyBytes : 2 * keyBytes)];
-    return this.#atoms(meaning.is);
+    return [...this.#atoms(meaning.is), ...this.#heardTerms(slot)];
   }
 
   #atoms(atom: Atom): readonly Term[] {
     const name = atom === 'nonce' ? 'nonce' : 'key';
     const own = Array.from({ length: this.#intruder.ownValues }, (_, index) => this.#terms.leaf('own', `${name}${index + 1}`, keyBytes));
     if (atom !== 'nonce') return [...own.map((secret) => this.#terms.apply(atom, keyBytes, secret)), ...this.#held(atom)];
-    return [...own, ...this.#held('random').filter((term) => term.bytes.length === keyBytes && !this.#keys.some(([key]) => key === term))];
+    const known = (['random', 'hash', 'deriveKey'] as const).flatMap((is) => this.#held(is));
+    return [...own, ...known.filter((term) => term.bytes.length === keyBytes && !this.#keys.some(([key]) => key === term))];
   }
 
   #plain(slot: Slot): readonly Filling[] {
     const name = slot.path.at(-1)!;
-    const heard = this.frames.flatMap(({ fields }) => fields.filter((field) => field.name === name));
+    const heard = this.#heardIn(slot).map((field) => this.#withHole(slot, field));
     const invented = [...slot.listed, ...(this.#intruder.values[name] ?? madeUp)].map((value) => fillingOfValue(this.#terms, value));
-    return [...heard.map((field) => this.#withHole(slot, field)), ...invented].filter(({ value }) => slot.accepts(value));
+    return [...heard, ...invented, ...this.#inferred(slot).map(fillingOf)].filter(({ value }) => slot.accepts(value));
   }
 
-  /** Bytes that end in a ciphertext, as the body of a sealed frame does, keep what stands before it. */
+  /** For bytes whose schema does not say what they are: values like those that it has heard there, or else of every kind. */
+  #inferred(slot: Slot): readonly Term[] {
+    if (slot.isOfSession === true) return [];
+    const heard = this.#heardTerms(slot);
+    if (heard.length === 0) return (['publicKey', 'verifyingKey', 'nonce'] as const).flatMap((atom) => this.#atoms(atom));
+    const alike = (term: Term): readonly Term[] => {
+      const { is, bytes: { length } } = term;
+      if (is === 'publicKey' || is === 'verifyingKey') return this.#atoms(is);
+      if (is !== 'random') return [term];
+      return length === keyBytes ? this.#atoms('nonce') : [term, this.#terms.leaf('own', 'nonce1', length)];
+    };
+    return heard.flatMap((term) => product(piecesOf(term).map(alike)))
+      .map((pieces) => this.#withHole(slot, fillingOf(this.#terms.concat(pieces))).term!);
+  }
+
+  /** Bytes that end in a ciphertext, as the body of a sealed frame does, or in a digest or signature, keep what stands before it. */
   #withHole(slot: Slot, field: Filling): Filling {
     const pieces = field.term === undefined ? [] : piecesOf(field.term);
     const last = pieces.at(-1);
-    return last?.is === 'seal' ? fillingOf(this.#terms.concat([...pieces.slice(0, -1), this.#hole(slot, last.bytes.length)])) : field;
+    if (last === undefined || !testedKinds.has(last.is)) return field;
+    return fillingOf(this.#terms.concat([...pieces.slice(0, -1), this.#hole(slot, last.bytes.length)]));
   }
 }

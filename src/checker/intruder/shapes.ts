@@ -17,6 +17,8 @@ export interface Slot {
   /** The values that its schema lists. */
   readonly listed: readonly Value[];
   readonly accepts: (value: unknown) => boolean;
+  /** Whether it is a field of a sealed frame, and so never holds a bare key or nonce. */
+  readonly isOfSession?: boolean;
 }
 
 /** A kind of message has one shape for each way to resolve its optional fields and unions. */
@@ -37,7 +39,8 @@ export function shapesOf({ protocols, ciphers }: RoleDefinition): readonly Shape
   return [...clear, ...(ciphers === undefined ? [] : [sealedFrame])].flatMap(({ kind, schema, signed }) => {
     if (signed) throw new CheckRefused(`the host signs frames of ${kind}, which the intruder does not model: sign in an act`);
     const fields = SchemaAST.toType(schema.ast).propertySignatures.filter(({ name }) => name !== 'kind');
-    return waysOfFields(fields, [], kind).map((slots) => ({ kind, slots }));
+    const isOfSession = schema === sealedFrame.schema;
+    return waysOfFields(fields, [], kind).map((slots) => ({ kind, slots: slots.map((slot) => ({ ...slot, isOfSession })) }));
   });
 }
 

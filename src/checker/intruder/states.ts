@@ -70,8 +70,11 @@ export class IntrudedStates {
   }
 
   #staticKey({ observations }: NodeStep, place: number): Term | undefined {
-    const owned = observations.map((number) => this.actors.promises.observationOf(number)).find(({ kind }) => kind === 'key-owned');
+    const [owned, ...more] = observations.map((one) => this.actors.promises.observationOf(one)).filter(({ kind }) => kind === 'key-owned');
     if (owned === undefined) return undefined;
+    if (more.some(({ data }) => data['key'] !== owned.data['key'])) {
+      throw new CheckRefused(`${this.ids[place]} owns several keys, and only one could leak: observe one, and derive the others from it`);
+    }
     const key = this.terms.readHex(owned.data['key'] as string);
     if (key?.is === 'publicKey' || key?.is === 'verifyingKey') return key;
     throw new CheckRefused(`${this.ids[place]} observes "key-owned" without a key: give ownKey an act's public key, in hexadecimal`);
@@ -142,7 +145,20 @@ export class IntrudedStates {
   #carry(state: CheckedState, place: number, { nodeAfter, sends, observations }: NodeStep): void {
     state[place] = nodeAfter;
     for (const { frame } of sends) state[this.#at.heard] = this.actors.inboxes.with(state[this.#at.heard]!, frame);
+    for (const observation of observations) this.#refuseEmptyClaim(place, nodeAfter, observation);
     this.actors.observe(state, observations);
+  }
+
+  /** No attack could violate such a claim. */
+  #refuseEmptyClaim(place: number, nodeState: number, observation: number): void {
+    const { kind, data: { peer, secret } } = this.actors.promises.observationOf(observation);
+    if (kind !== 'secret-claimed' && kind !== 'agreement-claimed') return;
+    const id = this.ids[place]!;
+    if (!/^(?:[0-9a-f]{64})?$/u.test(String(peer))) {
+      throw new CheckRefused(`${id} observes "${kind}" with the peer "${String(peer)}", which is not a key: give its key in hexadecimal`);
+    }
+    if (kind !== 'secret-claimed' || this.#secretsOf(place, nodeState).some(({ name }) => name === secret)) return;
+    throw new CheckRefused(`${id} claims the secret "${String(secret)}", which none of its acts has marked: give markSecret that name`);
   }
 
   #leak(state: CheckedState, place: number): void {

@@ -11,8 +11,8 @@ export type Demand = { readonly exactly: Term } | { readonly sealedWith: readonl
 export interface HoleWatcher {
   /** An act opens or verifies a hole. That fails. */
   demanded(hole: Term, demand: Demand): void;
-  /** An act computes a MAC, which it may compare by itself. */
-  computed(mac: Term): void;
+  /** An act computes a MAC or a hash, which it may compare by itself. */
+  computed(digest: Term): void;
 }
 
 const [signatureBytes, rsaBytes] = [64, 256];
@@ -26,7 +26,9 @@ export class SymbolicPrimitives implements Primitives {
     const input = this.terms.read(bytes);
     const text = input.is === 'bytes' ? utf8.decode(bytes) : '';
     if (text.startsWith(scenarioKeyLabel)) return shown(this.terms.leaf('random', text.slice(scenarioKeyLabel.length), keyBytes));
-    return shown(this.terms.apply('hash', keyBytes, this.terms.word(hash), input));
+    const digest = this.terms.apply('hash', keyBytes, this.terms.word(hash), input);
+    this.watcher?.computed(digest);
+    return shown(digest);
   }
 
   mac(hash: HashName, key: Uint8Array, bytes: Uint8Array): Uint8Array {
