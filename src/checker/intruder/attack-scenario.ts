@@ -118,6 +118,8 @@ export function scenarioOfAttack(
   try {
     const steps = new Script(states, path).lines.map((line) => `      ${line}\n`).join('');
     const roles = rolesOf(actors, scenario, modelImport);
+    const phrases = actors.system.nodes.flatMap(({ role }) => [role, ...role.protocols]).flatMap((owner) => owner.phrases ?? []);
+    const finishes = phrases.includes(intruderFinishes) ? intruderFinishes.name : 'world-intruder-finished';
     const head = textOf({
       name: `${scenario.name}-attack`,
       about: `An attack on "${property}", found by orrery check.`,
@@ -127,7 +129,7 @@ export function scenarioOfAttack(
       nodes: countsOf(actors),
       ...scenario.sections,
       start: { stagger: '0us' },
-      expect: [...(kind === undefined ? [] : [{ always: property }]), { sometimes: intruderFinishes.name }],
+      expect: [...(kind === undefined ? [] : [{ always: property }]), { sometimes: finishes }],
     });
     return { files: new Map([['scenario.yaml', `${head}faults:\n  - id: intruder\n    intrude:\n${steps}`]]) };
   } catch (error) {
