@@ -3,7 +3,7 @@
  * Two different values that one key signed for one domain and slot prove that its owner equivocated.
  */
 import { assert } from '../kernel/assert.ts';
-import { equalBytes } from '../kernel/bytes.ts';
+import { equalBytes, toHex } from '../kernel/bytes.ts';
 import { encode } from '../kernel/codec.ts';
 import type { Value } from '../kernel/codec.ts';
 import { compareUnsigned, isUnsigned } from '../kernel/integers.ts';
@@ -31,7 +31,8 @@ export function signStatement(vault: ActContext, key: Handle, statement: Stateme
   if (!isUnsigned(slot)) throw new ActRefused('badSlot');
   const bytes = bytesOf(statement);
   const digest = vault.primitives.hash('SHA256', bytes);
-  const handle = `signed/${JSON.stringify([key, domain])}`;
+  // Not by the key's handle, because one key may have several.
+  const handle = `signed/${toHex(vault.primitives.verifyingKey(secret))}/${domain}`;
   const last = vault.get(handle) as LastSigned | undefined;
   if (last === undefined || compareUnsigned(slot, last.slot) > 0) vault.put(handle, { slot, digest }, 'disk');
   else if (!equalBytes(digest, last.digest)) throw new ActRefused('slotUsed');
