@@ -88,10 +88,13 @@ export type ChartStates = string | { readonly [region: string]: ChartStates };
 export type IssuedCommand =
   | SendCommand | ComputeCommand | SaveCommand | RecordCommand | RejectCommand | VaultCommand | AnswerCommand | DeclineCommand;
 
+/** Only roles with a vault or an owner get these, so others may raise events of the same names. */
+type VaultRoleEvent = 'vaultDone' | 'vaultRefused' | 'openFailed' | 'operation';
+
 /** The events of a role: its messages by kind, host events, and events that it raises itself. */
 export type RoleEvent<Messages extends Message = Message, Raised extends { type: string } = never> =
   | (Messages extends Message ? MessageEvent<Messages> : never)
-  | (Stamp & HostEvent)
+  | (Stamp & Exclude<HostEvent, { type: Raised['type'] & VaultRoleEvent }>)
   | (Raised extends never ? never : Stamp & Raised);
 
 /** A message that arrived, under the type of its kind. */

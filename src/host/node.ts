@@ -20,7 +20,7 @@ import type { ComputeCommand, Input, InputEvent, Message, SendCommand, Stamp } f
 import type { DrawKey, DrawsVersion } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
-import { sealedKind, sessionHandle } from '../kernel/vault.ts';
+import { sealedKind, sessionHandle, vaultRecord } from '../kernel/vault.ts';
 import type { SealedMessage, VaultCommand, VaultEvent } from '../kernel/vault.ts';
 import { bytesToSign, isSignatureText } from '../protocols/signed-frames.ts';
 import { actorOf, chartsOf, isFinished, valuesOf } from './actor.ts';
@@ -312,6 +312,7 @@ export class HostedNode {
         compute.compute(this.id, command);
         return true;
       case 'save':
+        assert(command.key !== vaultRecord || !usesVault(this.role), 'the record "$vault" belongs to the vault: save under another key');
         observer.command(this.id, command, 0, undefined);
         store.save(this.id, command);
         return true;

@@ -50,6 +50,8 @@ export interface Recovery {
 
 export class Disk {
   readonly #environment: DiskEnvironment;
+  /** A role without a vault may use this key for a record of its own. */
+  readonly #vaultKey: string | undefined;
   #records = new Map<string, StoredRecord>();
   /** Saves that a crash may still undo, oldest first. */
   #unsettled: PendingSave[] = [];
@@ -60,7 +62,8 @@ export class Disk {
   #usedBytes = 0;
   #liveRecords = 0;
 
-  constructor(environment: DiskEnvironment) {
+  constructor(environment: DiskEnvironment, hasVault: boolean = false) {
+    this.#vaultKey = hasVault ? vaultRecord : undefined;
     this.#environment = environment;
   }
 
@@ -153,7 +156,7 @@ export class Disk {
       } else if (save.acknowledged) {
         this.#lost.add(save.key);
         lies.push(save.lie);
-      } else if (fault.tornWrites === true && index === cut && save.key !== vaultRecord) {
+      } else if (fault.tornWrites === true && index === cut && save.key !== this.#vaultKey) {
         this.#tear(save.key);
         tornKeys.push(save.key);
       }
@@ -187,7 +190,7 @@ export class Disk {
       if (record.value === null) {
         removed[name] = record.revision;
       } else {
-        if (name !== vaultRecord) records[name] = record.value;
+        if (name !== this.#vaultKey) records[name] = record.value;
         revisions[name] = record.revision;
       }
     }

@@ -6,6 +6,7 @@
  * is sliced leaves no mark on the trace. `checkpoint` gives the whole world as canonical bytes.
  */
 import { standInPrimitives } from '../crypto/stand-in-primitives.ts';
+import { usesVault } from '../crypto/vault.ts';
 import { drawnClock } from '../faults/clocks.ts';
 import { FaultEngine } from '../faults/fault-engine.ts';
 import type { NodeSpecification } from '../host/node.ts';
@@ -151,7 +152,8 @@ export class SimWorld {
     };
     for (const specification of specifications) {
       const clock = drawnClock(this.#chance.standing(`${specification.id} clock`), environment.clock);
-      const node = new SimNode(specification, this.#byIndex.length, clock, new Disk(environment.disk), surroundings);
+      const disk = new Disk(environment.disk, usesVault(specification.role));
+      const node = new SimNode(specification, this.#byIndex.length, clock, disk, surroundings);
       this.#nodes.set(node.id, node);
       this.#byIndex.push(node);
     }

@@ -1,7 +1,7 @@
 /** Vaults and sealed messages in the simulator, under its faults. */
-import { expect, test } from 'vitest';
+import { expect, expectTypeOf, test } from 'vitest';
 import { twins } from '../../src/actors/adversaries/twins.ts';
-import { act, defineRole, roleSetup, vault } from '../../src/actors/define.ts';
+import { act, defineRole, roleSetup, save, vault } from '../../src/actors/define.ts';
 import type { RoleEvent } from '../../src/actors/define.ts';
 import type { DiskFault, Fault } from '../../src/faults/faults.ts';
 import { primitivesNode } from '../../src/platform/primitives.ts';
@@ -106,4 +106,16 @@ test('`restored` precedes the answer to a command of the first step', () => {
   const machine = roleSetup<object, RoleEvent>().createMachine({ context: {}, initial: 'up', states: { up: { entry } } });
   const run = simulated({ others: [{ id: from, role: defineRole({ ...speaker, machine }), config: {} }] });
   expect(run.given.map(({ type }) => type)).toEqual(['start', 'restored', 'vaultDone']);
+});
+
+test('a role without a vault may use the names of the vault', () => {
+  type Own = RoleEvent<never, { type: 'operation'; amount: number }>;
+  expectTypeOf<Extract<Own, { type: 'operation' }>['amount']>().toBeNumber();
+  const entry = act<object, Own>(() => ({ commands: [save('$vault', 7)] }));
+  const machine = roleSetup<object, Own>().createMachine({ context: {}, initial: 'up', states: { up: { entry } } });
+  const { acts: _, ciphers: __, ...plain } = speaker;
+  const runOf = (role: typeof speaker): SimulatedRun =>
+    simulated({ others: [{ id: from, role: defineRole({ ...role, machine }), config: {} }], faults: [crash] });
+  expect(contentOf(runOf(plain).inputsOf(from, 'restored')[1]!)['records']).toEqual({ $vault: 7 });
+  expect(() => runOf(speaker)).toThrow('belongs to the vault');
 });
