@@ -95,6 +95,25 @@ describe('a restored start', () => {
     }), { numRuns: 2 });
   });
 
+  test.each([400, 1_500])('gives the same run with vaults, from %i ms into handshakes and chats', async (untilMs) => {
+    const chat = `name: vaults
+draws: 2
+nodes: { peer: 2 }
+chat: { groups: 1, members: 2, messages: 3 }
+network: { profile: wan }
+disk: { save: 100ms }
+chaos: { until: 4s, strikes: 3..6, atOnce: { peer: all } }
+warm: { until: ${untilMs}ms, seed: 1 }
+expect: [{ sometimes: chat-read }]
+limits: { virtualTime: 8s }
+`;
+    const of = (seed: number): ResolvedScenario => resolved(chat, [], { seed }, registry);
+    const [run, load] = [hunter(), vi.spyOn(SimWorld.prototype, 'load')];
+    await run(of(1));
+    for (const seed of [2, 3]) expect(await run(of(seed))).toEqual(await hunter()(of(seed)));
+    expect(load).toHaveBeenCalledTimes(2);
+  });
+
   test('does not keep the world that made it', async () => {
     const [run, begin] = [hunter(), vi.spyOn(SimWorld.prototype, 'begin')];
     for (const seed of [1, 2, 3, 4]) await run(scenarioOf(seed, 'warm.cold=0%'));
