@@ -19,6 +19,8 @@ export const tagBytes = 16;
 export const nonceBytes: Readonly<Record<CipherName, number>> = { ChaChaPoly: 12, AESGCM: 12, XChaChaPoly: 24, SMSG: 24 };
 
 export interface Primitives {
+  /** Set under `orrery node`, where crypto/scenario-keys must not be used. */
+  readonly isDeployed?: boolean;
   hash(hash: HashName, bytes: Uint8Array): Uint8Array;
   /** HMAC (RFC 2104). */
   mac(hash: HashName, key: Uint8Array, bytes: Uint8Array): Uint8Array;

@@ -141,6 +141,8 @@ export interface SectionDefinition {
   readonly prepare?: (section: ValueMap, input: PrepareInput) => ValueMap;
   /** Options that are counts (integers from 1), which shrinking may reduce. */
   readonly sizes?: readonly string[];
+  /** Why a valid section is unsafe outside of a test. `orrery node` and `orrery deploy` then refuse it. */
+  readonly undeployable?: (section: ValueMap, counts: PrepareInput['counts']) => string | undefined;
   /** Warnings about a valid section, one sentence each. */
   readonly advise?: (section: ValueMap, counts: PrepareInput['counts']) => readonly string[];
 }

@@ -3,6 +3,8 @@ import type { AdversaryDefinition } from '../actors/adversaries/define.ts';
 import type { RoleDefinition } from '../actors/define.ts';
 import { faultWords } from '../faults/naming.ts';
 import { faultKindOf } from '../faults/registry.ts';
+import type { Loaded } from '../scenario/load.ts';
+import type { Problem } from '../scenario/problems.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 
 /** The reasons why a scenario cannot run in its live world, one sentence each; none where it can. */
@@ -25,4 +27,13 @@ export function liveRefusals(
     if (proxies !== undefined && (cast[name]?.length ?? 0) > 0) refusals.push(`nodes.${name}: live nodes use a real proxy, set by --proxy`);
   }
   return refusals.map((refusal) => `${refusal}. The world sim can do it.`);
+}
+
+/** The sections that `orrery run` accepts in every world, but that are unsafe on a real network. */
+export function deploymentProblems({ scenario, registry, place }: Extract<Loaded, { kind: 'loaded' }>): Problem[] {
+  const counts = Object.fromEntries(Object.entries(scenario.nodes).map(([role, { length }]) => [role, length]));
+  return Object.entries(scenario.sections).flatMap(([key, section]) => {
+    const message = registry.sections.get(key)?.undeployable?.(section, counts);
+    return message === undefined ? [] : [{ ...place([key]), message }];
+  });
 }

@@ -28,6 +28,7 @@ export interface LifeOptions {
   readonly keeping?: NodeFolderOptions;
   readonly runnerFor: (blobs: BlobStore) => TaskRunner;
   readonly standing: Standing;
+  readonly isDeployed?: boolean;
   readonly watcher?: NodeWatcher;
   readonly report: (report: NodeReport) => void;
   /** The addresses to listen on, and other options of the transport. */
@@ -44,7 +45,7 @@ export interface Life {
  * leaves nothing open.
  */
 export async function beginLife(network: LiveNetwork, options: LifeOptions): Promise<Life> {
-  const { specification, keeping, runnerFor, standing, watcher, report, transportOptions } = options;
+  const { specification, keeping, runnerFor, standing, watcher, report, transportOptions, isDeployed = false } = options;
   const { scenario, registry, peers, medium, now, code, sections, shared } = network;
   const folder = openNodeFolder(options.folder, keeping);
   try {
@@ -52,7 +53,7 @@ export async function beginLife(network: LiveNetwork, options: LifeOptions): Pro
     const pinned = Object.values(specification.config);
     forEachBlobRef(pinned, (ref) => void blobs.put(shared.get(ref)));
     const node = new LiveNode({
-      specification, folder, blobs, now, code, standing, report,
+      specification, folder, blobs, now, code, standing, report, isDeployed,
       ...(watcher === undefined ? {} : { watcher }),
       pinned: Object.values(sections),
       tasks: registry.tasks,

@@ -26,7 +26,7 @@ import type { Problem } from '../scenario/problems.ts';
 import { wordsWithoutPaths } from '../scenario/registry.ts';
 import { ownRolesOf, roleFilesOf } from '../scenario/role-files.ts';
 import type { OwnRole } from '../scenario/role-files.ts';
-import { liveRefusals } from './honoured.ts';
+import { deploymentProblems, liveRefusals } from './honoured.ts';
 import { castOf, wallClock } from './live-network.ts';
 import type { LiveNetwork } from './live-network.ts';
 import type { NodeConfiguration } from './node-configuration.ts';
@@ -73,7 +73,7 @@ export async function loadNode(configuration: NodeConfiguration, { systems, data
   const loaded = await loadScenario({ file, overrides: set, systems, ...(seed === undefined ? {} : { seed }) });
   if (loaded.kind === 'refused') return loaded;
   const { scenario, registry, place } = loaded;
-  const problems = refusalsOf(loaded, file);
+  const problems = [...refusalsOf(loaded, file), ...deploymentProblems(loaded)];
   const read = await readRoster(roster, scenario.nodes);
   if (read.kind === 'refused') problems.push(...read.problems);
   const data = await readDataFiles(scenario, registry, place, dataFolders, { fresh: true });

@@ -156,6 +156,7 @@ export class NodeService {
         report, watcher,
         specification: purpose === 'stopWork' ? stopping(specification, work.asker) : specification,
         folder: data,
+        isDeployed: true,
         keeping: { publicKey: self.publicKey, fsync: journal === 'fsync' },
         runnerFor: this.#runnerFor,
         standing: { ...unconducted, showsStates: true },

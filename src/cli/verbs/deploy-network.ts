@@ -11,6 +11,7 @@ import { dataFileNames } from '../../scenario/data/data-files.ts';
 import { imageFolder } from '../../deploy/image.ts';
 import { objectName } from '../../deploy/kubernetes-target.ts';
 import type { NetworkPlan } from '../../deploy/network-plan.ts';
+import { deploymentProblems } from '../../service/honoured.ts';
 import { makeKeyFiles } from '../../service/key-files.ts';
 import { nodeIdsOf } from '../../service/roster.ts';
 import { readText } from '../../scenario/load.ts';
@@ -27,7 +28,10 @@ export async function deployNetwork(scenarios: readonly string[], flags: DeployF
   const [file, second] = scenarios;
   if (second !== undefined) throw new CommandRefused(`a live network runs one scenario: leave out ${second}, or deploy it by itself`);
   refuseForeignFolder(flags.out);
-  const { scenario, registry } = await loadForDeployment(file!, flags, surroundings);
+  const loaded = await loadForDeployment(file!, flags, surroundings);
+  const [unsafe] = deploymentProblems(loaded);
+  if (unsafe !== undefined) throw new CommandRefused(problemText(unsafe));
+  const { scenario, registry } = loaded;
   const projectFolder = flags.target === 'systemd' ? process.cwd() : imageFolder;
   const plan = {
     name: nameOf(scenario),

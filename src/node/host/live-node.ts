@@ -66,6 +66,8 @@ export interface LiveNodeOptions {
   /** Identifies the code version in the journal. */
   readonly code: string;
   readonly standing: Standing;
+  /** Whether it runs outside of a test, so that its vault refuses keys that anyone can derive. */
+  readonly isDeployed?: boolean;
   readonly watcher?: NodeWatcher;
   readonly report: (report: NodeReport) => void;
 }
@@ -96,9 +98,9 @@ export class LiveNode {
   constructor(options: LiveNodeOptions) {
     installTripwires();
     this.#options = options;
-    const { specification, folder, now, blobs, environment, standing, root } = options;
+    const { specification, folder, now, blobs, environment, standing, root, isDeployed } = options;
     const fault = (): string | undefined => this.#records.faultOfVault((until) => this.#outbox.hold(until));
-    this.#vault = usesVault(specification.role) ? openLiveVault(specification.role, folder.path, blobs, fault) : undefined;
+    this.#vault = usesVault(specification.role) ? openLiveVault(specification.role, folder.path, blobs, fault, isDeployed) : undefined;
     this.#operations = new NodeOperations(this.#vault, folder.lives, (event) => this.#inform(event, null));
     this.#shown = new ShownObservations({ ...options, outbox: this.#outbox, keep: () => this.#journal.flush() });
     this.#journal = this.#openJournal();

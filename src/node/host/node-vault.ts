@@ -17,9 +17,11 @@ import { readVaultFile, writeVaultFile } from '../storage/vault-file.ts';
  * Throws `VaultFileRefused`. Writes are synchronous, so nothing leaves the node before they are durable. `fault` is asked before
  * each, and may give a reason for it to fail.
  */
-export function openLiveVault(code: VaultCode, folder: string, blobs: BlobStore, fault?: () => string | undefined): Vault {
+export function openLiveVault(
+  code: VaultCode, folder: string, blobs: BlobStore, fault?: () => string | undefined, isDeployed: boolean = false,
+): Vault {
   const vault = new Vault(code, {
-    primitives: primitivesNode,
+    primitives: { ...primitivesNode, isDeployed },
     blobs: blobsForActs(blobs),
     random: (bytes) => randomFillSync(new Uint8Array(bytes)),
     write: (changed) => fault?.() ?? writeVaultFile(folder, changed.entries('disk')),

@@ -35,10 +35,13 @@ export function signingSecretOf(vault: ActContext): Uint8Array {
 export const loadIdentity = defineAct('identity/load', ({ scenarioNode }: { readonly scenarioNode?: string }, vault): Uint8Array => {
   if (vault.get(identityHandle) === undefined) {
     const secret = scenarioNode === undefined ? vault.random(keyBytes) : scenarioKey(vault.primitives, scenarioNode);
-    vault.put(identityHandle, { secret, publicKey: vault.primitives.publicKey(secret) }, 'disk');
+    const origin = scenarioNode === undefined ? {} : { isDerived: true };
+    vault.put(identityHandle, { secret, publicKey: vault.primitives.publicKey(secret), ...origin }, 'disk');
   }
   const { secret, publicKey } = identityOf(vault);
   if (!equalBytes(vault.primitives.publicKey(secret), publicKey)) throw new ActRefused('damagedIdentity');
+  // The folder of a test run may have been given to a real node.
+  if (scenarioNode === undefined && 'isDerived' in (vault.get(identityHandle) as object)) throw new ActRefused('scenarioIdentity');
   return publicKey;
 });
 

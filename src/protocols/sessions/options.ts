@@ -81,6 +81,9 @@ export const sessionsSection: SectionDefinition = {
   about: 'How peers authenticate, admit and limit each other.',
   schema: OptionsSchema,
   prepare: checkOptions,
+  undeployable: ({ identity }, { peer = 0 }) => (identity === 'scenario' && peer > 1
+    ? 'these peers derive their keys from their ids, so anyone can compute them: set `identity: own`, and list their keys as `contacts`'
+    : undefined),
 };
 
 export const sessionOptionsOf = (config: ValueMap): SessionOptions => config[sessionsSection.key] as SessionOptions;

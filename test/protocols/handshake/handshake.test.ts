@@ -174,5 +174,6 @@ describe('an identity', () => {
     alice.vault.load([]);
     expect(() => alice.initiate({})).toThrow('noIdentity');
     expect([alice.run(identity.loadIdentity.call({ scenarioNode: 'a' }))]).toEqual(bob.run(identity.scenarioKeys.call({ nodes: ['a'] })));
+    expect(() => alice.run(identity.loadIdentity.call({}))).toThrow('scenarioIdentity');
   });
 });
