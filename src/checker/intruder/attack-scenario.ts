@@ -108,6 +108,14 @@ class Script {
   }
 }
 
+/** A scenario needs a `sometimes`, and knows only those of its roles. */
+function sometimesOf({ actors, staticKeys }: IntrudedStates): string {
+  const owners = actors.system.nodes.flatMap(({ role }) => [role, ...role.protocols]);
+  if (owners.some(({ phrases = [] }) => phrases.some(({ name }) => name === intruderFinishes.name))) return intruderFinishes.name;
+  if (staticKeys.some((key) => key !== undefined)) return 'key-owned';
+  throw new CheckRefused('a scenario needs a `sometimes`: add intruderFinishes to the properties of a role');
+}
+
 export function scenarioOfAttack(
   states: IntrudedStates, { scenario }: IntrudedSystem, path: Attack, property: string, modelImport: string,
 ): ScenarioText {
@@ -118,8 +126,6 @@ export function scenarioOfAttack(
   try {
     const steps = new Script(states, path).lines.map((line) => `      ${line}\n`).join('');
     const roles = rolesOf(actors, scenario, modelImport);
-    const phrases = actors.system.nodes.flatMap(({ role }) => [role, ...role.protocols]).flatMap((owner) => owner.phrases ?? []);
-    const finishes = phrases.includes(intruderFinishes) ? intruderFinishes.name : 'world-intruder-finished';
     const head = textOf({
       name: `${scenario.name}-attack`,
       about: `An attack on "${property}", found by orrery check.`,
@@ -129,7 +135,7 @@ export function scenarioOfAttack(
       nodes: countsOf(actors),
       ...scenario.sections,
       start: { stagger: '0us' },
-      expect: [...(kind === undefined ? [] : [{ always: property }]), { sometimes: finishes }],
+      expect: [...(kind === undefined ? [] : [{ always: property }]), { sometimes: sometimesOf(states) }],
     });
     return { files: new Map([['scenario.yaml', `${head}faults:\n  - id: intruder\n    intrude:\n${steps}`]]) };
   } catch (error) {
