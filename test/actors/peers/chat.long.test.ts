@@ -8,10 +8,14 @@ import { chatPart } from '../../../src/actors/peers/chat.ts';
 import type { Part } from '../../../src/actors/peers/part.ts';
 import { peerWith } from '../../../src/actors/peers/peer.ts';
 import type { ActContext } from '../../../src/crypto/acts.ts';
+import { toHex } from '../../../src/kernel/bytes.ts';
+import { makeNodeId } from '../../../src/kernel/ids.ts';
 import type { Inbox } from '../../../src/protocols/chat/store.ts';
+import { scenarioKeys } from '../../../src/protocols/handshake/identity.ts';
 import { chatModes } from '../../../src/protocols/sessions/contacts.ts';
 import { runScenario } from '../../../src/testing/run-scenario.ts';
 import type { ScenarioRun } from '../../../src/testing/run-scenario.ts';
+import { numbersPart } from '../../support/peer-network.ts';
 import { endOf, runInWorld } from '../../support/run-in-world.ts';
 import { filesWith } from '../../support/secret-search.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
@@ -65,10 +69,20 @@ test.each<[string, Part, string]>([
   expect(found).toContain(property);
 });
 
-test('in a group of fifty, each reads all others', async () => {
-  const chat = { groups: 1, members: 50, messages: 1 };
-  const run = await runScenario({ name: 'fifty', draws: 2, nodes: { peer: 50 }, chat, limits: { virtualTime: '20s' }, expect: complete });
-  expect([run.findings, countOf(run, 'chat-read')]).toEqual([[], 50 * 49]);
+test('fifty who know only their founder read each other, within the default limits', async () => {
+  const nodes = Array.from({ length: 49 }, (_, index) => makeNodeId('peer', index + 1));
+  const acceptsAll: Part = {
+    ...numbersPart,
+    start: (node) => (nodes.includes(node.self) ? undefined : node.vault(null, scenarioKeys.call({ nodes }))),
+    vaultDone: (node, _, [keys]) => nodes.forEach((name, index) =>
+      node.operate('keyExchange.accept', { peer: toHex((keys as Uint8Array[])[index]!), name, address: name })),
+  };
+  const scenario = {
+    name: 'fifty', draws: 2, nodes: { peer: 50 }, sessions: { outsiders: 49 }, chat: { groups: 1, members: 50, messages: 1 },
+    network: { profile: 'wan' }, limits: { virtualTime: '20s' }, expect: complete.slice(0, 1),
+  };
+  const run = await runScenario(scenario, { roles: [peerWith([chatPart, acceptsAll])] });
+  expect([run.findings, countOf(run, 'chat-read'), countOf(run, 'ban-imposed')]).toEqual([[], 50 * 49, 0]);
 });
 
 test('a group goes on without a member whose vault has rotted', async () => {

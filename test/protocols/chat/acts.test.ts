@@ -179,6 +179,28 @@ describe('limits', () => {
 });
 
 describe('bad input', () => {
+  test('no message of a member, at any moment, breaks the chat of the others', () => {
+    const steps = array(tuple(nat(3), nat(1), nat(1_000), nat(3)), { minLength: 20, maxLength: 40 });
+    assert(property(steps, constantFrom('ratchet', 'symmetric', 'none'), (moves, mode) => {
+      const room = new Room(3, mode).start();
+      room.send(0, 'from the founder');
+      const { chat } = room;
+      const notices = (member: number): ChatMessage[] => [
+        { kind: 'ChatAskMember', chat, member }, { kind: 'ChatMemberGone', chat, member, reason: 'lost' },
+        { kind: 'ChatGone', chat, reason: 'notJoined' }, { kind: 'ChatClose', chat },
+      ];
+      for (const [delivered, to, pick, number] of moves) {
+        for (const letter of room.queue.splice(0, delivered)) room.deliver(letter);
+        const letters = [...room.heard, ...notices(number).map((message) => ({ message }))];
+        const { message, ...rest } = letters[pick % letters.length]!;
+        room.deliver({ ...rest, from: 2, to, message: 'number' in message ? { ...message, number } : message });
+      }
+      room.settle().send(1, 'from a member');
+      const countFrom = (who: number, author: number): number => room.look(who)!.messages.filter(({ from }) => from === author).length;
+      expect([room.flow().read(0).at(-1), countFrom(0, 1), countFrom(1, 0)]).toEqual(['from a member', 1, 1]);
+    }), { numRuns: 15, endOnFailure: true });
+  });
+
   test("a member that is invited first cannot take the chat's id for one of its own", () => {
     const room = new Room(3).start();
     room.deliver(editing('ChatInvite', ({ members }) => ({ members: members.slice(1) }))({ ...room.queue[1]!, from: 1 }));

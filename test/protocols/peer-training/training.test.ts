@@ -55,6 +55,12 @@ test('the model of a table names its classes and features', () => {
     .toMatchObject({ classes: ['cat', 'dog'], features: [{ column: 'weight' }, { column: 'age' }] });
 });
 
+test.each(['Cat', 'cat.', 'ｃａｔ'])('the owner is told that the label %s makes a class of its own', (label) => {
+  const network = new WorkNetwork('ann', ['bob']);
+  const csv = network.blobs.write(new TextEncoder().encode(['pet,weight,age', ...rows, `${label},1,2`, `${label},2,3`].join('\n')));
+  expect(network.ask('ann', 'dataset.distribute', { csv, label: 'pet' })['notes']).toContainEqual(expect.stringContaining(`"${label}"`));
+});
+
 test('the nearest willing peers become workers', () => {
   const network = new WorkNetwork('ann', ['far', 'idle', 'near', 'next', 'slow'], ['friend']);
   Object.assign(network.latencyMs, { slow: 300, next: 20 });
