@@ -1,5 +1,6 @@
 import { fc } from '@fast-check/vitest';
 import * as Schema from 'effect/Schema';
+import type { AST } from 'effect/SchemaAST';
 import { describe, expect, it } from 'vitest';
 import { client as registerClient } from '../../examples/abd.ts';
 import { counterClient } from '../../examples/counter/counter.ts';
@@ -23,6 +24,16 @@ function meantBy(schema: MessageSchema): (value: unknown) => boolean {
     Object.keys(value).every((name) => Object.hasOwn(schema.fields, name)) && matches(value);
 }
 
+/** Whether a value that fits the schema has an undeclared field at any depth. A union may have only one struct. */
+function hasUndeclared(ast: AST, value: unknown): boolean {
+  if (ast._tag === 'Union') return ast.types.some((type) => hasUndeclared(type, value));
+  if (ast._tag === 'Arrays') return Array.isArray(value) && value.some((item) => hasUndeclared(ast.rest[0]!, item));
+  if (ast._tag !== 'Objects' || typeof value !== 'object' || value === null) return false;
+  const fields = ast.propertySignatures;
+  return Object.keys(value).some((key) => !fields.some(({ name }) => name === key))
+    || fields.some(({ name, type }) => hasUndeclared(type, Reflect.get(value, name)));
+}
+
 /** Right values, such as just miss, such as are altered somewhere, and anything at all. */
 function candidatesFor(schema: MessageSchema): fc.Arbitrary<unknown> {
   const right = valuesOf(schema) as fc.Arbitrary<unknown>;
@@ -34,8 +45,8 @@ function candidatesFor(schema: MessageSchema): fc.Arbitrary<unknown> {
 }
 
 /** Holds where both say the same. Where effect itself throws, a message may be refused for another of its faults instead. */
-function isSameVerdict(accepts: (value: unknown) => boolean, schema: MessageSchema, value: unknown): boolean {
-  const meant = verdictOf(meantBy(schema), value);
+function isSameVerdict(accepts: (value: unknown) => boolean, schema: MessageSchema, value: unknown, sealed = false): boolean {
+  const meant = verdictOf(() => meantBy(schema)(value) && !(sealed && hasUndeclared(schema.ast, value)), value);
   const verdict = verdictOf(accepts, value);
   return verdict === meant || (meant === 'throws' && verdict === false);
 }
@@ -48,8 +59,8 @@ function verdictOf(accepts: (value: unknown) => boolean, value: unknown): boolea
   }
 }
 
-const sameVerdicts = (accepts: (value: unknown) => boolean, schema: MessageSchema) =>
-  fc.property(candidatesFor(schema), (value) => isSameVerdict(accepts, schema, value));
+const sameVerdicts = (accepts: (value: unknown) => boolean, schema: MessageSchema, sealed = false) =>
+  fc.property(candidatesFor(schema), (value) => isSameVerdict(accepts, schema, value, sealed));
 
 const shipped = [...builtinRoles, ringMember, counterClient, leaseKeeper, registerClient, paxosClient, paxosServer]
   .flatMap(({ protocols }) => protocols.flatMap(({ messages }) => messages));
@@ -74,8 +85,8 @@ describe('what arrives is accepted as effect accepts it', () => {
     }), { numRuns: 100 });
   });
 
-  it.each(kinds.map((definition) => [definition.kind, definition] as const))('%s', (_, { accepts, schema }) => {
-    fc.assert(sameVerdicts(accepts, schema), { numRuns: 200 });
+  it.each(kinds.map((definition) => [definition.kind, definition] as const))('%s', (_, { accepts, schema, sealed }) => {
+    fc.assert(sameVerdicts(accepts, schema, sealed), { numRuns: 200 });
   });
 
   it('where a field has a name that is not like others', () => {
