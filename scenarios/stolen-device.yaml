@@ -10,7 +10,7 @@ faults:
   # The victim has just written, so it holds the key for the answers.
   - id: theft
     at: { observe: chat-stored, where: { from: peer-00, number: 6 } }
-    steal: peer-00
+    steal: { id: peer-00 }
 limits: { virtualTime: 35s }
 expect:
   - always: secret

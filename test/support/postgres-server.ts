@@ -13,7 +13,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import pg from 'pg';
+import { Client } from 'pg';
 
 /** Where Debian and its kin put each version's programs. */
 const debianFolder = '/usr/lib/postgresql';
@@ -134,7 +134,7 @@ async function freePort(): Promise<number> {
 }
 
 async function serves(url: string): Promise<boolean> {
-  const client = new pg.Client(url);
+  const client = new Client(url);
   try {
     await client.connect();
     return true;
