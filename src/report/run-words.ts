@@ -32,6 +32,11 @@ const verdictMeanings: Readonly<Record<VerdictClass, string>> = {
   interrupted: 'The run was cut short, so its results are incomplete.',
 };
 
+function meaningOf(verdict: VerdictClass, { expect }: StoredScenario): string {
+  const isDemonstration = verdict === 'pass' && expect.some(({ kind }) => kind === 'breaks');
+  return isDemonstration ? 'The run broke the properties that its scenario expects it to break, and no others.' : verdictMeanings[verdict];
+}
+
 /** Green for a pass, orange for a failure, ochre for a result that is only incomplete. */
 export function toneOf(verdict: VerdictClass): 'good' | 'bad' | 'alert' {
   if (verdict === 'pass') return 'good';
@@ -48,7 +53,7 @@ export function headOf(verdict: VerdictFile, scenario: StoredScenario, tables: P
         <span class="quiet">seed ${verdict.seed}</span>
       </div>
       <p class="about">${scenario.about}</p>
-      <p>${verdictMeanings[verdict.verdict]}</p>
+      <p>${meaningOf(verdict.verdict, scenario)}</p>
       <div class="paste">
         <code id="replay">${verdict.replay}</code>
         <button type="button" data-copy="replay" hidden>Copy</button>
@@ -159,15 +164,16 @@ export function observationsOf({ observationsByKind }: RunTables): VNode {
 }
 
 export function listingOf({ columns, rows }: RunTables['listings'][number]['table']): VNode {
+  const numeric = new Set(columns.filter((_, index) => rows.some((row) => typeof row[index] === 'number')));
   return table(columns, rows.map((row) =>
-    html`<tr>${row.map((cell) => html`<td class=${typeof cell === 'number' ? 'number' : ''}>${cell}</td>`)}</tr>`));
+    html`<tr>${row.map((cell) => html`<td class=${typeof cell === 'number' ? 'number' : ''}>${cell}</td>`)}</tr>`), numeric);
 }
 
 const numberHeads: ReadonlySet<string> = new Set(['began', 'ended', 'hits', 'count', 'first', 'last']);
 
-function table(heads: readonly string[], rows: readonly unknown[]): VNode {
+function table(heads: readonly string[], rows: readonly unknown[], numeric: ReadonlySet<string> = numberHeads): VNode {
   return html`<div class="table"><table>
-    <thead><tr>${heads.map((head) => html`<th class=${numberHeads.has(head) ? 'number' : ''}>${head}</th>`)}</tr></thead>
+    <thead><tr>${heads.map((head) => html`<th class=${numeric.has(head) ? 'number' : ''}>${head}</th>`)}</tr></thead>
     <tbody>${rows}</tbody>
   </table></div>` as VNode;
 }

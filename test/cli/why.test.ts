@@ -58,7 +58,7 @@ describe('a run folder', () => {
 it('says of a stored run that passed, without running it again, that there is nothing to explain', async () => {
   const folder = join(temporaryFolder(), 'run');
   await orrery(['run', leaseFile, '--seed', '1', '--out', folder, '--no-report', '--quiet'], engine);
-  // Nothing else of the folder is looked at, so a scenario that could not run does no harm.
+  // With this seed, a second run would differ from the stored one.
   const file = join(folder, 'scenario.resolved.yaml');
   writeFileSync(file, readFileSync(file, 'utf8').replace(/^seed: 1$/mu, 'seed: 8'));
   const ended = await why(folder);

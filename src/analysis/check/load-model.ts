@@ -34,7 +34,8 @@ export async function loadModel(file: string, sets: readonly string[]): Promise<
   try {
     return { kind: 'loaded', model: definition.build(values as ParameterValues<typeof definition.parameters>), values };
   } catch (error) {
-    const message = `${file} cannot be built with ${valuesText(values)}: ${firstLine(error)}`;
+    const given = valuesText(values);
+    const message = `${file} cannot be built${given && ` with ${given}`}: ${firstLine(error)}`;
     return { kind: 'refused', name: definition.name, messages: [printable(message)] };
   }
 }

@@ -10,6 +10,7 @@ import { readDataFiles } from '../../scenario/data/data-files.ts';
 import { openRunFolder } from '../../run/folder/open.ts';
 import { runFiles } from '../../run/folder/place.ts';
 import { FolderRefused } from '../../platform/refused.ts';
+import { propertyOfPhrase } from '../../scenario/expectations.ts';
 import { loadScenario } from '../../scenario/load.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
@@ -63,13 +64,26 @@ export async function findSubject(request: SubjectRequest): Promise<FoundSubject
     const stored = openRunFolder(path, { sha256: sha256Node });
     stored.close();
     if (stored.verdict.trace === '-') return refused(`orrery: the run in ${path} has no trace, so there is nothing to run again`);
-    if (stored.verdict.verdict === 'pass') return { kind: 'passed', scenario: stored.verdict.scenario };
+    if (stored.verdict.verdict === 'pass') {
+      const passed = await load(request, join(stored.path, runFiles.scenario), stored.verdict.trace);
+      return passed.kind === 'found' && expectsViolation(passed.subject) ? passed : { kind: 'passed', scenario: stored.verdict.scenario };
+    }
     const findings = stored.verdict.findings.map((finding) => ({ facts: [], ...finding }));
     return await load(request, join(stored.path, runFiles.scenario), stored.verdict.trace, { folder: stored.path, findings });
   } catch (error) {
     if (!(error instanceof FolderRefused)) throw error;
     return refused(`orrery: ${error.message}`);
   }
+}
+
+export const expectsViolation = ({ scenario }: Subject): boolean => scenario.expect.some(({ kind }) => kind === 'breaks');
+
+/** The same run, in which the violations that `breaks` expects are findings. The header of its trace differs. */
+export function withBreaksAsFailures(subject: Subject): Subject {
+  const { scenario, registry } = subject;
+  const expect = scenario.expect.map((line) =>
+    (line.kind === 'breaks' ? { ...line, kind: propertyOfPhrase(registry, line.phrase, 'breaks')!.kind } : line));
+  return { ...subject, scenario: { ...scenario, expect }, trace: null, stored: undefined };
 }
 
 async function load(request: SubjectRequest, file: string, trace: string | null, stored?: Subject['stored']): Promise<FoundSubject> {

@@ -16,7 +16,7 @@ import { whyGraph } from '../../analysis/explain/graph.ts';
 import { inevitability } from '../../analysis/explain/inevitable.ts';
 import type { Inevitability } from '../../analysis/explain/inevitable.ts';
 import { Redraws } from '../../analysis/explain/redraws.ts';
-import { findSubject } from '../../analysis/explain/subject.ts';
+import { expectsViolation, findSubject, withBreaksAsFailures } from '../../analysis/explain/subject.ts';
 import type { Subject } from '../../analysis/explain/subject.ts';
 import { whyLines } from '../../analysis/explain/words.ts';
 import { CommandRefused } from '../command-refused.ts';
@@ -67,10 +67,15 @@ export async function why(run: string, flags: WhyFlags, surroundings: Surroundin
     terminal.words(`orrery: ${String(chooseFinding([], flags.property))}.`);
     return finish({ why: 'nothing', scenario: found.scenario }, exitCodes.invalid);
   }
-  const { subject } = found;
+  let { subject } = found;
   const scenario = subject.scenario.name;
   for (const note of subject.notes) terminal.words(note);
-  const answer = await answerOf(subject, flags, surroundings);
+  let answer = await answerOf(subject, flags, surroundings);
+  if (answer.kind === 'nothing' && answer.trace === (subject.trace ?? answer.trace) && expectsViolation(subject)) {
+    terminal.words('The scenario expects violations under "breaks"; they count as failures here.');
+    subject = withBreaksAsFailures(subject);
+    answer = await answerOf(subject, { ...flags, quiet: true }, surroundings);
+  }
   if (answer.kind === 'interrupted') return finish({ why: 'interrupted', scenario }, exitCodes.interrupted);
   if (answer.kind === 'refused') {
     terminal.words(`orrery: ${answer.message}`);
