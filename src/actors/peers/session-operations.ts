@@ -38,6 +38,16 @@ export function dismiss(step: Step, key: string): void {
   if (contact?.introduced) expel(step, contact.name, 'disconnected');
 }
 
+/** The sessions go on, because this end may be unable to dial. The parts end what they have under way with the former name. */
+function rename(step: Step, former: PeerName, peer: PeerName): void {
+  const renamed = <One extends { readonly peer: PeerName }>(one: One): One => (one.peer === former ? { ...one, peer } : one);
+  step.context.sessions = step.context.sessions.map(renamed);
+  step.context.outboxes = step.context.outboxes.map(renamed);
+  dropContact(step, former);
+  step.notices.push({ type: 'sessionDown', peer: former, reason: 'renamed' });
+  if (step.current(peer) !== undefined) step.notices.push({ type: 'sessionUp', peer });
+}
+
 function apply(step: Step, id: string, change: Change): void {
   if (change.type === 'encrypt') {
     const { encryption } = change;
@@ -47,11 +57,12 @@ function apply(step: Step, id: string, change: Change): void {
     return step.finish(id, { result: encryption });
   }
   const { name, key } = change.contact;
+  const former = contactWithKey(step, key)?.name ?? name;
   if (change.type === 'remove') {
-    expel(step, name, 'notAllowed');
-    step.notices.push({ type: 'sessionDown', peer: name, reason: 'removed' }, { type: 'contactRemoved', key });
+    expel(step, former, 'notAllowed');
+    step.notices.push({ type: 'sessionDown', peer: former, reason: 'removed' }, { type: 'contactRemoved', key });
   } else {
-    if (contactWithKey(step, key)?.name !== name) dismiss(step, key); // Its sessions bear the former name.
+    if (former !== name) rename(step, former, name);
     welcome(step, change.contact);
   }
   if (change.type !== 'dial') return step.finish(id, { result: identityResult(name, key) });
@@ -82,7 +93,8 @@ function conflictOf(step: Step, { name, key }: Contact): string | undefined {
   const all = [...contacts, ...saving.flatMap((change) => (change.type === 'encrypt' ? [] : [change.contact]))];
   if (key === step.profile.key) return 'ownKey';
   if (all.some((one) => one.name === name && one.key !== key)) return 'nameTaken';
-  if (all.some((one) => one.key === key && one.name !== name && !one.introduced)) return 'keyHasAnotherName';
+  const keepsName = (one: Contact): boolean => isConfigured(step, one) || !contacts.includes(one);
+  if (all.some((one) => one.key === key && one.name !== name && keepsName(one))) return 'keyHasAnotherName';
   return all.length - guests.length >= contactsMax && contactWithKey(step, key) === undefined ? 'tooManyContacts' : undefined;
 }
 
@@ -90,7 +102,8 @@ function addContact(step: Step, id: string, type: 'dial' | 'accept', contact: Co
   const reason = conflictOf(step, contact);
   if (reason !== undefined) return step.finish(id, { reason });
   const known = contactWithKey(step, contact.key);
-  const isStored = known?.address === contact.address && !known.introduced && !step.profile.guests.includes(contact.name);
+  const isStored = known?.name === contact.name && known.address === contact.address
+    && !known.introduced && !step.profile.guests.includes(contact.name);
   (isStored || isConfigured(step, contact) ? apply : saveThenApply)(step, id, { type, contact });
 }
 
@@ -246,7 +259,7 @@ export const sessionOperations: readonly SessionOperation[] = [
   },
   {
     name: 'keyExchange.accept',
-    about: 'Makes a contact of a stranger that waits, or of a key that may call later.',
+    about: 'Makes a contact of a stranger that waits, or of a key that may call later. With another name, it renames a contact.',
     input: Schema.Struct({ peer: meant, name: optionalName, address: optionalAddress }),
     result: Schema.Struct(peerFields),
     run: acceptExchange,

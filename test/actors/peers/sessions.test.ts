@@ -296,6 +296,20 @@ describe('the owner', () => {
     expect([ann.context.sessions, ann.context.outboxes]).toEqual([[], []]);
   });
 
+  test('renames a contact, which keeps its session', () => {
+    const net = new PeerNetwork();
+    const [ann, bob] = [net.add('ann', {}), net.add('bob', {})];
+    ann.dial(bob);
+    bob.operate('keyExchange.accept', { peer: ann.key });
+    bob.operate('keyExchange.accept', { peer: ann.key, name: 'ann' });
+    expect(bob.operate('peers.list')).toMatchObject({ result: { peers: [{ name: 'ann', status: 'connected' }] } });
+    expect(Object.values(bob.actor.stored)).toMatchObject([{ value: { name: 'ann' } }]);
+    bob.send(ann, 1);
+    ann.send(bob, 2);
+    net.deliver();
+    expect([ann.numbers.got, bob.numbers.got]).toEqual([[1], [2]]);
+  });
+
   test('is told why an operation fails, which then changes nothing', () => {
     const [key, other] = ['ab'.repeat(32), 'cd'.repeat(32)];
     const ann = new PeerNetwork().add('ann', { contacts: [{ name: 'bob', key }] });
