@@ -13,6 +13,7 @@ import { operations } from './operations.ts';
 import { OperationRefused } from './refused.ts';
 import type { Call, Json } from './routes.ts';
 import { Transcript } from './transcript.ts';
+import { shortName } from './views.ts';
 import type { Chat, Line, NodeStatus, PeerList } from './views.ts';
 
 export interface OperatorParts {
@@ -45,7 +46,7 @@ export class Operator {
 
   readonly call: Call = async (name, input = {}, signal = undefined) => {
     const definition = definitionOf(name);
-    const result = await this.#run(name, decodedInput(definition, input), signal);
+    const result = await this.#run(name, await this.#withFullNames(decodedInput(definition, input)), signal);
     if (definition.readOnly !== true && !quiet.has(name)) this.#parts.changes.note();
     const asJson = (value: unknown): unknown => (value instanceof Uint8Array ? Buffer.from(value).toString('base64') : value);
     return Object.fromEntries(Object.entries(result).map(([field, value]) => [field, asJson(value)])) as never;
@@ -66,7 +67,7 @@ export class Operator {
       case 'peers.list':
         return this.#list(signal);
       case 'keyExchange.start':
-        return this.#ask(name, this.#withoutInvitation(input), signal);
+        return this.#exchangeKeys(this.#withoutInvitation(input), signal);
       case 'chat.send':
         return this.#send(input as { chat: string; text: string });
       case 'chat.receive':
@@ -101,6 +102,30 @@ export class Operator {
   async #list(signal: AbortSignal | undefined): Promise<PeerList> {
     const list = await this.#ask<PeerList>('peers.list', {}, signal);
     return { ...list, refused: { ...list.refused, ...this.#parts.lives.refused } };
+  }
+
+  /** Terminal and page shorten the name of a peer that goes by its fingerprint, and people type what they see. */
+  async #withFullNames(input: ValueMap): Promise<ValueMap> {
+    const { peer, peers } = input as { peer?: string; peers?: readonly string[] };
+    if (![peer ?? '', ...(peers ?? [])].some((name) => /^[\da-f]{16}$/u.test(name))) return input;
+    const names = (await this.#ask<PeerList>('peers.list', {})).peers.map(({ name }) => name);
+    const full = (short: string): string => {
+      const meant = names.filter((name) => shortName(name) === short);
+      return meant.length === 1 ? meant[0]! : short;
+    };
+    return { ...input, ...(peer && { peer: full(peer) }), ...(peers && { peers: peers.map(full) }) };
+  }
+
+  /** A mistyped key must not stay as a contact, where it would also hold the name. */
+  async #exchangeKeys(input: ValueMap, signal: AbortSignal | undefined): Promise<object> {
+    const key = input['key'] as string | undefined;
+    const isNew = key !== undefined && (await this.#ask<PeerList>('peers.list', {})).peers.every((one) => one.key !== key);
+    try {
+      return await this.#ask('keyExchange.start', input, signal);
+    } catch (error) {
+      if (isNew && error instanceof OperationRefused && error.reason === 'wrongKey') await this.#ask('peers.remove', { peer: key });
+      throw error;
+    }
   }
 
   #withoutInvitation({ invitation, ...input }: ValueMap): ValueMap {

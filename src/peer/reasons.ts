@@ -22,7 +22,7 @@ const words: ReadonlyMap<string, string> = new Map(Object.entries({
   keyRequired: 'give an invitation, or the name of a peer that "orrery peer list" shows',
   ownKey: "this is the node's own key; a second peer on this machine needs its own --data",
   nameTaken: 'another key has this name: choose another name, or remove that peer',
-  keyHasAnotherName: 'this key already has another name: leave the name out, or remove the peer first',
+  keyHasAnotherName: 'this key is being stored under another name: try again',
   tooManyContacts: 'the list of peers is full: remove one',
   noAddress: 'the address of this peer is unknown: use its invitation, or wait until it calls',
   wrongKey: otherKey,
@@ -62,8 +62,9 @@ const kinds: ReadonlyMap<string, RefusalKind> = new Map([
   ['tooLarge', 'tooLarge'], ['badInput', 'invalid'],
 ]);
 
-/** A reason that is a sentence already stays as it is. */
+/** A reason that is a sentence already stays as it is, except for the cause of a failed dial. */
 export function refusalFor(reason: string): OperationRefused {
-  const message = reason.includes(' ') ? reason : `${words.get(reason) ?? 'the operation was declined'} (${reason})`;
-  return new OperationRefused(kinds.get(reason) ?? 'declined', message);
+  const explained = reason.replaceAll(/it cannot be reached(?= \((\w+)\))/gu, (plain, cause: string) => words.get(cause) ?? plain);
+  const message = reason.includes(' ') ? explained : `${words.get(reason) ?? 'the operation was declined'} (${reason})`;
+  return new OperationRefused(kinds.get(reason) ?? 'declined', message, reason);
 }

@@ -3,10 +3,13 @@ export class OperationRefused extends Error {
   static override readonly name = 'OperationRefused';
   override readonly name = 'OperationRefused';
   readonly kind: RefusalKind;
+  /** The word with which the role declined. It does not travel by HTTP. */
+  readonly reason: string | undefined;
 
-  constructor(kind: RefusalKind, message: string) {
+  constructor(kind: RefusalKind, message: string, reason?: string) {
     super(message);
     this.kind = kind;
+    this.reason = reason;
   }
 }
 

@@ -31,7 +31,7 @@ it('the commands of the manual work as written', async () => {
   const peers = { alice: await livePeer(), bob: await livePeer() };
   const model = join(temporaryFolder(), 'model');
   const values: Record<string, string> =
-    { INVITATION: peers.alice.invitation, FINGERPRINT: peers.bob.fingerprint, 'model.safetensors': model };
+    { INVITATION: peers.alice.invitation, "'FINGERPRINT'": peers.bob.fingerprint, 'model.safetensors': model };
   for (const [, name, line] of manual.matchAll(/^(alice|bob)\$ orrery peer (?!start)([^#\n]+)/gmu)) {
     const [verb, ...words] = line!.trim().split(' ').map((word) => values[word] ?? word);
     const { chat } = await peers[name as 'alice'].ask<{ chat?: string }>(verb!, ...words);

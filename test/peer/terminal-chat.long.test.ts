@@ -24,7 +24,8 @@ it('two people talk after one command each, a third is not let in, and no text s
   const carol = await livePeer();
   await carol.ask('key-exchange start', alice.invitation);
   await eventually(() => alice.said.stderr).toContain('A stranger asks to connect');
-  alice.input.write(`${/\/accept \w+/u.exec(alice.said.stderr)![0]} carol\n`);
+  alice.input.write(`/accept ${carol.fingerprint} carol\n`);
+  expect(alice.said.stderr).toContain(`/accept ${carol.fingerprint.replaceAll(' ', '')}`);
   await eventually(() => alice.said.stderr).toContain(`Accepted the peer with the fingerprint ${carol.fingerprint}`);
   alice.input.end('Grüße zurück\n');
   const ends = await Promise.all([alice.ended, bob.ended]);
@@ -61,4 +62,39 @@ it("on a screen, a peer's text neither controls the terminal nor disturbs the li
   keys.write('\u0003');
   expect(await chat.ended).toMatchObject({ exitCode: 0 });
   expect(await alice.ask('chat history')).toEqual({ chats: [], lines: [] });
+});
+
+it('a person returns to an open chat in which nobody has written, and names the other', async () => {
+  const [alice, bob] = [await livePeer(), await livePeer()];
+  await introduce(alice, bob, 'bob');
+  const { chat } = await bob.ask<{ chat: string }>('chat start alice');
+  await eventually(() => alice.ask('chat history')).toMatchObject({ chats: [{ members: [{ state: 'joined' }] }] });
+  await alice.stop();
+  const { said, input } = command(alice.folder, ['chat', ...onLoopback]);
+  await eventually(() => said.stderr).toContain(`A chat with bob is still open: /resume ${chat}`);
+  input.write('back\n/resume\n');
+  await eventually(() => bob.ask('chat history')).toMatchObject({ lines: [{ chat, text: 'back' }] });
+  expect(said.stderr).toContain('No chat has begun.');
+  input.write('/name robert\n');
+  await eventually(() => said.stderr).toContain('bob is now your contact robert.');
+  await bob.ask('chat send', chat, 'welcome');
+  await eventually(() => said.stdout).toBe('robert> welcome\n');
+  expect(said.stderr).not.toContain('authorised');
+});
+
+it('a mistyped key leaves no contact, and a chat that cannot begin says why', async () => {
+  const [alice, bob] = [await livePeer(), await livePeer()];
+  const mistyped = alice.invitation.replace(/#./u, (start) => (start === '#0' ? '#1' : '#0'));
+  expect((await bob.run('key-exchange start --peer alice', mistyped)).stderr).toContain('wrongKey');
+  expect((await bob.run('ping alice')).stderr).toContain('"orrery peer list" shows the names');
+  const name = bob.fingerprint.replaceAll(' ', '');
+  await introduce(alice, bob, name);
+  await alice.ask('work authorize', name.slice(0, 16));
+  await bob.ask('encryption set --mode symmetric');
+  const refused = command(bob.folder, ['chat', 'alice']);
+  refused.input.end('hello\n');
+  expect((await refused.ended).stderr).toContain('alice has refused the chat');
+  await bob.ask('encryption set --handshake compatible');
+  const { said } = command(bob.folder, ['chat', 'alice']);
+  await eventually(() => said.stderr).toContain('alice: the peer uses another handshake');
 });

@@ -12,7 +12,17 @@ export interface ChatOutput {
   readonly notice: (line: string) => void;
 }
 
-const help = '/who shows the fingerprints, /accept FINGERPRINT [NAME] admits a stranger, /quit erases the chat, // sends a slash.';
+const help = [
+  '/who                        shows the fingerprints',
+  '/name [PEER] NAME           keeps a member as a contact of this name',
+  '/accept FINGERPRINT [NAME]  makes a stranger a contact, but not a member of this chat',
+  '/resume [CHAT]              continues a chat that is still open',
+  '/quit                       closes and erases the chat',
+  '//                          sends a slash',
+];
+
+/** The words of a command. A fingerprint is one word, also with the spaces that it is shown with. */
+const wordsOf = (line: string): string[] => line.match(/(?:[\da-f]{4} ){7}[\da-f]{4}|\S+/giu) ?? [];
 
 const departureWords: Readonly<Record<string, string>> = {
   left: 'has left',
@@ -45,6 +55,8 @@ export class Conversation {
   readonly #told = new Map<string, string>();
   /** The keys of the strangers that were announced. */
   readonly #strangers = new Set<string>();
+  /** `/resume` changes nothing in the node, so it must end the wait for a change itself. */
+  readonly #resumed = Promise.withResolvers<undefined>();
   #refreshed = Promise.withResolvers<void>();
   /** The chats that existed at the start. */
   #older: ReadonlySet<string> = new Set();
@@ -96,26 +108,61 @@ export class Conversation {
   async #begin(targets: readonly string[]): Promise<void> {
     const { invitation, fingerprint } = await this.#call<NodeStatus>('node.status');
     this.#notice(`Your fingerprint: ${fingerprint}`);
-    this.#older = new Set((await this.#call<History>('chat.history')).chats.map(({ chat }) => chat));
+    const { chats } = await this.#call<History>('chat.history');
+    this.#older = new Set(chats.map(({ chat }) => chat));
     if (targets.length === 0) {
       await this.#meetStrangers(await this.#call<PeerList>('peers.list'));
       this.#acceptsNext = true;
       this.#notice('Waiting. The first peer that calls is accepted. The other person runs:');
-      return this.#output.notice(`  orrery chat '${invitation}'`);
+      this.#output.notice(`  orrery chat '${invitation}'`);
+      for (const chat of chats.filter(isOpen)) this.#notice(`A chat with ${membersOf(chat)} is still open: /resume ${chat.chat}`);
+      return;
     }
-    const { peers: known } = await this.#call<PeerList>('peers.list');
     const peers: string[] = [];
-    for (const target of targets) {
-      if (!/[:#]/u.test(target)) peers.push(known.find(({ name }) => shortName(name) === target)?.name ?? target);
-      else peers.push((await this.#call<{ peer: string }>('keyExchange.start', { invitation: target }, this.#ended.signal)).peer);
-    }
+    for (const target of targets) peers.push(/[:#]/u.test(target) ? await this.#dial(target) : target);
     this.#id = (await this.#call<{ chat: string }>('chat.start', { peers })).chat;
+    void this.#reach(peers.filter((peer) => targets.includes(peer)));
+  }
+
+  /** Returns the name of the peer. */
+  async #dial(invitation: string): Promise<string> {
+    const { peer, status } = await this.#call<{ peer: string; status: string }>('keyExchange.start', { invitation }, this.#ended.signal);
+    if (status === 'awaitingAcceptance') this.#notice(`Reached ${shortName(peer)}, which has yet to accept you.`);
+    return peer;
+  }
+
+  /** A chat dials again and again in silence, so a ping finds out why a member cannot be reached. */
+  async #reach(peers: readonly string[]): Promise<void> {
+    const { signal } = this.#ended;
+    for (const peer of peers) {
+      if (signal.aborted) return;
+      await this.#call('peers.ping', { peer }, signal).catch(({ message }: Error) => {
+        if (!signal.aborted && message.endsWith('(error 1005)')) this.#notice(message); // Any other error is an answer.
+      });
+    }
+  }
+
+  async #resume(id: string | undefined): Promise<void> {
+    const chats = (await this.#call<History>('chat.history')).chats.filter((one) => isOpen(one) && one.chat === (id ?? one.chat));
+    if (this.#id !== undefined) return this.#notice('You are in a chat already.');
+    if (chats.length !== 1) return this.#notice(chats.length === 0 ? 'No such chat is open.' : 'Several chats are open: /resume CHAT');
+    this.#id = chats[0]!.chat;
+    this.#resumed.resolve(undefined);
+    void this.#reach(chats[0]!.members.filter(isPresent).map(({ peer }) => peer));
+  }
+
+  async #name(peer: string | undefined, name: string): Promise<void> {
+    const members = (this.#chat?.members ?? []).filter((one) => peer === undefined || shortName(one.peer) === shortName(peer));
+    if (members.length !== 1) return this.#notice('Name one of the members that /who shows: /name PEER NAME');
+    await this.#call('keyExchange.accept', { peer: members[0]!.peer, name });
+    this.#notice(`${shortName(members[0]!.peer)} is now your contact ${name}.`);
   }
 
   async #follow(): Promise<void> {
     const { signal } = this.#ended;
     for (let after: number | undefined; !signal.aborted; await delay(pauseMs.reading)) {
-      after = (await this.#call<NodeStatus>('node.status', after === undefined ? {} : { after }, signal)).version;
+      const changed: Promise<NodeStatus> = this.#call('node.status', after === undefined ? {} : { after }, signal);
+      after = (await (this.#chat === undefined ? Promise.race([changed, this.#resumed.promise]) : changed))?.version;
       const list = await this.#call<PeerList>('peers.list', {}, signal);
       const { chats, lines } = await this.#call<History>('chat.history', { after: this.#lastLine }, signal);
       if (signal.aborted) return;
@@ -185,8 +232,9 @@ export class Conversation {
     let sending = Promise.resolve();
     for await (const line of typed) {
       if (line.trim() === '/quit') return Promise.race([sending.then(() => this.#drained()), delay(graceMs, undefined, { ref: false })]);
-      if (/^\/(?!\/)/u.test(line)) await this.#obey(line.trim().split(/\s+/u)).catch((error: Error) => this.#notice(error.message));
+      if (/^\/(?!\/)/u.test(line)) await this.#obey(wordsOf(line)).catch((error: Error) => this.#notice(error.message));
       else if (line.trim() !== '') {
+        if (this.#id === undefined) this.#tell('early', 'No chat has begun. What you type goes to the first peer that calls.');
         this.#untaken += 1;
         sending = sending.then(() => this.#send(line.replace(/^\//u, '')));
       }
@@ -207,16 +255,20 @@ export class Conversation {
       this.#untaken -= 1;
     } catch (error) {
       if (!this.#ended.signal.aborted) this.#notice(`Not sent: ${(error as Error).message}`);
+      if ((error as Error).message.endsWith('(chatClosed)')) await interruption(this.#ended.signal); // `#follow` tells why, and ends.
     }
     await delay(pauseMs.sending);
   }
 
   async #obey([command, peer, name]: readonly string[]): Promise<void> {
     if (command === '/accept' && peer !== undefined) return this.#accept(peer, name);
-    if (command !== '/who') return this.#notice(help);
+    if (command === '/name' && peer !== undefined) return name === undefined ? this.#name(undefined, peer) : this.#name(peer, name);
+    if (command === '/resume') return this.#resume(peer);
+    if (command !== '/who') return help.forEach((line) => this.#notice(line));
     if (this.#chat === undefined) return this.#notice('No peer has called yet.');
     for (const member of this.#chat.members) this.#notice(`${member.peer} (${member.state}): ${member.fingerprint}`);
   }
 }
 
+const isOpen = ({ state }: Chat): boolean => state === 'open';
 const isPresent = ({ state }: Chat['members'][number]): boolean => state === 'invited' || state === 'joined';

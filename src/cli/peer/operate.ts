@@ -13,6 +13,7 @@ import { FolderRefused, orRefuse } from '../../platform/refused.ts';
 import { exitCodes } from '../exit-codes.ts';
 import type { Terminal } from '../terminal.ts';
 import type { PeerFlags } from './commands.ts';
+import { areas } from './operation-table.ts';
 import { resultLines } from './result-lines.ts';
 
 /** The other kinds are errors of the command. */
@@ -24,6 +25,12 @@ const pipedFields = ['text', 'url', 'gradient'];
 /** Fields of results that hold a file. */
 const fileFields = ['safetensors', 'tar'];
 
+const commands: ReadonlyMap<string, string> = new Map(areas.flatMap(([area, , verbs]) =>
+  verbs.map(([operation, usage]) => [operation, `"orrery peer ${`${area} ${usage.split(' ')[0]}`.trim()}"`] as const)));
+
+/** The role's advice names operations, but the user types commands. */
+const withCommands = (message: string): string => message.replaceAll(/(?<= )\w+\.\w+/gu, (word) => commands.get(word) ?? word);
+
 /** Runs a verb, and turns a refusal into a message and an exit code. */
 export async function reporting({ json }: PeerFlags, terminal: Terminal, verb: () => Promise<void>): Promise<number> {
   try {
@@ -32,7 +39,7 @@ export async function reporting({ json }: PeerFlags, terminal: Terminal, verb: (
   } catch (error) {
     if (!(error instanceof OperationRefused || error instanceof FolderRefused)) throw error;
     const kind = error instanceof OperationRefused ? error.kind : 'invalid';
-    terminal.words(`orrery: ${printable(error.message)}`);
+    terminal.words(`orrery: ${printable(withCommands(error.message))}`);
     if (json === true) terminal.result(printableJson({ error: kind, message: error.message }));
     return exitCodeByKind[kind] ?? exitCodes.invalid;
   }

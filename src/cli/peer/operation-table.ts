@@ -11,7 +11,7 @@ export const areas: readonly (readonly [area: string, about: string, verbs: read
   ['', '', [
     ['node.status', 'status', "show this peer's invitation and fingerprint", '', [['--after <n>', 'wait for a change after this version']]],
     ['peers.list', 'list', 'list the known peers, and strangers that ask to connect'],
-    ['peers.ping', 'ping <peer>', 'measure the round trip to a peer', 'bob', [
+    ['peers.ping', 'ping <peer>', 'measure the round trip to a peer that has authorised this one', 'bob', [
       ['--generation <n>', 'format of the UEPS packet, 1 or 2'], ['--threat-score <n>', 'threat score of the packet'],
     ]],
     ['peers.nearest', 'nearest', 'list the nearest peers', '--count 3', [['--count <n>', 'number of peers']]],
@@ -27,7 +27,7 @@ export const areas: readonly (readonly [area: string, about: string, verbs: read
       ['--address <address>', 'its address, instead of an invitation'],
       ['--key <hex>', 'its public key, instead of an invitation'],
     ]],
-    ['keyExchange.accept', 'accept <peer>', 'accept a stranger by its fingerprint or key', 'FINGERPRINT --name bob', [
+    ['keyExchange.accept', 'accept <peer>', 'accept a stranger by its fingerprint or key, or rename a peer', 'FINGERPRINT --name bob', [
       ['--name <name>', 'your name for the peer'], ['--address <address>', 'where to dial it'],
     ]],
   ]],
