@@ -30,6 +30,7 @@ export interface Engine extends Pick<Primitives, 'hash' | 'mac' | 'publicKey'> {
   readonly rsa: RsaEngine;
 }
 
+const noBytes: Uint8Array = new Uint8Array(0);
 const wordsOf = (bytes: Uint8Array): Uint32Array => u32(new Uint8Array(bytes));
 const chaChaConstant = wordsOf(new TextEncoder().encode('expand 32-byte k'));
 
@@ -67,8 +68,12 @@ export function primitivesOf(engine: Engine): Primitives {
       assert(count <= 255, 'HKDF gives at most 255 keys');
       const extracted = engine.mac(hash, salt, material);
       const keys: Uint8Array[] = [];
-      while (keys.length < count) {
-        keys.push(engine.mac(hash, extracted, concatBytes(...keys.slice(-1), info, Uint8Array.of(keys.length + 1))));
+      for (let previous = noBytes; keys.length < count; keys.push(previous)) {
+        const input = new Uint8Array(previous.length + info.length + 1);
+        input.set(previous);
+        input.set(info, previous.length);
+        input[input.length - 1] = keys.length + 1;
+        previous = engine.mac(hash, extracted, input);
       }
       return keys;
     },

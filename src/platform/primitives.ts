@@ -7,11 +7,11 @@ import {
   diffieHellman, hash, privateDecrypt, publicEncrypt,
 } from 'node:crypto';
 import type { CipherGCMTypes, KeyObject } from 'node:crypto';
+import { chacha20poly1305 } from '@noble/ciphers/chacha.js';
 import { joinCiphertext } from '../crypto/ciphertext.ts';
 import { primitivesOf } from '../crypto/primitives-engine.ts';
 import type { Aead } from '../crypto/primitives-engine.ts';
-import { chaChaPolyPure } from '../crypto/primitives-pure.ts';
-import { tagBytes } from '../crypto/primitives.ts';
+import { keyBytes, tagBytes } from '../crypto/primitives.ts';
 import type { HashName, Primitives } from '../crypto/primitives.ts';
 import { rsaNumbers } from '../crypto/rsa.ts';
 import type { RsaEngine } from '../crypto/rsa.ts';
@@ -21,7 +21,9 @@ import { ed25519Node } from './ed25519.ts';
 const hashes = { SHA256: 'sha256', BLAKE2s: 'blake2s256' };
 
 /** Short inputs are copied here, because Node would first move each small array off the heap. Secrets are wiped after use. */
-const scratch = new Uint8Array(2_048);
+const scratchMemory = new ArrayBuffer(2_048);
+const scratch = new Uint8Array(scratchMemory);
+const scratchBuffer = Buffer.from(scratchMemory);
 const prefixes = Array.from<Uint8Array | undefined>({ length: scratch.length + 1 });
 /** Of both hashes. */
 const blockBytes = 64;
@@ -31,7 +33,7 @@ const digestBytes = 32;
 function hashScratch(name: HashName, length: number, into: Uint8Array, at: number): Uint8Array {
   const digest = hash(hashes[name], (prefixes[length] ??= scratch.subarray(0, length)), 'binary');
   scratch.fill(0, 0, length);
-  for (let index = 0; index < digestBytes; index += 1) into[at + index] = digest.codePointAt(index)!;
+  for (let index = 0; index < digestBytes; index += 1) into[at + index] = digest.charCodeAt(index);
   return into;
 }
 
@@ -61,7 +63,7 @@ function macOf(name: HashName, key: Uint8Array, bytes: Uint8Array): Uint8Array {
 /** Node 24 tells the forms of a key apart by throwing errors, whose stack traces cost as much as an X25519 operation. */
 function withoutStackTraces<Result>(work: () => Result): Result {
   const { stackTraceLimit } = Error;
-  Reflect.set(Error, 'stackTraceLimit', 0);
+  Reflect.set(Error, 'stackTraceLimit', undefined);
   try {
     return work();
   } finally {
@@ -83,6 +85,15 @@ function importedOnce<Key>(importKey: (bytes: Uint8Array) => Key): (bytes: Uint8
   };
 }
 
+function keyText(key: Uint8Array): string {
+  scratch.set(key);
+  const text = scratchBuffer.toString('base64url', 0, keyBytes);
+  scratch.fill(0, 0, keyBytes);
+  return text;
+}
+
+const keyBytesOf = (text: string): Uint8Array => scratch.slice(0, scratchBuffer.write(text, 'base64url'));
+
 const symmetricKeyOf = importedOnce((key) => createSecretKey(key));
 
 /** The DER bytes before an X25519 secret (RFC 8410 §7). */
@@ -91,13 +102,13 @@ const secretHead = fromHex('302e020100300506032b656e04220420');
 const secretKeyOf = importedOnce((secret): KeyObject => {
   try {
     // Much faster than DER. Node derives the public key `x` itself, but a version may insist on being given it.
-    return createPrivateKey({ format: 'jwk', key: { kty: 'OKP', crv: 'X25519', d: base64url(secret), x: '' } });
+    return createPrivateKey({ format: 'jwk', key: { kty: 'OKP', crv: 'X25519', d: keyText(secret), x: '' } });
   } catch {
     return createPrivateKey({ format: 'der', type: 'pkcs8', key: Buffer.concat([secretHead, secret]) });
   }
 });
 
-const publicKeyOf = importedOnce((bytes) => createPublicKey({ format: 'jwk', key: { kty: 'OKP', crv: 'X25519', x: base64url(bytes) } }));
+const publicKeyOf = importedOnce((bytes) => createPublicKey({ format: 'jwk', key: { kty: 'OKP', crv: 'X25519', x: keyText(bytes) } }));
 
 const nonceSpace = scratch.subarray(0, 12);
 
@@ -128,8 +139,28 @@ function aeadOf(name: 'aes-256-gcm' | 'chacha20-poly1305'): Aead {
 }
 
 const chaChaPolyNode = aeadOf('chacha20-poly1305');
+const shortBytesMax = 288;
+const slotBytes = shortBytesMax + tagBytes;
+const slot = (index: number, length: number): Uint8Array => new Uint8Array(scratchMemory, index * slotBytes, length);
+
+function inSlot(index: number, bytes: Uint8Array): Uint8Array {
+  scratch.set(bytes, index * slotBytes);
+  return slot(index, bytes.length);
+}
+
 /** For the short fields of a handshake, JavaScript is done before OpenSSL is set up. */
-const chaChaPolyFor = ({ length }: Uint8Array): Aead => (length <= 256 ? chaChaPolyPure : chaChaPolyNode);
+function chaChaPoly(use: keyof Aead): Aead['seal'] {
+  return (key, nonce, bound, bytes) => {
+    if (bound.length + bytes.length > shortBytesMax) return chaChaPolyNode[use](key, nonce, bound, bytes);
+    try {
+      const cipher = chacha20poly1305(inSlot(0, key), inSlot(1, nonce), inSlot(2, bound));
+      if (use === 'seal') return cipher.encrypt(inSlot(3, bytes), slot(4, bytes.length + tagBytes)).slice();
+      return cipher.decrypt(inSlot(3, bytes), slot(4, bytes.length - tagBytes)).slice();
+    } finally {
+      scratch.fill(0);
+    }
+  };
+}
 
 function jwkNumber(number: bigint): string {
   const digits = number.toString(16);
@@ -154,12 +185,9 @@ const rsa: RsaEngine = {
 export const primitivesNode: Primitives = primitivesOf({
   hash: digestOf,
   mac: macOf,
-  chaChaPoly: {
-    seal: (key, nonce, bound, plaintext) => chaChaPolyFor(plaintext).seal(key, nonce, bound, plaintext),
-    open: (key, nonce, bound, sealed) => chaChaPolyFor(sealed).open(key, nonce, bound, sealed),
-  },
+  chaChaPoly: { seal: chaChaPoly('seal'), open: chaChaPoly('open') },
   aesGcm: aeadOf('aes-256-gcm'),
-  publicKey: (secret) => new Uint8Array(Buffer.from(secretKeyOf(secret).export({ format: 'jwk' }).x ?? '', 'base64url')),
+  publicKey: (secret) => keyBytesOf(secretKeyOf(secret).export({ format: 'jwk' }).x ?? ''),
   agree: (secret, publicKey) => new Uint8Array(diffieHellman({ privateKey: secretKeyOf(secret), publicKey: publicKeyOf(publicKey) })),
   signatures: { signerOf: importedOnce(ed25519Node.signerOf), verify: ed25519Node.verify },
   rsa,

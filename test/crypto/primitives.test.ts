@@ -34,7 +34,7 @@ test.each([['SHA256', 'sha256'], ['BLAKE2s', 'blake2s256']] as const)('%s gives 
 
 test.each(['ChaChaPoly', 'AESGCM', 'XChaChaPoly', 'SMSG'] as const)('%s opens what it sealed, and nothing else', (cipher) => {
   const nonce = bytes(nonceBytes[cipher], 2);
-  for (const length of [0, 1, 33, 1_024]) {
+  for (const length of [0, 1, 33, 264, 265, 272, 273, 288, 289, 1_024]) {
     const [bound, plaintext] = [bytes(length % 32), bytes(length, 3)];
     const sealed = both((p) => p.seal(cipher, key, nonce, bound, plaintext));
     expect(sealed).toHaveLength(length + 16);
