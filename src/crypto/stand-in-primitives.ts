@@ -6,6 +6,7 @@
  */
 import { assert } from '../kernel/assert.ts';
 import { compareBytes, equalBytes, fromHex } from '../kernel/bytes.ts';
+import { publicBytes } from './ciphertext.ts';
 import { keyBytes, tagBytes } from './primitives.ts';
 import type { CipherName, Primitives } from './primitives.ts';
 
@@ -61,7 +62,14 @@ function squeeze(target: Uint8Array, from = 0, to = target.length, source = targ
     b = c;
     c = d;
     d = next;
-    for (let place = at, word = next; place < at + 4 && place < to; place += 1, word >>>= 8) target[place] = source[place]! ^ word;
+    if (at + 4 > to) {
+      for (let place = at, word = next; place < to; place += 1, word >>>= 8) target[place] = source[place]! ^ word;
+      break;
+    }
+    target[at] = source[at]! ^ next;
+    target[at + 1] = source[at + 1]! ^ (next >> 8);
+    target[at + 2] = source[at + 2]! ^ (next >> 16);
+    target[at + 3] = source[at + 3]! ^ (next >> 24);
   }
   return target;
 }
@@ -137,7 +145,7 @@ export const standInPrimitives: Primitives = {
   seal(cipher, key, nonce, bound, plaintext) {
     const { length } = plaintext;
     beginCipher(cipher, key, nonce);
-    const sealed = squeeze(new Uint8Array(length + tagBytes), 0, length, plaintext);
+    const sealed = squeeze(publicBytes(length + tagBytes), 0, length, plaintext);
     absorb(bound);
     absorb(sealed, length);
     return squeeze(sealed, length);
@@ -146,7 +154,7 @@ export const standInPrimitives: Primitives = {
     const length = sealed.length - tagBytes;
     if (length < 0) return undefined;
     beginCipher(cipher, key, nonce);
-    const plaintext = squeeze(new Uint8Array(length), 0, length, sealed);
+    const plaintext = squeeze(publicBytes(length), 0, length, sealed);
     absorb(bound);
     absorb(sealed, length);
     squeeze(tag.fill(0));

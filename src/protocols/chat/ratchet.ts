@@ -5,6 +5,7 @@
  * A new ratchet key is made when a message is sent, not when one arrives (§6.5). A stolen state therefore holds no future key,
  * and one round trip locks the thief out. Nonces are random, so that even a restored backup repeats none.
  */
+import { joinCiphertext } from '../../crypto/ciphertext.ts';
 import { keyBytes } from '../../crypto/primitives.ts';
 import type { Primitives } from '../../crypto/primitives.ts';
 import { assert } from '../../kernel/assert.ts';
@@ -70,7 +71,7 @@ function stepRoot(primitives: Primitives, rootKey: Uint8Array, secret: Uint8Arra
 export const countBytes = (count: number): Uint8Array => Uint8Array.of(count >>> 24, count >>> 16, count >>> 8, count);
 
 const withHeader = (bound: Uint8Array, { key, previous, index }: RatchetHeader): Uint8Array =>
-  concatBytes(bound, key, countBytes(previous), countBytes(index));
+  joinCiphertext(bound, concatBytes(key, countBytes(previous), countBytes(index)));
 
 function withSendingChain(cryptography: Cryptography, state: Ratchet): Ratchet {
   const { primitives } = cryptography;
