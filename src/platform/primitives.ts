@@ -71,7 +71,8 @@ function withoutStackTraces<Result>(work: () => Result): Result {
   }
 }
 
-const base64url = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64url');
+/** Makes no copy, which would leave a secret in the pool that all Buffers share. */
+const base64url = (bytes: Uint8Array): string => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('base64url');
 
 /** Importing a key costs as much as using it. The imported key lives only as long as the array of its bytes. */
 function importedOnce<Key>(importKey: (bytes: Uint8Array) => Key): (bytes: Uint8Array) => Key {
