@@ -7,7 +7,7 @@
 import { assert } from '../kernel/assert.ts';
 import { compareBytes, equalBytes, fromHex } from '../kernel/bytes.ts';
 import { publicBytes } from './ciphertext.ts';
-import { keyBytes, tagBytes } from './primitives.ts';
+import { keyBytes, nonceBytes, tagBytes } from './primitives.ts';
 import type { CipherName, Primitives } from './primitives.ts';
 
 /** The state of the hash: 128 bits. */
@@ -82,8 +82,7 @@ function digest(length: number, domain: keyof typeof domains, use: number, first
 }
 
 function beginCipher(cipher: CipherName, key: Uint8Array, nonce: Uint8Array): void {
-  const nonceBytes = cipher === 'ChaChaPoly' || cipher === 'AESGCM' ? 12 : 24;
-  assert(key.length === keyBytes && nonce.length === nonceBytes, 'a cipher got a key or nonce of the wrong length');
+  assert(key.length === keyBytes && nonce.length === nonceBytes[cipher], 'a cipher got a key or nonce of the wrong length');
   begin(cipher, 0);
   absorb(key);
   absorb(nonce);
@@ -152,7 +151,7 @@ export const standInPrimitives: Primitives = {
   },
   open(cipher, key, nonce, bound, sealed) {
     const length = sealed.length - tagBytes;
-    if (length < 0) return undefined;
+    if (length < 0 || key.length !== keyBytes || nonce.length !== nonceBytes[cipher]) return undefined;
     beginCipher(cipher, key, nonce);
     const plaintext = squeeze(publicBytes(length), 0, length, sealed);
     absorb(bound);

@@ -5,6 +5,7 @@ import { describe, expect, test } from 'vitest';
 import { primitivesPure as pure } from '../../src/crypto/primitives-pure.ts';
 import { nonceBytes } from '../../src/crypto/primitives.ts';
 import type { Primitives } from '../../src/crypto/primitives.ts';
+import { standInPrimitives } from '../../src/crypto/stand-in-primitives.ts';
 import { primitivesNode as node } from '../../src/platform/primitives.ts';
 import { lowOrderKeys } from '../support/low-order-keys.ts';
 
@@ -45,6 +46,7 @@ test.each(['ChaChaPoly', 'AESGCM', 'XChaChaPoly', 'SMSG'] as const)('%s opens wh
       [key, nonce, bound, sealed.subarray(0, 12)],
     ];
     for (const input of wrong) expect(both((p) => p.open(cipher, ...input))).toBeUndefined();
+    for (const input of wrong) expect(standInPrimitives.open(cipher, ...input)).toBeUndefined();
   }
   expect(() => node.seal(cipher, key, bytes(8), key, key)).toThrow('wrong length');
 });
