@@ -13,18 +13,22 @@ import { rsaPure } from './rsa.ts';
 
 const hashes = { SHA256: sha256, BLAKE2s: blake2s };
 
-const aeadOf = (cipher: typeof gcm | typeof chacha20poly1305): Aead => ({
-  seal: (key, nonce, bound, plaintext) => cipher(key, nonce, bound).encrypt(plaintext),
-  open: (key, nonce, bound, sealed) => cipher(key, nonce, bound).decrypt(sealed),
-});
+/** Writes into `output`, if one is given. */
+type PureAead = Readonly<Record<keyof Aead, (...input: [...Parameters<Aead['seal']>, output?: Uint8Array]) => Uint8Array>>;
 
-export const chaChaPolyPure: Aead = aeadOf(chacha20poly1305);
+export const chaChaPolyPure: PureAead = {
+  seal: (key, nonce, bound, plaintext, output) => chacha20poly1305(key, nonce, bound).encrypt(plaintext, output),
+  open: (key, nonce, bound, sealed, output) => chacha20poly1305(key, nonce, bound).decrypt(sealed, output),
+};
 
 export const primitivesPure: Primitives = primitivesOf({
   hash: (hash, bytes) => hashes[hash](bytes),
   mac: (hash, key, bytes) => hmac(hashes[hash], key, bytes),
   chaChaPoly: chaChaPolyPure,
-  aesGcm: aeadOf(gcm),
+  aesGcm: {
+    seal: (key, nonce, bound, plaintext) => gcm(key, nonce, bound).encrypt(plaintext),
+    open: (key, nonce, bound, sealed) => gcm(key, nonce, bound).decrypt(sealed),
+  },
   publicKey: (secret) => x25519.getPublicKey(secret),
   agree: (secret, publicKey) => x25519.getSharedSecret(secret, publicKey),
   signatures: ed25519Pure,

@@ -7,10 +7,10 @@ import {
   diffieHellman, hash, privateDecrypt, publicEncrypt,
 } from 'node:crypto';
 import type { CipherGCMTypes, KeyObject } from 'node:crypto';
-import { chacha20poly1305 } from '@noble/ciphers/chacha.js';
 import { joinCiphertext } from '../crypto/ciphertext.ts';
 import { primitivesOf } from '../crypto/primitives-engine.ts';
 import type { Aead } from '../crypto/primitives-engine.ts';
+import { chaChaPolyPure } from '../crypto/primitives-pure.ts';
 import { keyBytes, tagBytes } from '../crypto/primitives.ts';
 import type { HashName, Primitives } from '../crypto/primitives.ts';
 import { rsaNumbers } from '../crypto/rsa.ts';
@@ -154,9 +154,8 @@ function chaChaPoly(use: keyof Aead): Aead['seal'] {
   return (key, nonce, bound, bytes) => {
     if (bound.length + bytes.length > shortBytesMax) return chaChaPolyNode[use](key, nonce, bound, bytes);
     try {
-      const cipher = chacha20poly1305(inSlot(0, key), inSlot(1, nonce), inSlot(2, bound));
-      if (use === 'seal') return cipher.encrypt(inSlot(3, bytes), slot(4, bytes.length + tagBytes)).slice();
-      return cipher.decrypt(inSlot(3, bytes), slot(4, bytes.length - tagBytes)).slice();
+      const output = slot(4, bytes.length + (use === 'seal' ? tagBytes : -tagBytes));
+      return chaChaPolyPure[use](inSlot(0, key), inSlot(1, nonce), inSlot(2, bound), inSlot(3, bytes), output).slice();
     } finally {
       scratch.fill(0);
     }
