@@ -148,7 +148,8 @@ async function attack(target: Target, name: string, isWanted: () => boolean): Pr
     if (round === roundsMin) process.send!('enough');
     const isOver = sleep(50);
     await Promise.race([attacks[name]!(target, isWanted).catch(() => {}), isOver]);
-    await sleep(0);
+    // The attack goes on but slows down. Otherwise the two processes' shares of the processor would decide whether a dial ends in time.
+    await sleep(Math.max(0, round - 3 * roundsMin));
   }
 }
 
