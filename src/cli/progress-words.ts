@@ -10,5 +10,5 @@ export function learningParts({ round, rounds, measures }: Pick<RunProgress, 'ro
 
 /** Whole numbers as they are, fractions with three digits. */
 function measureText(value: number): string {
-  return Number.isInteger(value) && Math.abs(value) > 1 ? String(value) : value.toFixed(3);
+  return Number.isInteger(value) ? String(value) : value.toFixed(3);
 }

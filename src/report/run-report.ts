@@ -93,7 +93,7 @@ function sectionsOf({ verdict, scenario, scenarioText, tables }: RunMaterial, ch
     ...(scenario.expect.length === 0 ? [] : [{ title: 'Promises', body: promisesOf(scenario, verdict) }]),
     ...(Object.keys(verdict.faultHits).length + tables.faults.length === 0 ? [] : [{ title: 'Faults', body: faultsOf(tables, verdict) }]),
     ...tables.listings.map(({ title, lead, table }) => ({ title, lead, body: listingOf(table) })),
-    { title: 'Rounds', charts: charts.rounds },
+    { title: charts.rounds.every(({ name }) => name.endsWith('-by-time')) ? 'Measures' : 'Rounds', charts: charts.rounds },
     ...tables.nodeMetrics.map((metrics) => {
       const { noun } = metrics.definition;
       const own = charts.nodeMetrics.filter(({ name }) => name.startsWith(`${slugOf(noun)}-`));
