@@ -29,6 +29,7 @@ export const figures: readonly FigureSource[] = [
   { name: 'hunt-memory', take: huntMemory },
   { name: 'checker', take: checkerFigures },
   { name: 'cryptography', take: async (repeat) => (await import('./cryptography.ts')).cryptographyFigures(repeat) },
+  { name: 'accountant', take: async (repeat) => (await import('./accountant.ts')).accountantFigures(repeat) },
   { name: 'chat', take: async (repeat) => (await import('./chat.ts')).chatFigures(repeat) },
   { name: 'simpy', byNameOnly: true, take: besideSimPy },
   { name: 'trainer', byNameOnly: true, take: async (repeat) => (await import('./trainer.ts')).trainerFigures(repeat) },

@@ -1,0 +1,43 @@
+/** The privacy loss of a training, and the noise that keeps it within a budget. */
+import { assert } from '../../kernel/assert.ts';
+import { lossDistributionEpsilon } from './loss-distribution.ts';
+import { accountingRanges } from './mechanism.ts';
+import type { Mechanism } from './mechanism.ts';
+import { renyiCurve, renyiEpsilon } from './renyi.ts';
+
+export type Accountant = 'pld' | 'rdp';
+
+export interface PrivacyLoss {
+  readonly epsilon: number;
+  /** The one that gave the bound. `pld` falls back to `rdp` where that is tighter. */
+  readonly accountant: Accountant;
+}
+
+/** An upper bound on ε, against an observer who does not learn which records were sampled. */
+export function privacyLoss(mechanism: Mechanism, delta: number, accountant: Accountant): PrivacyLoss {
+  const given: Readonly<Record<string, number>> = { ...mechanism, delta };
+  for (const [name, [min, max]] of Object.entries(accountingRanges)) {
+    assert(given[name]! >= min && given[name]! <= max, `${name} must be from ${min} to ${max}, and is ${given[name]}`);
+  }
+  assert(Number.isInteger(mechanism.steps), `steps must be a whole number, and is ${mechanism.steps}`);
+  const curve = renyiCurve(mechanism);
+  const rdp = renyiEpsilon(curve, delta);
+  const pld = accountant === 'pld' ? lossDistributionEpsilon(mechanism, curve, delta) : Infinity;
+  return pld <= rdp ? { epsilon: pld, accountant: 'pld' } : { epsilon: rdp, accountant: 'rdp' };
+}
+
+/** The least noise multiplier of four significant digits that keeps the budget; undefined if none in the range does. */
+export function noiseFor(
+  schedule: Omit<Mechanism, 'noiseMultiplier'>, budget: { readonly epsilon: number; readonly delta: number }, accountant: Accountant,
+): number | undefined {
+  const suffices = (noiseMultiplier: number): boolean =>
+    privacyLoss({ ...schedule, noiseMultiplier }, budget.delta, accountant).epsilon <= budget.epsilon;
+  let [low, high]: readonly [number, number] = [...accountingRanges.noiseMultiplier];
+  if (!suffices(high)) return undefined;
+  for (;;) {
+    const middle = Number(Math.sqrt(low * high).toPrecision(4));
+    if (middle === low || middle === high) return suffices(low) ? low : high;
+    if (suffices(middle)) high = middle;
+    else low = middle;
+  }
+}
