@@ -129,6 +129,7 @@ export class NodeRecords {
     if (this.#faults.size === 0) return undefined;
     this.#countHits();
     if (this.#store.isFull) return 'diskFull';
+    // This save stores nothing and serves only for its delay, so its failure does not matter.
     hold(this.#store.save(vaultRecord, null, (ref) => this.#parts.blobs.get(ref)).catch(() => {}));
     return undefined;
   }
