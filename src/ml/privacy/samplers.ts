@@ -10,31 +10,55 @@ export type Entropy = (bytes: number) => Uint8Array;
 /** 2^40. Samples and intermediate values then stay below 2^53. */
 export const deviationMax = 1_099_511_627_776;
 
-const digitsPerBound = 32;
-
-/** Base-256 digits of the cumulative distribution of k ≥ 0 with weights e^(−k²/2). What lies beyond k = 19 weighs less than 2^−256. */
-function cumulativeDigits(): readonly Uint8Array[] {
-  const one = 1n << 384n;
-  let ratio = 0n; // e^(−1/2), by its series
-  for (let term = one, index = 1n; term !== 0n; term /= -2n * index, index += 1n) ratio += term;
-  const sums: bigint[] = [];
-  let total = 0n;
-  for (let k = 0, weight = one; k < 20; k += 1) {
-    total += weight;
-    sums.push(total);
-    for (let power = 0; power <= 2 * k; power += 1) weight = (weight * ratio) / one;
-  }
-  const digit = (sum: bigint, place: number): number => Number(((sum << BigInt(8 * place + 8)) / total) & 255n);
-  return sums.slice(0, -1).map((sum) => Uint8Array.from({ length: digitsPerBound }, (_, place) => digit(sum, place)));
+/** The magnitudes below about 20σ, in strips of equal width. Those beyond weigh less than 2^−256. */
+interface Strips {
+  /** 2^bits; at most σ/32, unless it is 1. */
+  readonly width: number;
+  readonly bits: number;
+  /** The cumulative distribution of the strips, each weighted by its first magnitude, in units of 2^−256. */
+  readonly bounds: readonly bigint[];
+  /** The same in units of 2^−24, rounded down. */
+  readonly heads: Int32Array;
+  /** By the first 10 bits of a uniform number: the strip at which the search begins. */
+  readonly guide: Uint16Array;
 }
 
-let bounds: readonly Uint8Array[] | undefined;
+function makeStrips(deviation: number): Strips {
+  const bits = Math.max(0, deviation.toString(2).length - 6);
+  const width = 1n << BigInt(bits);
+  const sigma = BigInt(deviation);
+  const one = 1n << 384n;
+  let ratio = 0n; // e^(−width²/2σ²), by its series; strip k weighs ratio^(k²)
+  for (let term = one, index = 1n; term !== 0n; index += 1n) {
+    ratio += term;
+    term = (term * width * width) / (-2n * sigma * sigma * index);
+  }
+  const sums: bigint[] = [];
+  let total = 0n;
+  for (let end = width, weight = one, factor = ratio; end <= 20n * sigma; end += width) {
+    total += weight;
+    sums.push(total);
+    weight = (weight * factor) >> 384n;
+    factor = (factor * ratio * ratio) >> 768n;
+  }
+  const bounds = sums.map((sum) => (sum << 256n) / total);
+  const heads = Int32Array.from(bounds, (bound) => Number(bound >> 232n));
+  const guide = Uint16Array.from({ length: 1_024 }, (_, first) => heads.findIndex((head) => head >= first << 14));
+  return { width: Number(width), bits, bounds, heads, guide };
+}
+
+const knownStrips = new Map<number, Strips>();
+
+function stripsOf(deviation: number): Strips {
+  if (knownStrips.size > 32) knownStrips.clear();
+  if (!knownStrips.has(deviation)) knownStrips.set(deviation, makeStrips(deviation));
+  return knownStrips.get(deviation)!;
+}
 
 /** Compares uniform numbers with probabilities digit by digit, so most decisions take one byte. */
 class SecretDraws {
   readonly #entropy: Entropy;
   readonly #chunkBytes: number;
-  readonly #digits = new Uint8Array(digitsPerBound);
   #bytes: Uint8Array = new Uint8Array(0);
   #next = 0;
 
@@ -55,69 +79,54 @@ class SecretDraws {
     this.#next = 0;
   }
 
-  /** True with probability numerator / denominator, for integers below 2^45, or for any fraction over 1. */
+  /** True with probability numerator / denominator, exactly if the denominator has at most 45 significant bits. */
   chance(numerator: number, denominator: number): boolean {
     let rest = numerator;
     while (rest > 0 && rest < denominator) rest = rest * 256 - this.byte() * denominator;
     return rest > 0;
   }
 
-  /** True with probability e^(−x), or e^(−x²/2), for x = numerator / denominator ≤ 1 (Canonne, Kamath and Steinke 2020, algorithm 1). */
-  decay(numerator: number, denominator: number, isSquared: boolean): boolean {
-    for (let count = 1; ; count += 1) {
-      const goesOn = this.chance(numerator, isSquared ? 2 * denominator : denominator)
-        && (!isSquared || this.chance(numerator, denominator)) && this.chance(1, count);
-      if (!goesOn) return count % 2 === 1;
-    }
+  /** Uniform in [0, 2^bits). */
+  uniform(bits: number): number {
+    let value = this.byte() >> (8 - (bits & 7));
+    for (let left = bits >> 3; left > 0; left -= 1) value = value * 256 + this.byte();
+    return value;
   }
 
-  /** Uniform in [0, limit), where limit ≤ 2^bits. */
-  below(limit: number, bits: number): number {
-    for (;;) {
-      let value = this.byte() >> (-bits & 7);
-      for (let left = bits - 8; left > 0; left -= 8) value = value * 256 + this.byte();
-      if (value < limit) return value;
-    }
+  /** The first strip whose bound exceeds a uniform number. Its first 24 bits nearly always decide. */
+  strip({ bounds, heads, guide }: Strips): number {
+    const head = (this.byte() << 16) | (this.byte() << 8) | this.byte();
+    let index = guide[head >> 14]!;
+    while (heads[index]! < head) index += 1;
+    return heads[index] === head ? this.#stripByAllBits(bounds, head) : index;
   }
 
-  /** The index of the first of the ascending bounds that exceeds a uniform number. */
-  rank(ascending: readonly Uint8Array[]): number {
-    const digits = this.#digits;
-    let known = 0;
-    for (let index = 0; index < ascending.length; index += 1) {
-      const bound = ascending[index]!;
-      for (let place = 0; place < digitsPerBound; place += 1) {
-        if (place === known) {
-          digits[place] = this.byte();
-          known += 1;
-        }
-        if (digits[place]! < bound[place]!) return index;
-        if (digits[place]! > bound[place]!) break;
-      }
-    }
-    return ascending.length;
+  #stripByAllBits(bounds: readonly bigint[], head: number): number {
+    let number = BigInt(head);
+    for (let place = 3; place < 32; place += 1) number = (number << 8n) | BigInt(this.byte());
+    return bounds.findIndex((bound) => bound > number);
   }
 }
 
 /**
- * Adds to each element an integer i, drawn with a probability proportional to e^(−i²/2σ²), within a statistical distance of 2^−250.
- * This is algorithm D of Karney (ACM TOMS 2016), with a table for its first two steps: |i| = kσ + j is accepted with probability
- * e^(−kx − x²/2), where x = j/σ. Always |i| < 20σ.
+ * Adds to each element an integer i, drawn with a probability proportional to e^(−i²/2σ²), within a statistical distance of 2^−240.
+ * Always |i| < 20σ. As in algorithm D of Karney (ACM TOMS 2016), it draws a strip that begins at b, and accepts a uniform offset j
+ * in it with probability e^(−γ), γ = j(2b + j)/2σ². Narrow strips make rejections rare.
  */
 export function addDiscreteGaussian(target: Float64Array, deviation: number, entropy: Entropy): void {
   const isValid = Number.isInteger(deviation) && deviation >= 1 && deviation <= deviationMax;
   assert(isValid, `the deviation of integer noise must be a whole number from 1 to 2^40, and is ${deviation}`);
-  const table = (bounds ??= cumulativeDigits());
-  const draws = new SecretDraws(entropy, 16 * target.length);
-  const bits = (deviation - 1).toString(2).length;
+  const strips = stripsOf(deviation);
+  const draws = new SecretDraws(entropy, 10 * target.length);
   for (let index = 0; index < target.length;) {
-    const k = draws.rank(table);
-    const j = draws.below(deviation, bits);
-    let passed = 0;
-    while (passed < k && draws.decay(j, deviation, false)) passed += 1;
-    if (passed < k || !draws.decay(j, deviation, true)) continue;
+    const begin = draws.strip(strips) * strips.width;
+    const offset = draws.uniform(strips.bits);
+    // Algorithm 1 of Canonne, Kamath and Steinke (NeurIPS 2020), with γ as a product of two probabilities.
+    let count = 1;
+    while (draws.chance(2 * begin + offset, 64 * deviation) && draws.chance(32 * offset, deviation) && draws.chance(1, count)) count += 1;
+    if (count % 2 === 0) continue;
     const sign = (draws.byte() & 2) - 1;
-    const magnitude = k * deviation + j;
+    const magnitude = begin + offset;
     // Zero would otherwise count once for each sign.
     if (magnitude === 0 && sign < 0) continue;
     target[index]! += sign * magnitude;

@@ -26,7 +26,7 @@ function expectFrequency(found: number, probability: number) {
   expect(Math.abs(found - count * probability), `probability ${probability}, seed ${seed.toString('hex')}`).toBeLessThan(bound);
 }
 
-test.each([1, 2, 5])('each integer has its probability at the deviation %d', (deviation) => {
+test.each([1, 2, 5, 129])('each integer has its probability at the deviation %d', (deviation) => {
   const found = new Map<number, number>();
   for (const value of noise(deviation)) found.set(value, (found.get(value) ?? 0) + 1);
   for (let value = -6 * deviation; value <= 6 * deviation; value += 1) {
@@ -40,6 +40,14 @@ test.each([65_537, deviationMax])('noise of the deviation %d is normal, and has 
     expectFrequency(values.filter((value) => Math.abs(value) > z * deviation).length, 2 * Math.exp(lnOfUpperTail(z)));
   }
   expectFrequency(values.filter((value) => value % 4 === 0).length, 0.25);
+});
+
+test('probabilities fall within a strip too', () => {
+  // At σ = 64 the strips are 2 wide. Without the rejection, odd magnitudes would be 0.3 % too frequent: 12 standard errors here.
+  const values = noise(64, 4_000_000);
+  let odd = 0;
+  for (const value of values) odd += value & 1;
+  expect(Math.abs(odd - 2_000_000), `seed ${seed.toString('hex')}`).toBeLessThan(7_000);
 });
 
 test('the tails go on beyond the precision of a float', () => {
