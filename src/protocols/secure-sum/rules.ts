@@ -1,0 +1,61 @@
+/** The groups of a secure sum, their graphs and their thresholds. Each client computes them itself, from its own options. */
+import { childKey, drawUniform, numberedKey, seedKey } from '../../kernel/draws.ts';
+import { compareText } from '../../kernel/ids.ts';
+import type { NodeId } from '../../kernel/ids.ts';
+import { safeThreshold } from './options.ts';
+import type { SecureSumOptions } from './options.ts';
+
+/** A client masks one vector in a round, in one of its attempts. A vector has `length` little-endian words of 64 bits. */
+export type Sum = { readonly round: number; readonly attempt: number; readonly clients: readonly NodeId[]; readonly length: number };
+
+export type Group = {
+  /** In the order of the ring. A member's index is its *seat*. */
+  readonly members: readonly NodeId[];
+  readonly length: number;
+  readonly colluders: number;
+  /** How many members must stay to the end. */
+  readonly threshold: number;
+  /** The neighbours on each side of a seat; null if all members are neighbours. */
+  readonly reach: number | null;
+  /** How many shares restore a secret. */
+  readonly sharesNeeded: number;
+};
+
+/** Neither the attempt nor the order of `clients` has a part in the result. */
+export function groupsOf(options: SecureSumOptions, { round, clients, length }: Omit<Sum, 'attempt'>): Group[] {
+  const { groups, colluders, neighbours = Infinity } = options;
+  const key = numberedKey(seedKey(0, 0), round >>> 0);
+  const ring = [...new Set(clients)].map((client) => ({ client, rank: drawUniform(childKey(key, client), 0) }))
+    .sort((a, b) => a.rank - b.rank || compareText(a.client, b.client)).map(({ client }) => client);
+  return Array.from({ length: groups }, (_, group) => {
+    const members = ring.filter((_client, index) => index % groups === group);
+    const threshold = Math.max(options.threshold, safeThreshold(members.length, colluders));
+    if (neighbours >= members.length - 1) return { members, length, colluders, threshold, reach: null, sharesNeeded: threshold };
+    return { members, length, colluders, threshold, reach: neighbours / 2, sharesNeeded: safeThreshold(neighbours + 1, colluders) };
+  });
+}
+
+/** The seats that hold shares of a seat's secrets: itself and its neighbours in a Harary graph (Bell et al., CCS 2020). */
+export function holdersOf({ members, reach }: Group, seat: number): number[] {
+  if (reach === null) return [...members.keys()];
+  return Array.from({ length: 2 * reach + 1 }, (_, index) => (seat - reach + index + members.length) % members.length);
+}
+
+export function seatsOf({ members }: Group, clients: readonly NodeId[]): number[] {
+  const chosen = new Set(clients);
+  return [...members.keys()].filter((seat) => chosen.has(members[seat]!));
+}
+
+/**
+ * Whether a sum may go on with these seats. On a graph, every `reach` seats in a row must include an honest one of them. The honest
+ * ones are then connected wherever the colluders sit, so that no part of the sum can be unmasked alone.
+ */
+export function isQuorum(group: Group, seats: readonly number[]): boolean {
+  const { members, threshold, reach, colluders, sharesNeeded } = group;
+  const present = new Set(seats);
+  const countIn = (some: readonly number[]): number => some.filter((seat) => present.has(seat)).length;
+  return present.size >= threshold && (reach === null || members.every((_, seat) => {
+    const holders = holdersOf(group, seat);
+    return countIn(holders) >= sharesNeeded && countIn(holders.slice(0, reach)) > colluders;
+  }));
+}
