@@ -30,6 +30,7 @@ export const figures: readonly FigureSource[] = [
   { name: 'checker', take: checkerFigures },
   { name: 'cryptography', take: async (repeat) => (await import('./cryptography.ts')).cryptographyFigures(repeat) },
   { name: 'accountant', take: async (repeat) => (await import('./accountant.ts')).accountantFigures(repeat) },
+  { name: 'dp-sgd', take: async (repeat) => (await import('./dp-sgd.ts')).dpSgdFigures(repeat) },
   { name: 'chat', take: async (repeat) => (await import('./chat.ts')).chatFigures(repeat) },
   { name: 'simpy', byNameOnly: true, take: besideSimPy },
   { name: 'trainer', byNameOnly: true, take: async (repeat) => (await import('./trainer.ts')).trainerFigures(repeat) },

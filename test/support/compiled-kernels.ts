@@ -18,6 +18,7 @@ export const assemblyModules: readonly AssemblyModule[] = [
   { source: 'dense-network.ts', file: pathOf('src/ml/training/dense-kernels.ts'), constant: 'denseKernels' },
   { source: 'convolution.ts', file: pathOf('src/ml/training/convolution-kernels.ts'), constant: 'convolutionKernels' },
   { source: 'optimizers.ts', file: pathOf('src/ml/training/optimizer-kernels.ts'), constant: 'optimizerKernels' },
+  { source: 'clipping.ts', file: pathOf('src/ml/training/clipping-kernels.ts'), constant: 'clippingKernels' },
   { source: 'layers.ts', file: pathOf('src/ml/training/layer-kernels.ts'), constant: 'layerKernels' },
   { source: 'philox.ts', file: pathOf('src/kernel/philox-code.ts'), constant: 'philoxCode' },
   { source: 'murmur.ts', file: pathOf('src/kernel/murmur-code.ts'), constant: 'murmurCode' },

@@ -11,7 +11,7 @@ import type { BatchLoss } from './objective.ts';
 /**
  * The loss of a batch, in nats; on a tie the first class is the prediction. When `gradient` is given, it receives the gradient of the
  * mean loss with respect to the scores, times `scale`: (probability − 1[right class]) · scale / batch. Rows of both may be longer than
- * the batch: `line` is their length.
+ * the batch: `line` is their length. `divisor` replaces the batch in the division.
  */
 export function crossEntropy(
   scores: Float32Array,
@@ -20,6 +20,7 @@ export function crossEntropy(
   gradient?: Float32Array,
   scale = 1,
   line = labels.length,
+  divisor = labels.length,
 ): BatchLoss {
   const batch = labels.length;
   const exponentials = new Float64Array(classes);
@@ -44,7 +45,7 @@ export function crossEntropy(
     if (best === label) correct += 1;
     if (gradient === undefined) continue;
     for (let c = 0; c < classes; c += 1) {
-      gradient[c * line + sample] = ((exponentials[c]! / sum - (c === label ? 1 : 0)) * scale) / batch;
+      gradient[c * line + sample] = ((exponentials[c]! / sum - (c === label ? 1 : 0)) * scale) / divisor;
     }
   }
   return { lossSum, lossSquares, correct };

@@ -6,6 +6,7 @@
  * WebAssembly leaves unspecified.
  */
 import { assert } from '../../kernel/assert.ts';
+import { clippingKernels } from './clipping-kernels.ts';
 import { convolutionKernels } from './convolution-kernels.ts';
 import { denseKernels } from './dense-kernels.ts';
 import { layerKernels } from './layer-kernels.ts';
@@ -37,8 +38,20 @@ interface LayerKernels extends Record<'elu' | 'gelu' | 'silu' | 'sigmoid' | 'tan
   ): void;
 }
 
+type DenseGradient = [gradient: number, line: number, samples: number, count: number, outputs: number, inputs: number];
+
+/** The functions of assembly/clipping.ts. */
+interface ClippingKernels {
+  squaredNorm(vector: number, count: number): number;
+  addDenseSquares(...given: [...DenseGradient, squares: number]): void;
+  addOuterProducts(...given: [...DenseGradient, factors: number, weightSums: number, biasSums: number, lists: number, strip: number]): void;
+  addWidened(sums: number, vector: number, count: number, factor: number): void;
+  roundSums(sums: number, count: number): void;
+  narrowSums(sums: number, count: number, factor: number, into: number): void;
+}
+
 /** The functions of assembly/. Addresses and lengths are in bytes; the other sizes are element counts. */
-export interface Kernels extends LayerKernels {
+export interface Kernels extends LayerKernels, ClippingKernels {
   multiply(left: number, leftRow: number, leftStep: number, right: number, into: number, rows: number, inner: number, line: number): void;
   multiplyRows(weights: number, samples: number, panel: number, into: number, outputs: number, inputs: number, line: number): void;
   activate(matrix: number, additions: number, rows: number, line: number, least: number): void;
@@ -76,6 +89,7 @@ const pageBytes = 65_536;
 /** Buffers are aligned to cache lines, and none has address 0. */
 const alignment = 64;
 export const floatBytes = Float32Array.BYTES_PER_ELEMENT;
+export const doubleBytes = Float64Array.BYTES_PER_ELEMENT;
 /** Size of an entry in the lists in which kernels collect non-zero gradients. */
 export const entryBytes = 8;
 /** Bytes per sample that `descendSparse` copies at once. */
@@ -97,7 +111,7 @@ function start(): NonNullable<typeof instance> {
     const module = new WebAssembly.Module(decode(code));
     return new WebAssembly.Instance(module, { env: { memory } }).exports;
   };
-  const parts = [denseKernels, convolutionKernels, optimizerKernels, layerKernels].map(exportsOf);
+  const parts = [denseKernels, convolutionKernels, optimizerKernels, layerKernels, clippingKernels].map(exportsOf);
   return { kernels: Object.assign({}, ...parts) as Kernels, memory };
 }
 
@@ -145,6 +159,10 @@ export class KernelMemory {
   /** A float32 view of a buffer. Get a new view after any allocation, because the memory may have grown. */
   floatsAt(at: number, count: number): Float32Array {
     return new Float32Array(this.#memory.buffer, at, count);
+  }
+
+  doublesAt(at: number, count: number): Float64Array {
+    return new Float64Array(this.#memory.buffer, at, count);
   }
 
   bytesAt(at: number, count: number): Uint8Array {

@@ -24,14 +24,15 @@ export function defaultLoss({ targets }: Dataset): LossName {
 
 /**
  * The loss of a batch. `outputs` has a row for each output and a column for each sample, and may have spare columns.
- * `gradient`, of the same form, receives the gradient of the mean loss times `scale`.
+ * `gradient`, of the same form, receives the gradient of the mean loss times `scale`; with a `divisor` of 1, of each sample's loss.
  */
 export function batchLoss(
   name: LossName, data: Dataset, samples: Uint32Array, outputs: Float32Array, gradient?: Float32Array, scale: number = 1,
+  divisor: number = samples.length,
 ): BatchLoss {
   const { classes: rows, labels } = data;
   const line = outputs.length / rows;
-  if (name === 'cross-entropy') return crossEntropy(outputs, samples.map((sample) => labels[sample]!), rows, gradient, scale, line);
+  if (name === 'cross-entropy') return crossEntropy(outputs, samples.map((sample) => labels[sample]!), rows, gradient, scale, line, divisor);
   const targets = present(data.targets, `the targets of the loss ${name}`);
   const { value, slope } = ofNumbers[name];
   let [lossSum, lossSquares, squaredError] = [0, 0, 0];
@@ -41,7 +42,7 @@ export function batchLoss(
       const error = outputs[row * line + column]! - targets[samples[column]! * rows + row]!;
       loss += value(error) / rows;
       squaredError += error * error;
-      if (gradient !== undefined) gradient[row * line + column] = (slope(error) * scale) / rows / samples.length;
+      if (gradient !== undefined) gradient[row * line + column] = (slope(error) * scale) / rows / divisor;
     }
     lossSum += loss;
     lossSquares += loss * loss;
