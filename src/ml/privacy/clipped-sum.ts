@@ -12,7 +12,7 @@ import { sensitivity } from './contribution.ts';
 import { chunkRows, loadExampleGradients } from './example-gradients.ts';
 
 /**
- * The integer that stands for the clipping norm. A gradient is whatever float32 gave for its row, and all that follows is in float64.
+ * The integer that stands for the clipping norm. The float32 results of a row define its gradient; later steps use float64.
  * The margin of 2^16 covers, for two neighbouring batches together:
  * - rounding d sums to integers: √d ≤ 2^15, because 2^30 doubles exceed the memory of the kernels;
  * - adding n rows of p persons: 2 · n · 2^−53 · p · 2^24 ≤ 2^14, because n · p ≤ `rowsTimesPersonsMax`;

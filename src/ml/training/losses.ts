@@ -32,7 +32,9 @@ export function batchLoss(
 ): BatchLoss {
   const { classes: rows, labels } = data;
   const line = outputs.length / rows;
-  if (name === 'cross-entropy') return crossEntropy(outputs, samples.map((sample) => labels[sample]!), rows, gradient, scale, line, divisor);
+  if (name === 'cross-entropy') {
+    return crossEntropy(outputs, samples.map((sample) => labels[sample]!), rows, gradient, scale, line, divisor);
+  }
   const targets = present(data.targets, `the targets of the loss ${name}`);
   const { value, slope } = ofNumbers[name];
   let [lossSum, lossSquares, squaredError] = [0, 0, 0];
