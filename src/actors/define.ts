@@ -38,6 +38,8 @@ export interface RoleDefinition {
   readonly acts?: readonly AnyAct[];
   /** The ciphers of its sessions. Sealed messages of all kinds travel on the role's first protocol, so that they keep one order. */
   readonly ciphers?: readonly SessionCipher[];
+  /** Whether a node of this configuration calls any of those; by default it does. */
+  readonly needsVault?: (config: ValueMap) => boolean;
   /** Makes its node a proxy in the simulator: all connections of the clients lead through it (simulator/proxying). */
   readonly proxies?: (config: ValueMap) => { readonly clients: readonly NodeId[]; readonly fallback: 'none' | 'direct' };
   /** Whether a run is over once every living node of this role has reached a final state. */

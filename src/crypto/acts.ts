@@ -3,6 +3,7 @@
  * entropy. Its result goes to the actor, and must be public.
  */
 import type { Value, ValueMap } from '../kernel/codec.ts';
+import type { NodeId } from '../kernel/ids.ts';
 import type { TaskContext } from '../kernel/tasks.ts';
 import { privateHandle } from '../kernel/vault.ts';
 import type { Handle, PrivateRef, VaultCall } from '../kernel/vault.ts';
@@ -11,9 +12,16 @@ import type { Primitives } from './primitives.ts';
 /** An entry in `memory` ends with the incarnation; one on `disk` survives it. */
 export type Keep = 'memory' | 'disk';
 
+/** Signs with the key by which the network knows this node, and verifies what other nodes of the roster signed. */
+export interface NodeSignatures {
+  sign(bytes: Uint8Array): Uint8Array;
+  verify(node: NodeId, bytes: Uint8Array, signature: Uint8Array): boolean;
+}
+
 export interface ActContext {
   readonly primitives: Primitives;
-  /** Blobs are not secret: a node may store them. */
+  readonly signatures: NodeSignatures;
+  /** A blob stays in the node's memory unless a record or a message names it. Journals hold its SHA-256. */
   readonly blobs: TaskContext;
   /** Secret random bytes. They never come from `dice`, because journals keep dice. */
   random(bytes: number): Uint8Array;

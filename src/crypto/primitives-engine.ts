@@ -21,7 +21,7 @@ export interface Aead {
   readonly open: Transform;
 }
 
-export interface Engine extends Pick<Primitives, 'hash' | 'mac' | 'publicKey'> {
+export interface Engine extends Pick<Primitives, 'hash' | 'mac' | 'keystream' | 'publicKey'> {
   readonly chaChaPoly: Aead;
   readonly aesGcm: Aead;
   /** Throws for a public key of low order. */
@@ -88,6 +88,10 @@ export function primitivesOf(engine: Engine): Primitives {
       } catch {
         return undefined; // Not authentic.
       }
+    },
+    keystream(key, length) {
+      assert(key.length === keyBytes, 'the key of a stream has 32 bytes');
+      return engine.keystream(key, length);
     },
     publicKey(secret) {
       assert(secret.length === keyBytes, 'an X25519 secret has 32 bytes');

@@ -1,6 +1,6 @@
 /** Real primitives in JavaScript alone, by noble. platform/primitives is faster, and gives the same bytes and verdicts. */
 import { gcm } from '@noble/ciphers/aes.js';
-import { chacha20poly1305 } from '@noble/ciphers/chacha.js';
+import { chacha20, chacha20poly1305 } from '@noble/ciphers/chacha.js';
 import { x25519 } from '@noble/curves/ed25519.js';
 import { blake2s } from '@noble/hashes/blake2.js';
 import { hmac } from '@noble/hashes/hmac.js';
@@ -28,6 +28,10 @@ export const primitivesPure: Primitives = primitivesOf({
   aesGcm: {
     seal: (key, nonce, bound, plaintext) => gcm(key, nonce, bound).encrypt(plaintext),
     open: (key, nonce, bound, sealed) => gcm(key, nonce, bound).decrypt(sealed),
+  },
+  keystream(key, length) {
+    const stream = new Uint8Array(length);
+    return chacha20(key, new Uint8Array(12), stream, stream);
   },
   publicKey: (secret) => x25519.getPublicKey(secret),
   agree: (secret, publicKey) => x25519.getSharedSecret(secret, publicKey),

@@ -88,6 +88,25 @@ function beginCipher(cipher: CipherName, key: Uint8Array, nonce: Uint8Array): vo
   absorb(nonce);
 }
 
+/** xoshiro128** (Blackman and Vigna, 2021): streams become masks and noise, so they must be fast and pass statistical tests. */
+function keystream(key: Uint8Array, length: number): Uint8Array {
+  assert(key.length === keyBytes, 'the key of a stream has 32 bytes');
+  const state = new Int32Array(digest(16, 'ChaChaPoly', 1, key).buffer);
+  let [a, b, c, d] = [state[0]!, state[1]!, state[2]!, state[3]! | 1];
+  const words = new Int32Array(Math.ceil(length / 4));
+  for (let index = 0; index < words.length; index += 1) {
+    const [fivefold, shifted] = [Math.imul(b, 5), b << 9];
+    words[index] = Math.imul((fivefold << 7) | (fivefold >>> 25), 9);
+    c ^= a;
+    d ^= b;
+    b ^= c;
+    a ^= d;
+    c ^= shifted;
+    d = (d << 11) | (d >>> 21);
+  }
+  return new Uint8Array(words.buffer, 0, length);
+}
+
 /** The encodings of the points of low order on Curve25519, without the top bit, which X25519 ignores. */
 const lowOrder = [
   '00'.repeat(32), `01${'00'.repeat(31)}`, ...['ec', 'ed', 'ee'].map((first) => `${first}${'ff'.repeat(30)}7f`),
@@ -160,6 +179,7 @@ export const standInPrimitives: Primitives = {
     for (let index = 0; index < tagBytes; index += 1) if (tag[index] !== sealed[length + index]) return undefined;
     return plaintext;
   },
+  keystream,
   publicKey: (secret) => publicOf('X25519', secret),
   agree(secret, publicKey) {
     if (publicKey.length !== keyBytes) return undefined;

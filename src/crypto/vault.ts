@@ -12,7 +12,7 @@ import type { TaskContext } from '../kernel/tasks.ts';
 import { sessionPrefix } from '../kernel/vault.ts';
 import type { Handle, VaultCommand, VaultEvent } from '../kernel/vault.ts';
 import { ActRefused, forgetEntries, keepPrivate } from './acts.ts';
-import type { ActContext, AnyAct, Keep, SessionCipher, SessionEntry } from './acts.ts';
+import type { ActContext, AnyAct, Keep, NodeSignatures, SessionCipher, SessionEntry } from './acts.ts';
 import type { Primitives } from './primitives.ts';
 
 export type VaultEntry = { readonly handle: Handle; readonly value: Value; readonly keep: Keep };
@@ -25,11 +25,14 @@ export interface VaultCode {
   readonly name: string;
   readonly acts?: readonly AnyAct[];
   readonly ciphers?: readonly SessionCipher[];
+  readonly needsVault?: (config: ValueMap) => boolean;
 }
 
 export interface VaultPorts {
   readonly primitives: Primitives;
   readonly blobs: TaskContext;
+  /** Without them, the vault is of no node, and an act that signs as one is a bug. */
+  readonly signatures?: NodeSignatures | undefined;
   random(bytes: number): Uint8Array;
   markSecret?(name: string, bytes: Uint8Array): void;
   /**
@@ -41,7 +44,12 @@ export interface VaultPorts {
   readonly pure?: boolean;
 }
 
-export const usesVault = ({ acts, ciphers }: VaultCode): boolean => acts !== undefined || ciphers !== undefined;
+export const usesVault = ({ role, config }: { readonly role: VaultCode; readonly config: ValueMap }): boolean =>
+  (role.acts !== undefined || role.ciphers !== undefined) && (role.needsVault?.(config) ?? true);
+
+function withoutNode(): never {
+  throw new InvariantViolation('an act used `signatures` in a vault that belongs to no node');
+}
 
 type Stored = VaultEntry & { readonly bytes: number };
 
@@ -92,6 +100,7 @@ export class Vault {
     this.#ports = ports;
     this.#context = {
       primitives: ports.primitives,
+      signatures: ports.signatures ?? { sign: withoutNode, verify: withoutNode },
       blobs: ports.blobs,
       random: (bytes) => ports.random(bytes),
       markSecret: (name, bytes) => ports.markSecret?.(name, bytes),

@@ -312,7 +312,7 @@ export class HostedNode {
         compute.compute(this.id, command);
         return true;
       case 'save':
-        assert(command.key !== vaultRecord || !usesVault(this.role), 'the record "$vault" belongs to the vault: save under another key');
+        assert(command.key !== vaultRecord || !usesVault(this), 'the record "$vault" belongs to the vault: save under another key');
         observer.command(this.id, command, 0, undefined);
         store.save(this.id, command);
         return true;
@@ -342,7 +342,7 @@ export class HostedNode {
   #askVault(command: VaultCommand): void {
     const { vault } = this.#ports;
     if (vault !== undefined) (this.#answers ??= []).push(vault.run(command));
-    else assert(usesVault(this.role), `role ${this.role.name} issued a vault command, and has no vault: give the role \`acts\``);
+    else assert(usesVault(this), `role ${this.role.name} issued a vault command, and has no vault: give the role \`acts\``);
   }
 
   #contentOf(message: Message): Content {

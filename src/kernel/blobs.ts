@@ -80,6 +80,8 @@ export class BlobStore {
   readonly #sha256: Sha256;
   readonly #bytesBeforeCollection: number;
   readonly #blobs = new Map<string, Uint8Array>();
+  /** The blobs that peers may know of; undefined where that is all of them. */
+  #shared: Set<string> | undefined;
   #residentBytes = 0;
   #residentBytesPeak = 0;
   #bytesSinceCollection = 0;
@@ -108,7 +110,27 @@ export class BlobStore {
   putNamed(ref: BlobRef, bytes: Uint8Array): boolean {
     if (bytes.length !== ref.bytes || bytes.length > limits.blobBytesMax || this.#nameOf(bytes) !== ref.blob) return false;
     this.#keep(ref.blob, bytes);
+    this.#shared?.add(ref.blob);
     return true;
+  }
+
+  /**
+   * From now on, only blobs that were sent or received are shared. Otherwise a peer could test a guess at private content: by asking
+   * for its hash, or by naming the hash in a message and seeing whether it is fetched.
+   */
+  keepPrivate(): void {
+    this.#shared ??= new Set();
+  }
+
+  /** Notes the blobs of a message that leaves the node. */
+  share(message: Value): void {
+    const shared = this.#shared;
+    if (shared !== undefined) forEachBlobRef(message, (ref) => void (this.has(ref) && shared.add(ref.blob)));
+  }
+
+  /** `has`, as far as peers may learn it. */
+  isShared(ref: BlobRef): boolean {
+    return this.has(ref) && (this.#shared?.has(ref.blob) ?? true);
   }
 
   #nameOf(bytes: Uint8Array): string {
@@ -167,6 +189,7 @@ export class BlobStore {
     for (const [blob, bytes] of this.#blobs) {
       if (alive.has(blob)) continue;
       this.#blobs.delete(blob);
+      this.#shared?.delete(blob);
       this.#residentBytes -= bytes.length;
     }
     this.#bytesSinceCollection = 0;

@@ -162,6 +162,16 @@ function chaChaPoly(use: keyof Aead): Aead['seal'] {
   };
 }
 
+/** Never written, and as long as the longest stream so far. */
+let zeros = new Uint8Array(0);
+const counterAndNonce = new Uint8Array(16);
+
+function keystream(key: Uint8Array, length: number): Uint8Array {
+  if (zeros.length < length) zeros = new Uint8Array(length);
+  const stream = createCipheriv('chacha20', symmetricKeyOf(key), counterAndNonce).update(zeros.subarray(0, length));
+  return new Uint8Array(stream.buffer, stream.byteOffset, stream.length);
+}
+
 function jwkNumber(number: bigint): string {
   const digits = number.toString(16);
   return base64url(fromHex(digits.length % 2 === 0 ? digits : `0${digits}`));
@@ -187,6 +197,7 @@ export const primitivesNode: Primitives = primitivesOf({
   mac: macOf,
   chaChaPoly: { seal: chaChaPoly('seal'), open: chaChaPoly('open') },
   aesGcm: aeadOf('aes-256-gcm'),
+  keystream,
   publicKey: (secret) => keyBytesOf(secretKeyOf(secret).export({ format: 'jwk' }).x ?? ''),
   agree: (secret, publicKey) => new Uint8Array(diffieHellman({ privateKey: secretKeyOf(secret), publicKey: publicKeyOf(publicKey) })),
   signatures: { signerOf: importedOnce(ed25519Node.signerOf), verify: ed25519Node.verify },

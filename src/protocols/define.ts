@@ -208,6 +208,8 @@ export interface ProtocolDefinition {
   readonly version: number;
   /** The version that a network of this configuration speaks, where some need a later one than `version`. */
   readonly versionFor?: (config: ValueMap) => number;
+  /** Of a protocol that roles speak only on request: whether these sections ask for it. Its invariants are checked only then. */
+  readonly isUsed?: (sections: Readonly<Record<string, ValueMap>>) => boolean;
   /** Ordered and reliable up to a break, or best effort within an MTU. */
   readonly transport: 'stream' | 'datagram';
   /** Which failures it survives, in words; a scenario with worse ones must expect a broken property. */

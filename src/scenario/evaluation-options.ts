@@ -15,8 +15,10 @@ import type { Expectation, ResolvedScenario } from './resolved.ts';
 export function evaluationOptions(scenario: ResolvedScenario, registry: Registry): EvaluationOptions {
   const vocabulary = vocabularyOf(registry, Object.keys(scenario.nodes));
   const invariants: Property[] = [...builtInInvariants];
+  const unspoken = [...vocabulary.protocols.values()].filter(({ isUsed }) => isUsed?.(scenario.sections) === false);
+  const unused = new Set(unspoken.flatMap((protocol) => protocol.invariants));
   for (const { property, standing } of vocabulary.properties.values()) {
-    if (standing === 'invariant') invariants.push(property);
+    if (standing === 'invariant' && !unused.has(property)) invariants.push(property);
   }
   const expectations = scenario.expect.map((expectation) => judged(expectation, vocabulary));
   const thrownWords = (thrown: unknown): string => `${wordsOfThrown(thrown)}${placeOfThrown(thrown)}`;

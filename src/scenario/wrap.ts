@@ -58,7 +58,9 @@ export function resolveWrap(words: WrapWords, expect: readonly Expectation[], co
       const id = index === 0 ? `wrap.${role}` : `wrap.${role}.${index + 1}`;
       wraps.push(new EntryResolver(role, entry, id, path, context).resolve(taken));
     }
-    if (taken.size > 0) checkTolerance(role, expect, context);
+    const isHarmful = ({ role: wrapped, as, nodes }: Wrap): boolean =>
+      wrapped === role && nodes.length > 0 && context.vocabulary.adversaries.get(as)?.isCurious !== true;
+    if (wraps.some(isHarmful)) checkTolerance(role, expect, context);
   }
   return wraps;
 }

@@ -1,4 +1,5 @@
 /** Begins one life of a live node from its folder, key, transport and actor. */
+import { usesVault } from '../crypto/vault.ts';
 import type { NodeSpecification } from '../host/node.ts';
 import type { SignerPort } from '../host/ports.ts';
 import type { TaskRunner } from '../host/task-runner.ts';
@@ -50,6 +51,7 @@ export async function beginLife(network: LiveNetwork, options: LifeOptions): Pro
   const folder = openNodeFolder(options.folder, keeping);
   try {
     const blobs = new BlobStore(sha256Node, limits.liveBlobBytesBeforeCollection);
+    if (usesVault(specification)) blobs.keepPrivate();
     const pinned = Object.values(specification.config);
     forEachBlobRef(pinned, (ref) => void blobs.put(shared.get(ref)));
     const node = new LiveNode({

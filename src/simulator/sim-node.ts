@@ -117,7 +117,9 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
   constructor(specification: NodeSpecification, index: number, clock: NodeClock, disk: Disk, world: NodeSurroundings) {
     const { transport, store, compute, blobs, signer } = world.ports;
     const { id, role } = specification;
-    const secrets = usesVault(role) ? new SimVault(id, role, disk, world.chance.standing(`${id} vault`), world.vaults) : undefined;
+    const secrets = usesVault(specification)
+      ? new SimVault(id, role, disk, world.chance.standing(`${id} vault`), world.vaults)
+      : undefined;
     const ports = { transport: secrets ?? transport, store, compute, blobs, signer, timers: this, observer: this, vault: secrets?.vault };
     this.secrets = secrets;
     this.id = id;

@@ -5,6 +5,7 @@
  * write, so that every disk fault applies to it. After a crash the vault undoes the writes that the disk did not keep.
  */
 import type { Primitives } from '../crypto/primitives.ts';
+import { scenarioSignatures } from '../crypto/scenario-keys.ts';
 import { Vault } from '../crypto/vault.ts';
 import type { Undo, VaultCode, VaultEntry } from '../crypto/vault.ts';
 import type { MarkedSecret } from '../faults/attacker.ts';
@@ -63,6 +64,7 @@ export class SimVault implements TransportPort {
     this.#world = world;
     this.vault = new Vault(code, {
       primitives, blobs, pure,
+      signatures: scenarioSignatures(primitives, node),
       random: (bytes) => seededBytes(numberedKey(entropy, (this.#state.draws += 1)), bytes),
       markSecret: (name, bytes) => void (keepsMarks && this.#state.marked.push({ name, bytes })),
       write: (_, undo) => this.#write(undo),

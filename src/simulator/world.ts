@@ -152,7 +152,7 @@ export class SimWorld {
     };
     for (const specification of specifications) {
       const clock = drawnClock(this.#chance.standing(`${specification.id} clock`), environment.clock);
-      const disk = new Disk(environment.disk, usesVault(specification.role));
+      const disk = new Disk(environment.disk, usesVault(specification));
       const node = new SimNode(specification, this.#byIndex.length, clock, disk, surroundings);
       this.#nodes.set(node.id, node);
       this.#byIndex.push(node);

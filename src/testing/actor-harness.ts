@@ -7,6 +7,7 @@
  * as lines to paste (input-script.ts). The vault answers at once, and its answers count as part of the input that asked.
  */
 import { SimulatedIdentities } from '../crypto/simulated-identities.ts';
+import { scenarioSignatures } from '../crypto/scenario-keys.ts';
 import { usesVault, Vault } from '../crypto/vault.ts';
 import type { VaultEntry } from '../crypto/vault.ts';
 import type { RoleDefinition } from '../actors/define.ts';
@@ -81,7 +82,7 @@ export class ActorHarness {
     this.#identities = new SimulatedIdentities({ seed: this.#seed, sha256: sha256Node, scheme: ed25519Node });
     const publicKeyOf = (node: NodeId): Uint8Array => this.#identities.publicKeyOf(node);
     const config = configurationFor(role, options, { blobs: this.blobs, publicKeyOf });
-    this.#vault = usesVault(role) ? this.#makeVault() : undefined;
+    this.#vault = usesVault({ role, config }) ? this.#makeVault() : undefined;
     this.#asked = new AskedPorts(this.blobs, this.#identities, this.#vault);
     this.#node = new HostedNode({ id: this.self, role, config }, this.#asked.ports, seedKey(this.#seed, 0), true);
     this.#script = new InputScript(role.name, options);
@@ -93,6 +94,7 @@ export class ActorHarness {
     let draws = 0;
     return new Vault(this.role, {
       primitives: primitivesNode, blobs: blobsForActs(this.blobs), pure: true,
+      signatures: scenarioSignatures(primitivesNode, this.self),
       random: (bytes) => seededBytes(numberedKey(entropy, (draws += 1)), bytes),
       write: () => this.#vaultFailure,
     });

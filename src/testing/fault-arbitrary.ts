@@ -106,8 +106,10 @@ class FaultDrawing implements Record<DrawnFaultKind, () => fc.Arbitrary<Words>> 
 
   /** One kind of fault on the link from one node to another, for all messages or for one kind of them. */
   link(): fc.Arbitrary<Words> {
-    const link = fc.constantFrom(undefined, ...this.#vocabulary.protocols.values()).chain((protocol) => {
-      const protocols = protocol === undefined ? [...this.#vocabulary.protocols.values()] : [protocol];
+    // The messages of a protocol that is spoken only on request may never be sent.
+    const spoken = [...this.#vocabulary.protocols.values()].filter(({ isUsed }) => isUsed === undefined);
+    const link = fc.constantFrom(undefined, ...spoken).chain((protocol) => {
+      const protocols = protocol === undefined ? spoken : [protocol];
       const kinds = protocol?.messages.map(({ kind }) => kind) ?? [];
       const messages = kinds.length === 0 ? fc.constant({}) : fc.constantFrom(...kinds).map((kind) => ({ messages: [kind] }));
       const troubles = troublesOf(new Set(protocols.map(({ transport }) => transport)));

@@ -79,6 +79,8 @@ export interface AdversaryDefinition<Memory extends Value = Value> {
   /** Message kinds that its tap delivers. */
   readonly overhears: readonly string[];
   readonly copies: 1 | 2;
+  /** It attacks only secrets, so it may wrap a role whose protocols tolerate no Byzantine node. */
+  readonly isCurious?: boolean;
   /** Options of `wrap` that it reads, with their defaults. */
   readonly reads: { readonly [name in OptionName]?: OptionValues[name] };
   /** Why it cannot work in a scenario with these sections; undefined where it can. */

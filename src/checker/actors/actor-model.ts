@@ -190,7 +190,7 @@ export function actorModel(declared: CheckedSystem): ActorModel {
 
 /** Rejects budgets and node counts that the checker does not support. */
 function refuseUnfit({ nodes, network, budgets = {}, interchangeable = [] }: CheckedSystem): void {
-  if (interchangeable.length > 0 && nodes.some(({ role }) => usesVault(role))) {
+  if (interchangeable.length > 0 && nodes.some(usesVault)) {
     throw new CheckRefused('the keys in a vault cannot be renamed with their nodes: leave out `interchangeable`');
   }
   if (nodes.length > nodesMax) throw new CheckRefused(`a checked system has at most ${nodesMax} nodes, and this one has ${nodes.length}`);

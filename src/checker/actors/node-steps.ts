@@ -71,7 +71,7 @@ export class NodeSteps {
     this.#shared = shared;
     this.states = new NodeStates(node.role);
     this.#actor = new ActorSteps(node, shared.system.uniforms ?? {});
-    this.#vault = usesVault(node.role) ? new NodeVault(node, this.#actor, shared.primitives!) : undefined;
+    this.#vault = usesVault(node) ? new NodeVault(node, this.#actor, shared.primitives!) : undefined;
   }
 
   /** Opens the next incarnation of a node that is down. */

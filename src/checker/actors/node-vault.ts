@@ -3,6 +3,7 @@
  * A write to its disk is atomic and never fails.
  */
 import { ActRefused } from '../../crypto/acts.ts';
+import { scenarioSignatures } from '../../crypto/scenario-keys.ts';
 import type { SymbolicPrimitives } from '../../crypto/symbolic/primitives.ts';
 import { NotSymbolic } from '../../crypto/symbolic/terms.ts';
 import { Vault } from '../../crypto/vault.ts';
@@ -58,6 +59,7 @@ export class NodeVault {
       throw new CheckRefused(`the vault of ${node.id} reads or writes a blob, and the checker has none`);
     };
     this.#vault = new Vault(node.role, {
+      signatures: scenarioSignatures(primitives, node.id),
       primitives,
       blobs: { read: noBlobs, write: noBlobs },
       random: (bytes) => primitives.terms.leaf('random', `${node.id}#${(this.#drawn += 1)}`, bytes).bytes.slice(),

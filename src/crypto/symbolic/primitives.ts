@@ -2,7 +2,7 @@
 import { keyBytes, tagBytes } from '../primitives.ts';
 import type { CipherName, HashName, Primitives } from '../primitives.ts';
 import { scenarioKeyLabel } from '../scenario-keys.ts';
-import { Terms } from './terms.ts';
+import { NotSymbolic, Terms } from './terms.ts';
 import type { Term } from './terms.ts';
 
 /** What an act would accept in place of a hole: one term, or any plaintext sealed with these cipher, key, nonce and bound data. */
@@ -55,6 +55,10 @@ export class SymbolicPrimitives implements Primitives {
     const term = this.terms.read(sealed);
     if (term.is === 'hole') this.watcher?.demanded(term, { sealedWith });
     return isSealedWith(term, sealedWith) ? shown(term.parts[4]!) : undefined;
+  }
+
+  keystream(): never {
+    throw new NotSymbolic('a key stream serves only to compute with its bytes');
   }
 
   publicKey(secret: Uint8Array): Uint8Array {

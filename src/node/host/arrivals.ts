@@ -48,7 +48,7 @@ export class Arrivals {
     const frame = { ...arrived, to: hosted.id, message };
     this.#underWay.add(message);
     try {
-      const refusal = hosted.refusalOf(frame);
+      const refusal = hosted.refusalOf(frame) ?? (this.#missingIn(message).length > 0 ? 'missingBlob' : undefined);
       // No blob is fetched for a stranger: without its session the frame fails to open.
       const isStranger = refusal === 'missingBlob' && hosted.isSealed(message) && !hosted.hasSession(frame.from, message.session);
       if (refusal === undefined || isStranger) await this.#deliver(frame);

@@ -34,7 +34,7 @@ import type { NodeCounters } from './node-journal.ts';
 import { NodeRecords } from './node-records.ts';
 import { NodeTasks } from './node-tasks.ts';
 import { NodeTimers } from './node-timers.ts';
-import { NodeOperations, openLiveVault } from './node-vault.ts';
+import { NodeOperations, openLiveVault, signaturesOf } from './node-vault.ts';
 import type { NodeOrder, NodeReport, Standing } from './orders.ts';
 import { Outbox } from './outbox.ts';
 import type { Inform, Origin, Pending } from './pending.ts';
@@ -100,7 +100,9 @@ export class LiveNode {
     this.#options = options;
     const { specification, folder, now, blobs, environment, standing, root, isDeployed } = options;
     const fault = (): string | undefined => this.#records.faultOfVault((until) => this.#outbox.hold(until));
-    this.#vault = usesVault(specification.role) ? openLiveVault(specification.role, folder.path, blobs, fault, isDeployed) : undefined;
+    this.#vault = usesVault(specification)
+      ? openLiveVault(specification.role, folder.path, blobs, fault, isDeployed, signaturesOf(specification.id, options.signer))
+      : undefined;
     this.#operations = new NodeOperations(this.#vault, folder.lives, (event) => this.#inform(event, null));
     this.#shown = new ShownObservations({ ...options, outbox: this.#outbox, keep: () => this.#journal.flush() });
     this.#journal = this.#openJournal();
@@ -115,7 +117,7 @@ export class LiveNode {
     this.#hosted.livedBefore(folder.lives - 1);
     this.#arrivals = new Arrivals({
       hosted: this.#hosted, journal, mailbox: this.#mailbox,
-      hasBlob: (ref) => blobs.has(ref),
+      hasBlob: (ref) => blobs.isShared(ref),
       transport: () => this.#transport,
     });
     for (const order of standing.orders) this.obey(order);
@@ -248,6 +250,7 @@ export class LiveNode {
   }
 
   #launch(frame: Frame): void {
+    this.#options.blobs.share(frame.message);
     if (frame.to === frame.from) void this.#arrivals.take(frame);
     // A declared key consists of fields of the message, so the envelope of a sealed frame has none.
     else this.#transport?.send(frame.plain === undefined ? frame : { ...frame, key: '' });

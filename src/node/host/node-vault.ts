@@ -1,14 +1,17 @@
 /** The vault of a live node, and the operations that its owner waits for. */
 import { randomFillSync } from 'node:crypto';
 import { ActRefused } from '../../crypto/acts.ts';
+import type { NodeSignatures } from '../../crypto/acts.ts';
 import { Vault } from '../../crypto/vault.ts';
 import type { VaultCode } from '../../crypto/vault.ts';
 import { beginOperation } from '../../host/operations.ts';
 import type { Operation, OperationOutcome } from '../../host/operations.ts';
+import type { SignerPort } from '../../host/ports.ts';
 import { blobsForActs } from '../../host/vault-ports.ts';
 import type { BlobStore } from '../../kernel/blobs.ts';
 import { encode } from '../../kernel/codec.ts';
 import type { InputEvent } from '../../kernel/contract.ts';
+import type { NodeId } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
 import { primitivesNode } from '../../platform/primitives.ts';
 import { readVaultFile, writeVaultFile } from '../storage/vault-file.ts';
@@ -19,15 +22,26 @@ import { readVaultFile, writeVaultFile } from '../storage/vault-file.ts';
  */
 export function openLiveVault(
   code: VaultCode, folder: string, blobs: BlobStore, fault?: () => string | undefined, isDeployed: boolean = false,
+  signatures?: NodeSignatures,
 ): Vault {
   const vault = new Vault(code, {
     primitives: { ...primitivesNode, isDeployed },
     blobs: blobsForActs(blobs),
+    signatures,
     random: (bytes) => randomFillSync(new Uint8Array(bytes)),
     write: (changed) => fault?.() ?? writeVaultFile(folder, changed.entries('disk')),
   });
   vault.load(readVaultFile(folder));
   return vault;
+}
+
+/** The node's key also signs frames and handshakes, so what an act signs has a domain of its own. */
+export function signaturesOf(self: NodeId, signer: SignerPort): NodeSignatures {
+  const inDomain = (bytes: Uint8Array): Uint8Array => encode(['orrery signed by an act v1', bytes]);
+  return {
+    sign: (bytes) => signer.sign(self, inDomain(bytes)),
+    verify: (node, bytes, signature) => signer.verify(node, inDomain(bytes), signature),
+  };
 }
 
 export class NodeOperations {

@@ -65,7 +65,7 @@ export class BlobExchange {
   async #bring(peer: NodeId, ref: BlobRef, signal: AbortSignal): Promise<void> {
     const { blobs, limits } = this.#parts;
     let awaited: ComingBlob | undefined;
-    while (!blobs.has(ref)) {
+    while (!blobs.isShared(ref)) {
       const other = this.#coming.get(ref.blob);
       if (other === undefined || other === awaited) return this.#begin(peer, ref, signal);
       if (other.peer === peer) return other.done;
@@ -120,7 +120,7 @@ export class BlobExchange {
     const bytes = await patiently(stream, AbortSignal.timeout(limits.blobTimeoutMs), async () => {
       const { value: question } = await piecesOf(stream, questionBytesMax).next();
       const ref = question === undefined ? undefined : decode(question);
-      return ref !== undefined && isBlobRef(ref) ? blobs.find(ref) : undefined;
+      return ref !== undefined && isBlobRef(ref) && blobs.isShared(ref) ? blobs.find(ref) : undefined;
     });
     await patiently(stream, AbortSignal.timeout(blobsTimeoutMs(bytes?.length ?? 0, limits)), async () => {
       if (bytes !== undefined) await writeWhole(stream, bytes, () => progressed(connection));

@@ -41,7 +41,7 @@ export async function openLiveRun(
     }
     const again = await loadAgain(stored, systems, dataFolder);
     const cast = await castAgain(stored, again);
-    if ([...cast.values()].some(({ role }) => usesVault(role))) {
+    if ([...cast.values()].some(usesVault)) {
       throw new FolderRefused(`${path} cannot be re-created, because no journal holds its nodes' secrets: use \`orrery replay\``, path);
     }
     const request = { dataFolder, signal: new AbortController().signal, onProgress: () => {}, replayLine: '' };
