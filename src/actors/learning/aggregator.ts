@@ -1,6 +1,9 @@
 /** The aggregator: a member of the committee that commits one model per round. */
 import { membershipProtocol } from '../../protocols/membership/protocol.ts';
+import { leaderActs } from '../../protocols/private-training/leader-acts.ts';
+import { privateTrainingProtocol } from '../../protocols/private-training/protocol.ts';
 import { roundCommitProtocol } from '../../protocols/round-commit/protocol.ts';
+import { trainingOptionsOf } from '../../protocols/training/options.ts';
 import { trainingProtocol } from '../../protocols/training/protocol.ts';
 import { workSharingProtocol } from '../../protocols/work-sharing/protocol.ts';
 import { aggregatorAgreements, aggregatorChart } from './aggregator/chart.ts';
@@ -14,10 +17,12 @@ export const aggregator = defineRole({
   ticks: true,
   about: 'Serves its share of the workers, and decides with the others on one model a round.',
   machine: aggregatorChart(),
-  protocols: [membershipProtocol, trainingProtocol, workSharingProtocol, roundCommitProtocol],
+  protocols: [membershipProtocol, trainingProtocol, workSharingProtocol, roundCommitProtocol, privateTrainingProtocol],
   knows: ['bootstrap', 'aggregator'],
   knowsKeysOf: ['worker'],
   tasks: aggregatorTasks,
+  acts: leaderActs,
+  needsVault: (config) => trainingOptionsOf(config).secureAggregation !== undefined,
   agreements: aggregatorAgreements,
   buggifyPoints: {
     ...seatPoints,

@@ -4,6 +4,7 @@ import { equivocation } from './adversaries/equivocation.ts';
 import { forgeries } from './adversaries/forgeries.ts';
 import { labelFlip } from './adversaries/label-flip.ts';
 import { silence } from './adversaries/silence.ts';
+import { splitView } from './adversaries/split-view.ts';
 import { staleReplay } from './adversaries/stale-replay.ts';
 import { withWeakenedAttacks } from './adversaries/weakened.ts';
 import { aggregator } from './aggregator.ts';
@@ -17,7 +18,7 @@ export const learning: SystemDefinition = {
   name: 'learning',
   about: 'Workers train, a committee of aggregators agrees on one model a round, and clients follow it.',
   roles: [aggregator, bootstrap, client, worker],
-  adversaries: [...forgeries, staleReplay, labelFlip, equivocation, silence],
+  adversaries: [...forgeries, staleReplay, labelFlip, equivocation, silence, splitView],
   progress: { opened: 'round-opened', closed: 'round-closed', field: 'round', count: 'rounds', quality: 'accuracy' },
   leadership: { begun: 'leader-elected', ended: 'leader-stepped-down', term: 'term' },
   report: withWeakenedAttacks(roundReport),

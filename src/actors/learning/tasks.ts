@@ -2,12 +2,15 @@
 import type { TaskDefinition } from '../../kernel/tasks.ts';
 import { learningTasks } from '../../ml/tasks/tasks.ts';
 import { acceptanceOf } from '../../protocols/acceptance.ts';
+import { addMaskedTask, mergeTotalsTask, trainPrivatelyTask } from '../../protocols/private-training/tasks.ts';
 import { noteTrialsTask, selectTask } from '../../protocols/round-commit/selection-tasks.ts';
 import { admittedLists, countedLists, selectedLists } from '../../protocols/round-commit/worker-lists.ts';
 
 export const roleTasks: readonly TaskDefinition[] = learningTasks.map((task) => task.checkedBy(acceptanceOf));
 
+export const workerTasks: readonly TaskDefinition[] = [...roleTasks, trainPrivatelyTask.checkedBy(acceptanceOf)];
+
 export const aggregatorTasks: readonly TaskDefinition[] = [
   ...roleTasks, countedLists.write, countedLists.read, admittedLists.write, admittedLists.read,
-  selectedLists.read, selectTask, noteTrialsTask,
+  selectedLists.read, selectTask, noteTrialsTask, addMaskedTask, mergeTotalsTask.checkedBy(acceptanceOf),
 ];

@@ -5,6 +5,10 @@
  * Whichever aggregator opens a round for it serves it from then on.
  */
 import { membershipProtocol } from '../../protocols/membership/protocol.ts';
+import { isPrivate } from '../../protocols/private-training/options.ts';
+import { privateTrainingProtocol } from '../../protocols/private-training/protocol.ts';
+import { trainPrivatelyTask } from '../../protocols/private-training/tasks.ts';
+import { workerActs } from '../../protocols/private-training/worker-acts.ts';
 import { trainingProtocol } from '../../protocols/training/protocol.ts';
 import { redirectsAtOnceMax } from '../../protocols/training/rules.ts';
 import { isUnderWay, patienceUs } from '../../protocols/training/transfers.ts';
@@ -17,14 +21,18 @@ import { rememberedByText } from '../../protocols/remembered.ts';
 import { defineRole, raise, roleSetup } from '../define.ts';
 import { perhapsLater, perhapsSooner, periodMs, retryDelayMs } from '../delays.ts';
 import { presenceDelays, presencePoints, presenceRegion } from './presence.ts';
-import { roleTasks } from './tasks.ts';
+import { workerTasks } from './tasks.ts';
 import {
   askAnother, askToJoin, askWhoServes, avoidAggregator, beat, chooseAggregator, confirm, confirmAgain, giveUpRound, noteLostUpdate,
   noteReceipt, recordFailure, refuseStale, sayGoodbye, saveShard, seek, submit, takeRecords, takeRound, takeServer, takeShare, takeUpdate,
   train, trainTask, tryAnew, turnTo,
 } from './worker/actions.ts';
-import { firstContext, shardKey, storedShardOf, workerSection } from './worker/context.ts';
+import { firstContext, holdingOf, shardKey, storedShardOf, workerSection } from './worker/context.ts';
 import type { WorkerContext, WorkerEvent } from './worker/context.ts';
+import {
+  answerSum, askVaultForAnswer, diskRefused, isMasking, isOfSum, isOpening, isSealing, isWithdrawal, mask, noteRefusal, openRows,
+  restoreEnrolled, saveSealed, sumsSecurely, takeMasked, trainOnOpened,
+} from './worker/privacy.ts';
 import {
   evaluate, givesMore, hasModelToEvaluate, hasStateToSave, isEvaluation, isSaveOfRound, releaseUpdate, restoreTrained, saveTrained,
   takeEvaluation, takeTrained,
@@ -59,8 +67,8 @@ const joining = {
   restoring: {
     on: {
       restored: [
-        { guard: 'hasShard', target: 'joining', actions: ['takeRecords', 'restoreTrained'] },
-        { target: 'seeking', actions: 'restoreTrained' },
+        { guard: 'hasShard', target: 'joining', actions: ['takeRecords', 'restoreTrained', 'restoreEnrolled'] },
+        { target: 'seeking', actions: ['restoreTrained', 'restoreEnrolled'] },
       ],
     },
   },
@@ -91,6 +99,8 @@ const joining = {
     on: {
       saved: { guard: 'isShard', target: 'resting', actions: ['confirm', raiseHeld] },
       saveFailed: { guard: 'isShard', target: 'storingDelayed' },
+      vaultDone: { guard: 'isSealing', actions: 'saveSealed' },
+      vaultRefused: { guard: 'isSealing', target: 'storingDelayed', actions: 'noteRefusal' },
     },
   },
   storingDelayed: { after: { tryAgain: { target: 'storing' } } },
@@ -127,11 +137,17 @@ const submittingAgain = [
   { target: 'submitting', reenter: true, actions: 'tryAnew' },
 ] as const;
 
+const refusedByVault = { target: 'resting', actions: ['noteRefusal', 'giveUpRound'] } as const;
+
 /** The states of the training loop. */
 const working = {
   resting: {
     on: {
-      RoundOpened: [{ guard: 'reopensSavedRound', target: 'submitting', actions: ['takeRound', 'releaseUpdate'] }, ...openings],
+      RoundOpened: [
+        { guard: 'reopensSavedSum', target: 'masking', actions: 'takeRound' },
+        { guard: 'reopensSavedRound', target: 'submitting', actions: ['takeRound', 'releaseUpdate'] },
+        ...openings,
+      ],
       JoinAccepted: acceptedAgain,
       Redirected: redirected,
       JoinInvited: invitedAgain,
@@ -149,6 +165,8 @@ const working = {
         { guard: 'mayTrainAgain', target: 'recovering', actions: 'recordFailure' },
         { guard: 'isTrainingOfRound', target: 'resting', actions: ['recordFailure', 'giveUpRound'] },
       ],
+      vaultDone: [{ guard: 'isWithdrawal', actions: 'openRows' }, { guard: 'isOpening', actions: 'trainOnOpened' }],
+      vaultRefused: [{ guard: 'diskRefused', target: 'recovering' }, { guard: 'isOpening', ...refusedByVault }],
     },
   },
   /** Its device failed, and not the training: the round may still need the update. */
@@ -157,6 +175,7 @@ const working = {
     always: [
       { guard: 'hasModelToEvaluate', target: 'evaluating' },
       { guard: 'hasStateToSave', target: 'saving' },
+      { guard: 'sumsSecurely', target: 'masking' },
       { target: 'submitting', actions: 'releaseUpdate' },
     ],
   },
@@ -172,11 +191,18 @@ const working = {
     entry: 'saveTrained',
     on: {
       ...whileInRound,
-      saved: { guard: 'isSaveOfRound', target: 'submitting', actions: 'releaseUpdate' },
+      saved: [{ guard: 'isSaveOfSum', target: 'masking' }, { guard: 'isSaveOfRound', target: 'submitting', actions: 'releaseUpdate' }],
       saveFailed: { guard: 'isSaveOfRound', target: 'savingDelayed' },
     },
   },
   savingDelayed: { on: whileInRound, after: { tryAgain: { target: 'saving' } } },
+  masking: {
+    entry: 'mask',
+    on: {
+      vaultDone: { guard: 'isMasking', target: 'submitting', actions: ['takeMasked', 'releaseUpdate'] },
+      vaultRefused: { guard: 'isMasking', ...refusedByVault },
+    },
+  },
   submitting: {
     entry: 'submit',
     on: {
@@ -212,7 +238,16 @@ const isReceiptOfRound = ({ context, event }: Step): boolean =>
   event.type === 'UpdateReceived' && isAggregator(event.from) && event.message.round === context.round;
 
 const isTrainingOfRound = ({ context, event }: Step): boolean =>
-  (event.type === 'computed' || event.type === 'computeFailed') && event.task === trainTask && event.key === `round-${context.round}`;
+  (event.type === 'computed' || event.type === 'computeFailed') && (event.task === trainTask || event.task === trainPrivatelyTask.name)
+  && event.key === `round-${context.round}`;
+
+const reopensSavedRound = (step: Step): boolean => step.context.round === 0 && roundOpenedBy(step) === step.context.trained?.round;
+
+const privacyGuards = {
+  isSealing, isWithdrawal, isOpening, isMasking, isOfSum, diskRefused, sumsSecurely,
+  reopensSavedSum: (step: Step): boolean => sumsSecurely(step) && reopensSavedRound(step),
+  isSaveOfSum: (step: Step): boolean => sumsSecurely(step) && isSaveOfRound(step),
+};
 
 function workerSetup() {
   return roleSetup<WorkerContext, WorkerEvent>().extend({
@@ -231,15 +266,14 @@ function workerSetup() {
         (event.type === 'sendRefused' && event.to === context.aggregator && event.kind === 'UpdateSubmitted'),
       // With `kept`, the message carries no shard; a worker whose disk has since lost the shard needs it sent.
       bringsShare: ({ context, event }) =>
-        event.type === 'JoinAccepted' && isAggregator(event.from) && (!event.message.kept || (context.held?.shard ?? null) !== null),
+        event.type === 'JoinAccepted' && isAggregator(event.from) && (!event.message.kept || holdingOf(context.held) !== null),
       isEmptyShare: ({ event }) => event.type === 'JoinAccepted' && isAggregator(event.from) && event.message.samples === 0,
       // Every fourth try asks the bootstraps again, in case the aggregator has changed.
       shouldLookElsewhere: ({ context }) => context.attempt % 4 === 0,
       isShard: ({ event }) => (event.type === 'saved' || event.type === 'saveFailed') && event.key === shardKey,
       // After a restart only its disk knows which rounds it has trained in.
       opensNewRound: (step) => roundOpenedBy(step) > Math.max(step.context.round, step.context.trained?.round ?? 0),
-      reopensSavedRound: (step) => step.context.round === 0 && roundOpenedBy(step) === step.context.trained?.round,
-      repeatsRound,
+      reopensSavedRound, repeatsRound, ...privacyGuards,
       // Do not resend while the update is in flight: the aggregator may just not have received it yet.
       repeatsAnswered: ({ context, event }) =>
         repeatsRound({ context, event }) && context.update !== null && !isOnItsWay({ context, event }),
@@ -268,6 +302,7 @@ function workerSetup() {
       takeRecords, seek, chooseAggregator, askToJoin, takeShare, saveShard, confirm, confirmAgain, avoidAggregator, turnTo, tryAnew,
       askWhoServes, askAnother, beat, takeRound, takeServer, train, takeUpdate, recordFailure, giveUpRound, submit, noteLostUpdate,
       noteReceipt, sayGoodbye, refuseStale, restoreTrained, takeTrained, evaluate, takeEvaluation, saveTrained, releaseUpdate,
+      restoreEnrolled, saveSealed, openRows, trainOnOpened, noteRefusal, mask, takeMasked, askVaultForAnswer, answerSum,
     },
   });
 }
@@ -277,6 +312,11 @@ function workerChart() {
     id: 'worker',
     type: 'parallel',
     context: ({ input }) => firstContext(input),
+    on: {
+      SumAsked: { actions: 'askVaultForAnswer' },
+      vaultDone: { guard: 'isOfSum', actions: 'answerSum' },
+      vaultRefused: { guard: 'isOfSum', actions: 'answerSum' },
+    },
     states: {
       presence: presenceRegion<WorkerContext, WorkerEvent>(),
       heart: {
@@ -305,10 +345,12 @@ export const worker = defineRole({
   name: 'worker',
   about: 'Trains on its share of the data and submits what it learned.',
   machine: workerChart(),
-  protocols: [membershipProtocol, trainingProtocol],
+  protocols: [membershipProtocol, trainingProtocol, privateTrainingProtocol],
   knows: ['bootstrap'],
   ticks: true,
-  tasks: roleTasks,
+  tasks: workerTasks,
+  acts: workerActs,
+  needsVault: isPrivate,
   section: workerSection,
   buggifyPoints: {
     'share dropped': 'a restarted worker ignores the shard on its disk',

@@ -12,6 +12,7 @@
  * 4: the values of version 2 are token ids, and the first four of its eight bytes are the u32 vocabulary size.
  */
 import { assert } from '../../kernel/assert.ts';
+import { concatBytes } from '../../kernel/bytes.ts';
 import { bytesOfFloats, floatsOfBytes } from '../floats.ts';
 
 interface LabelledSamples {
@@ -232,6 +233,17 @@ export function selectSamples<Kind extends Dataset>(dataset: Kind, indices: Arra
     targets?.set(dataset.targets!.subarray(index * classes, (index + 1) * classes), position * classes);
   }
   return { ...common, labels, ...(targets && { targets }), ...('values' in dataset ? { values } : { pixels: values }) } as unknown as Kind;
+}
+
+/** The samples of at least one dataset, in order, without owners. Throws `DatasetRefused` if their layouts differ. */
+export function joinDatasets(parts: readonly Dataset[], name: string): Dataset {
+  const layouts = new Set(parts.map((part) => encodeDataset(selectSamples(part, [])).join()));
+  if (layouts.size !== 1) throw new DatasetRefused(name, 'its parts differ in shape, classes or scale');
+  const { owners: _owners, ...first } = parts[0]!;
+  const labels = concatBytes(...parts.map((part) => part.labels));
+  const values = concatBytes(...parts.map((part) => ('values' in part ? bytesOfFloats(part.values) : part.pixels)));
+  const targets = first.targets && floatsOfBytes(concatBytes(...parts.map((part) => bytesOfFloats(part.targets!))));
+  return { ...first, labels, ...(targets && { targets }), ...('values' in first ? { values: floatsOfBytes(values) } : { pixels: values }) };
 }
 
 /**

@@ -166,3 +166,11 @@ export function meanOf({ sums, samples }: PartialSum): Float64Array {
   assert(samples > 0, 'a merge holds at least one update');
   return sums.map((sum) => sum / (scale * samples));
 }
+
+/** The largest float32 that a merge accepts. */
+const largestMergeable = coordinateMax * (1 - 1 / 16_777_216);
+
+export const nearestMergeable = (coordinate: number): number => Math.max(-largestMergeable, Math.min(largestMergeable, coordinate));
+
+/** `meanOf` as an update. Rounding to float32 could otherwise reach the limit. */
+export const mergeableMean = (sum: PartialSum): Float32Array => new Float32Array(meanOf(sum).map(nearestMergeable));

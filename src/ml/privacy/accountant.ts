@@ -26,6 +26,14 @@ export function privacyLoss(mechanism: Mechanism, delta: number, accountant: Acc
   return pld <= rdp ? { epsilon: pld, accountant: 'pld' } : { epsilon: rdp, accountant: 'rdp' };
 }
 
+/** An upper bound on the ε of several mechanisms on the same records. Unequal ones are composed by their Rényi divergences. */
+export function composedEpsilon(mechanisms: readonly Mechanism[], delta: number): number {
+  if (mechanisms.length <= 1) return mechanisms.length === 0 ? 0 : privacyLoss(mechanisms[0]!, delta, 'pld').epsilon;
+  const curve = mechanisms.map((mechanism) => renyiCurve(mechanism))
+    .reduce((sum, next) => sum.map(({ order, divergence }, index) => ({ order, divergence: divergence + next[index]!.divergence })));
+  return renyiEpsilon(curve, delta);
+}
+
 /** The least noise multiplier of four significant digits that keeps the budget; undefined if none in the range does. */
 export function noiseFor(
   schedule: Omit<Mechanism, 'noiseMultiplier'>, budget: { readonly epsilon: number; readonly delta: number }, accountant: Accountant,

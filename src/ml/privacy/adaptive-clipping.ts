@@ -7,7 +7,7 @@
  */
 import { exp } from '../../kernel/arithmetic.ts';
 
-/** A norm stays within these, whatever the noise or a Byzantine worker does to the count. */
+/** Neither noise nor a Byzantine worker can move a norm beyond these. */
 export const clipRange = { minimum: 1e-9, maximum: 1e6 } as const;
 
 /**

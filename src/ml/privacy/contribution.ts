@@ -10,7 +10,7 @@
  * Secure Aggregation", ICML 2021).
  */
 import { assert } from '../../kernel/assert.ts';
-import { coordinateMax, isReachable, mergedSamplesMax, sumUpdates, UpdateRefused } from '../merging/merge.ts';
+import { coordinateMax, isReachable, mergedSamplesMax, nearestMergeable, sumUpdates, UpdateRefused } from '../merging/merge.ts';
 import type { PartialSum } from '../merging/merge.ts';
 
 /** The numbers of a contribution for an update of so many coordinates. */
@@ -29,10 +29,17 @@ export function encodeWeighted(delta: Float32Array, samples: number): Float64Arr
   return contribution;
 }
 
-/** Throws `UpdateRefused` for a total that no honest workers can have made. */
+const partialSumOf = (total: Float64Array): PartialSum => ({ sums: total.subarray(0, -1), samples: total.at(-1) ?? 0 });
+
+/** Whether honest workers can have made this total. */
+export function isWeightedTotal(total: Float64Array): boolean {
+  const sum = partialSumOf(total);
+  return sum.samples >= 1 && sum.samples < mergedSamplesMax && isReachable(sum);
+}
+
+/** Throws `UpdateRefused`. */
 export function decodeWeighted(total: Float64Array): PartialSum {
-  const sum = { sums: total.slice(0, -1), samples: total.at(-1) ?? 0 };
-  if (sum.samples >= 1 && sum.samples < mergedSamplesMax && isReachable(sum)) return sum;
+  if (isWeightedTotal(total)) return partialSumOf(total);
   throw new UpdateRefused(`the unmasked total is no sum of updates within ±${coordinateMax} over 1 to ${mergedSamplesMax - 1} samples`);
 }
 
@@ -43,7 +50,7 @@ export type Clipping = {
   /** The clipping norm of the round. */
   readonly clip: number;
   /** With adaptive clipping: the part of the sensitivity that says whether the update was clipped, from `countShareOf`. */
-  readonly countShare?: number;
+  readonly countShare?: number | undefined;
 };
 
 /** The integers that stand for the clipping norm, and for half a worker in the count. Their squares add up to sensitivity² at most. */
@@ -86,15 +93,12 @@ export interface NoisyMean {
   readonly unclipped: number | null;
 }
 
-/** The largest float32 that a merge accepts. */
-const meanMax = coordinateMax * (1 - 1 / 16_777_216);
-
 /** Divides by the `expected` number of updates. The actual number would make the sensitivity depend on who took part. */
 export function decodeClipped(total: Float64Array, clipping: Clipping, expected: number): NoisyMean {
   const { radius, vote } = unitsOf(clipping);
   const unit = clipping.clip / (radius * expected);
   const delta = new Float32Array(total.length - 1);
-  for (let index = 0; index < delta.length; index += 1) delta[index] = Math.max(-meanMax, Math.min(meanMax, total[index]! * unit));
+  for (let index = 0; index < delta.length; index += 1) delta[index] = nearestMergeable(total[index]! * unit);
   const sum = sumUpdates([{ worker: 'all workers', samples: 1, delta }], delta.length);
   return { sum, unclipped: vote === 0 ? null : 0.5 + total[delta.length]! / (2 * vote * expected) };
 }

@@ -52,7 +52,7 @@ const operations = {
 type Shape = Pick<StepInput, 'model' | 'strategy'>;
 
 /** The length of an update, and of a sum of updates. */
-const lengthOf = ({ model, strategy }: Shape): number => parameterCount(model) * (strategy?.updateVectors ?? 1);
+export const lengthOf = ({ model, strategy }: Shape): number => parameterCount(model) * (strategy?.updateVectors ?? 1);
 
 /** A sum has no tensors: it is read as one flat vector. */
 const flat = (shape: Shape): Model => ({ name: 'bowl', dimensions: lengthOf(shape) });
@@ -94,13 +94,15 @@ function sumOfFit(updates: WeightedUpdate[], dimensions: number): ReturnType<typ
 }
 
 /** The model after the mean update of a sum. */
-function applyMean(input: StepInput, sum: PartialSum, context: TaskContext): NextModel {
+export function applyMean(input: StepInput, sum: PartialSum, context: TaskContext): NextModel {
   if (input.strategy !== undefined) return stepServer(input.strategy, input, meanOf(sum), sum.samples, context);
   return { weights: context.write(bytesOfFloats(applySum(readVector(input.model, input.weights, 'weights', context), sum))) };
 }
 
 /** Applies a robust rule's aggregate to the model. Throws `UpdateRefused` for an unmergeable update. */
-function applyRule(rule: RobustRule, input: typeof MergeInput.Type, updates: readonly WeightedUpdate[], context: TaskContext): NextModel {
+export function applyRule(
+  rule: RobustRule, input: Omit<typeof MergeInput.Type, 'updates'>, updates: readonly WeightedUpdate[], context: TaskContext,
+): NextModel {
   const { model, strategy } = input;
   const weights = readVector(model, input.weights, 'weights', context);
   if (strategy === undefined) {

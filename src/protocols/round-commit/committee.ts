@@ -47,7 +47,7 @@ function evidenceOf(entry: HeldEntry, commitIndex: number): EntriesAppended['evi
 
 /** Evidence without the rows that its lists hold. */
 function asSent(evidence: Evidence): Evidence {
-  if (evidence.kind === 'model' || evidence.lists === undefined) return evidence;
+  if (evidence.kind === 'model' || evidence.kind === 'totals' || evidence.lists === undefined) return evidence;
   const { lists } = evidence;
   if (evidence.kind === 'updates') return { kind: 'updates', updates: [], lists };
   const { total, samples, parts } = evidence;

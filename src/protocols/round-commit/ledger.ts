@@ -37,8 +37,8 @@ export function applyEntry(ledger: CheckpointState, { index, term, decree, model
     }
     case 'roundClosed': {
       if (ledger.model === null || decree.round !== ledger.round + 1) return next;
-      const { round, history, best, earlyEnd } = decree;
-      const handedOn = defined({ state, broadcast, history, best });
+      const { round, history, best, clip, earlyEnd } = decree;
+      const handedOn = defined({ state, broadcast, history, best, clip });
       const carried = ledger.carried === undefined && Object.keys(handedOn).length === 0 ? undefined : handedOn;
       return { ...next, round, model, modelBefore: ledger.model, ...defined({ carried, earlyEnd }) };
     }

@@ -15,7 +15,7 @@ import type { CheckpointSent as RaftCheckpointSent, EntriesAppended as RaftEntri
 import { largestModel, largestState, largestSum } from '../training/blob-sizes.ts';
 import { BestSchema, EarlyEndSchema, EvaluationSchema } from '../training/early-stopping.ts';
 import type { Best, EarlyEnd, Evaluation } from '../training/early-stopping.ts';
-import { CarriedSchema, SelectionSchema, serverStateFields } from './carried.ts';
+import { CarriedSchema, optionalClip, SelectionSchema, serverStateFields } from './carried.ts';
 import type { Carried, Selection, ServerState } from './carried.ts';
 import { orList, workersPerCheckpointMax, workersPerFrameMax } from './sizes.ts';
 
@@ -40,6 +40,7 @@ export type RoundFindings = {
   readonly history?: BlobRef;
   readonly evaluation?: Evaluation;
   readonly best?: Best;
+  readonly clip?: number;
   readonly earlyEnd?: EarlyEnd;
 };
 
@@ -91,6 +92,7 @@ export type WeightedUpdate = { readonly worker: NodeId; readonly update: BlobRef
  * What a member recomputes the model of an entry from before it acknowledges the entry:
  * - `sums`: the sum of all parts, which added to the model before gives the model of the round;
  * - `updates`: all updates by name, for rules that are not sums; their bytes are sent separately;
+ * - `totals`: the unmasked total of each group of a secure sum;
  * - `model`: the model itself with the strategy's state, for a lagging member: others have recomputed it.
  */
 export type Evidence =
@@ -102,6 +104,7 @@ export type Evidence =
       readonly counted: readonly CountedUpdate[];
     }
   | Listed & { readonly kind: 'updates'; readonly updates: readonly CountedUpdate[] }
+  | { readonly kind: 'totals'; readonly totals: readonly BlobRef[]; readonly clip?: number }
   | ServerState & { readonly kind: 'model'; readonly model: BlobRef };
 
 /** Where lists are blobs (sizes.ts), evidence travels with no rows and names the list of each part. */
@@ -177,6 +180,7 @@ export const LogCommandSchema = Schema.Union([
     history: Schema.optionalKey(BlobRefSchema),
     evaluation: Schema.optionalKey(EvaluationSchema),
     best: Schema.optionalKey(BestSchema),
+    clip: optionalClip,
     earlyEnd: Schema.optionalKey(EarlyEndSchema),
   }),
   Schema.Struct({ kind: Schema.Literal('trainingStopped'), reason: Schema.String.check(Schema.isMaxLength(512)) }),
@@ -206,6 +210,7 @@ export const EvidenceSchema = Schema.Union([
     updates: listOf(CountedUpdateSchema, workersPerFrameMax),
     lists,
   }),
+  Schema.Struct({ kind: Schema.Literal('totals'), totals: listOf(BlobRefSchema, workersPerCheckpointMax), clip: optionalClip }),
   Schema.Struct({ kind: Schema.Literal('model'), model: BlobRefSchema, ...serverStateFields }),
 ]);
 

@@ -1,12 +1,12 @@
 /** What a scenario may set for a secure sum, and the calculation that its thresholds must pass. */
 import * as Schema from 'effect/Schema';
+import { sharesMax } from '../../crypto/shamir.ts';
 import { SectionRefused } from '../define.ts';
-import { withDefault } from '../quantities.ts';
+import { DurationUs, withDefault } from '../quantities.ts';
 
 /** Their names must fit into one frame. */
 export const clientsMax = 1024;
-/** Shares are values at the non-zero points of GF(256). */
-export const holdersMax = 255;
+export const holdersMax = sharesMax;
 
 const count = (minimum: number): Schema.Int => Schema.Int.check(Schema.isBetween({ minimum, maximum: clientsMax }));
 const about = (description: string): { description: string } => ({ description });
@@ -19,6 +19,9 @@ export const SecureSumWords = Schema.Struct({
   colluders: withDefault(count(0), 0).annotateKey(about('How many workers of a group may give all their secrets to the aggregators.')),
   neighbours: Schema.optionalKey(count(2)).annotateKey(about('Of secagg+: with how many others a worker shares masks; an even number.')),
   groups: withDefault(count(1), 1).annotateKey(about('How many separate sums a round has, for a robust rule to compare.')),
+  stepTimeout: withDefault(DurationUs, '2s').annotateKey(
+    about('After how long without any answer a step goes on without the missing ones.'),
+  ),
 });
 
 export type SecureSumOptions = typeof SecureSumWords.Type & { readonly threshold: number };
@@ -35,7 +38,9 @@ function neighboursFor({ neighbours, colluders }: typeof SecureSumWords.Type, si
   const chosen = neighbours ?? least + 2 * (32 - Math.clz32(size));
   if (chosen % 2 === 1) refuse('neighbours', `a worker has as many neighbours on its left as on its right: use ${chosen + 1}`);
   if (chosen < least) {
-    refuse('neighbours', `${colluders} colluders could fill one side of ${chosen} neighbours: use at least 2 × (${colluders} + 1) = ${least}`);
+    refuse(
+      'neighbours', `${colluders} colluders could fill one side of ${chosen} neighbours: use at least 2 × (${colluders} + 1) = ${least}`,
+    );
   }
   if (chosen >= holdersMax) refuse('neighbours', `${chosen} neighbours are too many: use at most ${holdersMax - 1}, or more groups`);
   return chosen;
@@ -51,8 +56,11 @@ export function prepareSecureSum(words: typeof SecureSumWords.Type, clients: num
   if (most > clientsMax) refuse('protocol', `a secure sum takes at most ${clientsMax} workers, not ${most}: select fewer for a round`);
   if (size < colluders + 2) {
     const key = groups > 1 ? 'groups' : 'colluders';
-    refuse(key, `a sum of ${size} with ${colluders} colluders hides nothing, since it needs 2 honest workers: use more workers or fewer ${key}`);
+    refuse(
+      key, `a sum of ${size} with ${colluders} colluders hides nothing, since it needs 2 honest workers: use more workers or fewer ${key}`,
+    );
   }
+  if (words.stepTimeout === 0) refuse('stepTimeout', 'no worker can answer in no time: 2s is usual');
   const least = safeThreshold(size, colluders);
   const { threshold = least } = words;
   if (threshold < least) {
@@ -61,7 +69,11 @@ export function prepareSecureSum(words: typeof SecureSumWords.Type, clients: num
   }
   if (threshold > size) refuse('threshold', `a sum of ${size} workers never reaches a threshold of ${threshold}: use ${least} to ${size}`);
   if (protocol === 'secagg+') return { ...words, threshold, neighbours: neighboursFor(words, size) };
-  if (words.neighbours !== undefined) refuse('neighbours', `in ${protocol} all workers are neighbours: remove it, or use protocol: secagg+`);
-  if (largest > holdersMax) refuse('protocol', `${protocol} takes ${holdersMax} workers in a group, not ${largest}: use secagg+ or more groups`);
+  if (words.neighbours !== undefined) {
+    refuse('neighbours', `in ${protocol} all workers are neighbours: remove it, or use protocol: secagg+`);
+  }
+  if (largest > holdersMax) {
+    refuse('protocol', `${protocol} takes ${holdersMax} workers in a group, not ${largest}: use secagg+ or more groups`);
+  }
   return { ...words, threshold };
 }

@@ -2,11 +2,18 @@
 import { childKey, drawUniform, numberedKey, seedKey } from '../../kernel/draws.ts';
 import { compareText } from '../../kernel/ids.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { safeThreshold } from './options.ts';
+import { holdersMax, safeThreshold } from './options.ts';
 import type { SecureSumOptions } from './options.ts';
 
 /** A client masks one vector in a round, in one of its attempts. A vector has `length` little-endian words of 64 bits. */
-export type Sum = { readonly round: number; readonly attempt: number; readonly clients: readonly NodeId[]; readonly length: number };
+export type Sum = {
+  readonly round: number;
+  readonly attempt: number;
+  readonly clients: readonly NodeId[];
+  readonly length: number;
+  /** What the vectors are computed from. Clients that are told different things here cannot be in one sum. */
+  readonly about: { readonly [name: string]: string | number };
+};
 
 export type Group = {
   /** In the order of the ring. A member's index is its *seat*. */
@@ -22,7 +29,7 @@ export type Group = {
 };
 
 /** Neither the attempt nor the order of `clients` has a part in the result. */
-export function groupsOf(options: SecureSumOptions, { round, clients, length }: Omit<Sum, 'attempt'>): Group[] {
+export function groupsOf(options: SecureSumOptions, { round, clients, length }: Pick<Sum, 'round' | 'clients' | 'length'>): Group[] {
   const { groups, colluders, neighbours = Infinity } = options;
   const key = numberedKey(seedKey(0, 0), round >>> 0);
   const ring = [...new Set(clients)].map((client) => ({ client, rank: drawUniform(childKey(key, client), 0) }))
@@ -54,6 +61,7 @@ export function isQuorum(group: Group, seats: readonly number[]): boolean {
   const { members, threshold, reach, colluders, sharesNeeded } = group;
   const present = new Set(seats);
   const countIn = (some: readonly number[]): number => some.filter((seat) => present.has(seat)).length;
+  if (reach === null && members.length > holdersMax) return false;
   return present.size >= threshold && (reach === null || members.every((_, seat) => {
     const holders = holdersOf(group, seat);
     return countIn(holders) >= sharesNeeded && countIn(holders.slice(0, reach)) > colluders;

@@ -8,9 +8,12 @@ import * as Schema from 'effect/Schema';
 import type { BlobRef } from '../../kernel/blobs.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { decodeDataset } from '../../ml/data/dataset.ts';
+import { quadraticSamplesPerWorker } from '../../ml/models/quadratic.ts';
 import type { AggregationRule } from '../../ml/rules/aggregation-rule.ts';
 import { SectionRefused } from '../define.ts';
 import type { PrepareInput, SectionDefinition } from '../define.ts';
+import { isPrivate, preparePrivate, privateAdvice, privateWords, sumsSecurely, whyUndeployable } from '../private-training/options.ts';
+import type { PrivateOptions } from '../private-training/options.ts';
 import { DurationUs, DurationUsOrOff, Off, Share, withDefault } from '../quantities.ts';
 import { workersMax } from '../round-commit/sizes.ts';
 import { aggregationAdvice, aggregationModules, aggregationWords, prepareAggregation, refuseUnservable, ruleOf } from './aggregation.ts';
@@ -24,7 +27,7 @@ import { withoutResumedWorkers } from './resumed.ts';
 import type { ResumeOptions } from './resumed.ts';
 import { modelModules } from './model.ts';
 import { quorumOf } from './rules.ts';
-import { prepareStrategy, strategyAdvice, StrategyFiles, strategyModules, strategyWords } from './strategy.ts';
+import { prepareStrategy, strategyAdvice, StrategyFiles, strategyModules, strategyWords, vectorsOfUpdate } from './strategy.ts';
 import type { StrategyOptions } from './strategy.ts';
 import { trainerProgram, trainerWords } from './trainer.ts';
 
@@ -48,6 +51,7 @@ const TrainingWords = Schema.Struct({
   batch: withDefault(integer(1, 65_536), 32).annotateKey(about('Samples of one step.')),
   momentum: withDefault(number(0, 1), 0.9).annotateKey(about('Momentum, reset each round.')),
   ...strategyWords,
+  ...privateWords,
   heartbeatEvery: withDefault(DurationUsOrOff, '1s').annotateKey(about('How often a worker says that it lives.')),
   suspectAt: withDefault(Schema.Union([number(0.1, 1_000), Off]), 8)
     .annotateKey(about('How unlikely a silence must be, as the power of ten φ, before a node is not waited for.')),
@@ -61,8 +65,8 @@ const TrainingWords = Schema.Struct({
 type Words = typeof TrainingWords.Type;
 
 /** `config.training` of every role that speaks the protocol. */
-export type TrainingOptions = Omit<Words, keyof LearningOptions | 'aggregate' | 'strategy' | 'selection'>
-  & LearningOptions & StrategyOptions & ParticipationOptions & ResumeOptions & { readonly aggregate: AggregationRule };
+export type TrainingOptions = Omit<Words, keyof LearningOptions | keyof PrivateOptions | 'aggregate' | 'strategy' | 'selection'>
+  & LearningOptions & StrategyOptions & ParticipationOptions & ResumeOptions & PrivateOptions & { readonly aggregate: AggregationRule };
 
 /** Whether workers send `metrics` with their updates. */
 export const selectionNeedsMetrics = ({ selection }: TrainingOptions): boolean => selection?.by === 'oort';
@@ -113,10 +117,21 @@ function prepareTraining(section: ValueMap, input: PrepareInput): ValueMap {
   const learning = { aggregate: ruleOf(words), ...prepareLearning(words, { ...input, write }) };
   const samplesIn = (data: BlobRef): number => decodeDataset(written.get(data.blob)!, 'training set').labels.length;
   const read = ({ blob }: BlobRef): Uint8Array => written.get(blob)!;
-  const updates = workersPerRound(words, input.counts['worker'] ?? 0);
-  learning.aggregate = prepareAggregation(words, { ...words, ...learning }, updates, { ...input, read });
-  return { ...section, ...learning, ...prepareStrategy(words, learning, input, samplesIn), ...prepareParticipation(words, input) };
+  const workers = input.counts['worker'] ?? 0;
+  // Aggregators do not know how many rows a worker's owner enrolled, so all such workers weigh the same.
+  if (words.consent?.rows === 'enrolled') learning.samplesEach = 1;
+  const strategy = prepareStrategy(words, learning, input, samplesIn);
+  const secrecy = isPrivate({ training: section }) && preparePrivate(words, {
+    ...learning, workers, vectors: vectorsOfUpdate(strategy),
+    rowsPerWorker: learning.train === null ? quadraticSamplesPerWorker : samplesIn(learning.train) / workers,
+  });
+  learning.aggregate = prepareAggregation(words, { ...words, ...learning }, updatesPerRound(words, workers), { ...input, read });
+  return { ...section, ...learning, ...strategy, ...prepareParticipation(words, input), ...secrecy };
 }
+
+/** How many updates the rule gets. Behind masks, each is the mean of a group. */
+const updatesPerRound = (words: Words, workers: number): number =>
+  (sumsSecurely(words) ? (words.secureAggregation?.groups ?? 1) : workersPerRound(words, workers));
 
 export const trainingSection: SectionDefinition = {
   key: 'training',
@@ -133,6 +148,8 @@ export const trainingSection: SectionDefinition = {
   advise: (section, counts) => {
     const words = section as unknown as Words;
     const perRound = workersPerRound(words, counts['worker'] ?? 0);
-    return [...learningAdvice(words), ...tableAdvice(words), ...strategyAdvice(words), ...aggregationAdvice(words, perRound)];
+    const ofRule = aggregationAdvice(words, perRound);
+    return [...learningAdvice(words), ...tableAdvice(words), ...strategyAdvice(words), ...ofRule, ...privateAdvice(words)];
   },
+  undeployable: (section) => whyUndeployable(section as unknown as Words),
 };

@@ -96,7 +96,7 @@ export function prepareStrategy(
     stateVectors: (definition.serverState?.length ?? 0) + (learning.aggregate.name === 'mean' ? 0 : 1),
     personal: personalOf(name, definition, words.personal ?? [], model),
     averagePersonal: words.averagePersonal ?? false,
-    samples: train === null ? samplesEach * (input.counts['worker'] ?? 1) : samplesIn(train),
+    samples: train === null || 'samplesEach' in learning ? samplesEach * (input.counts['worker'] ?? 1) : samplesIn(train),
   };
   const vectors = Math.max(strategy.updateVectors, strategy.stateVectors, definition.workerState?.length ?? 0);
   if (4 * vectors * parameterCount(model) > limits.blobBytesMax) {

@@ -14,6 +14,7 @@ import { notesKey } from '../../../kernel/notes.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { Weakening } from '../../../ml/attacks/forge.ts';
 import type { AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
+import { sumsSecurely } from '../../../protocols/private-training/options.ts';
 import type { TrainingOptions } from '../../../protocols/training/options.ts';
 import { workersPerRound } from '../../../protocols/training/participation.ts';
 import { defineAdversary, ownPrefix } from '../../adversaries/define.ts';
@@ -72,7 +73,9 @@ export function forging(forgery: Forgery): AdversaryDefinition {
     overhears: readsHonest ? ['UpdateSubmitted'] : [],
     copies: 1,
     reads: readsHonest ? { ...reads, patience: 1_000_000 } : reads,
-    ...(refuses && { refuses }),
+    refuses: (sections, wrapped) => (readsHonest && sumsSecurely(sections['training'] ?? {})
+      ? `${name} forges from honest updates, and masks hide them: use an adversary that needs only its own, such as sign-flip`
+      : refuses?.(sections, wrapped)),
     start: (start) => firstMemory(forgery, start),
     speak(memory, command) {
       const training = trainingOf(command);

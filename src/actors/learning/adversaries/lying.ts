@@ -2,10 +2,13 @@
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { InputEvent } from '../../../kernel/contract.ts';
+import { trainPrivatelyTask } from '../../../protocols/private-training/tasks.ts';
 import type { IssuedCommand } from '../../define.ts';
 import { changedResult } from '../../adversaries/define.ts';
 
 export const trainTask = 'learning/train';
+
+const isTraining = (task: Value | undefined): boolean => task === trainTask || task === trainPrivatelyTask.name;
 
 /** The training that a worker has asked for. */
 export type Training = {
@@ -19,14 +22,14 @@ export type Training = {
 
 /** The training that a command asks for; undefined for any other command. */
 export function trainingOf(command: IssuedCommand): Training | undefined {
-  if (command.type !== 'compute' || command.task !== trainTask) return undefined;
+  if (command.type !== 'compute' || !isTraining(command.task)) return undefined;
   const { round, model, seed, worker } = command.input as unknown as Training;
   return { key: command.key, round, model, seed, worker };
 }
 
 /** Whether the event is the result of the worker's latest training task. The worker ignores older results. */
 export function isTrained(event: InputEvent, training: Training | null): boolean {
-  return event.type === 'computed' && event['task'] === trainTask && event['key'] === training?.key;
+  return event.type === 'computed' && isTraining(event['task']) && event['key'] === training?.key;
 }
 
 /** The update of such an event. */

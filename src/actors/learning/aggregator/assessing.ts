@@ -4,6 +4,7 @@
  */
 import { present } from '../../../kernel/assert.ts';
 import type { Value } from '../../../kernel/codec.ts';
+import { nextClip } from '../../../ml/privacy/adaptive-clipping.ts';
 import type { Trial } from '../../../ml/selection/oort.ts';
 import { defined } from '../../../protocols/round-commit/carried.ts';
 import type { RoundFindings } from '../../../protocols/round-commit/messages.ts';
@@ -14,7 +15,7 @@ import type { Evaluation } from '../../../protocols/training/early-stopping.ts';
 import { selectionNeedsMetrics } from '../../../protocols/training/options.ts';
 import { compute, record, send } from '../../define.ts';
 import { waitedUsOf } from './cohort.ts';
-import { patch, step } from './context.ts';
+import { clipOf, patch, step } from './context.ts';
 import type { AggregatorContext, Draft, Merged, Step } from './context.ts';
 
 export const evaluateTask = 'learning/evaluate';
@@ -38,9 +39,10 @@ export const assessmentIsDue = ({ context, event }: Step): boolean => {
 export const assess = step((draft, event) => {
   if (event.type !== 'computed') return;
   const { ledger, options: { model, test, seed } } = draft.context;
-  const { key, parts } = present(draft.context.merging, 'the merge that is assessed');
+  const merging = present(draft.context.merging, 'the merge that is assessed');
+  const { key, parts } = merging;
   const merged = mergedWith(draft.context, event.result);
-  patch(draft, { merging: { key, parts, merged } });
+  patch(draft, { merging: { ...merging, merged } });
   if (!lacksHistory(draft.context, merged)) {
     return void draft.commands.push(compute(evaluateTask, key, { model, weights: merged.weights, test, seed }));
   }
@@ -52,8 +54,10 @@ export const assess = step((draft, event) => {
 });
 
 /** The fields of a `roundClosed` command for results other than the model. */
-export function findingsOf({ options, ledger }: AggregatorContext, { state, broadcast, history, accuracy, loss }: Merged): RoundFindings {
-  const named = defined({ state: state?.blob, broadcast: broadcast?.blob, history });
+export function findingsOf(context: AggregatorContext, { state, broadcast, history, accuracy, loss, unclipped }: Merged): RoundFindings {
+  const { options, ledger } = context;
+  const clip = unclipped === undefined ? undefined : nextClip(clipOf(context)!, unclipped, options.privacy!.adaptiveClip!);
+  const named = defined({ state: state?.blob, broadcast: broadcast?.blob, history, clip });
   if (options.earlyStopping === undefined) return named;
   if (accuracy === undefined || loss === undefined) return { ...named, ...defined({ best: ledger.carried?.best }) };
   const evaluation = { accuracy, loss };

@@ -40,6 +40,10 @@ import {
 import {
   drawFoundWorkers, isDraw, noteFruitlessDraw, proposeSelection, replacementsAreDue, select, selectionIsDue,
 } from './selecting.ts';
+import {
+  beginSum, isAwaitedAnswer, noteLateAnswer, nothingIsSummed, overdueSumIsDue, sumIsDue, sumIsProposed, sumIsUnmasked, takeAnswer,
+  takeProgress, timeOutStep,
+} from './summing.ts';
 import { beginVerifying, failVerification, isVerification, hasEntryToVerify, nothingIsVerified, takeVerification } from './verifying.ts';
 import { lookAround, watchEveryUs } from './watching.ts';
 
@@ -58,6 +62,7 @@ export function aggregatorSetup() {
       roundIsComplete, requestIsAnswered, isMerge, mergeAddsUp, nothingIsProposed, stopIsAsked,
       isEvaluation, evaluationIsDue, lastIsEvaluated,
       selectionIsDue, replacementsAreDue, isDraw, drawFoundWorkers, assessmentIsDue, onlyEvaluationFailed,
+      sumIsDue, overdueSumIsDue, isAwaitedAnswer, sumIsUnmasked, sumIsProposed, nothingIsSummed,
     },
     delays: {
       ...presenceDelays,
@@ -72,6 +77,7 @@ export function aggregatorSetup() {
       watchEvery: ({ context }) => watchEveryUs(context) / 1_000,
       requestAgain: ({ context, event }) =>
         perhapsSooner(retryDelayMs(context.options.retryAfter, context.requests, event.dice), event.dice, 'part requested again early'),
+      stepTimeout: ({ context }) => periodMs(context.options.secureAggregation?.stepTimeout ?? null),
       selectAgain: () => selectAgainMs,
       computeAgain: ({ context, event }) => retryDelayMs(context.options.retryAfter, 1, event.dice),
       saveAgain: ({ context, event }) => retryDelayMs(context.options.retryAfter, context.failedSaves, event.dice),
@@ -85,6 +91,7 @@ export function aggregatorSetup() {
       noteFollower, welcomeFollower, sendToLeader, tellStarted, evaluate, reportRound, tellAllFinished, tellFinished,
       tellAllStopped, tellStopped, noteStop, noteFailure, noteWrongMerge,
       select, proposeSelection, noteFruitlessDraw, assess,
+      beginSum, takeAnswer, noteLateAnswer, takeProgress, timeOutStep,
     },
   });
 }
@@ -161,6 +168,8 @@ const next = [
   { target: 'dormant' },
 ] as const;
 
+const awaitedAnswer = { guard: 'isAwaitedAnswer', target: 'summingSecurely', reenter: true, actions: 'takeAnswer' } as const;
+
 const leading = {
   /** Waits until its whole log is committed: only then does a leader know what earlier terms committed (§8). */
   settling: { on: notedUntilBegun, always: { guard: 'isSettled', target: 'choosing' } },
@@ -196,6 +205,7 @@ const leading = {
     on: welcome,
     always: [
       { guard: 'stopIsAsked', target: 'stopping' },
+      { guard: 'sumIsDue', target: 'summingSecurely', actions: 'beginSum' },
       { guard: 'roundIsComplete', target: 'merging' },
       { guard: 'selectionIsDue', target: 'selecting' },
     ],
@@ -206,6 +216,7 @@ const leading = {
     on: welcome,
     always: [
       { guard: 'stopIsAsked', target: 'stopping' },
+      { guard: 'overdueSumIsDue', target: 'summingSecurely', actions: 'beginSum' },
       { guard: 'roundIsComplete', target: 'merging' },
       { guard: 'requestIsAnswered', target: 'merging' },
       { guard: 'replacementsAreDue', target: 'selecting' },
@@ -222,6 +233,23 @@ const leading = {
       ],
       computeFailed: { guard: 'isDraw', target: 'givingUp', actions: 'noteFailure' },
     },
+  },
+  /** Exchanges keys before a round, or unmasks its sum. Each answer restarts the time-out. */
+  summingSecurely: {
+    on: {
+      ...welcome,
+      SumAnswered: awaitedAnswer,
+      SumDeclined: awaitedAnswer,
+      vaultDone: { actions: 'takeProgress' },
+      vaultRefused: { actions: 'takeProgress' },
+    },
+    always: [
+      { guard: 'stopIsAsked', target: 'stopping' },
+      { guard: 'sumIsUnmasked', target: 'merging' },
+      { guard: 'sumIsProposed', target: 'replicating' },
+      { guard: 'nothingIsSummed', target: 'lackingWorkers' },
+    ],
+    after: { stepTimeout: { target: 'summingSecurely', reenter: true, actions: 'timeOutStep' } },
   },
   /** No more workers can be selected now: some may become available, or missing ones may still deliver. */
   lackingWorkers: { on: welcome, after: { selectAgain: 'collecting' } },
@@ -297,6 +325,8 @@ export function aggregatorChart() {
       UpdatesRequested: { actions: 'giveUpdates' },
       UpdatesSent: { actions: 'takeUpdates' },
       RemovalRequested: { actions: 'takeRemoval' },
+      SumAnswered: { actions: 'noteLateAnswer' },
+      SumDeclined: { actions: 'noteLateAnswer' },
       linkDown: { actions: 'noteLostLink' },
       sendRefused: { actions: 'noteLostLink' },
       saved: { guard: 'isCommitteeSave', actions: 'takeSave' },
@@ -328,7 +358,7 @@ interface Regions {
 /** States of a leader whose training has its first model. */
 const onceBegun: ReadonlySet<string> = new Set([
   'gathering', 'shorthanded', 'admitting', 'collecting', 'overdue', 'merging', 'replicating', 'evaluatingLast', 'finished',
-  'selecting', 'lackingWorkers',
+  'selecting', 'lackingWorkers', 'summingSecurely',
 ]);
 /** States of a leader before its training has one. */
 const untilBegun: ReadonlySet<string> = new Set(['dormant', 'initializing', 'beginning']);

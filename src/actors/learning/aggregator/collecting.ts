@@ -9,6 +9,7 @@ import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { assert, present } from '../../../kernel/assert.ts';
 import { deviceFailed } from '../../../kernel/tasks.ts';
+import { addMaskedTask } from '../../../protocols/private-training/tasks.ts';
 import type { CountedUpdate } from '../../../protocols/round-commit/messages.ts';
 import { countedLists } from '../../../protocols/round-commit/worker-lists.ts';
 import type { UpdateSubmitted } from '../../../protocols/training/messages.ts';
@@ -24,7 +25,7 @@ import { compute, record, reject, send } from '../../define.ts';
 import { rowOf, withRow } from '../roster.ts';
 import { awaitsAny, countsAllTaken, hasUpdate } from './attendance.ts';
 import { knowsCohort, waitedUsOf } from './cohort.ts';
-import { isLarge, isOver, leads, patch, step, updateBytesOf } from './context.ts';
+import { isLarge, isOver, leads, needsEachUpdate, patch, step, updateBytesOf } from './context.ts';
 import type { AggregatorContext, Draft, Step, Summed } from './context.ts';
 import { knowing } from './dividing.ts';
 import { hold } from './exchanging.ts';
@@ -71,7 +72,7 @@ function takeInto(draft: Draft, row: ServedWorker, message: UpdateSubmitted, fra
   const taken = { update: sent, samples, frame };
   const isRated = selectionNeedsMetrics(draft.context.options);
   update(draft, { ...row, update: isRated ? withUtility(draft, row, taken, metrics?.lossRms) : taken });
-  if (draft.context.options.aggregate.name !== 'mean') hold(draft, draft.context.openRound, sent);
+  if (needsEachUpdate(draft.context)) hold(draft, draft.context.openRound, sent);
   draft.commands.push(record('update-counted', { round: draft.context.openRound, worker: row.node, samples, update: sent.blob }));
 }
 
@@ -117,6 +118,10 @@ export const makePart = step((draft) => {
     .filter(hasUpdate)
     .map(({ node, update: taken }) => ({ worker: node, update: taken.update, samples: taken.samples }));
   if (updates.length === 0) return offer(draft, { sum: null, samples: 0, fingerprint: 0, counted: [], refused: [] });
+  if (options.secureAggregation !== undefined) {
+    const transcript = present(context.ledger.selection?.sum, 'the transcript of a secure sum');
+    return void draft.commands.push(compute(addMaskedTask.name, making.key, { options: options.secureAggregation, transcript, updates }));
+  }
   const task = options.aggregate.name === 'mean' ? sumTask : inspectTask;
   draft.commands.push(compute(task, making.key, { model: options.model, seed: options.seed, round, updates, ...updateFields(options) }));
 });

@@ -11,17 +11,22 @@ import type { StartInput } from '../../../kernel/contract.ts';
 import type { Dice } from '../../../kernel/draws.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
+import { leastUpdates } from '../../../ml/rules/aggregation-rule.ts';
 import type { MembershipMessage } from '../../../protocols/membership/messages.ts';
 import type { Pulse } from '../../../protocols/membership/suspicion.ts';
+import type { UnmaskedTotal } from '../../../protocols/private-training/leader-acts.ts';
 import type { ServerState } from '../../../protocols/round-commit/carried.ts';
 import type { Outcome, RoundCommitState } from '../../../protocols/round-commit/committee.ts';
 import { firstMember } from '../../../protocols/round-commit/committee.ts';
 import { firstLedger } from '../../../protocols/round-commit/ledger.ts';
-import type { CheckpointState, RoundCommitMessage } from '../../../protocols/round-commit/messages.ts';
+import type { CheckpointState, Evidence, RoundCommitMessage } from '../../../protocols/round-commit/messages.ts';
 import { committeeOptionsOf } from '../../../protocols/round-commit/options.ts';
 import type { CommitteeOptions } from '../../../protocols/round-commit/options.ts';
 import { listsAreBlobs } from '../../../protocols/round-commit/sizes.ts';
+import type { SecureSumMessage } from '../../../protocols/secure-sum/messages.ts';
+import type { Bodies, Serving } from '../../../protocols/secure-sum/server.ts';
 import type { SignedFrame } from '../../../protocols/signed-frames.ts';
+import { maskedBytesOf } from '../../../protocols/training/blob-sizes.ts';
 import type { TrainingMessage } from '../../../protocols/training/messages.ts';
 import { declaredCount, trainingOptionsOf } from '../../../protocols/training/options.ts';
 import type { TrainingOptions } from '../../../protocols/training/options.ts';
@@ -62,6 +67,22 @@ export type Merged = ServerState & {
   readonly accuracy?: number;
   readonly loss?: number;
   readonly history?: BlobRef;
+  readonly unclipped?: number;
+};
+/** A leader's secure sum (summing.ts). */
+export type Summing = {
+  /** The parts that are being unmasked, and their totals once they are. */
+  readonly parts: readonly OfferedPart[];
+  readonly totals?: readonly UnmaskedTotal[];
+  /** The number of workers of which the quorum is a share. */
+  readonly invited: number;
+  /** The step under way, with its answers and requests; null before the first. */
+  readonly serving: Serving | null;
+  readonly answers: Bodies;
+  readonly declined: { readonly [worker: NodeId]: string };
+  readonly unsent: readonly NodeId[];
+  readonly inFlight: readonly NodeId[];
+  readonly tries: number;
 };
 export type DrawOfRound = { readonly round: number; readonly draw: number };
 /** A draw that a leader began, and how often it had requested parts of that round by then. */
@@ -144,6 +165,10 @@ export interface AggregatorContext extends WithPresence {
 
   // As the leader.
   readonly drawing?: Drawing;
+  /** Only with secure sums: the one under way, the workers that sent no keys for the last one, and how many failed in a row. */
+  readonly summing?: Summing | null;
+  readonly absent?: readonly NodeId[];
+  readonly failedSums?: number;
   readonly applicants: Roster<Applicant>;
   readonly watched: Roster<WatchedMember>;
   readonly parts: Roster<OfferedPart>;
@@ -151,7 +176,13 @@ export interface AggregatorContext extends WithPresence {
   readonly requests: number;
   readonly overdue: boolean;
   /** The parts whose merge is under way; null while none is. */
-  readonly merging: { readonly key: string; readonly parts: readonly OfferedPart[]; readonly merged?: Merged } | null;
+  readonly merging: {
+    readonly key: string;
+    readonly parts: readonly OfferedPart[];
+    readonly merged?: Merged;
+    /** Of a secure sum, whose evidence does not follow from the parts. */
+    readonly evidence?: Evidence;
+  } | null;
   /** Clients that want to hear of rounds and of the end. */
   readonly followers: readonly NodeId[];
   readonly evaluating: number;
@@ -165,7 +196,7 @@ export interface AggregatorContext extends WithPresence {
 }
 
 export type AggregatorEvent = RoleEvent<
-  MembershipMessage | TrainingMessage | RoundCommitMessage | WorkSharingMessage,
+  MembershipMessage | TrainingMessage | RoundCommitMessage | WorkSharingMessage | SecureSumMessage,
   Leaving
 >;
 export type Step = { readonly context: AggregatorContext; readonly event: AggregatorEvent };
@@ -224,7 +255,17 @@ export const isLarge = ({ declaredWorkers }: AggregatorContext): boolean => list
 export const hasAllRounds = ({ ledger, options }: AggregatorContext): boolean =>
   ledger.round >= options.rounds || ledger.earlyEnd !== undefined;
 /** The length of a well-formed update; 0 before the training has begun. */
-export const updateBytesOf = ({ ledger, options }: AggregatorContext): number => (ledger.model?.bytes ?? 0) * vectorsOfUpdate(options);
+export const updateBytesOf = ({ ledger, options }: AggregatorContext): number =>
+  (options.secureAggregation === undefined ? (ledger.model?.bytes ?? 0) * vectorsOfUpdate(options) : maskedBytesOf(options));
+/** Whether members exchange single updates, because the rule compares them. */
+export const needsEachUpdate = ({ options }: AggregatorContext): boolean =>
+  options.aggregate.name !== 'mean' && options.secureAggregation === undefined;
+/** With fewer workers, too few groups of a secure sum reach their threshold; 0 without secure sums. */
+export const fewestMasked = ({ options: { secureAggregation, aggregate } }: AggregatorContext): number =>
+  (secureAggregation === undefined ? 0 : secureAggregation.threshold * leastUpdates(aggregate));
+/** The clipping norm of the open round under DP-FedAvg. */
+export const clipOf = ({ options: { privacy }, ledger }: AggregatorContext): number | undefined =>
+  (privacy?.mechanism === 'dp-fedavg' ? ((privacy.adaptiveClip && ledger.carried?.clip) ?? privacy.clip) : undefined);
 /** Whether the end of the training is committed. */
 export const isOver = (context: AggregatorContext): boolean => context.ledger.stopReason !== null || hasAllRounds(context);
 

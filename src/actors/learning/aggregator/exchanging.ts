@@ -15,7 +15,7 @@ import { updatesPerAnswerMax } from '../../../protocols/work-sharing/messages.ts
 import { partsNow } from '../../../protocols/work-sharing/rules.ts';
 import { reject, send } from '../../define.ts';
 import { rowOf, withoutRow, withRow } from '../roster.ts';
-import { leads, patch, step, updateBytesOf } from './context.ts';
+import { leads, needsEachUpdate, patch, step, updateBytesOf } from './context.ts';
 import type { AggregatorContext, Draft, Fetch } from './context.ts';
 import { serverOf } from './dividing.ts';
 
@@ -58,7 +58,7 @@ function wantedUpdates(context: AggregatorContext): readonly Wanted[] {
   const isLacking = ({ digest }: CountedUpdate): boolean => !byDigest(held).has(digest);
   const { term, bulletin } = agreement;
   const now = { term, version: bulletin.version, round: context.ledger.round + 1, serving: bulletin.serving };
-  const offered = leads(context) && context.options.aggregate.name !== 'mean' ? partsNow(parts.rows, now) : [];
+  const offered = leads(context) && needsEachUpdate(context) ? partsNow(parts.rows, now) : [];
   const ofParts = offered.flatMap(({ node, round, counted }) =>
     counted.filter(isLacking).map(({ digest }) => ({ round, digest, peers: [node] })));
   const entry = toVerify(agreement);
@@ -80,7 +80,7 @@ function updatesPerRequest({ context, dice }: Draft): number {
 
 /** Requests missing updates from peers that have no request pending. */
 export function fetchUpdates(draft: Draft): void {
-  if (draft.context.options.aggregate.name === 'mean' && toVerify(draft.context.agreement)?.evidence?.kind !== 'updates') return;
+  if (!needsEachUpdate(draft.context) && toVerify(draft.context.agreement)?.evidence?.kind !== 'updates') return;
   for (const { round, digest, peers } of wantedUpdates(draft.context)) {
     const { fetches, lacking } = draft.context;
     if (fetches.rows.some(({ digests }) => digests.includes(digest))) continue;

@@ -33,6 +33,7 @@ export function beginLeading(draft: Draft): void {
 /** Discards the leader's state on stepping down; the next leader collects it again. */
 export function endLeading(draft: Draft): void {
   patch(draft, { watched: rosterOf<WatchedMember>([]), parts: rosterOf<OfferedPart>([]), merging: null, overdue: false });
+  if (draft.context.summing !== undefined) patch(draft, { summing: null });
 }
 
 /** After a round is committed: returned members serve again, and its parts are dropped. Early parts of the next round are kept. */

@@ -10,6 +10,7 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/tasks.ts';
 import { combineFingerprints } from '../../../ml/merging/fingerprint.ts';
 import { refusalOf } from '../../../ml/rules/aggregation-rule.ts';
+import { mergeTotalsTask } from '../../../protocols/private-training/tasks.ts';
 import { defined } from '../../../protocols/round-commit/carried.ts';
 import { countTakingPart, quorumBaseOf } from '../../../protocols/round-commit/ledger.ts';
 import type { Continuation, Evidence, WeightedUpdate } from '../../../protocols/round-commit/messages.ts';
@@ -19,14 +20,14 @@ import { compute, record, reject, send } from '../../define.ts';
 import { withRow } from '../roster.ts';
 import { isProposed, proposeCommand } from './agreement.ts';
 import { evaluateTask, findingsOf, mergedWith } from './assessing.ts';
-import { hasAllRounds, isOver, leads, patch, seat, step } from './context.ts';
-import type { AggregatorContext, Merged, OfferedPart, Step } from './context.ts';
+import { clipOf, fewestMasked, hasAllRounds, isOver, leads, needsEachUpdate, patch, seat, step } from './context.ts';
+import type { AggregatorContext, Merged, OfferedPart, Step, Summing } from './context.ts';
 import { fetchUpdates, heldUpdates } from './exchanging.ts';
 import { noteFailedWorkers } from './failures.ts';
 import { enoughApplied } from './joining.ts';
 import { offeredParts, timeOf } from './leadership.ts';
 import { isUnread, readParts } from './listing.ts';
-import { firstWeightsTask, mergeTask } from './verifying.ts';
+import { firstWeightsTask, mergeTask, totalsFields } from './verifying.ts';
 import { compareClaims } from './removing.ts';
 
 export const mergeSumsTask = 'learning/merge-sums';
@@ -94,8 +95,10 @@ const updatesIn = ({ counted }: OfferedPart): readonly { readonly worker: NodeId
 export const countedIn = (parts: readonly OfferedPart[]): number => parts.reduce((sum, part) => sum + part.counted.length, 0);
 
 /** Whether the parts hold a quorum of the workers that were asked, and enough updates for the aggregation rule. */
-export function makeQuorum({ ledger, options }: AggregatorContext, parts: readonly OfferedPart[]): boolean {
+export function makeQuorum(context: AggregatorContext, parts: readonly OfferedPart[]): boolean {
+  const { ledger, options } = context;
   const counted = countedIn(parts);
+  if (counted < fewestMasked(context)) return false;
   return hasQuorum(counted, quorumBaseOf(ledger), options.quorum) && refusalOf(options.aggregate, counted) === undefined;
 }
 
@@ -107,7 +110,7 @@ function updatesOf(context: AggregatorContext, parts: readonly OfferedPart[]): r
 /** Whether these parts can be merged now. */
 function canMerge(context: AggregatorContext, parts: readonly OfferedPart[]): boolean {
   if (parts.some(isUnread)) return false;
-  return makeQuorum(context, parts) && (context.options.aggregate.name === 'mean' || updatesOf(context, parts) !== undefined);
+  return makeQuorum(context, parts) && (!needsEachUpdate(context) || updatesOf(context, parts) !== undefined);
 }
 
 /** Whether every serving member has offered a complete part, and together they are enough. */
@@ -161,7 +164,8 @@ export const requestParts = step((draft) => {
 export const merge = step((draft) => {
   const { context } = draft;
   const { options, ledger } = context;
-  const parts = offeredParts(context);
+  const totals = context.summing?.totals;
+  const parts = totals === undefined ? offeredParts(context) : unmaskedParts(context.summing!);
   const round = ledger.round + 1;
   const attempts = context.attempts + 1;
   const weights = present(ledger.model, 'the model before a merge');
@@ -169,7 +173,12 @@ export const merge = step((draft) => {
   const key = mergeKey(round, attempts);
   patch(draft, { attempts, merging: { key, parts } });
   draft.commands.push(record('round-merging', { round, parts: parts.length }));
-  if (options.aggregate.name === 'mean') {
+  if (totals !== undefined) {
+    const evidence = { kind: 'totals', totals: totals.map(({ total }) => total), ...defined({ clip: clipOf(context) }) } as const;
+    patch(draft, { summing: null, merging: { key, parts, evidence } });
+    const input = { ...common, before: ledger.modelBefore, rule: options.aggregate, ...totalsFields(context, evidence) };
+    draft.commands.push(compute(mergeTotalsTask.name, key, input));
+  } else if (options.aggregate.name === 'mean') {
     const sums = parts.flatMap(({ node, sum, samples }) => (sum === null ? [] : [{ member: node, sum, samples }]));
     draft.commands.push(compute(mergeSumsTask, key, { ...common, seed: options.seed, round, parts: sums }));
   } else {
@@ -178,6 +187,15 @@ export const merge = step((draft) => {
   }
 });
 
+/** The parts without the updates of groups that stayed masked. */
+function unmaskedParts({ parts, totals = [] }: Summing): readonly OfferedPart[] {
+  const unmasked = new Set(totals.flatMap(({ survivors }) => survivors));
+  return parts.map((part) => {
+    const counted = part.counted.filter(({ worker }) => unmasked.has(worker));
+    return { ...part, counted, complete: part.complete && counted.length === part.counted.length };
+  });
+}
+
 const mergeKey = (round: number, attempts: number): string => `round-${round}-${attempts}`;
 
 export const isMerge = ({ context, event }: Step): boolean =>
@@ -185,21 +203,23 @@ export const isMerge = ({ context, event }: Step): boolean =>
 
 /** The model is computed: propose it. */
 export const proposeRound = step((draft, event) => {
-  const { parts } = present(draft.context.merging, 'what was merged');
+  const { parts, evidence: ofSum } = present(draft.context.merging, 'what was merged');
   const merged = mergedWith(draft.context, event.type === 'computed' ? event.result : {});
   const { weights } = merged;
   const round = draft.context.ledger.round + 1;
   if (event.type === 'computeFailed') draft.commands.push(record('task-failed', { task: event.task, round, reason: event.reason }));
-  const evidence = evidenceOf(parts, merged);
+  const evidence = ofSum ?? evidenceOf(parts, merged);
   const updates = parts.flatMap(updatesIn);
   const draw = draft.context.ledger.selection?.draw;
-  draft.commands.push(record('round-proposed', { round, complete: !draft.context.overdue, updates, ...defined({ draw }) }));
+  const complete = !draft.context.overdue && (ofSum === undefined || parts.every((part) => part.complete));
+  draft.commands.push(record('round-proposed', { round, complete, updates, ...defined({ draw }) }));
   const model = { digest: weights.blob, bytes: weights.bytes };
   const admitted = countTakingPart(draft.context.ledger);
   patch(draft, { merging: null });
   compareClaims(draft, round, evidence);
   const findings = findingsOf(draft.context, merged);
   const attendance = updates.length;
+  if (findings.clip !== undefined) draft.commands.push(record('clip-adapted', { round, clip: findings.clip }));
   proposeCommand(draft, { kind: 'roundClosed', round, model, attendance, admitted, ...findings }, evidence, weights, merged);
 });
 

@@ -137,7 +137,7 @@ export const takeReport = step((draft, event) => {
 type Counted = Pick<CountedUpdate, 'worker' | 'digest'>;
 
 function countedBy(evidence: Evidence): readonly Counted[] {
-  if (evidence.kind === 'model') return [];
+  if (evidence.kind === 'model' || evidence.kind === 'totals') return [];
   return evidence.kind === 'sums' ? evidence.counted : evidence.updates;
 }
 

@@ -34,6 +34,8 @@ export const selectionIsDue = ({ context }: Step): boolean => {
 /** Like `selectionIsDue`, after the round's time-out: the members' updates do not make a quorum. */
 export const replacementsAreDue = (now: Step): boolean => {
   const { context } = now;
+  // No worker can join a secure sum once its keys are exchanged.
+  if (context.options.secureAggregation !== undefined) return false;
   if (openSelection(context.ledger) === undefined) return selectionIsDue(now);
   const { requests, drawing, ledger, agreement } = context;
   const parts = offeredParts(context);

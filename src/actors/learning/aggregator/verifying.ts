@@ -7,11 +7,14 @@
  */
 import { assert, present } from '../../../kernel/assert.ts';
 import type { BlobRef } from '../../../kernel/blobs.ts';
+import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/tasks.ts';
 import { combineFingerprints } from '../../../ml/merging/fingerprint.ts';
+import { mergeTotalsTask } from '../../../protocols/private-training/tasks.ts';
+import { defined } from '../../../protocols/round-commit/carried.ts';
 import type { ServerState } from '../../../protocols/round-commit/carried.ts';
-import type { CountedUpdate, LogCommand, ModelName } from '../../../protocols/round-commit/messages.ts';
+import type { CountedUpdate, Evidence, LogCommand, ModelName } from '../../../protocols/round-commit/messages.ts';
 import type { HeldEntry } from '../../../protocols/round-commit/committee.ts';
 import { dispute, offerEvidence, toVerify, verify } from '../../../protocols/round-commit/committee.ts';
 import { takingPart } from '../../../protocols/round-commit/ledger.ts';
@@ -69,7 +72,7 @@ export const beginVerifying = step((draft) => {
   if (evidence?.kind === 'model') return conclude(draft, evidence.model, null, evidence);
   if (decree.kind === 'trainingBegun') return void draft.commands.push(compute(firstWeightsTask, key, { model, seed, start }));
   if (decree.kind !== 'roundClosed' || evidence === null) return;
-  if (evidence.lists !== undefined && evidence.isRead !== true) {
+  if (evidence.kind !== 'totals' && evidence.lists !== undefined && evidence.isRead !== true) {
     // A sum is recomputed without its rows: only those of the workers that this member witnesses are needed.
     const only = evidence.kind === 'sums' ? witnessedBy(context) : null;
     return void draft.commands.push(compute(countedLists.read.name, key, { lists: evidence.lists, only }));
@@ -82,9 +85,22 @@ export const beginVerifying = step((draft) => {
     const input = { model, weights, before, updates, rule: context.options.aggregate, ...ofStrategy };
     return void draft.commands.push(compute(mergeTask, key, input));
   }
+  if (evidence.kind === 'totals') {
+    const input = { model, weights, before, rule: context.options.aggregate, ...ofStrategy, ...totalsFields(context, evidence) };
+    return void draft.commands.push(compute(mergeTotalsTask.name, key, input));
+  }
   const { total, samples } = evidence;
   draft.commands.push(compute(applySumTask, key, { model, weights, seed, round: decree.round, total, samples, ...ofStrategy }));
 });
+
+/** The input fields with which the totals of a secure sum are read. */
+export function totalsFields(
+  { options: { privacy } }: AggregatorContext, { totals, clip }: Extract<Evidence, { kind: 'totals' }>,
+): ValueMap {
+  return clip === undefined
+    ? { totals }
+    : { totals, clipping: defined({ clip, expected: privacy?.expected, countShare: privacy?.countShare }) };
+}
 
 /** The workers whose claims this member has, or may still get. */
 function witnessedBy(context: AggregatorContext): readonly NodeId[] {
@@ -98,7 +114,7 @@ function takeRows(draft: Draft, rows: readonly CountedUpdate[]): void {
   const { agreement, verifying } = draft.context;
   patch(draft, { verifying: null });
   const entry = agreement.log.find(({ index, term }) => index === verifying?.index && term === verifying.term);
-  if (entry === undefined || entry.evidence === null || entry.evidence.kind === 'model') return;
+  if (entry === undefined || entry.evidence === null || entry.evidence.kind === 'model' || entry.evidence.kind === 'totals') return;
   const filled = entry.evidence.kind === 'sums' ? { ...entry.evidence, counted: rows } : { ...entry.evidence, updates: rows };
   patch(draft, { agreement: offerEvidence(agreement, entry.index, { ...filled, isRead: true }) });
   fetchUpdates(draft);

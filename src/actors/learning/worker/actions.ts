@@ -8,11 +8,12 @@ import { lostWithLink, paceAfter, sentNow } from '../../../protocols/training/tr
 import { act, compute, record, reject, save, send, stampOf } from '../../define.ts';
 import type { Effects, IssuedCommand } from '../../define.ts';
 import { askForPeers } from '../presence.ts';
-import { shardKey, storedShardOf } from './context.ts';
+import { holdingOf, isPrivate, shardKey, storedShardOf } from './context.ts';
 import type { StoredShard, WorkerContext, WorkerEvent } from './context.ts';
-import { selectionMetrics, trainingInput } from './training.ts';
+import { failureWords, storePrivately, trainPrivately } from './privacy.ts';
+import { selectionMetrics, trainingInput, trainTask } from './training.ts';
 
-export const trainTask = 'learning/train';
+export { trainTask };
 
 /** The fields that an aggregator's answer resets. It is spread last: V8 is slow to add fields to a copy. */
 const afterAnAnswer = { unheard: 0, wondering: false, avoided: [], redirects: 0 } as const;
@@ -47,7 +48,7 @@ export const chooseAggregator = act<WorkerContext, WorkerEvent>(({ context, even
 
 export const askToJoin = act<WorkerContext, WorkerEvent>(({ context }) => {
   const attempt = context.attempt + 1;
-  const holding = context.held?.shard?.blob ?? null;
+  const holding = holdingOf(context.held);
   return { context: { attempt, submitted: null }, commands: [send(toAggregator(context), { kind: 'JoinRequested', attempt, holding })] };
 });
 
@@ -55,13 +56,16 @@ export const askToJoin = act<WorkerContext, WorkerEvent>(({ context }) => {
 export const takeShare = act<WorkerContext, WorkerEvent>(({ context, event }) => {
   if (event.type !== 'JoinAccepted') return {};
   const { shard, samples, kept } = event.message;
-  const held: StoredShard = { aggregator: event.from, shard: kept ? (context.held?.shard ?? null) : shard, samples };
+  const sealed = context.held?.sealed;
+  const held: StoredShard = {
+    aggregator: event.from, shard: kept ? (context.held?.shard ?? null) : shard, samples, ...(sealed && { sealed }),
+  };
   return { context: { held, aggregator: event.from, ...afterAnAnswer } };
 });
 
-export const saveShard = act<WorkerContext, WorkerEvent>(({ context }) => ({
-  commands: [save(shardKey, present(context.held, 'the shard to be saved'))],
-}));
+export const saveShard = act<WorkerContext, WorkerEvent>(({ context, event }) => (context.options.consent === undefined
+  ? { commands: [save(shardKey, present(context.held, 'the shard to be saved'))] }
+  : storePrivately(context, event)));
 
 /** The shard is on disk; only now may the aggregator count on this worker. */
 export const confirm = act<WorkerContext, WorkerEvent>(({ context }) => {
@@ -128,8 +132,9 @@ export const takeRound = act<WorkerContext, WorkerEvent>(({ event }) => {
 export const takeServer = act<WorkerContext, WorkerEvent>(({ event }) =>
   event.type === 'RoundOpened' ? { context: { aggregator: event.from, witness: event.message.witness, ...afterAnAnswer } } : {});
 
-export const train = act<WorkerContext, WorkerEvent>(({ context }) =>
-  ({ commands: [compute(trainTask, `round-${context.round}`, trainingInput(context))] }));
+export const train = act<WorkerContext, WorkerEvent>(({ context, event }) => (isPrivate(context)
+  ? trainPrivately(context, event)
+  : { commands: [compute(trainTask, `round-${context.round}`, trainingInput(context))] }));
 
 export const takeUpdate = act<WorkerContext, WorkerEvent>(({ context, event }) => {
   if (event.type !== 'computed') return {};
@@ -144,10 +149,12 @@ export const recordFailure = act<WorkerContext, WorkerEvent>(({ context, event }
     ? { commands: [record('task-failed', { task: event.task, round: context.round, reason: event.reason })] }
     : {});
 
-/** Gives up the round and reports why: the training task was refused, and a retry would be too. */
+/** Gives up the round and reports why: the training task or the vault refused, and a retry would be refused too. */
 export const giveUpRound = act<WorkerContext, WorkerEvent>(({ context, event }) => {
-  if (event.type !== 'computeFailed') return {};
-  const told = tellFailure({ ...context, failure: wordsOf(event.reason) });
+  if (event.type !== 'computeFailed' && event.type !== 'vaultRefused') return {};
+  const told = tellFailure(isPrivate(context)
+    ? { ...context, opened: null, failure: wordsOf(failureWords(event)) }
+    : { ...context, failure: wordsOf(event.reason) });
   return { wholeContext: told.context, commands: told.commands };
 });
 

@@ -7,7 +7,9 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import type { Kept } from '../../../ml/tasks/local-training.ts';
 import type { SectionDefinition } from '../../../protocols/define.ts';
 import type { MembershipMessage } from '../../../protocols/membership/messages.ts';
+import type { OpenedShard } from '../../../protocols/private-training/worker-acts.ts';
 import { CountOrOff, withDefault } from '../../../protocols/quantities.ts';
+import type { SecureSumMessage } from '../../../protocols/secure-sum/messages.ts';
 import type { TrainingMessage } from '../../../protocols/training/messages.ts';
 import { trainingOptionsOf } from '../../../protocols/training/options.ts';
 import type { TrainingOptions } from '../../../protocols/training/options.ts';
@@ -19,7 +21,16 @@ import type { Leaving, WithPresence } from '../presence.ts';
 
 /** The first record of a worker: its share of the data, and who gave it. */
 export const shardKey = 'shard';
-export type StoredShard = { readonly aggregator: NodeId; readonly shard: BlobRef | null; readonly samples: number };
+export type StoredShard = {
+  readonly aggregator: NodeId;
+  readonly shard: BlobRef | null;
+  readonly samples: number;
+  /** Under `consent`, in place of the shard: its rows, encrypted for each person, and its digest. */
+  readonly sealed?: { readonly rows: BlobRef; readonly of: string | null };
+};
+
+/** The digest of the shard that a worker need not be sent. */
+export const holdingOf = (held: StoredShard | null): string | null => held?.sealed?.of ?? held?.shard?.blob ?? null;
 
 /** The second record, of a worker that has state of its own: the result of the last round that it trained in. */
 export const trainedKey = 'trained';
@@ -58,6 +69,10 @@ export interface WorkerContext extends WithPresence {
   readonly kept?: Kept | null;
   /** Its last training, where that gave more than an update. */
   readonly trained?: TrainedRound;
+  /** The sealed rows that its owner enrolled. */
+  readonly enrolled?: BlobRef;
+  /** What its vault opened for a round, until the training ends. */
+  readonly opened?: { readonly round: number; readonly rows: OpenedShard | null } | null;
   /** Its update of that round, once it is computed. */
   readonly update: BlobRef | null;
   readonly samples: number;
@@ -75,7 +90,7 @@ export interface WorkerContext extends WithPresence {
   readonly heartbeats: number;
 }
 
-export type WorkerEvent = RoleEvent<MembershipMessage | TrainingMessage, Leaving | ShardHeld>;
+export type WorkerEvent = RoleEvent<MembershipMessage | TrainingMessage | SecureSumMessage, Leaving | ShardHeld>;
 /** The shard is on disk, so the worker takes part from now on. */
 export type ShardHeld = { readonly type: 'ShardHeld' };
 
@@ -120,3 +135,6 @@ export const workerSection: SectionDefinition = {
       .annotateKey({ description: 'The round after whose update every worker leaves in order.' }),
   }),
 };
+
+/** Whether the worker asks its vault before it trains. `privacy` implies `consent`. */
+export const isPrivate = ({ options }: WorkerContext): boolean => (options.consent ?? options.secureAggregation) !== undefined;

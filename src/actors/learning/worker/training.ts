@@ -12,11 +12,12 @@ import type { TrainResult } from '../../../ml/tasks/local-training.ts';
 import { selectionNeedsMetrics } from '../../../protocols/training/options.ts';
 import { act, compute, record, save } from '../../define.ts';
 import type { Effects } from '../../define.ts';
-import { trainedKey } from './context.ts';
+import { isPrivate, trainedKey } from './context.ts';
 import type { TrainedRound, WorkerContext, WorkerEvent } from './context.ts';
 
 type Step = { readonly context: WorkerContext; readonly event: WorkerEvent };
 
+export const trainTask = 'learning/train';
 const evaluateTask = 'learning/evaluate';
 
 /** The input of `learning/train` for the present round. */
@@ -34,7 +35,8 @@ export function trainingInput({ options, weights, round, held, presence, kept, b
 }
 
 /** Whether a training gave more than an update. */
-export function givesMore({ event }: Step): boolean {
+export function givesMore({ context, event }: Step): boolean {
+  if (isPrivate(context)) return true;
   const { kept, metrics } = (event.type === 'computed' ? event.result : {}) as Partial<TrainResult>;
   return kept !== undefined || metrics !== undefined;
 }
@@ -44,13 +46,14 @@ const finite = (figures: Readonly<Record<string, number>>): Record<string, numbe
 
 const trainedOf = ({ trained }: WorkerContext): TrainedRound => present(trained, 'the result of a training');
 
-export const takeTrained = act<WorkerContext, WorkerEvent>(({ context: { options, round, weights }, event }) => {
+export const takeTrained = act<WorkerContext, WorkerEvent>(({ context: { options, round, weights, opened }, event }) => {
   if (event.type !== 'computed') return {};
   const { update, samples, loss, kept = null, metrics, own } = event.result as unknown as TrainResult;
   const shared = present(weights, 'the model of the round');
   const toEvaluate = own === undefined ? [] : [{ name: 'shared', weights: shared, test: own.test }, { name: 'personal', ...own }];
   const figures = finite({ rate: hyperparametersOf(options, round).rate, loss, ...metrics });
-  return { context: { trained: { round, update, samples: options.samplesEach ?? samples, kept, figures, toEvaluate } } };
+  const trained = { round, update, samples: options.samplesEach ?? samples, kept, figures, toEvaluate };
+  return { context: opened === undefined ? { trained } : { trained, opened: null } };
 });
 
 // Evaluating.
@@ -80,7 +83,9 @@ export const takeEvaluation = act<WorkerContext, WorkerEvent>(({ context, event 
 
 // Saving.
 
-export const hasStateToSave = ({ context }: Step): boolean => trainedOf(context).kept !== null;
+/** Fresh noise or a revocation changes an update, and sending two is equivocation. A worker that masks sends none after a restart. */
+export const hasStateToSave = ({ context }: Step): boolean =>
+  trainedOf(context).kept !== null || (context.options.consent !== undefined && context.options.secureAggregation === undefined);
 
 /** The disk may still be answering the save of an earlier round. */
 export const isSaveOfRound = ({ context, event }: Step): boolean =>
@@ -98,7 +103,10 @@ export const restoreTrained = act<WorkerContext, WorkerEvent>(({ event }) => {
 export const releaseUpdate = act<WorkerContext, WorkerEvent>(({ context }): Effects<WorkerContext> => {
   const { round, update, samples, kept, figures } = trainedOf(context);
   return {
-    context: { update, samples, kept, submitted: null, attempt: 0, redirects: 0 },
+    // The weight of a masked update is inside of it.
+    context: {
+      update, samples: context.options.secureAggregation === undefined ? samples : 1, kept, submitted: null, attempt: 0, redirects: 0,
+    },
     commands: [
       ...(kept === null ? [] : [record('worker-state-kept', { round, kept })]),
       ...(context.options.clientMetrics === true ? [record('client-trained', { round, samples, ...figures })] : []),

@@ -1,0 +1,249 @@
+/**
+ * How a leader runs the secure sum of a round (protocols/secure-sum).
+ *
+ * First it has the workers exchange keys and shares. Those that did are the round's selection, which the committee decides together with
+ * the sum's transcript. Masked updates then travel like plain ones, and members add them up to parts that are still masked. At last the
+ * leader, or its successor, has the total of all parts unmasked.
+ *
+ * A worker masks one update in a round. So a sum that fails after its selection cannot be repeated, and the round is skipped.
+ */
+import { present } from '../../../kernel/assert.ts';
+import type { BlobRef } from '../../../kernel/blobs.ts';
+import { inIdOrder } from '../../../kernel/ids.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import { leastUpdates, refusalOf } from '../../../ml/rules/aggregation-rule.ts';
+import { sampleWorkers, selectionKey } from '../../../ml/selection/sampling.ts';
+import { beginUnmasking, finishStep, inviteWorkers } from '../../../protocols/private-training/leader-acts.ts';
+import type { Progress } from '../../../protocols/private-training/leader-acts.ts';
+import { defined, serverStateOf } from '../../../protocols/round-commit/carried.ts';
+import { countTakingPart, openSelection, quorumBaseOf, takingPart } from '../../../protocols/round-commit/ledger.ts';
+import type { SecureSumOptions } from '../../../protocols/secure-sum/options.ts';
+import type { Serving } from '../../../protocols/secure-sum/server.ts';
+import { maskedLengthOf } from '../../../protocols/training/blob-sizes.ts';
+import { wordsOf } from '../../../protocols/training/messages.ts';
+import { workersPerRound } from '../../../protocols/training/participation.ts';
+import type { FailedWorkers } from '../../../protocols/work-sharing/messages.ts';
+import { hasQuorum, whyNoQuorum } from '../../../protocols/work-sharing/rules.ts';
+import { observe, send, vault } from '../../define.ts';
+import { proposeCommand } from './agreement.ts';
+import { clipOf, fewestMasked, patch, step } from './context.ts';
+import type { AggregatorContext, Draft, Step, Summing } from './context.ts';
+import { offeredParts } from './leadership.ts';
+import { makeQuorum, nothingIsProposed, requestIsAnswered, roundIsComplete } from './leading.ts';
+import { selectionIsDue } from './selecting.ts';
+
+/** Unanswered requests may hold this many bytes, or one request. More would delay the leader's heartbeats until it loses the lead. */
+const bytesInFlightMax = 786_432;
+/** How often a step is asked for while too few have answered. */
+const triesMax = 3;
+/** Rounds in a row that may fail before the training stops. */
+const failuresMax = 5;
+/** Attempts are ordered by the leader's term first. */
+const attemptsPerTerm = 4_294_967_296;
+
+const optionsOf = ({ options }: AggregatorContext): SecureSumOptions => present(options.secureAggregation, 'the options of secure sums');
+const summingOf = ({ summing }: AggregatorContext): Summing => present(summing, 'the secure sum under way');
+const change = (draft: Draft, fields: Partial<Summing>): void => patch(draft, { summing: { ...summingOf(draft.context), ...fields } });
+const poissonRateOf = ({ options: { privacy } }: AggregatorContext): number =>
+  (privacy?.mechanism === 'dp-fedavg' ? privacy.samplingRate : 1);
+
+/** Whether the open round needs keys, can be unmasked, or waits for no worker and cannot be. */
+export const sumIsDue = (now: Step): boolean =>
+  now.context.options.secureAggregation !== undefined && (roundIsComplete(now) || selectionIsDue(now));
+export const overdueSumIsDue = (now: Step): boolean =>
+  now.context.options.secureAggregation !== undefined && (sumIsDue(now) || requestIsAnswered(now));
+
+export const sumIsUnmasked = ({ context }: Step): boolean => context.summing?.totals !== undefined;
+export const sumIsProposed = (now: Step): boolean => now.context.summing === null && !nothingIsProposed(now);
+export const nothingIsSummed = ({ context }: Step): boolean => context.summing === null;
+
+export const beginSum = step((draft) => {
+  const { context } = draft;
+  const parts = offeredParts(context);
+  const transcript = openSelection(context.ledger)?.sum;
+  const invited = quorumBaseOf(context.ledger);
+  patch(draft, { summing: { parts, invited, serving: null, answers: {}, declined: {}, unsent: [], inFlight: [], tries: 0 } });
+  if (transcript === undefined) return invite(draft);
+  if (!makeQuorum(context, parts)) return skipRound(draft, whyTooFew(context, invited, parts.flatMap(({ failed }) => failed ?? [])));
+  const survivors = parts.flatMap(({ counted }) => counted.map(({ worker }) => worker));
+  const masked = { survivors, parts: parts.flatMap(({ sum }) => sum ?? []) };
+  draft.commands.push(vault('sum', beginUnmasking.call({ options: optionsOf(context), transcript, masked })));
+});
+
+function invite(draft: Draft): void {
+  const { context } = draft;
+  const { options, ledger, agreement } = context;
+  const [round, attempts, workers] = [ledger.round + 1, context.attempts + 1, takingPart(ledger)];
+  const clients = inIdOrder(sampleWorkers(workers, workersPerRound(options, workers.length), selectionKey(options.seed, round)));
+  const about = {
+    model: present(ledger.model, 'the model of a round').blob, broadcast: ledger.carried?.broadcast?.blob ?? '',
+    ...defined({ clip: clipOf(context) }),
+  };
+  const sum = { round, attempt: agreement.term * attemptsPerTerm + attempts, clients, length: maskedLengthOf(options), about };
+  patch(draft, { attempts });
+  draft.commands.push(vault('sum', inviteWorkers.call({ options: optionsOf(context), sum, rate: poissonRateOf(context) })));
+}
+
+// One step.
+
+const awaitedIn = ({ serving, answers, declined }: Summing): NodeId[] =>
+  inIdOrder(Object.keys(serving?.asked ?? {})).filter((worker) => !(worker in answers) && !(worker in declined));
+
+function beginStep(draft: Draft, serving: Serving): void {
+  const unsent = inIdOrder(Object.keys(serving.asked));
+  change(draft, {
+    serving, answers: {}, declined: {}, unsent, inFlight: [], tries: 1, ...(serving.step === 'keys' && { invited: unsent.length }),
+  });
+  draft.commands.push(observe('sum-step-begun', { round: serving.round, step: serving.step, workers: unsent.length }));
+  sendRequests(draft);
+}
+
+function sendRequests(draft: Draft): void {
+  const { serving, unsent, inFlight } = summingOf(draft.context);
+  const { round, attempt, step: name, asked } = present(serving, 'the step of a sum');
+  let [bytes, count] = [inFlight.reduce((sum, worker) => sum + asked[worker]!.bytes, 0), 0];
+  for (; count < unsent.length && bytes < bytesInFlightMax; count += 1) {
+    const body = asked[unsent[count]!]!;
+    draft.commands.push(send(unsent[count]!, { kind: 'SumAsked', round, attempt, step: name, body }));
+    bytes += body.bytes;
+  }
+  change(draft, { unsent: unsent.slice(count), inFlight: [...inFlight, ...unsent.slice(0, count)] });
+}
+
+/** Before masking, the workers that are left must also make the round's quorum. */
+function areEnough(context: AggregatorContext, count: number): boolean {
+  const isMasked = openSelection(context.ledger) !== undefined;
+  return count >= fewestMasked(context) && (isMasked || hasQuorum(count, summingOf(context).invited, context.options.quorum));
+}
+
+function endStep(draft: Draft): void {
+  const { context } = draft;
+  const summing = summingOf(context);
+  const { answers } = summing;
+  const serving = present(summing.serving, 'the step of a sum');
+  if (serving.step === 'keys') patch(draft, { absent: awaitedIn(summing) });
+  if (!areEnough(context, Object.keys(answers).length)) return giveUp(draft);
+  const isWeighted = context.options.privacy?.mechanism !== 'dp-fedavg';
+  draft.commands.push(vault('sum', finishStep.call({ options: optionsOf(context), serving, answers, isWeighted })));
+}
+
+export const isAwaitedAnswer = ({ context: { summing }, event }: Step): boolean => {
+  if ((event.type !== 'SumAnswered' && event.type !== 'SumDeclined') || !summing?.serving) return false;
+  const { from, message } = event;
+  const { serving, answers, declined } = summing;
+  const isOfStep = message.round === serving.round && message.attempt === serving.attempt && message.step === serving.step;
+  return isOfStep && from in serving.asked && !(from in answers) && !(from in declined);
+};
+
+export const takeAnswer = step((draft, event) => {
+  if (event.type !== 'SumAnswered' && event.type !== 'SumDeclined') return;
+  const { from, message } = event;
+  const { answers, declined, inFlight, unsent } = summingOf(draft.context);
+  change(draft, {
+    ...(message.kind === 'SumAnswered' && { answers: { ...answers, [from]: message.body } }),
+    ...(message.kind === 'SumDeclined' && { declined: { ...declined, [from]: message.reason } }),
+    inFlight: inFlight.filter((worker) => worker !== from), unsent: unsent.filter((worker) => worker !== from),
+  });
+  sendRequests(draft);
+  const { context } = draft;
+  const awaited = awaitedIn(summingOf(context));
+  // Otherwise a dead worker would cost every round a time-out.
+  const awaitsOnlyAbsent = message.step === 'keys' && awaited.every((worker) => context.absent?.includes(worker));
+  if (awaited.length === 0 || (awaitsOnlyAbsent && areEnough(context, Object.keys(summingOf(context).answers).length))) endStep(draft);
+});
+
+/** A worker that answers too late is waited for in the next sum. */
+export const noteLateAnswer = step((draft, event) => {
+  const { absent } = draft.context;
+  if ('from' in event && absent?.includes(event.from) === true) patch(draft, { absent: absent.filter((worker) => worker !== event.from) });
+});
+
+/** No answer has come for `stepTimeout`. */
+export const timeOutStep = step((draft) => {
+  const summing = summingOf(draft.context);
+  const { unsent, answers, tries } = summing;
+  if (unsent.length === 0 && (tries >= triesMax || areEnough(draft.context, Object.keys(answers).length))) return endStep(draft);
+  change(draft, unsent.length > 0 ? { inFlight: [] } : { inFlight: [], unsent: awaitedIn(summing), tries: tries + 1 });
+  sendRequests(draft);
+});
+
+// The end of a step.
+
+export const takeProgress = step((draft, event) => {
+  const progress = (event.type === 'vaultDone' ? event.results[0] : { kind: 'belowThreshold' }) as Progress;
+  if (progress.kind === 'serving') beginStep(draft, progress.serving);
+  else if (progress.kind === 'prepared') proposeCohort(draft, progress.transcript, progress.list, progress.count);
+  else if (progress.kind === 'unmasked') takeTotals(draft, progress);
+  else giveUp(draft);
+});
+
+function proposeCohort(draft: Draft, sum: BlobRef, list: BlobRef, count: number): void {
+  if (!areEnough(draft.context, count)) return giveUp(draft);
+  const [round, size] = [draft.context.ledger.round + 1, summingOf(draft.context).invited];
+  patch(draft, { summing: null });
+  draft.commands.push(observe('sum-step-begun', { round, step: 'mask', workers: count }));
+  proposeCommand(draft, { kind: 'workersSelected', selection: { round, draw: 1, size, count, list, atUs: 0, sum } });
+}
+
+function takeTotals(draft: Draft, { totals, misfits, spoilt }: Extract<Progress, { kind: 'unmasked' }>): void {
+  const { ledger, options } = draft.context;
+  const { round, count: cohort } = present(ledger.selection, 'the selection of a sum');
+  const revealers = Object.keys(summingOf(draft.context).answers).length;
+  draft.commands.push(observe('sum-unmasked', { round, groups: totals.length, misfits, spoilt, cohort, revealers }));
+  const refusal = refusalOf(options.aggregate, totals.length, 'Byzantine worker');
+  if (refusal === undefined) {
+    patch(draft, { failedSums: 0 });
+    return change(draft, { totals });
+  }
+  if (misfits > 0) return skipRound(draft, 'shares that workers revealed do not fit together, so the sum stays masked');
+  if (spoilt > 0) return skipRound(draft, 'the unmasked total is no sum of valid updates: a worker sent a wrong vector or share');
+  skipRound(draft, `too few groups reached the threshold, for ${refusal}`);
+}
+
+/** Why so many failures leave too few of these workers for good; undefined if they do not. */
+function whyUnable(context: AggregatorContext, admitted: number, failed: readonly FailedWorkers[]): string | undefined {
+  const { quorum: share, byzantine } = context.options;
+  return whyNoQuorum(failed, { admitted, share, byzantine, canServe: (count) => count >= fewestMasked(context) });
+}
+
+const whyTooFew = (context: AggregatorContext, invited: number, failed: readonly FailedWorkers[]): string =>
+  whyUnable(context, invited, failed)
+  ?? `too few of ${invited} workers stayed for the quorum and the threshold of ${optionsOf(context).threshold}, so nothing is revealed`;
+
+/** Too few workers are left. If all were invited and none has masked, the leader tries again, unless they can never be enough. */
+function giveUp(draft: Draft): void {
+  const { context } = draft;
+  const { ledger, options, declaredWorkers } = context;
+  const { invited, declined, serving } = summingOf(context);
+  const failed = inIdOrder(Object.keys(declined)).map((worker) => ({ workers: 1, reason: declined[worker]! }));
+  const admitted = countTakingPart(ledger);
+  if (admitted < fewestMasked(context) && ledger.workers.length >= declaredWorkers) {
+    const needed = `${leastUpdates(options.aggregate)} × the threshold of ${optionsOf(context).threshold}`;
+    return patch(draft, { summing: null, stopReason: `${admitted} workers are left, and a round needs ${needed}` });
+  }
+  const isSampled = poissonRateOf(context) < 1 || workersPerRound(options, admitted) < admitted;
+  // To draw again would make the sampling depend on its result, and the accountant assumes that it does not.
+  if (serving === null && poissonRateOf(context) < 1) return skipRound(draft, 'the sample has fewer workers than the threshold', false);
+  if (isSampled || openSelection(ledger) !== undefined) return skipRound(draft, whyTooFew(context, invited, failed));
+  const reason = serving?.step === 'keys' ? whyUnable(context, invited, failed) : undefined;
+  patch(draft, { summing: null, ...defined({ stopReason: reason }) });
+}
+
+/** Closes the open round with the model and state as they are. */
+function skipRound(draft: Draft, reason: string, isFailure: boolean = true): void {
+  const { ledger, failedSums = 0 } = draft.context;
+  const round = ledger.round + 1;
+  patch(draft, { summing: null, failedSums: failedSums + Number(isFailure) });
+  draft.commands.push(observe('round-skipped', { round, reason }));
+  if (isFailure && failedSums + 1 >= failuresMax) {
+    return patch(draft, { stopReason: wordsOf(`${failuresMax} rounds in a row failed: ${reason}`) });
+  }
+  const { state, broadcast, best, clip } = ledger.carried ?? {};
+  const model = present(ledger.model, 'the model of a round');
+  const server = serverStateOf(ledger.carried ?? {});
+  const unchanged = {
+    model: { digest: model.blob, bytes: model.bytes }, ...defined({ state: state?.blob, broadcast: broadcast?.blob, best, clip }),
+  };
+  const closed = { kind: 'roundClosed', round, attendance: 0, admitted: countTakingPart(ledger), ...unchanged } as const;
+  proposeCommand(draft, closed, { kind: 'model', model, ...server }, model, server);
+}

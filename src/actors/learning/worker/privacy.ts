@@ -1,0 +1,180 @@
+/**
+ * A worker in a private training: it keeps its rows sealed, asks its vault before each training, masks its update, and answers the
+ * leader's requests for the secure sum. The vault decides all that concerns secrets (protocols/private-training/worker-acts).
+ */
+import { present } from '../../../kernel/assert.ts';
+import type { BlobRef } from '../../../kernel/blobs.ts';
+import type { Value } from '../../../kernel/codec.ts';
+import { parseNodeId } from '../../../kernel/ids.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import type { Micros } from '../../../kernel/time.ts';
+import type { VaultCall } from '../../../kernel/vault.ts';
+import { personalRowsKey } from '../../../protocols/personal-data/store.ts';
+import { trainPrivatelyTask } from '../../../protocols/private-training/tasks.ts';
+import {
+  applyWithdrawals, checkRows, checkSum, maskUpdate, openShard, refusalWords, sealShard,
+} from '../../../protocols/private-training/worker-acts.ts';
+import type { Basis, Holding, OpenedShard, Terms, Withdrawn } from '../../../protocols/private-training/worker-acts.ts';
+import { answerRequest } from '../../../protocols/secure-sum/client.ts';
+import type { ClientAnswer } from '../../../protocols/secure-sum/client.ts';
+import type { Place } from '../../../protocols/secure-sum/messages.ts';
+import { maskedLengthOf } from '../../../protocols/training/blob-sizes.ts';
+import { act, compute, observe, reject, save, send, stampOf, vault } from '../../define.ts';
+import type { Effects, IssuedCommand } from '../../define.ts';
+import { shardKey } from './context.ts';
+import type { StoredShard, WorkerContext, WorkerEvent } from './context.ts';
+import { trainingInput, trainTask } from './training.ts';
+
+type Step = { readonly context: WorkerContext; readonly event: WorkerEvent };
+type Asked = Place & { readonly from: NodeId };
+
+const ticketOf = (event: WorkerEvent): Value | undefined =>
+  (event.type === 'vaultDone' || event.type === 'vaultRefused' ? event.ticket : undefined);
+const hasTicket = (...tickets: readonly string[]) => ({ event }: Step): boolean => tickets.includes(ticketOf(event) as string);
+const resultOf = <Result>(event: WorkerEvent): Result => (event.type === 'vaultDone' ? event.results.at(-1) : null) as Result;
+
+export const isSealing = hasTicket('seal');
+export const isWithdrawal = hasTicket('withdraw');
+export const isOpening = hasTicket('withdraw', 'open');
+export const isMasking = hasTicket('mask');
+export const isOfSum = ({ event }: Step): boolean => typeof ticketOf(event) === 'object';
+export const sumsSecurely = ({ context }: Step): boolean => context.options.secureAggregation !== undefined;
+
+/** A refusal that the disk caused may not recur. */
+export const diskRefused = (step: Step): boolean => step.event.type === 'vaultRefused' && step.event.call < 0 && !isOfSum(step);
+
+const termsOf = ({ options: { consent, privacy }, presence }: WorkerContext, atUs: Micros): Terms =>
+  ({ node: presence.self, consent: present(consent, 'the options of consent'), privacy: privacy ?? null, atUs });
+
+const rowsOf = (context: WorkerContext, atUs: Micros): Holding => ({
+  ...termsOf(context, atUs),
+  rows: (context.options.consent?.rows === 'enrolled' ? context.enrolled : context.held?.sealed?.rows) ?? null,
+});
+
+const basisOf = ({ round, weights, broadcast }: WorkerContext): Basis =>
+  ({ round, model: present(weights, 'the model of the round').blob, broadcast: broadcast?.blob ?? '' });
+
+// Keeping rows.
+
+export const restoreEnrolled = act<WorkerContext, WorkerEvent>(({ event }) => {
+  const enrolled = event.type === 'restored' ? (event.records[personalRowsKey] as BlobRef | undefined) : undefined;
+  return enrolled === undefined ? {} : { context: { enrolled } };
+});
+
+/** No plaintext reaches the disk. Rows that are sealed stay, so that another share cannot bring other persons or fresh budgets. */
+export function storePrivately(context: WorkerContext, event: WorkerEvent): Effects<WorkerContext> {
+  const held = present(context.held, 'the shard to be saved');
+  if (context.options.consent?.rows === 'dealt' && held.sealed === undefined) {
+    return { commands: [vault('seal', sealShard.call({ ...termsOf(context, stampOf(event).at), shard: held.shard }))] };
+  }
+  return saving({ ...held, shard: null });
+}
+
+const saving = (held: StoredShard): Effects<WorkerContext> => ({ context: { held }, commands: [save(shardKey, held)] });
+
+export const saveSealed = act<WorkerContext, WorkerEvent>(({ context, event }) => {
+  const held = present(context.held, 'the shard that was sealed');
+  return saving({ ...held, shard: null, sealed: { rows: resultOf<BlobRef>(event), of: held.shard?.blob ?? null } });
+});
+
+// Training.
+
+/** The vault goes first, unless the round's rows are open already and only the device failed. */
+export function trainPrivately(context: WorkerContext, event: WorkerEvent): Effects<WorkerContext> {
+  const { round, opened, options } = context;
+  if (opened?.round === round) return { commands: [trainingOf(context)] };
+  if (options.consent === undefined) return { commands: [vault('open', checkSum.call(basisOf(context)))] };
+  // A command of its own, because a refusal to open the rows must not undo a revocation.
+  return { commands: [vault('withdraw', applyWithdrawals.call({ ...rowsOf(context, stampOf(event).at), round }))] };
+}
+
+export const openRows = act<WorkerContext, WorkerEvent>(({ context, event }) => {
+  const { round, options } = context;
+  const { revoked, deleted } = resultOf<Withdrawn>(event);
+  const checks = options.secureAggregation === undefined ? [] : [checkSum.call(basisOf(context))];
+  return {
+    commands: [
+      ...(revoked.length === 0 ? [] : [observe('consent-revoked', { round, persons: revoked })]),
+      ...(deleted.length === 0 ? [] : [observe('rows-deleted', { round, persons: deleted })]),
+      vault('open', ...checks, openShard.call(rowsOf(context, stampOf(event).at))),
+    ],
+  };
+});
+
+function trainingOf(context: WorkerContext): IssuedCommand {
+  const { round, opened, options: { privacy } } = context;
+  const [key, rows] = [`round-${round}`, opened?.rows];
+  const input = rows ? { ...trainingInput(context), shard: rows.shard } : trainingInput(context);
+  if (!rows || privacy?.mechanism !== 'dp-sgd') return compute(trainTask, key, input);
+  const { clip, samplingRate, steps } = privacy;
+  const { rowsOfPersons, entropy } = rows;
+  const noiseMultiplier = privacy.mock === true ? 0 : privacy.noiseMultiplier;
+  return compute(trainPrivatelyTask.name, key, {
+    ...input, privacy: { clip, noiseMultiplier, samplingRate, steps, rowsOfPersons, entropy },
+  });
+}
+
+export const trainOnOpened = act<WorkerContext, WorkerEvent>(({ context, event }) => {
+  const { round, options: { privacy } } = context;
+  const rows = resultOf<OpenedShard | null>(event);
+  const next = { ...context, opened: { round, rows } };
+  const commands: IssuedCommand[] = [];
+  if (rows !== null) {
+    commands.push(observe('rows-opened', { round, persons: rows.persons, isCharged: privacy !== undefined && !privacy.mock }));
+  }
+  if (privacy !== undefined && typeof rows?.epsilon === 'number') {
+    commands.push(observe('budget-charged', { round, epsilon: rows.epsilon, budget: privacy.epsilon }));
+  }
+  return { wholeContext: next, commands: [...commands, trainingOf(next)] };
+});
+
+export const noteRefusal = act<WorkerContext, WorkerEvent>(({ context: { round }, event }) =>
+  (event.type === 'vaultRefused' ? { commands: [observe('release-refused', { round, reason: refusalWords(event.reason) })] } : {}));
+
+/** Why there is no update, as the aggregators are told it. A plain task's details may quote the data, so they stay in the worker's log. */
+export function failureWords(event: Extract<WorkerEvent, { type: 'computeFailed' | 'vaultRefused' }>): string {
+  if (event.type === 'vaultRefused') return refusalWords(event.reason);
+  return event.task === trainPrivatelyTask.name ? event.reason : `${event.reason.split(':', 1)[0]}, so nothing is released`;
+}
+
+// Masking.
+
+export const mask = act<WorkerContext, WorkerEvent>(({ context }) => {
+  const { update, samples } = present(context.trained, 'the result of a training');
+  return { commands: [vault('mask', maskUpdate.call({ ...basisOf(context), update, samples, privacy: context.options.privacy ?? null }))] };
+});
+
+/** The worker sends these same bytes to every aggregator that asks in this round. */
+export const takeMasked = act<WorkerContext, WorkerEvent>(({ context: { trained, round }, event }) => ({
+  context: { trained: { ...present(trained, 'the result of a training'), update: resultOf<BlobRef>(event) } },
+  commands: [observe('update-masked', { round })],
+}));
+
+// The secure sum.
+
+/** A worker that could not release an update says so at the first step, so that no other worker masks with it. */
+export const askVaultForAnswer = act<WorkerContext, WorkerEvent>(({ context, event }) => {
+  if (event.type !== 'SumAsked') return {};
+  const { from, message: request } = event;
+  const { options, presence: { self }, held } = context;
+  const { secureAggregation, consent } = options;
+  if (secureAggregation === undefined || parseNodeId(from)?.role !== 'aggregator') return { commands: [reject('foreignSum', { from })] };
+  const { round, attempt, step } = request;
+  const calls: VaultCall[] = [answerRequest.call({ options: secureAggregation, self, length: maskedLengthOf(options), request })];
+  if (step === 'keys' && (consent?.rows === 'enrolled' || held?.sealed !== undefined)) {
+    calls.unshift(checkRows.call(rowsOf(context, event.at)));
+  }
+  return { commands: [vault({ from, round, attempt, step }, ...calls)] };
+});
+
+export const answerSum = act<WorkerContext, WorkerEvent>(({ event }) => {
+  const { from, ...place } = ticketOf(event) as Asked;
+  if (event.type === 'vaultRefused') {
+    if (event.reason === 'staleSum') return { commands: [reject(event.reason, { from })] };
+    const declined = { ...place, reason: refusalWords(event.reason) };
+    return { commands: [observe('sum-declined', declined), send(from, { kind: 'SumDeclined', ...declined })] };
+  }
+  const { body, revealed } = resultOf<ClientAnswer>(event);
+  const answer = send(from, { kind: 'SumAnswered', ...place, body });
+  return { commands: revealed === undefined ? [answer] : [observe('shares-revealed', { round: place.round, ...revealed }), answer] };
+});

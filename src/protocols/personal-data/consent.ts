@@ -1,0 +1,55 @@
+/** A consent manifest: one person allows one use of their rows in one data product, for a time. Version 1 is frozen. */
+import * as Schema from 'effect/Schema';
+import { acceptanceOf } from '../acceptance.ts';
+import { DigestSchema } from '../define.ts';
+import { described } from '../quantities.ts';
+import { rememberedByIdentity } from '../remembered.ts';
+import { hasOwnHash, Name, Timestamp, withHash } from './documents.ts';
+
+export const consentSchemaId = 'urn:orrery:schema:consent:1';
+
+export const Consent = Schema.Struct({
+  schema: Schema.Literal(consentSchemaId),
+  subject: described(Name, 'The person, by a pseudonym.'),
+  dataProduct: described(Name, 'The data set that the rows belong to.'),
+  purpose: described(Name, 'What the rows may be used for.'),
+  retention: described(
+    Schema.Struct({ from: Timestamp, until: Timestamp }), 'The rows may be used from the first time, and are deleted at the second.',
+  ),
+  revocation: described(Schema.NullOr(Schema.Struct({ at: Timestamp })), 'When the person withdrew the consent; null while it stands.'),
+  hash: described(DigestSchema, 'SHA-256 of all other fields as canonical JSON (RFC 8785).'),
+});
+
+export type Consent = typeof Consent.Type;
+
+/** What a training does with rows, and when. */
+export type Use = { readonly dataProduct: string; readonly purpose: string; readonly at: string };
+
+export const grantConsent = (fields: Pick<Consent, 'subject' | 'dataProduct' | 'purpose' | 'retention'>): Consent =>
+  withHash({ schema: consentSchemaId, ...fields, revocation: null } as const);
+
+export const revokeConsent = (consent: Consent, at: string): Consent =>
+  (consent.revocation === null ? withHash({ ...consent, revocation: { at } }) : consent);
+
+export const consentFaults = {
+  invalidConsent: 'the consent is missing or damaged',
+  revoked: 'the consent was revoked',
+  expired: 'the retention has ended',
+  notYetValid: 'the consent is not valid yet',
+  otherUse: 'the consent is for another purpose or data product',
+} as const;
+
+const accepts = acceptanceOf(Consent, 'refused');
+/** A worker checks every consent in every round. */
+const isIntact = rememberedByIdentity((consent: object): boolean => accepts(consent) && hasOwnHash(consent as Consent));
+
+export const isConsent = (value: unknown): value is Consent => typeof value === 'object' && value !== null && isIntact(value);
+
+/** Undefined if the consent covers the use. A revocation counts at once, so that no clock can undo it. */
+export function faultOfConsent(consent: unknown, subject: string, use: Use): keyof typeof consentFaults | undefined {
+  if (!isConsent(consent) || consent.subject !== subject) return 'invalidConsent';
+  if (consent.revocation !== null) return 'revoked';
+  if (use.at >= consent.retention.until) return 'expired';
+  if (use.at < consent.retention.from) return 'notYetValid';
+  return consent.purpose === use.purpose && consent.dataProduct === use.dataProduct ? undefined : 'otherUse';
+}

@@ -1,0 +1,141 @@
+/**
+ * A worker's personal data. Its vault has each person's key, consents and budgets. The rows lie outside of it, each person's encrypted
+ * under that key. So destroying a key deletes the rows in every copy of the records.
+ *
+ * These functions run within acts, or in the vault of a stopped node.
+ */
+import { ActRefused } from '../../crypto/acts.ts';
+import type { ActContext } from '../../crypto/acts.ts';
+import { keyBytes, nonceBytes } from '../../crypto/primitives.ts';
+import { decode, encode } from '../../kernel/codec.ts';
+import type { NodeId } from '../../kernel/ids.ts';
+import { budgetFaults, budgetOf, faultOfBudget, isWithin, withCharge } from './budget.ts';
+import type { Budget, Charge, Limit } from './budget.ts';
+import { consentFaults, faultOfConsent, isConsent, revokeConsent } from './consent.ts';
+import type { Consent, Use } from './consent.ts';
+
+/** The record that names the blob of `SealedRows`, where a worker's owner enrolled them. */
+export const personalRowsKey = 'personal-rows';
+
+/** A person takes three entries of a vault. */
+export const personsMax = 20_000;
+
+export type Person = { readonly subject: string; readonly dataProduct: string };
+
+/** The rows of one person in one data product: an encoded dataset, encrypted. */
+export type SealedRows = Person & { readonly nonce: Uint8Array; readonly sealed: Uint8Array };
+
+const format = 1;
+
+export const personalHandles = {
+  format: 'personal/format',
+  key: ({ subject }: Pick<Person, 'subject'>): string => `personal/key/${subject}`,
+  consent: ({ subject, dataProduct }: Person): string => `personal/consent/${subject}/${dataProduct}`,
+  budget: ({ subject, dataProduct }: Person): string => `personal/budget/${subject}/${dataProduct}`,
+} as const;
+
+/** Why rows are left out of a training. */
+export const exclusions = {
+  ...consentFaults, ...budgetFaults,
+  deleted: 'the rows were deleted, or their key is lost',
+  damagedRows: 'the encrypted rows are damaged',
+} as const;
+
+export type Exclusion = keyof typeof exclusions;
+
+export const ownerOf = (node: NodeId, { subject, dataProduct }: Person): string => `${node}/${dataProduct}/${subject}`;
+
+export const writeSealedRows = (rows: readonly SealedRows[]): Uint8Array => encode({ format, rows });
+
+/** Undefined for bytes that are damaged or of a later format. */
+export function readSealedRows(bytes: Uint8Array): readonly SealedRows[] | undefined {
+  const { format: found, rows } = (decode(bytes) ?? {}) as { format?: unknown; rows?: (Partial<SealedRows> | null)[] };
+  const isSealed = (one: Partial<SealedRows> | null): one is SealedRows => typeof one?.subject === 'string'
+    && typeof one.dataProduct === 'string' && one.nonce instanceof Uint8Array && one.sealed instanceof Uint8Array;
+  return found === format && Array.isArray(rows) && rows.every(isSealed) ? rows : undefined;
+}
+
+/** Throws `ActRefused` for a vault that a later version wrote. */
+export function hasPersonalData(vault: ActContext): boolean {
+  const found = vault.get(personalHandles.format);
+  if (found !== undefined && found !== format) throw new ActRefused('laterFormat');
+  return found !== undefined;
+}
+
+/** All persons that were ever enrolled, or the data products of one. */
+export function enrolledPersons(vault: ActContext, only?: string): Person[] {
+  return vault.list(only === undefined ? 'personal/consent/' : `personal/consent/${only}/`).map((handle) => {
+    const [subject, dataProduct] = handle.split('/').slice(2) as [string, string];
+    return { subject, dataProduct };
+  });
+}
+
+/**
+ * Stores a consent, and makes a key. Only a person's first consent to a data product opens a budget, so enrolling again refunds
+ * nothing and replaces no lost record. Throws `ActRefused` for a consent that began before the last one was revoked.
+ */
+export function enrolPerson(vault: ActContext, node: NodeId, consent: Consent, limit: Limit | null): void {
+  if (!hasPersonalData(vault)) vault.put(personalHandles.format, format, 'disk');
+  const earlier = vault.get(personalHandles.consent(consent));
+  if (isConsent(earlier) && earlier.revocation !== null && consent.retention.from <= earlier.revocation.at) throw new ActRefused('revoked');
+  if (vault.get(personalHandles.key(consent)) === undefined) vault.put(personalHandles.key(consent), vault.random(keyBytes), 'disk');
+  vault.put(personalHandles.consent(consent), consent, 'disk');
+  if (earlier !== undefined || limit === null || vault.get(personalHandles.budget(consent)) !== undefined) return;
+  vault.put(personalHandles.budget(consent), budgetOf(vault.primitives, { owner: ownerOf(node, consent), limit, charges: [] }), 'disk');
+}
+
+const boundTo = ({ subject, dataProduct }: Person): Uint8Array => encode([subject, dataProduct]);
+const keyOf = (vault: ActContext, person: Person): Uint8Array | undefined =>
+  vault.get(personalHandles.key(person)) as Uint8Array | undefined;
+
+/** Undefined if the person has no key. */
+export function sealRows(vault: ActContext, { subject, dataProduct }: Person, rows: Uint8Array): SealedRows | undefined {
+  const person = { subject, dataProduct };
+  const [key, nonce] = [keyOf(vault, person), vault.random(nonceBytes.AESGCM)];
+  return key && { ...person, nonce, sealed: vault.primitives.seal('AESGCM', key, nonce, boundTo(person), rows) };
+}
+
+/** Returns whether a consent still stood. */
+export function revokePerson(vault: ActContext, person: Person, at: string): boolean {
+  const consent = vault.get(personalHandles.consent(person));
+  if (!isConsent(consent) || consent.revocation !== null) return false;
+  vault.put(personalHandles.consent(person), revokeConsent(consent, at), 'disk');
+  return true;
+}
+
+/** Destroys the key, and revokes all consents. Budgets stay. Returns whether there was a key. */
+export function deletePerson(vault: ActContext, subject: string, at: string): boolean {
+  if (vault.get(personalHandles.key({ subject })) === undefined) return false;
+  for (const person of enrolledPersons(vault, subject)) revokePerson(vault, person, at);
+  vault.forget(personalHandles.key({ subject }));
+  return true;
+}
+
+/** Destroys a person's key once the retention of all their consents has ended. Returns whether it did. */
+export function deleteIfExpired(vault: ActContext, person: Person, at: string): boolean {
+  const isOver = (one: Person): boolean => {
+    const consent = vault.get(personalHandles.consent(one));
+    return isConsent(consent) && consent.retention.until <= at;
+  };
+  if (keyOf(vault, person) === undefined || !isOver(person) || !enrolledPersons(vault, person.subject).every(isOver)) return false;
+  vault.forget(personalHandles.key(person));
+  return true;
+}
+
+/** The plaintext of rows that a valid consent covers. */
+export function openRows(vault: ActContext, rows: SealedRows, use: Use): Uint8Array | Exclusion {
+  const fault = faultOfConsent(vault.get(personalHandles.consent(rows)), rows.subject, use);
+  const key = keyOf(vault, rows);
+  if (fault !== undefined || key === undefined) return key === undefined && fault !== 'expired' ? 'deleted' : fault!;
+  return vault.primitives.open('AESGCM', key, rows.nonce, boundTo(rows), rows.sealed) ?? 'damagedRows';
+}
+
+/** The budget after a charge, if that stays within its own limit and within `limit`. The caller stores it. */
+export function chargedBudget(vault: ActContext, node: NodeId, person: Person, charge: Charge, limit: Limit): Budget | Exclusion {
+  const record = vault.get(personalHandles.budget(person));
+  const fault = faultOfBudget(vault.primitives, record, ownerOf(node, person));
+  if (fault !== undefined) return fault;
+  const { owner, limit: own, charges: before } = record as Budget;
+  const charges = withCharge(before, charge);
+  return isWithin(charges, own) && isWithin(charges, limit) ? budgetOf(vault.primitives, { owner, limit: own, charges }) : 'spentBudget';
+}
