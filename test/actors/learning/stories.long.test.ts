@@ -10,4 +10,5 @@ await import('./committee-failures.test.ts');
 await import('./committee-refusals.test.ts');
 await import('./committee-review.test.ts');
 await import('./committee-sharing.test.ts');
+await import('./secure-sums.test.ts');
 await import('./training-runs.test.ts');

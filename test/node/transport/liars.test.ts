@@ -94,3 +94,14 @@ it('believes nobody about where others are', async () => {
   onTestFinished(() => clearInterval(sending));
   await b.until(() => b.arrived.length > 0);
 });
+
+it('lets no peer test a guess at a private blob, by asking for it or by naming it', async () => {
+  const [owner, curious] = await (await LiveNodes.of('memory', 2)).startAll();
+  owner!.blobs.keepPrivate();
+  const [secret, sent] = [1, 2].map((byte) => owner!.blobs.put(Uint8Array.of(byte)));
+  owner!.blobs.share({ body: sent! });
+  await expect(curious!.transport.fetch(owner!.id, [secret!])).rejects.toThrow('it no longer has');
+  await expect(owner!.transport.fetch(curious!.id, [secret!])).rejects.toThrow('it no longer has');
+  await curious!.transport.fetch(owner!.id, [sent!]);
+  expect(curious!.blobs.has(sent!)).toBe(true);
+});
