@@ -34,6 +34,13 @@ class KindCount implements MeasureWatch {
   }
 }
 
+/** Checks that the parameter `of` names a kind of observation. */
+export const refuseUnknownKind: NonNullable<StudyMeasure['refuse']> = ({ of }, { records }) => {
+  if (records.has(String(of))) return undefined;
+  const nearest = nearestWord(String(of), records.keys());
+  return { message: `no role records "${String(of)}"`, ...(nearest === undefined ? {} : { nearest }) };
+};
+
 export const countMeasures: readonly StudyMeasure[] = [
   {
     name: 'passed',
@@ -49,11 +56,7 @@ export const countMeasures: readonly StudyMeasure[] = [
     unit: 'times',
     isShare: false,
     parameters: Schema.Struct({ of: Schema.String }) as unknown as LooseSchema,
-    refuse: ({ of }, { records }) => {
-      if (records.has(String(of))) return undefined;
-      const nearest = nearestWord(String(of), records.keys());
-      return { message: `no role records "${String(of)}"`, ...(nearest === undefined ? {} : { nearest }) };
-    },
+    refuse: refuseUnknownKind,
     start: ({ of }) => new KindCount(String(of)),
   },
   atTheEnd('rejected', 'What nodes rejected: messages that they could not use, for any reason.', 'times', ({ rejected }) =>

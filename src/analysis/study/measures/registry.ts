@@ -5,6 +5,7 @@
  * built-in measures are beside them.
  */
 import type { Registry } from '../../../scenario/registry.ts';
+import { adversaryScore } from './adversaries.ts';
 import { countMeasures } from './counts.ts';
 import type { StudyMeasure } from './define.ts';
 import { recoveryMeasures } from './recovery.ts';
@@ -14,8 +15,8 @@ import { thresholdMeasures } from './thresholds.ts';
 /** The measure that every table has. */
 export const passedMeasure = 'passed';
 
-/** Each is a count, a duration or a 0/1 flag, so none is negative. */
-const builtInMeasures = [...countMeasures, ...roundMeasures, ...thresholdMeasures, ...recoveryMeasures];
+/** Each is a count, a duration, a score or a 0/1 flag, so none is negative. */
+const builtInMeasures = [...countMeasures, ...roundMeasures, ...thresholdMeasures, ...recoveryMeasures, adversaryScore];
 
 /** Measures by name. A built-in name takes precedence over a role's. */
 export function studyMeasures(registry: Registry): ReadonlyMap<string, StudyMeasure> {
