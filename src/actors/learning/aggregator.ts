@@ -21,6 +21,7 @@ export const aggregator = defineRole({
   knows: ['bootstrap', 'aggregator'],
   knowsKeysOf: ['worker'],
   tasks: aggregatorTasks,
+  records: { 'leakage-measured': 'a curious aggregator scored membership inference and gradient inversion on what it saw' },
   acts: leaderActs,
   needsVault: (config) => trainingOptionsOf(config).secureAggregation !== undefined,
   agreements: aggregatorAgreements,

@@ -1,5 +1,6 @@
 /** Federated learning: workers train, a committee of aggregators agrees on one model in each round, clients follow the training. */
 import type { SystemDefinition } from '../system.ts';
+import { curious } from './adversaries/curious.ts';
 import { equivocation } from './adversaries/equivocation.ts';
 import { forgeries } from './adversaries/forgeries.ts';
 import { labelFlip } from './adversaries/label-flip.ts';
@@ -18,7 +19,7 @@ export const learning: SystemDefinition = {
   name: 'learning',
   about: 'Workers train, a committee of aggregators agrees on one model a round, and clients follow it.',
   roles: [aggregator, bootstrap, client, worker],
-  adversaries: [...forgeries, staleReplay, labelFlip, equivocation, silence, splitView],
+  adversaries: [...forgeries, staleReplay, labelFlip, equivocation, silence, splitView, curious],
   progress: { opened: 'round-opened', closed: 'round-closed', field: 'round', count: 'rounds', quality: 'accuracy' },
   leadership: { begun: 'leader-elected', ended: 'leader-stepped-down', term: 'term' },
   report: withWeakenedAttacks(roundReport),

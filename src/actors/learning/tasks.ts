@@ -1,5 +1,6 @@
 /** The tasks of learning as roles offer them: their inputs are checked by closures, as messages are. */
 import type { TaskDefinition } from '../../kernel/tasks.ts';
+import { leakageTask } from '../../ml/tasks/leakage-task.ts';
 import { learningTasks } from '../../ml/tasks/tasks.ts';
 import { acceptanceOf } from '../../protocols/acceptance.ts';
 import { addMaskedTask, mergeTotalsTask, trainPrivatelyTask } from '../../protocols/private-training/tasks.ts';
@@ -12,5 +13,5 @@ export const workerTasks: readonly TaskDefinition[] = [...roleTasks, trainPrivat
 
 export const aggregatorTasks: readonly TaskDefinition[] = [
   ...roleTasks, countedLists.write, countedLists.read, admittedLists.write, admittedLists.read,
-  selectedLists.read, selectTask, noteTrialsTask, addMaskedTask, mergeTotalsTask.checkedBy(acceptanceOf),
+  selectedLists.read, selectTask, noteTrialsTask, addMaskedTask, mergeTotalsTask.checkedBy(acceptanceOf), leakageTask,
 ];

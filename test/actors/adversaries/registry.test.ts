@@ -25,7 +25,7 @@ const words: Readonly<Record<OptionName, unknown>> = {
 };
 
 it('all attacks that are known have an adversary that makes them, and the plan has all its adversaries', () => {
-  const expected = [...attacks.map(({ name }) => name), 'stale-replay', 'equivocation', 'silence', 'twins'];
+  const expected = [...attacks.map(({ name }) => name), 'stale-replay', 'equivocation', 'silence', 'twins', 'split-view', 'curious'];
   expected.push('identity-flood', 'slow-handshakes', 'bad-keys', 'other-version', 'handshake-replay', 'handshake-reflection');
   expect([...builtinAdversaries.keys()]).toEqual([...expected].sort());
   for (const [name, adversary] of builtinAdversaries) expect(adversary.name).toBe(name);
