@@ -31,7 +31,7 @@ export interface Primitives {
   seal(cipher: CipherName, key: Uint8Array, nonce: Uint8Array, bound: Uint8Array, plaintext: Uint8Array): Uint8Array;
   /** Undefined if the ciphertext or the associated data `bound` is not authentic. */
   open(cipher: CipherName, key: Uint8Array, nonce: Uint8Array, bound: Uint8Array, sealed: Uint8Array): Uint8Array | undefined;
-  /** The ChaCha20 stream (RFC 8439) of a key that has no other use, under the nonce 0. */
+  /** The ChaCha20 stream (RFC 8439) of a key that has no other use, under the nonce 0. The result shares its buffer with nothing. */
   keystream(key: Uint8Array, length: number): Uint8Array;
   /** The X25519 public key (RFC 7748) of 32 random bytes. */
   publicKey(secret: Uint8Array): Uint8Array;

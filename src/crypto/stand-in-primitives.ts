@@ -92,10 +92,14 @@ function beginCipher(cipher: CipherName, key: Uint8Array, nonce: Uint8Array): vo
 function keystream(key: Uint8Array, length: number): Uint8Array {
   assert(key.length === keyBytes, 'the key of a stream has 32 bytes');
   const state = new Int32Array(digest(16, 'ChaChaPoly', 1, key).buffer);
-  let [a, b, c, d] = [state[0]!, state[1]!, state[2]!, state[3]! | 1];
+  let a = state[0]! | 0;
+  let b = state[1]! | 0;
+  let c = state[2]! | 0;
+  let d = state[3]! | 1;
   const words = new Int32Array(Math.ceil(length / 4));
   for (let index = 0; index < words.length; index += 1) {
-    const [fivefold, shifted] = [Math.imul(b, 5), b << 9];
+    const fivefold = Math.imul(b, 5);
+    const shifted = b << 9;
     words[index] = Math.imul((fivefold << 7) | (fivefold >>> 25), 9);
     c ^= a;
     d ^= b;

@@ -22,6 +22,7 @@ export const assemblyModules: readonly AssemblyModule[] = [
   { source: 'layers.ts', file: pathOf('src/ml/training/layer-kernels.ts'), constant: 'layerKernels' },
   { source: 'philox.ts', file: pathOf('src/kernel/philox-code.ts'), constant: 'philoxCode' },
   { source: 'murmur.ts', file: pathOf('src/kernel/murmur-code.ts'), constant: 'murmurCode' },
+  { source: 'words.ts', file: pathOf('src/protocols/secure-sum/word-kernels.ts'), constant: 'wordKernels' },
 ];
 
 const flags = ['--optimizeLevel', '3', '--noAssert', '--runtime', 'stub', '--enable', 'simd', '--importMemory'];

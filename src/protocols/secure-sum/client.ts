@@ -213,7 +213,7 @@ export function maskVector(vault: ActContext, round: number, vector: BigUint64Ar
   const { options, group, seat, secrets, neighbours } = session;
   assert(vector.length === group.length, 'a vector has the length of its sum');
   const others = new Map(neighbours!.filter((one) => one.seat !== seat).map((one) => [one.seat, one]));
-  schemeOf(options).mask(vault.primitives, group, seat, secrets!, others, vector);
+  if (!schemeOf(options).mask(vault.primitives, group, seat, secrets!, others, vector)) refuse('badKeys');
   vault.put(handles.session, { ...session, secrets: null }, 'memory');
   vault.put(handles.lastMasked, round, 'disk');
   return vault.blobs.write(bytesOfWords(vector));

@@ -11,7 +11,7 @@ import type { Primitives } from '../../crypto/primitives.ts';
 import { equalBytes } from '../../kernel/bytes.ts';
 import type { Group } from './rules.ts';
 import type { Scheme } from './scheme.ts';
-import { addWords, bytesOfWords, subtractWords, wordBytes, wordsOf } from './words.ts';
+import { addWords, applyMask, bytesOfWords, subtractWords, wordBytes, wordsOf } from './words.ts';
 
 /** `width` ring elements side by side, as `prime` rows of coefficients. Adding one row to all rows does not change them. */
 type Symbols = BigUint64Array;
@@ -129,7 +129,8 @@ export const codedMasks: Scheme = {
   },
 
   mask(primitives, _group, _seat, { seed }, _neighbours, vector) {
-    addWords(vector, wordsOf(primitives.keystream(seed, vector.byteLength)));
+    applyMask(primitives, seed, 'add', vector);
+    return true;
   },
 
   reveal(group, held, survivors) {

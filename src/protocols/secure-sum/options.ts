@@ -1,8 +1,10 @@
 /** What a scenario may set for a secure sum, and the calculation that its thresholds must pass. */
 import * as Schema from 'effect/Schema';
 import { sharesMax } from '../../crypto/shamir.ts';
+import { limits } from '../../kernel/limits.ts';
 import { SectionRefused } from '../define.ts';
 import { DurationUs, withDefault } from '../quantities.ts';
+import { wordBytes } from './words.ts';
 
 /** Their names must fit into one frame. */
 export const clientsMax = 1024;
@@ -46,11 +48,36 @@ function neighboursFor({ neighbours, colluders }: typeof SecureSumWords.Type, si
   return chosen;
 }
 
+/** The keys or small shares of all clients, with the padding of LightSecAgg's. */
+export const tablesBytesMax = 1_024 * clientsMax;
+
 /**
- * Fills in the defaults for sums that are planned for `clients` clients, and have `most` at most. A larger group than planned raises
- * its own threshold. Throws `SectionRefused`.
+ * The most bytes of a request or answer, for vectors of `length` words. LightSecAgg gives each of fewer than 2U holders a share of
+ * 1 / (U − T) of the vector. A larger group has a larger U, and so stays below the bound.
  */
-export function prepareSecureSum(words: typeof SecureSumWords.Type, clients: number, most: number = clients): SecureSumOptions {
+export function largestBodyOf(options: Pick<SecureSumOptions, 'protocol' | 'threshold' | 'colluders'>, length: number): number {
+  const { protocol, threshold, colluders } = options;
+  return tablesBytesMax + (protocol === 'lightsecagg' ? Math.ceil((2 * threshold * length * wordBytes) / (threshold - colluders)) : 0);
+}
+
+function refuseLargeBlobs(options: SecureSumOptions, length: number): void {
+  const beyond = (bytes: number): string => `${Math.ceil(bytes / 1_048_576)} MiB, and a blob holds ${limits.blobBytesMax / 1_048_576}`;
+  const [sums, body] = [options.groups * length * wordBytes, largestBodyOf(options, length)];
+  if (sums > limits.blobBytesMax) {
+    refuse('groups', `the masked sums of ${options.groups} groups take ${beyond(sums)}: use fewer groups or a smaller model`);
+  }
+  if (body > limits.blobBytesMax) {
+    refuse('protocol', `the shares of one worker could take ${beyond(body)}: raise threshold − colluders, or use secagg`);
+  }
+}
+
+/**
+ * Fills in the defaults for sums of `length` words that are planned for `clients` clients, and have `most` at most. A larger group than
+ * planned raises its own threshold. Throws `SectionRefused`.
+ */
+export function prepareSecureSum(
+  words: typeof SecureSumWords.Type, clients: number, most: number = clients, length: number = 0,
+): SecureSumOptions {
   const { protocol, colluders, groups } = words;
   const [size, largest] = [Math.floor(clients / groups), Math.ceil(most / groups)];
   if (most > clientsMax) refuse('protocol', `a secure sum takes at most ${clientsMax} workers, not ${most}: select fewer for a round`);
@@ -68,6 +95,7 @@ export function prepareSecureSum(words: typeof SecureSumWords.Type, clients: num
       + `but 2 × ${threshold} = ${2 * threshold}. Use at least ${least}, which lets ${size - least} drop out`);
   }
   if (threshold > size) refuse('threshold', `a sum of ${size} workers never reaches a threshold of ${threshold}: use ${least} to ${size}`);
+  refuseLargeBlobs({ ...words, threshold }, length);
   if (protocol === 'secagg+') return { ...words, threshold, neighbours: neighboursFor(words, size) };
   if (words.neighbours !== undefined) {
     refuse('neighbours', `in ${protocol} all workers are neighbours: remove it, or use protocol: secagg+`);

@@ -8,20 +8,28 @@
 import { keyBytes } from '../../crypto/primitives.ts';
 import type { Primitives } from '../../crypto/primitives.ts';
 import { joinShares, splitSecret } from '../../crypto/shamir.ts';
-import { present } from '../../kernel/assert.ts';
 import { concatBytes, equalBytes } from '../../kernel/bytes.ts';
+import { encode } from '../../kernel/codec.ts';
 import { holdersOf } from './rules.ts';
 import type { Group } from './rules.ts';
 import type { Scheme, Unmasking } from './scheme.ts';
-import { addWords, subtractWords, wordsOf } from './words.ts';
+import { applyMask } from './words.ts';
 
 const none = new Uint8Array(0);
-const pairLabel = new TextEncoder().encode('secure-sum/pairwise mask');
 
-/** The client with the lower seat adds the mask of a pair. Public keys were checked when they arrived. */
-function addPairMask(primitives: Primitives, secret: Uint8Array, key: Uint8Array, isLower: boolean, vector: BigUint64Array): void {
-  const [seed] = primitives.deriveKeys('SHA256', none, present(primitives.agree(secret, key), 'a shared secret'), pairLabel, 1);
-  (isLower ? addWords : subtractWords)(vector, wordsOf(primitives.keystream(seed!, vector.byteLength)));
+type Pair = { readonly seat: number; readonly secret: Uint8Array; readonly other: number; readonly otherKey: Uint8Array };
+
+/**
+ * The client with the lower seat adds the mask of a pair. False for a key of low order. The seats enter the seed: otherwise a colluder
+ * could advertise the key of an honest client as its own, and the two masks would cancel in the vector of a client seated between them.
+ */
+function addPairMask(primitives: Primitives, { seat, secret, other, otherKey }: Pair, vector: BigUint64Array): boolean {
+  const shared = primitives.agree(secret, otherKey);
+  if (shared === undefined) return false;
+  const label = encode(['secure-sum/pairwise mask', Math.min(seat, other), Math.max(seat, other)]);
+  const [seed] = primitives.deriveKeys('SHA256', none, shared, label, 1);
+  applyMask(primitives, seed!, seat < other ? 'add' : 'subtract', vector);
+  return true;
 }
 
 /** The revealed shares of each dealer, by their index. An answer of the wrong length counts as none. */
@@ -46,8 +54,9 @@ export const pairwiseMasks: Scheme = {
     splitSecret(concatBytes(seed, maskSecret), holdersOf(group, seat).length, group.sharesNeeded, random),
 
   mask(primitives, _group, seat, { seed, maskSecret }, neighbours, vector) {
-    addWords(vector, wordsOf(primitives.keystream(seed, vector.byteLength)));
-    for (const [other, { maskKey }] of neighbours) addPairMask(primitives, maskSecret, maskKey, seat < other, vector);
+    applyMask(primitives, seed, 'add', vector);
+    return [...neighbours].every(([other, { maskKey }]) =>
+      addPairMask(primitives, { seat, secret: maskSecret, other, otherKey: maskKey }, vector));
   },
 
   reveal: (_group, held, survivors) =>
@@ -61,13 +70,13 @@ export const pairwiseMasks: Scheme = {
       const { seedDigest, maskKey } = dealers.get(dealer)!;
       if (survivors.includes(dealer)) {
         if (!equalBytes(primitives.hash('SHA256', secret), seedDigest)) return false;
-        subtractWords(total, wordsOf(primitives.keystream(secret, total.byteLength)));
+        applyMask(primitives, secret, 'subtract', total);
         continue;
       }
       if (!equalBytes(primitives.publicKey(secret), maskKey)) return false;
       // The masks that this client would have added cancel those of its neighbours.
       for (const other of holdersOf(group, dealer).filter((seat) => survivors.includes(seat))) {
-        addPairMask(primitives, secret, dealers.get(other)!.maskKey, dealer < other, total);
+        if (!addPairMask(primitives, { seat: dealer, secret, other, otherKey: dealers.get(other)!.maskKey }, total)) return false;
       }
     }
     return true;

@@ -23,8 +23,10 @@ export interface Scheme {
   shareBytes(group: Group): number;
   /** One share for each of `holdersOf(group, seat)`. */
   deal(vault: Pick<ActContext, 'primitives' | 'random'>, group: Group, seat: number, secrets: Secrets): readonly Uint8Array[];
-  /** Masks `vector` in place. `neighbours` are the other holders that dealt. */
-  mask(primitives: Primitives, group: Group, seat: number, secrets: Secrets, neighbours: BySeat<Commitment>, vector: BigUint64Array): void;
+  /** Masks `vector` in place. `neighbours` are the other holders that dealt. False if the key of one is invalid. */
+  mask(
+    primitives: Primitives, group: Group, seat: number, secrets: Secrets, neighbours: BySeat<Commitment>, vector: BigUint64Array,
+  ): boolean;
   /** `held` has the client's shares by dealer, in the order of seats, its own too. */
   reveal(group: Group, held: BySeat<Uint8Array>, survivors: readonly number[]): Uint8Array;
   /** Unmasks `total` in place. False if the shares are too few or do not fit. */

@@ -71,10 +71,12 @@ export function addMasked(options: SecureSumOptions, transcript: BlobRef, vector
 }
 
 export function openUnmasking(options: SecureSumOptions, transcript: BlobRef, masked: MaskedSum, { blobs }: ActContext): StepResult {
-  const { sum } = readTranscript(blobs, transcript);
+  const { sum, groups } = readTranscript(blobs, transcript);
   if (masked.parts.some(({ bytes }) => bytes !== options.groups * sum.length * wordBytes)) return { kind: 'belowThreshold' };
-  const asked = groupsOf(options, sum).flatMap((group) => {
-    const seats = seatsOf(group, masked.survivors);
+  const asked = groupsOf(options, sum).flatMap((group, index) => {
+    const [seats, dealers] = [seatsOf(group, masked.survivors), new Map(groups[index]?.adverts)];
+    // Nothing can unmask the vector of a client that dealt no shares.
+    if (!seats.every((seat) => dealers.has(seat))) return [];
     return isQuorum(group, seats) ? toAll(group, seats, blobs.write(writeSurvivors(seats))) : [];
   });
   return serve(sum, 'confirm', asked, { transcript, masked });

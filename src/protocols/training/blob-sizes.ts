@@ -6,7 +6,7 @@ import { parameterCount } from '../../ml/models/models.ts';
 import { contributionLength } from '../../ml/privacy/contribution.ts';
 import type { LargestBlob } from '../define.ts';
 import type { PrivateOptions } from '../private-training/options.ts';
-import { clientsMax } from '../secure-sum/options.ts';
+import { largestBodyOf, tablesBytesMax } from '../secure-sum/options.ts';
 import { wordBytes } from '../secure-sum/words.ts';
 import type { LearningOptions } from './learning.ts';
 import { vectorsOfUpdate } from './strategy.ts';
@@ -27,19 +27,13 @@ export const maskedLengthOf = (learned: Learned): number => contributionLength(n
 
 export const maskedBytesOf = (learned: Learned): number => wordBytes * maskedLengthOf(learned);
 
-/** The keys or small shares of all workers, with the padding of LightSecAgg's. */
-const tablesBytesMax = 1_024 * clientsMax;
-
 /** A model, or an update of one. A checkpoint of a secure sum also names its transcript. */
 export const largestModel = boundBy((learned) =>
   (learned.secureAggregation === undefined ? 4 * numbersOfUpdate(learned) : Math.max(maskedBytesOf(learned), tablesBytesMax)));
 
-/** A body of a secure sum. LightSecAgg gives each of fewer than 2U holders a share of 1 / (U − T) of the vector. */
-export const largestOfSecureSum = boundBy((learned) => {
-  const { protocol, threshold = 0, colluders = 0 } = learned.secureAggregation ?? {};
-  if (protocol !== 'lightsecagg') return protocol === undefined ? 0 : tablesBytesMax;
-  return Math.ceil((2 * threshold * maskedBytesOf(learned)) / (threshold - colluders)) + tablesBytesMax;
-});
+/** A request or answer of a secure sum. */
+export const largestOfSecureSum = boundBy((learned) =>
+  (learned.secureAggregation === undefined ? 0 : largestBodyOf(learned.secureAggregation, maskedLengthOf(learned))));
 
 /** What a strategy keeps beside the model, or the part of it that workers get. */
 export const largestState = boundBy(({ model, strategy }) => 4 * parameterCount(model) * (strategy?.stateVectors ?? 0));
