@@ -86,8 +86,9 @@ function invite(draft: Draft): void {
 
 // One step.
 
+/** In no certain order. */
 const awaitedIn = ({ serving, answers, declined }: Summing): NodeId[] =>
-  inIdOrder(Object.keys(serving?.asked ?? {})).filter((worker) => !(worker in answers) && !(worker in declined));
+  Object.keys(serving?.asked ?? {}).filter((worker) => !(worker in answers) && !(worker in declined));
 
 function beginStep(draft: Draft, serving: Serving): void {
   const unsent = inIdOrder(Object.keys(serving.asked));
@@ -121,7 +122,7 @@ function endStep(draft: Draft): void {
   const summing = summingOf(context);
   const { answers } = summing;
   const serving = present(summing.serving, 'the step of a sum');
-  if (serving.step === 'keys') patch(draft, { absent: awaitedIn(summing) });
+  if (serving.step === 'keys') patch(draft, { absent: inIdOrder(awaitedIn(summing)) });
   if (!areEnough(context, Object.keys(answers).length)) return giveUp(draft);
   const isWeighted = context.options.privacy?.mechanism !== 'dp-fedavg';
   draft.commands.push(vault('sum', finishStep.call({ options: optionsOf(context), serving, answers, isWeighted })));
@@ -163,7 +164,7 @@ export const timeOutStep = step((draft) => {
   const summing = summingOf(draft.context);
   const { unsent, answers, tries } = summing;
   if (unsent.length === 0 && (tries >= triesMax || areEnough(draft.context, Object.keys(answers).length))) return endStep(draft);
-  change(draft, unsent.length > 0 ? { inFlight: [] } : { inFlight: [], unsent: awaitedIn(summing), tries: tries + 1 });
+  change(draft, unsent.length > 0 ? { inFlight: [] } : { inFlight: [], unsent: inIdOrder(awaitedIn(summing)), tries: tries + 1 });
   sendRequests(draft);
 });
 
