@@ -46,7 +46,7 @@ export async function huntWith(
   const seeds = seedsOf(flags);
   const fromMs = terminal.nowMs();
   const dataFolder = dataFoldersOf(terminal.environment);
-  const planned = await planHunt({ files, overrides: flags.set, seeds, systems, dataFolder });
+  const planned = await planHunt({ files, overrides: flags.set, seeds, systems, dataFolder, variables: terminal.environment });
   if (planned.kind === 'refused') {
     for (const message of planned.messages) terminal.words(message);
     return { kind: 'invalid' };

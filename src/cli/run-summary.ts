@@ -53,7 +53,7 @@ function expectationLines({ expectations = [], verdict }: RunResult): StyledLine
   })];
 }
 
-function outcomeLines({ verdict, measures = {}, folder, stopReason }: RunResult, { twice }: RunFlags): string[] {
+function outcomeLines({ verdict, measures = {}, folder, stopReason, artifactLines = [] }: RunResult, { twice }: RunFlags): string[] {
   if (verdict.verdict === 'invalid') return [];
   const { events, messages, virtualSeconds, world, rounds, faultHits, findings, recreation } = verdict;
   const many = (count: number, noun: string): string => `${grouped(count)} ${noun}${count === 1 ? '' : 's'}`;
@@ -64,6 +64,7 @@ function outcomeLines({ verdict, measures = {}, folder, stopReason }: RunResult,
   const figures = [...(rounds === null ? [] : [counted(rounds, 'round')]), ...learningParts({ round: null, rounds: null, measures })];
   if (figures.length > 0) lines.push(figures.join(' · '));
   if (stopReason !== undefined) lines.push(stopReason);
+  lines.push(...artifactLines);
   if (!findings.some((finding) => finding.class === 'nondeterministic' || finding.class === 'interrupted')) {
     if (twice === true) lines.push('The two runs agreed: a fresh process gave the same trace, observations and results.');
     // Only a replay has no folder of its own.

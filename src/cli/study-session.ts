@@ -81,7 +81,8 @@ export class StudySession {
     const { set, seeds } = this.#flags;
     const read = await readStudy({ file, overrides: set, grid, ...(seeds === undefined ? {} : { seeds: parseSeeds(seeds) }) });
     if (read.kind === 'refused') return { kind: 'refused', messages: read.problems.map(problemText) };
-    return planStudy(read.study, { file, grid, systems: this.#systems, dataFolder: this.#dataFolder });
+    const variables = this.#terminal.environment;
+    return planStudy(read.study, { file, grid, systems: this.#systems, dataFolder: this.#dataFolder, variables });
   }
 
   get #dataFolder(): string | undefined {

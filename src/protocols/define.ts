@@ -141,6 +141,8 @@ export interface SectionDefinition {
   readonly prepare?: (section: ValueMap, input: PrepareInput) => ValueMap;
   /** Options that are counts (integers from 1), which shrinking may reduce. */
   readonly sizes?: readonly string[];
+  /** By environment variable, the path of a key that the value 1 sets to true, where the scenario has the map that holds the key. */
+  readonly switches?: Readonly<Record<string, readonly string[]>>;
   /** Why a valid section is unsafe outside of a test. `orrery node` and `orrery deploy` then refuse it. */
   readonly undeployable?: (section: ValueMap, counts: PrepareInput['counts']) => string | undefined;
   /** Warnings about a valid section, one sentence each. */
@@ -187,6 +189,34 @@ export function withoutModules(path: string): never {
   throw new SectionRefused(`${path} cannot be imported here: run the scenario with \`orrery run\``, []);
 }
 
+/** A run that has ended with a model. */
+export interface RunWithModel {
+  readonly job: string;
+  /** The SHA-256 of the model's file. */
+  readonly modelDigest: string;
+  /** The last round that was finished. */
+  readonly round: number;
+  /** The most observations of the artifact's `kind` that one node made. */
+  readonly mostOfOneNode: number;
+  readonly isSimulated: boolean;
+  /** The end of the run, from 1970; the virtual time of a simulated one. */
+  readonly atUs: number;
+}
+
+/** A JSON document about a run's final model, and lines for the run's summary. */
+export interface RunArtifact {
+  readonly document: object;
+  readonly lines: readonly string[];
+}
+
+/** `section` is the protocol's prepared section. */
+export interface ArtifactDefinition {
+  /** An observation kind that is counted for each node. */
+  readonly kind: string;
+  readonly isWanted: (section: ValueMap) => boolean;
+  readonly make: (section: ValueMap, run: RunWithModel) => RunArtifact;
+}
+
 /** Where a run's final model is reported, for verdict.json and the run folder. */
 export interface RunOutcome {
   /** The observation kind that reports a finished round, with its round number and model. */
@@ -196,6 +226,8 @@ export interface RunOutcome {
   readonly modelField: string;
   /** The model as a file that other tools read; `section` is the protocol's prepared section. */
   readonly modelFile?: (section: ValueMap, model: Uint8Array) => Uint8Array;
+  /** What a run's folder gets as artifact.json, beside the model. */
+  readonly artifact?: ArtifactDefinition;
   /** How a run's folder gets checkpoints, from which another run can continue. */
   readonly checkpoints?: CheckpointDefinition;
   /** The observation kind that reports an early stop, and a function that describes it. */

@@ -1,6 +1,9 @@
 /** Concludes a run in any world: writes its verdict and moves its folder into place. */
 import { basename, dirname, join } from 'node:path';
+import { toHex } from '../kernel/bytes.ts';
 import { shellWord } from '../kernel/plain-words.ts';
+import { sha256Node } from '../platform/sha256.ts';
+import type { RunArtifact } from '../protocols/define.ts';
 import { roleFilesOf } from '../scenario/role-files.ts';
 import { expectationResults } from './expectation-results.ts';
 import { RunFolder } from './folder.ts';
@@ -40,8 +43,10 @@ export async function concludeRun(
   let shown = options.shownFolder ?? options.folder ?? null;
   let notes: readonly string[] = [];
   let verdict = verdictFileOf(scenario, execution, naming);
+  const artifact = artifactOf(scenario, execution, verdict.virtualSeconds);
   if (folder !== undefined) {
     if (execution.outcome.modelFile !== null) folder.writeModel(execution.outcome.modelFile);
+    if (artifact !== undefined) folder.writeArtifact(artifact.document);
     folder.close(verdict, execution.hashes);
     await reportWhatCanBe(options, folder.writtenPath, registry);
     const settled = folder.settle();
@@ -65,7 +70,18 @@ export async function concludeRun(
   return {
     verdict, report: reportOf(scenario, execution, verdict, shown), folder: shown, notes: [...notesOnInputs, ...notes],
     expectations: expectationResults(scenario, registry, execution), measures: execution.outcome.measures, stopReason: execution.stopReason,
+    ...(artifact && { artifactLines: artifact.lines }),
   };
+}
+
+/** A simulated run reads no clock, so that its folder repeats. */
+function artifactOf({ name, seed, world }: ResolvedScenario, { outcome }: FinishedRun, virtualSeconds: number): RunArtifact | undefined {
+  if (outcome.modelFile === null) return undefined;
+  const isSimulated = world === 'sim';
+  return outcome.artifact?.({
+    job: `${name}/${seed}`, modelDigest: toHex(sha256Node(outcome.modelFile)), isSimulated,
+    atUs: isSimulated ? virtualSeconds * 1_000_000 : Date.now() * 1_000,
+  });
 }
 
 /** Notes on what happened to an earlier run at this path. */

@@ -150,6 +150,10 @@ export class RunFolder implements RunRecorder {
     this.#write(runFiles.model, bytes);
   }
 
+  writeArtifact(document: object): void {
+    this.#write(runFiles.artifact, `${JSON.stringify(document, null, 2)}\n`);
+  }
+
   writeCheckpoint(checkpoint: StoredCheckpoint, stays: boolean): void {
     writeCheckpointFiles(this.writtenPath, checkpoint, stays);
   }

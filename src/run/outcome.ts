@@ -5,7 +5,7 @@ import type { ValueMap } from '../kernel/codec.ts';
 import { factOf } from '../kernel/properties.ts';
 import type { Fact, Observation } from '../kernel/properties.ts';
 import type { CheckpointWatch } from '../protocols/checkpoints.ts';
-import type { Measure, ProtocolDefinition } from '../protocols/define.ts';
+import type { ArtifactDefinition, Measure, ProtocolDefinition, RunArtifact, RunWithModel } from '../protocols/define.ts';
 import { vocabularyOf } from '../scenario/registry.ts';
 import type { Registry } from '../scenario/registry.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
@@ -22,6 +22,8 @@ export interface Outcome {
   readonly modelHash: string | null;
   /** The final model as a file; null when its bytes are gone or no role in the run can write it. */
   readonly modelFile: Uint8Array | null;
+  /** Makes the artifact of the final model; missing where the scenario asks for none. */
+  readonly artifact?: (run: Omit<RunWithModel, 'round' | 'mostOfOneNode'>) => RunArtifact;
 }
 
 export class OutcomeWatch {
@@ -34,6 +36,9 @@ export class OutcomeWatch {
   readonly #progress: ProgressDefinition | undefined;
   /** The kinds that are read here; most observations are of others. */
   readonly #kinds: ReadonlySet<string | undefined>;
+  readonly #artifact: ArtifactDefinition | undefined;
+  /** By node, the observations of the artifact's kind. */
+  readonly #counts = new Map<string, number>();
   #opened: number | null = null;
   #finished: number | null = null;
   #model: string | null = null;
@@ -52,12 +57,14 @@ export class OutcomeWatch {
     this.#quality = registry.systems.find(({ progress }) => progress?.quality !== undefined)?.progress?.quality ?? '';
     if (this.#protocol !== undefined) this.#finished = 0;
     const outcome = this.#protocol?.outcome;
-    this.#kinds = new Set([...this.#measures.keys(), this.#progress?.opened, outcome?.kind, outcome?.stopped?.kind]);
+    this.#artifact = outcome?.artifact?.isWanted(this.#section) === true ? outcome.artifact : undefined;
+    this.#kinds = new Set([...this.#measures.keys(), this.#progress?.opened, outcome?.kind, outcome?.stopped?.kind, this.#artifact?.kind]);
   }
 
   observe(observation: Observation): void {
-    const { kind, data, honest } = observation;
+    const { kind, data, honest, node } = observation;
     if (!honest || !this.#kinds.has(kind)) return;
+    if (kind === this.#artifact?.kind) this.#counts.set(node, (this.#counts.get(node) ?? 0) + 1);
     for (const { name, field } of this.#measures.get(kind) ?? []) {
       const value = data[field];
       if (typeof value === 'number') this.#latest[name] = value;
@@ -98,7 +105,10 @@ export class OutcomeWatch {
   end(blobs: BlobStore): Outcome {
     const bytes = this.#model === null ? undefined : blobs.named(this.#model);
     const write = this.#protocol?.outcome?.modelFile;
+    const [artifact, section] = [this.#artifact, this.#section];
+    const counted = { round: this.#finished ?? 0, mostOfOneNode: Math.max(0, ...this.#counts.values()) };
     return {
+      ...(artifact && { artifact: (run) => artifact.make(section, { ...run, ...counted }) }),
       rounds: this.#finished,
       quality: this.#latest[this.#quality] ?? null,
       measures: this.#latest,

@@ -99,6 +99,8 @@ export interface RunResult {
   readonly measures?: Readonly<Record<string, number>>;
   /** Why the rounds ended before the last one, if they did. */
   readonly stopReason?: string | undefined;
+  /** What the artifact of the model states, a line each. */
+  readonly artifactLines?: readonly string[];
   /** What became of an earlier run in its place, a sentence each. */
   readonly notes?: readonly string[];
 }

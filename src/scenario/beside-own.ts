@@ -104,8 +104,10 @@ class Renaming {
   }
 
   #outcome(outcome: RunOutcome): RunOutcome {
-    const { stopped } = outcome;
-    return changedIn(this.#reading(outcome), stopped === undefined ? {} : { stopped: this.#reading(stopped) });
+    const { stopped, artifact } = outcome;
+    return changedIn(this.#reading(outcome), {
+      ...(stopped && { stopped: this.#reading(stopped) }), ...(artifact && { artifact: this.#reading(artifact) }),
+    });
   }
 
   #parts({ section, records, invariants, phrases, measures }: Contribution): Contribution {

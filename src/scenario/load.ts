@@ -31,6 +31,8 @@ import { importModules, importRole, ownRolesOf, textsOfRoles } from './role-file
 import { nodeAt, placeOf, plainValue, positionOf } from './source.ts';
 import type { SourceNode } from './source.ts';
 import { notesOnStoredRoles, storedRolesAt, unchangedOriginal } from './stored-roles.ts';
+import { switchedIn } from './switches.ts';
+import type { Variables } from './switches.ts';
 import { recordingName } from '../simulator/recording.ts';
 import { programFileName } from '../kernel/programs.ts';
 
@@ -43,6 +45,8 @@ export interface LoadRequest extends ResolveOptions {
   readonly overrides: readonly string[];
   /** Values from another file, put in after the flags. */
   readonly changes?: readonly Change[];
+  /** The environment, for the switches of sections. They leave the scenario of a stored run as it is. */
+  readonly variables?: Variables | undefined;
   readonly systems: readonly SystemDefinition[];
   /** Roles at hand, in place of built-in ones and of role files of the same names. */
   readonly givenRoles?: readonly RoleDefinition[];
@@ -62,6 +66,8 @@ export type Loaded =
       readonly root: SourceNode;
       /** The file's own keys and values, with every change and without any default. */
       readonly words: ValueMap;
+      /** The paths of the keys that variables set to true. */
+      readonly switched: readonly string[];
       /** Where a key is in the file, for problems that only show later. */
       readonly place: (path: KeyPath) => Pick<Problem, 'at' | 'path'>;
       /** What the user should know although nothing is wrong, a sentence each. */
@@ -79,15 +85,21 @@ export async function loadScenario(request: LoadRequest): Promise<Loaded> {
   if (text.kind === 'refused') return text;
   const wrong = wrongWithMark(text.text);
   if (wrong !== undefined) return refused({ file }, '', wrong);
-  const opened = withChanges(openScenario(text.text, file, overrides), changes);
-  if (opened.kind === 'refused') return opened;
-  const own = await loadRoles(opened.root, file, new Set(givenRoles.map(({ name }) => name)));
+  const written = withChanges(openScenario(text.text, file, overrides), changes);
+  if (written.kind === 'refused') return written;
+  const own = await loadRoles(written.root, file, new Set(givenRoles.map(({ name }) => name)));
   if (own.kind === 'refused') return own;
-  const joined = registryOf(request.systems, [...givenRoles, ...own.roles], opened.root);
+  const joined = registryOf(request.systems, [...givenRoles, ...own.roles], written.root);
   if (joined.kind === 'refused') return joined;
   const available = joined.registry;
+  const isStored = isResolvedText(text.text);
+  const { keys, problems } = switchedIn(written.root, available, isStored ? {} : (request.variables ?? {}));
+  if (problems.length > 0) return { kind: 'refused', problems };
+  const opened = withChanges(written, keys.map(({ path, variable }) =>
+    ({ path: path.split('.'), value: { kind: 'scalar', at: { file: variable }, value: true } })));
+  if (opened.kind === 'refused') return opened;
   // A stored run whose file does not say when it is stalled is older than that limit, and ended without it.
-  const resolution = resolveScenario(opened.root, available, isResolvedText(text.text) ? { ...request, stalledAfterUs: null } : request);
+  const resolution = resolveScenario(opened.root, available, isStored ? { ...request, stalledAfterUs: null } : request);
   if (resolution.kind === 'refused') {
     const other = otherKind(opened.root, 'scenario');
     return other === undefined ? resolution : { kind: 'refused', problems: [other] };
@@ -106,6 +118,7 @@ export async function loadScenario(request: LoadRequest): Promise<Loaded> {
     available,
     root: resolution.root,
     words: plainValue(resolution.root) as ValueMap,
+    switched: keys.map(({ path }) => path),
     place: (path) => placeOf(opened.root, path),
     notes: [
       ...seedNotes(request.seed, scenario.seed), ...notesOnStoredRoles(scenario.roles, file),

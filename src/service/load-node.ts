@@ -20,7 +20,7 @@ import { SectionRefused } from '../protocols/define.ts';
 import { readDataFiles } from '../scenario/data/data-files.ts';
 import { codeId, networkId, scenarioId } from '../scenario/identity.ts';
 import { loadScenario } from '../scenario/load.ts';
-import type { Loaded } from '../scenario/load.ts';
+import type { Loaded, LoadRequest } from '../scenario/load.ts';
 import { prepareSections } from '../scenario/prepare.ts';
 import type { Problem } from '../scenario/problems.ts';
 import { wordsWithoutPaths } from '../scenario/registry.ts';
@@ -59,7 +59,7 @@ export type NodeLoaded =
   | { readonly kind: 'loaded'; readonly node: LoadedNode }
   | { readonly kind: 'refused'; readonly problems: readonly Problem[] };
 
-export interface LoadNodeOptions {
+export interface LoadNodeOptions extends Pick<LoadRequest, 'variables'> {
   readonly systems: readonly SystemDefinition[];
   /** The search path for data files, separated as in PATH. */
   readonly dataFolders: string | undefined;
@@ -68,9 +68,10 @@ export interface LoadNodeOptions {
 const refused = (...problems: readonly Problem[]): NodeLoaded => ({ kind: 'refused', problems });
 
 /** Reads the files that the configuration names, and prepares the node. */
-export async function loadNode(configuration: NodeConfiguration, { systems, dataFolders }: LoadNodeOptions): Promise<NodeLoaded> {
+export async function loadNode(configuration: NodeConfiguration, options: LoadNodeOptions): Promise<NodeLoaded> {
+  const { systems, dataFolders, variables } = options;
   const { scenario: file, set, seed, roster, id } = configuration;
-  const loaded = await loadScenario({ file, overrides: set, systems, ...(seed === undefined ? {} : { seed }) });
+  const loaded = await loadScenario({ file, overrides: set, systems, variables, ...(seed === undefined ? {} : { seed }) });
   if (loaded.kind === 'refused') return loaded;
   const { scenario, registry, place } = loaded;
   const problems = [...refusalsOf(loaded, file), ...deploymentProblems(loaded)];

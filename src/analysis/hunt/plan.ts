@@ -25,12 +25,13 @@ import type { Problem } from '../../scenario/problems.ts';
 import { openScenario } from '../../scenario/resolve.ts';
 import { nodeAt, plainValue } from '../../scenario/source.ts';
 import type { SourceNode } from '../../scenario/source.ts';
+import { overridesOf } from '../../scenario/switches.ts';
 import { sha256Node } from '../../platform/sha256.ts';
 import { plainChange } from '../study/settings.ts';
 import type { HuntPlan, HuntRoleFile, HuntScenario } from './work.ts';
 import { foreignCommand } from '../../scenario/foreign-command.ts';
 
-export interface HuntRequest extends Pick<LoadRequest, 'refuseModule'> {
+export interface HuntRequest extends Pick<LoadRequest, 'refuseModule' | 'variables'> {
   /** Text and overrides came through a queue. */
   readonly isForeign?: boolean;
   /** Scenario files, as the user wrote them. */
@@ -83,12 +84,14 @@ export async function planHunt(request: HuntRequest): Promise<PlannedHunt> {
 
 /** Plans one scenario; `text` replaces the file's content if the scenario came from another machine. */
 export async function planScenario(file: string, request: Omit<HuntRequest, 'files'>, text?: string): Promise<Planned | Refused> {
-  const { overrides, systems, dataFolder, seeds } = request;
+  const { systems, dataFolder, seeds, refuseModule, variables } = request;
   const changes = [plainChange('seed', seeds[0]!, { file })];
   const read = text === undefined ? await readText(file) : { kind: 'read' as const, text };
   if (read.kind === 'refused') return read;
-  const loaded = await loadScenario({ file, text: read.text, overrides, changes, systems, refuseModule: request.refuseModule });
+  const loaded = await loadScenario({ file, text: read.text, overrides: request.overrides, changes, systems, refuseModule, variables });
   if (loaded.kind === 'refused') return loaded;
+  // The processes that make the runs, on other machines too, read no variables.
+  const overrides = [...request.overrides, ...overridesOf(loaded.switched)];
   const { scenario, registry, place } = loaded;
   if (scenario.world !== 'sim') {
     const message = `a hunt runs in the world "sim", not in "${scenario.world}"`;

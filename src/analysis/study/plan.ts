@@ -22,7 +22,7 @@ import { dataFileNames, readDataFiles } from '../../scenario/data/data-files.ts'
 import type { DataFiles } from '../../scenario/data/data-files.ts';
 import { codeId, runId, scenarioId } from '../../scenario/identity.ts';
 import { loadScenario } from '../../scenario/load.ts';
-import type { Loaded } from '../../scenario/load.ts';
+import type { Loaded, LoadRequest } from '../../scenario/load.ts';
 import { nearestWord } from '../../scenario/nearest-word.ts';
 import type { Change } from '../../scenario/overrides.ts';
 import { problemText } from '../../scenario/problems.ts';
@@ -70,7 +70,7 @@ export type Planned =
   /** One sentence per problem, with its location. */
   | { readonly kind: 'refused'; readonly messages: readonly string[] };
 
-export interface PlanRequest {
+export interface PlanRequest extends Pick<LoadRequest, 'variables'> {
   readonly file: string;
   readonly grid: 'full' | 'small';
   readonly systems: readonly SystemDefinition[];
@@ -96,6 +96,8 @@ class Planner {
   readonly #data = new Map<string, { readonly data: DataFiles; readonly digests: ValueMap }>();
   readonly #runs: PlannedRun[] = [];
   #registry: Registry | undefined;
+  /** The keys that variables set in every run. */
+  #switched: readonly string[] | undefined;
 
   constructor(study: StudyFile, request: PlanRequest) {
     this.#study = study;
@@ -133,7 +135,7 @@ class Planner {
       runs: this.#runs,
       roleFiles: this.#roleFiles(this.#runs[0]!.scenario),
       limits: { ...(time === undefined ? {} : { timeUs: time }), ...(memory === undefined ? {} : { memoryBytes: memory }) },
-      changes: this.#changes,
+      changes: [...this.#changes, ...(this.#switched ?? []).map((path) => plainChange(path, true, this.#study.root.at))],
     };
     return { kind: 'planned', plan, notes: [...this.#notes] };
   }
@@ -141,9 +143,9 @@ class Planner {
   async #planRun(cell: Cell, seed: number): Promise<void> {
     const at = nodeAt(this.#study.root, ['seeds'])!.at;
     const seeded = ['seed', ...(this.#study.words.alsoSeeded ?? [])].map((path) => plainChange(path, seed, at));
-    const { systems } = this.#request;
+    const { systems, variables } = this.#request;
     const changes = [...this.#changes, ...cell.changes, ...seeded];
-    const loaded = await loadScenario({ file: this.#scenarioFile, overrides: [], changes, systems });
+    const loaded = await loadScenario({ file: this.#scenarioFile, overrides: [], changes, systems, variables });
     if (loaded.kind === 'refused') return this.#refuse(loaded.problems, cell);
     const { data, digests } = await this.#dataOf(loaded);
     if (data.kind === 'refused') return this.#refuse(data.problems, cell);
@@ -155,6 +157,7 @@ class Planner {
       return void this.#messages.add(`${this.#request.file}: a re-created live run has no other seeds to study`);
     }
     this.#registry ??= loaded.available;
+    this.#switched = loaded.switched.filter((path) => this.#switched?.includes(path) ?? true);
     this.#runs.push(this.#named(cell, seed, loaded.scenario, digests));
   }
 

@@ -36,7 +36,8 @@ const intervalMs = 1_000;
 export async function huntMutants(files: readonly string[], flags: HuntFlags, { terminal, engine }: Surroundings): Promise<number> {
   const { systems } = await engine();
   const dataFolder = dataFoldersOf(terminal.environment);
-  const planned = await planHunt({ files, overrides: flags.set, seeds: seedsOf(flags), systems, dataFolder });
+  const variables = terminal.environment;
+  const planned = await planHunt({ files, overrides: flags.set, seeds: seedsOf(flags), systems, dataFolder, variables });
   if (planned.kind === 'refused') {
     for (const message of planned.messages) terminal.words(message);
     return exitCodes.invalid;

@@ -29,7 +29,7 @@ export async function node({ config, ...flags }: NodeVerbFlags, { terminal }: Su
   const { environment } = terminal;
   const read = await readNodeConfiguration({ file: config, flags, environment, hostname: hostname() });
   if (read.kind === 'refused') return refuse(read.problems, terminal);
-  const loaded = await loadNode(read.configuration, { systems, dataFolders: dataFoldersOf(environment) });
+  const loaded = await loadNode(read.configuration, { systems, dataFolders: dataFoldersOf(environment), variables: environment });
   if (loaded.kind === 'refused') return refuse(loaded.problems, terminal);
   spareMemory();
   return serve(read.configuration, loaded.node, terminal);

@@ -12,6 +12,7 @@ import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import type { RunResult } from '../../run/result.ts';
 import { problemText } from '../../scenario/problems.ts';
 import type { Problem } from '../../scenario/problems.ts';
+import { overridesOf } from '../../scenario/switches.ts';
 import { CommandRefused } from '../command-refused.ts';
 import type { Engine } from '../engine.ts';
 import { pasteLine } from '../paste-line.ts';
@@ -36,6 +37,7 @@ export async function runScenario(file: string, flags: RunFlags, { terminal, eng
   const loaded = await loadScenario({
     file,
     overrides: earlier === undefined ? flags.set : [...flags.set, earlier.override],
+    variables: terminal.environment,
     systems,
     recreates: live !== undefined,
     ...(seed === undefined ? {} : { seed }),
@@ -52,9 +54,10 @@ export async function runScenario(file: string, flags: RunFlags, { terminal, eng
   if (data.kind === 'refused') return endInvalid(request, loaded.scenario, data.problems.map(problemText));
   try {
     const ready = live?.into(loaded, data) ?? { loaded, data };
-    const result = await execute(ready.loaded, ready.data, request, rest);
+    const switched = { ...request, flags: { ...request.flags, set: [...flags.set, ...overridesOf(loaded.switched)] } };
+    const result = await execute(ready.loaded, ready.data, switched, rest);
     observer?.ended(result);
-    return endRun(request, result);
+    return endRun(switched, result);
   } catch (error) {
     const message = refusalText(error, loaded);
     if (message === undefined) throw error;

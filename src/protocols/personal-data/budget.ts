@@ -49,7 +49,9 @@ export const budgetOf = (primitives: Primitives, fields: Omit<Budget, 'checksum'
 const accepts = acceptanceOf(Budget, 'refused');
 
 /** Undefined if the record is the intact budget of this owner. */
-export function faultOfBudget(primitives: Primitives, record: unknown, owner: string): keyof typeof budgetFaults | undefined {
+export function faultOfBudget(
+  primitives: Primitives, record: unknown, owner: string,
+): Exclude<keyof typeof budgetFaults, 'spentBudget'> | undefined {
   if (record === undefined) return 'missingBudget';
   const budget = record as Budget;
   if (!accepts(record) || !equalBytes(budget.checksum, checksumOf(primitives, budget))) return 'damagedBudget';
@@ -68,5 +70,8 @@ const epsilonOfText = rememberedByText(4_096, (text) => composedEpsilon(...(JSON
 export function epsilonOf(charges: readonly Charge[], delta: number): number {
   return charges.some(({ steps }) => steps > accountingRanges.steps[1]) ? Infinity : epsilonOfText(JSON.stringify([charges, delta]));
 }
+
+/** Rounded up, so that it stays a bound, but not for the error of a product such as 0.007 × 1000. */
+export const boundWords = (epsilon: number): string => `ε ≤ ${Math.ceil(Number((epsilon * 1_000).toPrecision(14))) / 1_000}`;
 
 export const isWithin = (charges: readonly Charge[], { epsilon, delta }: Limit): boolean => epsilonOf(charges, delta) <= epsilon;

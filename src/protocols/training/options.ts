@@ -151,5 +151,6 @@ export const trainingSection: SectionDefinition = {
     const ofRule = aggregationAdvice(words, perRound);
     return [...learningAdvice(words), ...tableAdvice(words), ...strategyAdvice(words), ...ofRule, ...privateAdvice(words)];
   },
+  switches: { MOCK_DP: ['privacy', 'mock'] },
   undeployable: (section) => whyUndeployable(section as unknown as Words),
 };

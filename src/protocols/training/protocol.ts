@@ -2,6 +2,7 @@
 import { modelFileOf } from '../../ml/models/model-file.ts';
 import type { Model } from '../../ml/models/models.ts';
 import { defineProtocol } from '../define.ts';
+import { trainingArtifact } from '../private-training/artifact.ts';
 import { trainingCheckpoints } from './checkpoints.ts';
 import {
   closedWithoutFullAttendance,
@@ -81,6 +82,7 @@ export const trainingProtocol = defineProtocol({
     roundField: 'round',
     modelField: 'weights',
     checkpoints: trainingCheckpoints,
+    artifact: trainingArtifact,
     stopped: { kind: 'training-stopped', words: stoppedWords },
     modelFile: (section, weights) => modelFileOf(section['model'] as unknown as Model, weights),
   },

@@ -27,6 +27,8 @@ export const runFiles = Object.freeze({
   scenario: 'scenario.resolved.yaml',
   verdict: 'verdict.json',
   model: 'model.safetensors',
+  /** What the protocol states about the model, such as its privacy. */
+  artifact: 'artifact.json',
   journal: 'journal.jsonl',
   measures: 'measures.csv',
   /** A compact list of inputs with their receivers and causes. */
