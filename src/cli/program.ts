@@ -16,7 +16,6 @@ import { addHuntWorker } from './hunt-worker-command.ts';
 import { addInit } from './init-command.ts';
 import { addList } from './list-command.ts';
 import { addNode } from './node-command.ts';
-import { addPrivacy } from './privacy-command.ts';
 import { addReport } from './report-command.ts';
 import { addShrink } from './shrink-command.ts';
 import { addStatus } from './status-command.ts';
@@ -115,7 +114,6 @@ export function createProgram(surroundings: Surroundings, end: (exitCode: number
   addCheck(program, surroundings, end);
   addUi(program, surroundings, end);
   addData(program, surroundings, end);
-  addPrivacy(program, surroundings, end);
   addDoctor(program, surroundings, end);
   addCompletion(program, surroundings, end);
   return program;

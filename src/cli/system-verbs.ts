@@ -1,9 +1,10 @@
 /** The verbs that belong to a system. The command line works with any other list, the empty one included. */
 import type { Command } from 'commander';
 import { addChat, addPeer } from './peer/commands.ts';
+import { addPrivacy } from './privacy/commands.ts';
 import type { Surroundings } from './surroundings.ts';
 
 /** `inFull` is false if the command needs only the verb's name and description. */
 type AddVerb = (program: Command, surroundings: Surroundings, end: (exitCode: number) => void, inFull: boolean) => void;
 
-export const systemVerbs: Readonly<Record<string, AddVerb>> = { peer: addPeer, chat: addChat };
+export const systemVerbs: Readonly<Record<string, AddVerb>> = { peer: addPeer, chat: addChat, privacy: addPrivacy };

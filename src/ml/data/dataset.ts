@@ -56,7 +56,7 @@ export type Labels = Pick<Dataset, 'labels' | 'classes' | 'targets' | 'owners'>;
 export interface DatasetSplit<Kind extends Dataset = Dataset> {
   readonly train: Kind;
   readonly test: Kind;
-  /** For user data: the scaling that was applied; undefined for values that are unscaled. */
+  /** For user data and tables: the scaling that was applied; undefined for values that are unscaled. */
   readonly scales?: { readonly features: Scale | undefined; readonly targets: Scale | undefined };
 }
 

@@ -32,7 +32,7 @@ export function standardisedSplit(table: LabelledTable, split: (labels: Uint8Arr
   const scale = statisticsOf(table, train);
   const part = (rows: readonly number[]): NumberDataset =>
     ({ ...shape, classes, labels: Uint8Array.from(rows, (index) => labels[index]!), values: scaledRows(table, rows, scale) });
-  return { train: part(train), test: part(test) };
+  return { train: part(train), test: part(test), scales: { features: scale, targets: undefined } };
 }
 
 /** A split that leaves something to test with. Throws `DatasetRefused`. */

@@ -27,8 +27,14 @@ const isPair = (item: Value): item is [string, Value] => Array.isArray(item) && 
 
 /** The entries in a node's folder, which the caller has locked; none if it has no vault yet. Throws `VaultFileRefused`. */
 export function readVaultFile(folder: string): readonly VaultEntry[] {
-  const [path, draft] = [join(folder, fileName), join(folder, draftName)];
+  const draft = join(folder, draftName);
   orRefuseAs(VaultFileRefused, 'remove', draft, () => rmSync(draft, { force: true }));
+  return peekVaultFile(folder);
+}
+
+/** The same without a lock, while the node may be running: it changes no file. */
+export function peekVaultFile(folder: string): readonly VaultEntry[] {
+  const path = join(folder, fileName);
   if (!existsSync(path)) return [];
   const damaged = (why: string): Error =>
     new VaultFileRefused(`${path} is damaged (${why}): move it away to start with new keys, which peers will see as a new identity`, path);

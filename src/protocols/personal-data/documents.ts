@@ -38,7 +38,7 @@ export const Timestamp = Schema.String.check(
   Schema.makeFilter(isCalendarDay, { expected: 'a day that its month has' }),
 );
 
-const nameForm = 'a name of 1 to 128 letters, digits and . _ : @ -';
+export const nameForm = 'a name of 1 to 128 letters, digits and . _ : @ -';
 
 /** Of a person, a data product or a purpose. */
 export const Name = Schema.String.annotate({ expected: nameForm })

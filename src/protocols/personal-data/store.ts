@@ -8,8 +8,9 @@ import { ActRefused } from '../../crypto/acts.ts';
 import type { ActContext } from '../../crypto/acts.ts';
 import { keyBytes, nonceBytes } from '../../crypto/primitives.ts';
 import { decode, encode } from '../../kernel/codec.ts';
+import { compareText } from '../../kernel/ids.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { budgetFaults, budgetOf, faultOfBudget, isWithin, withCharge } from './budget.ts';
+import { budgetFaults, budgetOf, epsilonOf, faultOfBudget, isWithin, withCharge } from './budget.ts';
 import type { Budget, Charge, Limit } from './budget.ts';
 import { consentFaults, faultOfConsent, isConsent, revokeConsent } from './consent.ts';
 import type { Consent, Use } from './consent.ts';
@@ -72,12 +73,16 @@ export function enrolledPersons(vault: ActContext, only?: string): Person[] {
 
 /**
  * Stores a consent, and makes a key. Only a person's first consent to a data product opens a budget, so enrolling again refunds
- * nothing and replaces no lost record. Throws `ActRefused` for a consent that began before the last one was revoked.
+ * nothing and replaces no lost record. Throws `ActRefused` for the consent that was revoked, and for one that began before that.
  */
 export function enrolPerson(vault: ActContext, node: NodeId, consent: Consent, limit: Limit | null): void {
   if (!hasPersonalData(vault)) vault.put(personalHandles.format, format, 'disk');
   const earlier = vault.get(personalHandles.consent(consent));
-  if (isConsent(earlier) && earlier.revocation !== null && consent.retention.from <= earlier.revocation.at) throw new ActRefused('revoked');
+  if (isConsent(earlier) && earlier.revocation !== null) {
+    const { at } = earlier.revocation;
+    // A consent may be revoked before it begins.
+    if (consent.retention.from <= at || revokeConsent(consent, at).hash === earlier.hash) throw new ActRefused('revoked');
+  }
   if (vault.get(personalHandles.key(consent)) === undefined) vault.put(personalHandles.key(consent), vault.random(keyBytes), 'disk');
   vault.put(personalHandles.consent(consent), consent, 'disk');
   if (earlier !== undefined || limit === null || vault.get(personalHandles.budget(consent)) !== undefined) return;
@@ -128,6 +133,38 @@ export function openRows(vault: ActContext, rows: SealedRows, use: Use): Uint8Ar
   const key = keyOf(vault, rows);
   if (fault !== undefined || key === undefined) return key === undefined && fault !== 'expired' ? 'deleted' : fault!;
   return vault.primitives.open('AESGCM', key, rows.nonce, boundTo(rows), rows.sealed) ?? 'damagedRows';
+}
+
+/** A person's state at a worker. A budget that has a fault is not shown, because nothing in it can be trusted. */
+export type Account = Person & {
+  readonly consent: Exclude<keyof typeof consentFaults, 'otherUse'> | 'valid';
+  readonly purpose: string | null;
+  readonly until: string | null;
+  readonly hasKey: boolean;
+  readonly budget: Exclude<keyof typeof budgetFaults, 'spentBudget'> | 'intact';
+  readonly limit: Limit | null;
+  /** The ε at the limit's δ. */
+  readonly spent: number | null;
+  readonly charges: readonly Charge[];
+};
+
+/** Of every person that has a consent or a budget, in the order of their names. */
+export function accountsOf(vault: ActContext, node: NodeId, at: string): Account[] {
+  const names = ['personal/consent/', 'personal/budget/'].flatMap((prefix) => vault.list(prefix).map((one) => one.slice(prefix.length)));
+  return [...new Set(names)].sort(compareText).map((name): Account => {
+    const [subject = '', dataProduct = ''] = name.split('/');
+    const person = { subject, dataProduct };
+    const [stored, record] = [vault.get(personalHandles.consent(person)), vault.get(personalHandles.budget(person))];
+    const consent = isConsent(stored) ? stored : undefined;
+    const ofConsent = faultOfConsent(stored, subject, { dataProduct, purpose: consent?.purpose ?? '', at }) ?? 'valid';
+    const fault = faultOfBudget(vault.primitives, record, ownerOf(node, person));
+    const { limit = null, charges = [] } = fault === undefined ? (record as Budget) : {};
+    return {
+      ...person, consent: ofConsent === 'otherUse' ? 'invalidConsent' : ofConsent, purpose: consent?.purpose ?? null,
+      until: consent?.retention.until ?? null, hasKey: keyOf(vault, person) !== undefined,
+      budget: fault ?? 'intact', limit, spent: limit && epsilonOf(charges, limit.delta), charges,
+    };
+  });
 }
 
 /** The budget after a charge, if that stays within its own limit and within `limit`. The caller stores it. */

@@ -75,7 +75,7 @@ export function readTable(name: string, files: readonly DataFile[], options: Tab
  * Detects the decimal mark from the first unambiguous number. Throws if there are only ambiguous ones such as 1.234, except that in a
  * comma-separated file such a point is taken as the decimal mark.
  */
-function decimalOf(name: string, text: TableText, layout: Layout, withoutNumbers: ReadonlySet<number>): Decimal {
+export function decimalOf(name: string, text: TableText, layout: Layout, withoutNumbers: ReadonlySet<number>): Decimal {
   const { separator, firstLine } = layout;
   const mayTell = (piece: string): boolean => (separator === 'comma' ? piece.includes('"') : /\d[.,]/u.test(piece));
   if (!hasPiece(text, mayTell)) return 'point';

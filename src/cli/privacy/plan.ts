@@ -4,25 +4,19 @@ import { noiseFor, privacyLoss } from '../../ml/privacy/accountant.ts';
 import type { Accountant, PrivacyLoss } from '../../ml/privacy/accountant.ts';
 import { accountingRanges } from '../../ml/privacy/mechanism.ts';
 import type { Mechanism } from '../../ml/privacy/mechanism.ts';
+import { boundWords } from '../../protocols/personal-data/budget.ts';
 import { CommandRefused } from '../command-refused.ts';
 import { exitCodes } from '../exit-codes.ts';
 import type { Surroundings } from '../surroundings.ts';
+import { numberOf } from './flag-values.ts';
+import type { Range } from './flag-values.ts';
 
 export type PlanFlags = Readonly<Partial<Record<'samples' | 'batch' | 'samplingRate' | 'epochs' | 'steps' | 'noise' | 'epsilon', string>>>
-  & { readonly delta: string; readonly accountant: Accountant; readonly json?: boolean };
+  & { readonly delta: string; readonly accountant: Accountant; readonly json?: boolean; readonly set: readonly string[] };
 
 type Schedule = Omit<Mechanism, 'noiseMultiplier'>;
-type Range = readonly [min: number, max: number];
 
 const samplesRange: Range = [1, 1e9];
-
-function numberOf(flag: string, text: string, [min, max]: Range, kind: 'number' | 'whole number' = 'number'): number {
-  const value = Number(text);
-  // In many countries 60.000 means sixty thousand, so it must not pass for sixty.
-  const isOfKind = kind === 'number' || /^\d+(?:e\d+)?$/u.test(text);
-  if (isOfKind && value >= min && value <= max) return value;
-  throw new CommandRefused(`${flag} must be a ${kind} from ${min} to ${max}, and is ${printableJson(text.slice(0, 40))}.`);
-}
 
 /** Rounds up, but not for the error of a floating-point product such as 0.07 × 100. */
 const wholeAbove = (value: number): number => Math.ceil(Number(value.toPrecision(14)));
@@ -30,7 +24,7 @@ const wholeAbove = (value: number): number => Math.ceil(Number(value.toPrecision
 function samplingRateOf({ samplingRate, batch }: PlanFlags, samples: number | undefined): number {
   if (samplingRate !== undefined) return numberOf('--sampling-rate', samplingRate, accountingRanges.samplingRate);
   if (samples !== undefined && batch !== undefined) return numberOf('--batch', batch, [1, samples], 'whole number') / samples;
-  throw new CommandRefused('The plan needs the size of a step. Give --samples and --batch, or --sampling-rate.');
+  throw new CommandRefused('The plan needs the size of a step. Give --samples and --batch, or --sampling-rate, or a scenario.');
 }
 
 function stepsOf({ steps, epochs }: PlanFlags, samplingRate: number): number {
@@ -50,12 +44,11 @@ function noiseOf({ noise, epsilon, accountant }: PlanFlags, schedule: Schedule, 
   throw new CommandRefused(`No noise multiplier up to ${range[1]} keeps this budget. Raise --epsilon or --delta, or plan fewer steps.`);
 }
 
-/** Rounded up, so that it stays a bound. */
-const boundOf = ({ epsilon, accountant }: PrivacyLoss): string =>
-  `ε ≤ ${Math.ceil(epsilon * 1_000) / 1_000} (${accountant.toUpperCase()})`;
+const boundOf = ({ epsilon, accountant }: PrivacyLoss): string => `${boundWords(epsilon)} (${accountant.toUpperCase()})`;
 
 /** Prints the plan and returns the exit code. */
 export function plan(flags: PlanFlags, { terminal }: Surroundings): number {
+  if (flags.set.length > 0) throw new CommandRefused('--set changes a scenario. Name one, or leave --set out.');
   const samples = flags.samples === undefined ? undefined : numberOf('--samples', flags.samples, samplesRange, 'whole number');
   const samplingRate = samplingRateOf(flags, samples);
   const steps = stepsOf(flags, samplingRate);
@@ -64,12 +57,17 @@ export function plan(flags: PlanFlags, { terminal }: Surroundings): number {
   const uses = wholeAbove(flags.epochs === undefined ? samplingRate * steps : Number(flags.epochs));
   const secretSampling = privacyLoss({ samplingRate, noiseMultiplier, steps }, delta, flags.accountant);
   const knownSampling = { ...privacyLoss({ samplingRate: 1, noiseMultiplier, steps: uses }, delta, flags.accountant), uses };
-  const lines = flags.json === true ? [printableJson({ samplingRate, steps, noiseMultiplier, delta, secretSampling, knownSampling })] : [
+  const everyStep = privacyLoss({ samplingRate: 1, noiseMultiplier, steps }, delta, flags.accountant);
+  const figures = { samplingRate, steps, noiseMultiplier, delta, secretSampling, knownSampling, everyStep };
+  const lines = flags.json === true ? [printableJson(figures)] : [
     `${counted(steps, 'step')}, sampling rate ${Number(samplingRate.toPrecision(4))}, noise multiplier ${noiseMultiplier}, δ = ${delta}`,
     `${boundOf(secretSampling)} against an observer of the noisy sums, if sampling is Poisson and secret`,
     `${boundOf(knownSampling)} against one who also sees who takes part, for a record in at most ${counted(uses, 'step')}`,
   ];
   for (const line of lines) terminal.result(line);
+  if (uses < steps && flags.json !== true) {
+    terminal.words(`Poisson sampling puts many records into more than ${counted(uses, 'step')}. One in all has ${boundOf(everyStep)}.`);
+  }
   if (samples !== undefined && delta >= 1 / samples) {
     terminal.words(`This δ would allow publishing a whole record. Choose --delta well below 1/${samples}.`);
   }

@@ -1,0 +1,180 @@
+/** `orrery privacy enrol`: stores consents, budgets and encrypted rows at a stopped worker. It takes all persons, or none. */
+import { readdirSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { ActRefused } from '../../crypto/acts.ts';
+import type { ActContext } from '../../crypto/acts.ts';
+import { equalBytes } from '../../kernel/bytes.ts';
+import { makeNodeId } from '../../kernel/ids.ts';
+import type { NodeId } from '../../kernel/ids.ts';
+import { counted } from '../../kernel/plain-words.ts';
+import { DatasetRefused, decodeDataset, encodeDataset, selectSamples } from '../../ml/data/dataset.ts';
+import { fewOf } from '../../ml/data/own-samples.ts';
+import { gunzipData } from '../../platform/gunzip.ts';
+import { orRefuse } from '../../platform/refused.ts';
+import { budgetFaults } from '../../protocols/personal-data/budget.ts';
+import type { Limit } from '../../protocols/personal-data/budget.ts';
+import { consentFaults, faultOfConsent } from '../../protocols/personal-data/consent.ts';
+import type { Consent, Use } from '../../protocols/personal-data/consent.ts';
+import { readPersonalRows, rowFormOf } from '../../protocols/personal-data/rows.ts';
+import { accountsOf, enrolPerson, openRows, personalHandles, personsMax, sealRows } from '../../protocols/personal-data/store.ts';
+import type { Account, SealedRows } from '../../protocols/personal-data/store.ts';
+import type { TrainingOptions } from '../../protocols/training/options.ts';
+import { CommandRefused } from '../command-refused.ts';
+import { exitCodes } from '../exit-codes.ts';
+import type { Surroundings } from '../surroundings.ts';
+import { checkedConsent, now, readBytes, readDocuments } from './document-files.ts';
+import { numberOf } from './flag-values.ts';
+import { loadTraining } from './training-scenario.ts';
+import type { LoadedTraining } from './training-scenario.ts';
+import { blobOfRows, requireNodeFolder, StoppedWorker, workerOf } from './worker-folder.ts';
+
+export interface EnrolFlags {
+  readonly consent: string;
+  readonly rows?: string;
+  readonly subjectColumn: string;
+  readonly epsilon?: string;
+  readonly id?: string;
+  readonly set: readonly string[];
+}
+
+interface Enrolment {
+  readonly node: NodeId;
+  readonly use: Use;
+  readonly limit: Limit | null;
+  readonly consents: ReadonlyMap<string, Consent>;
+  /** Encoded data sets, by subject. */
+  readonly rows: ReadonlyMap<string, Uint8Array>;
+}
+
+function refuse(message: string): never {
+  throw new CommandRefused(`${message}. No person was enrolled.`);
+}
+
+/** By subject. A consent that begins later is taken; the worker waits for it. */
+function readConsents(path: string, use: Use): Map<string, Consent> {
+  const files = orRefuse('read', path, () => (statSync(path).isDirectory()
+    ? readdirSync(path).filter((name) => /^[^.].*\.jsonl?$/iu.test(name)).sort().map((name) => join(path, name)) : [path]));
+  if (files.length === 0) refuse(`${path} has no .json or .jsonl file: \`orrery privacy consent\` writes manifests`);
+  const consents = new Map<string, Consent>();
+  for (const { where, value: consent } of files.flatMap(readDocuments).map(checkedConsent)) {
+    const { subject, purpose, dataProduct, retention: { from } } = consent;
+    const fault = faultOfConsent(consent, subject, { ...use, at: from > use.at ? from : use.at });
+    const uses = `: it covers ${purpose} on ${dataProduct}, and the scenario needs ${use.purpose} on ${use.dataProduct}`;
+    if (fault !== undefined) refuse(`${where} (${subject}): ${consentFaults[fault]}${fault === 'otherUse' ? uses : ': get a new consent'}`);
+    if ((consents.get(subject) ?? consent).hash !== consent.hash) refuse(`${where} is a second consent of ${subject}: keep one of them`);
+    consents.set(subject, consent);
+  }
+  return consents;
+}
+
+function readRows(
+  { words, options, files }: LoadedTraining, subjects: ReadonlySet<string>, flags: EnrolFlags, say: (line: string) => void,
+): Map<string, Uint8Array> {
+  const { rows: name, subjectColumn } = flags;
+  if (options['train'] === null) {
+    if (name !== undefined) refuse('the quadratic model learns from no rows: leave --rows out');
+    return new Map(Array.from(subjects, (subject) => [subject, new Uint8Array(0)]));
+  }
+  if (name === undefined) return new Map();
+  try {
+    const form = rowFormOf(words as unknown as Parameters<typeof rowFormOf>[0], { files, gunzip: gunzipData });
+    const { persons, notes } = readPersonalRows({ name, bytes: readBytes(name, 512) }, form, subjectColumn, gunzipData);
+    if (persons.has('') && subjects.size > 1) {
+      refuse(`${name} has no column "${subjectColumn}" that says whose each row is: add it, or name another with --subject-column`);
+    }
+    const [only] = subjects;
+    const rows = new Map(Array.from(persons, ([subject, data]) => [subject || only!, encodeDataset(data)]));
+    const strangers = [...rows.keys()].filter((subject) => !subjects.has(subject));
+    if (strangers.length > 0) refuse(`${name} has rows of ${fewOf(strangers)}, who gave no consent: add the manifests, or remove the rows`);
+    for (const note of notes) say(`${name}: ${note}`);
+    return rows;
+  } catch (error) {
+    if (error instanceof DatasetRefused) refuse(error.message);
+    throw error;
+  }
+}
+
+const layoutOf = (rows: Uint8Array): Uint8Array =>
+  (rows.length === 0 ? rows : encodeDataset(selectSamples(decodeDataset(rows, 'rows'), [])));
+
+/** A worker refuses to train if the rows of its persons differ in their layout. */
+function requireSameLayout(vault: ActContext, kept: readonly SealedRows[], { rows, use }: Enrolment): void {
+  const [fresh] = rows.values();
+  for (const one of fresh === undefined ? [] : kept) {
+    const opened = openRows(vault, one, use);
+    if (typeof opened === 'string') continue;
+    if (equalBytes(layoutOf(opened), layoutOf(fresh!))) return;
+    refuse(`the rows of ${one.subject} were enrolled for another data set: enrol all persons in one command, or use a new data product`);
+  }
+}
+
+/** Changes the vault, and gives the blob of all rows. */
+function enrolAll(vault: ActContext, before: readonly SealedRows[], enrolment: Enrolment): Uint8Array {
+  const { node, use: { dataProduct }, limit, consents, rows } = enrolment;
+  // Rows whose key is gone are dropped, so that they do not pass for those of a person who consents again.
+  const kept = before.filter((one) =>
+    vault.get(personalHandles.key(one)) !== undefined && !(one.dataProduct === dataProduct && rows.has(one.subject)));
+  const holding = new Set(kept.filter((one) => one.dataProduct === dataProduct).map(({ subject }) => subject));
+  const lacking = [...consents.keys()].filter((subject) => !rows.has(subject) && !holding.has(subject));
+  if (lacking.length > 0) refuse(`there are no rows of ${fewOf(lacking)}: give them with --rows, or leave those manifests out`);
+  if (kept.length + rows.size > personsMax) refuse(`a worker holds at most ${personsMax} persons: enrol the others at another worker`);
+  for (const consent of consents.values()) {
+    try {
+      enrolPerson(vault, node, consent, limit);
+    } catch (error) {
+      if (!(error instanceof ActRefused) || error.message !== 'revoked') throw error;
+      refuse(`${consent.subject} has revoked their consent: only a new one that begins after the revocation counts`);
+    }
+  }
+  requireSameLayout(vault, kept, enrolment);
+  return blobOfRows([...kept, ...Array.from(rows, ([subject, bytes]) => sealRows(vault, { subject, dataProduct }, bytes)!)]);
+}
+
+/** What the owner might not expect of the persons that were just enrolled. */
+function remarksOn(accounts: readonly Account[], { limit, use, consents }: Enrolment): string[] {
+  const own = accounts.filter(({ subject, dataProduct }) => dataProduct === use.dataProduct && consents.has(subject));
+  const remark = (words: string, applies: (account: Account) => boolean): string[] => {
+    const subjects = own.filter(applies).map(({ subject }) => subject);
+    return subjects.length === 0 ? [] : [`${fewOf(subjects)}: ${words}.`];
+  };
+  const faults = limit === null ? [] : (['missingBudget', 'damagedBudget', 'foreignBudget'] as const);
+  return [
+    ...remark(consentFaults.notYetValid, ({ consent }) => consent === 'notYetValid'),
+    ...remark('the budget keeps its earlier limit and all its charges', (one) =>
+      one.charges.length > 0 || (one.limit !== null && (one.limit.epsilon !== limit?.epsilon || one.limit.delta !== limit.delta))),
+    ...faults.flatMap((fault) =>
+      remark(`${budgetFaults[fault]}, and enrolling again opens no new one, so nothing is released`, ({ budget }) => budget === fault)),
+  ];
+}
+
+export async function enrol(name: string, folder: string, flags: EnrolFlags, surroundings: Surroundings): Promise<number> {
+  const { terminal } = surroundings;
+  requireNodeFolder(folder, true);
+  const node = workerOf(folder, flags.id);
+  const training = await loadTraining(name, flags.set, 'deployed', surroundings);
+  const { file, scenario } = training;
+  const { consent: terms, privacy } = training.options as unknown as TrainingOptions;
+  if (terms === undefined) refuse(`the workers of ${file} train on dealt rows: set training.consent.rows to enrolled`);
+  if (!scenario.nodes['worker']?.some((index) => makeNodeId('worker', index) === node)) refuse(`${file} has no ${node}: correct --id`);
+  if (privacy === undefined && flags.epsilon !== undefined) refuse(`${file} has no training.privacy: leave --epsilon out`);
+  const own = flags.epsilon === undefined ? undefined : numberOf('--epsilon', flags.epsilon, [0.001, 1e6]);
+  const limit = privacy === undefined ? null : { epsilon: own ?? privacy.epsilon, delta: privacy.delta };
+  const use = { purpose: terms.purpose, dataProduct: terms.dataProduct, at: now() };
+  const consents = readConsents(flags.consent, use);
+  const enrolment = { node, use, limit, consents, rows: readRows(training, new Set(consents.keys()), flags, terminal.words) };
+  const worker = new StoppedWorker(folder);
+  try {
+    const remedy = 'restore records.sqlite, or move it away and enrol all persons again';
+    const before = worker.rows() ?? refuse(`the enrolled rows in ${folder} are damaged or of a later Orrery: ${remedy}`);
+    // Keys go first: rows without them could never be read, and after a crash in between the command can be repeated.
+    const [blob, accounts] = worker.change((vault) => [enrolAll(vault, before, enrolment), accountsOf(vault, node, use.at)] as const);
+    await worker.keepRows(blob);
+    const rows = [...enrolment.rows.values()].reduce((sum, one) => sum + (one.length && decodeDataset(one, 'rows').labels.length), 0);
+    terminal.result(`Enrolled ${counted(consents.size, 'person')} with ${counted(rows, 'new row')} at ${node}.`);
+    for (const remark of remarksOn(accounts, enrolment)) terminal.words(remark);
+    if (flags.rows !== undefined) terminal.words(`${flags.rows} still has the rows in the clear, and no deletion reaches it.`);
+  } finally {
+    worker.close();
+  }
+  return exitCodes.pass;
+}

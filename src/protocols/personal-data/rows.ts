@@ -1,0 +1,164 @@
+/**
+ * Reads the rows of persons from a CSV file into the layout of a scenario's data set.
+ *
+ * Columns, categories, classes and scaling all come from that public data set, so no person's rows change how another's are encoded.
+ */
+import { present } from '../../kernel/assert.ts';
+import { DatasetRefused, featuresPerSample, selectSamples } from '../../ml/data/dataset.ts';
+import type { Dataset, DatasetSplit, NamedFile } from '../../ml/data/dataset.ts';
+import { findDataset } from '../../ml/data/datasets.ts';
+import type { Gunzip } from '../../ml/data/datasets.ts';
+import { fewOf } from '../../ml/data/own-samples.ts';
+import { scaledRows } from '../../ml/data/standardised-features.ts';
+import { columnNamed, layoutOf } from '../../ml/data/table/layout.ts';
+import type { Layout } from '../../ml/data/table/layout.ts';
+import type { FeatureReading, TableOptions } from '../../ml/data/table/reading.ts';
+import { isBlank, rowsOf } from '../../ml/data/table/rows.ts';
+import { decimalOf } from '../../ml/data/table/table-files.ts';
+import { openText } from '../../ml/data/table/text.ts';
+import { categoryText, isMissing, isWeaklyMissing, quoted, visibleText, writtenNumber } from '../../ml/data/table/values.ts';
+import type { Decimal } from '../../ml/data/table/values.ts';
+import { loadParts, ownOptionsOf } from '../data-options.ts';
+import type { PrepareInput } from '../define.ts';
+
+/** How a scenario's data set encodes a row. */
+export interface RowForm extends Pick<TableOptions, 'decimal' | 'missing'> {
+  /** The training set without its samples. */
+  readonly empty: Dataset;
+  readonly scales: DatasetSplit['scales'];
+  /** The column of the class, or those of the numbers to predict. */
+  readonly outputs: readonly string[];
+  /** The names by which a class may be given: lists in the order of the classes. */
+  readonly classNames: readonly (readonly string[])[];
+  /** Undefined where the data set is no table: all other columns are then the values of a sample, in order. */
+  readonly features: readonly FeatureReading[] | undefined;
+  /** Columns that the data set itself does not learn from. */
+  readonly unused: readonly string[];
+}
+
+/** Throws `SectionRefused`. */
+export function rowFormOf(words: Parameters<typeof loadParts>[0], input: Pick<PrepareInput, 'files' | 'gunzip'>): RowForm {
+  const { train, scales } = loadParts(words, input);
+  const definition = present(findDataset(words.dataset, ownOptionsOf(words)), `dataset ${words.dataset}`);
+  const samples = definition.samples?.(input);
+  const indices = Array.from({ length: train.classes }, (_, index) => String(index));
+  return {
+    empty: selectSamples(train, []), scales, decimal: words.decimal, missing: words.missing,
+    outputs: train.targets === undefined ? [samples?.reading?.label ?? 'label'] : samples!.outputs,
+    classNames: samples === undefined ? [indices, definition.classNames ?? []] : [samples.outputs],
+    features: samples?.reading?.features,
+    unused: samples?.reading?.columnsLeftOut.map(({ column }) => column) ?? [],
+  };
+}
+
+export interface PersonalRows {
+  /** By subject; under '' if the file has no column of subjects. */
+  readonly persons: ReadonlyMap<string, Dataset>;
+  readonly notes: readonly string[];
+}
+
+/** A column of the file, with the lists of names that it may hold; a column of numbers has none. */
+type Column = { readonly column: string; readonly at: number; readonly names: readonly (readonly string[])[] };
+type Feature = Column & Pick<FeatureReading, 'kind'>;
+type Columns = { readonly subject: number; readonly outputs: readonly Column[]; readonly features: readonly Feature[] };
+
+function columnsOf(name: string, { columns, index }: Layout, form: RowForm, subjectColumn: string): Columns {
+  const place = (column: string): number => {
+    const at = columnNamed(name, columns, column);
+    if (at < 0) throw new DatasetRefused(name, `there is no column ${quoted(column)}, which the scenario's data set has: add it`);
+    return at;
+  };
+  const subject = columnNamed(name, columns, subjectColumn);
+  const outputs = form.outputs.map((column) => ({ column, at: place(column), names: form.empty.targets ? [] : form.classNames }));
+  const isOther = (at: number): boolean => at !== subject && !index.has(at) && outputs.every((one) => one.at !== at);
+  const features = form.features?.map(({ column, kind, texts }) => ({ column, kind, at: place(column), names: texts[0] ? [texts] : [] }))
+    ?? columns.flatMap((column, at): Feature[] => (isOther(at) ? [{ column, kind: 'number', at, names: [] }] : []));
+  if ([...outputs, ...features].some(({ at }) => at === subject)) {
+    throw new DatasetRefused(name, `the model learns from column ${quoted(subjectColumn)}, so it cannot name the persons: take another`);
+  }
+  const wanted = featuresPerSample(form.empty);
+  if (form.features !== undefined || features.length === wanted) return { subject, outputs, features };
+  const found = `it has ${features.length} columns beside the label${subject < 0 ? '' : ' and the subject'}`;
+  throw new DatasetRefused(name, `${found}, and the model takes ${wanted} values: give one column for each`);
+}
+
+/** The number in a cell, or the place of its name; undefined if it is missing. Throws `DatasetRefused`. */
+function valueOf(where: string, fields: readonly string[], { column, at, names }: Column, decimal: Decimal): number | undefined {
+  const [cell, isNumeric] = [fields[at]!, names.length === 0];
+  const text = visibleText(cell);
+  const placeIn = (list: readonly string[]): number => list.indexOf(list.includes(text) ? text : categoryText(cell, decimal));
+  const value = isNumeric ? writtenNumber(cell, decimal) : (names.map(placeIn).find((place) => place >= 0) ?? Number.NaN);
+  if (!Number.isNaN(value)) return value;
+  if (isMissing(text) || (isNumeric ? isWeaklyMissing(text) : text === '-')) return undefined;
+  const wanted = isNumeric ? `a number with a decimal ${decimal}` : `one of those of the scenario's data set (${fewOf(names.flat())})`;
+  throw new DatasetRefused(where, `column ${quoted(column)} holds ${quoted(text)}, which is not ${wanted}: correct it`);
+}
+
+/** The whole numbers from 0 that a value must be below, where the data set holds pixels or token ids. */
+const wholeBelow = ({ empty }: RowForm): number | undefined => ('pixels' in empty ? 256 : empty.vocabulary);
+
+function encodedFeatures(where: string, values: readonly number[], features: readonly Feature[], form: RowForm): number[] {
+  const below = wholeBelow(form);
+  return features.flatMap(({ column, kind, names }, place) => {
+    const value = values[place]!;
+    if (kind === 'texts') return names[0]!.map((_, text) => Number(text === value));
+    if (below === undefined || (Number.isInteger(value) && value >= 0 && value < below)) return value;
+    throw new DatasetRefused(where, `column ${quoted(column)} holds ${value}, and the model takes whole numbers from 0 to ${below - 1}`);
+  });
+}
+
+type ReadRow = { readonly outputs: readonly number[]; readonly features: Float64Array };
+
+function datasetOf(name: string, rows: readonly ReadRow[], { empty, scales }: RowForm): Dataset {
+  const labels = Uint8Array.from(rows, ({ outputs }) => (empty.targets ? 0 : outputs[0]!));
+  const scaled = (part: keyof ReadRow, scale: NonNullable<RowForm['scales']>['features']): Float32Array => scaledRows({
+    name, labels, classes: empty.classes, shape: { channels: 1, height: 1, width: rows[0]![part].length },
+    readRow: (row, into) => into.set(rows[row]![part]), featureName: (feature) => `value ${feature + 1} of a row`,
+  }, [...rows.keys()], scale);
+  const common = { labels, ...(empty.targets && { targets: scaled('outputs', scales?.targets) }) };
+  return 'pixels' in empty ? { ...empty, ...common, pixels: Uint8Array.from(scaled('features', undefined)) }
+    : { ...empty, ...common, values: scaled('features', scales?.features) };
+}
+
+/** Throws `DatasetRefused`. Nothing is left out in silence: a row that does not fit refuses the whole file. */
+export function readPersonalRows(file: NamedFile, form: RowForm, subjectColumn: string, gunzip: Gunzip): PersonalRows {
+  const { name } = file;
+  const text = openText(file, gunzip);
+  const layout = layoutOf(name, text.pieces, form.outputs[0]);
+  const { subject, outputs, features } = columnsOf(name, layout, form, subjectColumn);
+  const [read, width] = [[...outputs, ...features], layout.columns.length];
+  const numeric = new Set(read.filter(({ names }) => names.length === 0).map(({ at }) => at));
+  const decimal = form.decimal ?? decimalOf(name, text, layout, new Set([...layout.columns.keys()].filter((at) => !numeric.has(at))));
+  const bySubject = new Map<string, ReadRow[]>();
+  const skipped: number[] = [];
+  for (const { line, fields } of rowsOf(name, text.pieces(), layout.separator)) {
+    if (line < layout.firstLine || isBlank(fields)) continue;
+    const where = `${name}:${line}`;
+    if (fields.length < width || !isBlank(fields.slice(width))) {
+      throw new DatasetRefused(where, `the table has ${width} columns, and this line ${fields.length}: correct or remove it`);
+    }
+    const person = subject < 0 ? '' : visibleText(fields[subject]!);
+    if (subject >= 0 && person === '') throw new DatasetRefused(where, `column ${quoted(subjectColumn)} is empty: name the person`);
+    const values = read.map((column) => valueOf(where, fields, column, decimal));
+    const gap = read[values.indexOf(undefined)];
+    if (gap !== undefined) {
+      const problem = `column ${quoted(gap.column)} has no value: fill it in, or leave such rows out with training.missing: skip`;
+      if (form.missing !== 'skip') throw new DatasetRefused(where, problem);
+      skipped.push(line);
+      continue;
+    }
+    const encoded = encodedFeatures(where, values.slice(outputs.length) as number[], features, form);
+    if (!bySubject.has(person)) bySubject.set(person, []);
+    bySubject.get(person)!.push({ outputs: values.slice(0, outputs.length) as number[], features: Float64Array.from(encoded) });
+  }
+  if (bySubject.size === 0) throw new DatasetRefused(name, 'there is no row with all values');
+  const used = new Set([subject, ...layout.index, ...read.map(({ at }) => at)]);
+  const surplus = layout.columns.filter((column, at) => !used.has(at) && !form.unused.includes(column));
+  return {
+    persons: new Map(Array.from(bySubject, ([person, rows]) => [person, datasetOf(name, rows, form)])),
+    notes: [
+      ...(skipped.length === 0 ? [] : [`Rows that lack a value are left out: ${skipped.length}, the first in line ${skipped[0]}.`]),
+      ...(surplus.length === 0 ? [] : [`Columns that the model does not learn from are not stored: ${fewOf(surplus)}.`]),
+    ],
+  };
+}
