@@ -15,17 +15,39 @@ function invert(a: number): number {
   return multiply(power, power);
 }
 
+/** Horner's rule on rows of `words` words, four bytes at a time. Only the point decides a branch, and it is public. */
+function evaluate(rows: Int32Array, words: number, point: number): Int32Array {
+  const values = new Int32Array(words);
+  for (let word = 0; word < words; word += 1) {
+    let value = 0;
+    for (let at = word; at < rows.length; at += words) {
+      let next = rows[at]!;
+      for (let bits = point; bits !== 0; bits >>= 1) {
+        next ^= -(bits & 1) & value;
+        value = ((value & 0x7f7f_7f7f) << 1) ^ Math.imul((value >>> 7) & 0x0101_0101, 0x1b);
+      }
+      value = next;
+    }
+    values[word] = value;
+  }
+  return values;
+}
+
 export const sharesMax = 255;
 
 /** Share i is the value at the point i + 1. Any `needed` shares give the secret, and fewer say nothing about it. */
 export function splitSecret(secret: Uint8Array, count: number, needed: number, random: (bytes: number) => Uint8Array): Uint8Array[] {
   assert(needed >= 1 && needed <= count && count <= sharesMax, `${needed} of ${count} shares are outside 1 to ${sharesMax}`);
   const coefficients = random((needed - 1) * secret.length);
-  return Array.from({ length: count }, (_, index) => secret.map((byte, place) => {
-    let value = 0;
-    for (let at = place; at < coefficients.length; at += secret.length) value = multiply(value ^ coefficients[at]!, index + 1);
-    return value ^ byte;
-  }));
+  const words = Math.ceil(secret.length / 4);
+  // The coefficients from the highest degree down to the secret, each padded to whole words.
+  const rows = new Uint8Array(4 * words * needed);
+  for (let row = 0; row < needed - 1; row += 1) {
+    rows.set(coefficients.subarray(row * secret.length, (row + 1) * secret.length), 4 * words * row);
+  }
+  rows.set(secret, 4 * words * (needed - 1));
+  const packed = new Int32Array(rows.buffer);
+  return Array.from({ length: count }, (_, index) => new Uint8Array(evaluate(packed, words, index + 1).buffer, 0, secret.length));
 }
 
 /** Interpolates at 0. `shares` are by their index; wrong or too few ones give a wrong secret. */
