@@ -6,30 +6,16 @@ import { primitivesNode } from '../../../src/platform/primitives.ts';
 import { openUnmasking } from '../../../src/protocols/secure-sum/server.ts';
 import { integersOfWords, wordsOf } from '../../../src/protocols/secure-sum/words.ts';
 import { largestModel, largestOfSecureSum } from '../../../src/protocols/training/blob-sizes.ts';
+import { expectExact, scattered, seeds } from './dropouts.ts';
 import { altering, Parties, protocols, stages, totalsOf, workers } from './parties.ts';
-import type { Conduct, Stage } from './parties.ts';
+import type { Stage } from './parties.ts';
 
-const seeds = fc.nat(1_000_000);
-const isBeforeVector = (stage: Stage): boolean => stages.indexOf(stage) <= stages.indexOf('mask');
-
-function expectExact(parties: Parties, drops: NonNullable<Conduct['drops']>): void {
-  const lost = new Set(stages.filter(isBeforeVector).flatMap((stage) => drops[stage] ?? []));
-  const survivors = parties.sum.clients.filter((client) => !lost.has(client)).sort();
-  expect(totalsOf(parties.run({ drops }))).toEqual([{ survivors, total: parties.totalOf(survivors) }]);
-  expect(parties.refusals).toEqual([]);
-}
-
-/** So many clients, each with the stage at which it drops out. */
-const scattered = (most: number) => fc.tuple(
-  fc.shuffledSubarray(workers(40), { minLength: most, maxLength: most }),
-  fc.array(fc.constantFrom(...stages), { minLength: most, maxLength: most }),
-).map(([clients, at]) => Object.fromEntries(stages.map((stage) => [stage, clients.filter((_, index) => at[index] === stage)])));
+/** sums.long.test.ts has more runs. */
+const once = { numRuns: 1, endOnFailure: true };
 
 describe.each(protocols)('%s', (protocol) => {
-  it.each(stages)('sums exactly when 5 of 40 drop out at %s', (stage) => {
-    fc.assert(fc.property(seeds, fc.shuffledSubarray(workers(40), { minLength: 5, maxLength: 5 }), (seed, five) => {
-      expectExact(new Parties({ protocol }, 40, { seed }), { [stage]: five });
-    }), { numRuns: 1, endOnFailure: true });
+  it('sums exactly when 5 of 40 drop out at any steps', () => {
+    fc.assert(fc.property(seeds, scattered(5), (seed, drops) => expectExact(new Parties({ protocol }, 40, { seed }), drops)), once);
   });
 
   it('sums exactly with real cryptography and a long vector', () => {
@@ -84,7 +70,7 @@ it('reaches sums within 2^17 of ±2^53', () => {
 it('LightSecAgg with (N, U, T) = (40, 27, 13) survives 13 dropouts at any steps', () => {
   fc.assert(fc.property(seeds, scattered(13), fc.integer({ min: 1, max: 700 }), (seed, drops, length) => {
     expectExact(new Parties({ protocol: 'lightsecagg', threshold: 27, colluders: 13 }, 40, { seed, length }), drops);
-  }), { numRuns: 3, endOnFailure: true });
+  }), once);
 });
 
 it('LightSecAgg without a spare share leaves a total that is no safe integer after a garbled one', () => {
