@@ -34,6 +34,7 @@ export const figures: readonly FigureSource[] = [
   { name: 'chat', take: async (repeat) => (await import('./chat.ts')).chatFigures(repeat) },
   { name: 'simpy', byNameOnly: true, take: besideSimPy },
   { name: 'trainer', byNameOnly: true, take: async (repeat) => (await import('./trainer.ts')).trainerFigures(repeat) },
+  { name: 'secure-sum', byNameOnly: true, take: async (repeat) => (await import('./secure-sum.ts')).secureSumFigures(repeat) },
   { name: 'flower', byNameOnly: true, take: async (repeat) => (await import('./flower.ts')).besideFlower(repeat) },
   { name: 'scale', byNameOnly: true, take: async (repeat) => (await import('./scale.ts')).scaleCurve(repeat) },
   { name: 'long-run', byNameOnly: true, take: longRun },

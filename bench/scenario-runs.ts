@@ -11,6 +11,7 @@ import { ed25519Node } from '../src/platform/ed25519.ts';
 import { execute } from '../src/run/execute.ts';
 import type { Execution } from '../src/run/execute.ts';
 import { gunzipData } from '../src/platform/gunzip.ts';
+import { primitivesNode } from '../src/platform/primitives.ts';
 import { loadScenario } from '../src/scenario/load.ts';
 import type { RunRecorder } from '../src/run/recorder.ts';
 import type { Registry } from '../src/scenario/registry.ts';
@@ -56,6 +57,17 @@ export async function observedRun(file: URL, overrides: readonly string[]): Prom
   return { scenario, observations, bytesByKind };
 }
 
+export type TimedObservation = { readonly kind: string; readonly seconds: number };
+
+/** Runs a scenario once, and notes the wall time at which each observation was made. */
+export async function timedObservations(file: URL, overrides: readonly string[]): Promise<readonly TimedObservation[]> {
+  const { scenario, registry } = await load(file, overrides);
+  const timed: TimedObservation[] = [];
+  const observe: RunRecorder['observe'] = ({ kind }) => void timed.push({ kind, seconds: performance.now() / 1_000 });
+  await passingRun(scenario, registry, { ...recorderInto([]), observe });
+  return timed;
+}
+
 /** Runs a scenario once, and counts its inputs by their type. */
 export async function inputCounts(file: URL): Promise<ReadonlyMap<string, number>> {
   const { scenario, registry } = await load(file, []);
@@ -77,6 +89,7 @@ async function passingRun(scenario: ResolvedScenario, registry: Registry, record
     gunzip: gunzipData,
     sha256: sha256Node,
     signatures: ed25519Node,
+    primitives: primitivesNode,
     runnerFor: (blobs) => new InlineRunner(blobs),
     wallSeconds: () => performance.now() / 1_000,
     yieldTurn: () => new Promise((resolve) => setImmediate(resolve)),
