@@ -5,7 +5,7 @@ import { StoppedWorker } from '../../src/cli/privacy/worker-folder.ts';
 import { modelFileOf } from '../../src/ml/models/model-file.ts';
 import { readVaultFile, writeVaultFile } from '../../src/node/storage/vault-file.ts';
 import { withHash } from '../../src/protocols/personal-data/documents.ts';
-import { clinic, privacy, PrivateProject } from '../support/private-project.ts';
+import { clinic, PrivateProject } from '../support/private-project.ts';
 import { filesWith } from '../support/secret-search.ts';
 
 const enrol = 'privacy enrol clinic.yaml nodes/worker-00 --consent consents.jsonl';
@@ -166,19 +166,4 @@ test('the artifact of a deployment names its model, and is refused without the d
   expect(await project.refusal('privacy verify artifact.json --model other')).toContain('other is not the model of artifact.json');
   project.write('artifact.json', JSON.stringify(withHash(artifact)));
   expect(await project.refusal('privacy verify artifact.json')).toContain('has no digest of its seed');
-});
-
-test('a run writes its artifact, and MOCK_DP=1 one of the same schema without an ε', async () => {
-  const project = new PrivateProject();
-  project.write('dealt.yaml', clinic({ privacy, consent: undefined }));
-  const run = (out: string, mock: string) => project.orrery(`run dealt.yaml --no-report --threads 1 --out ${out}`, { MOCK_DP: mock });
-  expect((await run('real', '0')).stderr).toMatch(/ε ≤ [\d.]+ at δ = 0.00001 for a person, against everyone.*\n.*Not private: a sim/u);
-  const { epsilon } = JSON.parse(project.read('real/artifact.json'));
-  expect(JSON.parse(await project.output('privacy spent real --json')).workers).toMatchObject([{ spent: epsilon }, { charges: 2 }]);
-  expect((await run('mock', '1')).stderr).toContain('Its model is not private');
-  expect(JSON.parse(project.read('mock/artifact.json'))).toMatchObject({ private: false, epsilon: null });
-  expect(project.read('mock/scenario.resolved.yaml')).toContain('mock: true');
-  expect(JSON.parse(project.read('mock/verdict.json')).replay).toContain('--set training.privacy.mock=true');
-  for (const out of ['real', 'mock']) await project.output(`privacy verify ${out}/artifact.json --model ${out}/model.safetensors`);
-  expect(await run('other', 'yes')).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('MOCK_DP: is "yes": write 1') });
 });

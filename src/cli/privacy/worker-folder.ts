@@ -29,6 +29,9 @@ import { hasPersonalData, personalRowsKey, readSealedRows, writeSealedRows } fro
 import type { SealedRows } from '../../protocols/personal-data/store.ts';
 import { CommandRefused } from '../command-refused.ts';
 
+/** A node stores each record with the number of its save (node/host/node-records). */
+type StoredRecord = { readonly revision?: number; readonly value?: Partial<BlobRef> | null } | null;
+
 const recordsName = 'records.sqlite';
 const tellingNames = new Set([identityFileName, recordsName, 'vault', 'node.lock']);
 
@@ -145,7 +148,7 @@ export class StoppedWorker {
       const blobs = new BlobStore(sha256Node);
       const { records, damaged } = store.restore((bytes) => void blobs.put(bytes));
       if (records[personalRowsKey] === undefined) return damaged.includes(personalRowsKey) ? undefined : [];
-      const bytes = blobs.named(String((records[personalRowsKey] as Partial<BlobRef> | null)?.blob));
+      const bytes = blobs.named(String((records[personalRowsKey] as StoredRecord)?.value?.blob));
       return bytes && readSealedRows(bytes);
     } catch (error) {
       throw refusalOf(error);
@@ -159,7 +162,9 @@ export class StoppedWorker {
     let store: SqliteRecords | undefined;
     try {
       store = this.#openRecords();
-      await store.save(personalRowsKey, new BlobStore(sha256Node).put(bytes), () => bytes);
+      const stored = Object.values(store.restore(() => {}).records) as StoredRecord[];
+      const revision = 1 + stored.reduce((latest, record) => Math.max(latest, record?.revision ?? 0), 0);
+      await store.save(personalRowsKey, { revision, value: new BlobStore(sha256Node).put(bytes) }, () => bytes);
     } catch (error) {
       if (!(error instanceof SaveFailed)) throw refusalOf(error);
       throw new CommandRefused(`${this.#records} cannot be written (${error.message}): make room on the disk, and repeat this command`);

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { Ajv2020 } from 'ajv/dist/2020.js';
 import { describe, expect, test } from 'vitest';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
-import { privacyLoss } from '../../../src/ml/privacy/accountant.ts';
+import { epsilonOf } from '../../../src/protocols/personal-data/budget.ts';
 import { Consent, consentSchemaId, grantConsent, revokeConsent } from '../../../src/protocols/personal-data/consent.ts';
 import { hasOwnHash } from '../../../src/protocols/personal-data/documents.ts';
 import {
@@ -23,7 +23,7 @@ const optionsOf = (privacy: object, more: object = {}): Options => ({
 }) as unknown as Options;
 const finished = { job: 'clinic', modelDigest: 'a'.repeat(64), round: 3, isSimulated: false, atUs: 86_400e6 };
 const loss = (samplingRate: number, noiseMultiplier: number, steps: number): number =>
-  privacyLoss({ samplingRate, noiseMultiplier, steps }, 1e-5, 'pld').epsilon;
+  epsilonOf([{ samplingRate, noiseMultiplier, steps }], 1e-5);
 const artifact = artifactOf(optionsOf(sgd), finished);
 
 test('dp-sgd protects a person against everyone, with amplification', () => {

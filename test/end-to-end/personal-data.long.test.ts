@@ -1,0 +1,87 @@
+/** Deployed workers train on enrolled rows, within budgets and consents, and a deletion leaves nothing of a person's rows. */
+import { hash } from 'node:crypto';
+import { cpSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { peek, StoppedWorker } from '../../src/cli/privacy/worker-folder.ts';
+import { forEachBlobRef } from '../../src/kernel/blobs.ts';
+import { decodeDataset } from '../../src/ml/data/dataset.ts';
+import type { NumberDataset } from '../../src/ml/data/dataset.ts';
+import { bytesOfFloats } from '../../src/ml/floats.ts';
+import { readJournal } from '../../src/node/storage/journal-reader.ts';
+import { openRows, personalHandles } from '../../src/protocols/personal-data/store.ts';
+import { writeLiveNetwork } from '../support/live-network-folder.ts';
+import { clinic, privacy, PrivateProject } from '../support/private-project.ts';
+import { filesWith } from '../support/secret-search.ts';
+import { NodeProcess } from './node-process.ts';
+
+const worker = 'nodes/worker-00';
+const planted = { ada: '31.41592,72.71828,1.61803', bo: '57.72156,66.93147,1.73205', cy: '46.69201,84.14213,1.55555' };
+
+/** The key, the ciphertext and the encoded features of a person. */
+function secretsOf(folder: string, subject: string): { key: Uint8Array; sealed: Uint8Array; features: Uint8Array } {
+  const stopped = new StoppedWorker(folder);
+  const rows = stopped.rows()!.find((one) => one.subject === subject)!;
+  stopped.close();
+  return peek(folder, (vault) => {
+    const opened = openRows(vault, rows, { purpose: 'training', dataProduct: 'training-data', at: '2025-01-01T00:00:00Z' }) as Uint8Array;
+    const features = bytesOfFloats((decodeDataset(opened, subject) as NumberDataset).values);
+    return { key: vault.get(personalHandles.key(rows)) as Uint8Array, sealed: rows.sealed, features };
+  });
+}
+
+/** Journals name each seed of DP-SGD by its SHA-256. A file holds a seed if any 32 of its bytes have such a digest. */
+function filesWithSeeds(folder: string): { seeds: number; files: string[] } {
+  const digests = new Set<string>();
+  for (const journal of readdirSync(join(folder, 'journal'))) {
+    for (const entry of readJournal(join(folder, 'journal', journal))) {
+      forEachBlobRef(entry, ({ blob, bytes }) => void (bytes === 32 && digests.add(blob)));
+    }
+  }
+  const files = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((name) => {
+    const bytes = statSync(join(folder, name)).isFile() ? readFileSync(join(folder, name)) : Buffer.alloc(0);
+    return bytes.some((_, at) => digests.has(hash('sha256', bytes.subarray(at, at + 32))));
+  });
+  return { seeds: digests.size, files };
+}
+
+test('budgets grow only while a consent stands, and a deletion reaches the backup', async () => {
+  const project = new PrivateProject();
+  const { nodes } = await writeLiveNetwork(project.folder, { workers: 1, settings: { scenario: 'clinic.yaml' } });
+  project.write('clinic.yaml', clinic({ rounds: 100_000, privacy: { ...privacy, epsilon: 1_000_000 }, joinTimeout: 'off' }, 1));
+  const lines = Object.entries(planted).map(([subject, numbers]) => `${subject},${numbers},north,low`);
+  project.write('rows.csv', ['subject,age,pulse,height,site,label', ...lines].join('\n'));
+  await project.consent('ada bo cy');
+  await project.output(`privacy enrol clinic.yaml ${worker} --consent consents.jsonl --rows rows.csv`);
+  const secrets = Object.keys(planted).map((subject) => secretsOf(project.path(worker), subject));
+
+  const running = nodes.map((id) => new NodeProcess(project.folder, id));
+  const first = running[nodes.indexOf('worker-00')]!;
+  await first.says(({ message, data }) => message === 'budget-charged' && data?.['round'] === 2);
+  expect((await project.accounts())['bo']!.charges[0]!.steps).toBeGreaterThanOrEqual(4);
+  expect(await project.refusal(`privacy revoke bo ${worker}`)).toContain('stop the worker');
+  expect(await first.signal('SIGTERM')).toBe(0);
+  const { spent, charges } = (await project.accounts())['bo']!;
+  cpSync(project.path(worker), project.path('backups/monday'), { recursive: true });
+  await project.output(`privacy revoke bo ${worker}`);
+
+  const second = new NodeProcess(project.folder, 'worker-00');
+  running.push(second);
+  expect((await second.says(({ message }) => message === 'rows-opened')).data).toMatchObject({ persons: [0, 2] });
+  await second.says(({ message }) => message === 'update-sent');
+  await Promise.all(running.map((node) => node.signal('SIGTERM')));
+  const { ada, bo } = await project.accounts();
+  expect(ada!.spent).toBeGreaterThan(spent!);
+  expect(bo).toMatchObject({ spent, charges, consent: 'revoked' });
+
+  const { key, sealed } = secrets[0]!;
+  expect(filesWith(project.folder, key)).toEqual(['backups/monday/vault', `${worker}/vault`]);
+  expect(filesWith(project.folder, sealed)).toEqual(['backups/monday/records.sqlite', `${worker}/records.sqlite`]);
+  expect(await project.output(`privacy delete ada ${worker} backups/monday`)).toContain('keep what they learned');
+  project.write('logs.json', JSON.stringify(running.map(({ lines: logged, rest }) => [logged, rest])));
+  for (const secret of [key, sealed, ...secrets.map(({ features }) => features)]) expect(filesWith(project.folder, secret)).toEqual([]);
+  for (const numbers of Object.values(planted)) expect(filesWith(project.folder, Buffer.from(numbers))).toEqual(['rows.csv']);
+  const { seeds, files } = filesWithSeeds(project.path(worker));
+  expect([seeds >= 3, files]).toEqual([true, []]);
+  expect(await project.accounts('backups/monday')).toMatchObject({ ada: { spent, hasKey: false }, cy: { hasKey: true } });
+});
