@@ -16,7 +16,7 @@ function dealtProject(): PrivateProject {
 
 test('a run writes its artifact, and MOCK_DP=1 one of the same schema without an ε', async () => {
   const project = dealtProject();
-  const run = (out: string, mock: string) => project.orrery(`run dealt.yaml --no-report --threads 1 --out ${out}`, { MOCK_DP: mock });
+  const run = (out: string, value: string) => project.orrery(`run dealt.yaml --no-report --threads 1 --out ${out}`, { MOCK_DP: value });
   expect((await run('real', '0')).stderr).toMatch(/ε ≤ [\d.]+ at δ = 0.00001 for a person, against everyone.*\n.*Not private: a sim/u);
   const { epsilon } = JSON.parse(project.read('real/artifact.json'));
   expect(JSON.parse(await project.output('privacy spent real --json')).workers).toMatchObject([{ spent: epsilon }, { charges: 2 }]);

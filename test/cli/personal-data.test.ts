@@ -71,6 +71,7 @@ test('enrolling refuses other folders, other workers, dealt rows and rows of ano
   await project.consent('cy');
   project.write('rows.csv', 'age,pulse,height,site,label\n40,60,1.6,south,low\n');
   expect(await project.refusal(`${enrolRows} --set training.ignore=[pulse]`)).toContain('were enrolled for another data set');
+  expect(await project.refusal(`${enrolRows} --subject-column patient`)).toContain('has no column "patient"');
   await project.output(`${enrolRows} --epsilon 1`);
   expect(await project.accounts()).toMatchObject({ ada: { limit: { epsilon: 8 } }, cy: { limit: { epsilon: 1 }, spent: 0 } });
 });

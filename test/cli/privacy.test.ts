@@ -30,6 +30,8 @@ test.each([
   ['--samples 1e9 --batch 1 --epochs 1 --noise 1', 2, 'Plan larger batches'],
   ['--sampling-rate 1 --steps 1000 --epsilon 0.001', 2, 'No noise multiplier'],
   ['--sampling-rate 1 --steps 5 --noise 1 --epsilon 1', 2, 'cannot be used with'],
+  ['--sampling-rate 1 --steps 5 --noise 0x10', 2, '--noise must be'],
+  ['--sampling-rate 0.5 --steps 4 --noise 4', 0, 'puts many records into more than 2 steps'],
   ['--samples 1e6 --batch 100 --steps 5 --noise 1', 0, 'Choose --delta well below'],
 ])('%s ends with %i and advice', async (flags, code, advice) => {
   const { exitCode, words } = await plan(flags);

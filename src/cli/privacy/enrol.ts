@@ -79,7 +79,7 @@ function readRows(
   try {
     const form = rowFormOf(words as unknown as Parameters<typeof rowFormOf>[0], { files, gunzip: gunzipData });
     const { persons, notes } = readPersonalRows({ name, bytes: readBytes(name, 512) }, form, subjectColumn, gunzipData);
-    if (persons.has('') && subjects.size > 1) {
+    if (persons.has('') && (subjects.size > 1 || subjectColumn !== 'subject')) {
       refuse(`${name} has no column "${subjectColumn}" that says whose each row is: add it, or name another with --subject-column`);
     }
     const [only] = subjects;
