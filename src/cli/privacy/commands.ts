@@ -6,6 +6,7 @@ import type { Surroundings } from '../surroundings.ts';
 import type { ArtifactFlags, VerifyFlags } from './artifacts.ts';
 import type { ConsentFlags } from './consents.ts';
 import type { EnrolFlags } from './enrol.ts';
+import type { ModelFlags } from './model.ts';
 import type { PlanFlags } from './plan.ts';
 import type { SpentFlags } from './spent.ts';
 
@@ -134,6 +135,20 @@ function addWithdrawing(privacy: Command, surroundings: Surroundings, end: End):
 }
 
 function addArtifacts(privacy: Command, surroundings: Surroundings, end: End): void {
+  privacy
+    .command('model')
+    .description('write the newest model of a deployed training into a file')
+    .argument('<scenario>', 'the scenario that the nodes ran')
+    .argument('<folder>', 'the folder of a stopped aggregator')
+    .option('--out <file>', 'a new file', 'model.safetensors')
+    .addOption(setOption())
+    .addHelpText('after', examples(
+      ['as model.safetensors', 'orrery privacy model clinic.yaml nodes/aggregator-00'],
+      ['under another name', 'orrery privacy model clinic.yaml nodes/aggregator-00 --out triage.safetensors'],
+    ))
+    .action(async (scenario: string, folder: string, flags: ModelFlags) => {
+      end(await (await import('./model.ts')).model(scenario, folder, flags, surroundings));
+    });
   privacy
     .command('artifact')
     .description('write the artifact of a deployed training; a run writes its own')
