@@ -116,15 +116,16 @@ export function deletePerson(vault: ActContext, subject: string, at: string): bo
   return true;
 }
 
-/** Destroys a person's key once the retention of all their consents has ended. Returns whether it did. */
-export function deleteIfExpired(vault: ActContext, person: Person, at: string): boolean {
-  const isOver = (one: Person): boolean => {
-    const consent = vault.get(personalHandles.consent(one));
-    return isConsent(consent) && consent.retention.until <= at;
-  };
-  if (keyOf(vault, person) === undefined || !isOver(person) || !enrolledPersons(vault, person.subject).every(isOver)) return false;
-  vault.forget(personalHandles.key(person));
-  return true;
+/** Destroys the key of each person all of whose retentions have ended. Returns those that had one. */
+export function deleteExpired(vault: ActContext, at: string): ReadonlySet<string> {
+  const persons = enrolledPersons(vault);
+  const expired = new Set(persons.filter((person) => keyOf(vault, person) !== undefined).map(({ subject }) => subject));
+  for (const person of persons) {
+    const consent = vault.get(personalHandles.consent(person));
+    if (!isConsent(consent) || consent.retention.until > at) expired.delete(person.subject);
+  }
+  for (const subject of expired) vault.forget(personalHandles.key({ subject }));
+  return expired;
 }
 
 /** The plaintext of rows that a valid consent covers. */

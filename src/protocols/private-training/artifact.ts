@@ -97,7 +97,7 @@ export function guaranteesOf(options: PrivateTraining, rounds: number): readonly
     return [{ observer: 'everyone', unit: 'person', epsilon, amplified: samplingRate < 1, assumes }];
   }
   const { colluders } = secureAggregation!;
-  const colluding = `the aggregators collude with ${colluders === 0 ? 'no worker' : `at most ${counted(colluders, 'worker')} of a group`}`;
+  const colluding = `the aggregators collude with ${colluders === 0 ? 'no worker' : `at most ${counted(colluders, 'worker')}`}`;
   const assumes = [colluding, ...publicInputs(options)];
   // A person who joins later has a fresh budget, and keeps the worker in the training.
   const whole = consent?.rows === 'enrolled' ? [...assumes, "all of a worker's persons took part from its first round on"] : assumes;

@@ -4,8 +4,10 @@ import type { ValueMap } from '../../kernel/codec.ts';
 import { parseNodeId } from '../../kernel/ids.ts';
 import { noiseFor } from '../../ml/privacy/accountant.ts';
 import { clipRange, countShareOf } from '../../ml/privacy/adaptive-clipping.ts';
+import { contributionLength } from '../../ml/privacy/contribution.ts';
 import { whyNotPrivate } from '../../ml/privacy/dp-sgd.ts';
 import { accountingRanges } from '../../ml/privacy/mechanism.ts';
+import { parameterCount } from '../../ml/models/models.ts';
 import type { Model } from '../../ml/models/models.ts';
 import { refusalOf } from '../../ml/rules/aggregation-rule.ts';
 import type { AggregationRule } from '../../ml/rules/aggregation-rule.ts';
@@ -194,7 +196,8 @@ function preparePrivacy(words: Words, training: Training, consent: ConsentOption
   const { mechanism, epsilon, delta } = given;
   const sampling = samplingOf(words, training, consent);
   const persons = (consent.rowsPerPerson ?? Infinity) < training.rowsPerWorker ? 2 : 1;
-  const unit = chargeOf({ ...given, ...sampling, noiseMultiplier: 1 }, persons);
+  // An owner may enrol any number of persons.
+  const unit = chargeOf({ ...given, ...sampling, noiseMultiplier: 1 }, consent.rows === 'enrolled' ? 2 : persons);
   const steps = unit.steps * roundsOfWorker(words, perRound / training.workers);
   if (steps > accountingRanges.steps[1]) refuse(`${steps} steps are too many to account for: raise samplingRate`, 'privacy');
   const planned = [{ samplingRate: unit.samplingRate, steps }, { epsilon, delta }, 'pld'];
@@ -212,7 +215,7 @@ function preparePrivacy(words: Words, training: Training, consent: ConsentOption
   return { ...privacy, expected, ...(given.adaptiveClip && { countShare: countShareOf(privacy.noiseMultiplier, expected) }) };
 }
 
-function prepareSums(words: Words, { aggregate, workers }: Training, perRound: number): SecureSumOptions {
+function prepareSums(words: Words, { aggregate, workers, model, vectors }: Training, perRound: number): SecureSumOptions {
   refuseLeaks(words, 'secure aggregation');
   if (words.selection?.availability !== undefined) {
     refuse('secure aggregation does not read availability traces: take workers away by faults', 'selection', 'availability');
@@ -226,8 +229,9 @@ function prepareSums(words: Words, { aggregate, workers }: Training, perRound: n
       `the rule takes each group's sum as one update, and one worker can spoil a group (${why}): set more groups`, 'secureAggregation',
     );
   }
-  const most = Math.min(workers, Math.ceil(perRound + 6 * Math.sqrt(perRound)));
-  return prepareSecureSum(given, Math.round(perRound), Number.isInteger(perRound) && words.selection !== undefined ? perRound : most);
+  // A Poisson sample is next to never six deviations above its mean.
+  const most = words.selection === undefined ? Math.min(workers, Math.ceil(perRound + 6 * Math.sqrt(perRound))) : perRound;
+  return prepareSecureSum(given, Math.round(perRound), most, contributionLength(vectors * parameterCount(model)));
 }
 
 /** Throws `SectionRefused`. Each round of a secure sum has a selection, which lists the workers that hold keys. */

@@ -17,7 +17,7 @@ import type { Budget } from '../personal-data/budget.ts';
 import { grantConsent } from '../personal-data/consent.ts';
 import { timestampOf } from '../personal-data/documents.ts';
 import {
-  chargedBudget, deleteIfExpired, deletePerson, enrolPerson, exclusions, hasPersonalData, openRows, personalHandles, readSealedRows,
+  chargedBudget, deleteExpired, deletePerson, enrolPerson, exclusions, hasPersonalData, openRows, personalHandles, readSealedRows,
   revokePerson, sealRows, writeSealedRows,
 } from '../personal-data/store.ts';
 import type { Exclusion, SealedRows } from '../personal-data/store.ts';
@@ -97,11 +97,12 @@ export const applyWithdrawals = defineAct('privacy/withdraw', (input: Holding & 
   const { node, round, consent: { withdrawals = [] } } = input;
   const [sealed, at] = [sealedRowsOf(input, vault), timestampOf(input.atUs)];
   const due = withdrawals.filter((one) => one.round <= round && one.persons > 0 && (one.workers?.includes(node) ?? true));
+  const expired = deleteExpired(vault, at);
   const [revoked, deleted]: [number[], number[]] = [[], []];
   for (const [place, person] of sealed.entries()) {
     const own = due.filter(({ persons }) => place < quorumOf(persons, sealed.length));
     if (own.length > 0 && revokePerson(vault, person, at)) revoked.push(place);
-    if (own.some((one) => one.delete) ? deletePerson(vault, person.subject, at) : deleteIfExpired(vault, person, at)) deleted.push(place);
+    if (expired.has(person.subject) || (own.some((one) => one.delete) && deletePerson(vault, person.subject, at))) deleted.push(place);
   }
   return { revoked, deleted };
 });

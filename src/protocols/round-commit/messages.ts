@@ -92,7 +92,7 @@ export type WeightedUpdate = { readonly worker: NodeId; readonly update: BlobRef
  * What a member recomputes the model of an entry from before it acknowledges the entry:
  * - `sums`: the sum of all parts, which added to the model before gives the model of the round;
  * - `updates`: all updates by name, for rules that are not sums; their bytes are sent separately;
- * - `totals`: the unmasked total of each group of a secure sum;
+ * - `totals`: the unmasked total of each group of a secure sum, but for `exposed` ones with a wrong vector or share;
  * - `model`: the model itself with the strategy's state, for a lagging member: others have recomputed it.
  */
 export type Evidence =
@@ -104,7 +104,7 @@ export type Evidence =
       readonly counted: readonly CountedUpdate[];
     }
   | Listed & { readonly kind: 'updates'; readonly updates: readonly CountedUpdate[] }
-  | { readonly kind: 'totals'; readonly totals: readonly BlobRef[]; readonly clip?: number }
+  | { readonly kind: 'totals'; readonly totals: readonly BlobRef[]; readonly exposed: number; readonly clip?: number }
   | ServerState & { readonly kind: 'model'; readonly model: BlobRef };
 
 /** Where lists are blobs (sizes.ts), evidence travels with no rows and names the list of each part. */
@@ -210,7 +210,9 @@ export const EvidenceSchema = Schema.Union([
     updates: listOf(CountedUpdateSchema, workersPerFrameMax),
     lists,
   }),
-  Schema.Struct({ kind: Schema.Literal('totals'), totals: listOf(BlobRefSchema, workersPerCheckpointMax), clip: optionalClip }),
+  Schema.Struct({
+    kind: Schema.Literal('totals'), totals: listOf(BlobRefSchema, workersPerCheckpointMax), exposed: CountSchema, clip: optionalClip,
+  }),
   Schema.Struct({ kind: Schema.Literal('model'), model: BlobRefSchema, ...serverStateFields }),
 ]);
 

@@ -18,7 +18,7 @@ export const SecureSumWords = Schema.Struct({
     .annotateKey(about('Masks between all pairs (Bonawitz et al.), between neighbours on a graph, or coded masks.')),
   threshold: Schema.optionalKey(count(2))
     .annotateKey(about('How many workers of a group must stay to the end; no sum of fewer is revealed. By default the least safe number.')),
-  colluders: withDefault(count(0), 0).annotateKey(about('How many workers of a group may give all their secrets to the aggregators.')),
+  colluders: withDefault(count(0), 0).annotateKey(about('How many workers may give all their secrets to the aggregators.')),
   neighbours: Schema.optionalKey(count(2)).annotateKey(about('Of secagg+: with how many others a worker shares masks; an even number.')),
   groups: withDefault(count(1), 1).annotateKey(about('How many separate sums a round has, for a robust rule to compare.')),
   stepTimeout: withDefault(DurationUs, '2s').annotateKey(

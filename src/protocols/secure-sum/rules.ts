@@ -59,11 +59,14 @@ export function seatsOf({ members }: Group, clients: readonly NodeId[]): number[
  */
 export function isQuorum(group: Group, seats: readonly number[]): boolean {
   const { members, threshold, reach, colluders, sharesNeeded } = group;
-  const present = new Set(seats);
-  const countIn = (some: readonly number[]): number => some.filter((seat) => present.has(seat)).length;
-  if (reach === null && members.length > holdersMax) return false;
-  return present.size >= threshold && (reach === null || members.every((_, seat) => {
-    const holders = holdersOf(group, seat);
-    return countIn(holders) >= sharesNeeded && countIn(holders.slice(0, reach)) > colluders;
-  }));
+  if (seats.length < threshold) return false;
+  const isPresent = new Uint8Array(members.length);
+  for (const seat of seats) isPresent[seat] = 1;
+  // before[i]: how many of the first i seats are present, going round the ring twice.
+  const before = new Uint16Array(2 * members.length + 1);
+  for (let seat = 0; seat < 2 * members.length; seat += 1) before[seat + 1] = before[seat]! + isPresent[seat % members.length]!;
+  const countFrom = (first: number, length: number): number => before[first + length]! - before[first]!;
+  if (countFrom(0, members.length) < threshold) return false;
+  if (reach === null) return members.length <= holdersMax;
+  return members.every((_, first) => countFrom(first, 2 * reach + 1) >= sharesNeeded && countFrom(first, reach) > colluders);
 }

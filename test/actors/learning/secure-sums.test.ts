@@ -119,7 +119,7 @@ test('shares that do not fit release nothing, and five such rounds end the train
 });
 
 test('a worker with a wrong vector spoils only its group', () => {
-  const training = { secureAggregation: { groups: 3 }, aggregate: 'median', byzantine: 0 };
+  const training = { secureAggregation: { groups: 3 }, aggregate: 'median', byzantine: 1 };
   const run = trained(9, training, { wrap: wrapped('worker-00', wrongVector) });
   expect(run.of('sum-unmasked').at(-1)!.data).toMatchObject({ groups: 2, spoilt: 1 });
   expect(countedWorkers(run)[1]).toHaveLength(6);

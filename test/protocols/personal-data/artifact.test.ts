@@ -42,7 +42,7 @@ test('under dp-fedavg, sampling amplifies nothing against aggregators', () => {
     { observer: 'aggregators', unit: 'person', epsilon: loss(1, 2, 3), amplified: false },
     { observer: 'outsider', unit: 'worker', epsilon: loss(0.25, 4, 3), amplified: true },
   ]);
-  expect(assumptionLines(guarantees).join()).toMatch(/at most 2 workers of a group.*against an outsider: .*skipped rounds can betray/u);
+  expect(assumptionLines(guarantees).join()).toMatch(/at most 2 workers.*against an outsider: .*skipped rounds can betray/u);
   expect(artifactOf(optionsOf({ ...fedAvg, samplingRate: 1 }, { consent: { rows: 'dealt' } }), finished).guarantees).toHaveLength(1);
 });
 

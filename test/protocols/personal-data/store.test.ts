@@ -8,7 +8,7 @@ import { boundWords, epsilonOf, withCharge } from '../../../src/protocols/person
 import type { Budget } from '../../../src/protocols/personal-data/budget.ts';
 import { grantConsent } from '../../../src/protocols/personal-data/consent.ts';
 import {
-  accountsOf, chargedBudget, deleteIfExpired, deletePerson, enrolledPersons, enrolPerson, hasPersonalData, openRows, personalHandles,
+  accountsOf, chargedBudget, deleteExpired, deletePerson, enrolledPersons, enrolPerson, hasPersonalData, openRows, personalHandles,
   readSealedRows, revokePerson, sealRows, writeSealedRows,
 } from '../../../src/protocols/personal-data/store.ts';
 
@@ -112,7 +112,7 @@ test('a key is destroyed when the last retention of its person ends', () => {
   const vault = enrolled();
   enrolPerson(vault, node, consentOf({ ...ada, dataProduct: 'notes' }, 2020, 2040), limit);
   expect(enrolledPersons(vault)).toHaveLength(3);
-  expect([2029, 2030, 2040, 2041].map((now) => deleteIfExpired(vault, ada, year(now)))).toEqual([false, false, true, false]);
+  expect([2029, 2030, 2040, 2041].map((now) => deleteExpired(vault, year(now)).has('ada'))).toEqual([false, false, true, false]);
 });
 
 test('a budget whose consent is lost is still listed', () => {

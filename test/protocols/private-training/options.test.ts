@@ -33,6 +33,7 @@ test.each([
   [{ secureAggregation: { groups: 5 }, aggregate: 'median', byzantine: 3 }, 'with 3 Byzantine workers among 5 updates'],
   [{ secureAggregation: { groups: 5 }, aggregate: 'krum', byzantine: 2 }, 'with 2 Byzantine workers among 5 updates'],
   [{ secureAggregation: { groups: 5 }, aggregate: 'monna', trustedWorker: 'worker-00' }, 'sees only sums of groups'],
+  [{ secureAggregation: { protocol: 'lightsecagg', colluders: 38 }, dimensions: 1_000_000 }, 'the shares of one worker could take'],
   [{ consent: { rows: 'enrolled', withdrawals: [] } }, 'enrolled rows have real persons'],
   [{ consent: { withdrawals: [{ round: 2, workers: ['worker-40'] }] } }, 'there is no worker "worker-40"'],
   [{ consent: { withdrawals: [{ round: 21 }] } }, 'the training ends with round 20, before round 21'],

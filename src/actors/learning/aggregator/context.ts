@@ -12,6 +12,7 @@ import type { Dice } from '../../../kernel/draws.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { leastUpdates } from '../../../ml/rules/aggregation-rule.ts';
+import type { AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
 import type { MembershipMessage } from '../../../protocols/membership/messages.ts';
 import type { Pulse } from '../../../protocols/membership/suspicion.ts';
 import type { UnmaskedTotal } from '../../../protocols/private-training/leader-acts.ts';
@@ -74,6 +75,7 @@ export type Summing = {
   /** The parts that are being unmasked, and their totals once they are. */
   readonly parts: readonly OfferedPart[];
   readonly totals?: readonly UnmaskedTotal[];
+  readonly exposed?: number;
   /** The number of workers of which the quorum is a share. */
   readonly invited: number;
   /** The step under way, with its answers and requests; null before the first. */
@@ -263,6 +265,9 @@ export const needsEachUpdate = ({ options }: AggregatorContext): boolean =>
 /** With fewer workers, too few groups of a secure sum reach their threshold; 0 without secure sums. */
 export const fewestMasked = ({ options: { secureAggregation, aggregate } }: AggregatorContext): number =>
   (secureAggregation === undefined ? 0 : secureAggregation.threshold * leastUpdates(aggregate));
+/** A group with a wrong vector or share has a Byzantine worker, so the rule has one less to tolerate among the others. */
+export const ruleWithout = ({ options: { aggregate } }: AggregatorContext, exposed: number): AggregationRule =>
+  (aggregate.name === 'mean' ? aggregate : { ...aggregate, byzantine: Math.max(0, aggregate.byzantine - exposed) });
 /** The clipping norm of the open round under DP-FedAvg. */
 export const clipOf = ({ options: { privacy }, ledger }: AggregatorContext): number | undefined =>
   (privacy?.mechanism === 'dp-fedavg' ? ((privacy.adaptiveClip && ledger.carried?.clip) ?? privacy.clip) : undefined);

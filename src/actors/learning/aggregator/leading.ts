@@ -164,7 +164,7 @@ export const requestParts = step((draft) => {
 export const merge = step((draft) => {
   const { context } = draft;
   const { options, ledger } = context;
-  const totals = context.summing?.totals;
+  const { totals, exposed = 0 } = context.summing ?? {};
   const parts = totals === undefined ? offeredParts(context) : unmaskedParts(context.summing!);
   const round = ledger.round + 1;
   const attempts = context.attempts + 1;
@@ -174,9 +174,9 @@ export const merge = step((draft) => {
   patch(draft, { attempts, merging: { key, parts } });
   draft.commands.push(record('round-merging', { round, parts: parts.length }));
   if (totals !== undefined) {
-    const evidence = { kind: 'totals', totals: totals.map(({ total }) => total), ...defined({ clip: clipOf(context) }) } as const;
+    const evidence = { kind: 'totals', totals: totals.map(({ total }) => total), exposed, ...defined({ clip: clipOf(context) }) } as const;
     patch(draft, { summing: null, merging: { key, parts, evidence } });
-    const input = { ...common, before: ledger.modelBefore, rule: options.aggregate, ...totalsFields(context, evidence) };
+    const input = { ...common, before: ledger.modelBefore, ...totalsFields(context, evidence) };
     draft.commands.push(compute(mergeTotalsTask.name, key, input));
   } else if (options.aggregate.name === 'mean') {
     const sums = parts.flatMap(({ node, sum, samples }) => (sum === null ? [] : [{ member: node, sum, samples }]));

@@ -26,7 +26,7 @@ import type { FailedWorkers } from '../../../protocols/work-sharing/messages.ts'
 import { hasQuorum, whyNoQuorum } from '../../../protocols/work-sharing/rules.ts';
 import { observe, send, vault } from '../../define.ts';
 import { proposeCommand } from './agreement.ts';
-import { clipOf, fewestMasked, patch, step } from './context.ts';
+import { clipOf, fewestMasked, patch, ruleWithout, step } from './context.ts';
 import type { AggregatorContext, Draft, Step, Summing } from './context.ts';
 import { offeredParts } from './leadership.ts';
 import { makeQuorum, nothingIsProposed, requestIsAnswered, roundIsComplete } from './leading.ts';
@@ -187,14 +187,14 @@ function proposeCohort(draft: Draft, sum: BlobRef, list: BlobRef, count: number)
 }
 
 function takeTotals(draft: Draft, { totals, misfits, spoilt }: Extract<Progress, { kind: 'unmasked' }>): void {
-  const { ledger, options } = draft.context;
-  const { round, count: cohort } = present(ledger.selection, 'the selection of a sum');
+  const { round, count: cohort } = present(draft.context.ledger.selection, 'the selection of a sum');
   const revealers = Object.keys(summingOf(draft.context).answers).length;
   draft.commands.push(observe('sum-unmasked', { round, groups: totals.length, misfits, spoilt, cohort, revealers }));
-  const refusal = refusalOf(options.aggregate, totals.length, 'Byzantine worker');
+  const exposed = misfits + spoilt;
+  const refusal = refusalOf(ruleWithout(draft.context, exposed), totals.length, 'Byzantine worker');
   if (refusal === undefined) {
     patch(draft, { failedSums: 0 });
-    return change(draft, { totals });
+    return change(draft, { totals, exposed });
   }
   if (misfits > 0) return skipRound(draft, 'shares that workers revealed do not fit together, so the sum stays masked');
   if (spoilt > 0) return skipRound(draft, 'the unmasked total is no sum of valid updates: a worker sent a wrong vector or share');

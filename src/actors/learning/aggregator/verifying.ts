@@ -25,7 +25,7 @@ import { compute, record } from '../../define.ts';
 import { rowsIn } from '../roster-tree.ts';
 import { settle } from './agreement.ts';
 import type { AggregatorContext, Draft, Merged, Step } from './context.ts';
-import { claimsOf, patch, step } from './context.ts';
+import { claimsOf, patch, ruleWithout, step } from './context.ts';
 import { fetchUpdates, heldUpdates } from './exchanging.ts';
 import { compareClaims } from './removing.ts';
 
@@ -86,7 +86,7 @@ export const beginVerifying = step((draft) => {
     return void draft.commands.push(compute(mergeTask, key, input));
   }
   if (evidence.kind === 'totals') {
-    const input = { model, weights, before, rule: context.options.aggregate, ...ofStrategy, ...totalsFields(context, evidence) };
+    const input = { model, weights, before, ...ofStrategy, ...totalsFields(context, evidence) };
     return void draft.commands.push(compute(mergeTotalsTask.name, key, input));
   }
   const { total, samples } = evidence;
@@ -94,12 +94,9 @@ export const beginVerifying = step((draft) => {
 });
 
 /** The input fields with which the totals of a secure sum are read. */
-export function totalsFields(
-  { options: { privacy } }: AggregatorContext, { totals, clip }: Extract<Evidence, { kind: 'totals' }>,
-): ValueMap {
-  return clip === undefined
-    ? { totals }
-    : { totals, clipping: defined({ clip, expected: privacy?.expected, countShare: privacy?.countShare }) };
+export function totalsFields(context: AggregatorContext, { totals, exposed, clip }: Extract<Evidence, { kind: 'totals' }>): ValueMap {
+  const { expected, countShare } = context.options.privacy ?? {};
+  return { totals, rule: ruleWithout(context, exposed), ...(clip !== undefined && { clipping: defined({ clip, expected, countShare }) }) };
 }
 
 /** The workers whose claims this member has, or may still get. */
