@@ -33,11 +33,11 @@ const worlds: Readonly<Record<string, (set: readonly string[]) => Promise<readon
   'simulated with real cryptography': (set) => timedObservations(file, [...set, 'cryptography=real']),
 };
 
-/** Throws unless all forty updates were summed at the first attempt. */
-function secondsOfRound(observations: readonly TimedObservation[], isMasked: boolean): number {
+/** Undefined unless all forty updates were summed at the first attempt, as they may not be on a busy machine. */
+function secondsOfRound(observations: readonly TimedObservation[], isMasked: boolean): number | undefined {
   const ofKind = (wanted: string): readonly TimedObservation[] => observations.filter(({ kind }) => kind === wanted);
   const isWhole = ofKind('round-skipped').length === 0 && ofKind('sum-step-begun').length === 6 && ofKind('update-masked').length === 40;
-  if (isMasked && !isWhole) throw new Error('a secure sum lost workers or began again, so its time means nothing');
+  if (isMasked && !isWhole) return undefined;
   return ofKind('round-closed')[0]!.seconds - ofKind(isMasked ? 'sum-step-begun' : 'round-opened')[0]!.seconds;
 }
 
@@ -47,7 +47,13 @@ export async function secureSumFigures(repeat: number): Promise<readonly Figure[
     for (const protocol of protocols) {
       const set = protocol === 'no masks' ? [] : [`training.secureAggregation={ protocol: ${protocol}, stepTimeout: 20s }`];
       const seconds: number[] = [];
-      while (seconds.length < repeat) seconds.push(secondsOfRound(await run(set), set.length > 0));
+      for (let runs = 0; seconds.length < repeat; runs += 1) {
+        if (runs === repeat + 3) {
+          throw new Error(`${world}, ${protocol}: sums keep losing workers or beginning again; use a quieter machine`);
+        }
+        const taken = secondsOfRound(await run(set), set.length > 0);
+        if (taken !== undefined) seconds.push(taken);
+      }
       figures.push({ name: 'secure-sum', what: `${world}, ${protocol}`, unit: 's', digits: 2, spread: spreadOf(seconds) });
     }
   }

@@ -342,7 +342,9 @@ export class HostedNode {
   #askVault(command: VaultCommand): void {
     const { vault } = this.#ports;
     if (vault !== undefined) (this.#answers ??= []).push(vault.run(command));
-    else assert(usesVault(this), `role ${this.role.name} issued a vault command, and has no vault: give the role \`acts\``);
+    else assert(
+      usesVault(this), `role ${this.role.name} issued a vault command, and has no vault: give the role \`acts\`, or see its \`needsVault\``,
+    );
   }
 
   #contentOf(message: Message): Content {

@@ -49,6 +49,14 @@ test('a hunt and a study run without noise', async () => {
   const study = await project.orrery('study study.yaml --jobs 1 --out results', mock);
   expect(study).toMatchObject({ exitCode: 0, stderr: expect.stringContaining(mockWords) });
   expect(project.read(`results/${readdirSync('results').find((name) => name.endsWith('.yaml'))}`)).toContain('training.privacy.mock: true');
+  project.write('plain.yaml', project.read('dealt.yaml').replace(/"privacy":\{.*?\},/u, ''));
+  const values = [{ label: 'none', set: { 'training.rounds': 1 } }, {
+    label: 'dp', set: { 'training.privacy': { mechanism: 'dp-sgd', epsilon: 8 } },
+  }];
+  project.write(
+    'mixed.yaml', JSON.stringify({ name: 'mixed', about: 'Two.', scenario: 'plain.yaml', ...grid, axes: { noise: { values } } }),
+  );
+  expect(await project.refusal('study mixed.yaml', mock)).toContain('in only some cells');
 });
 
 test('a deployed node refuses it', async () => {

@@ -1,5 +1,5 @@
 /** The verbs of `orrery privacy` that work on scenarios, documents and the folders of workers. */
-import { chmodSync, cpSync, existsSync, readFileSync } from 'node:fs';
+import { chmodSync, cpSync, existsSync, readFileSync, renameSync, symlinkSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { StoppedWorker } from '../../src/cli/privacy/worker-folder.ts';
 import { modelFileOf } from '../../src/ml/models/model-file.ts';
@@ -124,6 +124,22 @@ test('a deletion goes on after a backup that fails, and leaves neither key nor c
   expect([...filesWith(project.folder, key), ...filesWith(project.folder, sealed)]).toEqual([]);
   expect(rowsIn(folder).map(({ subject }) => subject)).toEqual(['007']);
   expect(await project.refusal('privacy delete adda nodes/worker-00')).toContain('nothing was deleted');
+});
+
+test('a deletion is refused where it would not reach the vault', async () => {
+  const project = await enrolled();
+  renameSync(project.path('nodes/worker-00/vault'), project.path('elsewhere'));
+  symlinkSync(project.path('elsewhere'), project.path('nodes/worker-00/vault'));
+  expect(await project.refusal('privacy delete ada nodes/worker-00')).toContain('is a link');
+});
+
+test('a reset forgets the last masked round, and keeps rows and budgets', async () => {
+  const project = await enrolled();
+  const folder = project.path('nodes/worker-00');
+  const [entries, rows] = [readVaultFile(folder), rowsIn(folder)];
+  writeVaultFile(folder, [...entries, { handle: 'secure-sum/last-masked', value: 9, keep: 'disk' }]);
+  await project.output('privacy reset nodes/worker-00');
+  expect([readVaultFile(folder), rowsIn(folder)]).toEqual([entries, rows]);
 });
 
 test('manifests are read as editors save them, and refused when they were changed', async () => {

@@ -1,6 +1,6 @@
 /** Deployed workers train on enrolled rows, within budgets and consents, and a deletion leaves nothing of a person's rows. */
 import { hash } from 'node:crypto';
-import { cpSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { cpSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { peek, StoppedWorker } from '../../src/cli/privacy/worker-folder.ts';
@@ -45,7 +45,7 @@ function filesWithSeeds(folder: string): { seeds: number; files: string[] } {
   return { seeds: digests.size, files };
 }
 
-test('budgets grow only while a consent stands, and a deletion reaches the backup', async () => {
+test('budgets grow only while a consent stands, also in a second training, and a deletion reaches the backup', async () => {
   const project = new PrivateProject();
   const { nodes } = await writeLiveNetwork(project.folder, { workers: 1, settings: { scenario: 'clinic.yaml' } });
   project.write('clinic.yaml', clinic({ rounds: 100_000, privacy: { ...privacy, epsilon: 1_000_000 }, joinTimeout: 'off' }, 1));
@@ -97,4 +97,16 @@ test('budgets grow only while a consent stands, and a deletion reaches the backu
   const { seeds, files } = filesWithSeeds(project.path(worker));
   expect([seeds >= 3, files]).toEqual([true, []]);
   expect(await project.accounts('backups/monday')).toMatchObject({ ada: { spent, hasKey: false }, cy: { hasKey: true } });
+
+  const before = (await project.accounts())['cy']!.spent!;
+  await project.output(`privacy reset ${worker}`);
+  for (const id of nodes.filter((node) => node !== 'worker-00')) {
+    const folder = project.path(`nodes/${id}`);
+    for (const name of readdirSync(folder)) if (name !== 'identity.pem') rmSync(join(folder, name), { recursive: true });
+  }
+  const again = nodes.map((id) => new NodeProcess(project.folder, id));
+  const charge = await again[nodes.indexOf('worker-00')]!.says(({ message }) => message === 'budget-charged');
+  await Promise.all(again.map((node) => node.signal('SIGTERM')));
+  expect(charge.data!['round']).toBe(1);
+  expect(charge.data!['epsilon']).toBeGreaterThan(before);
 });

@@ -100,7 +100,7 @@ const joining = {
       saved: { guard: 'isShard', target: 'resting', actions: ['confirm', raiseHeld] },
       saveFailed: { guard: 'isShard', target: 'storingDelayed' },
       vaultDone: { guard: 'isSealing', actions: 'saveSealed' },
-      vaultRefused: { guard: 'isSealing', target: 'storingDelayed', actions: 'noteRefusal' },
+      vaultRefused: [{ guard: 'diskRefused', target: 'storingDelayed' }, { guard: 'isSealing', actions: ['noteRefusal', 'saveSealed'] }],
     },
   },
   storingDelayed: { after: { tryAgain: { target: 'storing' } } },

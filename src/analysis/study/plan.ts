@@ -157,7 +157,14 @@ class Planner {
       return void this.#messages.add(`${this.#request.file}: a re-created live run has no other seeds to study`);
     }
     this.#registry ??= loaded.available;
-    this.#switched = loaded.switched.filter((path) => this.#switched?.includes(path) ?? true);
+    this.#switched ??= loaded.switched;
+    // The stored study could not say which cells a variable changed.
+    const uneven = [...this.#switched, ...loaded.switched].find(
+      (path) => !(this.#switched!.includes(path) && loaded.switched.includes(path)),
+    );
+    if (uneven !== undefined) {
+      this.#messages.add(`${this.#request.file}: a variable sets ${uneven} in only some cells: unset it, and set the key in those cells`);
+    }
     this.#runs.push(this.#named(cell, seed, loaded.scenario, digests));
   }
 

@@ -132,6 +132,15 @@ function addWithdrawing(privacy: Command, surroundings: Surroundings, end: End):
     .action(async (subject: string, folder: string, backups: string[]) => {
       end(await (await import('./withdraw.ts')).deleteEverywhere(subject, [folder, ...backups], surroundings));
     });
+  privacy
+    .command('reset')
+    .description('make a stopped worker forget its training, so that it can join another one with the same budgets')
+    .argument('<folder>', 'the folder of the worker')
+    .addHelpText('after', examples(
+      ['between two trainings', 'orrery privacy reset nodes/worker-00'],
+      ['in another place', 'orrery privacy reset /var/lib/orrery/worker-00'],
+    ))
+    .action(async (folder: string) => end(await (await import('./withdraw.ts')).reset(folder, surroundings)));
 }
 
 function addArtifacts(privacy: Command, surroundings: Surroundings, end: End): void {

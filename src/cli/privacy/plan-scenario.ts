@@ -2,9 +2,9 @@
 import { counted, printableJson } from '../../kernel/plain-words.ts';
 import { boundWords } from '../../protocols/personal-data/budget.ts';
 import {
-  assumptionLines, epsilonOfRounds, guaranteesOf, guaranteeWords, hasPrivacy, maySharePersons, roundsWithinBudget,
+  assumptionLines, epsilonOfRounds, guaranteesOf, guaranteeWords, hasPrivacy, roundsWithinBudget,
 } from '../../protocols/private-training/artifact.ts';
-import { chargeOf } from '../../protocols/private-training/options.ts';
+import { chargeOf, maySharePersons } from '../../protocols/private-training/options.ts';
 import { CommandRefused } from '../command-refused.ts';
 import { exitCodes } from '../exit-codes.ts';
 import type { Surroundings } from '../surroundings.ts';

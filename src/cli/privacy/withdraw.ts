@@ -1,11 +1,13 @@
-/** `orrery privacy revoke` and `delete`. */
+/** `orrery privacy revoke`, `delete` and `reset`. */
+import { shardKey, trainedKey } from '../../actors/learning/worker/context.ts';
 import { deletePerson, enrolledPersons, revokePerson } from '../../protocols/personal-data/store.ts';
+import { forgetRounds } from '../../protocols/secure-sum/client.ts';
 import { CommandRefused } from '../command-refused.ts';
 import { exitCodes } from '../exit-codes.ts';
 import type { Surroundings } from '../surroundings.ts';
 import { now } from './document-files.ts';
 import { nameOf } from './flag-values.ts';
-import { blobOfRows, requireNodeFolder, StoppedWorker } from './worker-folder.ts';
+import { blobOfRows, requireNodeFolder, StoppedWorker, workerOf } from './worker-folder.ts';
 
 const listingWords = '`orrery privacy spent` lists the persons';
 const learnedWords = 'Models, checkpoints and updates keep what they learned from these rows.';
@@ -71,5 +73,20 @@ export async function deleteEverywhere(subject: string, folders: readonly string
   if (failed.length > 0) throw new CommandRefused(`the deletion is not complete: mend ${failed.join(', ')}, and repeat the command`);
   if (!isKnown) throw new CommandRefused(`no folder knows ${subject}, so nothing was deleted: ${listingWords}`);
   terminal.result(`The pseudonym ${subject} stays in the vault, with the revoked consent and the budget.`);
+  return exitCodes.pass;
+}
+
+/** A new folder would do the same, but would also refund every budget. */
+export async function reset(folder: string, { terminal }: Surroundings): Promise<number> {
+  requireNodeFolder(folder);
+  const id = workerOf(folder, undefined);
+  const worker = new StoppedWorker(folder);
+  try {
+    await worker.removeRecords([trainedKey, shardKey]);
+    worker.change(forgetRounds);
+  } finally {
+    worker.close();
+  }
+  terminal.result(`${id} can join another training. Its persons, consents and budgets are as they were.`);
   return exitCodes.pass;
 }

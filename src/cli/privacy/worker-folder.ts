@@ -1,6 +1,6 @@
 /** The personal data in a worker's folder, outside of the worker's process: its vault, and the record of its encrypted rows. */
 import { randomFillSync } from 'node:crypto';
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync, lstatSync, readdirSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import { defineAct } from '../../crypto/acts.ts';
 import type { ActContext } from '../../crypto/acts.ts';
@@ -115,6 +115,10 @@ export class StoppedWorker {
   constructor(folder: string) {
     this.#folder = folder;
     this.#records = join(folder, recordsName);
+    const vault = join(folder, 'vault');
+    if (orRefuse('read', vault, () => lstatSync(vault, { throwIfNoEntry: false }))?.isSymbolicLink() === true) {
+      throw new CommandRefused(`${vault} is a link, and a change would not reach the file behind it: put that file in its place`);
+    }
     try {
       this.close = lockFolder(folder);
     } catch (error) {
@@ -157,14 +161,28 @@ export class StoppedWorker {
     }
   }
 
+  async removeRecords(keys: readonly string[]): Promise<void> {
+    if (!this.hasRecords) return;
+    await this.#save(async (store) => {
+      store.restore(() => {});
+      for (const key of keys) await store.save(key, null, () => new Uint8Array(0));
+    });
+  }
+
   /** Replaces the enrolled rows by those of `blobOfRows`, and leaves the former ones in no free page of the file. */
-  async keepRows(bytes: Uint8Array): Promise<void> {
+  keepRows(bytes: Uint8Array): Promise<void> {
+    return this.#save((store) => {
+      const stored = Object.values(store.restore(() => {}).records) as StoredRecord[];
+      const revision = 1 + stored.reduce((latest, record) => Math.max(latest, record?.revision ?? 0), 0);
+      return store.save(personalRowsKey, { revision, value: new BlobStore(sha256Node).put(bytes) }, () => bytes);
+    });
+  }
+
+  async #save(write: (store: SqliteRecords) => Promise<void>): Promise<void> {
     let store: SqliteRecords | undefined;
     try {
       store = this.#openRecords();
-      const stored = Object.values(store.restore(() => {}).records) as StoredRecord[];
-      const revision = 1 + stored.reduce((latest, record) => Math.max(latest, record?.revision ?? 0), 0);
-      await store.save(personalRowsKey, { revision, value: new BlobStore(sha256Node).put(bytes) }, () => bytes);
+      await write(store);
     } catch (error) {
       if (!(error instanceof SaveFailed)) throw refusalOf(error);
       throw new CommandRefused(`${this.#records} cannot be written (${error.message}): make room on the disk, and repeat this command`);

@@ -10,6 +10,7 @@
  *
  * Flags extend the layouts. 1: f32 targets follow. 2: a u32 owner for each sample follows, after any targets.
  * 4: the values of version 2 are token ids, and the first four of its eight bytes are the u32 vocabulary size.
+ * 8: 32 bytes of salt come last.
  */
 import { assert } from '../../kernel/assert.ts';
 import { concatBytes } from '../../kernel/bytes.ts';
@@ -94,7 +95,8 @@ export function fileOf({ files }: { readonly files: ReadonlyMap<string, Uint8Arr
 const magic = [0x4f, 0x52, 0x44, 0x53]; // "ORDS"
 const pixelLayout = 1;
 const numberLayout = 2;
-const flags = { targets: 1, owners: 2, tokens: 4 } as const;
+const flags = { targets: 1, owners: 2, tokens: 4, salt: 8 } as const;
+export const saltBytes = 32;
 export const datasetHeaderBytes = 32;
 /** Maximum number of channels, height or width of a sample. */
 export const sampleSideMax = 4_096;
@@ -169,7 +171,9 @@ export function decodeDataset(bytes: Uint8Array, name: string): Dataset {
   const layouts = `${pixelLayout} and ${numberLayout}`;
   refuseIf(version !== pixelLayout && version !== numberLayout, `layout version ${version} is unknown; this program reads ${layouts}`);
   const has = (flag: number): boolean => (view.getUint8(5) & flag) !== 0;
-  refuseIf(has(~(flags.targets | flags.owners | (version === numberLayout ? flags.tokens : 0))), `the flags ${bytes[5]} are unknown`);
+  refuseIf(
+    has(~(flags.targets | flags.owners | flags.salt | (version === numberLayout ? flags.tokens : 0))), `the flags ${bytes[5]} are unknown`,
+  );
   const classes = view.getUint16(6, true);
   const least = has(flags.targets) ? 1 : 2;
   refuseIf(classes < least || classes > classesMax, `${classes} classes were declared; ${least} to ${classesMax} are possible`);
@@ -183,7 +187,7 @@ export function decodeDataset(bytes: Uint8Array, name: string): Dataset {
   const valuesAt = datasetHeaderBytes + (version === pixelLayout ? samples : paddedLabels(samples));
   const targetsAt = valuesAt + samples * channels * height * width * (version === pixelLayout ? 1 : 4);
   const ownersAt = targetsAt + (has(flags.targets) ? 4 * samples * classes : 0);
-  const expectedBytes = ownersAt + (has(flags.owners) ? 4 * samples : 0);
+  const expectedBytes = ownersAt + (has(flags.owners) ? 4 * samples : 0) + (has(flags.salt) ? saltBytes : 0);
   refuseIf(bytes.length !== expectedBytes, `the header promises ${expectedBytes} bytes, there are ${bytes.length}`);
   const labels = bytes.subarray(datasetHeaderBytes, datasetHeaderBytes + samples);
   const wrong = labels.findIndex((label) => label >= classes);
@@ -207,6 +211,14 @@ export function decodeDataset(bytes: Uint8Array, name: string): Dataset {
   const odd = values.findIndex((value) => !Number.isInteger(value) || value < 0 || value >= vocabulary);
   refuseIf(odd >= 0, `value ${odd} is ${values[odd]}, which is no token id below ${vocabulary}`);
   return { ...shape, labels, values, vocabulary };
+}
+
+/** An encoded dataset whose digest cannot be used to test a guess at its rows. */
+export function withSalt(encoded: Uint8Array, salt: Uint8Array): Uint8Array {
+  assert(salt.length === saltBytes, `a salt has ${saltBytes} bytes`);
+  const salted = concatBytes(encoded, salt);
+  salted[5]! |= flags.salt;
+  return salted;
 }
 
 function finiteFloats(bytes: Uint8Array, what: string, name: string): Float32Array {

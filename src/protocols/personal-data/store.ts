@@ -32,6 +32,8 @@ export const personalHandles = {
   format: 'personal/format',
   key: ({ subject }: Pick<Person, 'subject'>): string => `personal/key/${subject}`,
   consent: ({ subject, dataProduct }: Person): string => `personal/consent/${subject}/${dataProduct}`,
+  /** The revoked consents that later ones have replaced. */
+  revoked: ({ subject, dataProduct }: Person): string => `personal/revoked/${subject}/${dataProduct}`,
   budget: ({ subject, dataProduct }: Person): string => `personal/budget/${subject}/${dataProduct}`,
 } as const;
 
@@ -73,16 +75,18 @@ export function enrolledPersons(vault: ActContext, only?: string): Person[] {
 
 /**
  * Stores a consent, and makes a key. Only a person's first consent to a data product opens a budget, so enrolling again refunds
- * nothing and replaces no lost record. Throws `ActRefused` for the consent that was revoked, and for one that began before that.
+ * nothing and replaces no lost record. Throws `ActRefused` for a consent that was revoked, or began before a revocation.
  */
 export function enrolPerson(vault: ActContext, node: NodeId, consent: Consent, limit: Limit | null): void {
   if (!hasPersonalData(vault)) vault.put(personalHandles.format, format, 'disk');
   const earlier = vault.get(personalHandles.consent(consent));
-  if (isConsent(earlier) && earlier.revocation !== null) {
-    const { at } = earlier.revocation;
+  const kept = (vault.get(personalHandles.revoked(consent)) ?? []) as readonly Consent[];
+  const revoked = isConsent(earlier) && earlier.revocation !== null ? [...kept, earlier] : kept;
+  for (const { revocation, hash } of revoked) {
     // A consent may be revoked before it begins.
-    if (consent.retention.from <= at || revokeConsent(consent, at).hash === earlier.hash) throw new ActRefused('revoked');
+    if (consent.retention.from <= revocation!.at || revokeConsent(consent, revocation!.at).hash === hash) throw new ActRefused('revoked');
   }
+  if (revoked !== kept) vault.put(personalHandles.revoked(consent), revoked, 'disk');
   if (vault.get(personalHandles.key(consent)) === undefined) vault.put(personalHandles.key(consent), vault.random(keyBytes), 'disk');
   vault.put(personalHandles.consent(consent), consent, 'disk');
   if (earlier !== undefined || limit === null || vault.get(personalHandles.budget(consent)) !== undefined) return;

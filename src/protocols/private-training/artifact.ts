@@ -11,7 +11,7 @@ import type { Charge } from '../personal-data/budget.ts';
 import { Timestamp, timestampOf, withHash } from '../personal-data/documents.ts';
 import { described } from '../quantities.ts';
 import type { TrainingOptions } from '../training/options.ts';
-import { chargeOf } from './options.ts';
+import { chargeOf, maySharePersons } from './options.ts';
 import type { PrivacyOptions } from './options.ts';
 
 export const artifactSchemaId = 'urn:orrery:schema:artifact:1';
@@ -71,18 +71,16 @@ export function roundsWithinBudget(privacy: PrivacyOptions, persons: number, mos
   return low;
 }
 
-/** Whether a worker may hold more than one person. Under dp-fedavg each of them then pays more than the worker as a whole. */
-export const maySharePersons = ({ consent }: TrainingOptions): boolean =>
-  consent?.rows === 'enrolled' || consent?.rowsPerPerson !== undefined;
-
-function publicInputs({ start, train }: TrainingOptions): string[] {
+function commonAssumptions({ start, train }: TrainingOptions): string[] {
   return [
+    'it is public who is enrolled: ε compares the true rows with rows that contribute nothing',
+    'no worker refuses a round for numbers that are not finite, which an aggregator can provoke by a crafted model',
     ...(train === null ? [] : ["the scenario's data set, which gives the scaling and the test set, is public"]),
     ...(start === null ? [] : ['the first weights were given, and owe nothing to the protected rows']),
   ];
 }
 
-/** By observer, after so many rounds. The first holds against the aggregators. None is above the budget, where workers stop. */
+/** After so many rounds. The first is the largest, and holds against the aggregators. None is above the budget, where workers stop. */
 export function guaranteesOf(options: PrivateTraining, rounds: number): readonly Guarantee[] {
   const { privacy, secureAggregation, consent } = options;
   const { mechanism, samplingRate, delta } = privacy;
@@ -92,18 +90,18 @@ export function guaranteesOf(options: PrivateTraining, rounds: number): readonly
   if (mechanism === 'dp-sgd') {
     const assumes = [
       "all of a person's rows are at one worker, which keeps its batches and noise secret",
-      'the numbers of persons and rows at a worker are public', ...publicInputs(options),
+      'the numbers of persons and rows at a worker are public', ...commonAssumptions(options),
     ];
     return [{ observer: 'everyone', unit: 'person', epsilon, amplified: samplingRate < 1, assumes }];
   }
   const { colluders } = secureAggregation!;
   const colluding = `the aggregators collude with ${colluders === 0 ? 'no worker' : `at most ${counted(colluders, 'worker')}`}`;
-  const assumes = [colluding, ...publicInputs(options)];
+  const assumes = [colluding, ...commonAssumptions(options)];
   // A person who joins later has a fresh budget, and keeps the worker in the training.
   const whole = consent?.rows === 'enrolled' ? [...assumes, "all of a worker's persons took part from its first round on"] : assumes;
-  const first: Guarantee = { observer: 'aggregators', unit: 'worker', epsilon, amplified: false, assumes: whole };
+  const ofWorker: Guarantee = { observer: 'aggregators', unit: 'worker', epsilon, amplified: false, assumes: whole };
   const ofPerson: Guarantee = {
-    ...first, unit: 'person', epsilon: cost(chargeOf(privacy, 2)),
+    ...ofWorker, unit: 'person', epsilon: cost(chargeOf(privacy, 2)),
     assumes: [...assumes, "all of a person's rows are at one worker, which holds other persons too"],
   };
   const unseen = 'the observer learns neither who takes part nor how many, although the variance of the noise and skipped rounds '
@@ -112,7 +110,7 @@ export function guaranteesOf(options: PrivateTraining, rounds: number): readonly
     observer: 'outsider', unit: 'worker', epsilon: Math.min(epsilon, cost({ ...chargeOf(privacy), samplingRate })), amplified: true,
     assumes: [...whole, unseen],
   });
-  return [first, ...(maySharePersons(options) ? [ofPerson] : []), ...(samplingRate < 1 ? [ofOutsider()] : [])];
+  return [...(maySharePersons(options) ? [ofPerson] : []), ofWorker, ...(samplingRate < 1 ? [ofOutsider()] : [])];
 }
 
 export interface FinishedTraining {
@@ -184,7 +182,7 @@ export function artifactLines({ guarantees, delta, notPrivateBecause }: Artifact
 export function assumptionLines(guarantees: readonly Guarantee[]): string[] {
   return guarantees.flatMap(({ observer, assumes }, index) => {
     const own = assumes.filter((words) => index === 0 || !guarantees[0]!.assumes.includes(words));
-    const lead = index === 0 ? '' : `For the ε ${observer === 'outsider' ? 'against an outsider' : 'of a person'}: `;
+    const lead = index === 0 ? '' : `For the ε ${observer === 'outsider' ? 'against an outsider' : "of a worker's whole data"}: `;
     return own.map((words) => `  ${capitalized(lead + printable(words))}.`);
   });
 }

@@ -1,7 +1,7 @@
 /** The keys `secureAggregation`, `privacy` and `consent` of the section `training`, and which combinations they refuse. */
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../kernel/codec.ts';
-import { parseNodeId } from '../../kernel/ids.ts';
+import { makeNodeId, parseNodeId } from '../../kernel/ids.ts';
 import { noiseFor } from '../../ml/privacy/accountant.ts';
 import { clipRange, countShareOf } from '../../ml/privacy/adaptive-clipping.ts';
 import { contributionLength } from '../../ml/privacy/contribution.ts';
@@ -109,6 +109,10 @@ export function chargeOf({ mechanism, samplingRate, noiseMultiplier, steps }: Pr
   return { samplingRate: 1, noiseMultiplier: persons > 1 ? noiseMultiplier / 2 : noiseMultiplier, steps };
 }
 
+/** Whether a worker may hold more than one person. Under dp-fedavg each of them then pays more than the worker as a whole. */
+export const maySharePersons = ({ consent }: Pick<PrivateOptions, 'consent'>): boolean =>
+  consent?.rows === 'enrolled' || consent?.rowsPerPerson !== undefined;
+
 /** The other keys of the section. */
 type Words = PrivateWords & {
   readonly rounds: number;
@@ -127,6 +131,8 @@ interface Training {
   readonly rowsPerWorker: number;
   /** Vectors of the model's length in an update. */
   readonly vectors: number;
+  /** Whether workers carry personal layers or a strategy's state from round to round. */
+  readonly keepsState: boolean;
 }
 
 function refuse(message: string, ...path: string[]): never {
@@ -151,8 +157,11 @@ function prepareConsent(words: Words, { workers, rowsPerWorker }: Training): Con
     return consent;
   }
   for (const worker of consent.withdrawals?.flatMap((one) => one.workers ?? []) ?? []) {
-    const id = parseNodeId(worker);
-    if (id?.role !== 'worker' || id.index >= workers) refuse(`there is no worker ${JSON.stringify(worker)}`, 'consent', 'withdrawals');
+    const index = parseNodeId(worker)?.index ?? workers;
+    if (index < workers && worker === makeNodeId('worker', index)) continue;
+    refuse(
+      `there is no worker ${JSON.stringify(worker)}: expected worker-00 to ${makeNodeId('worker', workers - 1)}`, 'consent', 'withdrawals',
+    );
   }
   const late = consent.withdrawals?.find(({ round }) => round > words.rounds);
   if (late !== undefined) refuse(`the training ends with round ${words.rounds}, before round ${late.round}`, 'consent', 'withdrawals');
@@ -195,9 +204,7 @@ function preparePrivacy(words: Words, training: Training, consent: ConsentOption
   const given = words.privacy!;
   const { mechanism, epsilon, delta } = given;
   const sampling = samplingOf(words, training, consent);
-  const persons = (consent.rowsPerPerson ?? Infinity) < training.rowsPerWorker ? 2 : 1;
-  // An owner may enrol any number of persons.
-  const unit = chargeOf({ ...given, ...sampling, noiseMultiplier: 1 }, consent.rows === 'enrolled' ? 2 : persons);
+  const unit = chargeOf({ ...given, ...sampling, noiseMultiplier: 1 }, maySharePersons({ consent }) ? 2 : 1);
   const steps = unit.steps * roundsOfWorker(words, perRound / training.workers);
   if (steps > accountingRanges.steps[1]) refuse(`${steps} steps are too many to account for: raise samplingRate`, 'privacy');
   const planned = [{ samplingRate: unit.samplingRate, steps }, { epsilon, delta }, 'pld'];
@@ -206,11 +213,15 @@ function preparePrivacy(words: Words, training: Training, consent: ConsentOption
     refuse(`no noise multiplier up to ${noiseRange[1]} keeps this budget: raise it, or train fewer rounds`, 'privacy', 'epsilon');
   }
   const privacy = { ...given, ...sampling, noiseMultiplier: Math.max(least, noiseRange[0]) };
-  if (given.mock !== true && !isWithin([chargeOf(privacy, persons)], { epsilon, delta })) {
+  if (given.mock !== true && !isWithin([chargeOf(privacy)], { epsilon, delta })) {
     refuse(`one round costs more than ε = ${epsilon}, so nothing could be released: raise or remove noiseMultiplier`, 'privacy', 'epsilon');
   }
   if (mechanism === 'dp-sgd') return privacy;
   if (training.vectors > 1) refuse('dp-fedavg clips one vector, and this strategy sends two: take another one', 'strategy');
+  if (training.keepsState && maySharePersons({ consent })) {
+    const why = "what a worker keeps has no noise, and would carry a person's rows past their budget and consent";
+    refuse(`${why}: use dp-sgd, or no personal layers and a strategy without state at the workers`, 'privacy', 'mechanism');
+  }
   const expected = perRound / (words.secureAggregation?.groups ?? 1);
   return { ...privacy, expected, ...(given.adaptiveClip && { countShare: countShareOf(privacy.noiseMultiplier, expected) }) };
 }

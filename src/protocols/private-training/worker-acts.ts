@@ -5,7 +5,7 @@ import { keyBytes } from '../../crypto/primitives.ts';
 import type { BlobRef } from '../../kernel/blobs.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { DatasetRefused, decodeDataset, encodeDataset, joinDatasets, selectSamples } from '../../ml/data/dataset.ts';
+import { DatasetRefused, decodeDataset, encodeDataset, joinDatasets, saltBytes, selectSamples, withSalt } from '../../ml/data/dataset.ts';
 import { floatsOfBytes } from '../../ml/floats.ts';
 import { UpdateRefused } from '../../ml/merging/merge.ts';
 import { quadraticSamplesPerWorker } from '../../ml/models/quadratic.ts';
@@ -17,8 +17,8 @@ import type { Budget } from '../personal-data/budget.ts';
 import { grantConsent } from '../personal-data/consent.ts';
 import { timestampOf } from '../personal-data/documents.ts';
 import {
-  chargedBudget, deleteExpired, deletePerson, enrolPerson, exclusions, hasPersonalData, openRows, personalHandles, readSealedRows,
-  revokePerson, sealRows, writeSealedRows,
+  chargedBudget, deleteExpired, deletePerson, enrolPerson, exclusions, hasPersonalData, openRows, personalHandles, personsMax,
+  readSealedRows, revokePerson, sealRows, writeSealedRows,
 } from '../personal-data/store.ts';
 import type { Exclusion, SealedRows } from '../personal-data/store.ts';
 import { answerRequest, awaitingVector, maskVector, sumRefusals } from '../secure-sum/client.ts';
@@ -31,7 +31,7 @@ import type { ConsentOptions, PrivacyOptions } from './options.ts';
 
 const refusals: Readonly<Record<string, string>> = {
   ...sumRefusals, ...exclusions,
-  noRows: 'no rows are enrolled at this worker',
+  noRows: 'no rows are enrolled at this worker, or they have too many persons',
   unfitRows: "the persons' rows are damaged or differ in their layout",
   unfitUpdate: 'the update has numbers that are not finite, or too large to be summed',
   otherModel: 'the sum was opened for another model',
@@ -68,6 +68,7 @@ export const sealShard = defineAct('privacy/seal-shard', (input: Terms & { reado
   const data = shard && refusing('unfitRows', () => decodeDataset(vault.blobs.read(shard), 'shard'));
   const count = data?.labels.length ?? quadraticSamplesPerWorker;
   const each = rowsPerPerson ?? count;
+  if (count / each > personsMax) throw new ActRefused('noRows');
   const isNew = !hasPersonalData(vault);
   // A day earlier, because a simulated clock may jump back.
   const terms = { purpose, dataProduct, retention: { from: timestampOf(atUs - dayUs), until: timestampOf(atUs + retention) } };
@@ -157,7 +158,8 @@ export const openShard = defineAct('privacy/open-shard', (input: Holding, vault)
   if (usable[0]!.rows.length === 0) return { ...common, shard: null, rowsOfPersons: usable.map(() => 1) };
   return refusing('unfitRows', () => {
     const parts = usable.map(({ rows }) => decodeDataset(rows, 'rows'));
-    const shard = vault.blobs.write(encodeDataset(joinDatasets(parts, 'rows')));
+    // Journals keep its digest, also after a deletion.
+    const shard = vault.blobs.write(withSalt(encodeDataset(joinDatasets(parts, 'rows')), vault.random(saltBytes)));
     return { ...common, shard, rowsOfPersons: parts.map(({ labels }) => labels.length) };
   });
 });

@@ -200,6 +200,9 @@ export const answerRequest = defineAct('secure-sum/answer', (input: ClientInput,
   return step === 'unmask' ? { body: written, revealed: revealedBy(session) } : { body: written };
 });
 
+/** For the owner of a stopped client, whose next training counts its rounds from 1 again. */
+export const forgetRounds = (vault: ActContext): void => vault.forget(handles.lastMasked);
+
 /** The sum of a round for which this client can mask a vector now. Throws `ActRefused`. */
 export function awaitingVector(vault: ActContext, round: number): Pick<Session, 'sum' | 'group'> {
   if (round <= ((vault.get(handles.lastMasked) ?? -1) as number)) refuse('alreadyMasked');

@@ -86,8 +86,9 @@ const BlobNameSchema = Schema.String.check(Schema.isPattern(/^[0-9a-f]{64}$/u));
 const wordsMax = 512;
 /** Human-readable text. */
 export const WordsSchema = Schema.String.check(Schema.isMaxLength(wordsMax));
-/** Truncates a text to fit `WordsSchema`. A split surrogate pair, which cannot be encoded, is replaced. */
-export const wordsOf = (text: string): string => text.slice(0, wordsMax).toWellFormed();
+/** Truncates a text to as many bytes, so that it also fits into a record. A lone surrogate, which cannot be encoded, is replaced. */
+export const wordsOf = (text: string): string =>
+  text.slice(0, new TextEncoder().encodeInto(text, new Uint8Array(wordsMax)).read).toWellFormed();
 
 const UpdateMetricsSchema = Schema.Struct({ lossRms: Schema.Finite.check(Schema.isGreaterThanOrEqualTo(0)) });
 

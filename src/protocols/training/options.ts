@@ -27,7 +27,9 @@ import { withoutResumedWorkers } from './resumed.ts';
 import type { ResumeOptions } from './resumed.ts';
 import { modelModules } from './model.ts';
 import { quorumOf } from './rules.ts';
-import { prepareStrategy, strategyAdvice, StrategyFiles, strategyModules, strategyWords, vectorsOfUpdate } from './strategy.ts';
+import {
+  keepsWorkerState, prepareStrategy, strategyAdvice, StrategyFiles, strategyModules, strategyWords, vectorsOfUpdate,
+} from './strategy.ts';
 import type { StrategyOptions } from './strategy.ts';
 import { trainerProgram, trainerWords } from './trainer.ts';
 
@@ -122,7 +124,7 @@ function prepareTraining(section: ValueMap, input: PrepareInput): ValueMap {
   if (words.consent?.rows === 'enrolled') learning.samplesEach = 1;
   const strategy = prepareStrategy(words, learning, input, samplesIn);
   const secrecy = isPrivate({ training: section }) && preparePrivate(words, {
-    ...learning, workers, vectors: vectorsOfUpdate(strategy),
+    ...learning, workers, vectors: vectorsOfUpdate(strategy), keepsState: keepsWorkerState(strategy),
     rowsPerWorker: learning.train === null ? quadraticSamplesPerWorker : samplesIn(learning.train) / workers,
   });
   learning.aggregate = prepareAggregation(words, { ...words, ...learning }, updatesPerRound(words, workers), { ...input, read });

@@ -19,7 +19,7 @@ import { builtInStrategies } from '../../ml/strategies/built-in.ts';
 import { definitionIn, guarded } from '../../ml/strategies/checks.ts';
 import type { StrategyDefinition } from '../../ml/strategies/definition.ts';
 import { factorOf, faultOfSchedule, Schedule } from '../../ml/strategies/schedules.ts';
-import { strategyTensorsOf } from '../../ml/strategies/strategy.ts';
+import { definitionOf, strategyTensorsOf } from '../../ml/strategies/strategy.ts';
 import type { Strategy } from '../../ml/strategies/strategy.ts';
 import { optimizerNames } from '../../ml/training/optimizer.ts';
 import { SectionRefused } from '../define.ts';
@@ -188,6 +188,10 @@ export function strategyAdvice(words: StrategyWords): readonly string[] {
 export function vectorsOfUpdate({ strategy }: StrategyOptions): number {
   return strategy?.updateVectors ?? 1;
 }
+
+/** Whether a worker's training builds on what it kept from its earlier ones. */
+export const keepsWorkerState = ({ strategy }: StrategyOptions): boolean =>
+  strategy !== undefined && strategy.personal.length + (definitionOf(strategy).workerState?.length ?? 0) > 0;
 
 /** The strategy's input fields for tasks that sum or inspect updates. */
 export function updateFields({ strategy }: StrategyOptions): StrategyOptions {

@@ -2,8 +2,11 @@
 import { describe, expect, test } from 'vitest';
 import { defineAdversary } from '../../../src/actors/adversaries/define.ts';
 import { splitView } from '../../../src/actors/learning/adversaries/split-view.ts';
+import { worker } from '../../../src/actors/learning/worker.ts';
 import type { AdversaryDefinition } from '../../../src/actors/adversaries/define.ts';
 import type { BlobRef } from '../../../src/kernel/blobs.ts';
+import type { ValueMap } from '../../../src/kernel/codec.ts';
+import { actorHarness } from '../../../src/testing/actor-harness.ts';
 import { countedWorkers, countsOf, expectPlainMeans, protocols, steps, trained } from '../../support/private-stories.ts';
 import { simulate } from '../../support/simulate.ts';
 import type { Simulated } from '../../support/simulate.ts';
@@ -87,6 +90,22 @@ test('a worker that restarts after masking masks no second update in that round'
   expect(attendances(run)[0]).toBe(0);
 });
 
+test('a worker that restarts masks its saved update only for the model that it trained on', () => {
+  const trainedOn = { blob: '1'.repeat(64), bytes: 64 };
+  const basis = { round: 1, model: trainedOn.blob, broadcast: '' };
+  const harness = actorHarness(worker, {
+    nodes: countsOf(4), sections: { training: { model: 'bowl', dimensions: 16, secureAggregation: {} } },
+    records: {
+      shard: { aggregator: 'aggregator-00', shard: null, samples: 10 },
+      trained: { round: 1, update: trainedOn, samples: 10, kept: null, figures: {}, toEvaluate: [], basis },
+    },
+  });
+  harness.hear('aggregator-00', { kind: 'JoinAccepted', attempt: 1, shard: null, samples: 10, kept: false });
+  harness.saved();
+  harness.hear('aggregator-00', { kind: 'RoundOpened', round: 1, weights: harness.blobs.put(new Uint8Array(64)), witness: null });
+  expect(harness.commands.find(({ type }) => type === 'vault')).toMatchObject({ calls: [{ input: basis }] });
+});
+
 test('a leader that splits the view gets no share from the deceived, and no second signature from the rest', () => {
   const run = simulate({
     counts: { ...countsOf(12), aggregator: 1 }, sections: { training: { rounds: 1, secureAggregation: {} } },
@@ -108,6 +127,7 @@ const repeating = (isTarget: (message: Record<string, unknown>) => boolean, fiel
     return { memory: body, say: [{ ...command, message: { ...command.message, [field]: body } }] };
   },
 });
+const placeOf = ({ round, attempt, step }: ValueMap) => ({ round: round!, attempt: attempt!, step: step! });
 const wrongShares = repeating(({ kind, step }) => kind === 'SumAnswered' && step === 'unmask', 'body');
 const wrongVector = repeating(({ kind }) => kind === 'UpdateSubmitted', 'update');
 
@@ -116,6 +136,24 @@ test('shares that do not fit release nothing, and five such rounds end the train
   const run = simulate({ counts: countsOf(4), sections, wrap: wrapped('worker-00', wrongShares) });
   expect(attendances(run)).toEqual([4, 0, 0, 0, 0]);
   expect(reasons(run, 'training-stopped')).toEqual([expect.stringMatching(/^5 rounds in a row failed: shares .* do not fit/u)]);
+});
+
+test('a worker that deals bad shares has rounds skipped, and cannot keep the leader trying for ever', () => {
+  const wrongDealing = repeating(({ kind, step }) => kind === 'SumAnswered' && step === 'shares', 'body');
+  const run = trained(4, { secureAggregation: {} }, { wrap: wrapped('worker-00', wrongDealing) });
+  expect(reasons(run, 'round-skipped')).toEqual([expect.stringContaining('a share does not fit its dealer')]);
+});
+
+test("a worker's reason in wide characters fits into the log", () => {
+  const declining = defineAdversary<null>({
+    name: 'declining', about: '', roles: null, tap: 'own', overhears: [], copies: 1, reads: {}, start: () => null,
+    speak: (_, command) => (command.type === 'send' && command.message.kind === 'SumAnswered'
+      ? { say: [{ ...command, message: { ...placeOf(command.message), kind: 'SumDeclined', reason: '€'.repeat(340) } }] }
+      : undefined),
+  });
+  const sections = { training: { secureAggregation: {}, quorum: '100%' } };
+  const run = simulate({ counts: countsOf(4), sections, wrap: wrapped('worker-00', declining) });
+  expect(reasons(run, 'training-stopped')).toEqual([expect.stringMatching(/€€€$/u)]);
 });
 
 test('a worker with a wrong vector spoils only its group', () => {

@@ -36,10 +36,10 @@ test('dp-sgd protects a person against everyone, with amplification', () => {
 
 test('under dp-fedavg, sampling amplifies nothing against aggregators', () => {
   const { epsilon, guarantees } = artifactOf(optionsOf(fedAvg), finished);
-  expect(epsilon).toBe(loss(1, 4, 3));
+  expect(epsilon).toBe(loss(1, 2, 3));
   expect(guarantees).toMatchObject([
-    { observer: 'aggregators', unit: 'worker', epsilon, amplified: false },
-    { observer: 'aggregators', unit: 'person', epsilon: loss(1, 2, 3), amplified: false },
+    { observer: 'aggregators', unit: 'person', epsilon, amplified: false },
+    { observer: 'aggregators', unit: 'worker', epsilon: loss(1, 4, 3), amplified: false },
     { observer: 'outsider', unit: 'worker', epsilon: loss(0.25, 4, 3), amplified: true },
   ]);
   expect(assumptionLines(guarantees).join()).toMatch(/at most 2 workers.*against an outsider: .*skipped rounds can betray/u);

@@ -106,6 +106,8 @@ test('a revoked consent cannot be enrolled again, even if it had not begun', () 
   for (const consent of [consentOf(ada), consentOf(ada, 2021), consentOf(bo, 2028)]) {
     expect(() => enrolPerson(vault, node, consent, limit)).toThrow('revoked');
   }
+  enrolPerson(vault, node, consentOf(ada, 2029), limit);
+  expect(() => enrolPerson(vault, node, consentOf(ada), limit)).toThrow('revoked');
 });
 
 test('a key is destroyed when the last retention of its person ends', () => {

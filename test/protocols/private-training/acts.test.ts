@@ -149,8 +149,11 @@ describe('personal rows', () => {
     const { call, input } = holding();
     expect(holdsSecret(Buffer.from(store.get(input.rows)), bytesOfFloats(values))).toBe(false);
     const opened = call(openShard, input);
-    expect(opened).toMatchObject({ shard, persons: [0, 1, 2], rowsOfPersons: [2, 2, 1] });
-    expect(opened.entropy).not.toEqual(call(openShard, input).entropy);
+    expect(opened).toMatchObject({ persons: [0, 1, 2], rowsOfPersons: [2, 2, 1] });
+    expect(decodeDataset(store.get(opened.shard!), 'rows')).toEqual(data);
+    // No digest in the journal follows from the rows alone.
+    const again = call(openShard, input);
+    expect(new Set([shard, opened.shard!, again.shard!, opened.entropy, again.entropy].map(({ blob }) => blob)).size).toBe(5);
   });
 
   test('of a deleted person do not come back with a second shard', () => {
@@ -184,6 +187,12 @@ describe('personal rows', () => {
     expect(() => call(openShard, { ...input, consent: { ...consent, purpose: 'advertising' } })).toThrow('another purpose');
     expect(() => call(openShard, { ...input, rows: shard })).toThrow('damaged');
     expect(() => call(sealShard, { ...terms, shard: input.rows })).toThrow('damaged');
+  });
+
+  test('of too many persons are not sealed', () => {
+    const { call, terms } = holding();
+    const many = store.put(encodeDataset({ ...data, width: 1, labels: new Uint8Array(40_001), values: new Float32Array(40_001) }));
+    expect(() => call(sealShard, { ...terms, shard: many })).toThrow('too many persons');
   });
 
   test('train by the seed of the vault', () => {

@@ -36,6 +36,8 @@ test.each([
   [{ secureAggregation: { protocol: 'lightsecagg', colluders: 38 }, dimensions: 1_000_000 }, 'the shares of one worker could take'],
   [{ consent: { rows: 'enrolled', withdrawals: [] } }, 'enrolled rows have real persons'],
   [{ consent: { withdrawals: [{ round: 2, workers: ['worker-40'] }] } }, 'there is no worker "worker-40"'],
+  [{ consent: { withdrawals: [{ round: 2, workers: ['worker-001'] }] } }, 'expected worker-00 to worker-39'],
+  [{ privacy: dpFedAvg, consent: { rows: 'enrolled' }, model: 'softmax', personal: ['layer1'] }, 'what a worker keeps has no noise'],
   [{ consent: { withdrawals: [{ round: 21 }] } }, 'the training ends with round 20, before round 21'],
 ])('refuses %j', (words, message) => expect(() => prepared(words)).toThrow(message));
 

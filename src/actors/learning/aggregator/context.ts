@@ -85,6 +85,7 @@ export type Summing = {
   readonly unsent: readonly NodeId[];
   readonly inFlight: readonly NodeId[];
   readonly tries: number;
+  readonly hadKeys?: true;
 };
 export type DrawOfRound = { readonly round: number; readonly draw: number };
 /** A draw that a leader began, and how often it had requested parts of that round by then. */
@@ -171,6 +172,8 @@ export interface AggregatorContext extends WithPresence {
   readonly summing?: Summing | null;
   readonly absent?: readonly NodeId[];
   readonly failedSums?: number;
+  /** Attempts in the open round that failed before masking, although enough workers sent keys. */
+  readonly failedAttempts?: number;
   readonly applicants: Roster<Applicant>;
   readonly watched: Roster<WatchedMember>;
   readonly parts: Roster<OfferedPart>;

@@ -34,7 +34,7 @@ import { selectionIsDue } from './selecting.ts';
 
 /** Unanswered requests may hold this many bytes, or one request. More would delay the leader's heartbeats until it loses the lead. */
 const bytesInFlightMax = 786_432;
-/** How often a step is asked for while too few have answered. */
+/** How often a step is asked for while too few have answered, and how often keys are exchanged in vain. */
 const triesMax = 3;
 /** Rounds in a row that may fail before the training stops. */
 const failuresMax = 5;
@@ -124,6 +124,7 @@ function endStep(draft: Draft): void {
   const serving = present(summing.serving, 'the step of a sum');
   if (serving.step === 'keys') patch(draft, { absent: inIdOrder(awaitedIn(summing)) });
   if (!areEnough(context, Object.keys(answers).length)) return giveUp(draft);
+  change(draft, { hadKeys: true });
   const isWeighted = context.options.privacy?.mechanism !== 'dp-fedavg';
   draft.commands.push(vault('sum', finishStep.call({ options: optionsOf(context), serving, answers, isWeighted })));
 }
@@ -181,7 +182,7 @@ export const takeProgress = step((draft, event) => {
 function proposeCohort(draft: Draft, sum: BlobRef, list: BlobRef, count: number): void {
   if (!areEnough(draft.context, count)) return giveUp(draft);
   const [round, size] = [draft.context.ledger.round + 1, summingOf(draft.context).invited];
-  patch(draft, { summing: null });
+  patch(draft, { summing: null, failedAttempts: 0 });
   draft.commands.push(observe('sum-step-begun', { round, step: 'mask', workers: count }));
   proposeCommand(draft, { kind: 'workersSelected', selection: { round, draw: 1, size, count, list, atUs: 0, sum } });
 }
@@ -214,8 +215,8 @@ const whyTooFew = (context: AggregatorContext, invited: number, failed: readonly
 /** Too few workers are left. If all were invited and none has masked, the leader tries again, unless they can never be enough. */
 function giveUp(draft: Draft): void {
   const { context } = draft;
-  const { ledger, options, declaredWorkers } = context;
-  const { invited, declined, serving } = summingOf(context);
+  const { ledger, options, declaredWorkers, failedAttempts = 0 } = context;
+  const { invited, declined, serving, hadKeys = false } = summingOf(context);
   const failed = inIdOrder(Object.keys(declined)).map((worker) => ({ workers: 1, reason: declined[worker]! }));
   const admitted = countTakingPart(ledger);
   if (admitted < fewestMasked(context) && ledger.workers.length >= declaredWorkers) {
@@ -225,16 +226,18 @@ function giveUp(draft: Draft): void {
   const isSampled = poissonRateOf(context) < 1 || workersPerRound(options, admitted) < admitted;
   // To draw again would make the sampling depend on its result, and the accountant assumes that it does not.
   if (serving === null && poissonRateOf(context) < 1) return skipRound(draft, 'the sample has fewer workers than the threshold', false);
-  if (isSampled || openSelection(ledger) !== undefined) return skipRound(draft, whyTooFew(context, invited, failed));
+  // The next round has other groups.
+  const isStuck = hadKeys && failedAttempts + 1 >= triesMax;
+  if (isSampled || isStuck || openSelection(ledger) !== undefined) return skipRound(draft, whyTooFew(context, invited, failed));
   const reason = serving?.step === 'keys' ? whyUnable(context, invited, failed) : undefined;
-  patch(draft, { summing: null, ...defined({ stopReason: reason }) });
+  patch(draft, { summing: null, failedAttempts: failedAttempts + Number(hadKeys), ...defined({ stopReason: reason }) });
 }
 
 /** Closes the open round with the model and state as they are. */
 function skipRound(draft: Draft, reason: string, isFailure: boolean = true): void {
   const { ledger, failedSums = 0 } = draft.context;
   const round = ledger.round + 1;
-  patch(draft, { summing: null, failedSums: failedSums + Number(isFailure) });
+  patch(draft, { summing: null, failedAttempts: 0, failedSums: failedSums + Number(isFailure) });
   draft.commands.push(observe('round-skipped', { round, reason }));
   if (isFailure && failedSums + 1 >= failuresMax) {
     return patch(draft, { stopReason: wordsOf(`${failuresMax} rounds in a row failed: ${reason}`) });

@@ -1,5 +1,6 @@
 /** What a worker holds, what it keeps on disk, and what a scenario may set for it alone. */
 import * as Schema from 'effect/Schema';
+import { present } from '../../../kernel/assert.ts';
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { StartInput } from '../../../kernel/contract.ts';
@@ -7,7 +8,7 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import type { Kept } from '../../../ml/tasks/local-training.ts';
 import type { SectionDefinition } from '../../../protocols/define.ts';
 import type { MembershipMessage } from '../../../protocols/membership/messages.ts';
-import type { OpenedShard } from '../../../protocols/private-training/worker-acts.ts';
+import type { Basis, OpenedShard } from '../../../protocols/private-training/worker-acts.ts';
 import { CountOrOff, withDefault } from '../../../protocols/quantities.ts';
 import type { SecureSumMessage } from '../../../protocols/secure-sum/messages.ts';
 import type { TrainingMessage } from '../../../protocols/training/messages.ts';
@@ -25,8 +26,8 @@ export type StoredShard = {
   readonly aggregator: NodeId;
   readonly shard: BlobRef | null;
   readonly samples: number;
-  /** Under `consent`, in place of the shard: its rows, encrypted for each person, and its digest. */
-  readonly sealed?: { readonly rows: BlobRef; readonly of: string | null };
+  /** Under `consent`, in place of the shard: its rows, encrypted for each person (null if the vault refused), and its digest. */
+  readonly sealed?: { readonly rows: BlobRef | null; readonly of: string | null };
 };
 
 /** The digest of the shard that a worker need not be sent. */
@@ -39,6 +40,8 @@ export type TrainedRound = {
   readonly update: BlobRef;
   readonly samples: number;
   readonly kept: Kept | null;
+  /** With secure sums: what it trained on. After a restart the round may be opened with another model. */
+  readonly basis?: Basis;
   /** The metrics for the `client-trained` observation. */
   readonly figures: Readonly<Record<string, number>>;
   /** Models that remain to be evaluated; always empty on disk. */
@@ -138,3 +141,6 @@ export const workerSection: SectionDefinition = {
 
 /** Whether the worker asks its vault before it trains. `privacy` implies `consent`. */
 export const isPrivate = ({ options }: WorkerContext): boolean => (options.consent ?? options.secureAggregation) !== undefined;
+
+export const basisOf = ({ round, weights, broadcast }: WorkerContext): Basis =>
+  ({ round, model: present(weights, 'the model of the round').blob, broadcast: broadcast?.blob ?? '' });

@@ -14,14 +14,14 @@ import { trainPrivatelyTask } from '../../../protocols/private-training/tasks.ts
 import {
   applyWithdrawals, checkRows, checkSum, maskUpdate, openShard, refusalWords, sealShard,
 } from '../../../protocols/private-training/worker-acts.ts';
-import type { Basis, Holding, OpenedShard, Terms, Withdrawn } from '../../../protocols/private-training/worker-acts.ts';
+import type { Holding, OpenedShard, Terms, Withdrawn } from '../../../protocols/private-training/worker-acts.ts';
 import { answerRequest } from '../../../protocols/secure-sum/client.ts';
 import type { ClientAnswer } from '../../../protocols/secure-sum/client.ts';
 import type { Place } from '../../../protocols/secure-sum/messages.ts';
 import { maskedLengthOf } from '../../../protocols/training/blob-sizes.ts';
 import { act, compute, observe, reject, save, send, stampOf, vault } from '../../define.ts';
 import type { Effects, IssuedCommand } from '../../define.ts';
-import { shardKey } from './context.ts';
+import { basisOf, shardKey } from './context.ts';
 import type { StoredShard, WorkerContext, WorkerEvent } from './context.ts';
 import { trainingInput, trainTask } from './training.ts';
 
@@ -51,9 +51,6 @@ const rowsOf = (context: WorkerContext, atUs: Micros): Holding => ({
   rows: (context.options.consent?.rows === 'enrolled' ? context.enrolled : context.held?.sealed?.rows) ?? null,
 });
 
-const basisOf = ({ round, weights, broadcast }: WorkerContext): Basis =>
-  ({ round, model: present(weights, 'the model of the round').blob, broadcast: broadcast?.blob ?? '' });
-
 // Keeping rows.
 
 export const restoreEnrolled = act<WorkerContext, WorkerEvent>(({ event }) => {
@@ -74,7 +71,7 @@ const saving = (held: StoredShard): Effects<WorkerContext> => ({ context: { held
 
 export const saveSealed = act<WorkerContext, WorkerEvent>(({ context, event }) => {
   const held = present(context.held, 'the shard that was sealed');
-  return saving({ ...held, shard: null, sealed: { rows: resultOf<BlobRef>(event), of: held.shard?.blob ?? null } });
+  return saving({ ...held, shard: null, sealed: { rows: resultOf<BlobRef | null>(event), of: held.shard?.blob ?? null } });
 });
 
 // Training.
@@ -140,8 +137,8 @@ export function failureWords(event: Extract<WorkerEvent, { type: 'computeFailed'
 // Masking.
 
 export const mask = act<WorkerContext, WorkerEvent>(({ context }) => {
-  const { update, samples } = present(context.trained, 'the result of a training');
-  return { commands: [vault('mask', maskUpdate.call({ ...basisOf(context), update, samples, privacy: context.options.privacy ?? null }))] };
+  const { update, samples, basis = basisOf(context) } = present(context.trained, 'the result of a training');
+  return { commands: [vault('mask', maskUpdate.call({ ...basis, update, samples, privacy: context.options.privacy ?? null }))] };
 });
 
 /** The worker sends these same bytes to every aggregator that asks in this round. */

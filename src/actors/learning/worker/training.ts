@@ -12,7 +12,7 @@ import type { TrainResult } from '../../../ml/tasks/local-training.ts';
 import { selectionNeedsMetrics } from '../../../protocols/training/options.ts';
 import { act, compute, record, save } from '../../define.ts';
 import type { Effects } from '../../define.ts';
-import { isPrivate, trainedKey } from './context.ts';
+import { basisOf, isPrivate, trainedKey } from './context.ts';
 import type { TrainedRound, WorkerContext, WorkerEvent } from './context.ts';
 
 type Step = { readonly context: WorkerContext; readonly event: WorkerEvent };
@@ -46,13 +46,15 @@ const finite = (figures: Readonly<Record<string, number>>): Record<string, numbe
 
 const trainedOf = ({ trained }: WorkerContext): TrainedRound => present(trained, 'the result of a training');
 
-export const takeTrained = act<WorkerContext, WorkerEvent>(({ context: { options, round, weights, opened }, event }) => {
+export const takeTrained = act<WorkerContext, WorkerEvent>(({ context, event }) => {
   if (event.type !== 'computed') return {};
+  const { options, round, weights, opened } = context;
   const { update, samples, loss, kept = null, metrics, own } = event.result as unknown as TrainResult;
   const shared = present(weights, 'the model of the round');
   const toEvaluate = own === undefined ? [] : [{ name: 'shared', weights: shared, test: own.test }, { name: 'personal', ...own }];
   const figures = finite({ rate: hyperparametersOf(options, round).rate, loss, ...metrics });
-  const trained = { round, update, samples: options.samplesEach ?? samples, kept, figures, toEvaluate };
+  const basis = options.secureAggregation && { basis: basisOf(context) };
+  const trained = { round, update, samples: options.samplesEach ?? samples, kept, figures, toEvaluate, ...basis };
   return { context: opened === undefined ? { trained } : { trained, opened: null } };
 });
 
