@@ -112,6 +112,8 @@ export interface Measure {
   readonly field: string;
   /** The field that counts rounds, where `within: 20 rounds` makes sense. */
   readonly roundField?: string;
+  /** Which value a run's progress and summary show, where nodes report their own; the latest by default. */
+  readonly summary?: 'largest';
 }
 
 /** What a protocol or role lets a scenario set, under one key of the scenario file. */

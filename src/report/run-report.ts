@@ -14,6 +14,7 @@ import type { OpenOptions, OpenRun } from '../run/folder/open.ts';
 import type { VerdictFile } from '../run/folder/verdict-file.ts';
 import type { Registry } from '../scenario/registry.ts';
 import { sha256Node } from '../platform/sha256.ts';
+import { artifactIn, privacySection } from './artifact-words.ts';
 import { clockOf } from './chart.ts';
 import { slugOf } from './figure.ts';
 import { nodeMetricsOf } from './node-metrics-words.ts';
@@ -35,6 +36,7 @@ export interface RunMaterial {
   readonly scenarioText: string;
   readonly scenario: StoredScenario;
   readonly tables: RunTables;
+  readonly artifact?: ReturnType<typeof artifactIn>;
 }
 
 /** Options for reading a run folder for its report. */
@@ -64,7 +66,8 @@ export function readRunMaterial(
 function materialOf(run: OpenRun, folder: string, registry: Registry, verifies: boolean): RunMaterial {
   const { verdict, scenario: scenarioText } = run;
   const stored = storedRunOf(run, folder, verifies);
-  return { verdict, scenarioText, scenario: stored.scenario, tables: runTablesOf({ verdict, ...stored }, registry) };
+  const tables = runTablesOf({ verdict, ...stored }, registry);
+  return { verdict, scenarioText, scenario: stored.scenario, tables, artifact: artifactIn(folder) };
 }
 
 /** The charts of a run in the order in which its report shows them. */
@@ -83,12 +86,13 @@ export async function runReportOf(material: RunMaterial): Promise<string> {
   });
 }
 
-function sectionsOf({ verdict, scenario, scenarioText, tables }: RunMaterial, charts: RunCharts): PageSection[] {
+function sectionsOf({ verdict, scenario, scenarioText, tables, artifact }: RunMaterial, charts: RunCharts): PageSection[] {
   const { traceReadUntilUs } = tables;
   const bounded = traceReadUntilUs === undefined ? undefined
     : `The trace is long: frames, hits and lives are shown until ${seconds(traceReadUntilUs)} s of ${clockOf(verdict.world)}.`;
   return [
     ...(verdict.findings.length === 0 ? [] : [{ title: 'Findings', body: findingsOf(verdict.findings) }]),
+    ...(artifact === undefined ? [] : [privacySection(artifact)]),
     { title: 'Timeline', charts: charts.timeline, ...(bounded === undefined ? {} : { lead: bounded }) },
     ...(scenario.expect.length === 0 ? [] : [{ title: 'Promises', body: promisesOf(scenario, verdict) }]),
     ...(Object.keys(verdict.faultHits).length + tables.faults.length === 0 ? [] : [{ title: 'Faults', body: faultsOf(tables, verdict) }]),

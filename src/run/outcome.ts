@@ -65,9 +65,9 @@ export class OutcomeWatch {
     const { kind, data, honest, node } = observation;
     if (!honest || !this.#kinds.has(kind)) return;
     if (kind === this.#artifact?.kind) this.#counts.set(node, (this.#counts.get(node) ?? 0) + 1);
-    for (const { name, field } of this.#measures.get(kind) ?? []) {
+    for (const { name, field, summary } of this.#measures.get(kind) ?? []) {
       const value = data[field];
-      if (typeof value === 'number') this.#latest[name] = value;
+      if (typeof value === 'number') this.#latest[name] = summary === 'largest' ? Math.max(this.#latest[name] ?? value, value) : value;
     }
     if (kind === this.#progress?.opened) {
       const round = data[this.#progress.field];

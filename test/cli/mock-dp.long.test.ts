@@ -31,6 +31,15 @@ test('a run writes its artifact, and MOCK_DP=1 one of the same schema without an
   expect(await run('other', 'yes')).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('MOCK_DP: is "yes": write 1') });
 });
 
+test('the report states the guarantee, and survives a damaged artifact', async () => {
+  const project = dealtProject();
+  await project.output('run dealt.yaml --threads 1 --out real');
+  expect(project.read('real/report.html')).toMatch(/ε ≤ [\d.]+ at δ = 0.00001 for a person.*Not private: a sim.*What this assumes/su);
+  project.write('real/artifact.json', project.read('real/artifact.json').replace('"private": false', '"private": true'));
+  await project.output('report real');
+  expect(project.read('real/report.html')).toContain('artifact.json is damaged');
+});
+
 test('it changes no scenario without privacy', async () => {
   const project = new PrivateProject();
   project.write('plain.yaml', clinic({ consent: undefined, privacy: undefined }));

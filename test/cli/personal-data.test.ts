@@ -1,5 +1,5 @@
 /** The verbs of `orrery privacy` that work on scenarios, documents and the folders of workers. */
-import { chmodSync, cpSync, existsSync, readFileSync, renameSync, symlinkSync } from 'node:fs';
+import { chmodSync, cpSync, existsSync, mkdirSync, readFileSync, renameSync, symlinkSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { StoppedWorker } from '../../src/cli/privacy/worker-folder.ts';
 import { modelFileOf } from '../../src/ml/models/model-file.ts';
@@ -39,6 +39,22 @@ test('the commands of the manual print what it shows', async () => {
     if (line!.includes('backups/')) cpSync(project.path('nodes/worker-00'), project.path('backups/monday'), { recursive: true });
     expect(await project.output(line!)).toBe(shown);
   }
+});
+
+test('the configuration beside a deployed folder says whose it is', async () => {
+  const project = new PrivateProject();
+  await project.consent('ada 007');
+  mkdirSync(project.path('host/second/data'), { recursive: true });
+  const line = enrolRows.replace('nodes/worker-00', 'host/second/data');
+  for (const text of ['id: worker-01\ndata: elsewhere\n', '{', '']) {
+    project.write('host/second/node.yaml', text);
+    expect(await project.refusal(line)).toContain('give --id');
+  }
+  project.write('host/second/node.yaml', 'id: aggregator-00\ndata: data\n');
+  expect(await project.refusal(`${line} --id worker-01`)).toContain('is the folder of aggregator-00');
+  project.write('host/second/node.yaml', 'id: worker-01\ndata: data\n');
+  expect(await project.refusal(`${line} --id worker-00`)).toContain('is the folder of worker-01');
+  expect(await project.output(line)).toContain('at worker-01');
 });
 
 test('a plan says how long the budget lasts, and refuses what it would ignore', async () => {
@@ -168,13 +184,21 @@ test('manifests are read as editors save them, and refused when they were change
 
 test('the artifact of a deployment names its model, and is refused without the digest of its seed', async () => {
   const project = new PrivateProject();
-  const write = (name: string, inputs: number): void =>
-    project.write(name, modelFileOf({ name: 'softmax', inputs, classes: 2 }, new Uint8Array(8 * (inputs + 1))));
+  const marks = (round = '2', scenario = 'clinic') => ({ 'orrery.deployed.round': round, 'orrery.deployed.scenario': scenario });
+  const write = (name: string, inputs: number, metadata: Record<string, string> = marks()): void =>
+    project.write(name, modelFileOf({ name: 'softmax', inputs, classes: 2 }, new Uint8Array(8 * (inputs + 1)), metadata));
   write('model', 6);
   write('other', 5);
-  const line = 'privacy artifact clinic.yaml --model model --rounds 2';
+  const line = 'privacy artifact clinic.yaml --model model';
   expect(await project.refusal(line.replace('--model model', '--model other'))).toContain('does not hold the model');
-  expect(await project.refusal(line.replace('2', '3'))).toContain('--rounds must be a whole number from 1 to 2');
+  const unfit = [
+    [{}, 'not from a deployed training'], [marks('2', 'ward'), 'not from a deployed training'],
+    [marks('3'), 'of round 3'], [marks('0'), 'of round 0'], [marks('x'), 'of round NaN'],
+  ] as const;
+  for (const [metadata, words] of unfit) {
+    write('unfit', 6, metadata);
+    expect(await project.refusal(line.replace('--model model', '--model unfit'))).toContain(words);
+  }
   expect(await project.refusal(`${line} --set training.privacy.mock=true`)).toContain('adds no noise');
   await project.output(`${line} --out artifact.json`);
   const { seedDigest: _, ...artifact } = JSON.parse(project.read('artifact.json'));

@@ -83,7 +83,8 @@ test('budgets grow only while a consent stands, also in a second training, and a
     closed.lastIndexOf(hash('sha256', file.subarray(8 + file.readUInt32LE(0)))),
   ).toBe(Number(round) > closed.length ? -1 : Number(round) - 1);
   expect(Number(round) - closed.length).toBeOneOf([0, 1]);
-  await project.output(`privacy artifact clinic.yaml --model model.safetensors --rounds ${round} --out artifact.json`);
+  await project.output('privacy artifact clinic.yaml --model model.safetensors --out artifact.json');
+  expect(JSON.parse(project.read('artifact.json'))).toMatchObject({ rounds: Number(round), private: true });
   expect(await project.output('privacy verify artifact.json --model model.safetensors')).toContain('the model is its own');
   expect(await project.refusal(`privacy model clinic.yaml ${worker} --out other.safetensors`)).toContain('holds no closed round');
 

@@ -2,7 +2,7 @@
 import { toHex } from '../../kernel/bytes.ts';
 import { counted, printable } from '../../kernel/plain-words.ts';
 import { parametersOfFile } from '../../ml/models/model-file.ts';
-import { SafetensorsRefused } from '../../ml/models/safetensors-reader.ts';
+import { readSafetensors, SafetensorsRefused } from '../../ml/models/safetensors-reader.ts';
 import { sha256Node } from '../../platform/sha256.ts';
 import { consentFaults, faultOfConsent } from '../../protocols/personal-data/consent.ts';
 import {
@@ -13,12 +13,12 @@ import { exitCodes } from '../exit-codes.ts';
 import type { Surroundings } from '../surroundings.ts';
 import { checked, checkedConsent, now, readBytes, readDocuments, schemaIdOf, writeLines } from './document-files.ts';
 import type { Found } from './document-files.ts';
-import { nameOf, numberOf } from './flag-values.ts';
+import { nameOf } from './flag-values.ts';
+import { deployedMarks } from './model.ts';
 import { loadTraining, withoutPrivacy } from './training-scenario.ts';
 
 export interface ArtifactFlags {
   readonly model: string;
-  readonly rounds: string;
   readonly job?: string;
   readonly out?: string;
   readonly set: readonly string[];
@@ -33,13 +33,21 @@ const modelMebibytesMax = 512;
 export async function artifact(name: string, flags: ArtifactFlags, surroundings: Surroundings): Promise<number> {
   const { file, scenario, options } = await loadTraining(name, flags.set, 'deployed', surroundings);
   if (!hasPrivacy(options)) throw withoutPrivacy(file);
-  const round = numberOf('--rounds', flags.rounds, [(options.resumed?.round ?? 0) + 1, options.rounds], 'whole number');
   const model = readBytes(flags.model, modelMebibytesMax);
   try {
     parametersOfFile(options.model, model);
   } catch (error) {
     if (!(error instanceof SafetensorsRefused)) throw error;
     throw new CommandRefused(`${flags.model} does not hold the model of ${file}: ${error.message}`);
+  }
+  const { metadata } = readSafetensors(model);
+  if (metadata[deployedMarks.scenario] !== scenario.name) {
+    const remedy = 'take the model from an aggregator with `orrery privacy model`. A run writes its own artifact';
+    throw new CommandRefused(`${flags.model} is not from a deployed training of ${file}: ${remedy}`);
+  }
+  const round = Number(metadata[deployedMarks.round]);
+  if (!Number.isInteger(round) || round <= (options.resumed?.round ?? 0) || round > options.rounds) {
+    throw new CommandRefused(`${flags.model} is of round ${round}, which ${file} does not have: give the --set flags that the nodes had`);
   }
   const job = flags.job === undefined ? scenario.name : nameOf('--job', flags.job);
   const document = artifactOf(options, { job, modelDigest: toHex(sha256Node(model)), round, isSimulated: false, atUs: Date.now() * 1_000 });

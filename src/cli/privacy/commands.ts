@@ -14,7 +14,9 @@ type End = (exitCode: number) => void;
 
 const setOption = (): Option => new Option('--set <path=value>', 'replace one value of the scenario; may be repeated')
   .argParser((value: string, values: readonly string[]) => [...values, value]).default([], 'none');
-const idFlag = ['--id <worker>', "the worker whose folder this is (default: that of the folder's journal, or the folder's name)"] as const;
+const idFlag = [
+  '--id <worker>', "the worker whose folder this is (default: by its journal, the node.yaml beside it, or its name)",
+] as const;
 
 const planExamples = examples(
   ['what the training of a scenario will cost', 'orrery privacy plan budget-runs-out'],
@@ -162,14 +164,13 @@ function addArtifacts(privacy: Command, surroundings: Surroundings, end: End): v
     .command('artifact')
     .description('write the artifact of a deployed training; a run writes its own')
     .argument('<scenario>', 'the scenario that the nodes ran')
-    .requiredOption('--model <file>', 'the trained model, as safetensors')
-    .requiredOption('--rounds <n>', 'the last round that was closed')
+    .requiredOption('--model <file>', 'the file that `orrery privacy model` wrote')
     .option('--job <name>', "the name of the training (default: the scenario's)")
     .option('--out <file>', 'write it into a new file (default: standard output)')
     .addOption(setOption())
     .addHelpText('after', examples(
-      ['after 20 rounds', 'orrery privacy artifact clinic.yaml --model model.safetensors --rounds 20 --out artifact.json'],
-      ['under another name', 'orrery privacy artifact clinic.yaml --model model.safetensors --rounds 20 --job triage-march'],
+      ['into a file', 'orrery privacy artifact clinic.yaml --model model.safetensors --out artifact.json'],
+      ['under another name', 'orrery privacy artifact clinic.yaml --model model.safetensors --job triage-march'],
     ))
     .action(async (scenario: string, flags: ArtifactFlags) => {
       end(await (await import('./artifacts.ts')).artifact(scenario, flags, surroundings));

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { BlobStore } from '../../kernel/blobs.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import { limits } from '../../kernel/limits.ts';
-import { modelFileOf } from '../../ml/models/model-file.ts';
+import { modelFileMarks, modelFileOf } from '../../ml/models/model-file.ts';
 import { parameterCount } from '../../ml/models/models.ts';
 import type { Model } from '../../ml/models/models.ts';
 import { lockFolder } from '../../node/storage/open-node-folder.ts';
@@ -24,6 +24,9 @@ export interface ModelFlags {
   readonly set: readonly string[];
 }
 
+/** The keys of the file's metadata from which `orrery privacy artifact` learns what it describes. */
+export const deployedMarks = { round: 'orrery.deployed.round', scenario: 'orrery.deployed.scenario' } as const;
+
 /** The values of a stopped node's records; their blobs go into `blobs`. */
 function recordsIn(folder: string, blobs: BlobStore): ValueMap {
   const file = join(folder, 'records.sqlite');
@@ -41,7 +44,7 @@ function recordsIn(folder: string, blobs: BlobStore): ValueMap {
 }
 
 export async function model(name: string, folder: string, { out, set }: ModelFlags, surroundings: Surroundings): Promise<number> {
-  const { file, options } = await loadTraining(name, set, 'planned', surroundings);
+  const { file, scenario, options } = await loadTraining(name, set, 'planned', surroundings);
   const blobs = new BlobStore(sha256Node);
   let records: ValueMap;
   try {
@@ -57,7 +60,8 @@ export async function model(name: string, folder: string, { out, set }: ModelFla
   const shape = options['model'] as unknown as Model;
   if (weights.length !== 4 * parameterCount(shape)) throw new CommandRefused(`${folder} holds another model than that of ${file}`);
   if (existsSync(out)) throw new CommandRefused(`${out} exists already, and stays as it is: name a new file`);
-  orRefuse('write', out, () => writeFileSync(out, modelFileOf(shape, weights), { flag: 'wx' }));
+  const marks = { ...modelFileMarks, [deployedMarks.round]: String(round), [deployedMarks.scenario]: scenario.name };
+  orRefuse('write', out, () => writeFileSync(out, modelFileOf(shape, weights, marks), { flag: 'wx' }));
   surroundings.terminal.result(`${out} has the model of round ${round}.`);
   return exitCodes.pass;
 }

@@ -37,6 +37,8 @@ export async function planScenario(name: string, flags: PlanFlags, given: readon
       const short = `${counted(lastsRounds, 'round')}; all ${rounds} would cost ${boundWords(allRoundsEpsilon)} against aggregators`;
       return `The budget ε = ${budget} of ${of} lasts for ${lastsRounds === rounds ? 'all rounds' : short}.`;
     }),
+    ...(mechanism === 'dp-fedavg' && samplingRate < 1
+      ? [`A worker pays only for the rounds in which it is drawn, on average ${Number((samplingRate * rounds).toPrecision(3))}.`] : []),
     ...(resumed === undefined ? [] : [`The ${counted(resumed.round, 'round')} of the earlier run are not counted.`]),
     'This assumes:', ...assumptionLines(guarantees),
   ];

@@ -25,6 +25,7 @@ export const privateTrainingProtocol = defineProtocol({
     'update-masked': 'a worker masked its update',
     'shares-revealed': 'a worker revealed its shares for one list of survivors',
     'sum-unmasked': 'the leader unmasked the sums of so many groups',
+    'sum-postponed': 'too few workers exchanged keys for the threshold or the quorum, and the leader tries again',
     'round-skipped': 'a round ends with the model as it was, and why',
     'rows-opened': 'a worker decrypted the rows of these persons for a round',
     'budget-charged': 'a worker charged a round to its persons; epsilon is the most that one of them has spent',
@@ -38,7 +39,7 @@ export const privateTrainingProtocol = defineProtocol({
   measures: [
     {
       name: 'epsilon', about: 'The ε that a person has spent, against the aggregators.', bounds: { min: 0 },
-      kind: 'budget-charged', field: 'epsilon', roundField: 'round',
+      kind: 'budget-charged', field: 'epsilon', roundField: 'round', summary: 'largest',
     },
     { name: 'clip', about: 'The adaptive clipping norm.', bounds: { min: 0 }, kind: 'clip-adapted', field: 'clip', roundField: 'round' },
   ],

@@ -5,7 +5,7 @@ import { keyBytes } from '../../crypto/primitives.ts';
 import type { BlobRef } from '../../kernel/blobs.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { DatasetRefused, decodeDataset, encodeDataset, joinDatasets, saltBytes, selectSamples, withSalt } from '../../ml/data/dataset.ts';
+import { DatasetRefused, decodeDataset, encodeDataset, joinDatasets, selectSamples, withSalt } from '../../ml/data/dataset.ts';
 import { floatsOfBytes } from '../../ml/floats.ts';
 import { UpdateRefused } from '../../ml/merging/merge.ts';
 import { quadraticSamplesPerWorker } from '../../ml/models/quadratic.ts';
@@ -31,7 +31,7 @@ import type { ConsentOptions, PrivacyOptions } from './options.ts';
 
 const refusals: Readonly<Record<string, string>> = {
   ...sumRefusals, ...exclusions,
-  noRows: 'no rows are enrolled at this worker, or they have too many persons',
+  noRows: 'no rows are enrolled at this worker (a simulated run needs `rows: dealt`), or they have too many persons',
   unfitRows: "the persons' rows are damaged or differ in their layout",
   unfitUpdate: 'the update has numbers that are not finite, or too large to be summed',
   otherModel: 'the sum was opened for another model',
@@ -144,6 +144,8 @@ export type OpenedShard = {
   readonly epsilon: number | null;
 };
 
+const saltLabel = new TextEncoder().encode('orrery/shard-salt');
+
 /** Charges one round to every person that can pay it, and decrypts their rows. The charges are on disk before the actor learns of them. */
 export const openShard = defineAct('privacy/open-shard', (input: Holding, vault): OpenedShard => {
   const usable = usablePersons(input, vault, Infinity);
@@ -153,13 +155,15 @@ export const openShard = defineAct('privacy/open-shard', (input: Holding, vault)
     vault.put(personalHandles.budget(person), budget, 'disk');
     epsilon = Math.max(epsilon ?? 0, epsilonOf(budget.charges, input.privacy!.delta));
   }
-  const common = { persons: usable.map(({ place }) => place), entropy: vault.blobs.write(vault.random(keyBytes)), epsilon };
+  const entropy = vault.random(keyBytes);
+  const common = { persons: usable.map(({ place }) => place), entropy: vault.blobs.write(entropy), epsilon };
   // Persons of the quadratic model have no rows.
   if (usable[0]!.rows.length === 0) return { ...common, shard: null, rowsOfPersons: usable.map(() => 1) };
   return refusing('unfitRows', () => {
     const parts = usable.map(({ rows }) => decodeDataset(rows, 'rows'));
     // Journals keep its digest, also after a deletion.
-    const shard = vault.blobs.write(withSalt(encodeDataset(joinDatasets(parts, 'rows')), vault.random(saltBytes)));
+    const salt = vault.primitives.mac('SHA256', entropy, saltLabel);
+    const shard = vault.blobs.write(withSalt(encodeDataset(joinDatasets(parts, 'rows')), salt));
     return { ...common, shard, rowsOfPersons: parts.map(({ labels }) => labels.length) };
   });
 });

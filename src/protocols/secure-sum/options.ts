@@ -92,7 +92,7 @@ export function prepareSecureSum(
   const { threshold = least } = words;
   if (threshold < least) {
     refuse('threshold', `a lying aggregator could unmask a worker: 2 × threshold must exceed ${size} workers + ${colluders} colluders, `
-      + `but 2 × ${threshold} = ${2 * threshold}. Use at least ${least}, which lets ${size - least} drop out`);
+      + `but 2 × ${threshold} = ${2 * threshold}. Use at least ${least}, which lets ${size - least} drop out if the quorum allows it`);
   }
   if (threshold > size) refuse('threshold', `a sum of ${size} workers never reaches a threshold of ${threshold}: use ${least} to ${size}`);
   refuseLargeBlobs({ ...words, threshold }, length);

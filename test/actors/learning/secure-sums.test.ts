@@ -176,3 +176,10 @@ test('workers that leave for good end the training when the rest cannot reach th
   expect(run.summary.findings).toEqual([]);
   expect(run.of('training-stopped')).not.toEqual([]);
 });
+
+test('above the threshold but below the quorum, the leader says why it waits', () => {
+  const faults = [fault(inStep('keys', 2), { kind: 'kill', who: nodes('worker', 3), restartAfterUs: 20_000_000 })];
+  const run = trained(8, { secureAggregation: {} }, { faults });
+  expect(reasons(run, 'sum-postponed')).toEqual([expect.stringContaining('too few of 8 workers stayed for the quorum')]);
+  expectPlainMeans(run);
+});

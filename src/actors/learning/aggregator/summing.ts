@@ -230,6 +230,9 @@ function giveUp(draft: Draft): void {
   const isStuck = hadKeys && failedAttempts + 1 >= triesMax;
   if (isSampled || isStuck || openSelection(ledger) !== undefined) return skipRound(draft, whyTooFew(context, invited, failed));
   const reason = serving?.step === 'keys' ? whyUnable(context, invited, failed) : undefined;
+  if (reason === undefined) {
+    draft.commands.push(observe('sum-postponed', { round: ledger.round + 1, reason: whyTooFew(context, invited, []) }));
+  }
   patch(draft, { summing: null, failedAttempts: failedAttempts + Number(hadKeys), ...defined({ stopReason: reason }) });
 }
 
