@@ -217,6 +217,13 @@ export interface ArtifactDefinition {
   readonly kind: string;
   readonly isWanted: (section: ValueMap) => boolean;
   readonly make: (section: ValueMap, run: RunWithModel) => RunArtifact;
+  /** Undefined for a stored document that is not an intact artifact of this kind. */
+  readonly describe: (document: unknown) => ArtifactWords | undefined;
+}
+
+export interface ArtifactWords {
+  readonly lines: readonly string[];
+  readonly assumptions: readonly string[];
 }
 
 /** Where a run's final model is reported, for verdict.json and the run folder. */

@@ -9,12 +9,13 @@ import type { VNode } from 'preact';
 import { TraceRefused } from '../judge/trace-format.ts';
 import { capitalized } from '../kernel/plain-words.ts';
 import { FolderRefused } from '../platform/refused.ts';
+import type { ArtifactWords } from '../protocols/define.ts';
 import { openRunFolder } from '../run/folder/open.ts';
 import type { OpenOptions, OpenRun } from '../run/folder/open.ts';
 import type { VerdictFile } from '../run/folder/verdict-file.ts';
 import type { Registry } from '../scenario/registry.ts';
 import { sha256Node } from '../platform/sha256.ts';
-import { artifactIn, privacySection } from './artifact-words.ts';
+import { artifactWordsIn, privacySection } from './artifact-words.ts';
 import { clockOf } from './chart.ts';
 import { slugOf } from './figure.ts';
 import { nodeMetricsOf } from './node-metrics-words.ts';
@@ -36,7 +37,7 @@ export interface RunMaterial {
   readonly scenarioText: string;
   readonly scenario: StoredScenario;
   readonly tables: RunTables;
-  readonly artifact?: ReturnType<typeof artifactIn>;
+  readonly artifact?: ArtifactWords | undefined;
 }
 
 /** Options for reading a run folder for its report. */
@@ -67,7 +68,7 @@ function materialOf(run: OpenRun, folder: string, registry: Registry, verifies: 
   const { verdict, scenario: scenarioText } = run;
   const stored = storedRunOf(run, folder, verifies);
   const tables = runTablesOf({ verdict, ...stored }, registry);
-  return { verdict, scenarioText, scenario: stored.scenario, tables, artifact: artifactIn(folder) };
+  return { verdict, scenarioText, scenario: stored.scenario, tables, artifact: artifactWordsIn(folder, registry) };
 }
 
 /** The charts of a run in the order in which its report shows them. */

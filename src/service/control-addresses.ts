@@ -1,6 +1,6 @@
-/** Finds the control servers of nodes: from addresses, or from the folder of a deployment, whose files list them. */
+/** Finds the control servers and ids of nodes: from addresses, or from the folder of a deployment, whose files list them. */
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { parse } from 'yaml';
 import { controlAddressOf } from './node-words.ts';
 
@@ -20,6 +20,7 @@ export type ControlAddressesRead =
 
 /** Maximum depth of the search: folders of machines, and folders of nodes in them. */
 const depthMax = 3;
+const configurationBytesMax = 1_048_576;
 
 /** Turns `127.0.0.1:7070` into `http://127.0.0.1:7070`, and a folder into the addresses of all nodes in it. */
 export function readControlAddresses(place: string): ControlAddressesRead {
@@ -73,4 +74,18 @@ function configuredIn(folder: string, depth: number): ControlledPlace[] {
       ...(typeof data === 'string' ? { data: resolve(folder, data) } : {}),
     }];
   });
+}
+
+/** The `id` in the node.yaml that `orrery deploy` writes beside a node's own folder. */
+export function configuredIdOf(folder: string): unknown {
+  const parent = dirname(resolve(folder));
+  const file = join(parent, 'node.yaml');
+  try {
+    if (!statSync(file).isFile() || statSync(file).size > configurationBytesMax) return undefined;
+    const { id, data } = (parse(readFileSync(file, 'utf8'), { logLevel: 'error' }) as Words) ?? {};
+    return typeof data === 'string' && resolve(parent, data) === resolve(folder) ? id : undefined;
+  } catch {
+    // It is only a hint; `orrery node` says what is wrong with it.
+    return undefined;
+  }
 }

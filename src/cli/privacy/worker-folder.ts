@@ -1,8 +1,7 @@
 /** The personal data in a worker's folder, outside of the worker's process: its vault, and the record of its encrypted rows. */
 import { randomFillSync } from 'node:crypto';
-import { existsSync, lstatSync, readdirSync, readFileSync, statSync } from 'node:fs';
-import { basename, dirname, join, resolve } from 'node:path';
-import { parse } from 'yaml';
+import { existsSync, lstatSync, readdirSync } from 'node:fs';
+import { basename, join, resolve } from 'node:path';
 import { defineAct } from '../../crypto/acts.ts';
 import type { ActContext } from '../../crypto/acts.ts';
 import { Vault } from '../../crypto/vault.ts';
@@ -28,12 +27,12 @@ import { orRefuse } from '../../platform/refused.ts';
 import { sha256Node } from '../../platform/sha256.ts';
 import { hasPersonalData, personalRowsKey, readSealedRows, writeSealedRows } from '../../protocols/personal-data/store.ts';
 import type { SealedRows } from '../../protocols/personal-data/store.ts';
+import { configuredIdOf } from '../../service/control-addresses.ts';
 import { CommandRefused } from '../command-refused.ts';
 
 /** A node stores each record with the number of its save (node/host/node-records). */
 type StoredRecord = { readonly revision?: number; readonly value?: Partial<BlobRef> | null } | null;
 
-const configurationBytesMax = 1_048_576;
 const recordsName = 'records.sqlite';
 const tellingNames = new Set([identityFileName, recordsName, 'vault', 'node.lock']);
 
@@ -57,20 +56,6 @@ function journaledId(folder: string): unknown {
   return undefined;
 }
 
-/** `orrery deploy` writes a node.yaml beside each node's folder. */
-function configuredId(folder: string): unknown {
-  const parent = dirname(resolve(folder));
-  const file = join(parent, 'node.yaml');
-  try {
-    if (!statSync(file).isFile() || statSync(file).size > configurationBytesMax) return undefined;
-    const { id, data } = parse(readFileSync(file, 'utf8'), { logLevel: 'error' }) as { readonly id?: unknown; readonly data?: unknown };
-    return typeof data === 'string' && resolve(parent, data) === resolve(folder) ? id : undefined;
-  } catch {
-    // It is only a hint; `orrery node` says what is wrong with it.
-    return undefined;
-  }
-}
-
 /** Budgets name their worker, so a wrong id would make them foreign. Throws `CommandRefused`. */
 export function workerOf(folder: string, given: string | undefined): NodeId {
   let journaled: unknown;
@@ -80,7 +65,7 @@ export function workerOf(folder: string, given: string | undefined): NodeId {
     // A damaged journal says nothing about the budgets.
     if (!(error instanceof NodeFolderRefused)) throw error;
   }
-  const known = [journaled, configuredId(folder)].find((id): id is string => typeof id === 'string' && parseNodeId(id) !== undefined);
+  const known = [journaled, configuredIdOf(folder)].find((id): id is string => typeof id === 'string' && parseNodeId(id) !== undefined);
   if (given !== undefined && given !== (known ?? given)) throw new CommandRefused(`${folder} is the folder of ${known}: correct --id`);
   const id = given ?? known ?? basename(resolve(folder));
   if (parseNodeId(id)?.role === 'worker') return id;

@@ -8,7 +8,7 @@ import { CountSchema, DigestSchema } from '../define.ts';
 import type { ArtifactDefinition } from '../define.ts';
 import { boundWords, Delta, Epsilon, epsilonOf } from '../personal-data/budget.ts';
 import type { Charge } from '../personal-data/budget.ts';
-import { Timestamp, timestampOf, withHash } from '../personal-data/documents.ts';
+import { hasOwnHash, Timestamp, timestampOf, withHash } from '../personal-data/documents.ts';
 import { described } from '../quantities.ts';
 import type { TrainingOptions } from '../training/options.ts';
 import { chargeOf, maySharePersons } from './options.ts';
@@ -195,5 +195,9 @@ export const trainingArtifact: ArtifactDefinition = {
   make(section, { mostOfOneNode, ...run }) {
     const document = artifactOf(section as unknown as PrivateTraining, { ...run, charges: mostOfOneNode });
     return { document, lines: artifactLines(document) };
+  },
+  describe(document) {
+    if (!Schema.is(Artifact)(document) || !hasOwnHash(document)) return undefined;
+    return { lines: artifactLines(document), assumptions: assumptionLines(document.guarantees) };
   },
 };

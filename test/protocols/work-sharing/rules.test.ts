@@ -220,7 +220,7 @@ describe('workers that cannot deliver', () => {
     for (const start of ['', 'x']) {
       const failed = [{ workers: 3, reason: `${start}${'🔥'.repeat(255)}` }];
       const reason = whyNoQuorum(failed, { admitted: 3, share: 1, byzantine: 0, canServe });
-      expect(reason).toHaveLength(512);
+      expect(new TextEncoder().encode(reason)).toHaveLength(start === '' ? 509 : 510);
       expect(() => encode(reason!)).not.toThrow();
     }
   });
