@@ -1,6 +1,7 @@
 /** Whole trainings with secure sums: what they compute, and what they reveal when nodes fail. */
 import { describe, expect, test } from 'vitest';
 import { defineAdversary } from '../../../src/actors/adversaries/define.ts';
+import { isAwaitedAnswer } from '../../../src/actors/learning/aggregator/summing.ts';
 import { splitView } from '../../../src/actors/learning/adversaries/split-view.ts';
 import { worker } from '../../../src/actors/learning/worker.ts';
 import type { AdversaryDefinition } from '../../../src/actors/adversaries/define.ts';
@@ -182,4 +183,13 @@ test('above the threshold but below the quorum, the leader says why it waits', (
   const run = trained(8, { secureAggregation: {} }, { faults });
   expect(reasons(run, 'sum-postponed')).toEqual([expect.stringContaining('too few of 8 workers stayed for the quorum')]);
   expectPlainMeans(run);
+});
+
+test.each(['SumAnswered', 'SumDeclined'])('a leader takes one %s of each worker that it asked, and only for the current step', (type) => {
+  const place = { round: 2, attempt: 7, step: 'shares' };
+  const serving = { ...place, asked: { 'worker-00': {}, 'worker-01': {}, 'worker-02': {} } };
+  const context = { summing: { serving, answers: { 'worker-01': {} }, declined: { 'worker-02': 'no' } } };
+  const takes = (from: string, other = {}) => isAwaitedAnswer({ context, event: { type, from, message: { ...place, ...other } } } as never);
+  expect(['worker-00', 'worker-01', 'worker-02', 'worker-03'].map((from) => takes(from))).toEqual([true, false, false, false]);
+  expect([{ round: 1 }, { attempt: 6 }, { step: 'keys' }].map((other) => takes('worker-00', other))).toEqual([false, false, false]);
 });
