@@ -205,7 +205,7 @@ export class Clients {
     });
   }
 
-  /** What a client gives for any subset of the signatures that the server has. Colluders sign whatever list it needs. */
+  /** What a client gives for any subset of the signatures that the server has. Colluders sign any list that the server asks for. */
   answersOf(client: Client, honest: readonly Client[]): readonly Given[] {
     const list = client.signed.at(-1)?.[0];
     if (list === undefined) return [];

@@ -221,7 +221,9 @@ export interface ArtifactDefinition {
   readonly describe: (document: unknown) => ArtifactWords | undefined;
 }
 
+/** An artifact as a section of a run's report. */
 export interface ArtifactWords {
+  readonly title: string;
   readonly lines: readonly string[];
   readonly assumptions: readonly string[];
 }

@@ -9,7 +9,7 @@ import type { Registry } from '../scenario/registry.ts';
 import type { PageSection } from './page.ts';
 
 const artifactBytesMax = 1_048_576;
-const damaged: ArtifactWords = { lines: [`${runFiles.artifact} is damaged or of a later Orrery.`], assumptions: [] };
+const damaged: ArtifactWords = { title: 'Artifact', lines: [`${runFiles.artifact} is damaged or of a later Orrery.`], assumptions: [] };
 
 /** Undefined for a run without one. A damaged one does not prevent the report. */
 export function artifactWordsIn(folder: string, { protocols }: Registry): ArtifactWords | undefined {
@@ -26,9 +26,9 @@ export function artifactWordsIn(folder: string, { protocols }: Registry): Artifa
   return [...protocols.values()].flatMap(({ outcome }) => outcome?.artifact?.describe(document) ?? [])[0] ?? damaged;
 }
 
-export function privacySection({ lines, assumptions }: ArtifactWords): PageSection {
+export function artifactSection({ title, lines, assumptions }: ArtifactWords): PageSection {
   const assumed = assumptions.map((line) => html`<li>${line.trim()}</li>`);
   const body = html`<div>${lines.map((line) => html`<p>${line}</p>`)}
     ${assumed.length > 0 && html`<details><summary>What this assumes</summary><ul>${assumed}</ul></details>`}</div>` as VNode;
-  return { title: 'Privacy', lead: `From ${runFiles.artifact}.`, body };
+  return { title, lead: `From ${runFiles.artifact}.`, body };
 }

@@ -15,7 +15,7 @@ import type { OpenOptions, OpenRun } from '../run/folder/open.ts';
 import type { VerdictFile } from '../run/folder/verdict-file.ts';
 import type { Registry } from '../scenario/registry.ts';
 import { sha256Node } from '../platform/sha256.ts';
-import { artifactWordsIn, privacySection } from './artifact-words.ts';
+import { artifactWordsIn, artifactSection } from './artifact-words.ts';
 import { clockOf } from './chart.ts';
 import { slugOf } from './figure.ts';
 import { nodeMetricsOf } from './node-metrics-words.ts';
@@ -93,7 +93,7 @@ function sectionsOf({ verdict, scenario, scenarioText, tables, artifact }: RunMa
     : `The trace is long: frames, hits and lives are shown until ${seconds(traceReadUntilUs)} s of ${clockOf(verdict.world)}.`;
   return [
     ...(verdict.findings.length === 0 ? [] : [{ title: 'Findings', body: findingsOf(verdict.findings) }]),
-    ...(artifact === undefined ? [] : [privacySection(artifact)]),
+    ...(artifact === undefined ? [] : [artifactSection(artifact)]),
     { title: 'Timeline', charts: charts.timeline, ...(bounded === undefined ? {} : { lead: bounded }) },
     ...(scenario.expect.length === 0 ? [] : [{ title: 'Promises', body: promisesOf(scenario, verdict) }]),
     ...(Object.keys(verdict.faultHits).length + tables.faults.length === 0 ? [] : [{ title: 'Faults', body: faultsOf(tables, verdict) }]),

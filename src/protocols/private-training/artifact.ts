@@ -198,6 +198,6 @@ export const trainingArtifact: ArtifactDefinition = {
   },
   describe(document) {
     if (!Schema.is(Artifact)(document) || !hasOwnHash(document)) return undefined;
-    return { lines: artifactLines(document), assumptions: assumptionLines(document.guarantees) };
+    return { title: 'Privacy', lines: artifactLines(document), assumptions: assumptionLines(document.guarantees) };
   },
 };
