@@ -21,6 +21,8 @@ export const nonceBytes: Readonly<Record<CipherName, number>> = { ChaChaPoly: 12
 export interface Primitives {
   /** Set under `orrery node`, where crypto/scenario-keys must not be used. */
   readonly isDeployed?: boolean;
+  /** Set on the simulator's stand-ins, so that cryptography outside this interface can use its own (crypto/bls). */
+  readonly isStandIn?: boolean;
   hash(hash: HashName, bytes: Uint8Array): Uint8Array;
   /** HMAC (RFC 2104). */
   mac(hash: HashName, key: Uint8Array, bytes: Uint8Array): Uint8Array;

@@ -150,6 +150,7 @@ const masked = (modulus: Uint8Array, key: Uint8Array, salt: Uint8Array): Uint8Ar
   digest(keyBytes, 'RSA', 2, modulus, salt).map((byte, index) => byte ^ key[index]!);
 
 export const standInPrimitives: Primitives = {
+  isStandIn: true,
   hash: (hash, bytes) => digest(keyBytes, hash, 0, bytes),
   mac: (hash, key, bytes) => digest(keyBytes, hash, 1, key, bytes),
   verifyMac: (hash, key, bytes, mac) => equalBytes(digest(keyBytes, hash, 1, key, bytes), mac),

@@ -18,7 +18,8 @@ export type Statement = { readonly domain: string; readonly slot: Unsigned; read
 
 type LastSigned = { readonly slot: Unsigned; readonly digest: Uint8Array };
 
-const bytesOf = ({ domain, slot, value }: Statement): Uint8Array => encode(['orrery/statement/1', domain, slot, value]);
+/** What is signed. */
+export const statementBytes = ({ domain, slot, value }: Statement): Uint8Array => encode(['orrery/statement/1', domain, slot, value]);
 
 /**
  * Signs, within an act, with the Ed25519 secret under `key`. A key signs one value for a slot, for ever: the slot is on disk before
@@ -29,7 +30,7 @@ export function signStatement(vault: ActContext, key: Handle, statement: Stateme
   const secret = vault.get(key);
   assert(secret instanceof Uint8Array, `the vault has no signing key "${key}"`);
   if (!isUnsigned(slot)) throw new ActRefused('badSlot');
-  const bytes = bytesOf(statement);
+  const bytes = statementBytes(statement);
   const digest = vault.primitives.hash('SHA256', bytes);
   // Not by the key's handle, because one key may have several.
   const handle = `signed/${toHex(vault.primitives.verifyingKey(secret))}/${domain}`;
@@ -40,5 +41,5 @@ export function signStatement(vault: ActContext, key: Handle, statement: Stateme
 }
 
 export function verifyStatement(primitives: Primitives, verifyingKey: Uint8Array, statement: Statement, signature: Uint8Array): boolean {
-  return isUnsigned(statement.slot) && primitives.verify(verifyingKey, bytesOf(statement), signature);
+  return isUnsigned(statement.slot) && primitives.verify(verifyingKey, statementBytes(statement), signature);
 }

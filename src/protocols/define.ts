@@ -57,7 +57,10 @@ export interface MessageDefinition {
  */
 export type LargestBlob = (config: ValueMap) => number;
 
-type MessageOptions = Partial<Pick<MessageDefinition, 'signed' | 'sealed' | 'private' | 'largestBlob' | 'blobsMax' | 'isUrgent'>>;
+type MessageOptions = Partial<Pick<MessageDefinition, 'signed' | 'sealed' | 'private' | 'largestBlob' | 'blobsMax' | 'isUrgent'>> & {
+  /** Refuses undeclared fields in nested structs too. Set it where a role hashes, stores or passes on parts of the message. */
+  readonly exact?: boolean;
+};
 
 const neverUrgent = (): boolean => false;
 
@@ -66,8 +69,9 @@ export function defineMessage(
   kind: string,
   fields: Schema.Struct.Fields,
   key: readonly string[] = [],
-  { signed = false, sealed = false, private: privateField, largestBlob, blobsMax = Infinity, isUrgent = neverUrgent }: MessageOptions = {},
+  options: MessageOptions = {},
 ): MessageDefinition {
+  const { signed = false, sealed = false, private: privateField, largestBlob, blobsMax = Infinity, isUrgent = neverUrgent } = options;
   assert(messageKindPattern.test(kind), `message "${kind}" is not in PascalCase`);
   assert(!(signed && sealed), `message ${kind} is both signed and sealed: seal it, and put a signed statement into a field`);
   assert(privateField === undefined || (sealed && privateField in fields), `\`private\` of ${kind} must name a field of a sealed message`);
@@ -75,7 +79,7 @@ export function defineMessage(
   const schema: MessageDefinition['schema'] = Schema.Struct({ kind: Schema.Literal(kind), ...fields });
   const names = new Set(['kind', ...Object.keys(fields)]);
   // Roles pass parts of a message on to tasks and acts, where an undeclared field could break a limit of size or depth.
-  const accepts = acceptanceOf(schema, sealed ? 'refused' : 'ignored');
+  const accepts = acceptanceOf(schema, sealed || options.exact === true ? 'refused' : 'ignored');
   return Object.freeze({
     kind, fields: names, schema, accepts, key, signed, sealed, private: privateField, largestBlob, blobsMax, isUrgent,
   });

@@ -1,0 +1,48 @@
+/** Properties of storing and syncing. Those of consensus are in protocols/simplex, and those of money in protocols/ledger. */
+import type { NodeId } from '../../kernel/ids.ts';
+import { factOf, irrelevant, satisfied, violated } from '../../kernel/properties.ts';
+import type { Fact, Property } from '../../kernel/properties.ts';
+
+type Reached = { readonly height: number; readonly fact: { [Field in keyof Fact]: Fact[Field] } };
+
+/** A disk that reports lost records excuses the validator. */
+const noFinalBlockLost: Property<{ [node: NodeId]: Reached }> = {
+  name: 'a restarted validator has every block that it finalized',
+  kind: 'always',
+  watches: ['block-finalized', 'state-synced', 'chain-restored', 'world-restored'],
+  start: () => ({}),
+  observe(reached, observation) {
+    const { node, kind, data } = observation;
+    if (kind === 'world-restored') {
+      if ([data['lost'], data['damaged']].some((keys) => Array.isArray(keys) && keys.length > 0)) delete reached[node];
+      return irrelevant;
+    }
+    const [before, height] = [reached[node], data['height'] as number];
+    reached[node] = { height, fact: factOf(observation, `${node} had the final block ${height}`) };
+    if (kind !== 'chain-restored' || before === undefined) return irrelevant;
+    if (height >= before.height) return satisfied;
+    return violated(`${node} lost the final block ${before.height}`, before.fact, factOf(observation, `${node} restarted at ${height}`));
+  },
+};
+
+const finalBlocksExecute: Property<null> = {
+  name: 'every final block executes',
+  kind: 'always',
+  watches: ['block-finalized', 'chain-halted'],
+  start: () => null,
+  observe(_, observation) {
+    if (observation.kind !== 'chain-halted') return satisfied;
+    const words = `${observation.node} cannot execute the final block ${String(observation.data['height'])}`;
+    return violated(`${words}: ${String(observation.data['reason'])}`, factOf(observation, words));
+  },
+};
+
+const seen = (name: string, kind: string): Property<null> =>
+  ({ name, kind: 'sometimes', watches: [kind], start: () => null, observe: () => satisfied });
+
+export const chainInvariants: readonly Property[] = [noFinalBlockLost, finalBlocksExecute];
+
+export const chainPhrases: readonly Property[] = [
+  seen('a validator synced from a snapshot', 'state-synced'),
+  seen('a validator caught up by blocks', 'blocks-synced'),
+];
