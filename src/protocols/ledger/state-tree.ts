@@ -24,7 +24,7 @@ export const stateBytesMax = 8 * 1024 * 1024;
 const digestBytes = 32;
 const pathBits = 256;
 const branchBits = 4;
-const branchWidth = 2 ** branchBits;
+const branchWidth = 1 << branchBits;
 const branchedBitsMax = 40;
 const bucketEntriesMax = 8;
 
