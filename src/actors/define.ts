@@ -5,6 +5,7 @@
  * commands, `raise` puts a stamped event into the same step. invoke, spawn, sendTo and xstate's own raise are not used
  * (test/tidy checks this), because they need things that a fold does not have.
  */
+import type * as Schema from 'effect/Schema';
 import { raise as xstateRaise, setup } from 'xstate';
 import type { ActionFunction, AnyMachineSnapshot, AnyStateMachine } from 'xstate';
 import type { AnyAct, SessionCipher } from '../crypto/acts.ts';
@@ -40,6 +41,8 @@ export interface RoleDefinition {
   readonly ciphers?: readonly SessionCipher[];
   /** Whether a node of this configuration calls any of those; by default it does. */
   readonly needsVault?: (config: ValueMap) => boolean;
+  /** What the owner of a deployed node may ask of it, as `POST /v1/operations/NAME`. Each arrives as the event `operation`. */
+  readonly operations?: OperationDefinitions;
   /** Makes its node a proxy in the simulator: all connections of the clients lead through it (simulator/proxying). */
   readonly proxies?: (config: ValueMap) => { readonly clients: readonly NodeId[]; readonly fallback: 'none' | 'direct' };
   /** Whether a run is over once every living node of this role has reached a final state. */
@@ -65,6 +68,16 @@ export interface RoleDefinition {
   /** Set on a built-in role if a scenario's own roles use some of its names (scenario/beside-own). */
   readonly goesBy?: OtherNames;
 }
+
+export interface OperationDefinition {
+  readonly about: string;
+  /** Whether it needs the owner's token even where reading does not. */
+  readonly changes: boolean;
+  /** It only validates: the actor gets the input as it was sent. */
+  readonly input: Schema.Struct<Schema.Struct.Fields>;
+}
+
+export type OperationDefinitions = Readonly<Record<string, OperationDefinition>>;
 
 /** Maps the names in the role's code to the names that the rest of the run uses. */
 export interface OtherNames {

@@ -15,6 +15,7 @@ import type { Observation } from '../kernel/properties.ts';
 import type { Table } from '../kernel/table.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { RoleDefinition } from './define.ts';
+import type { ViewDefinition } from './system-view.ts';
 
 export interface SystemDefinition {
   readonly name: string;
@@ -24,6 +25,8 @@ export interface SystemDefinition {
   readonly progress?: ProgressDefinition;
   readonly leadership?: LeadershipDefinition;
   readonly report?: ReportDefinition;
+  /** Its own tab in the explorer. */
+  readonly view?: ViewDefinition;
   readonly work?: WorkDefinition;
   readonly duties?: RoleDuties;
 }
@@ -146,9 +149,9 @@ export interface WorkState {
 /** Roles that a deployment treats specially, by name. */
 export interface RoleDuties {
   /** The role that all nodes ask for the addresses of others: started first, at known addresses. */
-  readonly entrance: string;
+  readonly entrance?: string;
   /** The role of which a majority has to stay up: its nodes are replaced one by one. */
   readonly committee: string;
-  /** The role that users connect to: its control servers are reached from outside. */
-  readonly front: string;
+  /** The role that users connect to: its control servers are reached from outside, like those of roles with `operations`. */
+  readonly front?: string;
 }

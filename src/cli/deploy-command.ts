@@ -36,6 +36,7 @@ const targetsOf: readonly (readonly [flag: keyof DeployFlags, targets: readonly 
   ['controlPort', ['compose']],
   ['storage', ['kubernetes']],
   ['host', ['systemd']],
+  ['port', ['systemd']],
   ['image', ['kubernetes-job', 'compose', 'kubernetes']],
 ];
 
@@ -82,6 +83,7 @@ export function addDeploy(program: Command, surroundings: Surroundings, end: (ex
     .addOption(
       new Option('--host <name>', 'systemd: a machine that nodes run on; may be repeated').argParser(collect).default([], 'this one'),
     )
+    .addOption(new Option('--port <port>', 'systemd: the first port of each machine; a node takes two').argParser(parsePort).default(4_001))
     .addHelpText('after', examples(
       ['write a Docker Compose project for a live network', 'orrery deploy scenarios/calm.yaml --target compose --out deployment'],
       ['write a Kubernetes Job for a hunt', 'orrery deploy scenarios/churn.yaml --target kubernetes-job --seeds 1..10000 --out job'],

@@ -170,6 +170,7 @@ export interface DeployFlags {
   readonly controlPort: number;
   readonly storage: string;
   readonly host: readonly string[];
+  readonly port: number;
 }
 
 /** Flags of `hunt`. */

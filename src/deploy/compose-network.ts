@@ -1,8 +1,8 @@
 /**
  * A live network as one Compose file: a service, a volume and a secret for each node.
  *
- * Services find each other by their names, which are those of the nodes. Only the control servers of clients
- * can be reached from outside the network, each at its own port on the loopback of the machine. Settings that
+ * Services find each other by their names, which are those of the nodes. Only the control servers of clients and of nodes with
+ * operations can be reached from outside the network, each at its own port on the loopback of the machine. Settings that
  * all services share are written once, under `x-node`. Fields as in the Compose Specification.
  */
 import { Document } from 'yaml';
@@ -12,7 +12,7 @@ import { keyFileOf, tokenFile } from '../service/key-files.ts';
 import { nodeEnvironment } from '../service/node-environment.ts';
 import { nodeIdsOf } from '../service/roster.ts';
 import { dataFolder } from './image.ts';
-import { configurationFolder, controlPort, nodesWith, sharedFiles, stopSeconds } from './network-plan.ts';
+import { configurationFolder, controlPort, nodesOf, nodesWith, sharedFiles, stopSeconds } from './network-plan.ts';
 import type { NetworkPlan } from './network-plan.ts';
 
 export interface ComposePlan extends NetworkPlan {
@@ -22,9 +22,10 @@ export interface ComposePlan extends NetworkPlan {
   readonly firstControlPort: number;
 }
 
-/** The clients with their ports on this machine. */
+/** The nodes that users ask, with their ports on this machine. */
 export function publishedPorts(plan: ComposePlan): ReadonlyMap<NodeId, number> {
-  return new Map(nodesWith('front', plan).map((id, position) => [id, plan.firstControlPort + position]));
+  const asked = new Set([...nodesWith('front', plan), ...nodesOf(plan.operated ?? [], plan.nodes)]);
+  return new Map([...asked].map((id, position) => [id, plan.firstControlPort + position]));
 }
 
 /** The text of compose.yaml. */

@@ -1,10 +1,11 @@
 /** The target `compose` of a deployment: all of its files, as names and texts. The keys are made elsewhere. */
+import { parseNodeId } from '../kernel/ids.ts';
 import { nodeIdsOf } from '../service/roster.ts';
 import { composeText, publishedPorts } from './compose-network.ts';
 import type { ComposePlan } from './compose-network.ts';
 import { imageWords } from './image.ts';
 import type { DeploymentFiles } from './kubernetes-target.ts';
-import { countWords, filesOfContainers, keyWords } from './network-plan.ts';
+import { countWords, filesOfContainers, keyWords, nodesWith } from './network-plan.ts';
 
 /** All files of the target; services are found by the names of their nodes. */
 export function composeFiles(plan: ComposePlan): DeploymentFiles {
@@ -29,7 +30,7 @@ function readme(plan: ComposePlan): string {
     '',
     ...imageWords(plan, false),
     '',
-    'Start it; the others wait until the bootstraps are healthy:',
+    nodesWith('entrance', plan).length === 0 ? 'Start it:' : 'Start it; the others wait until the bootstraps are healthy:',
     `  export COMPOSE_FILE=${folder}/compose.yaml`,
     '  docker compose up --detach',
     '',
@@ -58,7 +59,7 @@ function statusWords(plan: ComposePlan): string[] {
   if (first === undefined) return [];
   const [client, port] = first;
   return [
-    `Ask the clients themselves; ${client} answers at port ${port}, further ones at the next, and none to other machines:`,
+    `Ask the ${parseNodeId(client)!.role}s themselves; ${client} answers at port ${port}, further ones at the next, and none to other machines:`,
     `  npx orrery status ${plan.folder}`,
   ];
 }

@@ -37,7 +37,7 @@ USER 1000:1000
 ENTRYPOINT ["node", "${entryOf(isCheckout)}"]
 `;
   const results = ['runs', 'studies', 'hunts', 'nodes', '**/*.sqlite', '**/*.sqlite-*'];
-  const secrets = ['**/.env', '**/*.pem', '**/*.token'];
+  const secrets = ['**/.env', '**/*.pem', '**/*.token', '**/*.wallet'];
   const ignored = ['.git', 'node_modules', ...results, ...secrets, ''].join('\n');
   return { dockerfile, ignored };
 }

@@ -97,7 +97,7 @@ function readme(plan: KubernetesPlan): string {
     `  kubectl delete pvc ${selector}`,
     '',
     `Rolling upgrade: build and push a new image, run orrery deploy again with --image and its name (now ${image}),`,
-    'and apply the folder again. Aggregators and bootstraps are replaced one after the other, each when the one before is',
+    'and apply the folder again. Committees and bootstraps are replaced one node after the other, each when the one before is',
     'ready; of others a tenth at a time (Kubernetes 1.35 or later; before that, one after the other too):',
     `  kubectl apply --server-side -k ${folder}`,
     `  kubectl get pods ${selector} --watch`,

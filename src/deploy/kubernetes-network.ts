@@ -47,8 +47,8 @@ export function kubernetesNetwork(plan: KubernetesPlan): readonly KubernetesFile
     { file: `${role}-service.yaml`, object: headlessService(plan, role) },
     { file: `${role}.yaml`, object: statefulSet(plan, role) },
   ]);
-  const committee = plan.duties.filter((duty) => roles.includes(duty.committee))
-    .map((duty) => ({ file: 'disruption-budget.yaml', object: disruptionBudget(plan, duty.committee) }));
+  const committee = plan.duties.map((duty) => duty.committee).filter((role) => roles.includes(role))
+    .map((role, index) => ({ file: `${index === 0 ? '' : `${role}-`}disruption-budget.yaml`, object: disruptionBudget(plan, role) }));
   return [{ file: 'network-policy.yaml', object: networkPolicy(plan) }, ...files, ...committee];
 }
 

@@ -26,6 +26,8 @@ export interface NetworkPlan extends ImageUse {
   readonly memoryMib: number;
   readonly nodes: ResolvedScenario['nodes'];
   readonly duties: readonly RoleDuties[];
+  /** The roles with operations. Their nodes get a token, and their control servers can be reached. */
+  readonly operated?: readonly string[];
   readonly publicKeys: ReadonlyMap<NodeId, Uint8Array>;
   readonly scenarioText: string;
   /** Values of `--set`, which must be the same for all nodes. */
@@ -46,8 +48,11 @@ export const stopSeconds = 30;
 
 /** The nodes of the roles with a duty. */
 export function nodesWith(duty: keyof RoleDuties, { nodes, duties }: Pick<NetworkPlan, 'nodes' | 'duties'>): readonly NodeId[] {
-  return nodeIdsOf(Object.fromEntries(duties.map((roles) => [roles[duty], nodes[roles[duty]] ?? []])));
+  return nodesOf(duties.flatMap((roles) => roles[duty] ?? []), nodes);
 }
+
+export const nodesOf = (roles: readonly string[], nodes: NetworkPlan['nodes']): readonly NodeId[] =>
+  nodeIdsOf(Object.fromEntries(roles.map((role) => [role, nodes[role] ?? []])));
 
 /** The configuration that all nodes share, except paths and ports. */
 export function commonWords(plan: NetworkPlan, placeOf: (node: NodeId) => NodePlace): WrittenNodeWords {

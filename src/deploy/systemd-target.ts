@@ -9,16 +9,19 @@ import { stringify } from 'yaml';
 import type { NodeId } from '../kernel/ids.ts';
 import type { NodePlace } from '../node/node-address.ts';
 import { addressAt } from '../node/node-address.ts';
+import { tokenFile } from '../service/key-files.ts';
 import { nodeEnvironment } from '../service/node-environment.ts';
 import type { NodeWords } from '../service/node-words.ts';
 import { nodeIdsOf } from '../service/roster.ts';
 import type { DeploymentFiles } from './kubernetes-target.ts';
-import { commonWords, countWords, keyWords, nodePort, rosterOf, stopSeconds } from './network-plan.ts';
+import { commonWords, countWords, keyWords, nodePort, nodesOf, rosterOf, stopSeconds } from './network-plan.ts';
 import type { NetworkPlan } from './network-plan.ts';
 
 export interface SystemdPlan extends NetworkPlan {
   /** Names or addresses of the machines; 127.0.0.1 alone means this one. */
   readonly hosts: readonly string[];
+  /** The lowest port of each machine. */
+  readonly firstPort?: number;
   /** The folder of the project, and that of the deployment, as absolute paths; the same on every machine. */
   readonly projectFolder: string;
   readonly wholeFolder: string;
@@ -27,9 +30,10 @@ export interface SystemdPlan extends NetworkPlan {
 }
 
 /** The address of each node. */
-export function nodePlaces({ nodes, hosts }: Pick<SystemdPlan, 'nodes' | 'hosts'>): ReadonlyMap<NodeId, NodePlace> {
+export function nodePlaces(plan: Pick<SystemdPlan, 'nodes' | 'hosts' | 'firstPort'>): ReadonlyMap<NodeId, NodePlace> {
+  const { nodes, hosts, firstPort = nodePort } = plan;
   const places = nodeIdsOf(nodes).map((id, position): [NodeId, NodePlace] => {
-    return [id, { host: hosts[position % hosts.length]!, port: nodePort + 2 * Math.floor(position / hosts.length) }];
+    return [id, { host: hosts[position % hosts.length]!, port: firstPort + 2 * Math.floor(position / hosts.length) }];
   });
   return new Map(places);
 }
@@ -44,6 +48,7 @@ export function systemdFiles(plan: SystemdPlan): DeploymentFiles {
   const common = commonWords(plan, placeOf);
   const roster = rosterOf(plan, placeOf);
   const used = [...new Set([...places.values()].map(({ host }) => host))];
+  const operated = new Set(nodesOf(plan.operated ?? [], plan.nodes));
   return new Map([
     ...used.flatMap((host): [string, string][] => [
       [`${host}/scenario.yaml`, plan.scenarioText],
@@ -51,7 +56,8 @@ export function systemdFiles(plan: SystemdPlan): DeploymentFiles {
       [`${host}/orrery-node@.service`, unit(plan, host)],
     ]),
     ...[...places].map(([id, place]): [string, string] => {
-      return [`${place.host}/${id}/node.yaml`, stringify({ ...ownWords(id, place), ...common }, { lineWidth: 0 })];
+      const token = operated.has(id) ? { tokenFile: `../${tokenFile}` } : {};
+      return [`${place.host}/${id}/node.yaml`, stringify({ ...ownWords(id, place), ...token, ...common }, { lineWidth: 0 })];
     }),
     ['README.txt', readme(plan, used, places)],
   ]);

@@ -12,6 +12,9 @@ export interface ControlledPlace {
   readonly node?: string;
   /** The node's own folder, where it is on this machine. */
   readonly data?: string;
+  /** Its configuration file, and the file with its token. */
+  readonly configuration?: string;
+  readonly tokenFile?: string;
 }
 
 export type ControlAddressesRead =
@@ -66,10 +69,12 @@ function configuredIn(folder: string, depth: number): ControlledPlace[] {
     if (!entry.name.endsWith('.yaml')) return [];
     const words = parse(readFileSync(path, 'utf8')) as Words;
     if (typeof words !== 'object' || words === null || !('roster' in words)) return [];
-    const { control, id, data } = words;
+    const { control, id, data, tokenFile } = words;
     if (typeof control !== 'string' || control === 'off') return [];
     return [{
       address: `http://${control}`,
+      configuration: path,
+      ...(typeof tokenFile === 'string' ? { tokenFile: resolve(folder, tokenFile) } : {}),
       ...(typeof id === 'string' ? { node: id } : {}),
       ...(typeof data === 'string' ? { data: resolve(folder, data) } : {}),
     }];

@@ -2,10 +2,11 @@
  * Runs a live node as a service of this process, until its actor has finished or it is told to shut down.
  *
  * It has no fault injector, and its folder records what it does. A client can also be asked to start or stop
- * a training. Actors get no such requests: each request begins a new life of the client with that purpose.
+ * a training. Actors get no operation for that: each request begins a new life of the client with that purpose.
  */
 import type { WorkDefinition } from '../actors/system.ts';
 import type { NodeSpecification } from '../host/node.ts';
+import type { OperationOutcome } from '../host/operations.ts';
 import type { ValueMap } from '../kernel/codec.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import type { NodeFolder } from '../node/storage/node-folder.ts';
@@ -169,6 +170,11 @@ export class NodeService {
     } catch (error) {
       throw refusalOf(error) ?? error;
     }
+  }
+
+  /** Gives an operation of the node's owner to the actor of the current life. */
+  async operate(name: string, input: ValueMap, signal: AbortSignal): Promise<OperationOutcome> {
+    return this.#life?.node.operate(name, input, [], signal) ?? { declined: 'nodeStopped' };
   }
 
   /** Begins the next life with the purpose of the current one. */

@@ -84,8 +84,10 @@ async function controlOf(
   ]);
   const { node, watcher, close } = watchMetrics({ ...shown, loaded, folder: data });
   watchers.push(watcher);
+  const { operations: definitions } = loaded.specification.role;
+  const operations = definitions && { definitions, operate: shown.service.operate.bind(shown.service) };
   try {
-    const server = await serveControl(node, { ...control, token, work: shown.work });
+    const server = await serveControl(node, { ...control, token, work: shown.work, operations });
     log.say('info', `status, health and metrics at ${server.address}`);
     return { address: server.address, close: () => server.close().finally(close) };
   } catch (error) {

@@ -47,7 +47,7 @@ export interface RoleParts<
     messages: P['fields']['messages']; observations: P['fields']['observations']; options: DataOf<P['fields']['options']> & DataOf<Options>;
     state: State; disk: Disk; known: Known; timer: Timer;
   },
-> extends Partial<Pick<RoleDefinition, 'about' | 'concludes' | 'tasks' | 'ticks' | 'adversaries' | 'acts' | 'ciphers'>> {
+> extends Partial<Pick<RoleDefinition, 'about' | 'concludes' | 'tasks' | 'ticks' | 'adversaries' | 'acts' | 'ciphers' | 'operations'>> {
   readonly protocol: P;
   /** Roles whose nodes it finds in `known`. */
   readonly knows?: readonly Known[];
@@ -72,7 +72,7 @@ type Handle = (node: RoleNode<RoleTypes>, event: AnyEvent, draft: Draft) => unkn
 
 const partNames = [
   'protocol', 'knows', 'options', 'state', 'disk', 'properties', 'start', 'on', 'timers', 'about', 'concludes', 'tasks', 'ticks',
-  'adversaries', 'acts', 'ciphers',
+  'adversaries', 'acts', 'ciphers', 'operations',
 ];
 
 /** Defines a role by its handlers. A role with states of its own writes a chart and calls `defineRole`. */
@@ -88,6 +88,7 @@ export function role<
     name, about, protocols: [protocol], knows, tasks, concludes, ticks, adversaries, machine: chartOf(name, parts),
     ...sectionOf(name, parts.options), ...byStanding(parts.properties),
     ...(parts.acts && { acts: parts.acts }), ...(parts.ciphers && { ciphers: parts.ciphers }),
+    ...(parts.operations && { operations: parts.operations }),
   });
 }
 

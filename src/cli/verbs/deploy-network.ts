@@ -5,7 +5,6 @@
  * It starts nothing and connects to no cluster. src/deploy has the contents of the files; existing keys in
  * DIR are kept.
  */
-import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { dataFileNames } from '../../scenario/data/data-files.ts';
 import { imageFolder } from '../../deploy/image.ts';
@@ -20,7 +19,9 @@ import { problemText } from '../../scenario/problems.ts';
 import { withDrawsNamed } from '../../scenario/write.ts';
 import { CommandRefused } from '../command-refused.ts';
 import type { DeployFlags, Surroundings } from '../surroundings.ts';
-import { imageOf, isOwnRepository, loadForDeployment, pathInImage, refuseForeignFolder, writeDeployment } from './deployment-folder.ts';
+import {
+  imageOf, isOwnRepository, keepSecretsOutOfGit, loadForDeployment, pathInImage, refuseForeignFolder, writeDeployment,
+} from './deployment-folder.ts';
 import { networkTarget } from './network-targets.ts';
 
 /** Writes the files of a live network, and the missing keys. */
@@ -40,6 +41,7 @@ export async function deployNetwork(scenarios: readonly string[], flags: DeployF
     memoryMib: mebibytesOf(flags.memory ?? '1Gi'),
     nodes: scenario.nodes,
     duties: registry.systems.flatMap(({ duties }) => duties ?? []),
+    operated: [...registry.roles.values()].filter(({ operations }) => operations !== undefined).map(({ name }) => name),
     scenarioText: withDrawsNamed(await textOf(file!), registry),
     overrides: [...flags.set, ...rolesIn(projectFolder, scenario, file!)],
     folder: flags.out,
@@ -47,8 +49,7 @@ export async function deployNetwork(scenarios: readonly string[], flags: DeployF
     needsData: dataFileNames(scenario, registry).length > 0,
   };
   const target = networkTarget(plan, flags);
-  mkdirSync(flags.out, { recursive: true });
-  writeFileSync(join(flags.out, '.gitignore'), '# Secrets stay out of every repository.\n*.pem\n*.token\n');
+  keepSecretsOutOfGit(flags.out);
   const keys = join(flags.out, 'keys');
   const files = target.files(keysOf(scenario, keys, surroundings));
   target.installKeys(keys);

@@ -48,6 +48,12 @@ export function refuseForeignFolder(folder: string): void {
   throw new CommandRefused(`${folder} holds something else (${names[0]}): name a folder of its own`);
 }
 
+/** Makes the folder, with a .gitignore. */
+export function keepSecretsOutOfGit(folder: string): void {
+  mkdirSync(folder, { recursive: true });
+  writeFileSync(join(folder, '.gitignore'), '# Secrets stay out of every repository.\n*.pem\n*.token\n*.wallet\n');
+}
+
 /** Whether the image is built from Orrery's own repository, and not from a project that has it as a dependency. */
 export function isOwnRepository(): boolean {
   try {

@@ -10,6 +10,7 @@ import { entryOf } from '../../deploy/image.ts';
 import { roleWithGaps } from '../../deploy/kubernetes-network.ts';
 import { kubernetesNetworkFiles, tooLargeForCluster } from '../../deploy/kubernetes-network-target.ts';
 import type { DeploymentFiles } from '../../deploy/kubernetes-target.ts';
+import { nodesOf } from '../../deploy/network-plan.ts';
 import type { NetworkPlan } from '../../deploy/network-plan.ts';
 import { dataFolderOf, nodePlaces, systemdFiles } from '../../deploy/systemd-target.ts';
 import { keyFileOf, makeTokenFile, tokenFile } from '../../service/key-files.ts';
@@ -72,23 +73,27 @@ function kubernetesTarget(plan: PlanWithoutKeys, { storage }: DeployFlags): Netw
   };
 }
 
-function systemdTarget(plan: PlanWithoutKeys, { host, out }: DeployFlags): NetworkTarget {
+function systemdTarget(plan: PlanWithoutKeys, { host, out, port: firstPort }: DeployFlags): NetworkTarget {
   const hosts = host.length === 0 ? ['127.0.0.1'] : host;
   const wrong = hosts.find((name) => !/^[a-z0-9](?:[a-z0-9.-]{0,251}[a-z0-9])?$/iu.test(name));
   if (wrong !== undefined) throw new CommandRefused(`--host ${wrong} is not a host name or an IPv4 address`);
   if (new Set(hosts).size < hosts.length) throw new CommandRefused('--host names a machine twice');
-  const places = nodePlaces({ nodes: plan.nodes, hosts });
+  const places = nodePlaces({ nodes: plan.nodes, hosts, firstPort });
   // A node's control server has the port after its own.
   const last = Math.max(...[...places.values()].map(({ port }) => port + 1));
   if (last > 65_535) throw new CommandRefused(`${places.size} nodes need more ports than there are: add machines with --host`);
   const folders = { projectFolder: process.cwd(), wholeFolder: resolve(out), entry: entryOf(plan.isCheckout) };
   return {
-    files: (publicKeys) => systemdFiles({ ...plan, ...folders, hosts, publicKeys }),
+    files: (publicKeys) => systemdFiles({ ...plan, ...folders, hosts, firstPort, publicKeys }),
     installKeys(keys) {
       for (const [id, place] of places) {
         const folder = join(out, dataFolderOf(id, place));
         mkdirSync(folder, { recursive: true });
         copyFileSync(join(keys, keyFileOf(id)), join(folder, 'identity.pem'));
+      }
+      for (const machine of new Set(nodesOf(plan.operated ?? [], plan.nodes).map((id) => places.get(id)!.host))) {
+        makeTokenFile(keys);
+        copyFileSync(join(keys, tokenFile), join(out, machine, tokenFile));
       }
     },
   };

@@ -4,14 +4,13 @@
  *
  * Nodes that do not answer are listed on standard error, and the exit code is then that of a failure.
  */
-import http from 'node:http';
-import https from 'node:https';
 import * as Option from 'effect/Option';
 import * as Schema from 'effect/Schema';
 import { counted, printable, printableJson } from '../../kernel/plain-words.ts';
 import { parseNodeId } from '../../kernel/ids.ts';
 import { readControlAddresses } from '../../service/control-addresses.ts';
 import type { ControlledPlace } from '../../service/control-addresses.ts';
+import { askControl } from '../../service/control-client.ts';
 import { endOfNode } from '../../run/live/ended-node.ts';
 import { readToken } from '../../service/secret-file.ts';
 import { problemText } from '../../scenario/problems.ts';
@@ -65,7 +64,7 @@ async function answerOf({ address, node, data }: ControlledPlace, token: string 
   const who = node === undefined ? address : `${node} at ${address}`;
   const none = (words: string): Answer => ({ kind: 'none', words: `${who} ${words}` });
   try {
-    const { code, text } = await textAt(new URL('/v1/status', address), token);
+    const { code, text } = await askControl(new URL('/v1/status', address), { token, timeoutMs: answerTimeoutMs });
     if (code === 401) return none('requires a token: give its file with --token-file');
     const decoded = Schema.decodeUnknownOption(statusSchema)(JSON.parse(text));
     return Option.match(decoded, { onNone: () => none(notOrrery), onSome: (said): Answer => ({ kind: 'status', status: said }) });
@@ -79,26 +78,6 @@ async function answerOf({ address, node, data }: ControlledPlace, token: string 
 }
 
 const notOrrery = 'answers, but is not an Orrery node';
-
-/** Maximum size of an answer; those of nodes are far shorter. */
-const answerBytesMax = 1_048_576;
-
-/** Uses node:http, because `fetch` refuses ports that browsers block, such as 6000. */
-function textAt(url: URL, token: string | undefined): Promise<{ readonly code: number | undefined; readonly text: string }> {
-  const headers: Record<string, string> = token === undefined ? {} : { authorization: `Bearer ${token}` };
-  return new Promise((done, failed) => {
-    const request = (url.protocol === 'https:' ? https : http).get(url, { headers, agent: false }, (response) => {
-      let text = '';
-      response.setEncoding('utf8').on('data', (part: string) => {
-        text += part;
-        if (text.length > answerBytesMax) request.destroy(new SyntaxError('the response is too large'));
-      });
-      response.on('end', () => done({ code: response.statusCode, text })).on('error', failed);
-    });
-    const late = setTimeout(() => request.destroy(new Error(`no response within ${answerTimeoutMs / 1_000} s`)), answerTimeoutMs);
-    request.on('error', failed).on('close', () => clearTimeout(late));
-  });
-}
 
 /** `client-00  client  finished` */
 function endLine({ node, role, phase, words }: EndedNode): string {

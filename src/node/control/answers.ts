@@ -15,6 +15,9 @@ const Check = Schema.Struct({
 export const healthSchema = Schema.Struct({ checks: Schema.Array(Check) });
 export type Health = (typeof healthSchema)['Type'];
 
+/** The name of an operation follows it. */
+export const operationsPath = '/v1/operations/';
+
 export const phases = ['starting', 'living', 'resting', 'ended'] as const;
 
 export const statusSchema = Schema.Struct({

@@ -7,9 +7,11 @@ import * as HttpApiMiddleware from 'effect/http-api/HttpApiMiddleware';
 import * as HttpApiSchema from 'effect/http-api/HttpApiSchema';
 import * as HttpApiSecurity from 'effect/http-api/HttpApiSecurity';
 import * as OpenApi from 'effect/http-api/OpenApi';
+import type { OperationDefinitions } from '../../actors/define.ts';
 import type { WorkDefinition } from '../../actors/system.ts';
 import { capitalized } from '../../kernel/plain-words.ts';
 import { healthSchema, peersSchema, statusSchema, workSchema } from './answers.ts';
+import { operationPaths } from './operation-requests.ts';
 
 /** The error response when a health check fails; it lists all checks. */
 export class Unwell extends Schema.TaggedError<Unwell>()('Unwell', healthSchema.fields, { httpApiStatus: 503 }) {}
@@ -75,4 +77,7 @@ export function controlApiOf(work: WorkDefinition) {
 }
 
 /** OpenAPI's description of the API, version 3.1. */
-export const controlDescription = (work: WorkDefinition): OpenApi.OpenAPISpec => OpenApi.fromApi(controlApiOf(work));
+export function controlDescription(work: WorkDefinition, operations: OperationDefinitions = {}): OpenApi.OpenAPISpec {
+  const description = OpenApi.fromApi(controlApiOf(work));
+  return { ...description, paths: { ...description.paths, ...operationPaths(operations) as OpenApi.OpenAPISpec['paths'] } };
+}

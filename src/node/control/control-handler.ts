@@ -6,6 +6,7 @@ import * as Redacted from 'effect/Redacted';
 import * as HttpRouter from 'effect/http/HttpRouter';
 import * as HttpServer from 'effect/http/HttpServer';
 import * as HttpApiBuilder from 'effect/http-api/HttpApiBuilder';
+import type { OperationDefinitions } from '../../actors/define.ts';
 import type { WorkDefinition } from '../../actors/system.ts';
 import { workAnswer } from './answers.ts';
 import type { ControlledNode, Health } from './answers.ts';
@@ -25,19 +26,16 @@ export interface Guarding {
 
 const digestOf = (text: string): Buffer => createHash('sha256').update(text).digest();
 
-/**
- * Accepts requests that carry the token. It compares digests, which have equal lengths, so that the
- * comparison reveals nothing about the token.
- */
-function tokenCheck(token: string | undefined): (shown: Redacted.Redacted) => Effect.Effect<void, Unauthorized> {
-  if (token === undefined) {
-    const message = 'this node has no token, and without one it refuses this request: start it with --token-file';
-    return () => Effect.fail(new Unauthorized({ message }));
-  }
-  const right = digestOf(token);
-  const refusal = Effect.fail(new Unauthorized({ message: "send this node's token: Authorization: Bearer TOKEN" }));
-  return (shown) => (timingSafeEqual(digestOf(Redacted.value(shown)), right) ? Effect.void : refusal);
+/** Why a request with the token `shown` is refused. Digests have equal lengths, so their comparison reveals nothing about the token. */
+export function tokenRefusal(token: string | undefined, shown: string): string | undefined {
+  if (token === undefined) return 'this node has no token, and without one it refuses this request: start it with --token-file';
+  return timingSafeEqual(digestOf(shown), digestOf(token)) ? undefined : "send this node's token: Authorization: Bearer TOKEN";
 }
+
+const tokenCheck = (token: string | undefined) => (shown: Redacted.Redacted): Effect.Effect<void, Unauthorized> => {
+  const message = tokenRefusal(token, Redacted.value(shown));
+  return message === undefined ? Effect.void : Effect.fail(new Unauthorized({ message }));
+};
 
 const orUnwell = (health: Health): Effect.Effect<Health, Unwell> =>
   health.checks.every(({ passes }) => passes) ? Effect.succeed(health) : Effect.fail(new Unwell(health));
@@ -46,7 +44,9 @@ const orNotPossible = (refusal: string | undefined): Effect.Effect<void, NotPoss
   refusal === undefined ? Effect.void : Effect.fail(new NotPossible({ message: refusal }));
 
 /** Creates the request handler. Handlers are matched to the API's groups and endpoints by name. */
-export function controlHandler(node: ControlledNode, work: WorkDefinition, { token, guardsReading }: Guarding): ControlHandler {
+export function controlHandler(
+  node: ControlledNode, work: WorkDefinition, { token, guardsReading }: Guarding, operations?: OperationDefinitions,
+): ControlHandler {
   const controlApi = controlApiOf(work);
   const standing = () => workAnswer(work, node.work());
   const check = tokenCheck(token);
@@ -62,7 +62,7 @@ export function controlHandler(node: ControlledNode, work: WorkDefinition, { tok
     .handle('status', () => Effect.sync(() => node.status()))
     .handle('peers', () => Effect.sync(() => node.peers()))
     .handle('work', () => Effect.sync(standing))
-    .handle('description', () => Effect.sync(() => ({ ...controlDescription(work) }) as never)));
+    .handle('description', () => Effect.sync(() => ({ ...controlDescription(work, operations) }) as never)));
   const changing = HttpApiBuilder.group(controlApi, 'changing', (handlers) => handlers
     .handle('startWork', () => Effect.suspend(() => Effect.as(orNotPossible(node.startWork()), standing())))
     .handle('stopWork', () => Effect.suspend(() => Effect.as(orNotPossible(node.stopWork()), standing()))));

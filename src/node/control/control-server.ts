@@ -1,16 +1,20 @@
 /**
  * Serves the control API of a live node over HTTP.
  *
- * No request has a body, so none is read. On loopback the server answers only requests whose Host names this
+ * Only operations have a body. On loopback the server answers only requests whose Host names this
  * machine: a web page that uses DNS rebinding sends its own host name.
  */
 import { createServer } from 'node:http';
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { WorkDefinition } from '../../actors/system.ts';
+import { valueToJson } from '../../platform/json-value.ts';
+import { operationsPath } from './answers.ts';
 import type { ControlledNode } from './answers.ts';
-import { controlHandler } from './control-handler.ts';
+import { controlHandler, tokenRefusal } from './control-handler.ts';
 import { isAskedByLoopbackName, isLoopback } from './loopback.ts';
+import { answerOperation } from './operation-requests.ts';
+import type { OperationAnswer, ServedOperations } from './operation-requests.ts';
 
 export interface ControlOptions {
   readonly host: string;
@@ -19,6 +23,8 @@ export interface ControlOptions {
   readonly token: string | undefined;
   /** The work that the node's network can do. */
   readonly work: WorkDefinition;
+  /** Those of the node's role, if it has any. */
+  readonly operations?: ServedOperations | undefined;
 }
 
 export interface ControlServer {
@@ -34,11 +40,17 @@ const connectionsMax = 64;
 const requestTimeoutMs = 10_000;
 
 /** Starts the server. Rejects with the system's error where it cannot listen. */
-export async function serveControl(node: ControlledNode, { host, port, token, work }: ControlOptions): Promise<ControlServer> {
+export async function serveControl(node: ControlledNode, options: ControlOptions): Promise<ControlServer> {
+  const { host, port, token, work, operations } = options;
   const isOpen = !isLoopback(host);
-  const { handler, dispose } = controlHandler(node, work, { token, guardsReading: isOpen });
+  const { handler, dispose } = controlHandler(node, work, { token, guardsReading: isOpen }, operations?.definitions);
   const server = createServer({ requestTimeout: requestTimeoutMs, headersTimeout: requestTimeoutMs }, (request, response) => {
     if (!isOpen && !isAskedByLoopbackName(request)) return refuse(response, 421, 'This server answers at 127.0.0.1 and localhost alone.');
+    if (operations !== undefined && request.url?.startsWith(operationsPath) === true) {
+      const [, shown = ''] = /^Bearer (.*)$/iu.exec(request.headers.authorization ?? '') ?? [];
+      const unauthorized = (changes: boolean): string | undefined => (changes || isOpen ? tokenRefusal(token, shown) : undefined);
+      return void send(response, answerOperation(request, request.url.slice(operationsPath.length), operations, unauthorized));
+    }
     if (hasBody(request)) return refuse(response, 413, 'Requests must not have a body.');
     void answer(request, response, handler);
   });
@@ -74,6 +86,17 @@ const hasBody = ({ headers }: IncomingMessage): boolean =>
 function refuse(response: ServerResponse, status: number, message: string): void {
   response.writeHead(status, { 'Content-Type': 'application/json', Connection: 'close' });
   response.end(JSON.stringify({ message }));
+}
+
+/** The connection closes after a refusal, which may have left a body unread. */
+async function send(response: ServerResponse, answered: Promise<OperationAnswer>): Promise<void> {
+  try {
+    const { status, body } = await answered;
+    const headers = { 'Content-Type': 'application/json', 'Cache-Control': 'no-store', 'X-Content-Type-Options': 'nosniff' };
+    response.writeHead(status, status === 200 ? headers : { ...headers, Connection: 'close' }).end(valueToJson(body));
+  } catch {
+    response.destroy(); // The client went away in the middle of its body.
+  }
 }
 
 async function answer(request: IncomingMessage, response: ServerResponse, handler: (request: Request) => Promise<Response>): Promise<void> {
