@@ -1,0 +1,80 @@
+/** Double votes and downtime. Slashed stake is burned, so an offender gains nothing by reporting itself. */
+import { areConflicting, isWellFormed, leaderOf } from '../simplex/votes.ts';
+import type { Evidence, Member } from '../simplex/votes.ts';
+import { least, minus, plus, shareOf, sumOf } from './amounts.ts';
+import type { Draft, Refusal } from './draft.ts';
+import { ranking, reviewCandidate } from './elections.ts';
+import { chainKey, ownerKey, stakeKey, validatorKey } from './entries.ts';
+import type { Offence } from './events.ts';
+import { moveReputation } from './reputation.ts';
+import { setBonded, stakeOf } from './stakes.ts';
+
+/** Takes a share of the stake that voted with `power`: from bonded stake first, then from unbonding stake, newest first. */
+function slash(draft: Draft, { account, node, power }: Member, offence: Offence, epoch: number, view: number): void {
+  const { stakePerPower, doubleVoteSlashBps, downtimeSlashBps } = draft.parameters;
+  const held = stakeOf(draft, account);
+  const stake = shareOf(stakePerPower, power, 1);
+  const rateBps = offence === 'doubleVote' ? doubleVoteSlashBps : downtimeSlashBps;
+  const unbonding = sumOf(held.unbonding.map((one) => one.amount));
+  const amount = least(shareOf(stake, rateBps), plus(held.bonded, unbonding));
+  const ofBonded = least(amount, held.bonded);
+  let rest = minus(amount, ofBonded);
+  const left = held.unbonding.toReversed().map((one) => {
+    const taken = least(rest, one.amount);
+    rest = minus(rest, taken);
+    return { ...one, amount: minus(one.amount, taken), slashed: plus(one.slashed, taken) };
+  });
+  draft.emit('validator-slashed', { account, node, offence, epoch, view, stake, rateBps, bonded: held.bonded, unbonding, amount });
+  draft.set(stakeKey(account), { ...held, unbonding: left.toReversed() });
+  if (ofBonded !== 0) setBonded(draft, account, minus(held.bonded, ofBonded));
+  draft.addTo('burned', amount);
+  moveReputation(draft, account, -1, amount);
+  reviewCandidate(draft, account);
+}
+
+export function punishDoubleVote(draft: Draft, { key, first, second }: Evidence): Refusal {
+  if (!isWellFormed(first.ballot) || !isWellFormed(second.ballot)) return 'malformedBallot';
+  if (!areConflicting(first.ballot, second.ballot)) return 'noConflict';
+  const account = draft.get(ownerKey(key));
+  if (account === undefined) return 'unknownKey';
+  const validator = draft.need(validatorKey(account));
+  if (validator.isTombstoned) return 'alreadySlashed';
+  const { epoch, view } = first.ballot;
+  if (epoch < draft.need(chainKey).oldestEpoch) return 'evidenceExpired';
+  const term = validator.terms.find(({ from, to }) => from <= epoch && epoch <= (to ?? draft.parent.set.epoch));
+  if (term === undefined) return 'notInEpoch';
+  draft.set(validatorKey(account), { ...validator, isTombstoned: true });
+  slash(draft, { account, node: validator.node, key, power: term.power }, 'doubleVote', epoch, view);
+  return undefined;
+}
+
+function noteTurn(draft: Draft, member: Member, view: number, turn: 'x' | '.'): void {
+  const { account, node } = member;
+  const { downtimeWindowTurns, downtimeMissesMax, setSizeMin, jailBlocks } = draft.parameters;
+  const validator = draft.need(validatorKey(account));
+  if (validator.isTombstoned || validator.jailedUntil !== null) return;
+  const turns = (validator.turns + turn).slice(-downtimeWindowTurns).replace(/^\.+/u, '');
+  const isDown = turn === 'x' && turns.replaceAll('.', '').length > downtimeMissesMax;
+  if (isDown && ranking(draft).filter((other) => other !== account).length >= setSizeMin) {
+    const until = draft.height + jailBlocks;
+    draft.set(validatorKey(account), { ...validator, turns: '', jailedUntil: until });
+    slash(draft, member, 'downtime', draft.parent.set.epoch, view);
+    draft.emit('validator-jailed', { account, node, until });
+  } else if (turns !== validator.turns) {
+    draft.set(validatorKey(account), { ...validator, turns });
+  }
+}
+
+/**
+ * A certificate holds only the fastest quorum, so downtime is judged by the views that a block skips. One block charges a leader with
+ * one miss at most: a long gap is an outage of the network, and the work stays bounded.
+ */
+export function judgeTurns(draft: Draft, view: number): void {
+  const { header, set } = draft.parent;
+  const first = Math.max(header.epoch === set.epoch ? header.view + 1 : 1, view - set.members.length);
+  const missed = new Map<number, number>();
+  for (let skipped = first; skipped < view; skipped += 1) missed.set(leaderOf(set, skipped), skipped);
+  const proposer = leaderOf(set, view);
+  for (const [leader, skipped] of missed) if (leader !== proposer) noteTurn(draft, set.members[leader]!, skipped, 'x');
+  noteTurn(draft, set.members[proposer]!, view, '.');
+}
