@@ -4,6 +4,7 @@
  * Each sender has a queue in nonce order. Queues are sorted by account and kept in pages, and a page knows its best price and its
  * first victim. So a change copies one queue, one page and the list of pages. A price is a fee per byte.
  */
+import { equalBytes } from '../../kernel/bytes.ts';
 import { toBigInt } from '../../kernel/integers.ts';
 import type { Unsigned } from '../../kernel/integers.ts';
 import { transactionId, transactionSize } from '../ledger/transactions.ts';
@@ -87,9 +88,10 @@ function withQueue(pool: Mempool, account: string, nonce: number, entries: reado
 
 const entriesFrom = (pool: Mempool, account: string): readonly Entry[] => placeOf(pool, account).queue?.entries ?? [];
 
+/** Also compares the signature, which an id leaves out, so a transaction that the pool holds needs no second verification. */
 export function holds(pool: Mempool, transaction: Transaction): boolean {
   const entry = entriesFrom(pool, transaction.from).find((held) => held.transaction.nonce === transaction.nonce);
-  return entry !== undefined && entry.id === transactionId(transaction);
+  return entry !== undefined && entry.id === transactionId(transaction) && equalBytes(entry.transaction.signature, transaction.signature);
 }
 
 /** Drops the transactions whose nonces these accounts have used. */
