@@ -1,7 +1,8 @@
 /** The systems that ship. The framework is handed this list, and works with any other, the empty one included. */
+import { chain } from './chain/system.ts';
 import { gossip } from './gossip/system.ts';
 import { learning } from './learning/system.ts';
 import { peers } from './peers/system.ts';
 import type { SystemDefinition } from './system.ts';
 
-export const systems: readonly SystemDefinition[] = [learning, gossip, peers];
+export const systems: readonly SystemDefinition[] = [learning, gossip, peers, chain];

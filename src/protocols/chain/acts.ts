@@ -17,9 +17,9 @@ import type { NodeId } from '../../kernel/ids.ts';
 import type { Handle } from '../../kernel/vault.ts';
 import { acceptanceOf } from '../acceptance.ts';
 import { digestOf } from '../ledger/blocks.ts';
-import type { Header, Ledger } from '../ledger/blocks.ts';
+import type { Executed, Header, LedgerEvent } from '../ledger/blocks.ts';
 import { unbondingBlocksOf } from '../ledger/execution.ts';
-import { genesisOf } from '../ledger/genesis.ts';
+import { genesisEventsOf, genesisOf } from '../ledger/genesis.ts';
 import type { GenesisPlan } from '../ledger/genesis.ts';
 import { entriesOf } from '../ledger/state-tree.ts';
 import { schemeOf } from '../simplex/signatures.ts';
@@ -49,19 +49,20 @@ export function publicKeyOf(vault: ActContext, signatures: SchemeName, name: str
   return toHex(schemeOf(vault.primitives, use === 'vote' ? signatures : 'ed25519').publicKey(secretOf(vault, name, use)));
 }
 
-const geneses = new WeakMap<Primitives, { readonly plan: Digest; readonly genesis: Ledger }>();
+const geneses = new WeakMap<Primitives, Executed & { readonly plan: Digest }>();
 
 /** All simulated nodes have one genesis, so the last one is kept. */
-function genesisIn(vault: ActContext, plan: GenesisPlan): Ledger {
+function genesisIn(vault: ActContext, plan: GenesisPlan): Executed {
   const [digest, known] = [digestOf('plan', plan), geneses.get(vault.primitives)];
-  if (known?.plan === digest) return known.genesis;
+  if (known?.plan === digest) return known;
   const keyOf = (use: KeyUse) => (name: string): string => {
     const key = vault.primitives.isDeployed === true ? plan.keys[name]?.[use] : publicKeyOf(vault, plan.signatures, name, use);
     if (key === undefined) throw new ActRefused('genesisLacksKey');
     return key;
   };
-  const genesis = genesisOf(plan, { account: keyOf('account'), vote: keyOf('vote') });
-  geneses.set(vault.primitives, { plan: digest, genesis });
+  const keys = { account: keyOf('account'), vote: keyOf('vote') };
+  const genesis = { ...genesisOf(plan, keys), events: genesisEventsOf(plan, keys), plan: digest };
+  geneses.set(vault.primitives, genesis);
   return genesis;
 }
 
@@ -73,10 +74,10 @@ export function trustIn(vault: ActContext, copy: OfCopy): Trust & { readonly sch
   return { ...trust, scheme: schemeOf(vault.primitives, trust.signatures) };
 }
 
-/** `account` is the node's own. `entries` is the genesis state, if it was asked for. */
+/** `account` is the node's own. `entries` and `events` describe the genesis state, if it was asked for. */
 export type Opened = {
   readonly chain: Digest; readonly header: Header; readonly set: ValidatorSet; readonly unbondingBlocks: number; readonly account: string;
-  readonly entries: readonly (readonly [string, Value])[];
+  readonly entries: readonly (readonly [string, Value])[]; readonly events: readonly LedgerEvent[];
 };
 
 /** The first act of each incarnation. The node then trusts the validators of the genesis. */
@@ -90,7 +91,7 @@ export const openChain = defineAct(
     vault.put(handleOf(input, 'trust'), { chain, signatures, set }, 'memory');
     return {
       chain, header, set, unbondingBlocks: unbondingBlocksOf(genesis), account: publicKeyOf(vault, signatures, self, 'account'),
-      entries: input.withState ? entriesOf(genesis.state) : [],
+      entries: input.withState ? entriesOf(genesis.state) : [], events: input.withState ? genesis.events : [],
     };
   },
 );
@@ -112,7 +113,7 @@ export function blobReader<Decoded>(schema: Schema.Struct<Schema.Struct.Fields>)
   };
 }
 
-const readHead = blobReader<Head>(HeadSchema);
+export const readHead = blobReader<Head>(HeadSchema);
 
 /** The set after `head`. Handovers that the trusted set has left behind are skipped. Throws `ActRefused`. */
 export function setAfter(vault: ActContext, copy: OfCopy, trusted: ValidatorSet, handovers: readonly BlobRef[], head: Head): ValidatorSet {

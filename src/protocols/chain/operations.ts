@@ -7,7 +7,7 @@ import { TransactionSchema } from '../ledger/transactions.ts';
 import type { SchemeName } from '../simplex/signatures.ts';
 import type { Certificate, Digest } from '../simplex/votes.ts';
 import { CheckpointSchema } from './heads.ts';
-import type { Checkpoint } from './heads.ts';
+import type { Checkpoint, Head } from './heads.ts';
 import { StateKeySchema } from './messages.ts';
 import type { ProofGiven } from './messages.ts';
 
@@ -20,6 +20,10 @@ export const chainOperations = {
   'chain.prove': {
     about: 'An entry of the newest final state, with its proof. Declined as `noFinalBlock` at the genesis.', changes: false,
     input: Schema.Struct({ key: StateKeySchema }),
+  },
+  'chain.handover': {
+    about: 'The head that ends an epoch, with the next validators. Declined as `notFinal` or `pruned`.', changes: false,
+    input: Schema.Struct({ epoch: CountSchema }),
   },
   'chain.checkpoint': { about: 'The newest final block, and the validators after it.', changes: false, input: Schema.Struct({}) },
   'chain.submit': {
@@ -51,6 +55,7 @@ export type OperationResults = {
   /** A block has no certificate of its own where a descendant made it final. */
   readonly 'chain.block': { readonly block: Block; readonly certificate: Certificate | null };
   readonly 'chain.prove': Omit<ProofGiven, 'kind'>;
+  readonly 'chain.handover': Head;
   readonly 'chain.checkpoint': Checkpoint;
   readonly 'chain.submit': { readonly id: Digest };
   readonly 'chain.trust': { readonly height: number };

@@ -1,0 +1,203 @@
+/**
+ * The role `validator`: it votes by the rules of Simplex, executes and stores the final blocks, and serves other nodes.
+ *
+ * The chart is `opening → restoring → running`. Many views are open at once, so their stages are data (validator/context). A handler
+ * only notes what has arrived; `advance` then does all that has become possible.
+ */
+import type { AnyStateMachine } from 'xstate';
+import type { Value, ValueMap } from '../../kernel/codec.ts';
+import type { HostEvent, Stamp, StartInput } from '../../kernel/contract.ts';
+import type { NodeId } from '../../kernel/ids.ts';
+import { vaultRecord } from '../../kernel/vault.ts';
+import { openChain, trustSet } from '../../protocols/chain/acts.ts';
+import type { Opened } from '../../protocols/chain/acts.ts';
+import type { ChainMessage } from '../../protocols/chain/messages.ts';
+import { chainOperations } from '../../protocols/chain/operations.ts';
+import { chainOptionsOf } from '../../protocols/chain/options.ts';
+import { chainProtocol } from '../../protocols/chain/protocol.ts';
+import { validatorActs } from '../../protocols/chain/validator-acts.ts';
+import { openLog, voteLogActs } from '../../protocols/chain/vote-log.ts';
+import type { OpenedLog } from '../../protocols/chain/vote-log.ts';
+import { genesisPlanOf } from '../../protocols/ledger/genesis.ts';
+import { ledgerProtocol } from '../../protocols/ledger/protocol.ts';
+import type { SimplexMessage } from '../../protocols/simplex/messages.ts';
+import { simplexOptionsOf } from '../../protocols/simplex/options.ts';
+import { simplexProtocol } from '../../protocols/simplex/protocol.ts';
+import { act, decline, defineRole, reject, roleSetup, vault } from '../define.ts';
+import type { IssuedCommand, RoleAction, RoleDefinition } from '../define.ts';
+import { archiveContinuations, repeatFailedSaves, saveEnded } from './validator/archive.ts';
+import type { ByNode, ValidatorContext } from './validator/context.ts';
+import { advanceTip, halt } from './validator/finality.ts';
+import { finishGreeting, greetingContinuations } from './validator/greeting.ts';
+import { operate, operationContinuations } from './validator/operations.ts';
+import { giveBlock, takeBlock } from './validator/pending-blocks.ts';
+import { chainRecord, firstContext, foreignRecords, isRestored, restore, restoringContinuations } from './validator/restoring.ts';
+import type { Opening } from './validator/restoring.ts';
+import { giveCheckpoint, giveHead, giveHistory, giveProof, servingContinuations, takeTransaction } from './validator/serving.ts';
+import { Step, timerEvent } from './validator/step.ts';
+import {
+  advanceSync, mayCommit, syncingContinuations, syncTicked, takeBlocks, takeCheckpoint, takeHead, takeSnapshot, takeStatus,
+} from './validator/syncing.ts';
+import { advanceView, proposalTimedOut, takeProposal, viewContinuations, viewTimedOut } from './validator/views.ts';
+import { giveCertificates, signCastVotes, takeAccusation, takeCertificate, takeVote, votingContinuations } from './validator/voting.ts';
+
+type Context = Opening | ValidatorContext;
+type AnyEvent = Stamp & { readonly type: string };
+type Happened<Type extends HostEvent['type']> = Extract<HostEvent, { type: Type }>;
+type Received = SimplexMessage | ChainMessage;
+type Takers = { readonly [Message in Received as Message['kind']]?: (step: Step, from: NodeId, message: Message) => void };
+
+const fromAnyNode: Takers = {
+  HeadWanted: giveHead, ProofWanted: giveProof, CheckpointWanted: giveCheckpoint,
+  TransactionSubmitted: (step, from, { transaction }) => takeTransaction(step, { by: 'client', from }, transaction),
+};
+
+const fromValidators: Takers = {
+  BlockProposed: takeProposal, VoteCast: takeVote, Certified: takeCertificate, CertificatesWanted: giveCertificates,
+  BlockWanted: giveBlock, BlockFound: takeBlock, Accused: takeAccusation,
+  ChainStatus: takeStatus, HistoryWanted: giveHistory, BlocksGiven: takeBlocks, SnapshotGiven: takeSnapshot, HeadGiven: takeHead,
+  CheckpointGiven: takeCheckpoint,
+  TransactionPassed: (step, from, { transaction }) => takeTransaction(step, { by: 'validator', from }, transaction),
+};
+
+/** Only these enable anything by themselves. All other messages take effect with an answer of the vault, or not at all. */
+const advancing = new Set(['BlockFound', 'ChainStatus', 'CheckpointGiven']);
+
+const continuations = new Map([
+  votingContinuations, viewContinuations, greetingContinuations, archiveContinuations, servingContinuations, syncingContinuations,
+  restoringContinuations, operationContinuations,
+].flat().map((continuation) => [continuation.name, continuation]));
+
+function advance(step: Step): void {
+  if (!isRestored(step.context)) return;
+  if (mayCommit(step)) advanceTip(step);
+  advanceSync(step);
+  finishGreeting(step);
+  advanceView(step);
+  signCastVotes(step);
+}
+
+function ticked(step: Step): void {
+  const { context } = step;
+  const keeping = <Item>(table: ByNode<Item>, until: (item: Item) => number): ByNode<Item> =>
+    Object.fromEntries(Object.entries(table).filter(([, item]) => until(item) > context.tick));
+  context.tick += 1;
+  context.spent = {};
+  context.asked = [];
+  context.isDiskFailing = false;
+  context.muted = keeping(context.muted, (tick) => tick);
+  context.followers = keeping(context.followers, ({ untilTick }) => untilTick);
+  repeatFailedSaves(step);
+  syncTicked(step);
+  step.arm('tick', context.profile.options.statusEvery);
+}
+
+function vaultAnswered(step: Step, event: Happened<'vaultDone' | 'vaultRefused'>): void {
+  if (event.ticket === null) return;
+  const [name, about] = event.ticket as [string, never];
+  const { done, refused } = continuations.get(name)!;
+  if (event.type === 'vaultDone') done(step, about, event.results);
+  else refused?.(step, about, event.reason);
+}
+
+type Transition = { readonly actions: RoleAction<Context, AnyEvent> };
+
+function handling<Event>(handle: (step: Step, event: Event) => void, advances: boolean = true): Transition {
+  const actions = act<Context, AnyEvent>(({ context, event }) => {
+    const step = new Step(context as ValidatorContext, event.dice);
+    handle(step, event as Event);
+    if (advances) advance(step);
+    return { wholeContext: step.context, commands: step.commands as IssuedCommand[] };
+  });
+  return { actions };
+}
+
+const messageTransitions = Object.entries({ ...fromAnyNode, ...fromValidators }).map(([kind, take]) => {
+  const isOpen = kind in fromAnyNode;
+  return [kind, handling((step, { from, message }: { from: NodeId; message: never }) => {
+    if (step.context.muted[from] !== undefined) step.reject('muted', from);
+    else if (isOpen || from.startsWith('validator-')) take(step, from, message);
+    else step.reject('notAValidator', from);
+  }, advancing.has(kind))] as const;
+});
+
+const onVault = { vaultDone: handling(vaultAnswered), vaultRefused: handling(vaultAnswered) };
+
+const running = {
+  ...Object.fromEntries(messageTransitions),
+  ...onVault,
+  saved: handling((step, { ticket }: Happened<'saved'>) => saveEnded(step, ticket, 'saved')),
+  saveFailed: handling((step, { ticket }: Happened<'saveFailed'>) => saveEnded(step, ticket, 'failed')),
+  operation: handling((step, { id, name, input }: Happened<'operation'>) => operate(step, id, name, input)),
+  [timerEvent('proposal')]: handling(proposalTimedOut),
+  [timerEvent('view')]: handling(viewTimedOut),
+  [timerEvent('emptyBlock')]: handling((step) => void (step.context.hasWaited = true)),
+  [timerEvent('tick')]: handling(ticked),
+};
+
+function openingContext({ self, config }: StartInput): Opening {
+  const peers = (config['known'] as ByNode<readonly NodeId[]>)['validator']!.filter((node) => node !== self);
+  const [plan, simplex, options] = [genesisPlanOf(config), simplexOptionsOf(config), chainOptionsOf(config)];
+  return { self, peers, plan, simplex, options, records: {}, hasRun: false };
+}
+
+const noteRecords = act<Context, AnyEvent>(({ event }) => {
+  const { records, damaged } = event as AnyEvent & Happened<'restored'>;
+  const hasRun = Object.keys(records).length > 0 || damaged.includes(chainRecord) || damaged.includes(vaultRecord);
+  return { context: { records, hasRun } };
+});
+
+const open = act<Context, AnyEvent>(({ context }) => {
+  const { self, plan, hasRun } = context as Opening;
+  return { commands: [vault(null, openChain.call({ self, plan, withState: true }), openLog.call({ self, hasRun }))] };
+});
+
+const beginRestoring = act<Context, AnyEvent>(({ context, event }) => {
+  const [opened, log] = (event as AnyEvent & { results: readonly Value[] }).results as [Opened, OpenedLog];
+  const step = new Step(firstContext(context as Opening, opened, log), event.dice);
+  const foreign = foreignRecords(context as Opening, opened.chain);
+  if (!(context as Opening).hasRun) for (const { kind, data } of opened.events) step.observe(kind, { ...data, height: 0 });
+  if (foreign === undefined) restore(step);
+  else halt(step, foreign);
+  advance(step);
+  return { wholeContext: step.context, commands: step.commands as IssuedCommand[] };
+});
+
+const declining = (reason: string): Transition =>
+  ({ actions: act<Context, AnyEvent>(({ event }) => ({ commands: [decline((event as AnyEvent & { id: string }).id, reason)] })) });
+
+const noteRefusal = act<Context, AnyEvent>(({ event }) => ({ commands: [reject((event as AnyEvent & ValueMap)['reason'] as string)] }));
+
+function validatorChart(): AnyStateMachine {
+  return roleSetup<Context, AnyEvent>().createMachine({
+    id: 'validator',
+    context: ({ input }) => openingContext(input),
+    initial: 'opening',
+    states: {
+      opening: {
+        on: {
+          restored: { actions: [noteRecords, open] },
+          vaultDone: { target: 'restoring', actions: beginRestoring },
+          vaultRefused: { target: 'withoutVault', actions: noteRefusal },
+        },
+      },
+      withoutVault: { after: { 1000: { target: 'opening', actions: open } }, on: { operation: declining('starting') } },
+      restoring: {
+        on: { ...onVault, operation: declining('recordsOfAnotherChain') },
+        always: { guard: ({ context }) => isRestored(context as ValidatorContext), target: 'running' },
+      },
+      running: { on: running },
+    },
+  });
+}
+
+export const validator: RoleDefinition = defineRole({
+  name: 'validator',
+  about: 'Proposes blocks and votes on them, keeps the ledger, and proves its entries.',
+  machine: validatorChart(),
+  protocols: [simplexProtocol, chainProtocol, ledgerProtocol],
+  knows: ['validator', 'light-client', 'sponsor', 'contributor'],
+  tasks: [],
+  acts: [openChain, trustSet, ...voteLogActs, ...validatorActs],
+  operations: chainOperations,
+});

@@ -1,0 +1,71 @@
+/**
+ * When a validator may sign. After each start it first catches up with a quorum, and lets its vault compare the votes that peers hold
+ * of it with its log. A validator whose log is lost or old counts as faulty until it is past every view that it may have voted in.
+ *
+ * To vote in view v + 1 it needed a certificate of v, so a quorum had reached v. A quorum of the *other* validators therefore includes
+ * an honest one that reports v or more, and the validator signs again from two views after the highest report.
+ */
+import type { NodeId } from '../../../kernel/ids.ts';
+import type { ChainStatus } from '../../../protocols/chain/messages.ts';
+import { compareVote, resumeAfter, slotNumber } from '../../../protocols/chain/vote-log.ts';
+import type { Signer } from '../../../protocols/chain/vote-log.ts';
+import { votesOf } from '../../../protocols/simplex/tally.ts';
+import type { SignedBallot } from '../../../protocols/simplex/votes.ts';
+import type { Continuation, Step } from './step.ts';
+
+export function statusFor(step: Step, peer: NodeId, asks: boolean): ChainStatus {
+  const { voter: { epoch, view }, tallies, archive: { height } } = step.context;
+  const signer = step.set.members.findIndex(({ node }) => node === peer);
+  const newest = tallies.toSorted((a, b) => a.view - b.view).flatMap((tally) => votesOf(tally, signer)).at(-1);
+  return { kind: 'ChainStatus', height, epoch, view, asks, yours: newest ? { ballot: newest.ballot, signature: newest.signature } : null };
+}
+
+export function compareWithLog(step: Step, { ballot, signature }: SignedBallot): void {
+  step.ask(changingSigner, null, compareVote.call({ ballot, signature }));
+}
+
+export function suspendSigning(step: Step): void {
+  step.context.isGreeted = false;
+  step.ask(changingSigner, null, resumeAfter.call({ slot: null }));
+  noteSigner(step, { ...step.context.signer, isSuspended: true });
+}
+
+function noteSigner(step: Step, signer: Signer): void {
+  const { context } = step;
+  const wasSuspended = context.signer.isSuspended;
+  context.signer = signer;
+  context.isDiskFailing = false;
+  if (signer.isSuspended === wasSuspended) return;
+  if (!signer.isSuspended) return step.observe('signing-resumed', signer.abstainedUntil!);
+  step.observe('signing-suspended', {});
+  context.isGreeted = false;
+  const claims = Object.entries(context.sync.claims).map(([peer, claim]) => [peer, { ...claim, first: null }] as const);
+  context.sync = { ...context.sync, claims: Object.fromEntries(claims) };
+}
+
+const changingSigner: Continuation<null> = {
+  name: 'changingSigner',
+  done: (step, _, [signer]) => noteSigner(step, signer as Signer),
+  refused: ({ context }) => void (context.isDiskFailing = true),
+};
+
+/** Only claims that the validator has reached by certificates count, so a liar cannot make it wait for ever. */
+export function finishGreeting(step: Step): void {
+  const { context } = step;
+  const { sync, signer, voter: { epoch, view }, profile } = context;
+  if (context.isGreeted || context.isDiskFailing || !sync.hasListened || sync.isExpired || sync.checkpoint !== null) return;
+  const isReached = (node: NodeId): boolean => {
+    const first = sync.claims[node]?.first;
+    return node === profile.self ? !signer.isSuspended : first !== undefined && first !== null && slotNumber(first) <= slotNumber(context.voter);
+  };
+  if (step.set.members.reduce((sum, { node, power }) => sum + (isReached(node) ? power : 0), 0) < context.quorum) return;
+  if (signer.isSuspended) {
+    // Set until the vault has answered, so that it is asked once.
+    context.isDiskFailing = true;
+    return step.ask(changingSigner, null, resumeAfter.call({ slot: { epoch, view: view + 1 } }));
+  }
+  context.isGreeted = true;
+  context.timedView = 0;
+}
+
+export const greetingContinuations: readonly Continuation[] = [changingSigner];

@@ -1,0 +1,77 @@
+/** The operations of a live validator's owner; protocols/chain/operations describes them. */
+import type { Value, ValueMap } from '../../../kernel/codec.ts';
+import { acceptanceOf } from '../../../protocols/acceptance.ts';
+import { sizeOf } from '../../../protocols/chain/mempool.ts';
+import { chainOperations } from '../../../protocols/chain/operations.ts';
+import type { OperationResults, Standing } from '../../../protocols/chain/operations.ts';
+import { readHandover, readStored } from '../../../protocols/chain/validator-acts.ts';
+import { provePossession } from '../../../protocols/chain/vote-log.ts';
+import type { Checkpoint } from '../../../protocols/chain/heads.ts';
+import type { Transaction } from '../../../protocols/ledger/transactions.ts';
+import { answer, decline } from '../../define.ts';
+import { checkpointOf, proofOf, takeTransaction } from './serving.ts';
+import type { Continuation, Step } from './step.ts';
+import { trust } from './syncing.ts';
+
+function standingOf({ context: { isHalted, sync, signer, isGreeted, seat } }: Step): Standing {
+  if (isHalted) return 'halted';
+  if (sync.isExpired) return 'expired';
+  if (signer.isSuspended) return 'suspended';
+  if (sync.checkpoint !== null || (!isGreeted && sync.request !== null)) return 'syncing';
+  return !isGreeted ? 'greeting' : seat < 0 ? 'following' : 'voting';
+}
+
+function statusOf(step: Step): OperationResults['chain.status'] {
+  const { profile: { self: node, chain, signatures }, tip, voter: { epoch, view }, archive, mempool } = step.context;
+  return {
+    node, chain, signatures, standing: standingOf(step), height: tip.header.height, digest: tip.digest, epoch, view,
+    leader: step.leaderOf(view), validators: step.set.members.length, oldestBlock: archive.blocks[0]?.height ?? null, mempool: sizeOf(mempool),
+  };
+}
+
+const declining = (step: Step, id: string, reason: string): void => void step.commands.push(decline(id, reason));
+
+const reading: Continuation<string> = {
+  name: 'reading', done: (step, id, [stored]) => void step.commands.push(answer(id, stored!)), refused: declining,
+};
+
+const provingPossession: Continuation<string> = {
+  name: 'provingPossession',
+  done(step, id, [proof]) {
+    step.commands.push(answer(id, { node: step.context.profile.self, key: step.context.profile.key, proof: proof! }));
+  },
+  refused: declining,
+};
+
+/** Each gives its result, the reason for which it is declined, or nothing if it ends later. */
+const operations: { readonly [Name in keyof OperationResults]: (step: Step, id: string, input: never) => Value | void } = {
+  'chain.status': statusOf,
+  'chain.block'(step, id, { height }: { height: number }) {
+    const { archive } = step.context;
+    const ref = archive.blocks.find((block) => block.height === height)?.ref;
+    if (height > archive.height) return 'notFinal';
+    return ref === undefined ? 'pruned' : step.ask(reading, id, readStored.call({ ref }));
+  },
+  'chain.handover'(step, id, { epoch }: { epoch: number }) {
+    const { archive: { handovers }, writes, head } = step.context;
+    if (head?.next && head.header.epoch === epoch) return head;
+    const ref = handovers.find((handover) => handover.epoch === epoch)?.ref;
+    if (ref !== undefined) return step.ask(reading, id, readHandover.call({ ref }));
+    return epoch >= step.set.epoch || writes.some(({ what }) => what === 'handover') ? 'notFinal' : 'pruned';
+  },
+  'chain.prove': (step, _, { key }: { key: string }) => proofOf(step, key) ?? 'noFinalBlock',
+  'chain.checkpoint': checkpointOf,
+  'chain.submit': (step, id, { transaction }: { transaction: Transaction }) => takeTransaction(step, { by: 'owner', id }, transaction),
+  'chain.trust': (step, _, { checkpoint }: { checkpoint: Checkpoint }) => trust(step, checkpoint) ?? { height: checkpoint.height },
+  'chain.possession': (step, id, { account }: { account: string }) => step.ask(provingPossession, id, provePossession.call({ account })),
+};
+
+export function operate(step: Step, id: string, name: string, input: ValueMap): void {
+  if (!Object.hasOwn(operations, name)) return declining(step, id, 'unknownOperation');
+  const known = name as keyof OperationResults;
+  const result = acceptanceOf(chainOperations[known].input, 'refused')(input) ? operations[known](step, id, input as never) : 'badInput';
+  if (typeof result === 'string') declining(step, id, result);
+  else if (result !== undefined) step.commands.push(answer(id, result));
+}
+
+export const operationContinuations: readonly Continuation[] = [reading, provingPossession];

@@ -1,0 +1,83 @@
+/** Blocks that are not final yet: a validator holds them, executes them when it needs to, and asks peers for what it lacks. */
+import type { Message } from '../../../kernel/contract.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import { slotNumber } from '../../../protocols/chain/vote-log.ts';
+import { blockDigest } from '../../../protocols/ledger/blocks.ts';
+import type { Block, Executed, Ledger } from '../../../protocols/ledger/blocks.ts';
+import { executeBlock } from '../../../protocols/ledger/execution.ts';
+import type { BlockFound, BlockWanted } from '../../../protocols/simplex/messages.ts';
+import type { Digest } from '../../../protocols/simplex/votes.ts';
+import { statusFor } from './greeting.ts';
+import type { Step } from './step.ts';
+
+const wantedBlocksMax = 8;
+/** Further behind, a validator also asks for a status, which may start a sync by batches. */
+const singleBlocksMax = 4;
+
+export function holdBlock({ context }: Step, digest: Digest, block: Block, slot: number, executed: Executed | null = null): void {
+  const before = context.blocks[digest];
+  const held = { block, slot: Math.max(slot, before?.slot ?? 0), executed: executed ?? before?.executed ?? null };
+  context.blocks = { ...context.blocks, [digest]: held };
+}
+
+/** Asks the leader and two members, once until the next time-out. */
+export function want(step: Step, what: string, message: (peer: NodeId) => Message): void {
+  const { context } = step;
+  if (context.asked.includes(what)) return;
+  context.asked = [...context.asked, what];
+  const isPeer = (node: NodeId | undefined): node is NodeId => context.profile.peers.includes(node!) && !(node! in context.muted);
+  const members = step.set.members.map(({ node }) => node).filter(isPeer);
+  const peers = [step.leaderOf(context.voter.view), step.pick(members), step.pick(members)].filter(isPeer);
+  for (const peer of new Set(peers)) step.send(peer, message(peer));
+}
+
+function wantBlock(step: Step, digest: Digest, distance: number): void {
+  const { context } = step;
+  if (distance > singleBlocksMax) want(step, 'status', (peer) => statusFor(step, peer, true));
+  if (context.sync.request !== null) return;
+  if (!context.wantedBlocks.includes(digest)) context.wantedBlocks = [...context.wantedBlocks.slice(1 - wantedBlocksMax), digest];
+  want(step, digest, () => ({ kind: 'BlockWanted', digest }));
+}
+
+export type Branch = readonly { readonly block: Block; readonly executed: Executed }[];
+
+/** The executed blocks from after the tip up to `digest`; undefined while one is missing; or why they do not extend the tip. */
+export function branchTo(step: Step, digest: Digest): Branch | string | undefined {
+  const { context } = step;
+  const digests: Digest[] = [];
+  for (let next = digest, height = Infinity; next !== context.tip.digest;) {
+    if (height <= context.tip.header.height) return 'conflictsWithFinalBlock';
+    const header = context.blocks[next]?.block.header;
+    if (header === undefined) return void wantBlock(step, next, height === Infinity ? 0 : height - context.tip.header.height);
+    digests.push(next);
+    [next, height] = [header.parent, header.height - 1];
+  }
+  let parent: Ledger = context.tip;
+  const branch: Branch[number][] = [];
+  for (const one of digests.toReversed()) {
+    const held = context.blocks[one]!;
+    const executed = held.executed ?? executeBlock(parent, held.block);
+    if ('refusal' in executed) return executed.refusal;
+    if (held.executed === null) holdBlock(step, one, held.block, held.slot, executed);
+    branch.push({ block: held.block, executed });
+    parent = executed;
+  }
+  return branch;
+}
+
+export function giveBlock(step: Step, from: NodeId, { digest }: BlockWanted): void {
+  if (!step.affords(from, 'block')) return;
+  const block = step.context.blocks[digest]?.block;
+  step.send(from, block === undefined ? statusFor(step, from, false) : { kind: 'BlockFound', block });
+}
+
+/** A wanted block has a certificate, or a descendant has. So honest validators have verified the signatures in it. */
+export function takeBlock(step: Step, from: NodeId, { block }: BlockFound): void {
+  const { context } = step;
+  if (context.wantedBlocks.length === 0 || !step.affords(from, 'block')) return;
+  const digest = blockDigest(block);
+  if (digest === null) return step.blame(from, 'badBlock');
+  if (!context.wantedBlocks.includes(digest)) return;
+  context.wantedBlocks = context.wantedBlocks.filter((one) => one !== digest);
+  holdBlock(step, digest, block, slotNumber(context.voter));
+}

@@ -1,0 +1,104 @@
+/** One step of a validator: a copy of its context, the commands so far, and what all its parts need. */
+import type { Value, ValueMap } from '../../../kernel/codec.ts';
+import type { ArmCommand, CancelCommand, Message } from '../../../kernel/contract.ts';
+import { choose } from '../../../kernel/draws.ts';
+import type { Dice } from '../../../kernel/draws.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import type { Micros } from '../../../kernel/time.ts';
+import type { VaultCall } from '../../../kernel/vault.ts';
+import { leaderOf } from '../../../protocols/simplex/votes.ts';
+import type { ValidatorSet } from '../../../protocols/simplex/votes.ts';
+import { observe, reject, send, vault } from '../../define.ts';
+import type { IssuedCommand } from '../../define.ts';
+import type { ValidatorContext } from './context.ts';
+
+export type TimerName = 'proposal' | 'view' | 'emptyBlock' | 'tick';
+
+export const timerEvent = (timer: TimerName): string => `xstate.after.${timer}.validator.running`;
+
+/** What a peer may cause in one status period, for transactions and for requests each, and what these cost. */
+const allowance = 2_048;
+const costs = { transaction: 1, evidence: 16, status: 4, head: 8, proof: 4, certificates: 16, block: 8, blocks: 64, snapshot: 1_024 };
+
+/** An honest peer never sends a wrong signature or proof. One that does is ignored for so many status periods. */
+const mutedTicks = 10;
+
+/** What to do with the vault's answer to a command. The ticket is the name and `about`. */
+export interface Continuation<About extends Value = never> {
+  readonly name: string;
+  readonly done: (step: Step, about: About, results: readonly Value[]) => void;
+  readonly refused?: (step: Step, about: About, reason: string) => void;
+}
+
+export class Step {
+  readonly context: ValidatorContext;
+  readonly commands: (IssuedCommand | CancelCommand | Omit<ArmCommand, 'generation'>)[] = [];
+  readonly #dice: Dice;
+  #draws = 0;
+
+  constructor(before: ValidatorContext, dice: Dice) {
+    this.context = { ...before };
+    this.#dice = dice;
+  }
+
+  get set(): ValidatorSet {
+    return this.context.tip.set;
+  }
+
+  leaderOf(view: number): NodeId {
+    return this.set.members[leaderOf(this.set, view)]!.node;
+  }
+
+  pick<Item>(items: readonly Item[]): Item | undefined {
+    return items.length === 0 ? undefined : items[choose(this.#dice, `pick ${this.#draws += 1}`, items.length)];
+  }
+
+  send(to: NodeId, message: Message): void {
+    this.commands.push(send(to, message));
+  }
+
+  broadcast(message: Message): void {
+    for (const peer of this.context.profile.peers) this.commands.push(send(peer, message));
+  }
+
+  observe(kind: string, data: ValueMap): void {
+    this.commands.push(observe(kind, data));
+  }
+
+  reject(reason: string, from: NodeId): void {
+    this.commands.push(reject(reason, { from }));
+  }
+
+  ask<About extends Value>(then: Continuation<About>, about: About, ...calls: readonly VaultCall[]): void {
+    this.commands.push(vault([then.name, about], ...calls));
+  }
+
+  /** A command whose answer changes nothing. */
+  tell(call: VaultCall): void {
+    this.commands.push(vault(null, call));
+  }
+
+  arm(timer: TimerName, delayUs: Micros): void {
+    const id = timerEvent(timer);
+    this.commands.push({ type: 'arm', id, delayUs, event: id });
+  }
+
+  cancel(timer: TimerName): void {
+    this.commands.push({ type: 'cancel', id: timerEvent(timer) });
+  }
+
+  /** Charges a peer for work that it causes. False, and counted, once its allowance is used. */
+  affords(peer: NodeId, what: keyof typeof costs): boolean {
+    const { context } = this;
+    const account = what === 'transaction' ? `${peer} transactions` : peer;
+    const spent = (context.spent[account] ?? 0) + costs[what];
+    if (spent > allowance) this.reject('rateLimited', peer);
+    else context.spent = { ...context.spent, [account]: spent };
+    return spent <= allowance;
+  }
+
+  blame(peer: NodeId, reason: string): void {
+    this.reject(reason, peer);
+    this.context.muted = { ...this.context.muted, [peer]: this.context.tick + mutedTicks };
+  }
+}

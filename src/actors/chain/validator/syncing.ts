@@ -1,0 +1,226 @@
+/**
+ * How a validator catches up. Peers claim heights, and it asks one at a time to prove its claim by blocks or by a snapshot.
+ *
+ * Validators whose stake has unbonded can forge a fork at no cost. So a claim that lies an unbonding period ahead goes first, and
+ * nothing becomes final while it is open. If it is proved, the validator needs a newer checkpoint from outside.
+ */
+import type { NodeId } from '../../../kernel/ids.ts';
+import { isExpired } from '../../../protocols/chain/heads.ts';
+import type { Checkpoint } from '../../../protocols/chain/heads.ts';
+import { emptyMempool } from '../../../protocols/chain/mempool.ts';
+import type { BlocksGiven, ChainStatus, CheckpointGiven, HeadGiven, SnapshotGiven } from '../../../protocols/chain/messages.ts';
+import { checkHeadFrom, openSnapshot, readBlocks } from '../../../protocols/chain/validator-acts.ts';
+import type { FinalBlocks, OpenedSnapshot, Snapshot } from '../../../protocols/chain/validator-acts.ts';
+import { slotNumber } from '../../../protocols/chain/vote-log.ts';
+import type { Block, Ledger } from '../../../protocols/ledger/blocks.ts';
+import { executeBlock, ledgerOf } from '../../../protocols/ledger/execution.ts';
+import { rootOf, treeOf } from '../../../protocols/ledger/state-tree.ts';
+import { certified } from '../../../protocols/simplex/messages.ts';
+import type { ValidatorSet } from '../../../protocols/simplex/votes.ts';
+import { newestSnapshot, snapshotPeriod, store } from './archive.ts';
+import type { ToStore } from './archive.ts';
+import type { Claim, Sync } from './context.ts';
+import { commit, halt, moveTip } from './finality.ts';
+import { compareWithLog, statusFor } from './greeting.ts';
+import type { Branch } from './pending-blocks.ts';
+import type { Continuation, Step } from './step.ts';
+import { certificatesOfView } from './voting.ts';
+
+const requestTicks = 3;
+/** A peer that has failed so often to prove a claim holds nothing up any more. */
+const failuresMax = 2;
+/** Up to this distance, consensus usually closes the gap by itself. */
+const nearBlocks = 3;
+/** While the disk does not take blocks, the tip stops after so many records. */
+const writesMax = 1_000;
+
+function change({ context }: Step, fields: Partial<Sync>): void {
+  context.sync = { ...context.sync, ...fields };
+}
+
+function changeClaim(step: Step, peer: NodeId, fields: Partial<Claim>): void {
+  const { claims } = step.context.sync;
+  change(step, { claims: { ...claims, [peer]: { height: 0, first: null, failures: 0, isAsked: false, ...claims[peer], ...fields } } });
+}
+
+function trusted({ context: { sync, tip } }: Step): { readonly height: number; readonly set: ValidatorSet } {
+  return sync.checkpoint ?? { height: tip.header.height, set: tip.set };
+}
+
+const isFar = (step: Step, height: number): boolean => isExpired(trusted(step).height, height, step.context.profile.unbondingBlocks);
+
+const holdsUp = (step: Step, { height, failures }: Claim): boolean => isFar(step, height) && failures < failuresMax;
+
+function isInDoubt(step: Step): boolean {
+  const { sync, isHalted, writes } = step.context;
+  if (isHalted || !sync.hasListened || sync.isExpired || writes.length > writesMax) return true;
+  for (const peer in sync.claims) if (holdsUp(step, sync.claims[peer]!)) return true;
+  return false;
+}
+
+export const mayCommit = (step: Step): boolean => step.context.sync.checkpoint === null && !isInDoubt(step);
+
+export function takeStatus(step: Step, from: NodeId, { height, epoch, view, asks, yours }: ChainStatus): void {
+  const { context } = step;
+  if (!step.affords(from, 'status')) return;
+  const first = context.sync.claims[from]?.first ?? null;
+  if (first === null && yours !== null) compareWithLog(step, yours);
+  changeClaim(step, from, { height, first: first ?? { epoch, view } });
+  if (!context.sync.hasListened) change(step, { hasListened: context.profile.peers.every((peer) => peer in context.sync.claims) });
+  if (asks) step.send(from, statusFor(step, from, false));
+  if (epoch === context.voter.epoch && view < context.voter.view) for (const one of certificatesOfView(step)) step.send(from, certified(one));
+}
+
+export function syncTicked(step: Step): void {
+  const { context } = step;
+  const { sync, profile: { peers, options: { checkpointFrom } } } = context;
+  if (sync.request !== null && sync.request.untilTick <= context.tick) failed(step, sync.request.peer);
+  change(step, { hasListened: true, overdueHeight: Math.max(0, ...Object.values(sync.claims).map(({ height }) => height)) });
+  for (const peer of context.isGreeted ? [step.pick(peers)] : peers) if (peer !== undefined) step.send(peer, statusFor(step, peer, true));
+  if (sync.isExpired && peers.includes(checkpointFrom!)) step.send(checkpointFrom!, { kind: 'CheckpointWanted' });
+}
+
+function failed(step: Step, peer: NodeId): void {
+  changeClaim(step, peer, { failures: step.context.sync.claims[peer]!.failures + 1 });
+  if (step.context.sync.request?.peer === peer) change(step, { request: null });
+}
+
+/** Asks a peer that is ahead: at random among those that have failed least, so that a slow one cannot keep the request. */
+export function advanceSync(step: Step): void {
+  const { context } = step;
+  const { sync, tip: { header: { height } } } = context;
+  if (sync.request !== null && sync.claims[sync.request.peer]!.height <= height) change(step, { request: null });
+  if (context.sync.request !== null || !sync.hasListened || sync.isExpired || context.isHalted || context.writes.length > writesMax) return;
+  const near = context.isGreeted && height >= sync.overdueHeight ? nearBlocks : 0;
+  const ahead: NodeId[] = [];
+  for (const peer in sync.claims) if (sync.claims[peer]!.height > height + near) ahead.push(peer);
+  if (ahead.length === 0) return;
+  const urgent = ahead.filter((peer) => holdsUp(step, sync.claims[peer]!));
+  const fewest = Math.min(...ahead.map((peer) => sync.claims[peer]!.failures));
+  const peer = step.pick((urgent.length > 0 ? urgent : ahead.filter((one) => sync.claims[one]!.failures === fewest)).sort())!;
+  const { epoch } = trusted(step).set;
+  changeClaim(step, peer, { isAsked: true });
+  change(step, { request: { peer, untilTick: context.tick + requestTicks } });
+  if (isFar(step, sync.claims[peer]!.height)) step.send(peer, { kind: 'HeadWanted', epoch, follows: false });
+  else step.send(peer, { kind: 'HistoryWanted', height: sync.checkpoint === null ? height : null, epoch });
+}
+
+/** A late answer counts too, because a snapshot may take long. Each request allows one. */
+function isAnswer(step: Step, from: NodeId): boolean {
+  const isAsked = step.context.sync.claims[from]?.isAsked === true;
+  if (isAsked) changeClaim(step, from, { isAsked: false });
+  else step.reject('notAskedFor', from);
+  return isAsked;
+}
+
+function served(step: Step, peer: NodeId): void {
+  changeClaim(step, peer, { failures: 0 });
+  if (step.context.sync.request?.peer === peer) change(step, { request: null });
+}
+
+function disproved(step: Step, from: NodeId, reason: string): void {
+  // An honest answer may be overtaken by the end of an epoch.
+  if (reason === 'otherEpoch' || reason === 'wrongEpoch') step.reject(reason, from);
+  else step.blame(from, reason);
+  failed(step, from);
+}
+
+export function takeBlocks(step: Step, from: NodeId, { blocks }: BlocksGiven): void {
+  if (isAnswer(step, from)) step.ask(readingBlocks, from, readBlocks.call({ refs: blocks }));
+}
+
+/** Executes the blocks that follow a ledger; or says why one of them does not. */
+export function executeAll(start: Ledger, blocks: readonly Block[]): Branch | string {
+  const branch: Branch[number][] = [];
+  for (const block of blocks) {
+    const executed = executeBlock(branch.at(-1)?.executed ?? start, block);
+    if ('refusal' in executed) return executed.refusal;
+    branch.push({ block, executed });
+  }
+  return branch;
+}
+
+const readingBlocks: Continuation<NodeId> = {
+  name: 'readingBlocks',
+  done(step, from, [result]) {
+    const [{ blocks, certificate }, { tip }] = [result as FinalBlocks, step.context];
+    const fresh = blocks.filter(({ header }) => header.height > tip.header.height);
+    if (fresh[0]?.header.height !== tip.header.height + 1 || !mayCommit(step)) return failed(step, from);
+    const branch = executeAll(tip, fresh);
+    if (typeof branch === 'string') return halt(step, branch);
+    served(step, from);
+    step.observe('blocks-synced', { from, height: fresh.at(-1)!.header.height, blocks: fresh.length });
+    commit(step, branch, certificate);
+  },
+  refused: disproved,
+};
+
+export function takeSnapshot(step: Step, from: NodeId, { snapshot: ref, handovers }: SnapshotGiven): void {
+  if (isAnswer(step, from)) step.ask(openingSnapshot, from, openSnapshot.call({ ref, handovers, trusted: trusted(step).set }));
+}
+
+/** Undefined if the entries are not the state that the header names. */
+export function ledgerIn({ head: { header }, entries }: Snapshot): Ledger | undefined {
+  const state = treeOf(entries);
+  return rootOf(state) === header.state ? ledgerOf(header, state) : undefined;
+}
+
+const openingSnapshot: Continuation<NodeId> = {
+  name: 'openingSnapshot',
+  done(step, from, [result]) {
+    const [{ snapshot, handovers }, { context }] = [result as OpenedSnapshot, step];
+    const { head, head: { header: { height, epoch } } } = snapshot;
+    if (isFar(step, height)) return expire(step, from, height);
+    if (height <= context.tip.header.height || isInDoubt(step)) return failed(step, from);
+    const ledger = ledgerIn(snapshot);
+    if (ledger === undefined) return disproved(step, from, 'badSnapshot');
+    served(step, from);
+    change(step, { checkpoint: null });
+    context.mempool = emptyMempool;
+    const announces = [{ kind: 'state-synced', data: { height, digest: ledger.digest, from } }];
+    const record = { height, epoch, place: 1 - newestSnapshot(step).place };
+    const ends = head.next === null ? handovers : [...handovers, head];
+    store(step, [
+      ...ends.map((value): ToStore => ({ what: 'handover', record: { epoch: value.header.epoch }, value })),
+      { what: 'synced', record, value: snapshot, announces, finalSlot: slotNumber(head.certificate.ballot) },
+    ]);
+    moveTip(step, ledger, head);
+  },
+  refused: disproved,
+};
+
+export function takeHead(step: Step, from: NodeId, { handovers, head }: HeadGiven): void {
+  if (!isAnswer(step, from)) return;
+  step.ask(checkingHead, { from, height: head.header.height }, checkHeadFrom.call({ trusted: trusted(step).set, handovers, head }));
+}
+
+const checkingHead: Continuation<{ from: NodeId; height: number }> = {
+  name: 'checkingHead',
+  done: (step, { from, height }) => (isFar(step, height) ? expire(step, from, height) : failed(step, from)),
+  refused: (step, { from }, reason) => disproved(step, from, reason),
+};
+
+function expire(step: Step, from: NodeId, height: number): void {
+  served(step, from);
+  if (!step.context.sync.isExpired) step.observe('checkpoint-expired', { trusted: trusted(step).height, height });
+  change(step, { isExpired: true });
+}
+
+export function takeCheckpoint(step: Step, from: NodeId, { checkpoint }: CheckpointGiven): void {
+  const { profile, sync } = step.context;
+  const refusal = from === profile.options.checkpointFrom && sync.isExpired ? trust(step, checkpoint) : 'notAskedFor';
+  if (refusal !== undefined) step.reject(refusal, from);
+}
+
+/** Gives the reason if the checkpoint is of no use. */
+export function trust(step: Step, checkpoint: Checkpoint): string | undefined {
+  const { height, digest, chain } = checkpoint;
+  if (chain !== step.context.profile.chain) return 'otherChain';
+  // Otherwise peers might have no snapshot that lies after the tip.
+  if (height <= step.context.tip.header.height + snapshotPeriod(step)) return 'notAhead';
+  change(step, { checkpoint, isExpired: false, request: null });
+  step.observe('checkpoint-trusted', { height, digest });
+  return undefined;
+}
+
+export const syncingContinuations: readonly Continuation[] = [readingBlocks, openingSnapshot, checkingHead];

@@ -1,0 +1,184 @@
+/** A validator's view: its timers, the proposal that it makes or judges, and the time-out. S1 to S5 are in simplex/rules. */
+import type { NodeId } from '../../../kernel/ids.ts';
+import type { Micros } from '../../../kernel/time.ts';
+import { candidatesOf, withoutIds } from '../../../protocols/chain/mempool.ts';
+import { checkBody, checkVote } from '../../../protocols/chain/validator-acts.ts';
+import { slotNumber } from '../../../protocols/chain/vote-log.ts';
+import { blockDigest } from '../../../protocols/ledger/blocks.ts';
+import type { Ledger } from '../../../protocols/ledger/blocks.ts';
+import { buildBlock, evidenceRefusal, executeBlock, nonceOf } from '../../../protocols/ledger/execution.ts';
+import { ballotIn, certified, viewsWantedMax, voteCast } from '../../../protocols/simplex/messages.ts';
+import type { BlockProposed } from '../../../protocols/simplex/messages.ts';
+import { mayNotarize, missingFor, onProposal, onTimeout, parentToExtend, safeParent } from '../../../protocols/simplex/rules.ts';
+import type { Link } from '../../../protocols/simplex/rules.ts';
+import { conflictOf } from '../../../protocols/simplex/tally.ts';
+import { leaderOf } from '../../../protocols/simplex/votes.ts';
+import type { Ballot, Digest, Vote } from '../../../protocols/simplex/votes.ts';
+import { statusFor } from './greeting.ts';
+import { branchTo, holdBlock, want } from './pending-blocks.ts';
+import type { Continuation, Step } from './step.ts';
+import { accuse, certificatesOfView, countVote, refusalOfVote, takeTurn, tallyOf, viewsBehind } from './voting.ts';
+
+/** A leader that has cast no vote in so many views is not waited for. */
+const silentViews = 4;
+/** Time-outs double for every eight views without a final block, up to this factor: Δ may be set too low. */
+const backOffMax = 16;
+
+/** A multiple of Δ, and the time that a leader may wait for transactions. */
+function timeOutUs({ context: { profile: { simplex }, voter } }: Step, deltas: number): Micros {
+  const doublings = Math.min(Math.floor((voter.view - voter.final.view - 1) / 8), 30);
+  return deltas * simplex.delta * Math.min(1 << doublings, backOffMax) + simplex.emptyBlockAfter;
+}
+
+function isLeaderSilent(step: Step): boolean {
+  const { voter: { view }, seat } = step.context;
+  const leader = leaderOf(step.set, view);
+  const recent = Array.from({ length: silentViews }, (_, back) => tallyOf(step, view - 1 - back).piles);
+  const wasFollowed = recent.every((piles) => piles.some(({ power }) => power >= step.context.quorum));
+  return leader !== seat && wasFollowed && recent.flat().every(({ votes }) => votes[leader] === null);
+}
+
+/** S1. Also forgets what is too old to matter. */
+function enterView(step: Step): void {
+  const { context } = step;
+  const { epoch, view } = context.voter;
+  const isRecent = (old: number): boolean => old >= view - viewsBehind;
+  context.timedView = view;
+  context.asked = [];
+  context.tallies = context.tallies.filter((tally) => isRecent(tally.view));
+  context.proposals = context.proposals.filter(({ ballot }) => isRecent(ballot.view));
+  context.ownVotes = context.ownVotes.filter(({ ballot }) => ballot.view >= view - 1);
+  step.observe('view-entered', { epoch, view, leader: step.leaderOf(view) });
+  step.arm('proposal', isLeaderSilent(step) ? 0 : timeOutUs(step, 2));
+  step.arm('view', timeOutUs(step, 3));
+  const { emptyBlockAfter } = context.profile.simplex;
+  // A validator that is a quorum by itself would otherwise make blocks without end within one instant.
+  context.hasWaited = emptyBlockAfter === 0 && (step.set.members[context.seat]?.power ?? 0) < context.quorum;
+  if (!context.hasWaited && leaderOf(step.set, view) === context.seat) step.arm('emptyBlock', emptyBlockAfter);
+}
+
+/** Does what the current view asks for, as far as certificates and blocks allow. */
+export function advanceView(step: Step): void {
+  const { context } = step;
+  if (!context.isGreeted || context.isHalted) return;
+  if (context.timedView !== context.voter.view) enterView(step);
+  const { voter } = context;
+  const parent = parentToExtend(voter);
+  if (parent === undefined) wantCertificates(step, voter.final.view);
+  if (!mayNotarize(voter) || context.seat < 0) return;
+  if (leaderOf(step.set, voter.view) === context.seat) return parent && propose(step, parent);
+  const proposal = context.proposals.find(({ ballot }) => ballot.view === voter.view);
+  if (proposal === undefined) return;
+  const refusal = proposal.refusal ?? judge(step, proposal.ballot);
+  if (refusal === undefined) return;
+  step.observe('proposal-refused', { epoch: voter.epoch, view: voter.view, reason: refusal });
+  takeTurn(step, onTimeout(voter));
+}
+
+function wantCertificates(step: Step, parent: number): void {
+  const { voter } = step.context;
+  const views = missingFor(voter, parent, viewsWantedMax);
+  // Each answer is a step that comes here again, so a range of views is asked for once.
+  const what = `views ${Math.floor(views[0]! / viewsWantedMax)} after ${parent}`;
+  want(step, what, () => ({ kind: 'CertificatesWanted', epoch: voter.epoch, views }));
+}
+
+function ledgerAfter(step: Step, digest: Digest): Ledger | string | undefined {
+  const branch = branchTo(step, digest);
+  return typeof branch === 'object' ? (branch.at(-1)?.executed ?? step.context.tip) : branch;
+}
+
+/**
+ * S2. A block that ends its epoch gets no child in it. It is proposed again until it has a finalization of its own, which is the
+ * handover that light clients follow.
+ */
+function propose(step: Step, { view: parent, digest }: Link): void {
+  const { context } = step;
+  const { epoch, view } = context.voter;
+  const ledger = ledgerAfter(step, digest);
+  if (typeof ledger !== 'object') return;
+  const ballot: Ballot = { vote: 'notarize', epoch, view, parent, digest };
+  if (ledger.set.epoch > epoch) return takeTurn(step, onProposal(context.voter, ballot));
+  const candidates = candidatesOf(context.mempool, (account) => nonceOf(ledger, account));
+  const evidence = context.evidence.filter((one) => evidenceRefusal(ledger, one) === undefined);
+  const { block, executed, refused } = buildBlock(ledger, view, candidates, evidence);
+  context.mempool = withoutIds(context.mempool, refused.map(({ id }) => id));
+  if (block.transactions.length + block.evidence.length === 0 && !context.hasWaited) return;
+  holdBlock(step, executed.digest, block, slotNumber(ballot), executed);
+  const own = { ...ballot, digest: executed.digest };
+  context.proposals = [...context.proposals, { ballot: own, refusal: null }];
+  takeTurn(step, onProposal(context.voter, own));
+}
+
+/** S3. Votes for the proposal, or waits for what is missing, or says why it is invalid. */
+function judge(step: Step, ballot: Ballot): string | undefined {
+  const { context } = step;
+  if (ballot.parent < context.voter.final.view) return 'parentBeforeFinalBlock';
+  const parent = safeParent(context.voter, ballot.parent);
+  if (parent === undefined) return void wantCertificates(step, ballot.parent);
+  const ledger = ledgerAfter(step, parent.digest);
+  if (typeof ledger !== 'object') return ledger;
+  if (ledger.set.epoch > ballot.epoch) {
+    if (ballot.digest !== parent.digest) return 'afterEndOfEpoch';
+  } else {
+    const { block, slot } = context.blocks[ballot.digest]!;
+    const executed = block.header.view === ballot.view ? executeBlock(ledger, block) : { refusal: 'wrongView' };
+    if ('refusal' in executed) return executed.refusal;
+    holdBlock(step, ballot.digest, block, slot, executed);
+  }
+  takeTurn(step, onProposal(context.voter, ballot));
+  return undefined;
+}
+
+export function takeProposal(step: Step, from: NodeId, message: BlockProposed): void {
+  const { block, signer, signature } = message;
+  const vote = { ballot: ballotIn(message), signer, signature };
+  const { ballot } = vote;
+  const refusal = refusalOfVote(step, vote);
+  if (refusal !== undefined) return step.reject(refusal, from);
+  if (ballot.vote !== 'notarize' || signer !== leaderOf(step.set, ballot.view) || from !== step.leaderOf(ballot.view)) {
+    return step.reject('notTheLeader', from);
+  }
+  const conflict = conflictOf(tallyOf(step, ballot.view), vote);
+  if (conflict !== undefined) return accuse(step, from, conflict, vote);
+  if (step.context.proposals.some((one) => one.ballot.view === ballot.view)) return step.reject('duplicate', from);
+  if (blockDigest(block) !== ballot.digest) return step.blame(from, 'badBlock');
+  holdBlock(step, ballot.digest, block, slotNumber(ballot));
+  const { transactions, evidence } = block;
+  step.ask(checkingProposal, { from, vote }, checkVote.call(vote), checkBody.call({ transactions, evidence }));
+}
+
+const checkingProposal: Continuation<{ from: NodeId; vote: Vote }> = {
+  name: 'checkingProposal',
+  done(step, { from, vote }, [isSigned, isBodySigned]) {
+    const [{ context }, { ballot }] = [step, vote];
+    if (!isSigned) return step.blame(from, 'badVoteSignature');
+    if (ballot.epoch !== step.set.epoch || !(ballot.digest in context.blocks)) return;
+    context.proposals = [...context.proposals, { ballot, refusal: isBodySigned ? null : 'badSignature' }];
+    if (ballot.view === context.timedView) step.cancel('proposal');
+    countVote(step, vote, true);
+  },
+};
+
+/** S5, at t_l. */
+export function proposalTimedOut(step: Step): void {
+  const { voter, timedView, proposals, isGreeted } = step.context;
+  const isAwaited = isGreeted && timedView === voter.view && proposals.every(({ ballot }) => ballot.view !== voter.view);
+  if (isAwaited && mayNotarize(voter)) takeTurn(step, onTimeout(voter));
+}
+
+/** S5, at t_a and then at each repetition. */
+export function viewTimedOut(step: Step): void {
+  const { context } = step;
+  if (!context.isGreeted || context.isHalted || context.timedView !== context.voter.view) return;
+  const turn = onTimeout(context.voter);
+  takeTurn(step, turn);
+  context.asked = [];
+  step.arm('view', 3 * context.profile.simplex.delta);
+  if (turn.cast !== undefined) return;
+  for (const certificate of certificatesOfView(step)) step.broadcast(certified(certificate));
+  for (const vote of context.ownVotes) step.broadcast(voteCast(vote));
+  want(step, 'status', (peer) => statusFor(step, peer, true));
+}
+
+export const viewContinuations: readonly Continuation[] = [checkingProposal];
