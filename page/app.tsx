@@ -22,6 +22,7 @@ import type { Jobs } from './state/jobs.ts';
 import type { PageBranches } from './state/page-branches.ts';
 import type { Search } from './state/search.ts';
 import { pressKey } from './state/shortcuts.ts';
+import { SystemView } from './system-view/system-view.tsx';
 
 export interface AppProps {
   readonly explorer: Explorer;
@@ -49,12 +50,18 @@ export function App({ explorer, loader, jobs, hunts, branches, search }: AppProp
     document.addEventListener('keydown', onKeyDown);
     return () => document.removeEventListener('keydown', onKeyDown);
   }, [explorer, loader]);
+  const run = explorer.run.value;
+  const view = run?.summary.views?.find(({ system }) => system === explorer.tab.value?.system);
   const close = (): void => open(undefined);
   return (
     <>
       <Head explorer={explorer} jobs={jobs} search={search} openRuns={() => open('runs')} openHelp={() => open('help')} />
-      <FilterBar explorer={explorer} />
-      <main><Runs explorer={explorer} openRuns={() => open('runs')} /></main>
+      {view === undefined ? <FilterBar explorer={explorer} /> : null}
+      <main>
+        {run === undefined || view === undefined
+          ? <Runs explorer={explorer} openRuns={() => open('runs')} />
+          : <SystemView key={view.system} explorer={explorer} run={run} view={view} />}
+      </main>
       <aside aria-label="Inspector" tabIndex={0}>
         <HuntView hunts={hunts} jobs={jobs} />
         <JobView jobs={jobs} />
@@ -64,7 +71,7 @@ export function App({ explorer, loader, jobs, hunts, branches, search }: AppProp
           ? <OpenRun explorer={explorer} />
           : <EventView explorer={explorer} event={event} isStale={isStale} branchHere={() => open('branch')} />}
       </aside>
-      {explorer.run.value === undefined ? null : <footer><Transport explorer={explorer} /><Overview explorer={explorer} /></footer>}
+      {run === undefined ? null : <footer><Transport explorer={explorer} /><Overview explorer={explorer} /></footer>}
       {dialog === 'branch' && event !== undefined
         ? <BranchDialog explorer={explorer} jobs={jobs} branches={branches} event={event} close={close} />
         : null}

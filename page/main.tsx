@@ -57,6 +57,7 @@ function keepAddress(): void {
     const hash = writePlace({
       run: run.summary.run,
       view,
+      ...(explorer.tab.value === undefined ? {} : { tab: explorer.tab.value }),
       ...(isBesideStored ? { beside: beside.summary.run } : {}),
       ...(selected === undefined || !explorer.isStored(selected.run) ? {} : { event: selected.event, isBeside: selected.run === beside }),
     });

@@ -1,5 +1,8 @@
 /** The header: the open run, its verdict, and navigation. */
+import { useRef } from 'preact/hooks';
 import type { JSX } from 'preact';
+import type { OfferedView } from '../../src/server/explorer/view-api.ts';
+import type { Tab } from '../state/address.ts';
 import type { Explorer } from '../state/explorer.ts';
 import type { Jobs } from '../state/jobs.ts';
 import type { Search } from '../state/search.ts';
@@ -25,6 +28,7 @@ export function Head({ explorer, jobs, search, openRuns, openHelp }: HeadProps):
         <span class="quiet">seed {summary.seed}</span>
         <Verdict verdict={summary.verdict} />
         {summary.isPartial ? <span class="alert">cut short</span> : null}
+        <Tabs explorer={explorer} views={summary.views ?? []} />
       </>}
       {error === undefined ? null : <p class="error" role="alert">{error}</p>}
       <span class="space" />
@@ -35,5 +39,24 @@ export function Head({ explorer, jobs, search, openRuns, openHelp }: HeadProps):
       <button type="button" onClick={openRuns}>Runs</button>
       <button type="button" class="icon" aria-label="Keys" title="Keys (?)" onClick={openHelp}>?</button>
     </header>
+  );
+}
+
+function Tabs({ explorer, views }: { readonly explorer: Explorer; readonly views: readonly OfferedView[] }): JSX.Element | null {
+  const tab = explorer.tab.value;
+  const run = explorer.run.value;
+  // A view opens again at the page at which it was left.
+  const left = useRef<{ readonly run: unknown; readonly tab: Tab }>(undefined);
+  if (tab !== undefined) left.current = { run, tab };
+  const open = (system: string): void =>
+    explorer.openTab(left.current?.tab.system === system && left.current.run === run ? left.current.tab : { system });
+  if (views.length === 0) return null;
+  return (
+    <nav aria-label="Views">
+      <button type="button" class="tab" aria-current={tab === undefined} onClick={() => explorer.openTab(undefined)}>Events</button>
+      {views.map(({ system, title }) => (
+        <button key={system} type="button" class="tab" aria-current={tab?.system === system} onClick={() => open(system)}>{title}</button>
+      ))}
+    </nav>
   );
 }

@@ -14,6 +14,7 @@ export function simulatedRun(recorded: RunInMemory, scenarioText: string, roled:
   };
   const supplies = { ...withoutFiles, sha256: sha256Pure, signatures: ed25519Pure };
   return new ShownRun(contents, {
+    systems: roled.registry.systems,
     scenario: async () => roled,
     cast: async () => new Map(simulatedCast(roled.scenario, roled.registry, supplies).map((one) => [one.id, one])),
   });

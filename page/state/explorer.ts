@@ -13,7 +13,7 @@ import type { EventFilter } from '../trace/event-filter.ts';
 import { nextShown } from '../trace/steps.ts';
 import type { Direction } from '../trace/steps.ts';
 import { lowerBound, none, placeOf } from '../trace/trace-window.ts';
-import type { Place } from './address.ts';
+import type { Place, Tab } from './address.ts';
 import type { Client } from './client.ts';
 import { follow } from './following.ts';
 import { countKinds } from './kind-colours.ts';
@@ -38,6 +38,8 @@ export class Explorer {
   readonly scroll = signal(0);
   readonly filter = signal<EventFilter>(noFilter);
   readonly selected = signal<Selected | undefined>();
+  /** Undefined for the diagram of events. */
+  readonly tab = signal<Tab | undefined>();
   /** The current error message. */
   readonly error = signal<string | undefined>();
   /** The current loading message. */
@@ -81,7 +83,7 @@ export class Explorer {
   }
 
   /** Opens what an address names. `reload` fetches the open run again, since a new run may have replaced it. */
-  async open({ run, beside, event, isBeside, view }: Place & { readonly run: string }, reload = false): Promise<void> {
+  async open({ run, beside, event, isBeside, view, tab }: Place & { readonly run: string }, reload = false): Promise<void> {
     const opening = (this.#openings += 1);
     const { source } = this.client;
     await this.attempt(`Opening ${run}`, async () => {
@@ -97,6 +99,7 @@ export class Explorer {
         this.beside.value = other;
         this.difference.value = difference;
         this.selected.value = undefined;
+        this.tab.value = tab;
         if (!isOpen) this.filter.value = noFilter;
         if (view !== undefined) this.look(view);
         else if (!isOpen) this.fit();
@@ -116,6 +119,12 @@ export class Explorer {
     if (run?.summary.run === name && finding !== undefined) this.select(run, finding.event, finding.atUs);
   }
 
+  /** The browser's Back button returns from a tab or page, because the address is replaced in a new entry of the history. */
+  openTab(tab: Tab | undefined): void {
+    history.pushState(null, '', location.href);
+    this.tab.value = tab;
+  }
+
   /** The selected event, if it is one of this run. */
   selectionIn(run: string): { readonly event?: number } {
     const selected = this.selected.value;
@@ -133,6 +142,7 @@ export class Explorer {
     batch(() => {
       this.run.value = run;
       this.beside.value = branch;
+      this.tab.value = undefined;
       this.difference.value = difference;
       if (difference.atUs !== null) this.look(revealing(this.view.value, difference.atUs));
     });

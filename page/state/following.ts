@@ -43,9 +43,9 @@ function followEnd(explorer: Explorer, endBefore: number): void {
 }
 
 async function reopen(explorer: Explorer, run: string): Promise<void> {
-  const [view, selected] = [explorer.view.value, explorer.selected.value];
+  const [view, selected, tab] = [explorer.view.value, explorer.selected.value, explorer.tab.value];
   const isWhole = view.from <= 0 && view.to >= explorer.endUs.value;
-  await explorer.open({ run, ...(isWhole ? {} : { view }) }, true);
+  await explorer.open({ run, ...(isWhole ? {} : { view }), ...(tab === undefined ? {} : { tab }) }, true);
   const opened = explorer.run.value;
   const event = selected === undefined || opened?.summary.run !== run ? none : sameEvent(selected, opened);
   if (event !== none) explorer.select(opened!, event);

@@ -4,6 +4,7 @@ import type {
 } from '../../src/server/explorer/api.ts';
 import { decodeDensity, decodeEvents } from '../../src/server/explorer/event-columns.ts';
 import type { Density, EventColumns } from '../../src/server/explorer/event-columns.ts';
+import type { ShownPage } from '../../src/server/explorer/view-api.ts';
 
 /** Sends a request, given as a path below `/api`, to a source of runs. */
 export interface ApiTransport {
@@ -45,6 +46,8 @@ export class RunSource {
     this.#transport.json(`${runPath(run)}/difference${query({ with: other })}`);
   measures = (run: string): Promise<RunMeasures> => this.#transport.json(`${runPath(run)}/measures`);
   scenario = (run: string): Promise<ScenarioText> => this.#transport.json(`${runPath(run)}/scenario`);
+  view = (run: string, system: string, wanted: Parameters, signal: AbortSignal): Promise<ShownPage> =>
+    this.#transport.json(`${runPath(run)}/views/${encodeURIComponent(system)}${query(wanted)}`, signal);
 
   search = (run: string, wanted: { readonly text: string; readonly after?: number; readonly limit: number }): Promise<Found> =>
     this.#transport.json(`${runPath(run)}/search${query(wanted)}`);

@@ -19,6 +19,7 @@
  *     GET    /runs/:run/charts/:role                                         Chart
  *     GET    /runs/:run/difference?with=RUN                                  Difference
  *     GET    /runs/:run/measures                                             RunMeasures
+ *     GET    /runs/:run/views/:system?page&filter&column&columns&from0&…     ShownPage (view-api.ts)
  *     GET    /runs/:run/scenario                                             ScenarioText
  *     POST   /runs/:run/branches    BranchRequest                            Job
  *     GET    /scenarios                                                      ScenarioList
@@ -42,6 +43,7 @@
 import * as Schema from 'effect/Schema';
 import { HuntSummary } from '../../report/hunt/summary.ts';
 import { eventSources } from './event-columns.ts';
+import { OfferedView } from './view-api.ts';
 
 const about = (description: string): { readonly description: string } => ({ description });
 
@@ -141,6 +143,7 @@ export const RunSummary = Schema.Struct({
   edits: Schema.Array(Schema.String).annotate(about('What makes it differ from the run that it branched off, in words; else empty.')),
   notes: Schema.Array(Schema.String).annotate(about('What cannot be shown of it and why, a sentence each.')),
   replay: Schema.String.annotate(about('The command that repeats it.')),
+  views: optional(Schema.Array(OfferedView)).annotate(about('The views that its systems add, if there are any.')),
 });
 export type RunSummary = typeof RunSummary.Type;
 

@@ -194,7 +194,7 @@ export class GrowingJournals implements GrowingRun {
       standing, scenarioText: readFileSync(join(this.#folder, runFiles.scenario), 'utf8'),
       trace: memory.chain('trace'), observations: memory.chain('observations'), events: memory.events(),
     };
-    return new ShownRun(contents, { scenario: async () => this.#stored, cast: async () => cast });
+    return new ShownRun(contents, { systems: this.#stored.registry.systems, scenario: async () => this.#stored, cast: async () => cast });
   }
 
   close(): void {

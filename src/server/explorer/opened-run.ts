@@ -28,7 +28,7 @@ export function castIn(path: string, { systems, dataFolder }: RunDependencies): 
   let loaded: Promise<StoredScenario> | undefined;
   let cast: ReturnType<RunCast<StoredScenario>['cast']> | undefined;
   const scenario = (): Promise<StoredScenario> => (loaded ??= loadAgain({ path }, systems, dataFolder));
-  return { scenario, cast: () => (cast ??= scenario().then((stored) => storedCast({ path }, stored))) };
+  return { systems, scenario, cast: () => (cast ??= scenario().then((stored) => storedCast({ path }, stored))) };
 }
 
 /** Throws `FolderRefused`. */

@@ -15,6 +15,7 @@ import { chartOf } from './role-chart.ts';
 import { measuresOf } from './run-measures.ts';
 import { eventUpTo } from './shown-run.ts';
 import type { ShownRun } from './shown-run.ts';
+import { answerView } from './system-views.ts';
 
 /** Maximum number of events in one answer, unless the page requests fewer: 9 MB. */
 const eventsMax = 200_000;
@@ -42,6 +43,8 @@ export async function answerAboutRun(run: ShownRun, words: readonly string[], qu
       return measuresOf(run);
     case 'charts/:it':
       return answerChart(run, which);
+    case 'views/:it':
+      return answerView(run, which, query);
     default:
       throw new RequestRefused(404, 'there is no such route for a run');
   }

@@ -16,6 +16,7 @@ import type { VerdictFile } from '../../run/folder/verdict-file.ts';
 import type { FaultBand, RunEntry, RunFinding, RunNode, RunSummary } from './api.ts';
 import { eventUpTo } from './shown-run.ts';
 import type { RunStatus, ShownRun } from './shown-run.ts';
+import { offeredViews } from './system-views.ts';
 
 /** The difference between a branch and its original. */
 export interface BranchWords {
@@ -37,6 +38,7 @@ export function summaryOf(run: string, opened: ShownRun, { of, edits }: BranchWo
   const scenario = storedScenarioOf(reader.header.scenario);
   const notes = scenario === undefined ? ['The scenario in its trace is of another version, so faults are not shown.'] : [];
   if (standing.partial === true) notes.push('The run was cut short, so its trace is incomplete.');
+  const views = offeredViews(opened, scenario);
   return {
     ...entry,
     about: scenario?.about ?? '',
@@ -48,6 +50,7 @@ export function summaryOf(run: string, opened: ShownRun, { of, edits }: BranchWo
     edits,
     notes: [...notes, ...standing.notes ?? []],
     replay: standing.replay,
+    ...(views.length === 0 ? {} : { views }),
   };
 }
 

@@ -6,6 +6,7 @@
  * data; they are loaded with the first such request, and where they are not available, everything else can
  * still be shown.
  */
+import type { SystemDefinition } from '../../actors/system.ts';
 import type { NodeSpecification } from '../../host/node.ts';
 import { inIdOrder } from '../../kernel/ids.ts';
 import type { NodeId } from '../../kernel/ids.ts';
@@ -43,8 +44,10 @@ export interface ScenarioWithRoles {
   readonly registry: Registry;
 }
 
-/** The input for folding; both reject with `FolderRefused` where some of it is not available. */
+/** The input for folding; both methods reject with `FolderRefused` where some of it is not available. */
 export interface RunCast<Scenario extends ScenarioWithRoles> {
+  /** Known without loading anything. */
+  readonly systems: readonly SystemDefinition[];
   scenario(): Promise<Scenario>;
   cast(): Promise<ReadonlyMap<NodeId, NodeSpecification>>;
 }
@@ -79,6 +82,10 @@ export class ShownRun<Scenario extends ScenarioWithRoles = ScenarioWithRoles> im
     this.nodes = inIdOrder(new Set([...this.trace.reader.header.nodes, ...known]));
     const placeOf = new Map(this.nodes.map((id, place) => [id, place]));
     this.nodePlaces = Uint32Array.from(known, (id) => placeOf.get(id)!);
+  }
+
+  get systems(): readonly SystemDefinition[] {
+    return this.#cast.systems;
   }
 
   /** The scenario with its roles and data. Rejects with `FolderRefused`. */

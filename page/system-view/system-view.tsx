@@ -1,0 +1,108 @@
+/** A system's own view of the open run, in place of the diagram. The system describes its pages (src/actors/system-view.ts). */
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import type { JSX } from 'preact';
+import type { OfferedView, ShownPage } from '../../src/server/explorer/view-api.ts';
+import type { Explorer } from '../state/explorer.ts';
+import type { RunOnPage } from '../state/run-on-page.ts';
+import { Cell, secondsText, Table } from './cells.tsx';
+import type { Links } from './cells.tsx';
+import { columnWidth, Graph } from './graph.tsx';
+
+/** A run in progress is read from its start for each answer, so the page rests several times as long as an answer took. */
+const restMsMin = 1_000;
+const restPerWork = 4;
+const columnsMax = 100;
+
+type Parameters = Readonly<Record<string, string | number>>;
+
+/** The latest answer, or the reason why there is none. Nothing is asked while `parameters` is undefined. */
+function usePage(run: RunOnPage, system: string, parameters: Parameters | undefined): ShownPage | string | undefined {
+  const [answer, setAnswer] = useState<ShownPage | string>();
+  const asked = JSON.stringify(parameters);
+  useEffect(() => {
+    if (asked === undefined) return undefined;
+    const obsolete = new AbortController();
+    let again: ReturnType<typeof setTimeout> | undefined;
+    const ask = async (): Promise<void> => {
+      const beganMs = performance.now();
+      const shown = await run.source.view(run.summary.run, system, JSON.parse(asked), obsolete.signal)
+        .catch(({ message }: Error) => message);
+      if (obsolete.signal.aborted) return;
+      setAnswer(shown);
+      if (!run.hasEnded) again = setTimeout(ask, Math.max(restMsMin, (performance.now() - beganMs) * restPerWork));
+    };
+    void ask();
+    return () => {
+      obsolete.abort();
+      clearTimeout(again);
+    };
+  }, [run, system, asked]);
+  return answer;
+}
+
+interface SystemViewProps {
+  readonly explorer: Explorer;
+  readonly run: RunOnPage;
+  readonly view: OfferedView;
+}
+
+export function SystemView({ explorer, run, view: { system, title, menu } }: SystemViewProps): JSX.Element {
+  const page = explorer.tab.value?.page ?? menu[0]!.page;
+  const body = useRef<HTMLDivElement>(null);
+  const [columns, setColumns] = useState<number>();
+  // The filter and the positions belong to one page.
+  const [chosen, choose] = useState<Parameters>({ page });
+  const parameters = chosen['page'] === page ? chosen : { page };
+  const shown = usePage(run, system, columns === undefined ? undefined : { ...parameters, columns });
+  useEffect(() => {
+    const sizes = new ResizeObserver(([size]) => setColumns(Math.min(columnsMax, Math.floor(size!.contentRect.width / columnWidth))));
+    sizes.observe(body.current!);
+    return () => sizes.disconnect();
+  }, []);
+  const shownPage = typeof shown === 'object' ? shown.page : undefined;
+  useLayoutEffect(() => void body.current!.scrollTo(0, 0), [shownPage]);
+  const links: Links = {
+    toPage: (to) => explorer.openTab({ system, page: to }),
+    toEvent: (event, atUs) => explorer.select(run, event, atUs),
+  };
+  return (
+    <div class="system-view" role="region" aria-label={title}>
+      <nav aria-label={`Pages of ${title}`}>
+        {menu.map((one) => (
+          <button key={one.page} type="button" class="tab" aria-current={one.page === page} onClick={() => links.toPage(one.page)}>
+            {one.title}
+          </button>
+        ))}
+        <span class="space" />
+        <input
+          id="filter-text" type="search" aria-label="Filter rows" placeholder="Filter rows" value={parameters['filter'] ?? ''}
+          onInput={({ currentTarget }) => choose({ page, filter: currentTarget.value })}
+        />
+      </nav>
+      <div ref={body} class="pages" tabIndex={0}>
+        {typeof shown === 'object'
+          ? <Page shown={shown} links={links} move={(name, from) => choose({ ...parameters, [name]: from })} />
+          : <p class={shown === undefined ? 'waiting quiet' : 'bad'} role="status">{shown ?? 'Reading the observations of the run…'}</p>}
+      </div>
+    </div>
+  );
+}
+
+interface PageProps {
+  readonly shown: ShownPage;
+  readonly links: Links;
+  readonly move: (parameter: string, from: number) => void;
+}
+
+function Page({ shown: { page, title, lead, facts, graph, tables, readUntilUs }, links, move }: PageProps): JSX.Element {
+  return (
+    <>
+      <h2>{title}</h2>
+      <p class="quiet">{lead}</p>
+      {readUntilUs === null ? null : <p class="alert">The run is too long for this view, which ends at {secondsText(readUntilUs)}.</p>}
+      {graph === null ? null : <Graph graph={graph} page={page} links={links} move={(from) => move('column', from)} />}
+      <dl class="facts">{facts.map(([name, cell]) => <div key={name}><dt>{name}</dt><dd><Cell cell={cell} links={links} /></dd></div>)}</dl>
+      {tables.map((table, index) => <Table key={table.title} table={table} links={links} move={(from) => move(`from${index}`, from)} />)}
+    </>
+  );
+}
