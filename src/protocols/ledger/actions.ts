@@ -70,7 +70,8 @@ export function applyTransaction(draft: Draft, transaction: Transaction): Refusa
     const [to, amount] = ['to' in action ? action.to : null, 'amount' in action ? action.amount : null];
     draft.emit('transaction-finalized', { id, from, nonce, type: action.type, fee, to, amount });
     const refusal = act(draft, { from, id }, action);
-    const limit = draft.added > added ? stateLimits.entries : stateLimits.growth;
+    // The entry that an unstake adds is temporary, and a full state must not trap stake.
+    const limit = draft.added > added && action.type !== 'unstake' ? stateLimits.entries : stateLimits.growth;
     return refusal ?? (draft.bytes > bytes && draft.bytes > limit ? 'stateFull' : undefined);
   });
 }

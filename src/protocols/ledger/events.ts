@@ -47,7 +47,7 @@ export type Events = {
   'council-acted': { order: CouncilOrder['type']; nonce: number; signers: string[]; threshold: number; proposal: Digest | null };
   'job-posted': { job: Digest; sponsor: string; model: Digest; rounds: number; reward: Unsigned; deadline: number };
   'contribution-recorded': { job: Digest; round: number; account: string; update: Digest; samples: number };
-  'round-closed': { job: Digest; round: number; model: Digest; base: Digest; evidence: Digest; contributors: number; paid: Unsigned };
+  'job-round-closed': { job: Digest; round: number; model: Digest; base: Digest; evidence: Digest; contributors: number; paid: Unsigned };
   'contributor-paid': { job: Digest; round: number; account: string; update: Digest; samples: number; pay: Unsigned };
   'job-ended': { job: Digest; status: 'finished' | 'expired'; round: number; model: Digest; refund: Unsigned };
   /** `overdue` counts locks whose end has passed. `parameters` is their digest. It has no `index`. */
@@ -78,7 +78,7 @@ export const eventWords: Readonly<Record<keyof Events, string>> = {
   'council-acted': 'the council cancelled a proposal, scheduled a change, or changed its members',
   'job-posted': 'a sponsor posted a training job and locked its rewards',
   'contribution-recorded': 'a contributor named its update for a round of a job',
-  'round-closed': 'a sponsor closed a round: the new model and the evidence of its contributions',
+  'job-round-closed': 'a sponsor closed a round: the new model and the evidence of its contributions',
   'contributor-paid': 'a closed round paid a contributor',
   'job-ended': 'a job closed its last round, or reached its deadline',
   'ledger-audited': 'a validator summed every entry of its state',

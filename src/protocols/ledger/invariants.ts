@@ -93,7 +93,8 @@ export const nothingSpentTwice = always('nothing is spent twice', {
       ?? unless((memory.recall(`${from}/${nonce - 1}`)?.height ?? 0) <= height, `account ${short(from)} used nonce ${nonce} too early`)
       ?? unless((memory.recall(`${from}/${nonce + 1}`)?.height ?? height) >= height, `account ${short(from)} used nonce ${nonce} too late`);
   },
-  'round-closed': ({ job, round }, memory) => memory.once(`${job}/round/${round}`, `round ${round} of job ${short(job)} was paid twice`),
+  'job-round-closed': ({ job, round }, memory) =>
+    memory.once(`${job}/round/${round}`, `round ${round} of job ${short(job)} was paid twice`),
   'contributor-paid': ({ job, round, account }, memory) =>
     memory.once(`${job}/${round}/${account}`, `round ${round} of job ${short(job)} paid ${short(account)} twice`),
 });

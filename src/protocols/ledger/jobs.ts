@@ -89,7 +89,7 @@ function payRound(draft: Draft, id: Digest, job: JobEntry, model: Digest, accept
   draft.set(roundKey(id, round), { model, base, evidence, height: draft.height, contributors });
   if (round > roundsKept) draft.set(roundKey(id, round - roundsKept), null);
   draft.addTo('treasury', minus(job.reward, paid));
-  draft.emit('round-closed', { job: id, round, model, base, evidence, contributors: contributors.length, paid });
+  draft.emit('job-round-closed', { job: id, round, model, base, evidence, contributors: contributors.length, paid });
   for (const earner of contributors) {
     draft.credit(earner.account, earner.pay);
     draft.emit('contributor-paid', { job: id, round, ...earner });

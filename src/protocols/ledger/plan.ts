@@ -64,11 +64,11 @@ export function planOf(options: LedgerOptions, cast: Cast): GenesisPlan {
   const validators = nodes.map((node) => ({
     node, stake: Object.hasOwn(stakes, node) ? amountAt(['stakes', node], stakes[node]!) : amountAt(['stake'], options.stake),
   }));
-  const funded = [
-    ...idsOf('validator'), ...nodes, ...idsOf('sponsor'), ...idsOf('contributor'), ...idsOf('light-client').slice(0, fundedLightClientsMax),
-  ];
   const usual = amountAt(['balance'], options.balance);
-  const balances = new Map(funded.map((name) => [name, usual]));
+  // With a balance of 0 and listed validators the genesis does not depend on `nodes`, so a deployed network can grow.
+  const funded = usual === 0 ? []
+    : [...idsOf('validator'), ...idsOf('sponsor'), ...idsOf('contributor'), ...idsOf('light-client').slice(0, fundedLightClientsMax)];
+  const balances = new Map([...nodes, ...funded].map((name) => [name, usual]));
   for (const [name, written] of Object.entries(options.balances)) balances.set(name, amountAt(['balances', name], written));
   const accounts = [...balances].map(([name, balance]) => ({ name, balance })).sort((a, b) => compareText(a.name, b.name));
   const parameters = Object.fromEntries(parameterNames.map((name) => [name, amountAt([name], options[name])])) as Parameters;

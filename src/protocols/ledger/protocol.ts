@@ -33,7 +33,7 @@ const phrases = [
   sometimes('a vote was extended by a late quorum', 'proposal-extended'),
   sometimes('a parameter changed', 'parameter-changed'),
   sometimes('the council acted', 'council-acted'),
-  sometimes('a round was paid', 'round-closed'),
+  sometimes('a round was paid', 'job-round-closed'),
   sometimes('a job finished', 'job-ended', ({ status }) => status === 'finished'),
   sometimes('a job was refunded', 'job-ended', ({ status }) => status === 'expired'),
   sometimes('the ledger was audited', 'ledger-audited'),
