@@ -1,12 +1,17 @@
 /** The chain: validators agree on a ledger under attack, and light clients verify what it says. */
 import type { SystemDefinition } from '../system.ts';
+import { conflicter, forker, impersonator, nullifier, outdated } from './adversaries/false-votes.ts';
+import { forger } from './adversaries/forger.ts';
+import { equivocator, validatorTwins } from './adversaries/two-copies.ts';
 import { chainView } from './explorer.ts';
+import { lightClient } from './light-client.ts';
 import { validator } from './validator.ts';
 
 export const chain: SystemDefinition = {
   name: 'chain',
   about: 'Validators agree on one ledger although some of them lie, and light clients verify it by proofs.',
   duties: { committee: 'validator' },
-  roles: [validator],
+  roles: [validator, lightClient],
+  adversaries: [conflicter, equivocator, forger, forker, impersonator, nullifier, outdated, validatorTwins],
   view: chainView,
 };

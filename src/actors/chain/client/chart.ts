@@ -1,0 +1,220 @@
+/** The chart of every client: it opens the chain, its checkpoint and its wallet, and then routes each event. */
+import type { AnyStateMachine } from 'xstate';
+import type { BlobRef } from '../../../kernel/blobs.ts';
+import type { ValueMap } from '../../../kernel/codec.ts';
+import type { Stamp, StartInput } from '../../../kernel/contract.ts';
+import { uniform } from '../../../kernel/draws.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import { checkHead, openChain } from '../../../protocols/chain/acts.ts';
+import type { Opened } from '../../../protocols/chain/acts.ts';
+import type { ProofGiven } from '../../../protocols/chain/messages.ts';
+import { chainOptionsOf } from '../../../protocols/chain/options.ts';
+import { chainProtocol } from '../../../protocols/chain/protocol.ts';
+import type { ProtocolDefinition } from '../../../protocols/define.ts';
+import { genesisPlanOf } from '../../../protocols/ledger/genesis.ts';
+import type { GenesisPlan } from '../../../protocols/ledger/genesis.ts';
+import { ledgerProtocol } from '../../../protocols/ledger/protocol.ts';
+import { lightClientOptionsOf } from '../../../protocols/light-client/options.ts';
+import { lightClientProtocol } from '../../../protocols/light-client/protocol.ts';
+import { adoptSet, restoreSet } from '../../../protocols/light-client/trust-acts.ts';
+import { accountsOf, openPurse, walletActs } from '../../../protocols/light-client/wallet-acts.ts';
+import type { Purse } from '../../../protocols/light-client/wallet-acts.ts';
+import type { ValidatorSet } from '../../../protocols/simplex/votes.ts';
+import { act, defineRole, roleSetup } from '../../define.ts';
+import type { IssuedCommand, RoleDefinition } from '../../define.ts';
+import {
+  beginSurvey, checkpointRecord, checkpointSaved, headChecked, headRefused, setAdopted, takeCheckpoint, takeHead, tickFollower,
+} from './follower.ts';
+import { ownOf } from './part.ts';
+import type { Happened, Part } from './part.ts';
+import { askForProofs, restartReads, takeProof, tickReader } from './reader.ts';
+import { Step } from './step.ts';
+import type { ClientContext, Trusted } from './step.ts';
+import { addAccount, pollWallet, purseChanged, takeRefusal, tickWallet, walletProved } from './wallet.ts';
+
+/** `opening` is what the start needs, and null after it. */
+type Context = ClientContext & { readonly opening: { readonly plan: GenesisPlan; readonly records: ValueMap } | null };
+type ClientEvent = Stamp & { readonly type: string };
+type Arrived = { readonly from: NodeId; readonly message: never };
+type Handler = (step: Step, event: never) => void;
+type SavedCheckpoint = Trusted & { readonly chain: string; readonly stored: BlobRef | null };
+
+function firstContext(parts: readonly Part[], start: StartInput): Context {
+  const { self, config } = start;
+  const [{ statusEvery, checkpointFrom }, { witnesses }] = [chainOptionsOf(config), lightClientOptionsOf(config)];
+  const plan = genesisPlanOf(config);
+  const validators = (config['known'] as { readonly validator: readonly NodeId[] }).validator;
+  return {
+    opening: { plan, records: {} },
+    profile: { self, validators, witnesses, statusEvery, checkpointFrom, chain: '', unbondingBlocks: 0, keys: plan.keys },
+    follower: {
+      trusted: { height: 0, digest: '' }, set: { epoch: 0, members: [], leaders: [] }, stored: null, expired: false, source: null,
+      former: null, witness: null, survey: null, checking: null, saving: null, advancedAt: 0, renewAt: 0,
+    },
+    ticks: 0, reads: [], held: null, accounts: [], fee: plan.parameters.minimumFee,
+    parts: Object.fromEntries(parts.map((part) => [part.name, part.initial(start)] as const).filter(([, state]) => state !== null)) as never,
+  };
+}
+
+const openingOf = (step: Step) => (step.context as Context).opening!;
+const activeOf = (step: Step, parts: readonly Part[]): Part[] => parts.filter(({ name }) => name in step.context.parts);
+const accountsIn = (step: Step, part: Part) => part.accounts(step.context.parts[part.name]!);
+
+function open(step: Step, parts: readonly Part[], { records }: Happened<'restored'>): void {
+  const { plan } = openingOf(step);
+  Object.assign(step.context, { opening: { plan, records } });
+  const named = activeOf(step, parts).map((part) => accountsIn(step, part));
+  step.vault(
+    'open', openChain.call({ self: step.profile.self, plan, withState: false }),
+    ...named.map(({ others }) => accountsOf.call({ names: others, keys: plan.keys })),
+    ...named.flatMap(({ own }) => own.map((name) => openPurse.call({ name }))),
+  );
+}
+
+function opened(step: Step, parts: readonly Part[], { results }: Happened<'vaultDone'>): void {
+  const [{ chain, set, unbondingBlocks }, active, { records }] = [results[0] as Opened, activeOf(step, parts), openingOf(step)];
+  Object.assign(step.context, { opening: null, profile: { ...step.profile, chain, unbondingBlocks } });
+  step.follow({ trusted: { height: 0, digest: chain }, set });
+  for (const [index, name] of active.flatMap((part) => accountsIn(step, part).own).entries()) {
+    const { key, purse } = results[1 + active.length + index] as { key: string; purse: Purse };
+    addAccount(step, name, key, purse);
+  }
+  for (const [index, part] of active.entries()) part.start(step, ownOf(step, part), results[1 + index] as string[], records);
+  const saved = records[checkpointRecord] as SavedCheckpoint | undefined;
+  if (saved?.chain === chain) step.follow({ trusted: { height: saved.height, digest: saved.digest }, stored: saved.stored });
+  const { stored } = step.follower;
+  if (stored === null) begin(step);
+  else step.vault('restore', restoreSet.call({ stored }));
+}
+
+function begin(step: Step): void {
+  step.observe('checkpoint-restored', step.follower.trusted);
+  beginSurvey(step);
+}
+
+function vaultDone(step: Step, { ticket, results: [result] }: Happened<'vaultDone'>): void {
+  if (ticket === 'set') return setAdopted(step, result as BlobRef);
+  if (ticket === 'restore') {
+    step.follow({ set: result as ValidatorSet });
+    return begin(step);
+  }
+  if (ticket !== 'head') return purseChanged(step, (ticket as string[])[1]!, result as Purse);
+  const [{ held }, { from }] = [step.context, step.follower.checking!];
+  step.context.held = null;
+  headChecked(step, result as ValidatorSet | null);
+  if (held !== null && held.header.height === step.height) takeProof(step, from, held);
+}
+
+function vaultRefused(step: Step, { ticket, reason }: Happened<'vaultRefused'>): void {
+  step.context.held = null;
+  if (ticket === 'head') return headRefused(step, reason);
+  step.reject(reason);
+  if (Array.isArray(ticket)) return purseChanged(step, ticket[1] as string, null);
+  // The stored set is damaged. The vault still trusts that of the genesis.
+  step.follow({ trusted: { height: 0, digest: step.profile.chain }, stored: null });
+  begin(step);
+}
+
+function handlersOf(parts: readonly Part[]): Record<string, Handler> {
+  const toParts = (hook: 'computed' | 'saved') => (step: Step, event: never): void => {
+    for (const part of activeOf(step, parts)) part[hook]?.(step, ownOf(step, part), event);
+  };
+  const saved = (step: Step, event: Happened<'saved' | 'saveFailed'>): void =>
+    (event.key === checkpointRecord ? checkpointSaved(step) : toParts('saved')(step, event as never));
+  const handlers: Record<string, Handler> = {
+    HeadGiven: (step, { from, message }: Arrived) => takeHead(step, from, message),
+    CheckpointGiven: (step, { from, message }: Arrived) => takeCheckpoint(step, from, message),
+    TransactionRefused: (step, { from, message }: Arrived) => takeRefusal(step, from, message),
+    ProofGiven(step, { from, message }: { from: NodeId; message: ProofGiven }) {
+      if (takeProof(step, from, message)) step.context.held = message;
+    },
+    vaultDone, vaultRefused, saved, saveFailed: saved, computed: toParts('computed'), computeFailed: toParts('computed'),
+  };
+  for (const part of parts) {
+    for (const [kind, handle] of Object.entries(part.on ?? {})) {
+      handlers[kind] = (step, { from, message }: Arrived) => {
+        if (part.name in step.context.parts) handle(step, ownOf(step, part), from, message);
+      };
+    }
+  }
+  return handlers;
+}
+
+/** Tells the wallet and the parts what the step has brought. */
+function conclude(step: Step, parts: readonly Part[], sourceBefore: NodeId | null): void {
+  const active = activeOf(step, parts).map((part) => [part, ownOf(step, part)] as const);
+  if (active.length === 0) return;
+  if (step.follower.source !== sourceBefore) restartReads(step);
+  if (step.isPollDue) pollWallet(step);
+  // The list grows while it is read.
+  for (const notice of step.notices) {
+    if (notice.type === 'proved') walletProved(step, notice.key, notice.value);
+    for (const [part, own] of active) {
+      if (notice.type === 'proved') part.proved?.(step, own, notice.key, notice.value);
+      else part.ended?.(step, own, notice.name, notice.order, notice.reason);
+    }
+  }
+  for (const [part, own] of active) {
+    if (step.isPollDue) part.poll?.(step, own);
+    part.advance?.(step, own);
+  }
+  askForProofs(step);
+}
+
+function chartOf(name: string, parts: readonly Part[]): AnyStateMachine {
+  const action = (handle: Handler) => act<Context, ClientEvent>(({ context, event }) => {
+    const step = new Step(context, event);
+    handle(step, event as never);
+    // A part that went on after a failed write would ask for the same write at once, and without end.
+    const hasFailed = event.type === 'vaultRefused' || (step.context as Context).opening !== null;
+    if (!hasFailed) conclude(step, parts, context.follower.source);
+    return { wholeContext: step.context as Context, commands: step.commands as IssuedCommand[] };
+  });
+  const id = `xstate.after.tick.${name}.running`;
+  const arm = (step: Step, delayUs: number): void => void step.commands.push({ type: 'arm', id, delayUs, event: id });
+  const running = Object.entries<Handler>({
+    ...handlersOf(parts),
+    [id](step) {
+      arm(step, step.profile.statusEvery);
+      step.context.ticks += 1;
+      step.isPollDue = true;
+      tickReader(step);
+      tickFollower(step);
+      tickWallet(step);
+    },
+  });
+  const start = action((step, event: Happened<'vaultDone'>) => {
+    // Clients that start together do not all renew their requests together.
+    arm(step, Math.ceil(step.profile.statusEvery * (0.5 + uniform(step.dice, 'phase'))));
+    opened(step, parts, event);
+  });
+  return roleSetup<Context, ClientEvent>().createMachine({
+    id: name,
+    context: ({ input }) => firstContext(parts, input),
+    initial: 'starting',
+    states: {
+      starting: {
+        on: {
+          restored: { actions: action((step, event) => open(step, parts, event)) },
+          vaultDone: { target: 'running', actions: start },
+          vaultRefused: { target: 'withoutGenesis', actions: action((step, { reason }: Happened<'vaultRefused'>) => step.reject(reason)) },
+        },
+      },
+      withoutGenesis: {},
+      running: { on: Object.fromEntries(running.map(([type, handle]) => [type, { actions: action(handle) }])) },
+    },
+  });
+}
+
+type ClientParts = Pick<RoleDefinition, 'name' | 'about' | 'tasks'> & {
+  readonly protocols: readonly ProtocolDefinition[]; readonly parts: readonly Part[];
+};
+
+export function clientRole({ name, about, protocols, tasks, parts }: ClientParts): RoleDefinition {
+  return defineRole({
+    name, about, tasks, machine: chartOf(name, parts), ticks: true,
+    protocols: [chainProtocol, ledgerProtocol, lightClientProtocol, ...protocols],
+    knows: ['validator', 'light-client', 'sponsor', 'contributor'],
+    acts: [openChain, checkHead, adoptSet, restoreSet, ...walletActs, ...parts.flatMap(({ acts = [] }) => acts)],
+  });
+}

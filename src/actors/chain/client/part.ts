@@ -1,0 +1,52 @@
+/** A part is one use of the chain, such as a workload or a training. The client gives it heads, proofs and a wallet. */
+import type { AnyAct } from '../../../crypto/acts.ts';
+import type { Value, ValueMap } from '../../../kernel/codec.ts';
+import type { HostEvent, StartInput } from '../../../kernel/contract.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import type { Order } from '../../../protocols/light-client/wallet-acts.ts';
+import type { Step } from './step.ts';
+
+export type Happened<Type extends HostEvent['type']> = Extract<HostEvent, { type: Type }>;
+
+/** The state of a part during a step. */
+export interface Own<State> {
+  readonly state: State;
+  set(changes: Partial<State>): void;
+}
+
+type Hook<State, Given extends unknown[] = []> = (step: Step, own: Own<State>, ...given: Given) => void;
+
+export interface Part<State extends ValueMap = ValueMap> {
+  readonly name: string;
+  readonly acts?: readonly AnyAct[];
+  /** Null if the part has no work on this node, which then never calls it. */
+  readonly initial: (start: StartInput) => State | null;
+  /** The names of the accounts for which it signs, and of those whose keys it needs. */
+  readonly accounts: (state: State) => { readonly own: readonly string[]; readonly others: readonly string[] };
+  /** `keys` are those of `others`, in their order. */
+  readonly start: Hook<State, [keys: readonly string[], records: ValueMap]>;
+  /** After a new head, and in each status period: asks for what it lacks. */
+  readonly poll?: Hook<State>;
+  /** At the end of every step: does what has become possible. */
+  readonly advance?: Hook<State>;
+  readonly proved?: Hook<State, [key: string, value: Value]>;
+  /** An order was confirmed, or refused for a reason. It may be told again after a restart. */
+  readonly ended?: Hook<State, [account: string, order: Order, reason: string | null]>;
+  readonly on?: { readonly [kind: string]: Hook<State, [from: NodeId, message: never]> };
+  readonly computed?: Hook<State, [event: Happened<'computed' | 'computeFailed'>]>;
+  readonly saved?: Hook<State, [event: Happened<'saved' | 'saveFailed'>]>;
+}
+
+/** Forgets the type of the state, which only the part itself sees. */
+export const definePart = <State extends ValueMap>(part: Part<State>): Part => part as unknown as Part;
+
+export function ownOf(step: Step, { name }: Part): Own<ValueMap> {
+  return {
+    get state() {
+      return step.context.parts[name]!;
+    },
+    set(changes) {
+      step.context.parts = { ...step.context.parts, [name]: { ...step.context.parts[name], ...changes } as ValueMap };
+    },
+  };
+}

@@ -1,0 +1,152 @@
+/** The state of a node that uses the chain without holding it, and one step of that node. */
+import type { BlobRef } from '../../../kernel/blobs.ts';
+import type { Value, ValueMap } from '../../../kernel/codec.ts';
+import type { ArmCommand, Message, Stamp } from '../../../kernel/contract.ts';
+import type { Dice } from '../../../kernel/draws.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import type { Unsigned } from '../../../kernel/integers.ts';
+import type { Micros } from '../../../kernel/time.ts';
+import type { VaultCall } from '../../../kernel/vault.ts';
+import type { ProofGiven } from '../../../protocols/chain/messages.ts';
+import type { AccountEntry } from '../../../protocols/ledger/entries.ts';
+import type { GenesisPlan } from '../../../protocols/ledger/genesis.ts';
+import type { Order, Purse } from '../../../protocols/light-client/wallet-acts.ts';
+import type { Digest, ValidatorSet } from '../../../protocols/simplex/votes.ts';
+import { observe, reject, send, vault } from '../../define.ts';
+import type { IssuedCommand } from '../../define.ts';
+
+/** What stays the same during an incarnation, once the chain is open. */
+export type Profile = {
+  readonly self: NodeId;
+  readonly validators: readonly NodeId[];
+  readonly witnesses: number;
+  readonly statusEvery: Micros;
+  readonly checkpointFrom: NodeId | null;
+  readonly chain: Digest;
+  readonly unbondingBlocks: number;
+  /** The public keys of a deployed network. */
+  readonly keys: GenesisPlan['keys'];
+};
+
+/** The newest final block that the client knows. */
+export type Trusted = { readonly height: number; readonly digest: Digest };
+
+/** A head that a validator showed. `set` votes after it; null if that is the trusted set. */
+export type Claim = Trusted & { readonly from: NodeId; readonly set: ValidatorSet | null };
+
+export type Survey = {
+  readonly asked: readonly NodeId[]; readonly answered: readonly NodeId[]; readonly best: Claim | null; readonly endsAt: number;
+};
+
+/** Times count status periods. */
+export type Follower = {
+  readonly trusted: Trusted;
+  readonly set: ValidatorSet;
+  /** The blob of `set`; null for that of the genesis. */
+  readonly stored: BlobRef | null;
+  readonly expired: boolean;
+  readonly source: NodeId | null;
+  /** The source that it left last. */
+  readonly former: NodeId | null;
+  /** The validator that it has asked in order to check the source. */
+  readonly witness: NodeId | null;
+  readonly survey: Survey | null;
+  /** The head that the vault verifies. */
+  readonly checking: Claim | null;
+  /** The height whose save is under way. */
+  readonly saving: number | null;
+  readonly advancedAt: number;
+  readonly renewAt: number;
+};
+
+/** A key whose proof is due. `since` is the status period in which the source was first asked for it. */
+export type Read = { readonly key: string; readonly since: number; readonly isAsked: boolean };
+
+export type Account = {
+  readonly name: string;
+  readonly key: string;
+  /** A copy of what the vault has on disk. */
+  readonly purse: Purse;
+  /** Null until a proof shows it. */
+  readonly entry: AccountEntry | null;
+  /** Whether an act on the purse is under way. */
+  readonly isBusy: boolean;
+  /** The status period in which the pending transactions last made progress or were sent. */
+  readonly sentAt: number;
+  /** Validators that were sent the first pending transaction, and the reasons of those that refused it. */
+  readonly tried: readonly NodeId[];
+  readonly refusals: { readonly [node: NodeId]: string };
+};
+
+export type ClientContext = {
+  readonly profile: Profile;
+  readonly ticks: number;
+  readonly follower: Follower;
+  readonly reads: readonly Read[];
+  /** An answer whose header the vault verifies. */
+  readonly held: ProofGiven | null;
+  readonly accounts: readonly Account[];
+  readonly fee: Unsigned;
+  /** By name, the state of each part that has work on this node. */
+  readonly parts: { readonly [name: string]: ValueMap };
+};
+
+/** What the follower and the wallet tell the parts. `reason` is null for an order that a proof confirmed. */
+export type Notice =
+  | { readonly type: 'proved'; readonly key: string; readonly value: Value }
+  | { readonly type: 'ended'; readonly name: string; readonly order: Order; readonly reason: string | null };
+
+export class Step {
+  /** A copy of the context before the step. */
+  readonly context: { -readonly [Field in keyof ClientContext]: ClientContext[Field] };
+  readonly commands: (IssuedCommand | Omit<ArmCommand, 'generation'>)[] = [];
+  readonly notices: Notice[] = [];
+  readonly dice: Dice;
+  readonly now: Micros;
+  /** Whether a new head, a new source or a new period makes it worth asking for proofs. */
+  isPollDue = false;
+  #draws = 0;
+
+  constructor(context: ClientContext, { dice, mono }: Stamp) {
+    this.context = { ...context };
+    this.dice = dice;
+    this.now = mono;
+  }
+
+  get profile(): Profile {
+    return this.context.profile;
+  }
+
+  get follower(): Follower {
+    return this.context.follower;
+  }
+
+  get height(): number {
+    return this.context.follower.trusted.height;
+  }
+
+  follow(changes: Partial<Follower>): void {
+    this.context.follower = { ...this.context.follower, ...changes };
+  }
+
+  /** A name for the next draw from `dice`. */
+  purpose(): string {
+    return `draw ${this.#draws += 1}`;
+  }
+
+  send(to: NodeId, message: Message): void {
+    this.commands.push(send(to, message));
+  }
+
+  vault(ticket: Value, ...calls: readonly VaultCall[]): void {
+    this.commands.push(vault(ticket, ...calls));
+  }
+
+  observe(kind: string, data: ValueMap): void {
+    this.commands.push(observe(kind, data));
+  }
+
+  reject(reason: string, data?: ValueMap): void {
+    this.commands.push(reject(reason, data));
+  }
+}

@@ -1,0 +1,167 @@
+/**
+ * Gets each order of an account executed once.
+ *
+ * The wallet sends a transaction to one validator after another, until a proof shows that its nonce is used. It believes a refusal
+ * only if a quorum of the validators gives the same reason.
+ */
+import type { Value } from '../../../kernel/codec.ts';
+import { choose } from '../../../kernel/draws.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import type { VaultCall } from '../../../kernel/vault.ts';
+import type { TransactionRefused } from '../../../protocols/chain/messages.ts';
+import { isLess } from '../../../protocols/ledger/amounts.ts';
+import { accountKey, parametersKey } from '../../../protocols/ledger/entries.ts';
+import type { AccountEntry } from '../../../protocols/ledger/entries.ts';
+import type { Parameters } from '../../../protocols/ledger/parameters.ts';
+import { transactionId } from '../../../protocols/ledger/transactions.ts';
+import type { Action } from '../../../protocols/ledger/transactions.ts';
+import { raiseFees, settleOrders, signOrder, winnerOf, withdrawOrder } from '../../../protocols/light-client/wallet-acts.ts';
+import type { Order, Ordered, Purse, Slot } from '../../../protocols/light-client/wallet-acts.ts';
+import { quorumOf } from '../../../protocols/simplex/votes.ts';
+import { read } from './reader.ts';
+import type { Account, Step } from './step.ts';
+
+/** Status periods without progress after which another validator gets the pending transactions. */
+const resendTicks = 2;
+
+/** These reasons say nothing against the action. */
+const passingReasons: ReadonlySet<string> = new Set([
+  'duplicate', 'staleNonce', 'nonceAhead', 'nonceTooFar', 'underpriced', 'tooManyPending', 'mempoolFull', 'blockFull',
+]);
+
+const noEntry: AccountEntry = { balance: 0, nonce: 0, last: null };
+
+export const accountOf = (step: Step, name: string): Account => step.context.accounts.find((one) => one.name === name)!;
+export const pendingOf = ({ purse }: Account): readonly Slot[] => purse.slots.filter(({ isWithdrawn }) => !isWithdrawn);
+export const isIdle = (account: Account): boolean => !account.isBusy && pendingOf(account).length === 0;
+
+function change(step: Step, name: string, changes: Partial<Account>): void {
+  step.context.accounts = step.context.accounts.map((one) => (one.name === name ? { ...one, ...changes } : one));
+}
+
+function changePurse(step: Step, name: string, call: VaultCall): void {
+  change(step, name, { isBusy: true });
+  step.vault(['wallet', name], call);
+}
+
+const observeSigned = (step: Step, { order, transaction }: Slot): void =>
+  step.observe('order-signed', { account: transaction.from, order: order.number, nonce: transaction.nonce, id: transactionId(transaction) });
+
+export function addAccount(step: Step, name: string, key: string, purse: Purse): void {
+  const account = { name, key, purse, entry: null, isBusy: false, sentAt: -resendTicks, tried: [], refusals: {} };
+  step.context.accounts = [...step.context.accounts, account];
+  for (const slot of purse.slots) observeSigned(step, slot);
+}
+
+/** A proof names only the latest transaction, so no nonce follows one for which two orders compete. */
+export function mayOrder(account: Account, inFlight = 1): boolean {
+  const pending = pendingOf(account);
+  const isContested = pending.some(({ order, rivals }) => rivals.some((rival) => rival.order.number !== order.number));
+  return account.entry !== null && !account.isBusy && !isContested && pending.length < inFlight;
+}
+
+/** Places an order through an act that ends with `placeOrder`. The caller has asked `mayOrder`. */
+export function orderBy(step: Step, name: string, order: Order, callOf: (ordered: Ordered) => VaultCall): void {
+  changePurse(step, name, callOf({ name, order, nonce: accountOf(step, name).entry!.nonce, fee: step.context.fee }));
+}
+
+export function placeAction(step: Step, name: string, order: Order, action: Action): void {
+  orderBy(step, name, order, (ordered) => signOrder.call({ ...ordered, action }));
+}
+
+/** Gives up the only pending order of an account. */
+export function withdraw(step: Step, account: Account, reason: string): void {
+  const { name, key, purse: { slots }, isBusy } = account;
+  if (isBusy || slots.length !== 1 || slots[0]!.isWithdrawn) return;
+  const { order } = slots[0]!;
+  step.observe('order-refused', { account: key, order: order.number, reason });
+  step.notices.push({ type: 'ended', name, order, reason });
+  changePurse(step, name, withdrawOrder.call({ name }));
+}
+
+/** A member of the trusted set that has not been tried. */
+function nextMember(step: Step, tried: readonly NodeId[]): NodeId | undefined {
+  const { validators } = step.profile;
+  const left = step.follower.set.members.map(({ node }) => node).filter((node) => !tried.includes(node) && validators.includes(node));
+  return left.length === 0 ? undefined : left[choose(step.dice, step.purpose(), left.length)];
+}
+
+function submit(step: Step, name: string, slots: readonly Slot[], to: NodeId | undefined): void {
+  if (to === undefined) return;
+  for (const { transaction } of slots) step.send(to, { kind: 'TransactionSubmitted', transaction });
+  const { tried, purse } = accountOf(step, name);
+  if (slots[0] === purse.slots[0]) change(step, name, { tried: [...tried, to], sentAt: step.context.ticks });
+}
+
+/** `purse` is null if the vault could not write it. */
+export function purseChanged(step: Step, name: string, purse: Purse | null): void {
+  if (purse === null) return change(step, name, { isBusy: false });
+  const idOf = ({ transaction }: Slot): string => transactionId(transaction);
+  const before = pendingOf(accountOf(step, name)).map(idOf);
+  change(step, name, { purse, isBusy: false });
+  const pending = pendingOf(accountOf(step, name));
+  if (pending.map(idOf)[0] !== before[0]) change(step, name, { tried: [], refusals: {}, sentAt: step.context.ticks });
+  const added = pending.filter((slot) => !before.includes(idOf(slot)));
+  for (const slot of added) observeSigned(step, slot);
+  if (added.length > 0) submit(step, name, added, step.follower.source ?? nextMember(step, []));
+}
+
+export function pollWallet(step: Step): void {
+  for (const account of step.context.accounts) {
+    if (account.entry === null || pendingOf(account).length > 0) read(step, accountKey(account.key));
+  }
+}
+
+export function tickWallet(step: Step): void {
+  for (const account of step.context.accounts) {
+    const pending = pendingOf(account);
+    if (pending.length === 0 || step.context.ticks - account.sentAt < resendTicks) continue;
+    const to = nextMember(step, account.tried);
+    if (to === undefined) change(step, account.name, { tried: [] });
+    submit(step, account.name, pending, to ?? nextMember(step, []));
+  }
+}
+
+export function walletProved(step: Step, key: string, value: Value): void {
+  if (key === parametersKey) return takeFee(step, value as Parameters);
+  const account = step.context.accounts.find((one) => accountKey(one.key) === key);
+  if (account === undefined) return;
+  const [{ name, purse }, entry] = [account, (value as AccountEntry | null) ?? noEntry];
+  change(step, name, { entry });
+  const used = purse.slots.filter(({ transaction }) => transaction.nonce < entry.nonce);
+  if (used.length === 0 || account.isBusy) return;
+  for (const slot of used) {
+    const order = winnerOf(slot, entry)?.order;
+    if (order === undefined) continue;
+    step.observe('order-confirmed', { account: account.key, order: order.number, nonce: slot.transaction.nonce, height: step.height });
+    step.notices.push({ type: 'ended', name, order, reason: null });
+  }
+  changePurse(step, name, settleOrders.call({ name, nonce: entry.nonce, last: entry.last, fee: step.context.fee }));
+}
+
+function takeFee(step: Step, { minimumFee: fee }: Parameters): void {
+  step.context.fee = fee;
+  for (const account of step.context.accounts) {
+    const isLow = pendingOf(account).some(({ transaction }) => isLess(transaction.fee, fee));
+    if (isLow && !account.isBusy) changePurse(step, account.name, raiseFees.call({ name: account.name, fee }));
+  }
+}
+
+export function takeRefusal(step: Step, from: NodeId, { id, reason }: TransactionRefused): void {
+  const account = step.context.accounts.find((one) => pendingOf(one).slice(0, 1).some((slot) => transactionId(slot.transaction) === id));
+  if (account === undefined || !account.tried.includes(from) || passingReasons.has(reason)) return;
+  // A proof says what the fee is.
+  if (reason === 'feeTooLow') return read(step, parametersKey);
+  if (account.refusals[from] === reason) return account.purse.slots.length === 1 ? judgeRefusals(step, account, reason) : undefined;
+  const { name } = account;
+  change(step, name, { refusals: { ...account.refusals, [from]: reason } });
+  // Two more for each refusal reach a quorum in few hops, and one false refusal costs two messages.
+  for (let more = 0; more < 2; more += 1) submit(step, name, account.purse.slots.slice(0, 1), nextMember(step, accountOf(step, name).tried));
+  judgeRefusals(step, accountOf(step, name), reason);
+}
+
+function judgeRefusals(step: Step, account: Account, reason: string): void {
+  const { set } = step.follower;
+  const power = set.members.reduce((sum, member) => sum + (account.refusals[member.node] === reason ? member.power : 0), 0);
+  if (power >= quorumOf(set)) withdraw(step, account, reason);
+}
