@@ -15,7 +15,7 @@ const root = fileURLToPath(new URL('..', import.meta.url));
 
 /** What belongs to systems: their roles, protocols, live sides and verbs, and the package's entry point, which offers Raft. */
 const ofSystems =
-  /^src\/(?:index\.ts|peer|cli\/(?:peer|privacy)|actors\/(?:learning|gossip|peers|raft|handlers\/replica\.ts)|protocols\/[a-z-]+)(?:$|\/)/u;
+  /^src\/(?:index\.ts|peer|cli\/(?:chain|peer|privacy)|actors\/(?:chain|learning|gossip|peers|raft|handlers\/replica\.ts)|protocols\/[a-z-]+)(?:$|\/)/u;
 
 describe('without any system', () => {
   const folder = mkdtempSync(join(realpathSync(tmpdir()), 'orrery-framework-'));

@@ -1,5 +1,6 @@
 /** The verbs that belong to a system. The command line works with any other list, the empty one included. */
 import type { Command } from 'commander';
+import { addChain } from './chain/commands.ts';
 import { addChat, addPeer } from './peer/commands.ts';
 import { addPrivacy } from './privacy/commands.ts';
 import type { Surroundings } from './surroundings.ts';
@@ -7,4 +8,4 @@ import type { Surroundings } from './surroundings.ts';
 /** `inFull` is false if the command needs only the verb's name and description. */
 type AddVerb = (program: Command, surroundings: Surroundings, end: (exitCode: number) => void, inFull: boolean) => void;
 
-export const systemVerbs: Readonly<Record<string, AddVerb>> = { peer: addPeer, chat: addChat, privacy: addPrivacy };
+export const systemVerbs: Readonly<Record<string, AddVerb>> = { peer: addPeer, chat: addChat, privacy: addPrivacy, chain: addChain };

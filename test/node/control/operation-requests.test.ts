@@ -90,6 +90,7 @@ it('the description has each operation, with a schema that fits its JSON', async
   type Described = { post: { summary: string; requestBody: { content: Record<string, { schema: object }> } } };
   const { paths } = await (await fetch(`${address}/openapi.json`)).json() as { paths: Record<string, Described> };
   expect(paths['/v1/operations/box.look']!.post.summary).toBe('Looks.');
-  const fits = new Ajv2020({ strict: false }).compile(paths['/v1/operations/box.put']!.post.requestBody.content['application/json']!.schema);
+  const { schema } = paths['/v1/operations/box.put']!.post.requestBody.content['application/json']!;
+  const fits = new Ajv2020({ strict: false }).compile(schema);
   expect([fits(JSON.parse(put)), fits({ content: 'AP8=', label: 1 })]).toEqual([true, false]);
 });

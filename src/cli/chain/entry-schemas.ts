@@ -1,0 +1,39 @@
+/**
+ * The forms of the state's entries that verbs show, by the first part of their keys.
+ *
+ * A node that names the validator set itself can prove any value, so a proof does not vouch for a form.
+ */
+import * as Schema from 'effect/Schema';
+import { CountSchema as Count, DigestSchema as Digest, NodeIdSchema } from '../../protocols/define.ts';
+import { AmountSchema as Amount } from '../../protocols/ledger/amounts.ts';
+import { candidatesMax } from '../../protocols/ledger/elections.ts';
+import { parameterNames, parameterRules } from '../../protocols/ledger/parameters.ts';
+import { listOf, ValidatorSetSchema, VoteKeySchema } from '../../protocols/simplex/votes.ts';
+
+const { Array: list, NullOr: orNull, String: Text, Struct: struct } = Schema;
+
+const Digests = listOf(Digest, candidatesMax);
+const Poll = struct({ snapshot: Count, deadline: Count, quorum: Amount, for: Amount, against: Amount, abstain: Amount });
+
+export const entrySchemas: Readonly<Record<string, Schema.Codec<unknown>>> = {
+  account: struct({ balance: Amount, nonce: Count, last: orNull(Digest) }),
+  stake: struct({ bonded: Amount, unbonding: list(struct({ amount: Amount, until: orNull(Count) })) }),
+  validator: struct({ node: NodeIdSchema, key: VoteKeySchema, jailedUntil: orNull(Count), isTombstoned: Schema.Boolean, turns: Text }),
+  reputation: struct({ score: Schema.Int, at: Count }),
+  job: struct({
+    sponsor: Digest, status: Text, model: Digest, round: Count, rounds: Count, reward: Amount, escrow: Amount, deadline: Count,
+  }),
+  round: struct({
+    model: Digest, base: Digest, evidence: Digest, height: Count,
+    contributors: list(struct({ account: Digest, update: Digest, samples: Count, pay: Amount })),
+  }),
+  proposal: struct({
+    proposer: Digest, title: Text, changes: list(struct({ parameter: Text, value: Amount })), status: Text, poll: orNull(Poll),
+    executesAt: orNull(Count),
+  }),
+  parameters: struct(Object.fromEntries(parameterNames.map((name) => [name, parameterRules[name].max === null ? Amount : Count]))),
+  council: struct({ members: Digests, threshold: Count, nonce: Count }),
+  set: ValidatorSetSchema,
+  candidates: Digests,
+  proposals: Digests,
+};
