@@ -19,7 +19,7 @@ export const changesMax = 8;
 /** Contributors that one round pays. */
 export const acceptedMax = 64;
 export const roundsMax = 1_000_000;
-export const samplesMax = 2 ** 32 - 1;
+export const samplesMax = 0xffff_ffff;
 
 export const choices = ['for', 'against', 'abstain'] as const;
 export type Choice = (typeof choices)[number];
