@@ -32,6 +32,8 @@ export const figures: readonly FigureSource[] = [
   { name: 'accountant', take: async (repeat) => (await import('./accountant.ts')).accountantFigures(repeat) },
   { name: 'dp-sgd', take: async (repeat) => (await import('./dp-sgd.ts')).dpSgdFigures(repeat) },
   { name: 'chat', take: async (repeat) => (await import('./chat.ts')).chatFigures(repeat) },
+  { name: 'consensus', take: async () => (await import('./consensus.ts')).consensusFigures() },
+  { name: 'large-chain', byNameOnly: true, take: async (repeat) => (await import('./consensus.ts')).largeChainFigures(repeat) },
   { name: 'simpy', byNameOnly: true, take: besideSimPy },
   { name: 'trainer', byNameOnly: true, take: async (repeat) => (await import('./trainer.ts')).trainerFigures(repeat) },
   { name: 'secure-sum', byNameOnly: true, take: async (repeat) => (await import('./secure-sum.ts')).secureSumFigures(repeat) },
@@ -44,4 +46,5 @@ export const figures: readonly FigureSource[] = [
   { name: 'live-fail-over', byNameOnly: true, take: async (repeat) => (await import('./live-processes.ts')).liveFailOver(repeat) },
   { name: 'explorer', byNameOnly: true, take: async (repeat) => (await import('./explorer.ts')).explorerFigures(repeat) },
   { name: 'soak', byNameOnly: true, take: async (_, minutes) => (await import('./live-processes.ts')).soak(minutes) },
+  { name: 'chain-soak', byNameOnly: true, take: async () => (await import('./chain-soak.ts')).chainSoak() },
 ];

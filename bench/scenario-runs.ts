@@ -69,8 +69,8 @@ export async function timedObservations(file: URL, overrides: readonly string[])
 }
 
 /** Runs a scenario once, and counts its inputs by their type. */
-export async function inputCounts(file: URL): Promise<ReadonlyMap<string, number>> {
-  const { scenario, registry } = await load(file, []);
+export async function inputCounts(file: URL, overrides: readonly string[] = []): Promise<ReadonlyMap<string, number>> {
+  const { scenario, registry } = await load(file, overrides);
   const counts = new Map<string, number>();
   const appendInput: RunRecorder['appendInput'] = ({ event: { type } }) => void counts.set(type, (counts.get(type) ?? 0) + 1);
   await passingRun(scenario, registry, { ...recorderInto([]), appendInput });

@@ -25,7 +25,7 @@ import { simplexOptionsOf } from '../../protocols/simplex/options.ts';
 import { simplexProtocol } from '../../protocols/simplex/protocol.ts';
 import { act, decline, defineRole, reject, roleSetup, vault } from '../define.ts';
 import type { IssuedCommand, RoleAction, RoleDefinition } from '../define.ts';
-import { archiveContinuations, repeatFailedSaves, saveEnded } from './validator/archive.ts';
+import { archiveContinuations, beginSaves, saveEnded } from './validator/archive.ts';
 import type { ByNode, ValidatorContext } from './validator/context.ts';
 import { advanceTip, halt } from './validator/finality.ts';
 import { finishGreeting, greetingContinuations } from './validator/greeting.ts';
@@ -39,7 +39,7 @@ import {
   advanceSync, mayCommit, syncingContinuations, syncTicked, takeBlocks, takeCheckpoint, takeHead, takeSnapshot, takeStatus,
 } from './validator/syncing.ts';
 import { advanceView, proposalTimedOut, takeProposal, viewContinuations, viewTimedOut } from './validator/views.ts';
-import { giveCertificates, signCastVotes, takeAccusation, takeCertificate, takeVote, votingContinuations } from './validator/voting.ts';
+import { giveCertificates, signAndForward, takeAccusation, takeCertificate, takeVote, votingContinuations } from './validator/voting.ts';
 
 type Context = Opening | ValidatorContext;
 type AnyEvent = Stamp & { readonly type: string };
@@ -74,7 +74,7 @@ function advance(step: Step): void {
   advanceSync(step);
   finishGreeting(step);
   advanceView(step);
-  signCastVotes(step);
+  signAndForward(step);
 }
 
 function ticked(step: Step): void {
@@ -87,7 +87,7 @@ function ticked(step: Step): void {
   context.isDiskFailing = false;
   context.muted = keeping(context.muted, (tick) => tick);
   context.followers = keeping(context.followers, ({ untilTick }) => untilTick);
-  repeatFailedSaves(step);
+  beginSaves(step, 'failed');
   syncTicked(step);
   step.arm('tick', context.profile.options.statusEvery);
 }
@@ -132,6 +132,7 @@ const running = {
   [timerEvent('proposal')]: handling(proposalTimedOut),
   [timerEvent('view')]: handling(viewTimedOut),
   [timerEvent('emptyBlock')]: handling((step) => void (step.context.hasWaited = true)),
+  [timerEvent('save')]: handling((step) => beginSaves(step, 'waiting'), false),
   [timerEvent('tick')]: handling(ticked),
 };
 

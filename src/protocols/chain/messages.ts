@@ -64,7 +64,9 @@ const inline = { exact: true, blobsMax: 0 };
 const upTo = (bytes: number) => ({ exact: true, largestBlob: () => bytes });
 const handovers = listOf(BlobRefSchema, handoversMax);
 const yours = Schema.NullOr(Schema.Struct({ ballot: BallotSchema, signature: SignatureSchema }));
-const proved = { header: HeaderSchema, certificate: CertificateSchema, key: StateKeySchema, value: Schema.Unknown, proof: StateProofSchema };
+const proved = {
+  header: HeaderSchema, certificate: CertificateSchema, key: StateKeySchema, value: Schema.Unknown, proof: StateProofSchema,
+};
 
 export const chainMessages = [
   defineMessage('ChainStatus', { height: CountSchema, epoch: EpochSchema, view: ViewSchema, asks: Schema.Boolean, yours }, [], inline),

@@ -89,7 +89,8 @@ export const readBlocks = defineAct('chain/read-blocks', (input: OfCopy & { read
   const { scheme, chain, set } = trustIn(vault, input);
   const { block: last, certificate } = readBlock(vault, input.refs.at(-1)!);
   if (last.header.epoch !== set.epoch) throw new ActRefused('otherEpoch');
-  if (certificate === null || !isFinalized(scheme, chain, set, { header: last.header, certificate })) throw new ActRefused('badCertificate');
+  const isFinal = certificate !== null && isFinalized(scheme, chain, set, { header: last.header, certificate });
+  if (!isFinal) throw new ActRefused('badCertificate');
   const blocks: Block[] = [];
   for (const ref of input.refs.toReversed()) {
     const { block } = readBlock(vault, ref);
@@ -109,7 +110,8 @@ export const openSnapshot = defineAct(
     const { trusted } = input;
     if (trusted === null) return { snapshot, handovers: [] };
     setAfter(vault, input, trusted, input.handovers, snapshot.head);
-    return { snapshot, handovers: input.handovers.map((ref) => readHead(vault, ref)).filter(({ header }) => header.epoch >= trusted.epoch) };
+    const handovers = input.handovers.map((ref) => readHead(vault, ref));
+    return { snapshot, handovers: handovers.filter(({ header }) => header.epoch >= trusted.epoch) };
   },
 );
 

@@ -31,6 +31,9 @@ export const simplexProtocol = defineProtocol({
   invariants: simplexInvariants,
   phrases: simplexPhrases,
   measures: [
-    { name: 'height', about: 'Final blocks.', unit: 'blocks', bounds: { min: 0 }, kind: 'block-finalized', field: 'height', summary: 'largest' },
+    {
+      name: 'height', about: 'Final blocks.', unit: 'blocks', bounds: { min: 0 }, kind: 'block-finalized', field: 'height',
+      summary: 'largest',
+    },
   ],
 });

@@ -10,9 +10,10 @@ export type Digest = string;
 /** A set and one of its certificates fit into one frame. */
 export const validatorsMax = 128;
 /** Three times the power of a whole set is still a safe integer. */
-export const powerMax = 2 ** 44;
-export const epochMax = 2 ** 21 - 1;
-export const viewMax = 2 ** 32 - 1;
+export const powerMax = 0x1000_0000_0000;
+/** An epoch and a view together are a safe integer. */
+export const epochMax = 0x1f_ffff;
+export const viewMax = 0xffff_ffff;
 export const leadersMax = 64;
 
 /** `account` owns the stake, `key` signs the votes (both hexadecimal), and `node` is where the votes come from. */

@@ -17,6 +17,12 @@ import type { Continuation, Step } from './step.ts';
 /** The usual batch of a sync. It is longer only where none of these blocks has a finalization of its own. */
 const batchBlocks = 64;
 
+/**
+ * A finalization and the next proposal arrive together. The vote has to reach the disk first, because peers wait for it: on links of
+ * 20 ms that takes 2 ms off each block.
+ */
+const saveAfterUs = 1_000;
+
 export const blockKey = (height: number): string => `block/${height}`;
 const handoverKey = (epoch: number): string => `handover/${epoch}`;
 
@@ -30,8 +36,8 @@ export type ToStore = Stored & { readonly value: Value; readonly announces?: rea
 export function store(step: Step, items: readonly ToStore[]): void {
   const { context } = step;
   const first = context.nextWrite;
-  const writes = items.map(({ value: _, announces = [], finalSlot = 0, ...stored }, index): Write =>
-    ({ ...stored, id: first + index, ref: null, stage: 'saving', announces, finalSlot }));
+  const writes = items.map(({ what, record, announces = [], finalSlot = 0 }, index): Write =>
+    ({ ...({ what, record } as Stored), id: first + index, ref: null, stage: 'waiting', announces, finalSlot }));
   context.nextWrite += items.length;
   context.writes = [...context.writes, ...writes];
   step.ask(writingBlobs, first, writeBlobs.call({ values: items.map(({ value }) => value) }));
@@ -45,15 +51,16 @@ function beginSave(step: Step, write: Write): Write {
 const writingBlobs: Continuation<number> = {
   name: 'writingBlobs',
   done(step, first, [refs]) {
+    if (!step.context.writes.some(({ stage, ref }) => stage === 'waiting' && ref !== null)) step.arm('save', saveAfterUs);
     step.context.writes = step.context.writes.map((write) => {
       const ref = (refs as readonly BlobRef[])[write.id - first];
-      return ref === undefined ? write : beginSave(step, { ...write, ref });
+      return ref === undefined ? write : { ...write, ref };
     });
   },
 };
 
-export function repeatFailedSaves(step: Step): void {
-  step.context.writes = step.context.writes.map((write) => (write.stage === 'failed' ? beginSave(step, write) : write));
+export function beginSaves(step: Step, stage: 'waiting' | 'failed'): void {
+  step.context.writes = step.context.writes.map((write) => (write.stage === stage && write.ref !== null ? beginSave(step, write) : write));
 }
 
 export function saveEnded(step: Step, ticket: string, stage: 'saved' | 'failed'): void {

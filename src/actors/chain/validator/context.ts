@@ -4,7 +4,7 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import type { Checkpoint, Head } from '../../../protocols/chain/heads.ts';
 import type { Mempool } from '../../../protocols/chain/mempool.ts';
 import type { ChainOptions } from '../../../protocols/chain/options.ts';
-import type { LogEntry, Signer, Slot } from '../../../protocols/chain/vote-log.ts';
+import type { LogEntry, Signer } from '../../../protocols/chain/vote-log.ts';
 import type { Block, Executed, Ledger, LedgerEvent } from '../../../protocols/ledger/blocks.ts';
 import type { SimplexOptions } from '../../../protocols/simplex/options.ts';
 import type { Voter } from '../../../protocols/simplex/rules.ts';
@@ -38,7 +38,7 @@ export type Stored =
 
 /** A record on its way to the disk. `announces` is observed, and `finalSlot` counts, once it and all before it are there. */
 export type Write = Stored & {
-  readonly id: number; readonly ref: BlobRef | null; readonly stage: 'saving' | 'failed' | 'saved';
+  readonly id: number; readonly ref: BlobRef | null; readonly stage: 'waiting' | 'saving' | 'failed' | 'saved';
   readonly announces: readonly LedgerEvent[]; readonly finalSlot: number;
 };
 
@@ -48,8 +48,17 @@ export type Archive = {
   readonly snapshots: readonly SnapshotRecord[]; readonly handovers: readonly HandoverRecord[];
 };
 
-/** What another validator says of itself. `first` is the slot of its first status; `failures` counts requests that it left unproved. */
-export type Claim = { readonly height: number; readonly first: Slot | null; readonly failures: number; readonly isAsked: boolean };
+/** What another validator says of itself. */
+export type Claim = {
+  readonly height: number;
+  /** The slot number that this validator has to reach before the claimant counts for its greeting. */
+  readonly slot: number | null;
+  /** Requests in a row that it left unanswered. */
+  readonly failures: number;
+  readonly isAsked: boolean;
+  /** Once it has claimed a height that lies an unbonding period ahead: the tick until which it may prove that. */
+  readonly provesUntil: number | null;
+};
 
 export type Sync = {
   readonly claims: ByNode<Claim>;
@@ -59,6 +68,8 @@ export type Sync = {
   readonly overdueHeight: number;
   /** Whether every validator has answered, or has had a period to do so. */
   readonly hasListened: boolean;
+  /** The tick at which its tip last moved. */
+  readonly movedTick: number;
   readonly isExpired: boolean;
   /** A checkpoint ahead of the tip, for which it needs a snapshot. */
   readonly checkpoint: Checkpoint | null;
@@ -85,6 +96,7 @@ export type ValidatorContext = {
   /** The newest finalization, and the certificates after it. */
   certificates: readonly Certificate[];
   ownVotes: readonly Vote[];
+  toForward: readonly Certificate[];
 
   // Signing.
   signer: Signer;

@@ -79,6 +79,7 @@ export function moveTip(step: Step, { header, digest, state, set }: Ledger, head
   const endsEpoch = set.epoch !== step.set.epoch;
   context.tip = { header, digest, state, set };
   context.head = head;
+  context.sync = { ...context.sync, movedTick: context.tick };
   context.evidence = context.evidence.filter((one) => evidenceRefusal(context.tip, one) === undefined);
   const oldest = slotNumber(head.certificate.ballot) - viewsOfFinalBlocks;
   context.blocks = Object.fromEntries(Object.entries(context.blocks).filter(([, { slot }]) => slot >= oldest));

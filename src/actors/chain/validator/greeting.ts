@@ -39,7 +39,7 @@ function noteSigner(step: Step, signer: Signer): void {
   if (!signer.isSuspended) return step.observe('signing-resumed', signer.abstainedUntil!);
   step.observe('signing-suspended', {});
   context.isGreeted = false;
-  const claims = Object.entries(context.sync.claims).map(([peer, claim]) => [peer, { ...claim, first: null }] as const);
+  const claims = Object.entries(context.sync.claims).map(([peer, claim]) => [peer, { ...claim, slot: null }] as const);
   context.sync = { ...context.sync, claims: Object.fromEntries(claims) };
 }
 
@@ -55,8 +55,8 @@ export function finishGreeting(step: Step): void {
   const { sync, signer, voter: { epoch, view }, profile } = context;
   if (context.isGreeted || context.isDiskFailing || !sync.hasListened || sync.isExpired || sync.checkpoint !== null) return;
   const isReached = (node: NodeId): boolean => {
-    const first = sync.claims[node]?.first;
-    return node === profile.self ? !signer.isSuspended : first !== undefined && first !== null && slotNumber(first) <= slotNumber(context.voter);
+    const slot = sync.claims[node]?.slot ?? Infinity;
+    return node === profile.self ? !signer.isSuspended : slot <= slotNumber(context.voter);
   };
   if (step.set.members.reduce((sum, { node, power }) => sum + (isReached(node) ? power : 0), 0) < context.quorum) return;
   if (signer.isSuspended) {

@@ -25,7 +25,8 @@ function statusOf(step: Step): OperationResults['chain.status'] {
   const { profile: { self: node, chain, signatures }, tip, voter: { epoch, view }, archive, mempool } = step.context;
   return {
     node, chain, signatures, standing: standingOf(step), height: tip.header.height, digest: tip.digest, epoch, view,
-    leader: step.leaderOf(view), validators: step.set.members.length, oldestBlock: archive.blocks[0]?.height ?? null, mempool: sizeOf(mempool),
+    leader: step.leaderOf(view), validators: step.set.members.length, oldestBlock: archive.blocks[0]?.height ?? null,
+    mempool: sizeOf(mempool),
   };
 }
 

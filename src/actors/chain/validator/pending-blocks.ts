@@ -25,7 +25,8 @@ export function want(step: Step, what: string, message: (peer: NodeId) => Messag
   const { context } = step;
   if (context.asked.includes(what)) return;
   context.asked = [...context.asked, what];
-  const isPeer = (node: NodeId | undefined): node is NodeId => context.profile.peers.includes(node!) && !(node! in context.muted);
+  const isPeer = (node: NodeId | undefined): node is NodeId =>
+    node !== undefined && context.profile.peers.includes(node) && !(node in context.muted);
   const members = step.set.members.map(({ node }) => node).filter(isPeer);
   const peers = [step.leaderOf(context.voter.view), step.pick(members), step.pick(members)].filter(isPeer);
   for (const peer of new Set(peers)) step.send(peer, message(peer));
@@ -33,8 +34,10 @@ export function want(step: Step, what: string, message: (peer: NodeId) => Messag
 
 function wantBlock(step: Step, digest: Digest, distance: number): void {
   const { context } = step;
-  if (distance > singleBlocksMax) want(step, 'status', (peer) => statusFor(step, peer, true));
-  if (context.sync.request !== null) return;
+  if (distance > singleBlocksMax) {
+    want(step, 'status', (peer) => statusFor(step, peer, true));
+    if (context.sync.request !== null) return;
+  }
   if (!context.wantedBlocks.includes(digest)) context.wantedBlocks = [...context.wantedBlocks.slice(1 - wantedBlocksMax), digest];
   want(step, digest, () => ({ kind: 'BlockWanted', digest }));
 }

@@ -49,7 +49,7 @@ export function firstContext({ self, peers, plan, simplex, options, records }: O
     profile: { self, peers, simplex, options, chain, signatures: plan.signatures, key: log.key, unbondingBlocks },
     tip: { header, digest: chain, state: treeOf(opened.entries), set }, head: null, isHalted: false,
     voter: firstVoter(0, { view: 0, digest: chain }), seat: -1, quorum: 0, timedView: 0, hasWaited: false,
-    tallies: [], proposals: [], certificates: [], ownVotes: [],
+    tallies: [], proposals: [], certificates: [], ownVotes: [], toForward: [],
     signer: log.signer, isGreeted: false, toSign: [], unlogged: [], isDiskFailing: false, log: log.entries,
     blocks: {}, asked: [], wantedBlocks: [], mempool: emptyMempool, evidence: [],
     archive: {
@@ -58,7 +58,7 @@ export function firstContext({ self, peers, plan, simplex, options, records }: O
       handovers: recordsOf<HandoverRecord>(records, 'handover/', { epoch }).sort((a, b) => a.epoch - b.epoch),
     },
     writes: [], nextWrite: 0,
-    sync: { claims: {}, request: null, overdueHeight: 0, hasListened: peers.length === 0, isExpired: false, checkpoint: null },
+    sync: { claims: {}, request: null, overdueHeight: 0, hasListened: peers.length === 0, movedTick: 0, isExpired: false, checkpoint: null },
     tick: 0, spent: {}, muted: {}, followers: {},
   };
 }
@@ -124,7 +124,8 @@ const replayingBlocks: Continuation<null> = {
 function begin(step: Step): void {
   const { context } = step;
   const { tip: { header: { height }, digest }, head, archive, profile } = context;
-  const blocks = archive.blocks.filter((block) => block.height <= height).filter((block, index, all) => block.height === height - (all.length - 1 - index));
+  const blocks = archive.blocks.filter((block) => block.height <= height)
+    .filter((block, index, all) => block.height === height - (all.length - 1 - index));
   for (const block of archive.blocks) if (!blocks.includes(block)) step.commands.push(save(blockKey(block.height), null));
   context.archive = { ...archive, height, blocks, finalSlot: head === null ? 0 : slotNumber(head.certificate.ballot) };
   step.commands.push(save(chainRecord, { chain: profile.chain, version: recordsVersion }));

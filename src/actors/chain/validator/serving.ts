@@ -1,7 +1,7 @@
 /** What a validator does for other nodes: it takes transactions, and gives heads, proofs, checkpoints and history. */
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Checkpoint } from '../../../protocols/chain/heads.ts';
-import { holds, refusalOf, withoutIds, withTransaction } from '../../../protocols/chain/mempool.ts';
+import { holds, refusalOf, withTransaction } from '../../../protocols/chain/mempool.ts';
 import { followTicks } from '../../../protocols/chain/messages.ts';
 import type { HeadWanted, HistoryWanted, ProofGiven, ProofWanted } from '../../../protocols/chain/messages.ts';
 import { checkBody } from '../../../protocols/chain/validator-acts.ts';
@@ -29,12 +29,11 @@ function refuse(step: Step, source: Source, transaction: Transaction, reason: st
 export function takeTransaction(step: Step, source: Source, transaction: Transaction): void {
   const { context } = step;
   if (source.by !== 'owner' && !step.affords(source.from, 'transaction')) return;
-  const isHeld = holds(context.mempool, transaction);
-  const refusal = admissionRefusal(context.tip, transaction) ?? (isHeld && source.by !== 'validator' ? undefined : poolRefusal(step, transaction));
+  const isRepeated = source.by !== 'validator' && holds(context.mempool, transaction);
+  const refusal = admissionRefusal(context.tip, transaction) ?? (isRepeated ? undefined : poolRefusal(step, transaction));
   if (refusal === undefined) {
     return step.ask(checkingTransaction, { source, transaction }, checkBody.call({ transactions: [transaction], evidence: [] }));
   }
-  if (isHeld && source.by !== 'validator') context.mempool = withoutIds(context.mempool, [transactionId(transaction)]);
   refuse(step, source, transaction, refusal);
 }
 
@@ -46,9 +45,8 @@ const checkingTransaction: Continuation<{ source: Source; transaction: Transacti
   done(step, { source, transaction }, [isValid]) {
     const { context } = step;
     if (!isValid) return refuse(step, source, transaction, 'badSignature');
-    if (poolRefusal(step, transaction) === undefined) {
-      context.mempool = withTransaction(context.mempool, transaction, context.profile.options.mempool, nonceOf(context.tip, transaction.from));
-    }
+    const { mempool, profile, tip } = context;
+    context.mempool = withTransaction(mempool, transaction, profile.options.mempool, nonceOf(tip, transaction.from));
     if (source.by !== 'validator') step.broadcast({ kind: 'TransactionPassed', transaction });
     if (source.by === 'owner') step.commands.push(answer(source.id, { id: transactionId(transaction) }));
   },
@@ -106,7 +104,8 @@ export function giveHistory(step: Step, from: NodeId, { height, epoch }: History
   }
   if (snapshot === undefined || snapshot.height <= (height ?? 0) || snapshot.epoch < epoch) return;
   const handovers = handoversBetween(step, epoch, snapshot.epoch);
-  if (handovers !== undefined && step.affords(from, 'snapshot')) step.send(from, { kind: 'SnapshotGiven', handovers, snapshot: snapshot.ref });
+  if (handovers === undefined || !step.affords(from, 'snapshot')) return;
+  step.send(from, { kind: 'SnapshotGiven', handovers, snapshot: snapshot.ref });
 }
 
 export const servingContinuations: readonly Continuation[] = [checkingTransaction];

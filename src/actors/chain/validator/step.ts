@@ -12,7 +12,7 @@ import { observe, reject, send, vault } from '../../define.ts';
 import type { IssuedCommand } from '../../define.ts';
 import type { ValidatorContext } from './context.ts';
 
-export type TimerName = 'proposal' | 'view' | 'emptyBlock' | 'tick';
+export type TimerName = 'proposal' | 'view' | 'emptyBlock' | 'save' | 'tick';
 
 export const timerEvent = (timer: TimerName): string => `xstate.after.${timer}.validator.running`;
 

@@ -1,8 +1,8 @@
 /**
  * How a validator catches up. Peers claim heights, and it asks one at a time to prove its claim by blocks or by a snapshot.
  *
- * Validators whose stake has unbonded can forge a fork at no cost. So a claim that lies an unbonding period ahead goes first, and
- * nothing becomes final while it is open. If it is proved, the validator needs a newer checkpoint from outside.
+ * Validators whose stake has unbonded can forge a fork at no cost. So a validator that has just started, or has stood still, makes
+ * nothing final while a peer may yet prove a height an unbonding period ahead. If one does, it needs a newer checkpoint from outside.
  */
 import type { NodeId } from '../../../kernel/ids.ts';
 import { isExpired } from '../../../protocols/chain/heads.ts';
@@ -27,8 +27,8 @@ import type { Continuation, Step } from './step.ts';
 import { certificatesOfView } from './voting.ts';
 
 const requestTicks = 3;
-/** A peer that has failed so often to prove a claim holds nothing up any more. */
-const failuresMax = 2;
+/** A peer has this time to prove a far height, once. So a liar cannot hold a validator up for longer. */
+const provingTicks = 6;
 /** Up to this distance, consensus usually closes the gap by itself. */
 const nearBlocks = 3;
 /** While the disk does not take blocks, the tip stops after so many records. */
@@ -40,7 +40,8 @@ function change({ context }: Step, fields: Partial<Sync>): void {
 
 function changeClaim(step: Step, peer: NodeId, fields: Partial<Claim>): void {
   const { claims } = step.context.sync;
-  change(step, { claims: { ...claims, [peer]: { height: 0, first: null, failures: 0, isAsked: false, ...claims[peer], ...fields } } });
+  const before = claims[peer] ?? { height: 0, slot: null, failures: 0, isAsked: false, provesUntil: null };
+  change(step, { claims: { ...claims, [peer]: { ...before, ...fields } } });
 }
 
 function trusted({ context: { sync, tip } }: Step): { readonly height: number; readonly set: ValidatorSet } {
@@ -49,13 +50,11 @@ function trusted({ context: { sync, tip } }: Step): { readonly height: number; r
 
 const isFar = (step: Step, height: number): boolean => isExpired(trusted(step).height, height, step.context.profile.unbondingBlocks);
 
-const holdsUp = (step: Step, { height, failures }: Claim): boolean => isFar(step, height) && failures < failuresMax;
-
 function isInDoubt(step: Step): boolean {
-  const { sync, isHalted, writes } = step.context;
+  const { sync, isHalted, writes, isGreeted, tick } = step.context;
   if (isHalted || !sync.hasListened || sync.isExpired || writes.length > writesMax) return true;
-  for (const peer in sync.claims) if (holdsUp(step, sync.claims[peer]!)) return true;
-  return false;
+  if (isGreeted && tick - sync.movedTick < requestTicks) return false;
+  return Object.values(sync.claims).some(({ height, provesUntil }) => tick < (provesUntil ?? 0) && isFar(step, height));
 }
 
 export const mayCommit = (step: Step): boolean => step.context.sync.checkpoint === null && !isInDoubt(step);
@@ -63,12 +62,20 @@ export const mayCommit = (step: Step): boolean => step.context.sync.checkpoint =
 export function takeStatus(step: Step, from: NodeId, { height, epoch, view, asks, yours }: ChainStatus): void {
   const { context } = step;
   if (!step.affords(from, 'status')) return;
-  const first = context.sync.claims[from]?.first ?? null;
+  const [before, slot] = [context.sync.claims[from], slotNumber({ epoch, view })];
+  const first = before?.slot ?? null;
   if (first === null && yours !== null) compareWithLog(step, yours);
-  changeClaim(step, from, { height, first: first ?? { epoch, view } });
+  // A peer that restarts may fall back to the last view in which it voted.
+  changeClaim(step, from, { height, slot: Math.min(first ?? slot, slot) });
+  if (isFar(step, height) && from === context.profile.options.checkpointFrom) expire(step, height);
+  if (isFar(step, height) && !context.sync.isExpired) {
+    changeClaim(step, from, { provesUntil: before?.provesUntil ?? context.tick + provingTicks });
+    step.send(from, { kind: 'HeadWanted', epoch: trusted(step).set.epoch, follows: false });
+  }
   if (!context.sync.hasListened) change(step, { hasListened: context.profile.peers.every((peer) => peer in context.sync.claims) });
   if (asks) step.send(from, statusFor(step, from, false));
-  if (epoch === context.voter.epoch && view < context.voter.view) for (const one of certificatesOfView(step)) step.send(from, certified(one));
+  if (epoch !== context.voter.epoch || view >= context.voter.view) return;
+  for (const one of certificatesOfView(step)) step.send(from, certified(one));
 }
 
 export function syncTicked(step: Step): void {
@@ -89,20 +96,20 @@ function failed(step: Step, peer: NodeId): void {
 export function advanceSync(step: Step): void {
   const { context } = step;
   const { sync, tip: { header: { height } } } = context;
-  if (sync.request !== null && sync.claims[sync.request.peer]!.height <= height) change(step, { request: null });
-  if (context.sync.request !== null || !sync.hasListened || sync.isExpired || context.isHalted || context.writes.length > writesMax) return;
+  if (sync.request !== null) return;
   const near = context.isGreeted && height >= sync.overdueHeight ? nearBlocks : 0;
   const ahead: NodeId[] = [];
-  for (const peer in sync.claims) if (sync.claims[peer]!.height > height + near) ahead.push(peer);
-  if (ahead.length === 0) return;
-  const urgent = ahead.filter((peer) => holdsUp(step, sync.claims[peer]!));
+  for (const peer in sync.claims) {
+    const claimed = sync.claims[peer]!.height;
+    if (claimed > height + near && !isFar(step, claimed)) ahead.push(peer);
+  }
+  if (ahead.length === 0 || isInDoubt(step)) return;
   const fewest = Math.min(...ahead.map((peer) => sync.claims[peer]!.failures));
-  const peer = step.pick((urgent.length > 0 ? urgent : ahead.filter((one) => sync.claims[one]!.failures === fewest)).sort())!;
+  const peer = step.pick(ahead.filter((one) => sync.claims[one]!.failures === fewest).sort())!;
   const { epoch } = trusted(step).set;
   changeClaim(step, peer, { isAsked: true });
   change(step, { request: { peer, untilTick: context.tick + requestTicks } });
-  if (isFar(step, sync.claims[peer]!.height)) step.send(peer, { kind: 'HeadWanted', epoch, follows: false });
-  else step.send(peer, { kind: 'HistoryWanted', height: sync.checkpoint === null ? height : null, epoch });
+  step.send(peer, { kind: 'HistoryWanted', height: sync.checkpoint === null ? height : null, epoch });
 }
 
 /** A late answer counts too, because a snapshot may take long. Each request allows one. */
@@ -118,10 +125,14 @@ function served(step: Step, peer: NodeId): void {
   if (step.context.sync.request?.peer === peer) change(step, { request: null });
 }
 
-function disproved(step: Step, from: NodeId, reason: string): void {
-  // An honest answer may be overtaken by the end of an epoch.
+/** An honest answer may be overtaken by the end of an epoch. */
+function refuse(step: Step, from: NodeId, reason: string): void {
   if (reason === 'otherEpoch' || reason === 'wrongEpoch') step.reject(reason, from);
   else step.blame(from, reason);
+}
+
+function disproved(step: Step, from: NodeId, reason: string): void {
+  refuse(step, from, reason);
   failed(step, from);
 }
 
@@ -170,7 +181,7 @@ const openingSnapshot: Continuation<NodeId> = {
   done(step, from, [result]) {
     const [{ snapshot, handovers }, { context }] = [result as OpenedSnapshot, step];
     const { head, head: { header: { height, epoch } } } = snapshot;
-    if (isFar(step, height)) return expire(step, from, height);
+    if (isFar(step, height)) return expire(step, height);
     if (height <= context.tip.header.height || isInDoubt(step)) return failed(step, from);
     const ledger = ledgerIn(snapshot);
     if (ledger === undefined) return disproved(step, from, 'badSnapshot');
@@ -190,20 +201,19 @@ const openingSnapshot: Continuation<NodeId> = {
 };
 
 export function takeHead(step: Step, from: NodeId, { handovers, head }: HeadGiven): void {
-  if (!isAnswer(step, from)) return;
+  if (!isFar(step, head.header.height) || step.context.sync.isExpired || !step.affords(from, 'snapshot')) return;
   step.ask(checkingHead, { from, height: head.header.height }, checkHeadFrom.call({ trusted: trusted(step).set, handovers, head }));
 }
 
 const checkingHead: Continuation<{ from: NodeId; height: number }> = {
   name: 'checkingHead',
-  done: (step, { from, height }) => (isFar(step, height) ? expire(step, from, height) : failed(step, from)),
-  refused: (step, { from }, reason) => disproved(step, from, reason),
+  done: (step, { height }) => (isFar(step, height) ? expire(step, height) : undefined),
+  refused: (step, { from }, reason) => refuse(step, from, reason),
 };
 
-function expire(step: Step, from: NodeId, height: number): void {
-  served(step, from);
+function expire(step: Step, height: number): void {
   if (!step.context.sync.isExpired) step.observe('checkpoint-expired', { trusted: trusted(step).height, height });
-  change(step, { isExpired: true });
+  change(step, { isExpired: true, request: null });
 }
 
 export function takeCheckpoint(step: Step, from: NodeId, { checkpoint }: CheckpointGiven): void {
@@ -219,6 +229,7 @@ export function trust(step: Step, checkpoint: Checkpoint): string | undefined {
   // Otherwise peers might have no snapshot that lies after the tip.
   if (height <= step.context.tip.header.height + snapshotPeriod(step)) return 'notAhead';
   change(step, { checkpoint, isExpired: false, request: null });
+  for (const peer of Object.keys(step.context.sync.claims)) changeClaim(step, peer, { provesUntil: null });
   step.observe('checkpoint-trusted', { height, digest });
   return undefined;
 }

@@ -14,10 +14,7 @@ import { isSameBallot, isWellFormed, leaderOf, quorumIn } from '../../../protoco
 import type { Ballot, Certificate, Evidence, SignedBallot, Vote } from '../../../protocols/simplex/votes.ts';
 import type { Continuation, Step } from './step.ts';
 
-/**
- * Votes are kept for so many views behind and ahead. A validator passes on a certificate before it votes in the next view, so an
- * honest vote is hardly ever ahead.
- */
+/** Votes are kept for so many views behind and ahead. Validators pass on certificates, so an honest vote is one view ahead at most. */
 export const viewsBehind = 8;
 const viewsAhead = 4;
 
@@ -96,7 +93,7 @@ export function acceptCertificate(step: Step, certificate: Certificate): void {
   const [{ context }, { ballot, signers }] = [step, certificate];
   if (!isNews(context.voter, ballot)) return;
   step.observe('certificate-accepted', { ...ballot, signers });
-  if (ballot.vote !== 'finalize') step.broadcast(certified(certificate));
+  if (ballot.vote !== 'finalize') context.toForward = [...context.toForward, certificate];
   if (context.seat >= 0) context.unlogged = [...context.unlogged, certificate];
   keepCertificate(step, certificate);
 }
@@ -133,15 +130,25 @@ export function giveCertificates(step: Step, from: NodeId, { epoch, views }: Cer
   }
 }
 
-/** Signs all that the step has cast by one write to the disk. */
-export function signCastVotes(step: Step): void {
+/**
+ * Signs all that the step has cast by one write to the disk. Certificates are passed on after the votes that they cause, and a proposal
+ * goes before both: peers wait for the small messages, and most have made the certificate themselves.
+ */
+export function signAndForward(step: Step): void {
   const { context } = step;
-  const { toSign: ballots, archive: { finalSlot: prunedTo } } = context;
-  if (ballots.length === 0 || !context.isGreeted || context.isDiskFailing) return;
+  if (context.toSign.length > 0 && context.isGreeted && !context.isDiskFailing) return signCastVotes(step);
+  for (const certificate of context.toForward) step.broadcast(certified(certificate));
+  context.toForward = [];
+}
+
+function signCastVotes(step: Step): void {
+  const { context } = step;
+  const [ballots, prunedTo] = [context.toSign.toReversed(), context.archive.finalSlot];
   const certificates = context.unlogged.filter(({ ballot }) => slotNumber(ballot) > prunedTo);
   const blocks = ballots.map(({ vote, digest }) => (vote === 'notarize' ? (context.blocks[digest]?.block ?? null) : null));
   context.toSign = [];
-  step.ask(signing, { ballots, logged: certificates.map(({ ballot }) => ballot) }, signVotes.call({ ballots, certificates, blocks, prunedTo }));
+  const logged = certificates.map(({ ballot }) => ballot);
+  step.ask(signing, { ballots, logged }, signVotes.call({ ballots, certificates, blocks, prunedTo }));
 }
 
 const signing: Continuation<{ ballots: readonly Ballot[]; logged: readonly Ballot[] }> = {
@@ -157,7 +164,7 @@ const signing: Continuation<{ ballots: readonly Ballot[]; logged: readonly Ballo
     }
   },
   refused({ context, set }, { ballots }) {
-    context.toSign = [...ballots.filter(({ epoch }) => epoch === set.epoch), ...context.toSign];
+    context.toSign = [...ballots.filter(({ epoch }) => epoch === set.epoch).toReversed(), ...context.toSign];
     context.isDiskFailing = true;
   },
 };

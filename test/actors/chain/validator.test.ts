@@ -1,0 +1,176 @@
+/** A validator under bad input, and the operations of its owner. Signatures are real, and every step is taken twice. */
+import { describe, expect, test } from 'vitest';
+import { headerDigest } from '../../../src/protocols/ledger/blocks.ts';
+import { accountKey } from '../../../src/protocols/ledger/entries.ts';
+import { buildBlock } from '../../../src/protocols/ledger/execution.ts';
+import { verifyProof } from '../../../src/protocols/ledger/state-tree.ts';
+import { blockProposed, certified, voteCast } from '../../../src/protocols/simplex/messages.ts';
+import { nullifyBallot } from '../../../src/protocols/simplex/votes.ts';
+import { accountOf, Cluster, node } from '../../support/validator-cluster.ts';
+
+const transfer = (amount = 5) => ({ type: 'transfer', to: accountOf('bob'), amount }) as const;
+const notarize = (digest: string, view = 1) => ({ vote: 'notarize', epoch: 0, view, parent: 0, digest }) as const;
+const flipped = (bytes: Uint8Array) => bytes.map((byte, index) => byte ^ Number(index === 40));
+
+function greet(cluster: Cluster): void {
+  const status = { kind: 'ChainStatus', height: 0, epoch: 0, view: 1, asks: false, yours: null };
+  for (const peer of [0, 1, 2]) cluster.hear(3, node(peer), status);
+}
+
+/** Validator 3 in view 1, which validator 0 leads. The test speaks for the others. */
+function lonely(): Cluster {
+  const cluster = new Cluster(4, { chain: { mempool: 2 } }, 0);
+  cluster.start(3);
+  greet(cluster);
+  return cluster;
+}
+
+function proposal(cluster: Cluster, transactions = [cluster.transaction(node(0), 0, transfer())], header = {}) {
+  const built = buildBlock(cluster.context(3).tip, 1, transactions, []).block;
+  const block = { ...built, header: { ...built.header, ...header } };
+  return blockProposed(cluster.vote(0, notarize(headerDigest(block.header))), block);
+}
+
+const votesOf = (cluster: Cluster) => cluster.of('vote-cast').map(({ vote }) => vote);
+
+describe('transactions', () => {
+  test.each<[string, (cluster: Cluster) => object]>([
+    ['badSignature', (cluster) => ({ ...cluster.transaction(node(0), 0, transfer()), fee: 11 })],
+    ['unknownAccount', (cluster) => cluster.transaction('stranger', 0, transfer())],
+    ['nonceTooFar', (cluster) => cluster.transaction(node(0), 1_000, transfer())],
+    ['insufficientFunds', (cluster) => cluster.transaction(node(0), 0, transfer(2 ** 50))],
+    ['feeTooLow', (cluster) => cluster.transaction(node(0), 0, transfer(), 0)],
+  ])('a client is told %s, and nothing is passed on', (reason, make) => {
+    const cluster = lonely();
+    cluster.letters.length = 0;
+    expect(cluster.hear(3, 'light-client-00', { kind: 'TransactionSubmitted', transaction: make(cluster) })).toEqual([reason]);
+    expect(cluster.letters).toMatchObject([{ to: 'light-client-00', message: { kind: 'TransactionRefused', reason } }]);
+  });
+
+  test('malformed, duplicated and too many', () => {
+    const cluster = lonely();
+    const pass = (transaction: object) => cluster.hear(3, node(0), { kind: 'TransactionPassed', transaction });
+    const first = cluster.transaction(node(0), 0, transfer());
+    expect(pass({ ...first, action: { ...first.action, note: 'x'.repeat(2_000) } })).toEqual(['schema']);
+    expect(pass({ ...first, nonce: -1 })).toEqual(['schema']);
+    expect([pass(first), pass(first)]).toEqual([[], ['duplicate']]);
+    expect([1, 2].map((sender) => pass(cluster.transaction(node(sender), 0, transfer(), 5)))).toEqual([[], ['mempoolFull']]);
+  });
+});
+
+describe('proposals', () => {
+  test('a valid one gets one vote', () => {
+    const cluster = lonely();
+    expect([1, 2].map(() => cluster.hear(3, node(0), proposal(cluster)))).toEqual([[], ['duplicate']]);
+    expect(votesOf(cluster)).toEqual(['notarize']);
+  });
+
+  test.each<[string, (cluster: Cluster) => object]>([
+    ['wrongState', (cluster) => proposal(cluster, [], { state: 'a'.repeat(64) })],
+    ['wrongView', (cluster) => proposal(cluster, [], { view: 2 })],
+    ['wrongParent', (cluster) => proposal(cluster, [], { parent: 'a'.repeat(64) })],
+    ['badSignature', (cluster) => proposal(cluster, [{ ...cluster.transaction(node(0), 0, transfer()), fee: 11 }])],
+  ])('%s: the view is nullified at once', (reason, make) => {
+    const cluster = lonely();
+    cluster.hear(3, node(0), make(cluster));
+    expect(cluster.of('proposal-refused')).toEqual([{ epoch: 0, view: 1, reason }]);
+    expect(votesOf(cluster)).toEqual(['nullify']);
+  });
+
+  test.each<[string, number, (good: ReturnType<typeof proposal>) => object]>([
+    ['notTheLeader', 1, (good) => good],
+    ['badVoteSignature', 0, (good) => ({ ...good, signature: flipped(good.signature) })],
+    ['badBlock', 0, (good) => ({ ...good, block: { ...good.block, transactions: [] } })],
+    ['tooFarAhead', 0, (good) => ({ ...good, view: 9 })],
+    ['malformedVote', 0, (good) => ({ ...good, parent: 1 })],
+    ['schema', 0, (good) => ({ ...good, block: { ...good.block, transactions: Array(513).fill(good.block.transactions[0]) } })],
+  ])('%s: no vote', (reason, from, alter) => {
+    const cluster = lonely();
+    expect(cluster.hear(3, node(from), alter(proposal(cluster)))).toEqual([reason]);
+    expect(votesOf(cluster)).toEqual([]);
+  });
+
+  test('a second one is evidence, also when another validator shows it', () => {
+    for (const from of [0, 1]) {
+      const cluster = lonely();
+      cluster.hear(3, node(0), proposal(cluster));
+      cluster.hear(3, node(from), voteCast(cluster.vote(0, notarize('b'.repeat(64)))));
+      expect(cluster.of('double-vote-found')).toEqual([{ accused: node(0), epoch: 0, view: 1 }]);
+    }
+  });
+});
+
+describe('votes and certificates', () => {
+  const nullify = nullifyBallot(0, 1);
+
+  test('a wrong signature does not count, its sender is muted for a while, and the others still make a quorum', () => {
+    const cluster = lonely();
+    const cast = (signer: number, by = signer) => cluster.hear(3, node(signer), voteCast(cluster.vote(signer, nullify, by)));
+    expect([cast(0, 1), cast(1), cast(2), cast(0)]).toEqual([[], [], ['badVoteSignature'], ['muted']]);
+    expect(cluster.of('certificate-accepted')).toEqual([]);
+    cluster.pass(1_000);
+    expect(cluster.of('certificate-accepted')).toEqual([{ ...nullify, signers: Uint8Array.of(0b1110) }]);
+    cluster.pass(10_000);
+    expect(cast(0)).toEqual([]);
+  });
+
+  test('a vote counts only from its signer, and only validators vote', () => {
+    const cluster = lonely();
+    const vote = voteCast(cluster.vote(1, nullify));
+    expect([node(0), 'light-client-00'].map((from) => cluster.hear(3, from, vote))).toEqual([['notTheSigner'], ['notAValidator']]);
+  });
+
+  test.each<[string | undefined, number, number[]]>([
+    [undefined, 0b0111, [0, 1, 2]], ['noQuorum', 0b0011, [0, 1]], ['noQuorum', 0b10011, [0, 1, 2]],
+    ['badCertificate', 0b0111, [0, 1, 1]], ['badCertificate', 0b0111, [0, 1]],
+  ])('a certificate: %s for the signers %i with signatures of %j', (reason, bitmap, signers) => {
+    const cluster = lonely();
+    const signatures = signers.map((signer) => cluster.vote(signer, nullify).signature);
+    const reasons = cluster.hear(3, node(0), certified({ ballot: nullify, signers: Uint8Array.of(bitmap), signatures }));
+    expect([reasons, cluster.context(3).voter.view]).toEqual(reason === undefined ? [[], 2] : [[reason], 1]);
+  });
+
+  test('while the vault cannot write, no vote leaves; afterwards it does', () => {
+    const cluster = lonely();
+    cluster.nodes[3]!.failVaultWrites();
+    cluster.hear(3, node(0), proposal(cluster));
+    expect(votesOf(cluster)).toEqual([]);
+    cluster.nodes[3]!.failVaultWrites(null);
+    expect(votesOf(cluster.pass(1_000))).toContain('notarize');
+  });
+
+  test('after a restart it repeats its vote, and votes for no other block', () => {
+    const cluster = lonely();
+    const first = proposal(cluster);
+    cluster.hear(3, node(0), first);
+    cluster.act(3, (harness) => harness.restart());
+    greet(cluster);
+    cluster.hear(3, node(0), proposal(cluster, []));
+    expect(cluster.of('vote-cast').map(({ digest }) => digest)).toEqual([first.digest, first.digest]);
+    expect(cluster.context(3).blocks[first.digest]?.block).toEqual(first.block);
+  });
+});
+
+test('requests cost a peer its allowance, which comes back', () => {
+  const cluster = lonely();
+  const ask = () => cluster.hear(3, node(0), { kind: 'CertificatesWanted', epoch: 0, views: [1] });
+  expect(Array.from({ length: 130 }, ask).flat()).toEqual(['rateLimited', 'rateLimited', 'rateLimited']);
+  cluster.pass(1_000);
+  expect(ask()).toEqual([]);
+});
+
+test('the owner submits a transfer, and reads its block and a proof of the balance', () => {
+  const cluster = new Cluster(4).deliver();
+  const transaction = cluster.transaction(node(0), 0, transfer(7));
+  expect(cluster.operate(1, 'chain.prove', { key: 'any' })).toEqual({ declined: 'noFinalBlock' });
+  expect(cluster.operate(1, 'chain.submit', { transaction })).toMatchObject({ result: { id: expect.any(String) } });
+  cluster.deliver();
+  expect(cluster.operate(2, 'chain.block', { height: 1 })).toMatchObject({ result: { block: { transactions: [transaction] } } });
+  const key = accountKey(accountOf('bob'));
+  const { header, value, proof } = cluster.operate(3, 'chain.prove', { key }).result! as Record<string, never>;
+  expect([value, verifyProof(header!['state'], key, value!, proof!)]).toMatchObject([{ balance: 7 }, true]);
+  expect(cluster.operate(1, 'chain.submit', { transaction })).toEqual({ declined: 'staleNonce' });
+  expect(cluster.operate(1, 'chain.status')).toMatchObject({ result: { standing: 'voting', height: 1, mempool: 0 } });
+  const declined = [['chain.block', { height: 2 }], ['chain.block', { height: 'x' }], ['constructor', {}]] as const;
+  expect(declined.map(([name, input]) => cluster.operate(1, name, input).declined)).toEqual(['notFinal', 'badInput', 'unknownOperation']);
+});
