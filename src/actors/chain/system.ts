@@ -3,15 +3,17 @@ import type { SystemDefinition } from '../system.ts';
 import { conflicter, forker, impersonator, nullifier, outdated } from './adversaries/false-votes.ts';
 import { forger } from './adversaries/forger.ts';
 import { equivocator, validatorTwins } from './adversaries/two-copies.ts';
+import { contributor } from './contributor.ts';
 import { chainView } from './explorer.ts';
 import { lightClient } from './light-client.ts';
+import { sponsor } from './sponsor.ts';
 import { validator } from './validator.ts';
 
 export const chain: SystemDefinition = {
   name: 'chain',
   about: 'Validators agree on one ledger although some of them lie, and light clients verify it by proofs.',
   duties: { committee: 'validator' },
-  roles: [validator, lightClient],
+  roles: [validator, lightClient, sponsor, contributor],
   adversaries: [conflicter, equivocator, forger, forker, impersonator, nullifier, outdated, validatorTwins],
   view: chainView,
 };

@@ -164,6 +164,20 @@ const allTransfersConfirmed: Property<Table<true>> = {
   },
 };
 
+/** Its state has the members of each epoch. */
+const followedATurnOver: Property<NodeId[][]> = {
+  name: 'a light client follows none of the validators that it began with',
+  kind: 'sometimes',
+  watches: ['epoch-entered', 'head-verified'],
+  start: () => [],
+  observe(members, { kind, data }) {
+    const epoch = data['epoch'] as number;
+    if (kind === 'head-verified') return members[epoch]?.every((node) => members[0]?.includes(node) === false) === true ? satisfied : unmet;
+    if (epoch === members.length) members.push((data['members'] as { node: NodeId }[]).map(({ node }) => node));
+    return irrelevant;
+  },
+};
+
 export const seen = (name: string, kind: Property['kind'], watched: string, holds?: (data: Observation['data']) => boolean): Property<null> =>
   ({ name, kind, watches: [watched], start: () => null, observe: (_, { data }) => ((holds?.(data) ?? true) ? satisfied : unmet) });
 
@@ -171,6 +185,7 @@ export const lightClientInvariants: readonly Property[] = [onlyFinalHeaders, onl
 
 export const lightClientPhrases: readonly Property[] = [
   allTransfersConfirmed,
+  followedATurnOver,
   seen('the script ends', 'eventually', 'script-finished'),
   seen('a light client verified a proof', 'sometimes', 'proof-verified'),
   seen('a light client followed a handover', 'sometimes', 'head-verified', ({ epoch }) => epoch !== 0),

@@ -58,7 +58,7 @@ function firstContext(parts: readonly Part[], start: StartInput): Context {
 
 const openingOf = (step: Step) => (step.context as Context).opening!;
 const activeOf = (step: Step, parts: readonly Part[]): Part[] => parts.filter(({ name }) => name in step.context.parts);
-const accountsIn = (step: Step, part: Part) => part.accounts(step.context.parts[part.name]!);
+const accountsIn = (step: Step, part: Part) => part.accounts(step.context.parts[part.name]!, step.profile.self);
 
 function open(step: Step, parts: readonly Part[], { records }: Happened<'restored'>): void {
   const { plan } = openingOf(step);

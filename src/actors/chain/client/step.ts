@@ -69,6 +69,8 @@ export type Account = {
   readonly purse: Purse;
   /** Null until a proof shows it. */
   readonly entry: AccountEntry | null;
+  /** The height of that proof. */
+  readonly provedAt: number;
   /** Whether an act on the purse is under way. */
   readonly isBusy: boolean;
   /** The status period in which the pending transactions last made progress or were sent. */

@@ -48,7 +48,7 @@ const observeSigned = (step: Step, { order, transaction }: Slot): void =>
   step.observe('order-signed', { account: transaction.from, order: order.number, nonce: transaction.nonce, id: transactionId(transaction) });
 
 export function addAccount(step: Step, name: string, key: string, purse: Purse): void {
-  const account = { name, key, purse, entry: null, isBusy: false, sentAt: -resendTicks, tried: [], refusals: {} };
+  const account = { name, key, purse, entry: null, provedAt: 0, isBusy: false, sentAt: -resendTicks, tried: [], refusals: {} };
   step.context.accounts = [...step.context.accounts, account];
   for (const slot of purse.slots) observeSigned(step, slot);
 }
@@ -70,13 +70,19 @@ export function placeAction(step: Step, name: string, order: Order, action: Acti
 }
 
 /** Gives up the only pending order of an account. */
-export function withdraw(step: Step, account: Account, reason: string): void {
+function withdraw(step: Step, account: Account, reason: string): void {
   const { name, key, purse: { slots }, isBusy } = account;
   if (isBusy || slots.length !== 1 || slots[0]!.isWithdrawn) return;
   const { order } = slots[0]!;
   step.observe('order-refused', { account: key, order: order.number, reason });
   step.notices.push({ type: 'ended', name, order, reason });
   changePurse(step, name, withdrawOrder.call({ name }));
+}
+
+/** Gives up the pending order, which the state of `height` has made pointless, once a proof shows that it was not executed by then. */
+export function withdrawLate(step: Step, account: Account, height: number, reason: string): void {
+  const nonce = account.purse.slots[0]?.transaction.nonce;
+  if (account.provedAt >= height && account.entry?.nonce === nonce) withdraw(step, account, reason);
 }
 
 /** A member of the trusted set that has not been tried. */
@@ -127,7 +133,7 @@ export function walletProved(step: Step, key: string, value: Value): void {
   const account = step.context.accounts.find((one) => accountKey(one.key) === key);
   if (account === undefined) return;
   const [{ name, purse }, entry] = [account, (value as AccountEntry | null) ?? noEntry];
-  change(step, name, { entry });
+  change(step, name, { entry, provedAt: step.height });
   const used = purse.slots.filter(({ transaction }) => transaction.nonce < entry.nonce);
   if (used.length === 0 || account.isBusy) return;
   for (const slot of used) {

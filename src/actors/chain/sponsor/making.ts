@@ -1,0 +1,97 @@
+/** Makes a model: inspects the updates, merges and evaluates them, and saves the result before any transaction names it. */
+import type { BlobRef } from '../../../kernel/blobs.ts';
+import type { Value, ValueMap } from '../../../kernel/codec.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import type { TaskDefinition } from '../../../kernel/tasks.ts';
+import { inspectUpdatesTask, mergeTask } from '../../../ml/tasks/merging-tasks.ts';
+import { cutShardsTask } from '../../../ml/tasks/shard-tasks.ts';
+import { evaluateTask, firstWeightsTask } from '../../../ml/tasks/training-tasks.ts';
+import { compute, save } from '../../define.ts';
+import type { Happened, Own } from '../client/part.ts';
+import type { Step } from '../client/step.ts';
+import { currentOf, jobIdOf, modelsRecord, optionsOf } from './state.ts';
+import type { Making, State, Update } from './state.ts';
+
+/** With the current one, they fit into a record. */
+const candidatesMax = 5;
+
+const run = (step: Step, { name }: TaskDefinition, input: object): void => void step.commands.push(compute(name, 'making', input as Value));
+
+function begin(own: Own<State>, round: number, updates: readonly Update[]): void {
+  own.set({ making: { round, base: own.state.job?.model ?? '', updates, weights: null, isSaved: false } });
+}
+
+export function countShares(step: Step, own: Own<State>): void {
+  const [{ model, train, seed, partition }, workers] = [optionsOf(own.state), own.state.contributors];
+  begin(own, 0, []);
+  run(step, cutShardsTask, { model, train, seed, partition, workers, owners: workers });
+}
+
+export function makeFirstModel(step: Step, own: Own<State>): void {
+  const { model, seed, start } = optionsOf(own.state);
+  begin(own, 0, []);
+  run(step, firstWeightsTask, { model, seed, start });
+}
+
+export function makeNextModel(step: Step, own: Own<State>, round: number, updates: readonly Update[]): void {
+  const { model, seed } = optionsOf(own.state);
+  begin(own, round, updates);
+  run(step, inspectUpdatesTask, { model, seed, round, updates });
+}
+
+export function decline(step: Step, own: Own<State>, node: NodeId, reason: string): void {
+  own.set({ named: { ...own.state.named, [node]: null } });
+  step.observe('update-declined', { round: own.state.job!.round + 1, contributor: node, reason });
+}
+
+export function giveUp(step: Step, own: Own<State>): void {
+  own.set({ making: null, restUntil: step.context.ticks + 1 });
+}
+
+function inspected(step: Step, own: Own<State>, making: Making, result: ValueMap): void {
+  const { counted, refused } = result as { counted: NodeId[]; refused: { worker: NodeId; reason: string }[] };
+  for (const { worker, reason } of refused) decline(step, own, worker, reason);
+  const updates = making.updates.filter(({ worker }) => counted.includes(worker));
+  if (updates.length === 0) return giveUp(step, own);
+  own.set({ making: { ...making, updates } });
+  const { model } = optionsOf(own.state);
+  run(step, mergeTask, { model, weights: currentOf(own.state)!.weights, before: null, updates, rule: { name: 'mean' } });
+}
+
+function evaluated(step: Step, own: Own<State>, { round, base, updates, weights }: Making, accuracy: number): void {
+  const { models, contributors } = own.state;
+  const others = models.filter((one) => one.round === round && one.weights.blob !== weights!.blob).slice(1 - candidatesMax);
+  const current = currentOf(own.state);
+  own.set({ models: [...(current ? [current] : []), ...others, { round, weights: weights!, accuracy }] });
+  step.commands.push(save(modelsRecord, own.state.models));
+  if (round === 0) return;
+  step.observe('model-merged', {
+    job: jobIdOf(step), round, base, model: weights!.blob, accuracy, updates: updates.map(({ update }) => update.blob),
+    missing: contributors.length - updates.length,
+  });
+}
+
+export function computed(step: Step, own: Own<State>, event: Happened<'computed' | 'computeFailed'>): void {
+  const [making, { job }] = [own.state.making!, own.state];
+  if (event.type === 'computeFailed') {
+    step.reject('taskFailed', { task: event.task, reason: event.reason });
+    return giveUp(step, own);
+  }
+  const [result, { model, test, seed, samplesEach }] = [event.result as ValueMap, optionsOf(own.state)];
+  if (event.task === cutShardsTask.name) {
+    const shares = (result['shares'] as { worker: NodeId; samples: number }[]).map(({ worker, samples }) => [worker, samplesEach ?? samples]);
+    return own.set({ shares: Object.fromEntries(shares), making: null });
+  }
+  // An earlier transaction has closed the round meanwhile.
+  if (job !== null && job.round >= making.round && making.round > 0) return own.set({ making: null });
+  if (event.task === inspectUpdatesTask.name) return inspected(step, own, making, result);
+  if (event.task === evaluateTask.name) return evaluated(step, own, making, result['accuracy'] as number);
+  const weights = result['weights'] as BlobRef;
+  own.set({ making: { ...making, weights } });
+  run(step, evaluateTask, { model, weights, test, seed });
+}
+
+export function saved(step: Step, own: Own<State>, { type }: Happened<'saved' | 'saveFailed'>): void {
+  if (type === 'saveFailed') giveUp(step, own);
+  else own.set({ making: { ...own.state.making!, isSaved: true } });
+}
