@@ -4,6 +4,7 @@
  * Pure. A node is configured with the sections of the protocols that it speaks and of its role, with
  * the addresses and public keys of the roles that it knows, and with how many nodes each role has.
  */
+import type { Wrapping } from '../actors/adversaries/define.ts';
 import type { RoleDefinition } from '../actors/define.ts';
 import type { NodeSpecification } from '../host/node.ts';
 import { present } from '../kernel/assert.ts';
@@ -105,9 +106,14 @@ export function specificationsOf(
     const wrappings = wrappingsOf(name, scenario, nodes, registry);
     return nodes.map((id) => {
       const wrapping = wrappings.get(id);
-      return wrapping === undefined ? { id, role: honest, config, draws } : { id, role, config, draws, wrapping };
+      return wrapping === undefined ? { id, role: honest, config, draws } : { id, role: withActsOf(wrapping, role), config, draws, wrapping };
     });
   });
+}
+
+/** Every world makes a vault from a node's role, so only wrapped nodes get the acts of their adversary. */
+function withActsOf({ definition: { acts } }: Wrapping, role: RoleDefinition): RoleDefinition {
+  return acts === undefined ? role : { ...role, acts: [...(role.acts ?? []), ...acts] };
 }
 
 /** The nodes of a role that are adversaries, each with its wrapping. */

@@ -110,11 +110,15 @@ class EntryResolver {
   /** Every member of a side must be a node of the scenario, of any role. */
   #checkSides(): void {
     const known = new Set(allNodes(this.#context));
-    for (const [side, ids] of (this.#words.sides ?? []).entries()) {
-      for (const [place, id] of ids.entries()) {
-        if (!known.has(id)) reportUnknown(this.#context, [...this.#path, 'sides', side, place], 'node', id, known);
+    const check = (path: KeyPath, sides: readonly (readonly string[])[]): void => {
+      for (const [side, ids] of sides.entries()) {
+        for (const [place, id] of ids.entries()) {
+          if (!known.has(id)) reportUnknown(this.#context, [...this.#path, ...path, side, place], 'node', id, known);
+        }
       }
-    }
+    };
+    check(['sides'], this.#words.sides ?? []);
+    for (const [view, sides] of (this.#words.sidesByView ?? []).entries()) check(['sidesByView', view], sides);
   }
 
   /** The options that it reads, defaults included; any other is a problem. */

@@ -7,6 +7,7 @@
  * steps the copies (host/adversary.ts); the world hands it what its tap overhears. Twins (S. Bano et al., "Twins: BFT
  * Systems Made Robust", OPODIS 2021) are two copies under one identity.
  */
+import type { AnyAct } from '../../crypto/acts.ts';
 import { assert } from '../../kernel/assert.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { InputEvent, Message, Stamp, StartInput } from '../../kernel/contract.ts';
@@ -52,7 +53,7 @@ export interface AdversaryStart extends StartInput {
   readonly honest: readonly NodeId[];
 }
 
-/** Every timer and every task of an adversary's own bears this prefix, so that no copy is given it. */
+/** Every timer, task and vault ticket of an adversary's own bears this prefix, so that no copy is given it. */
 export const ownPrefix = 'adversary/';
 
 /** A frame that a tap has overheard: the host gives it to `notice`, never to a copy. */
@@ -79,6 +80,8 @@ export interface AdversaryDefinition<Memory extends Value = Value> {
   /** Message kinds that its tap delivers. */
   readonly overhears: readonly string[];
   readonly copies: 1 | 2;
+  /** Acts that the vaults of its nodes have besides those of the role, such as one that signs what the role's own refuses. */
+  readonly acts?: readonly AnyAct[];
   /** It attacks only secrets, so it may wrap a role whose protocols tolerate no Byzantine node. */
   readonly isCurious?: boolean;
   /** Options of `wrap` that it reads, with their defaults. */

@@ -8,6 +8,7 @@ import { attackFields } from '../../ml/attacks/attack.ts';
 import { DurationUs } from '../../protocols/quantities.ts';
 
 const about = (description: string) => ({ description });
+const Sides = Schema.Array(Schema.Array(Schema.String)).check(Schema.isMinLength(2), Schema.isMaxLength(2));
 
 /** Every option by name; all are optional in a file. */
 export const optionSchemas = {
@@ -26,8 +27,10 @@ export const optionSchemas = {
     .annotate(about('How many rounds old an update is that is sent again.')),
   patience: DurationUs.annotate(about('How long it waits for what its tap may still bring.')),
   // These nodes are validated later, against the whole scenario; the error suggests the closest name.
-  sides: Schema.NullOr(Schema.Array(Schema.Array(Schema.String)).check(Schema.isMinLength(2), Schema.isMaxLength(2)))
+  sides: Schema.NullOr(Sides)
     .annotate(about('Which peers speak with which copy; null: halves, drawn. A peer on no side speaks with both.')),
+  sidesByView: Schema.Array(Sides).check(Schema.isMaxLength(64))
+    .annotate(about('For each of the first views, all peers with which each copy exchanges its votes. Other messages go by `sides`.')),
 } as const;
 
 export type OptionName = keyof typeof optionSchemas;

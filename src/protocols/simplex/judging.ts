@@ -14,7 +14,7 @@ export type SeenMember = { readonly node: NodeId; readonly power: number };
 export const ballotOf = ({ data }: Observation): SeenBallot => data as SeenBallot;
 
 /** Orders the views of all epochs. */
-export const placeOf = ({ epoch, view }: Slot): number => epoch * 2 ** 32 + view;
+export const placeOf = ({ epoch, view }: Slot): number => epoch * 0x1_0000_0000 + view;
 
 export const viewWords = ({ epoch, view }: Slot): string => `view ${view} of epoch ${epoch}`;
 export const short = (digest: Value | undefined): string => String(digest).slice(0, 12);

@@ -15,18 +15,19 @@ import { blobNamed } from '../../support/stepped-actor.ts';
 import { SteppedLiar, trained, training } from '../../support/stepped-liar.ts';
 
 const adversaries = [...builtinAdversaries.values()];
-const config = { sessions: { handshake: 'hardened', pattern: 'XX' } };
+const config = { sessions: { handshake: 'hardened', pattern: 'XX' }, known: { validator: [] } };
 const schemaOf = (name: string) => optionSchemas[name as OptionName] as unknown as Schema.Codec<unknown, unknown>;
 /** A value of each option, as a scenario file would say it. */
 const words: Readonly<Record<OptionName, unknown>> = {
   factor: 2.5, deviation: 0.5, deviations: 1.2, share: 0.25, lag: 4, patience: '250ms',
   perturbation: 'sign', victim: 1, against: 'krum', evaluations: 5, search: 'wide',
-  sides: [['worker-00'], ['worker-01', 'aggregator-00']],
+  sides: [['worker-00'], ['worker-01', 'aggregator-00']], sidesByView: [[['worker-00'], []]],
 };
 
 it('all attacks that are known have an adversary that makes them, and the plan has all its adversaries', () => {
   const expected = [...attacks.map(({ name }) => name), 'stale-replay', 'equivocation', 'silence', 'twins', 'split-view', 'curious'];
   expected.push('identity-flood', 'slow-handshakes', 'bad-keys', 'other-version', 'handshake-replay', 'handshake-reflection');
+  expected.push('conflicter', 'equivocator', 'forger', 'forker', 'impersonator', 'nullifier', 'outdated', 'validator-twins');
   expect([...builtinAdversaries.keys()]).toEqual([...expected].sort());
   for (const [name, adversary] of builtinAdversaries) expect(adversary.name).toBe(name);
 });

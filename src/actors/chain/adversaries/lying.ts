@@ -1,0 +1,69 @@
+/** What the adversaries of validators share: their place in the set, and a way to sign what the log of votes would refuse. */
+import { defineAct } from '../../../crypto/acts.ts';
+import type { ActContext } from '../../../crypto/acts.ts';
+import type { InputEvent, Message } from '../../../kernel/contract.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import { secretOf, trustIn } from '../../../protocols/chain/acts.ts';
+import { ballotIn } from '../../../protocols/simplex/messages.ts';
+import type { BlockProposed, VoteCast } from '../../../protocols/simplex/messages.ts';
+import { ballotBytes } from '../../../protocols/simplex/votes.ts';
+import type { Ballot } from '../../../protocols/simplex/votes.ts';
+import { ownPrefix } from '../../adversaries/define.ts';
+import type { AdversaryCommand, AdversaryStart, Turn } from '../../adversaries/define.ts';
+import { send, vault } from '../../define.ts';
+import type { IssuedCommand } from '../../define.ts';
+
+export const ofValidators = { roles: ['validator'], tap: 'own', overhears: [] } as const;
+
+/** `peers` are all other validator nodes, and `members` those of the current epoch, in the order of their seats. */
+export type Place = { readonly self: NodeId; readonly peers: readonly NodeId[]; readonly members: readonly NodeId[] };
+
+export function firstPlace({ self, config }: AdversaryStart): Place {
+  const validators = (config['known'] as { readonly validator: readonly NodeId[] }).validator;
+  return { self, peers: validators.filter((node) => node !== self), members: [] };
+}
+
+export const seatOf = ({ self, members }: Place): number => members.indexOf(self);
+
+export function observedIn<Data>(command: IssuedCommand, kind: string): Data | undefined {
+  return command.type === 'record' && command.kind === kind ? (command.data as Data) : undefined;
+}
+
+/** Follows the copy into a new epoch. */
+export function reseated<Memory extends Place>(memory: Memory, command: IssuedCommand): Turn<Memory> | undefined {
+  const entered = observedIn<{ readonly members: readonly { readonly node: NodeId }[] }>(command, 'epoch-entered');
+  return entered && { memory: { ...memory, members: entered.members.map(({ node }) => node) } };
+}
+
+export const isVote = (message: Message): message is VoteCast | BlockProposed =>
+  message.kind === 'VoteCast' || message.kind === 'BlockProposed';
+
+export const unsigned = (ballot: Ballot, signer: number): VoteCast =>
+  ({ kind: 'VoteCast', ...ballotIn(ballot), signer, signature: new Uint8Array(0) });
+
+export function signedBy<Voting extends VoteCast | BlockProposed>(secrets: ActContext, self: NodeId, message: Voting): Voting {
+  const { scheme, chain } = trustIn(secrets, {});
+  return { ...message, signature: scheme.sign(secretOf(secrets, self, 'vote'), ballotBytes(chain, message)) };
+}
+
+export type Letter<Sent extends Message = Message> = { readonly to: readonly NodeId[]; readonly message: Sent };
+
+export const signAnything = defineAct(
+  'chain/sign-anything',
+  ({ self, letters }: { readonly self: NodeId; readonly letters: readonly Letter<VoteCast | BlockProposed>[] }, secrets) =>
+    letters.map(({ to, message }) => ({ to, message: signedBy(secrets, self, message) })),
+);
+
+/** Has votes signed; `post` then sends them. `what` names the lie. */
+export const signing = ({ self }: Place, what: string, letters: readonly Letter<VoteCast | BlockProposed>[]): IssuedCommand =>
+  vault(ownPrefix + what, signAnything.call({ self, letters }));
+
+/** Sends the letters that an act has made. */
+export function post<Memory>(_memory: Memory, event: InputEvent): Turn<Memory> {
+  if (event.type !== 'vaultDone') return {};
+  const [letters] = event['results'] as readonly [readonly Letter[]];
+  const sends = letters.flatMap(({ to, message }) => to.map((peer) => send(peer, message)));
+  return { say: [...sends, lied(String(event['ticket']).slice(ownPrefix.length))] };
+}
+
+export const lied = (what: string): AdversaryCommand => ({ type: 'act', what });
