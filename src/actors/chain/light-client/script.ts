@@ -17,7 +17,8 @@ type State = {
   readonly steps: readonly ScriptStep[];
   /** By account, the indices of its steps. */
   readonly turns: { readonly [account: string]: readonly number[] };
-  readonly proposals: { readonly [key: string]: Pick<ProposalEntry, 'status'> & { readonly deadline: number } };
+  /** What proofs have shown, and at which height. Only that of the newest head counts. */
+  readonly proposals: { readonly [key: string]: Pick<ProposalEntry, 'status'> & { readonly deadline: number; readonly height: number } };
   readonly council: { readonly nonce: number; readonly height: number } | null;
   readonly isFinished: boolean;
 };
@@ -47,7 +48,7 @@ function isReady(step: Step, { proposals, council }: State, { next, ids }: Due):
   if (next.when === undefined) return true;
   const { proposal, is, blocksLeft = Infinity } = next.when;
   const shown = proposals[proposalKey(ids[proposal]!)];
-  return shown?.status === is && shown.deadline - step.height <= blocksLeft;
+  return shown?.height === step.height && shown.status === is && shown.deadline - step.height <= blocksLeft;
 }
 
 function advance(step: Step, own: Own<State>): void {
@@ -86,7 +87,7 @@ export const script = definePart<State>({
     if (key === councilKey) own.set({ council: { nonce: (value as CouncilEntry).nonce, height: step.height } });
     if (!key.startsWith(proposalKey('')) || value === null) return;
     const { status, poll } = value as ProposalEntry;
-    own.set({ proposals: { ...own.state.proposals, [key]: { status, deadline: poll?.deadline ?? 0 } } });
+    own.set({ proposals: { ...own.state.proposals, [key]: { status, deadline: poll?.deadline ?? 0, height: step.height } } });
   },
   ended(step, { state: { steps, turns } }, account, { number }, reason) {
     if (!Object.hasOwn(turns, account)) return;
