@@ -7,7 +7,7 @@ import type { Links } from './cells.tsx';
 /** In pixels. */
 export const columnWidth = 104;
 const [boxWidth, boxHeight, rowHeight, labelHeight] = [84, 42, 52, 22];
-const boxSize = { width: boxWidth, height: boxHeight };
+const boxSize = { width: `${boxWidth}px`, height: `${boxHeight}px` };
 const gap = columnWidth - boxWidth;
 
 /** A line changes its row right behind the parent, so that it runs along the child's row. */
@@ -34,7 +34,7 @@ export function Graph({ graph, page, links, move }: GraphProps): JSX.Element {
   return (
     <section aria-label={title}>
       <PartHead part={graph} last={total - step} move={move} />
-      <div class="graph" style={{ width, height }}>
+      <div class="graph" style={{ width: `${width}px`, height: `${height}px` }}>
         <svg width={width} height={height} aria-hidden="true">
           {columns.map(({ label }, index) => <text key={index} x={index * columnWidth + gap + boxWidth / 2} y={13}>{label}</text>)}
           {boxes.map(({ parent, column, row, tone }, index) => parent && (
@@ -45,7 +45,7 @@ export function Graph({ graph, page, links, move }: GraphProps): JSX.Element {
           <button
             key={`${from + column} ${row}`} type="button" class={tone} onClick={() => links.toPage(own)}
             aria-label={`${label}: ${lines.join(', ')}`} aria-current={own === page}
-            style={{ left: column * columnWidth + gap, top: labelHeight + rows.indexOf(row) * rowHeight, ...boxSize }}
+            style={{ left: `${column * columnWidth + gap}px`, top: `${labelHeight + rows.indexOf(row) * rowHeight}px`, ...boxSize }}
           >
             {lines.map((line) => <span key={line}>{line}</span>)}
           </button>

@@ -75,7 +75,7 @@ export function SystemView({ explorer, run, view: { system, title, menu } }: Sys
         ))}
         <span class="space" />
         <input
-          id="filter-text" type="search" aria-label="Filter rows" placeholder="Filter rows" value={parameters['filter'] ?? ''}
+          type="search" aria-label="Filter rows" placeholder="Filter rows" value={parameters['filter'] ?? ''}
           onInput={({ currentTarget }) => choose({ page, filter: currentTarget.value })}
         />
       </nav>

@@ -42,3 +42,25 @@ expect:
   - eventually: training finished
 limits: { virtualTime: 20s }
 `;
+
+/** The leader of view 3 misses two validators, and only the unheard validator-00 sees its notarization. Two later leaders lie. */
+export const forksAndProofs = `
+name: forks-and-proofs
+draws: 2
+nodes: { validator: 7, light-client: 3 }
+ledger: { epochBlocks: 6, unbondingBlocks: 40 }
+lightClients: { transfers: { payers: 2, count: 16, every: 100ms, amount: 10 } }
+wrap:
+  validator: [{ ids: [validator-05], as: equivocator }, { ids: [validator-06], as: forger }]
+faults:
+  - { id: unheard, at: { observe: view-entered, where: { epoch: 0, view: 3 } }, for: 2s,
+      link: { from: { id: validator-00 }, to: all, hold: true } }
+  - { id: missed, frame: { identity: validator-02#0>validator-01 BlockProposed vote=notarize epoch=0 view=3 /0, verdict: drop } }
+  - { id: missed-too, frame: { identity: validator-02#0>validator-03 BlockProposed vote=notarize epoch=0 view=3 /0, verdict: drop } }
+limits: { virtualTime: 8s }
+expect:
+  - sometimes: a notarized block was abandoned
+  - sometimes: a double vote was slashed
+  - sometimes: an epoch ended
+  - sometimes: head-refused
+`;

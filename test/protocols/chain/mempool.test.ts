@@ -1,5 +1,5 @@
 import * as fc from 'fast-check';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { decode, encode } from '../../../src/kernel/codec.ts';
 import { fromBigInt, toBigInt } from '../../../src/kernel/integers.ts';
 import type { Unsigned } from '../../../src/kernel/integers.ts';
@@ -73,16 +73,16 @@ test('the pool behaves as a plain list with the same rules', () => {
   fc.assert(fc.property(fc.integer({ min: 1, max: 12 }), fc.array(anyStep, { maxLength: 70, size: 'max' }), (capacity, steps) => {
     const model = new Model();
     let pool = emptyMempool;
+    const submit = (given: Transaction): void => {
+      const [nonce, reason] = [model.nonceOf(given.from), model.add(given, capacity)];
+      reasons.add(reason);
+      expect(refusalOf(pool, given, capacity, nonce)).toBe(reason);
+      pool = withTransaction(pool, given, capacity, nonce);
+      expect(holds(pool, given)).toBe(reason === undefined || reason === 'duplicate');
+    };
     for (const step of steps) {
-      if ('submit' in step) {
-        const given = transfer(...step.submit);
-        const nonce = model.nonceOf(given.from);
-        const reason = model.add(given, capacity);
-        reasons.add(reason);
-        expect(refusalOf(pool, given, capacity, nonce)).toBe(reason);
-        pool = withTransaction(pool, given, capacity, nonce);
-        expect(holds(pool, given)).toBe(reason === undefined || reason === 'duplicate');
-      } else if ('advance' in step) {
+      if ('submit' in step) submit(transfer(...step.submit));
+      else if ('advance' in step) {
         const account = accountOf(step.advance);
         model.nonces.set(account, model.nonceOf(account) + 1);
         model.held = model.held.filter(({ from, nonce }) => nonce >= model.nonceOf(from));
@@ -124,9 +124,9 @@ test('a pool of many senders keeps the best paying, and touches few of them for 
   const pool = poolOf(1_000, all);
   expect([...candidatesOf(pool, () => 0)].every((one, index) => one === best[index])).toBe(true);
   expect(sizeOf(pool)).toBe(1_000);
-  let asked = 0;
-  const [first] = candidatesOf(pool, () => (asked += 1) * 0);
-  expect([first, asked]).toEqual([best[0], 1]);
+  const nonceOf = vi.fn<() => number>(() => 0);
+  const [first] = candidatesOf(pool, nonceOf);
+  expect([first, nonceOf.mock.calls.length]).toEqual([best[0], 1]);
   const changed = withTransaction(pool, transfer(7_000, 0, 9_000), 1_000, 0);
   expect(pool.pages.length).toBeGreaterThan(7);
   expect(changed.pages.filter((page) => !pool.pages.includes(page)).length).toBeLessThanOrEqual(3);

@@ -42,8 +42,8 @@ export class BlockTree {
   fateOf(view: SeenView, block: SeenBlock): Fate {
     const final = this.#history.finals.get(block.digest);
     if (final !== undefined && inOrder(final, view) === 0) return this.finalsByHeight.get(final.height)!.length > 1 ? 'conflict' : 'final';
+    if (final !== undefined && inOrder(final, view) < 0) return 'repeated';
     if (!isCertified(view, block)) return 'proposed';
-    if (final !== undefined) return 'repeated';
     const { newest } = this;
     return newest !== undefined && (inOrder(view, newest) <= 0 || this.#history.epochs.has(view.epoch + 1)) ? 'abandoned' : 'notarized';
   }
@@ -72,7 +72,7 @@ export class BlockTree {
         if (row === undefined) break;
         takenUpTo.set(row, column);
         if (fate !== 'proposed') extended.set(viewKey(view.epoch, view.view), [column, row]);
-        if (fate === 'final') extended.set(viewKey(view.epoch + 1, 0), [column, row]);
+        if (fate === 'final' || fate === 'repeated') extended.set(viewKey(view.epoch + 1, 0), [column, row]);
         const height = this.heightOf(block);
         const name = height === undefined ? block.digest.slice(0, 8) : `block ${height}`;
         boxes.push({ row, lines: [name, fate], tone: fateTones[fate], page, ...(parent === undefined ? {} : { parent }) });

@@ -20,7 +20,7 @@ export function transactionsTable(chain: Chain, events: Events): ViewTable {
 export function eventsTable(chain: Chain, events: Events): ViewTable {
   const rows = events.filter(({ kind }) => kind !== 'transaction-finalized').map(({ kind, data, ...moment }) => {
     const { height: _, index: __, ...details } = data;
-    return [heightCell(chain, numberIn(data, 'height')), kind, valueText(chain, details), momentCell(moment)];
+    return [heightCell(chain, numberIn(data, 'height')), { text: kind }, valueText(chain, details), momentCell(moment)];
   });
   return { title: 'Events', columns: ['block', 'event', 'details', 'final'], rows };
 }
