@@ -32,7 +32,7 @@ export const simplexProtocol = defineProtocol({
   phrases: simplexPhrases,
   measures: [
     {
-      name: 'height', about: 'Final blocks.', unit: 'blocks', bounds: { min: 0 }, kind: 'block-finalized', field: 'height',
+      name: 'finalHeight', about: 'Final blocks.', unit: 'blocks', bounds: { min: 0 }, kind: 'block-finalized', field: 'height',
       summary: 'largest',
     },
   ],
