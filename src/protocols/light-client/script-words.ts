@@ -1,7 +1,7 @@
 /** The steps of a script as a scenario writes them: names in place of keys, and labels in place of proposals and jobs. */
 import * as Schema from 'effect/Schema';
 import { parseNodeId } from '../../kernel/ids.ts';
-import { mayMean } from '../../kernel/misspelt.ts';
+import { editDistance } from '../../kernel/misspelt.ts';
 import { CountSchema, NodeIdSchema, SectionRefused } from '../define.ts';
 import type { PrepareInput } from '../define.ts';
 import { parameterNames } from '../ledger/parameters.ts';
@@ -83,7 +83,7 @@ function refuse(path: Path, message: string): never {
 }
 
 function meant(wrong: string, known: readonly string[]): string {
-  const near = known.find((one) => mayMean(wrong, one));
+  const near = known.find((one) => editDistance(wrong, one) <= 2);
   return near === undefined ? '' : ` (did you mean ${near}?)`;
 }
 
