@@ -23,7 +23,7 @@ chaos:
   atOnce: { validator: all }
   recovery: 0s
   kinds: [kill, powerOff, pause, partition, gate, link, disk]
-limits: { virtualTime: 20s }
+limits: { virtualTime: 22s }
 expect:
   - always: an honest validator never casts conflicting votes
   - always: a restarted validator has every block that it finalized

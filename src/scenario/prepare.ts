@@ -106,7 +106,8 @@ export function specificationsOf(
     const wrappings = wrappingsOf(name, scenario, nodes, registry);
     return nodes.map((id) => {
       const wrapping = wrappings.get(id);
-      return wrapping === undefined ? { id, role: honest, config, draws } : { id, role: withActsOf(wrapping, role), config, draws, wrapping };
+      if (wrapping === undefined) return { id, role: honest, config, draws };
+      return { id, role: withActsOf(wrapping, role), config, draws, wrapping };
     });
   });
 }

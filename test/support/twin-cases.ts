@@ -16,7 +16,8 @@ const idOf = (index: number): string => `validator-0${index}`;
 export const twinViews: readonly TwinView[] =
   Array.from({ length: 64 }, (_, bits) => ({ leader: bits >> 4, groups: [0, ...[0, 1, 2, 3].map((bit) => (bits >> bit) & 1)] }));
 
-const renamings = [[0, 1, 2], [0, 2, 1], [1, 0, 2], [1, 2, 0], [2, 0, 1], [2, 1, 0]].flatMap((order) => [[...order, 3, 4], [...order, 4, 3]]);
+const renamings = [[0, 1, 2], [0, 2, 1], [1, 0, 2], [1, 2, 0], [2, 0, 1], [2, 1, 0]]
+  .flatMap((order) => [[...order, 3, 4], [...order, 4, 3]]);
 
 function textOf(views: TwinCase, order: readonly number[]): string {
   return views.map(({ leader, groups }) => {
@@ -35,7 +36,8 @@ export function twinCases(length: number): TwinCase[] {
 }
 
 const ofAView = [
-  'BlockProposed vote=notarize', ...['notarize', 'nullify', 'finalize'].flatMap((vote) => [`VoteCast vote=${vote}`, `Certified vote=${vote}`]),
+  'BlockProposed vote=notarize',
+  ...['notarize', 'nullify', 'finalize'].flatMap((vote) => [`VoteCast vote=${vote}`, `Certified vote=${vote}`]),
 ];
 
 /** Honest validators of two groups lose the first of each message of the view. So a view without a quorum ends by repetition. */

@@ -187,7 +187,7 @@ function judgeCertificate(state: Signing, observation: Observation): Outcome {
     power += member.power;
     signers.push(member.node);
   }
-  if (3 * power <= 2 * total) return violated(`a certificate has the power ${power} of ${total}, which is no quorum`, accepted(observation));
+  if (3 * power <= 2 * total) return violated(`a certificate has the power ${power} of ${total}, and so no quorum`, accepted(observation));
   const missing = unseen(state, ballot, signers);
   if (missing.length > 0) state.owed.push({ ballot, signers: missing, fact: accepted(observation) });
   return satisfied;

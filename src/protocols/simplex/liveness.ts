@@ -4,10 +4,14 @@
  * After the network heals, the view under way may fail, and so may the next one, which validators enter at different times. At most
  * f faulty leaders follow, since members take turns. The next leader is honest and its view is finalized: view f + 2 at the latest.
  * The same bound then holds from each finalized view to the next.
+ *
+ * A world observes when a fault hits, but not when it ends. A fault on frames is over with its last hit. Any other one, and a restart,
+ * is taken to last for `aftermathUs`: peers have to notice dead connections and dial again, and the validator has to catch up.
  */
 import type { NodeId } from '../../kernel/ids.ts';
 import { factOf, irrelevant, satisfied } from '../../kernel/properties.ts';
 import type { Observation, Outcome, Property } from '../../kernel/properties.ts';
+import type { Micros } from '../../kernel/time.ts';
 import { placeOf, viewWords } from './judging.ts';
 import type { Said, SeenMember, Slot } from './judging.ts';
 
@@ -31,11 +35,13 @@ type Recovery = {
   members: { epoch: number; nodes: NodeId[] };
   /** The newest view that an honest validator has entered. */
   front: Slot;
-  /** The front at the last fault, and then the newest finalized view. */
+  /** The front when the last fault was over, and then the newest finalized view. */
   since: Slot;
   fault: Said | null;
-  /** The highest final block at the last fault. */
+  healedAt: Micros;
+  /** The highest final block, and the place of the front, when the last fault hit. */
   heightThen: number;
+  placeThen: number;
   hasRecovered: boolean;
   late: Said | null;
 };
@@ -47,12 +53,27 @@ const viewsSince = ({ since }: Recovery, { epoch, view }: Slot): number => (epoc
 const isFault = ({ kind, data }: Observation): boolean =>
   kind === 'world-fault-hit' ? !String(data['fault']).startsWith('wrap.') : kind === 'chain-restored' || endKinds.includes(kind);
 
+const aftermathUs = 10_000_000;
+const hitsOnFrames: ReadonlySet<unknown> = new Set(['cut', 'drop', 'hold', 'delay', 'loss']);
+
+function takeFault(state: Recovery, observation: Observation): void {
+  const { kind, data, at } = observation;
+  const fault = factOf(observation, kind === 'world-fault-hit' ? `the fault "${String(data['fault'])}" hit` : 'started or stopped');
+  const isOver = kind === 'world-fault-hit' ? hitsOnFrames.has(data['what']) : kind === 'chain-restored' && state.front.view === 0;
+  Object.assign(state, {
+    fault, healedAt: Math.max(state.healedAt, isOver ? at : at + aftermathUs), since: state.front, heightThen: state.highest,
+    placeThen: placeOf(state.front), hasRecovered: false, late: null,
+  } satisfies Partial<Recovery>);
+}
+
 function takeFinalization(state: Recovery, observation: Observation, slot: Slot): void {
+  state.hasRecovered ||= placeOf(slot) > state.placeThen;
   if (placeOf(slot) <= placeOf(state.since)) return;
   const [views, bound] = [viewsSince(state, slot), boundOf(state)];
-  if (views > bound) state.late ??= factOf(observation, `${viewWords(slot)} was the first finalized one in ${views} views, not in ${bound}`);
+  if (views > bound) {
+    state.late ??= factOf(observation, `${viewWords(slot)} was the first finalized one in ${views} views, not in ${bound}`);
+  }
   state.since = slot;
-  state.hasRecovered = true;
 }
 
 function concludeRecovery(state: Recovery): Outcome {
@@ -77,7 +98,7 @@ export const finalizesAfterHealing: Property<Recovery> = {
   watches: [...heightKinds, ...endKinds, 'epoch-entered', 'view-entered', 'certificate-accepted', 'world-fault-hit', 'world-run-ended'],
   start: () => ({
     heights: {}, highest: 0, members: { epoch: -1, nodes: [] }, front: { epoch: 0, view: 0 }, since: { epoch: 0, view: 0 }, fault: null,
-    heightThen: 0, hasRecovered: false, late: null,
+    healedAt: 0, heightThen: 0, placeThen: 0, hasRecovered: false, late: null,
   }),
   observe(state, observation) {
     const { kind, data, node } = observation;
@@ -85,11 +106,11 @@ export const finalizesAfterHealing: Property<Recovery> = {
     takeHeight(state.heights, observation);
     state.highest = Math.max(state.highest, state.heights[node] ?? 0);
     const slot = { epoch: data['epoch'] as number, view: data['view'] as number };
-    if (isFault(observation)) {
-      const fault = factOf(observation, kind === 'world-fault-hit' ? `the fault "${String(data['fault'])}" hit` : 'started or stopped');
-      Object.assign(state, { fault, since: state.front, heightThen: state.highest, hasRecovered: false, late: null });
-    } else if (kind === 'view-entered' && placeOf(slot) > placeOf(state.front)) state.front = slot;
-    else if (kind === 'certificate-accepted' && data['vote'] === 'finalize') takeFinalization(state, observation, slot);
+    if (isFault(observation)) takeFault(state, observation);
+    else if (kind === 'view-entered' && placeOf(slot) > placeOf(state.front)) {
+      state.front = slot;
+      if (observation.at < state.healedAt) state.since = slot;
+    } else if (kind === 'certificate-accepted' && data['vote'] === 'finalize') takeFinalization(state, observation, slot);
     else if (kind === 'epoch-entered' && slot.epoch > state.members.epoch) {
       state.members = { epoch: slot.epoch, nodes: (data['members'] as readonly SeenMember[]).map((member) => member.node) };
     }

@@ -14,8 +14,8 @@ describe(`one liar of four (LIARS_SEED=${seed})`, () => {
   });
 
   test.each(['equivocator', 'validator-twins'])('the %s gets honest votes for two blocks of one view', async (as) => {
-    const run = await withLiar({ as }, { ledger: { leaders: ['validator-00', liar] } });
-    const votes = run.observations.filter(({ honest, kind, data }) => honest && kind === 'vote-cast' && data['view'] === 2);
+    const run = await withLiar({ as }, { ledger: { leaders: [liar] }, network: { latency: '2ms' } });
+    const votes = run.observations.filter(({ honest, kind, data }) => honest && kind === 'vote-cast' && data['view'] === 1);
     expect(run.findings).toEqual([]);
     expect(new Set(votes.filter(({ data }) => data['vote'] === 'notarize').map(({ data }) => data['digest'])).size).toBe(2);
   });

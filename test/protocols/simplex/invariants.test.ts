@@ -20,7 +20,7 @@ const entered = (node: string, powers = [1, 1, 1, 1], epoch = 0): Event =>
   [node, 'epoch-entered', { epoch, members: all.map((member, index) => ({ node: member, power: powers[index]! })) }];
 const inView = (view: number): Event => [a, 'view-entered', { epoch: 0, view }];
 const started = all.flatMap((node): Event[] => [[node, 'chain-restored', { height: 0, digest: 'b0' }], entered(node)]);
-const hit = (fault: string): Event => [a, 'world-fault-hit', { fault }];
+const hit = (fault: string, what = 'cut'): Event => [a, 'world-fault-hit', { fault, what }];
 const liar = (node: string): Event => [node, 'world-adversary-started'];
 
 const decided = (view: number, height = view, nodes = all): Event[] => [
@@ -32,7 +32,8 @@ const decided = (view: number, height = view, nodes = all): Event[] => [
 function judged(names: readonly string[], history: readonly Event[], restUs = 0) {
   const properties = [...simplexInvariants, ...simplexPhrases].filter(({ name }) => names.includes(name));
   expect(properties).toHaveLength(names.length);
-  const evaluation = new Evaluation({ invariants: [], expectations: properties.map((property) => ({ property, breaks: false })), faults: [] });
+  const expectations = properties.map((property) => ({ property, breaks: false }));
+  const evaluation = new Evaluation({ invariants: [], expectations, faults: [] });
   for (const [index, [node, kind, data]] of history.entries()) evaluation.observe(observed(index, node, kind, data));
   const end = { sequence: history.length, at: history.length * 1_000 + restUs, complete: true, because: 'its time was over' };
   return { ...evaluation.finish(end), saved: evaluation.save() };
@@ -47,7 +48,7 @@ describe('the safety properties', () => {
   it('all apply to a sound history, and hold', () => expect(judged(invariants, sound).findings).toEqual([]));
 
   it('hold when effects are seen before their causes', () => {
-    expect(judged(invariants, [...started, ...[...decided(1), ...decided(2)].reverse(), ...sound.slice(-2)]).findings).toEqual([]);
+    expect(judged(invariants, [...started, ...[...decided(1), ...decided(2)].toReversed(), ...sound.slice(-2)]).findings).toEqual([]);
   });
 
   it.each<readonly [string, readonly Event[], string]>([
@@ -75,7 +76,10 @@ describe('the safety properties', () => {
       [accepted(a, ballot('notarize', 3, 'x', 1)), accepted(b, ballot('finalize', 2))], 'passes over the finalized view 2',
     ],
     ['one validator set in each epoch', [entered(a, [1, 1, 1, 2])], 'two validator sets'],
-    ['an honest validator never casts conflicting votes', [...cast([a], ballot('notarize', 1)), ...cast([a], ballot('notarize', 1, 'x'))], a],
+    [
+      'an honest validator never casts conflicting votes',
+      [...cast([a], ballot('notarize', 1)), ...cast([a], ballot('notarize', 1, 'x'))], 'and also to notarize x',
+    ],
     [
       'an honest validator never casts conflicting votes',
       [...cast([a], ballot('finalize', 1)), [a, 'world-killed'], ...cast([a], ballot('nullify', 1))], 'and also to nullify view 1',
@@ -103,11 +107,19 @@ describe('the safety properties', () => {
 describe('liveness', () => {
   const recovers = 'every validator finalizes a block within f + 2 views of the last fault';
   const healed = [...started, ...decided(1), inView(2), hit('split')];
+  const quiet = Array.from({ length: 10_000 }, (): Event => [a, 'nothing']);
 
   it('allows two views, and one more for each validator that is down or lies', () => {
     expect(problemOf(recovers, [...healed, ...decided(4, 2)])).toBeUndefined();
     expect(problemOf(recovers, [...healed, ...decided(5, 2)])).toBe('view 5 of epoch 0 was the first finalized one in 3 views, not in 2');
-    expect(problemOf(recovers, [...healed, [d, 'world-killed'], ...decided(5, 2, [a, b, c])])).toBeUndefined();
+    const died: Event[] = [...healed, [d, 'world-killed'], ...quiet];
+    expect(problemOf(recovers, [...died, ...decided(5, 2, [a, b, c])])).toBeUndefined();
+    expect(problemOf(recovers, [...died, ...decided(6, 2, [a, b, c])])).toContain('4 views, not in 3');
+  });
+
+  it('counts no views for 10 s after a fault whose end it cannot see', () => {
+    expect(problemOf(recovers, [...healed, hit('nap', 'pause'), inView(8), ...quiet, ...decided(10, 2)])).toBeUndefined();
+    expect(problemOf(recovers, [...healed, hit('nap', 'pause'), ...quiet, inView(8), ...decided(10, 2)])).toContain('8 views');
   });
 
   it('counts from the last fault, which is no act of an adversary', () => {

@@ -16,7 +16,8 @@ it('the model of votes reaches every combination of votes that the whole model r
         if (!reached.has(String(next))) reached.set(String(next), next);
       }
     }
-    return new Set(Array.from(reached.values(), (state) => Object.values(model.describe!(state)).join('|').replaceAll(/in view \d: /gu, '')));
+    const texts = Array.from(reached.values(), (state) => Object.values(model.describe!(state)).join('|'));
+    return new Set(texts.map((text) => text.replaceAll(/in view \d: /gu, '')));
   };
   const [whole, votes] = [votesReached('whole'), votesReached('votes')];
   expect(whole.size).toBeGreaterThan(1_000);

@@ -30,7 +30,8 @@ export const forger = defineAdversary<{ readonly self: NodeId }>({
     if (command.type !== 'send') return undefined;
     const { to, message } = command;
     const names = Object.keys(forgeries[message.kind as keyof typeof forgeries] ?? {});
-    const forgery = names.length === 0 ? undefined : names[choose(dice, `${message.kind} to ${to}`, names.length * (oneIn[message.kind] ?? 1))];
+    if (names.length === 0) return undefined;
+    const forgery = names[choose(dice, `${message.kind} to ${to}`, names.length * (oneIn[message.kind] ?? 1))];
     if (forgery === undefined) return undefined;
     return { say: [vault(`${ownPrefix}${message.kind} with ${forgery}`, forge.call({ self, to, message, forgery }))] };
   },

@@ -18,7 +18,8 @@ import { firstPlace, lied, observedIn, ofValidators } from './lying.ts';
 type Sides = readonly (readonly NodeId[])[];
 
 type Memory = {
-  readonly self: NodeId; readonly peer: NodeId | null; readonly account: string; readonly sides: Sides; readonly sidesByView: readonly Sides[];
+  readonly self: NodeId; readonly peer: NodeId | null; readonly account: string; readonly sides: Sides;
+  readonly sidesByView: readonly Sides[];
 };
 
 /** The same nonce and different amounts, to the validator's own account. */
@@ -63,7 +64,8 @@ function speak(memory: Memory, command: IssuedCommand, copy: number): Turn<Memor
     return copy === 0 ? undefined : { say: [command, lied('spoke as the second of two')] };
   }
   const nonce = copy === 0 ? nextNonce(memory, command) : undefined;
-  return nonce === undefined ? undefined : { say: [command, vault(`${ownPrefix}transfers`, signRivalTransfers.call({ self: memory.self, nonce }))] };
+  if (nonce === undefined) return undefined;
+  return { say: [command, vault(`${ownPrefix}transfers`, signRivalTransfers.call({ self: memory.self, nonce }))] };
 }
 
 function hear(memory: Memory, { copy, event }: Given): Turn<Memory> | undefined {
@@ -83,7 +85,8 @@ const twoCopies: Omit<AdversaryDefinition<Memory>, 'name' | 'about' | 'reads'> =
   start(input) {
     const { self, peers } = firstPlace(input);
     const halves = [0, 1].map((side) => input.honest.filter((_, index) => index % 2 === side));
-    return { self, peer: peers[0] ?? null, account: '', sides: input.options.sides ?? halves, sidesByView: input.options.sidesByView ?? [] };
+    const { sides, sidesByView = [] } = input.options;
+    return { self, peer: peers[0] ?? null, account: '', sides: sides ?? halves, sidesByView };
   },
   notice: handOutTransfers,
   hear,
