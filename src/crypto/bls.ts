@@ -72,7 +72,11 @@ function sumOf<Point extends { add(other: Point): Point }>(list: readonly Uint8A
 const real: Bls = {
   publicKey: (secret) => G1.Point.BASE.multiply(scalarOf(secret)).toBytes(),
   sign: (secret, bytes) => messagePoint(bytes).multiply(scalarOf(secret)).toBytes(),
-  aggregate: (signatures) => sumOf(signatures, signaturePoint)?.toBytes(),
+  aggregate(signatures) {
+    // A signer that has seen the other signatures can make the sum the identity, which is no signature.
+    const sum = sumOf(signatures, signaturePoint);
+    return sum === undefined || sum.is0() ? undefined : sum.toBytes();
+  },
   verifyAggregate(keys, bytes, signature) {
     const point = signaturePoint(signature);
     const key = point && sumOf(keys, keyPoint);

@@ -25,7 +25,7 @@ import { simplexOptionsOf } from '../../protocols/simplex/options.ts';
 import { simplexProtocol } from '../../protocols/simplex/protocol.ts';
 import { act, decline, defineRole, reject, roleSetup, vault } from '../define.ts';
 import type { IssuedCommand, RoleAction, RoleDefinition } from '../define.ts';
-import { archiveContinuations, beginSaves, saveEnded } from './validator/archive.ts';
+import { announce, archiveContinuations, beginSaves, saveEnded } from './validator/archive.ts';
 import type { ByNode, ValidatorContext } from './validator/context.ts';
 import { advanceTip, halt } from './validator/finality.ts';
 import { finishGreeting, greetingContinuations } from './validator/greeting.ts';
@@ -83,7 +83,6 @@ function ticked(step: Step): void {
     Object.fromEntries(Object.entries(table).filter(([, item]) => until(item) > context.tick));
   context.tick += 1;
   context.spent = {};
-  context.asked = [];
   context.isDiskFailing = false;
   context.muted = keeping(context.muted, (tick) => tick);
   context.followers = keeping(context.followers, ({ untilTick }) => untilTick);
@@ -133,6 +132,8 @@ const running = {
   [timerEvent('view')]: handling(viewTimedOut),
   [timerEvent('emptyBlock')]: handling((step) => void (step.context.hasWaited = true)),
   [timerEvent('save')]: handling((step) => beginSaves(step, 'waiting'), false),
+  [timerEvent('announce')]: handling(announce, false),
+  [timerEvent('ask')]: handling((step) => void (step.context.asked = [])),
   [timerEvent('tick')]: handling(ticked),
 };
 

@@ -25,7 +25,7 @@ import { entriesOf } from '../ledger/state-tree.ts';
 import { schemeOf } from '../simplex/signatures.ts';
 import type { SchemeName, VoteScheme } from '../simplex/signatures.ts';
 import type { Digest, ValidatorSet } from '../simplex/votes.ts';
-import { followHead, HeadSchema, isFinalized } from './heads.ts';
+import { followHead, HeadSchema } from './heads.ts';
 import type { Head } from './heads.ts';
 
 export type KeyUse = 'account' | 'vote';
@@ -141,9 +141,3 @@ export const checkHead = defineAct(
     return set === trusted ? null : set;
   },
 );
-
-/** Whether the trusted set finalized a header, such as that of a `ProofGiven`. */
-export const checkFinality = defineAct('chain/check-finality', (input: OfCopy & Omit<Head, 'next'>, vault): boolean => {
-  const { scheme, chain, set } = trustIn(vault, input);
-  return isFinalized(scheme, chain, set, input);
-});

@@ -7,6 +7,7 @@ import { encode } from '../../kernel/codec.ts';
 import type { Value } from '../../kernel/codec.ts';
 import { blockDigest, BlockSchema } from '../ledger/blocks.ts';
 import type { Block } from '../ledger/blocks.ts';
+import { entriesOf, rootOf, treeOf } from '../ledger/state-tree.ts';
 import { evidenceChecksOf, signatureChecksOf } from '../ledger/transactions.ts';
 import { isValidCertificate, keyBytesOf, passesCheck } from '../simplex/signatures.ts';
 import type { HeldVote } from '../simplex/tally.ts';
@@ -102,16 +103,19 @@ export const readBlocks = defineAct('chain/read-blocks', (input: OfCopy & { read
 
 export type OpenedSnapshot = { readonly snapshot: Snapshot; readonly handovers: readonly Head[] };
 
-/** With `trusted`, the snapshot is a peer's, and its head has to follow from that set. The caller compares the entries with the root. */
+/** With `trusted`, the snapshot is a peer's, and its head has to follow from that set. */
 export const openSnapshot = defineAct(
   'chain/open-snapshot',
   (input: OfCopy & { readonly ref: BlobRef; readonly handovers: readonly BlobRef[]; readonly trusted: ValidatorSet | null }, vault) => {
-    const snapshot = readSnapshot(vault, input.ref);
+    const { head, entries } = readSnapshot(vault, input.ref);
     const { trusted } = input;
-    if (trusted === null) return { snapshot, handovers: [] };
-    setAfter(vault, input, trusted, input.handovers, snapshot.head);
+    if (trusted !== null) setAfter(vault, input, trusted, input.handovers, head);
+    const state = treeOf(entries);
+    if (rootOf(state) !== head.header.state) throw new ActRefused('badSnapshot');
+    // Not the given list: the root does not cover a null, or the first value of a repeated key.
+    const snapshot = { head, entries: entriesOf(state) };
     const handovers = input.handovers.map((ref) => readHead(vault, ref));
-    return { snapshot, handovers: handovers.filter(({ header }) => header.epoch >= trusted.epoch) };
+    return { snapshot, handovers: handovers.filter(({ header }) => header.epoch >= trusted!.epoch) };
   },
 );
 

@@ -46,8 +46,7 @@ export const digestOf = (domain: string, value: Value): Digest => toHex(sha256Pu
 export const headerDigest = (header: Header): Digest => digestOf('header', header);
 export const setDigest = (set: ValidatorSet): Digest => digestOf('validators', set);
 
-/** The leaves are the transactions and then the evidence, so a Merkle proof can show that a block holds a transaction. */
-export const bodyLeaves = ({ transactions, evidence }: Omit<Block, 'header'>): Uint8Array[] =>
+const bodyLeaves = ({ transactions, evidence }: Omit<Block, 'header'>): Uint8Array[] =>
   [...transactions.map((one) => encode(['transaction', one])), ...evidence.map((one) => encode(['evidence', one]))];
 
 export const bodyRoot = (body: Omit<Block, 'header'>): Digest => toHex(merkleTree(sha256Pure, bodyLeaves(body)).root);

@@ -17,6 +17,9 @@ export type Refusal = string | undefined;
 /** The transaction that an action is part of. */
 export type Sender = { readonly from: string; readonly id: string };
 
+/** As long as an id, so that the first transaction of an account does not enlarge a state that may be full by then. */
+const noTransaction = '0'.repeat(64);
+
 const entryBytes = (key: string, value: Value | null): number => (value === null ? 0 : encode([key, value]).length);
 
 export class Draft {
@@ -90,7 +93,7 @@ export class Draft {
 
   credit(account: string, amount: Unsigned): void {
     if (amount === 0) return;
-    const entry = this.get(accountKey(account)) ?? { balance: 0, nonce: 0, last: null };
+    const entry = this.get(accountKey(account)) ?? { balance: 0, nonce: 0, last: noTransaction };
     this.set(accountKey(account), { ...entry, balance: plus(entry.balance, amount) });
   }
 

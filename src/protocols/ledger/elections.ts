@@ -15,6 +15,8 @@ import type { ActionOf } from './transactions.ts';
 
 export const candidatesMax = 256;
 export const termsMax = 32;
+/** In one block. Each costs every validator the check of a vote key, which takes BLS tens of milliseconds. */
+const registrationsMax = 4;
 
 /** In hexadecimal digits. */
 export const voteKeyLengths: Readonly<Record<SchemeName, number>> = { ed25519: 64, bls: 96 };
@@ -61,6 +63,7 @@ export function register(draft: Draft, account: string, { node, key }: ActionOf<
   if (draft.get(validatorKey(account)) !== undefined) return 'alreadyRegistered';
   if (draft.get(ownerKey(key)) !== undefined) return 'keyTaken';
   if (!hasPower(draft, account)) return 'stakeTooSmall';
+  if (draft.events.filter(({ kind }) => kind === 'validator-registered').length >= registrationsMax) return 'blockFull';
   draft.set(validatorKey(account), { node, key, jailedUntil: null, isTombstoned: false, turns: '', terms: [] });
   draft.set(ownerKey(key), account);
   draft.emit('validator-registered', { account, node, key });

@@ -14,7 +14,7 @@ export type Key<Entry extends Value> = string & { readonly entry?: Entry };
 export const entryAt = <Entry extends Value>(state: StateTree, key: Key<Entry>): Entry | undefined =>
   valueAt(state, key) as Entry | undefined;
 
-/** `nonce` is that of the account's next transaction, and `last` is the id of its latest one. */
+/** `nonce` is that of the account's next transaction, and `last` is the id of its latest one; it means nothing at nonce 0. */
 export type AccountEntry = { readonly balance: Unsigned; readonly nonce: number; readonly last: Digest | null };
 
 /** `amount` is what slashing has left. `until` is the height of its release; null while the stake still votes. */

@@ -18,7 +18,7 @@ export const parameterRules = {
   feeBurnBps: share(2_000, 0, 'The share of a block\'s fees that is burned'),
   feeTreasuryBps: share(1_000, 0, 'The share of the remaining fees that goes to the treasury'),
   blockReward: tokens(0, 0, 'Tokens that each block mints for its proposer.'),
-  epochBlocks: count(200, 1, 1_000_000, 'Validators are elected at each multiple of this height.'),
+  epochBlocks: count(1_000, 1, 1_000_000, 'Validators are elected at each multiple of this height.'),
   // Light clients and newcomers judge the age of a checkpoint by the genesis value.
   unbondingBlocks: fixed(blocks(100_000, 'Blocks for which stake stays slashable after it has stopped voting.')),
   stakePerPower: fixed(tokens(1, 1, 'The stake that gives one unit of voting power.')),

@@ -16,7 +16,7 @@ import { encode } from '../../kernel/codec.ts';
 import type { Value } from '../../kernel/codec.ts';
 import type { Digest } from '../simplex/votes.ts';
 
-/** The ledger enforces these. The bytes of an entry are those of the encoded pair `[key, value]`. */
+/** The ledger keeps within these, so that a proof fits into a frame. The bytes of an entry are those of the encoded pair `[key, value]`. */
 export const keyLengthMax = 160;
 export const entryBytesMax = 32 * 1024;
 export const stateBytesMax = 8 * 1024 * 1024;

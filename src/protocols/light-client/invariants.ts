@@ -3,6 +3,7 @@
  *
  * A Byzantine validator can prove a block before an honest one has stored it, so either side may come first.
  */
+import type { ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { factOf, irrelevant, satisfied, unmet, violated } from '../../kernel/properties.ts';
 import type { Fact, Observation, Outcome, Property } from '../../kernel/properties.ts';
@@ -71,7 +72,7 @@ const onlyTrueValues: Property<{ said: Table<Said>; sent: Table<History>; execut
       const { nonce, last } = (data['value'] ?? { nonce: 0, last: null }) as { nonce: number; last: string | null };
       const { heights = [], ids = [] } = state.sent[key] ?? {};
       const count = heights.findLastIndex((one) => one <= height) + 1;
-      if (nonce < count || (nonce === count && last !== (ids[count - 1] ?? null)) || (nonce > count && height <= state.executed)) {
+      if (nonce < count || (nonce === count && count > 0 && last !== ids[count - 1]) || (nonce > count && height <= state.executed)) {
         const words = `${node} accepted the nonce ${nonce} of ${key.slice(0, 16)} at height ${height}`;
         return violated(`${words}, which differs from its ${count} final transactions`, factOf(observation, words));
       }
@@ -178,10 +179,12 @@ const followedATurnOver: Property<NodeId[][]> = {
   },
 };
 
-export const seen = (name: string, kind: Property['kind'], watched: string, holds?: (data: Observation['data']) => boolean): Property<null> =>
+export const seen = (name: string, kind: Property['kind'], watched: string, holds?: (data: ValueMap) => boolean): Property<null> =>
   ({ name, kind, watches: [watched], start: () => null, observe: (_, { data }) => ((holds?.(data) ?? true) ? satisfied : unmet) });
 
-export const lightClientInvariants: readonly Property[] = [onlyFinalHeaders, onlyTrueValues, neverBack, nothingLostOrDoubled, stepsEndAsExpected];
+export const lightClientInvariants: readonly Property[] = [
+  onlyFinalHeaders, onlyTrueValues, neverBack, nothingLostOrDoubled, stepsEndAsExpected,
+];
 
 export const lightClientPhrases: readonly Property[] = [
   allTransfersConfirmed,

@@ -1,8 +1,14 @@
 /** Validators that come late, lose their vault, or are shown a fork. Signatures are real, and every step is taken twice. */
 import { describe, expect, test } from 'vitest';
+import { blsOf } from '../../../src/crypto/bls.ts';
+import { scenarioKey } from '../../../src/crypto/scenario-keys.ts';
 import type { BlobRef } from '../../../src/kernel/blobs.ts';
 import { decode, encode } from '../../../src/kernel/codec.ts';
+import type { Value } from '../../../src/kernel/codec.ts';
+import { primitivesNode } from '../../../src/platform/primitives.ts';
 import type { Snapshot } from '../../../src/protocols/chain/validator-acts.ts';
+import { voteCast } from '../../../src/protocols/simplex/messages.ts';
+import { ballotBytes, nullifyBallot } from '../../../src/protocols/simplex/votes.ts';
 import { accountOf, Cluster, node } from '../../support/validator-cluster.ts';
 
 const sections = (chain = {}, ledger = {}) =>
@@ -27,23 +33,24 @@ test('old blocks are pruned, and a restart begins at the last final block, also 
   cluster.until(() => cluster.height(1) > height + 2);
 });
 
-test('a newcomer follows handovers to a snapshot, refuses a changed one, and then serves the handovers itself', () => {
+test('a newcomer follows handovers to a snapshot, refuses a changed one, drops padding, and then serves the handovers itself', () => {
   const cluster = grown(1);
   cluster.operate(0, 'chain.submit', { transaction: cluster.transaction(node(0), 0, { type: 'stake', amount: 1_000 }) });
   cluster.until(() => cluster.height(0) >= 9);
   let forged = 0;
   cluster.passes = (letter) => {
-    if (letter.message.kind !== 'SnapshotGiven' || forged > 0) return true;
+    if (letter.message.kind !== 'SnapshotGiven' || 'isForged' in letter) return true;
     const { blobs } = letter.sender;
     const { head, entries } = decode(blobs.get(letter.message['snapshot'] as BlobRef)) as Snapshot;
-    const snapshot = blobs.put(encode({ head, entries: [...entries, [`account/${accountOf('thief')}`, { balance: 1e9 }]] }));
-    cluster.letters.unshift({ ...letter, message: { ...letter.message, snapshot } });
+    const deep = Array.from({ length: 28 }).reduce<Value>((inner) => [inner], []);
+    const snapshot = blobs.put(encode({ head, entries: [[forged === 0 ? 'more' : 'supply', deep], ...entries] }));
+    cluster.letters.unshift({ ...letter, isForged: true, message: { ...letter.message, snapshot } } as typeof letter);
     forged += 1;
     return false;
   };
   cluster.start(4);
   cluster.until(() => cluster.height(4) >= 10 && cluster.height(4) === cluster.height(0));
-  expect([forged, Object.keys(cluster.context(4).muted).length, cluster.of('state-synced').length]).toEqual([1, 1, 1]);
+  expect([forged, Object.keys(cluster.context(4).muted).length, cluster.of('state-synced').length]).toEqual([2, 1, 1]);
   expect(cluster.context(4).tip.digest).toBe(cluster.context(0).tip.digest);
   expect(cluster.operate(4, 'chain.handover', { epoch: 0 })).toMatchObject({ result: { next: cluster.context(0).tip.set } });
   expect(standing(cluster, 4)).toBe('following');
@@ -97,6 +104,17 @@ test('records of another genesis are not touched', () => {
   second.start(0, first.nodes[0]);
   expect(second.of('chain-halted')).toEqual([{ height: 1, reason: 'recordsOfAnotherChain' }]);
   expect([second.letters, second.operate(0, 'chain.status')]).toEqual([[], { declined: 'recordsOfAnotherChain' }]);
+});
+
+test('a BLS vote that cancels the others is found', () => {
+  const cluster = new Cluster(4, sections({}, { signatures: 'bls' }), 0);
+  cluster.start(3);
+  const [bls, ballot] = [blsOf(primitivesNode), nullifyBallot(0, 1)];
+  const bytes = ballotBytes(cluster.chain, ballot);
+  const honest = [0, 1].map((signer) => bls.sign(scenarioKey(primitivesNode, `${node(signer)} for its vote`), bytes));
+  const negated = bls.aggregate(honest)!.map((byte, index) => (index === 0 ? byte ^ 0x20 : byte));
+  const reasons = [...honest, negated].map((signature, signer) => cluster.hear(3, node(signer), voteCast({ ballot, signer, signature })));
+  expect(reasons).toEqual([[], [], ['badVoteSignature']]);
 });
 
 test('with BLS a certificate is one signature', () => {

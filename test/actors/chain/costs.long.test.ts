@@ -1,6 +1,7 @@
 /** What a block costs in messages and in virtual time. */
 import { expect, test } from 'vitest';
 import { hopsOfBlocks, messagesOfBlock } from '../../../bench/consensus.ts';
+import { observedRun } from '../../../bench/scenario-runs.ts';
 import { spreadOf } from '../../../bench/spread.ts';
 
 test.each([4, 7])('%i validators send at most (n − 1)(2n + 1) proposals and votes a block, and 2n(n − 1) certificates', async (n) => {
@@ -14,4 +15,10 @@ test.each([[4, 20], [16, 20], [4, 100]])('%i validators on links of %i ms: a blo
   const { interval, finality } = await hopsOfBlocks(n, ms);
   expect(spreadOf(interval).median / 2).toSatisfy((ratio: number) => ratio >= 1 && ratio <= 1.2);
   expect(spreadOf(finality).median / 3).toSatisfy((ratio: number) => ratio >= 1 && ratio <= 1.2);
+});
+
+test('a distant validator keeps its turns', async () => {
+  const { observations } = await observedRun(new URL('distant.yaml', import.meta.url), []);
+  expect(observations.filter(({ kind, data }) => kind === 'vote-cast' && data['vote'] === 'nullify')).toEqual([]);
+  expect(observations.some(({ kind, data }) => kind === 'block-finalized' && data['proposer'] === 'validator-04')).toBe(true);
 });

@@ -58,7 +58,33 @@ describe('transactions', () => {
   });
 });
 
+test('a repeated transaction is passed on again once in a status period', () => {
+  const cluster = lonely();
+  const message = { kind: 'TransactionSubmitted', transaction: cluster.transaction(node(0), 5, transfer()) };
+  for (let times = 0; times < 20; times += 1) cluster.hear(3, 'light-client-00', message);
+  expect(cluster.letters.filter((letter) => letter.message.kind === 'TransactionPassed')).toHaveLength(2 * 3);
+});
+
 describe('proposals', () => {
+  test('signatures in a block are verified only once it has executed', () => {
+    const cluster = lonely();
+    cluster.hear(3, node(0), proposal(cluster, [{ ...cluster.transaction(node(0), 0, transfer()), fee: 11 }], { state: 'a'.repeat(64) }));
+    expect(cluster.of('proposal-refused')).toMatchObject([{ reason: 'wrongState' }]);
+  });
+
+  test('a notarized block that it lacks is asked of its signers, again and again', () => {
+    const cluster = lonely();
+    const { block, digest } = proposal(cluster);
+    for (const vote of ['notarize', 'finalize'] as const) {
+      for (const signer of [0, 1, 2]) cluster.hear(3, node(signer), voteCast(cluster.vote(signer, { ...notarize(digest), vote })));
+    }
+    cluster.act(3, (harness) => harness.pass(260));
+    const asked = cluster.letters.filter(({ message }) => message.kind === 'BlockWanted').map(({ to }) => to);
+    expect(asked.sort()).toEqual([0, 0, 0, 1, 1, 1, 2, 2, 2].map(node));
+    cluster.hear(3, node(2), { kind: 'BlockFound', block });
+    expect(cluster.height(3)).toBe(1);
+  });
+
   test('a valid one gets one vote', () => {
     const cluster = lonely();
     expect([1, 2].map(() => cluster.hear(3, node(0), proposal(cluster)))).toEqual([[], ['duplicate']]);
@@ -139,6 +165,19 @@ describe('votes and certificates', () => {
     expect(votesOf(cluster.pass(1_000))).toContain('notarize');
   });
 
+  test('shown a vote that its log lacks, it signs nothing, even if it could not write that down at first', () => {
+    const cluster = new Cluster(4, {}, 0);
+    cluster.start(3).failVaultWrites();
+    const { ballot, signature } = cluster.vote(3, { ...notarize('a'.repeat(64)), vote: 'finalize' });
+    const status = { kind: 'ChainStatus', height: 0, epoch: 0, view: 1, asks: false, yours: { ballot, signature } };
+    const show = () => [0, 1, 2].map((peer) => cluster.hear(3, node(peer), status));
+    show();
+    cluster.nodes[3]!.failVaultWrites(null);
+    cluster.pass(3_000);
+    show();
+    expect([votesOf(cluster.pass(3_000)), cluster.of('signing-suspended').length]).toEqual([[], 1]);
+  });
+
   test('after a restart it repeats its vote, and votes for no other block', () => {
     const cluster = lonely();
     const first = proposal(cluster);
@@ -157,6 +196,15 @@ test('requests cost a peer its allowance, which comes back', () => {
   expect(Array.from({ length: 130 }, ask).flat()).toEqual(['rateLimited', 'rateLimited', 'rateLimited']);
   cluster.pass(1_000);
   expect(ask()).toEqual([]);
+});
+
+test('its checkpoint expires when more than a third claim a far height, though none proves it', () => {
+  const cluster = lonely();
+  const claim = (peer: number) => {
+    cluster.hear(3, node(peer), { kind: 'ChainStatus', height: 1e6, epoch: 900, view: 1, asks: false, yours: null });
+    return cluster.of('checkpoint-expired').length;
+  };
+  expect([claim(0), claim(1)]).toEqual([0, 1]);
 });
 
 test('the owner submits a transfer, and reads its block and a proof of the balance', () => {

@@ -123,6 +123,7 @@ test('any action that passes its schema is executed or refused in one word', () 
 test('a full state takes no new entry, but tokens still move and stake still leaves', () => {
   const chain = new TestChain({ ...people, epochBlocks: 1, unbondingBlocks: 1 });
   chain.send('alice', stake(100));
+  chain.send('alice', transfer('dora', 50));
   // Only the size that the tree reports matters here, and hashing megabytes would be slow.
   const fill = (bytes: number): void => {
     const state = withChanges(chain.ledger.state, []);
@@ -134,6 +135,7 @@ test('a full state takes no new entry, but tokens still move and stake still lea
     .toEqual(['stateFull', undefined, undefined]);
   fill(stateLimits.growth);
   expect([transfer('bob', 1), unstake(1)].map((action) => chain.refusal('alice', action))).toEqual([undefined, 'stateFull']);
+  expect(chain.refusal('dora', transfer('bob', 1))).toBeUndefined();
   fill(stateLimits.elections + 1_000);
-  expect(buildBlock(chain.ledger, 2, [], [doubleVote(v3, 0)]).block).toMatchObject({ header: { next: null }, evidence: [{}] });
+  expect(buildBlock(chain.ledger, 3, [], [doubleVote(v3, 0)]).block).toMatchObject({ header: { next: null }, evidence: [{}] });
 });

@@ -4,7 +4,7 @@ import { encode } from '../../../src/kernel/codec.ts';
 import { setDigest } from '../../../src/protocols/ledger/blocks.ts';
 import { candidatesMax, termsMax } from '../../../src/protocols/ledger/elections.ts';
 import { candidatesKey, setKey, stakeKey, supplyKey, validatorKey } from '../../../src/protocols/ledger/entries.ts';
-import { evidenceRefusal } from '../../../src/protocols/ledger/execution.ts';
+import { buildBlock, evidenceRefusal } from '../../../src/protocols/ledger/execution.ts';
 import { releasesMax, unbondingsMax } from '../../../src/protocols/ledger/stakes.ts';
 import { entryBytesMax } from '../../../src/protocols/ledger/state-tree.ts';
 import type { Action } from '../../../src/protocols/ledger/transactions.ts';
@@ -62,10 +62,13 @@ describe('elections', () => {
   test('a crowd neither overfills the candidates nor the releases of a block', () => {
     const names = Array.from({ length: candidatesMax + 2 }, (_, index) => `p${index}`);
     const chain = new TestChain({ balances: Object.fromEntries(names.map((name) => [name, 5_000])) });
-    const everyone = (action: (name: string) => Action): string[] => [names.slice(0, 130), names.slice(130)]
+    const everyone = (size: number, action: (name: string) => Action): string[] => Array
+      .from({ length: Math.ceil(names.length / size) }, (_, index) => names.slice(index * size, (index + 1) * size))
       .flatMap((part) => chain.block(part.map((name) => chain.transaction(name, action(name)))).refused.map(({ reason }) => reason));
-    expect(everyone(() => stake(1_001))).toEqual([]);
-    expect(everyone((name) => register(v4, keysOf.vote(name)))).toEqual(Array.from({ length: 6 }, () => 'candidatesFull'));
+    expect(everyone(130, () => stake(1_001))).toEqual([]);
+    const five = names.slice(0, 5).map((name) => chain.transaction(name, register(v4, keysOf.vote(name))));
+    expect(buildBlock(chain.ledger, 9, five, [])).toMatchObject({ block: { transactions: five.slice(0, 4) }, refused: [] });
+    expect(everyone(4, (name) => register(v4, keysOf.vote(name)))).toEqual(Array.from({ length: 6 }, () => 'candidatesFull'));
     chain.send(names.at(-1)!, stake(1));
     chain.send(names.at(-1)!, register(v4));
     expect(chain.entry(candidatesKey)).toHaveLength(candidatesMax);

@@ -23,6 +23,9 @@ const batchBlocks = 64;
  */
 const saveAfterUs = 1_000;
 
+/** A batch of full blocks has more events than one step may have commands. */
+const announcementsMax = 16_384;
+
 export const blockKey = (height: number): string => `block/${height}`;
 const handoverKey = (epoch: number): string => `handover/${epoch}`;
 
@@ -70,8 +73,17 @@ export function saveEnded(step: Step, ticket: string, stage: 'saved' | 'failed')
     const write = context.writes[0];
     context.writes = context.writes.slice(1);
     file(step, write, write.ref!);
-    for (const { kind, data } of write.announces) step.observe(kind, data);
+    if (write.announces.length > 0) context.announcements = context.announcements.concat(write.announces);
   }
+  announce(step);
+}
+
+export function announce(step: Step): void {
+  const { announcements } = step.context;
+  if (announcements.length === 0) return;
+  for (const { kind, data } of announcements.slice(0, announcementsMax)) step.observe(kind, data);
+  step.context.announcements = announcements.slice(announcementsMax);
+  if (announcements.length > announcementsMax) step.arm('announce', 0);
 }
 
 function file(step: Step, write: Write, ref: BlobRef): void {

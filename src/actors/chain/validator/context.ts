@@ -23,8 +23,8 @@ export type Profile = {
 /** A block that is not final yet, or only just. `slot` is the number of the last slot that had a use for it. */
 export type HeldBlock = { readonly block: Block; readonly slot: number; readonly executed: Executed | null };
 
-/** The first proposal of a view, with its leader's verified signature. */
-export type Proposal = { readonly ballot: Ballot; readonly refusal: string | null };
+/** The first proposal of a view, with its leader's verified signature. `body` is about the signatures inside its block. */
+export type Proposal = { readonly ballot: Ballot; readonly body: 'unchecked' | 'checking' | 'valid' | 'invalid' };
 
 /** The values of a validator's records; each names a blob. */
 export type BlockRecord = { readonly height: number; readonly ref: BlobRef; readonly isCertified: boolean; readonly endsEpoch: boolean };
@@ -110,7 +110,7 @@ export type ValidatorContext = {
   log: readonly LogEntry[];
 
   blocks: { readonly [digest: Digest]: HeldBlock };
-  /** What it has asked peers for since the last time-out, and the blocks that it would take. */
+  /** What it has asked peers for a moment ago, and the blocks that it would take. */
   asked: readonly string[];
   wantedBlocks: readonly Digest[];
   mempool: Mempool;
@@ -119,12 +119,17 @@ export type ValidatorContext = {
   archive: Archive;
   writes: readonly Write[];
   nextWrite: number;
+  /** Of what is on the disk, that which one step could not observe. */
+  announcements: readonly LedgerEvent[];
   sync: Sync;
 
   /** Status periods since the start. */
   tick: number;
-  /** By peer, the cost of its requests in this period; the tick until which it is ignored; the epoch and last tick of its subscription. */
+  /** The tick of each validator's latest vote, late ones included. */
+  heard: ByNode<number>;
+  /** In this period: by peer, the cost of its requests; by id, the transactions that were passed on again. */
   spent: { readonly [account: string]: number };
+  /** By peer, the tick until which it is ignored; the epoch and last tick of its subscription. */
   muted: ByNode<number>;
   followers: ByNode<{ readonly epoch: number; readonly untilTick: number }>;
 };

@@ -2,6 +2,7 @@
 import type { Head } from '../../../protocols/chain/heads.ts';
 import { trustSet } from '../../../protocols/chain/acts.ts';
 import { withoutStale } from '../../../protocols/chain/mempool.ts';
+import { batchBlocksMax } from '../../../protocols/chain/messages.ts';
 import { slotNumber } from '../../../protocols/chain/vote-log.ts';
 import { blockDigest } from '../../../protocols/ledger/blocks.ts';
 import type { Ledger, LedgerEvent } from '../../../protocols/ledger/blocks.ts';
@@ -44,11 +45,14 @@ export function commit(step: Step, branch: Branch, certificate: Certificate): vo
   const { header } = tip;
   const head = { header, certificate, next: header.next === null ? null : tip.set };
   const announces = branch.flatMap((one) => announcementsOf(step, one));
+  const final = { announces, finalSlot: slotNumber(certificate.ballot) };
+  // A restart cannot replay a longer branch, so that counts only with the snapshot after it.
+  const isReplayable = branch.length <= batchBlocksMax;
   const items = branch.map(({ block }, index): ToStore => {
     const isLast = index === branch.length - 1;
     const record = { height: block.header.height, isCertified: isLast, endsEpoch: block.header.next !== null };
     const value = { block, certificate: isLast ? certificate : null };
-    return { what: 'block', record, value, ...(isLast ? { announces, finalSlot: slotNumber(certificate.ballot) } : {}) };
+    return { what: 'block', record, value, ...(isLast && isReplayable ? final : {}) };
   });
   if (head.next !== null) {
     items.unshift({ what: 'handover', record: { epoch: header.epoch }, value: head });
@@ -60,7 +64,8 @@ export function commit(step: Step, branch: Branch, certificate: Certificate): vo
     const audit = auditOf(tip);
     const record = { height: header.height, epoch: header.epoch, place: 1 - before.place };
     const audited = { kind: audit.kind, data: { ...audit.data, height: header.height } };
-    items.push({ what: 'snapshot', record, value: { head, entries: entriesOf(tip.state) }, announces: [audited] });
+    const done = isReplayable ? { announces: [audited] } : { ...final, announces: [...announces, audited] };
+    items.push({ what: 'snapshot', record, value: { head, entries: entriesOf(tip.state) }, ...done });
   }
   store(step, items);
   const senders = branch.flatMap(({ block }) => block.transactions.map(({ from }) => from));

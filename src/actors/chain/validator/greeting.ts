@@ -15,8 +15,9 @@ import type { Continuation, Step } from './step.ts';
 
 export function statusFor(step: Step, peer: NodeId, asks: boolean): ChainStatus {
   const { voter: { epoch, view }, tallies, archive: { height } } = step.context;
-  const signer = step.set.members.findIndex(({ node }) => node === peer);
-  const newest = tallies.toSorted((a, b) => a.view - b.view).flatMap((tally) => votesOf(tally, signer)).at(-1);
+  // Any account can register a key under the peer's name, but only the peer's own seat has votes.
+  const seats = step.set.members.flatMap(({ node }, seat) => (node === peer ? [seat] : []));
+  const newest = tallies.toSorted((a, b) => a.view - b.view).flatMap((tally) => seats.flatMap((seat) => votesOf(tally, seat))).at(-1);
   return { kind: 'ChainStatus', height, epoch, view, asks, yours: newest ? { ballot: newest.ballot, signature: newest.signature } : null };
 }
 
@@ -38,6 +39,10 @@ function noteSigner(step: Step, signer: Signer): void {
   if (signer.isSuspended === wasSuspended) return;
   if (!signer.isSuspended) return step.observe('signing-resumed', signer.abstainedUntil!);
   step.observe('signing-suspended', {});
+  greetAgain(step);
+}
+
+function greetAgain({ context }: Step): void {
   context.isGreeted = false;
   const claims = Object.entries(context.sync.claims).map(([peer, claim]) => [peer, { ...claim, slot: null }] as const);
   context.sync = { ...context.sync, claims: Object.fromEntries(claims) };
@@ -46,7 +51,11 @@ function noteSigner(step: Step, signer: Signer): void {
 const changingSigner: Continuation<null> = {
   name: 'changingSigner',
   done: (step, _, [signer]) => noteSigner(step, signer as Signer),
-  refused: ({ context }) => void (context.isDiskFailing = true),
+  refused(step) {
+    // What the vault could not write may be that its log is old. The peers have to show their votes again.
+    step.context.isDiskFailing = true;
+    greetAgain(step);
+  },
 };
 
 /** Only claims that the validator has reached by certificates count, so a liar cannot make it wait for ever. */

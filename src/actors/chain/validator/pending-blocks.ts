@@ -6,7 +6,8 @@ import { blockDigest } from '../../../protocols/ledger/blocks.ts';
 import type { Block, Executed, Ledger } from '../../../protocols/ledger/blocks.ts';
 import { executeBlock } from '../../../protocols/ledger/execution.ts';
 import type { BlockFound, BlockWanted } from '../../../protocols/simplex/messages.ts';
-import type { Digest } from '../../../protocols/simplex/votes.ts';
+import { quorumIn } from '../../../protocols/simplex/votes.ts';
+import type { Digest, Member } from '../../../protocols/simplex/votes.ts';
 import { statusFor } from './greeting.ts';
 import type { Step } from './step.ts';
 
@@ -20,16 +21,22 @@ export function holdBlock({ context }: Step, digest: Digest, block: Block, slot:
   context.blocks = { ...context.blocks, [digest]: held };
 }
 
-/** Asks the leader and two members, once until the next time-out. */
-export function want(step: Step, what: string, message: (peer: NodeId) => Message): void {
+/** Asks three nodes: the leader, and some of `holders`. It asks again after Δ / 2, so a leader has several tries within its turn. */
+export function want(step: Step, what: string, message: (peer: NodeId) => Message, holders: readonly Member[] = step.set.members): void {
   const { context } = step;
   if (context.asked.includes(what)) return;
+  const { simplex, options } = context.profile;
+  // The second bound keeps the requests within a peer's allowance.
+  if (context.asked.length === 0) step.arm('ask', Math.ceil(Math.max(simplex.delta / 2, options.statusEvery / 16)));
   context.asked = [...context.asked, what];
-  const isPeer = (node: NodeId | undefined): node is NodeId =>
-    node !== undefined && context.profile.peers.includes(node) && !(node in context.muted);
-  const members = step.set.members.map(({ node }) => node).filter(isPeer);
-  const peers = [step.leaderOf(context.voter.view), step.pick(members), step.pick(members)].filter(isPeer);
-  for (const peer of new Set(peers)) step.send(peer, message(peer));
+  const isPeer = (node: NodeId): boolean => context.profile.peers.includes(node) && !(node in context.muted);
+  const chosen = [step.leaderOf(context.voter.view)].filter(isPeer);
+  while (chosen.length < 3) {
+    const next = step.pick(holders.map(({ node }) => node).filter((node) => isPeer(node) && !chosen.includes(node)));
+    if (next === undefined) break;
+    chosen.push(next);
+  }
+  for (const peer of chosen) step.send(peer, message(peer));
 }
 
 function wantBlock(step: Step, digest: Digest, distance: number): void {
@@ -39,7 +46,9 @@ function wantBlock(step: Step, digest: Digest, distance: number): void {
     if (context.sync.request !== null) return;
   }
   if (!context.wantedBlocks.includes(digest)) context.wantedBlocks = [...context.wantedBlocks.slice(1 - wantedBlocksMax), digest];
-  want(step, digest, () => ({ kind: 'BlockWanted', digest }));
+  // The validators that notarized a block have it on their disks.
+  const notarization = context.certificates.find(({ ballot }) => ballot.vote === 'notarize' && ballot.digest === digest);
+  want(step, digest, () => ({ kind: 'BlockWanted', digest }), notarization && quorumIn(step.set, notarization));
 }
 
 export type Branch = readonly { readonly block: Block; readonly executed: Executed }[];

@@ -59,7 +59,7 @@ export function firstContext({ self, peers, plan, simplex, options, records }: O
     },
     writes: [], nextWrite: 0,
     sync: { claims: {}, request: null, overdueHeight: 0, hasListened: peers.length === 0, movedTick: 0, isExpired: false, checkpoint: null },
-    tick: 0, spent: {}, muted: {}, followers: {},
+    announcements: [], tick: 0, heard: {}, spent: {}, muted: {}, followers: {},
   };
 }
 
@@ -93,9 +93,7 @@ const restoringSnapshot: Continuation<null> = {
   name: 'restoringSnapshot',
   done(step, _, [result]) {
     const { snapshot } = result as OpenedSnapshot;
-    const ledger = ledgerIn(snapshot);
-    if (ledger === undefined) skipSnapshot(step);
-    else restoreTip(step, ledger, snapshot.head);
+    restoreTip(step, ledgerIn(snapshot), snapshot.head);
   },
   refused: skipSnapshot,
 };

@@ -25,16 +25,21 @@ function refuse(step: Step, source: Source, transaction: Transaction, reason: st
   if (source.by === 'client') step.send(source.from, { kind: 'TransactionRefused', id: transactionId(transaction), reason });
 }
 
-/** The signature is verified last, because it costs most. A client's repetition is passed on again: the first may have been lost. */
+/** The signature is verified last, because it costs most. A client's repetition is passed on again, once in a status period. */
 export function takeTransaction(step: Step, source: Source, transaction: Transaction): void {
   const { context } = step;
-  if (source.by !== 'owner' && !step.affords(source.from, 'transaction')) return;
   const isRepeated = source.by !== 'validator' && holds(context.mempool, transaction);
+  const cost = isRepeated ? 'repetition' : transaction.action.type === 'register' ? 'registration' : 'transaction';
+  if (source.by !== 'owner' && !step.affords(source.from, cost)) return;
   const refusal = admissionRefusal(context.tip, transaction) ?? (isRepeated ? undefined : poolRefusal(step, transaction));
-  if (refusal === undefined) {
+  if (refusal !== undefined) return refuse(step, source, transaction, refusal);
+  if (!isRepeated) {
     return step.ask(checkingTransaction, { source, transaction }, checkBody.call({ transactions: [transaction], evidence: [] }));
   }
-  refuse(step, source, transaction, refusal);
+  const id = transactionId(transaction);
+  if (!(id in context.spent)) step.broadcast({ kind: 'TransactionPassed', transaction });
+  context.spent = { ...context.spent, [id]: 0 };
+  if (source.by === 'owner') step.commands.push(answer(source.id, { id }));
 }
 
 const poolRefusal = ({ context: { mempool, profile, tip } }: Step, transaction: Transaction): string | undefined =>

@@ -12,13 +12,14 @@ import { observe, reject, send, vault } from '../../define.ts';
 import type { IssuedCommand } from '../../define.ts';
 import type { ValidatorContext } from './context.ts';
 
-export type TimerName = 'proposal' | 'view' | 'emptyBlock' | 'save' | 'tick';
+export type TimerName = 'proposal' | 'view' | 'emptyBlock' | 'ask' | 'save' | 'announce' | 'tick';
 
 export const timerEvent = (timer: TimerName): string => `xstate.after.${timer}.validator.running`;
 
 /** What a peer may cause in one status period, for transactions and for requests each, and what these cost. */
 const allowance = 2_048;
-const costs = { transaction: 1, evidence: 16, status: 4, head: 8, proof: 4, certificates: 16, block: 8, blocks: 64, snapshot: 1_024 };
+const transactionCosts = { transaction: 1, repetition: 16, registration: 256 };
+const costs = { ...transactionCosts, evidence: 64, status: 4, head: 8, proof: 4, certificates: 16, block: 8, blocks: 64, snapshot: 1_024 };
 
 /** An honest peer never sends a wrong signature or proof. One that does is ignored for so many status periods. */
 const mutedTicks = 10;
@@ -90,7 +91,7 @@ export class Step {
   /** Charges a peer for work that it causes. False, and counted, once its allowance is used. */
   affords(peer: NodeId, what: keyof typeof costs): boolean {
     const { context } = this;
-    const account = what === 'transaction' ? `${peer} transactions` : peer;
+    const account = what in transactionCosts ? `${peer} transactions` : peer;
     const spent = (context.spent[account] ?? 0) + costs[what];
     if (spent > allowance) this.reject('rateLimited', peer);
     else context.spent = { ...context.spent, [account]: spent };

@@ -14,8 +14,9 @@ import type { FinalBlocks, OpenedSnapshot, Snapshot } from '../../../protocols/c
 import { slotNumber } from '../../../protocols/chain/vote-log.ts';
 import type { Block, Ledger } from '../../../protocols/ledger/blocks.ts';
 import { executeBlock, ledgerOf } from '../../../protocols/ledger/execution.ts';
-import { rootOf, treeOf } from '../../../protocols/ledger/state-tree.ts';
+import { treeOf } from '../../../protocols/ledger/state-tree.ts';
 import { certified } from '../../../protocols/simplex/messages.ts';
+import { totalPower } from '../../../protocols/simplex/votes.ts';
 import type { ValidatorSet } from '../../../protocols/simplex/votes.ts';
 import { newestSnapshot, snapshotPeriod, store } from './archive.ts';
 import type { ToStore } from './archive.ts';
@@ -27,6 +28,8 @@ import type { Continuation, Step } from './step.ts';
 import { certificatesOfView } from './voting.ts';
 
 const requestTicks = 3;
+/** Failures halve in this time, or a peer that answers slowly would be the only one asked after each honest one has failed once. */
+const forgivingTicks = 4;
 /** A peer has this time to prove a far height, once. So a liar cannot hold a validator up for longer. */
 const provingTicks = 6;
 /** Up to this distance, consensus usually closes the gap by itself. */
@@ -57,6 +60,12 @@ function isInDoubt(step: Step): boolean {
   return Object.values(sync.claims).some(({ height, provesUntil }) => tick < (provesUntil ?? 0) && isFar(step, height));
 }
 
+/** Then an honest validator is among them, or the set is not to be trusted anyway. This works where the handovers are pruned. */
+function doesAThirdClaimFar(step: Step): boolean {
+  const [{ set }, { claims }] = [trusted(step), step.context.sync];
+  return 3 * totalPower({ ...set, members: set.members.filter(({ node }) => isFar(step, claims[node]?.height ?? 0)) }) > totalPower(set);
+}
+
 export const mayCommit = (step: Step): boolean => step.context.sync.checkpoint === null && !isInDoubt(step);
 
 export function takeStatus(step: Step, from: NodeId, { height, epoch, view, asks, yours }: ChainStatus): void {
@@ -67,7 +76,7 @@ export function takeStatus(step: Step, from: NodeId, { height, epoch, view, asks
   if (first === null && yours !== null) compareWithLog(step, yours);
   // A peer that restarts may fall back to the last view in which it voted.
   changeClaim(step, from, { height, slot: Math.min(first ?? slot, slot) });
-  if (isFar(step, height) && from === context.profile.options.checkpointFrom) expire(step, height);
+  if (isFar(step, height) && (from === context.profile.options.checkpointFrom || doesAThirdClaimFar(step))) expire(step, height);
   if (isFar(step, height) && !context.sync.isExpired) {
     changeClaim(step, from, { provesUntil: before?.provesUntil ?? context.tick + provingTicks });
     step.send(from, { kind: 'HeadWanted', epoch: trusted(step).set.epoch, follows: false });
@@ -82,6 +91,9 @@ export function syncTicked(step: Step): void {
   const { context } = step;
   const { sync, profile: { peers, options: { checkpointFrom } } } = context;
   if (sync.request !== null && sync.request.untilTick <= context.tick) failed(step, sync.request.peer);
+  for (const [peer, { failures }] of context.tick % forgivingTicks === 0 ? Object.entries(context.sync.claims) : []) {
+    changeClaim(step, peer, { failures: failures >> 1 });
+  }
   change(step, { hasListened: true, overdueHeight: Math.max(0, ...Object.values(sync.claims).map(({ height }) => height)) });
   for (const peer of context.isGreeted ? [step.pick(peers)] : peers) if (peer !== undefined) step.send(peer, statusFor(step, peer, true));
   if (sync.isExpired && peers.includes(checkpointFrom!)) step.send(checkpointFrom!, { kind: 'CheckpointWanted' });
@@ -92,7 +104,7 @@ function failed(step: Step, peer: NodeId): void {
   if (step.context.sync.request?.peer === peer) change(step, { request: null });
 }
 
-/** Asks a peer that is ahead: at random among those that have failed least, so that a slow one cannot keep the request. */
+/** Asks a peer that is ahead, at random among those that have failed least. */
 export function advanceSync(step: Step): void {
   const { context } = step;
   const { sync, tip: { header: { height } } } = context;
@@ -170,11 +182,7 @@ export function takeSnapshot(step: Step, from: NodeId, { snapshot: ref, handover
   if (isAnswer(step, from)) step.ask(openingSnapshot, from, openSnapshot.call({ ref, handovers, trusted: trusted(step).set }));
 }
 
-/** Undefined if the entries are not the state that the header names. */
-export function ledgerIn({ head: { header }, entries }: Snapshot): Ledger | undefined {
-  const state = treeOf(entries);
-  return rootOf(state) === header.state ? ledgerOf(header, state) : undefined;
-}
+export const ledgerIn = ({ head, entries }: Snapshot): Ledger => ledgerOf(head.header, treeOf(entries));
 
 const openingSnapshot: Continuation<NodeId> = {
   name: 'openingSnapshot',
@@ -184,7 +192,6 @@ const openingSnapshot: Continuation<NodeId> = {
     if (isFar(step, height)) return expire(step, height);
     if (height <= context.tip.header.height || isInDoubt(step)) return failed(step, from);
     const ledger = ledgerIn(snapshot);
-    if (ledger === undefined) return disproved(step, from, 'badSnapshot');
     served(step, from);
     change(step, { checkpoint: null });
     context.mempool = emptyMempool;

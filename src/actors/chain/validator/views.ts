@@ -12,14 +12,15 @@ import type { BlockProposed } from '../../../protocols/simplex/messages.ts';
 import { mayNotarize, missingFor, onProposal, onTimeout, parentToExtend, safeParent } from '../../../protocols/simplex/rules.ts';
 import type { Link } from '../../../protocols/simplex/rules.ts';
 import { conflictOf } from '../../../protocols/simplex/tally.ts';
-import { leaderOf } from '../../../protocols/simplex/votes.ts';
+import { isSameBallot, leaderOf } from '../../../protocols/simplex/votes.ts';
 import type { Ballot, Digest, Vote } from '../../../protocols/simplex/votes.ts';
+import type { Proposal } from './context.ts';
 import { statusFor } from './greeting.ts';
 import { branchTo, holdBlock, want } from './pending-blocks.ts';
 import type { Continuation, Step } from './step.ts';
 import { accuse, certificatesOfView, countVote, refusalOfVote, takeTurn, tallyOf, viewsBehind } from './voting.ts';
 
-/** A leader that has cast no vote in so many views is not waited for. */
+/** A leader is not waited for if it has no vote in so many views, and has sent none for two time-outs: a distant one votes late. */
 const silentViews = 4;
 /** Time-outs double for every eight views without a final block, up to this factor: Δ may be set too low. */
 const backOffMax = 16;
@@ -31,8 +32,9 @@ function timeOutUs({ context: { profile: { simplex }, voter } }: Step, deltas: n
 }
 
 function isLeaderSilent(step: Step): boolean {
-  const { voter: { view }, seat } = step.context;
+  const { voter: { view }, seat, tick, heard, profile } = step.context;
   const leader = leaderOf(step.set, view);
+  if ((tick - 1 - (heard[step.leaderOf(view)] ?? 0)) * profile.options.statusEvery < 2 * timeOutUs(step, 3)) return false;
   const recent = Array.from({ length: silentViews }, (_, back) => tallyOf(step, view - 1 - back).piles);
   const wasFollowed = recent.every((piles) => piles.some(({ power }) => power >= step.context.quorum));
   return leader !== seat && wasFollowed && recent.flat().every(({ votes }) => votes[leader] === null);
@@ -69,7 +71,7 @@ export function advanceView(step: Step): void {
   if (leaderOf(step.set, voter.view) === context.seat) return parent && propose(step, parent);
   const proposal = context.proposals.find(({ ballot }) => ballot.view === voter.view);
   if (proposal === undefined) return;
-  const refusal = proposal.refusal ?? judge(step, proposal.ballot);
+  const refusal = judge(step, proposal);
   if (refusal === undefined) return;
   step.observe('proposal-refused', { epoch: voter.epoch, view: voter.view, reason: refusal });
   takeTurn(step, onTimeout(voter));
@@ -106,13 +108,14 @@ function propose(step: Step, { view: parent, digest }: Link): void {
   if (block.transactions.length + block.evidence.length === 0 && !context.hasWaited) return;
   holdBlock(step, executed.digest, block, slotNumber(ballot), executed);
   const own = { ...ballot, digest: executed.digest };
-  context.proposals = [...context.proposals, { ballot: own, refusal: null }];
+  context.proposals = [...context.proposals, { ballot: own, body: 'valid' }];
   takeTurn(step, onProposal(context.voter, own));
 }
 
-/** S3. Votes for the proposal, or waits for what is missing, or says why it is invalid. */
-function judge(step: Step, ballot: Ballot): string | undefined {
+/** S3. Votes for the proposal, or waits for what is missing, or says why it is invalid. Signatures cost most, so they come last. */
+function judge(step: Step, { ballot, body }: Proposal): string | undefined {
   const { context } = step;
+  if (body === 'checking' || body === 'invalid') return body === 'invalid' ? 'badSignature' : undefined;
   if (ballot.parent < context.voter.final.view) return 'parentBeforeFinalBlock';
   const parent = safeParent(context.voter, ballot.parent);
   if (parent === undefined) return void wantCertificates(step, ballot.parent);
@@ -125,10 +128,24 @@ function judge(step: Step, ballot: Ballot): string | undefined {
     const executed = block.header.view === ballot.view ? executeBlock(ledger, block) : { refusal: 'wrongView' };
     if ('refusal' in executed) return executed.refusal;
     holdBlock(step, ballot.digest, block, slot, executed);
+    const { transactions, evidence } = block;
+    if (body === 'unchecked' && transactions.length + evidence.length > 0) {
+      noteBody(step, ballot, 'checking');
+      return void step.ask(checkingBody, ballot, checkBody.call({ transactions, evidence }));
+    }
   }
   takeTurn(step, onProposal(context.voter, ballot));
   return undefined;
 }
+
+function noteBody({ context }: Step, ballot: Ballot, body: Proposal['body']): void {
+  context.proposals = context.proposals.map((one) => (isSameBallot(one.ballot, ballot) ? { ballot, body } : one));
+}
+
+const checkingBody: Continuation<Ballot> = {
+  name: 'checkingBody',
+  done: (step, ballot, [isSigned]) => noteBody(step, ballot, isSigned ? 'valid' : 'invalid'),
+};
 
 export function takeProposal(step: Step, from: NodeId, message: BlockProposed): void {
   const { block, signer, signature } = message;
@@ -144,17 +161,16 @@ export function takeProposal(step: Step, from: NodeId, message: BlockProposed): 
   if (step.context.proposals.some((one) => one.ballot.view === ballot.view)) return step.reject('duplicate', from);
   if (blockDigest(block) !== ballot.digest) return step.blame(from, 'badBlock');
   holdBlock(step, ballot.digest, block, slotNumber(ballot));
-  const { transactions, evidence } = block;
-  step.ask(checkingProposal, { from, vote }, checkVote.call(vote), checkBody.call({ transactions, evidence }));
+  step.ask(checkingProposal, { from, vote }, checkVote.call(vote));
 }
 
 const checkingProposal: Continuation<{ from: NodeId; vote: Vote }> = {
   name: 'checkingProposal',
-  done(step, { from, vote }, [isSigned, isBodySigned]) {
+  done(step, { from, vote }, [isSigned]) {
     const [{ context }, { ballot }] = [step, vote];
     if (!isSigned) return step.blame(from, 'badVoteSignature');
     if (ballot.epoch !== step.set.epoch || !(ballot.digest in context.blocks)) return;
-    context.proposals = [...context.proposals, { ballot, refusal: isBodySigned ? null : 'badSignature' }];
+    context.proposals = [...context.proposals, { ballot, body: 'unchecked' }];
     if (ballot.view === context.timedView) step.cancel('proposal');
     countVote(step, vote, true);
   },
@@ -173,7 +189,6 @@ export function viewTimedOut(step: Step): void {
   if (!context.isGreeted || context.isHalted || context.timedView !== context.voter.view) return;
   const turn = onTimeout(context.voter);
   takeTurn(step, turn);
-  context.asked = [];
   step.arm('view', 3 * context.profile.simplex.delta);
   if (turn.cast !== undefined) return;
   for (const certificate of certificatesOfView(step)) step.broadcast(certified(certificate));
@@ -181,4 +196,4 @@ export function viewTimedOut(step: Step): void {
   want(step, 'status', (peer) => statusFor(step, peer, true));
 }
 
-export const viewContinuations: readonly Continuation[] = [checkingProposal];
+export const viewContinuations: readonly Continuation[] = [checkingProposal, checkingBody];

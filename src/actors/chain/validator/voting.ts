@@ -42,7 +42,8 @@ export function countVote(step: Step, { ballot, signer, signature }: Vote, isVer
 
 export function takeVote(step: Step, from: NodeId, message: VoteCast): void {
   const vote = { ballot: ballotIn(message), signer: message.signer, signature: message.signature };
-  const { ballot, signer } = vote;
+  const [{ ballot, signer }, { context }] = [vote, step];
+  if (context.heard[from] !== context.tick) context.heard = { ...context.heard, [from]: context.tick };
   const refusal = refusalOfVote(step, vote);
   if (refusal !== undefined) return step.reject(refusal, from);
   const [tally, isSigner] = [tallyOf(step, ballot.view), step.set.members[signer]!.node === from];
