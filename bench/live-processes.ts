@@ -5,7 +5,7 @@
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
@@ -28,13 +28,15 @@ interface LiveRunOfProcesses {
   readonly observations: readonly Observation[];
   /** Summed proportional set sizes of the nodes' processes, in MiB, as they were seen while the run went on. */
   readonly memory: readonly number[];
+  /** The bytes in each node's folder at the end; `records` is everything but the journals. */
+  readonly disk: Readonly<Record<string, { readonly records: number; readonly journals: number }>>;
 }
 
 /** What is counted of a process, by the names of proc(5): everything, or what it has for itself. */
 type Counted = 'Pss' | 'Pss_Anon';
 
 /** Runs a scenario over TCP from the command line, and looks at its processes meanwhile. */
-async function runProcesses(file: string, set: readonly string[], counted: Counted = 'Pss'): Promise<LiveRunOfProcesses> {
+export async function runProcesses(file: string, set: readonly string[], counted: Counted = 'Pss'): Promise<LiveRunOfProcesses> {
   return inTemporaryFolder(async (folder) => {
     const out = join(folder, 'run');
     const sets = set.flatMap((one) => ['--set', one]);
@@ -48,11 +50,20 @@ async function runProcesses(file: string, set: readonly string[], counted: Count
     }
     const run = openRunFolder(out, { sha256: sha256Node, acceptPartial: true });
     try {
-      return { verdict: run.verdict.verdict, observations: [...run.observations!.reader.records()].map(observationOf), memory };
+      const observations = [...run.observations!.reader.records()].map(observationOf);
+      return { verdict: run.verdict.verdict, observations, memory, disk: diskOf(join(out, 'nodes')) };
     } finally {
       run.close();
     }
   });
+}
+
+function diskOf(nodes: string): LiveRunOfProcesses['disk'] {
+  return Object.fromEntries(readdirSync(nodes).filter((name) => parseNodeId(name) !== undefined).map((node) => {
+    const bytesOf = (isJournal: boolean): number => readdirSync(join(nodes, node), { recursive: true, encoding: 'utf8' })
+      .filter((file) => file.startsWith('journal') === isJournal).reduce((sum, file) => sum + statSync(join(nodes, node, file)).size, 0);
+    return [node, { records: bytesOf(false), journals: bytesOf(true) }];
+  }));
 }
 
 function observationOf({ sequence, at, node, value }: { sequence: number; at: number; node: string; value: Value }): Observation {

@@ -40,6 +40,10 @@ const founding = (): Option[] => [
   repeated('--set <path=value>', 'replace one value of the scenario'),
   ...local(),
 ];
+const running = (): Option[] => [
+  new Option('--log-level <level>', 'what the nodes log; info shows each vote').choices(['debug', 'info', 'warn', 'error']).default('warn'),
+  ...local(),
+];
 const withRound = (): Option[] => [new Option('--round <n>', 'the round to show (default: the last closed one)'), ...reading()];
 const signing = (): Option[] => [from(), ...local()];
 const offline = (): Option[] => [new Option('--checkpoint <file>', 'the checkpoint that you trust').makeOptionMandatory()];
@@ -54,7 +58,7 @@ const council = () => import('./council.ts');
 
 const verbs = (): readonly Verb[] => [
   ['init [scenario]', 'make the keys and the genesis of a network', '--account alice', founding, of(() => import('./init.ts'), 'init')],
-  ['start [nodes...]', 'run the deployed nodes of this machine until interrupted', '', local, of(() => import('./start.ts'), 'start')],
+  ['start [nodes...]', 'run the deployed nodes of this machine until interrupted', '', running, of(() => import('./start.ts'), 'start')],
   ['status', 'show where each validator stands', '', asking, of(reads, 'status')],
   ['block [height]', 'show a final block, by default the newest', '7', reading, of(reads, 'block')],
   ['account <account>', 'show the balance and stake of an account', 'alice', reading, of(reads, 'account')],

@@ -21,6 +21,7 @@ export interface ChainFlags {
   readonly nonce?: string;
   readonly timeout?: string;
   readonly wait?: boolean;
+  readonly logLevel?: string;
   readonly round?: string;
   readonly validators?: string;
   readonly account?: readonly string[];

@@ -52,7 +52,7 @@ const usualScenario = (validators: number): string => yamlText({
   simplex: { delta: '1s', emptyBlockAfter: '500ms' },
   chain: { keepBlocks: 2_048 },
   ledger: { unbondingBlocks: 1_000_000 },
-  expect: [{ sometimes: 'the ledger was audited' }],
+  expect: [{ sometimes: 'a transfer was finalized' }],
 });
 
 const usualBalance = 1_000_000;

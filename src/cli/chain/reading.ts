@@ -20,24 +20,24 @@ import { accountOf } from './wallets.ts';
 
 export async function status(call: Call): Promise<Shown> {
   const standings = await Promise.all(validatorsOf(call).map((validator) => standingOf(validator)));
-  const validators = standings.flatMap((one) => ('status' in one ? [one.status] : []));
+  const answers = standings.flatMap((one) => ('status' in one ? [one.status] : []));
   const silent = standings.flatMap((one) => ('failure' in one ? [one.failure.message] : []));
-  const conflicts = validators.flatMap((one, index) => {
-    const other = validators.slice(0, index).find(({ chain, height, digest }) =>
+  const conflicts = answers.flatMap((one, index) => {
+    const other = answers.slice(0, index).find(({ chain, height, digest }) =>
       chain !== one.chain || (height === one.height && digest !== one.digest));
     if (other === undefined) return [];
     return [`${other.node} and ${one.node} have different ${other.chain === one.chain ? `blocks at height ${one.height}` : 'geneses'}`];
   });
-  const stuck = validators.filter(({ standing }) => standing === 'halted' || standing === 'expired');
+  const stuck = answers.filter(({ standing }) => standing === 'halted' || standing === 'expired');
   for (const words of [...silent, ...conflicts]) call.terminal.words(words);
-  const rows = validators.map(({ node, standing, height, digest, epoch, view, leader, mempool }) =>
+  const rows = answers.map(({ node, standing, height, digest, epoch, view, leader, mempool }) =>
     [node, standing, height, digest.slice(0, 12), epoch, view, leader, mempool]);
-  const lines = validators.length === 0 ? [] : [
+  const lines = answers.length === 0 ? [] : [
     ...tableLines([['node', 'standing', 'height', 'block', 'epoch', 'view', 'leader', 'mempool'], ...rows]),
-    `Chain ${validators[0]!.chain}. Each row is the node's own word.`,
+    `Chain ${answers[0]!.chain}. Each row is the node's own word.`,
   ];
   const exitCode = conflicts.length + stuck.length > 0 ? exitCodes.fail : silent.length > 0 ? exitCodes.stalled : exitCodes.pass;
-  return { json: { validators, silent, conflicts }, lines, exitCode };
+  return { json: { validators: answers, silent, conflicts }, lines, exitCode };
 }
 
 function shownTransaction(transaction: Transaction) {
@@ -89,7 +89,8 @@ export async function account(call: Call, name: string): Promise<Shown> {
   const unbonding = (stake?.unbonding ?? []).map(({ amount, until }) => ({ amount: decimal(amount), until }));
   const validator = registered
     && { node: registered.node, key: registered.key, jailedUntil: registered.jailedUntil, isTombstoned: registered.isTombstoned };
-  const json = { account: id, exists: entry !== null, balance, nonce, last: entry?.last ?? null, bonded, unbonding, validator, reputation };
+  const last = nonce === 0 ? null : entry!.last;
+  const json = { account: id, exists: entry !== null, balance, nonce, last, bonded, unbonding, validator, reputation };
   return reader.shown(json, tableLines([
     ['account', id], ['balance', entry === null ? '0 (the chain has no such account)' : balance], ['next nonce', nonce],
     ...(stake === null ? [] : [['bonded', bonded]]),

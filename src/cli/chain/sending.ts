@@ -31,7 +31,7 @@ const advice: Readonly<Record<string, string>> = {
   insufficientFunds: 'the balance does not cover the amount and the fee',
   feeUnaffordable: 'the balance does not cover the fee',
   feeTooLow: 'raise --fee, or leave it out',
-  underpriced: 'another transaction with this nonce is waiting. Wait for it, or replace it with a higher --fee',
+  underpriced: 'another transaction with this nonce is waiting. Wait for it, or replace it with a --fee that is a tenth higher',
   nonceTooFar: 'the nonce is too far ahead of the account\'s next one',
   insufficientStake: 'the account has less bonded stake',
   stakeTooSmall: 'first bond minimumStake with `orrery chain stake`',

@@ -32,7 +32,8 @@ function nodesOf(call: Call, named: readonly string[]): { node: string; address:
 export async function start(call: Call, named: readonly string[]): Promise<Shown> {
   const { flags, terminal } = call;
   const ends = await Promise.all(nodesOf(call, named).map(async ({ node, address, configuration }) => {
-    const parameters = [launcher, 'node', '--config', configuration, '--log', flags.json === true ? 'json' : 'text'];
+    const logging = ['--log', flags.json === true ? 'json' : 'text', '--log-level', flags.logLevel!];
+    const parameters = [launcher, 'node', '--config', configuration, ...logging];
     const env = { ...nodeEnvironment, ...terminal.environment };
     const child = spawn(process.execPath, parameters, { env, stdio: ['ignore', 'ignore', 'pipe'] });
     const stop = (): void => void child.kill('SIGTERM');

@@ -42,7 +42,7 @@ export async function trust(call: Call, file: string): Promise<Shown> {
       return { node: validator.name, outcome: 'trusted', words: `${validator.name} trusts block ${height}, and syncs from it` };
     } catch (error) {
       if (!(error instanceof ChainFailed)) throw error;
-      const words = error.reason === 'notAhead' ? `${validator.name} has block ${height} already` : error.message;
+      const words = error.reason === 'notAhead' ? `${validator.name} is near block ${height} or past it already` : error.message;
       return { node: validator.name, outcome: error.kind === 'declined' ? error.reason : 'unavailable', words };
     }
   }));
