@@ -105,7 +105,8 @@ const contributing = definePart<State>({
   name: 'contributing',
   initial: ({ config }) => ({
     ...firstView(nodesOf(config, 'sponsor')[0]!), options: chainTrainingOptionsOf(config) as unknown as ValueMap,
-    contributors: nodesOf(config, 'contributor'), share: null, weights: null, wanted: null, working: null, failed: -1, trained: null, givenAt: 0,
+    contributors: nodesOf(config, 'contributor'),
+    share: null, weights: null, wanted: null, working: null, failed: -1, trained: null, givenAt: 0,
   }),
   accounts: ({ sponsor }, self) => ({ own: [self], others: [sponsor] }),
   start: (_, own, [sponsorKey]) => own.set({ sponsorKey: sponsorKey! }),

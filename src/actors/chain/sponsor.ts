@@ -66,17 +66,18 @@ function proved(step: Step, own: Own<State>, key: string, value: Value): void {
   else own.set({ named: { ...named, [node]: { update: found.update, samples: found.samples } } });
 }
 
+/** The number of an order is its round. If a refused transaction is executed after all, the wallet does not repeat its replacement. */
 function order(step: Step, own: Own<State>, { round, updates, weights }: Making): void {
   const { job, contributors, keys } = own.state;
-  const [{ name, purse }, { rounds, reward, deadlineBlocks }] = [accountOf(step, step.profile.self), optionsOf(own.state)];
+  const [name, { rounds, reward, deadlineBlocks }] = [step.profile.self, optionsOf(own.state)];
   const [id, model] = [jobIdOf(step), weights!.blob];
   own.set({ making: null });
   if (id === null) {
     const deadline = step.height + deadlineBlocks;
-    placeAction(step, name, { number: purse.taken, label: jobLabel }, { type: 'post-job', model, rounds, reward, deadline });
+    placeAction(step, name, { number: 0, label: jobLabel }, { type: 'post-job', model, rounds, reward, deadline });
   } else if (job?.round === round - 1) {
     const accepted = updates.map(({ worker }) => keys[contributors.indexOf(worker)]!);
-    placeAction(step, name, { number: purse.taken, label: null }, { type: 'close-round', job: id, round, model, accepted });
+    placeAction(step, name, { number: round, label: null }, { type: 'close-round', job: id, round, model, accepted });
   }
 }
 
@@ -97,11 +98,13 @@ function advance(step: Step, own: Own<State>): void {
 }
 
 function giveModel(step: Step, own: Own<State>, from: NodeId, { model }: ModelWanted): void {
-  const [{ models, contributors, served, absent }, { ticks }] = [own.state, step.context];
+  const [{ job, models, contributors, served, absent }, { ticks }] = [own.state, step.context];
   const held = models.find(({ weights }) => weights.blob === model);
   if (held === undefined || !contributors.includes(from)) return step.reject(held ? 'notContributor' : 'unknownModel', { from });
   // Within a status period a contributor gets only newer models, so it cannot make the sponsor send without end.
   if (served[from]?.at === ticks && served[from].round >= held.round) return step.reject('rateLimited', { from });
+  // After a restart of the sponsor, contributors may take some periods to ask again. Their time begins with the first request.
+  if (held.round === job?.round && Object.values(served).every(({ round }) => round !== held.round)) own.set({ openedAt: step.now });
   own.set({ served: { ...served, [from]: { round: held.round, at: ticks } }, absent: absent.filter((node) => node !== from) });
   step.send(from, { kind: 'ModelGiven', weights: held.weights });
 }

@@ -89,7 +89,8 @@ const trainsOnCurrentModels: Property<Table<{ readonly model: string; readonly f
     const isTraining = kind === 'update-trained';
     const round = ((data['round'] as number | undefined) ?? 0) - (isTraining ? 1 : 0);
     const model = data[isTraining ? 'base' : 'model'] as string;
-    const fact = factOf(observation, `${node} ${isTraining ? 'trained on' : 'finalized'} ${model.slice(0, 8)} as the model of round ${round}`);
+    const did = isTraining ? 'trained on' : 'finalized';
+    const fact = factOf(observation, `${node} ${did} ${model.slice(0, 8)} as the model of round ${round}`);
     const first = (models[`${data['job'] as string}/${round}`] ??= { model, fact });
     if (first.model !== model) return violated(`round ${round} has two models`, first.fact, fact);
     return isTraining ? satisfied : irrelevant;

@@ -22,7 +22,7 @@ const Words = Schema.Struct({
   batch: option(between(1, 65_536), 32, 'Samples of one step.'),
   momentum: option(Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 1 })), 0.9, 'Momentum, reset each round.'),
   roundTimeout: option(DurationUs, '4s', 'When the sponsor closes a round although some contributors are missing.'),
-  reward: option(between(1, Number.MAX_SAFE_INTEGER), 1_000, 'Tokens that a round pays, by samples. The sponsor locks those of all rounds.'),
+  reward: option(between(1, Number.MAX_SAFE_INTEGER), 1_000, 'Tokens that a round pays, by samples. The job locks those of all rounds.'),
   deadlineBlocks: option(between(1, jobBlocksMax), 100_000, 'Blocks after which an unfinished job ends, and its escrow returns.'),
   watchers: option(between(0, limits.nodesMax), 8, 'How many light clients verify each model, from the first on.'),
 });
@@ -39,7 +39,9 @@ const renamed = (sentence: string): string => sentence.replaceAll(/\btraining\.(
 function prepare(section: ValueMap, input: PrepareInput): ValueMap {
   const { sponsor: sponsors = 0, contributor: contributors = 0 } = input.counts;
   if (sponsors === 0 && contributors === 0) return section;
-  if (sponsors !== 1) throw new SectionRefused(`a job has one sponsor, and the scenario has ${sponsors}: write \`sponsor: 1\` under \`nodes\``, []);
+  if (sponsors !== 1) {
+    throw new SectionRefused(`a job has one sponsor, and the scenario has ${sponsors}: write \`sponsor: 1\` under \`nodes\``, []);
+  }
   if (contributors < 1 || contributors > acceptedMax) {
     throw new SectionRefused(`a job needs 1 to ${acceptedMax} contributors, and the scenario has ${contributors}: change \`nodes\``, []);
   }

@@ -11,7 +11,7 @@ export const chainTrainingProtocol = defineProtocol({
   transport: 'stream',
   tolerates: {
     crash: 'any nodes; rounds close while the chain grows and the sponsor and one contributor are up',
-    byzantine: 'malformed updates and false sample counts are not paid, but a contributor can bias the mean and a sponsor can name any model',
+    byzantine: 'malformed updates and false sample counts earn nothing; a contributor can bias the mean, and a sponsor name any model',
     liars: ['validator', 'light-client', 'sponsor', 'contributor'],
   },
   messages: chainTrainingMessages,

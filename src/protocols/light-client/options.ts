@@ -32,7 +32,9 @@ function prepare(section: ValueMap, { counts }: PrepareInput): ValueMap {
   if (payers > clients) {
     throw new SectionRefused(`asks for ${payers} of ${clients} light clients: lower it, or add nodes`, ['transfers', 'payers']);
   }
-  if (script.length > 0 && clients === 0) throw new SectionRefused('needs a node that sends it: add `light-client: 1` to `nodes`', ['script']);
+  if (script.length > 0 && clients === 0) {
+    throw new SectionRefused('needs a node that sends it: add `light-client: 1` to `nodes`', ['script']);
+  }
   checkScript(script, payers, counts);
   return section;
 }

@@ -60,4 +60,5 @@ function actionOf(vault: ActContext, input: Input): Action {
   return { type: 'close-round', job: ids[job]!, round, model: digestOfWord(model), accepted: accepted.map((one) => accountOf(vault, one)) };
 }
 
-export const signStep = defineAct('light-client/sign-step', (input: Input, vault): Purse => placeOrder(vault, input, actionOf(vault, input)));
+export const signStep = defineAct('light-client/sign-step', (input: Input, vault): Purse =>
+  placeOrder(vault, input, actionOf(vault, input)));

@@ -71,9 +71,9 @@ type Makes = 'proposal' | 'job' | 'step';
 /** The labels that a step uses, each with what it has to name and where it stands. */
 export function labelsIn({ do: { vote, council, contribute, closeRound }, after, when }: ScriptStep): (readonly [string, Makes, Path])[] {
   const used: (readonly [string | undefined, Makes, Path])[] = [
-    [after, 'step', ['after']], [when?.proposal, 'proposal', ['when', 'proposal']], [vote?.proposal, 'proposal', ['do', 'vote', 'proposal']],
-    [council?.cancel, 'proposal', ['do', 'council', 'cancel']], [contribute?.job, 'job', ['do', 'contribute', 'job']],
-    [closeRound?.job, 'job', ['do', 'closeRound', 'job']],
+    [after, 'step', ['after']], [when?.proposal, 'proposal', ['when', 'proposal']],
+    [vote?.proposal, 'proposal', ['do', 'vote', 'proposal']], [council?.cancel, 'proposal', ['do', 'council', 'cancel']],
+    [contribute?.job, 'job', ['do', 'contribute', 'job']], [closeRound?.job, 'job', ['do', 'closeRound', 'job']],
   ];
   return used.filter((one): one is readonly [string, Makes, Path] => one[0] !== undefined);
 }

@@ -12,7 +12,7 @@ import { bytesToSign, transactionId } from '../ledger/transactions.ts';
 import type { Action, Transaction } from '../ledger/transactions.ts';
 import type { Digest } from '../simplex/votes.ts';
 
-/** One thing that the owner wants done once. The numbers of an account's orders rise. The purse remembers how a labelled one ended. */
+/** One thing that the owner wants done once, by its number within the account. The purse remembers how a labelled one ended. */
 export type Order = { readonly number: number; readonly label: string | null };
 
 export type Signed = { readonly id: Digest; readonly order: Order };
@@ -49,7 +49,8 @@ function keep(vault: ActContext, name: string, purse: Purse): Purse {
 
 function signed(vault: ActContext, name: string, nonce: number, fee: Unsigned, action: Action): Transaction {
   const unsigned = { from: publicKeyOf(vault, 'ed25519', name, 'account'), nonce, fee, action };
-  return { ...unsigned, signature: vault.primitives.sign(secretOf(vault, name, 'account'), bytesToSign(trustIn(vault, {}).chain, unsigned)) };
+  const bytes = bytesToSign(trustIn(vault, {}).chain, unsigned);
+  return { ...unsigned, signature: vault.primitives.sign(secretOf(vault, name, 'account'), bytes) };
 }
 
 const signedOf = ({ transaction, order }: Slot): Signed => ({ id: transactionId(transaction), order });
@@ -96,7 +97,7 @@ export const signOrder = defineAct('wallet/sign', (input: Ordered & { readonly a
   placeOrder(vault, input, input.action));
 
 /** Signs again what pays less than `fee`. The nonces stay, so only one transaction of each order can be executed. */
-export const raiseFees = defineAct('wallet/raise-fees', ({ name, fee }: { readonly name: string; readonly fee: Unsigned }, vault): Purse => {
+export const raiseFees = defineAct('wallet/raise-fees', ({ name, fee }: Pick<Ordered, 'name' | 'fee'>, vault): Purse => {
   const purse = purseIn(vault, name);
   const slots = purse.slots.map((slot) => {
     const { nonce, action, fee: paid } = slot.transaction;

@@ -44,7 +44,7 @@ test.each<[string, Line[]]>([
   ['went from height 2 to 1', [['checkpoint-restored', { height: 2 }], head(1)]],
   ['no final block holds it', [signed('t'), confirmed, final(1), final(2)]],
   ['was executed twice', [signed('t'), signed('again'), executed('t', 0), executed('again', 1)]],
-  ['should be refused as alreadyVoted', [['step-ended', { step: 1, account: 'a', action: 'vote', reason: null, expected: 'alreadyVoted' }]]],
+  ['should be refused as late', [['step-ended', { step: 1, account: 'a', action: 'vote', reason: null, expected: 'late' }]]],
   ['the chain has another model', [verified({ model: 'x' }), ...closed]],
   ['paid other contributors or amounts', [...closed, verified({ contributors: [{ ...earner, pay: 10 }] })]],
   ['did not merge it from these updates', [merged(['u', 'unpaid']), ...closed, verified()]],

@@ -52,7 +52,7 @@ function firstContext(parts: readonly Part[], start: StartInput): Context {
       former: null, witness: null, survey: null, checking: null, saving: null, advancedAt: 0, renewAt: 0,
     },
     ticks: 0, reads: [], held: null, accounts: [], fee: plan.parameters.minimumFee,
-    parts: Object.fromEntries(parts.map((part) => [part.name, part.initial(start)] as const).filter(([, state]) => state !== null)) as never,
+    parts: Object.fromEntries(parts.map((part) => [part.name, part.initial(start)]).filter(([, state]) => state !== null)),
   };
 }
 

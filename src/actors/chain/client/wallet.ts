@@ -44,8 +44,10 @@ function changePurse(step: Step, name: string, call: VaultCall): void {
   step.vault(['wallet', name], call);
 }
 
-const observeSigned = (step: Step, { order, transaction }: Slot): void =>
-  step.observe('order-signed', { account: transaction.from, order: order.number, nonce: transaction.nonce, id: transactionId(transaction) });
+function observeSigned(step: Step, { order, transaction }: Slot): void {
+  const { from: account, nonce } = transaction;
+  step.observe('order-signed', { account, order: order.number, nonce, id: transactionId(transaction) });
+}
 
 export function addAccount(step: Step, name: string, key: string, purse: Purse): void {
   const account = { name, key, purse, entry: null, provedAt: 0, isBusy: false, sentAt: -resendTicks, tried: [], refusals: {} };
@@ -159,10 +161,10 @@ export function takeRefusal(step: Step, from: NodeId, { id, reason }: Transactio
   // A proof says what the fee is.
   if (reason === 'feeTooLow') return read(step, parametersKey);
   if (account.refusals[from] === reason) return account.purse.slots.length === 1 ? judgeRefusals(step, account, reason) : undefined;
-  const { name } = account;
+  const [{ name }, first] = [account, account.purse.slots.slice(0, 1)];
   change(step, name, { refusals: { ...account.refusals, [from]: reason } });
   // Two more for each refusal reach a quorum in few hops, and one false refusal costs two messages.
-  for (let more = 0; more < 2; more += 1) submit(step, name, account.purse.slots.slice(0, 1), nextMember(step, accountOf(step, name).tried));
+  for (let more = 0; more < 2; more += 1) submit(step, name, first, nextMember(step, accountOf(step, name).tried));
   judgeRefusals(step, accountOf(step, name), reason);
 }
 

@@ -79,8 +79,8 @@ export function computed(step: Step, own: Own<State>, event: Happened<'computed'
   }
   const [result, { model, test, seed, samplesEach }] = [event.result as ValueMap, optionsOf(own.state)];
   if (event.task === cutShardsTask.name) {
-    const shares = (result['shares'] as { worker: NodeId; samples: number }[]).map(({ worker, samples }) => [worker, samplesEach ?? samples]);
-    return own.set({ shares: Object.fromEntries(shares), making: null });
+    const shares = result['shares'] as { worker: NodeId; samples: number }[];
+    return own.set({ shares: Object.fromEntries(shares.map(({ worker, samples }) => [worker, samplesEach ?? samples])), making: null });
   }
   // An earlier transaction has closed the round meanwhile.
   if (job !== null && job.round >= making.round && making.round > 0) return own.set({ making: null });

@@ -23,9 +23,11 @@ describe('a head', () => {
       const next = { epoch: 1, members: chain.ledger.set.members.slice(0, 1), leaders: [] };
       const [ending, header] = [{ ...given.head.header, next: setDigest(next) }, { ...given.head.header, epoch: 1, height: 3 }];
       const handover = { header: ending, certificate: chain.certify(chain.ledger.set, ending, [0]), next };
-      return { ...given, handovers: [client.blobs.put(encode(handover))], head: { header, certificate: chain.certify(next, header), next: null } };
+      const head = { header, certificate: chain.certify(next, header), next: null };
+      return { ...given, handovers: [client.blobs.put(encode(handover))], head };
     }],
-    'after a blob that is no handover': ['malformedBlob', (given, { client }) => ({ ...given, handovers: [client.blobs.put(encode([1]))] })],
+    'after a blob that is no handover': ['malformedBlob', (given, { client }) =>
+      ({ ...given, handovers: [client.blobs.put(encode([1]))] })],
   };
 
   test.each(Object.entries(forgeries))('%s is refused, and the client follows another validator', (_, [reason, forge]) => {

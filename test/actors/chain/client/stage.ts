@@ -59,7 +59,8 @@ export class Chain {
       const { set, header } = this.ledger;
       const { executed, block } = buildBlock(this.ledger, header.height + 1, transactions, []);
       this.included.push(...block.transactions);
-      this.heads.push({ header: block.header, certificate: this.certify(set, block.header), next: block.header.next ? executed.set : null });
+      const next = block.header.next === null ? null : executed.set;
+      this.heads.push({ header: block.header, certificate: this.certify(set, block.header), next });
       this.ledger = executed;
     }
     return this;

@@ -29,7 +29,8 @@ test('a sponsor pays only for an update that the chain names, that it has, and t
   const offers = [[sound, sound, samples], [sound, other, samples], [broken, broken, samples], [other, other, samples + 1]] as const;
   const named = offers.map(([onChain, update, claimed], index) => {
     stage.hear(`contributor-0${index}`, { kind: 'UpdateGiven', round: 1, update });
-    return stage.chain.transaction(`contributor-0${index}`, { type: 'contribute', job, round: 1, base, update: onChain.blob, samples: claimed });
+    const action = { type: 'contribute', job, round: 1, base, update: onChain.blob, samples: claimed } as const;
+    return stage.chain.transaction(`contributor-0${index}`, action);
   });
   stage.hear('contributor-04', { kind: 'UpdateGiven', round: 1, update: other });
   stage.hear('contributor-04', { kind: 'UpdateGiven', round: 1, update: vector(stage, 1) });
@@ -52,7 +53,8 @@ test('a contributor trains only on the model of its sponsor\'s job, and makes th
     stage.chain.transaction(name, { type: 'post-job', model, rounds: 1, reward: 5, deadline: 99 });
   const [own, foreign] = [post('sponsor-00', weights), post('validator-00', other)];
   const offer = (job: typeof own, given: BlobRef): Stage =>
-    work(stage.hear('sponsor-00', { kind: 'JobNamed', job: transactionId(job) }).hear('sponsor-00', { kind: 'ModelGiven', weights: given }));
+    work(stage.hear('sponsor-00', { kind: 'JobNamed', job: transactionId(job) })
+      .hear('sponsor-00', { kind: 'ModelGiven', weights: given }));
   stage.block([own, foreign]);
   offer(foreign, other);
   offer(own, other);

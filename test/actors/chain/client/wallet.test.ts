@@ -6,10 +6,11 @@ import { keyOf, Stage, validators } from './stage.ts';
 import type { Lie } from './stage.ts';
 
 const paying = (count: number, inFlight = 1) => ({ lightClients: { transfers: { payers: 1, count, inFlight, every: '0s' } } });
-const noncesIn = ({ chain }: Stage, name = 'light-client-00') => chain.included.filter(({ from }) => from === keyOf(name)).map(({ nonce }) => nonce);
+const noncesIn = ({ chain }: Stage) => chain.included.map(({ nonce }) => nonce);
 const censor: Lie = (asked, honest) => (asked.kind === 'TransactionSubmitted' ? undefined : honest);
-const refusing = (reason: string): Lie => (asked, honest) =>
-  (asked.kind === 'TransactionSubmitted' ? { kind: 'TransactionRefused', id: transactionId(asked['transaction'] as Transaction), reason } : honest);
+const refusing = (reason: string): Lie => (asked, honest) => (asked.kind === 'TransactionSubmitted'
+  ? { kind: 'TransactionRefused', id: transactionId(asked['transaction'] as Transaction), reason }
+  : honest);
 
 test.each(['lost', 'executed'])('a restart pays once if the transactions were %s meanwhile', (fate) => {
   const stage = new Stage(paying(3, 2)).begin();
@@ -30,7 +31,7 @@ test('nothing is sent while the vault cannot write', () => {
   expect(noncesIn(stage.run(3))).toEqual([0]);
 });
 
-test.each([['drop', censor], ['refuse', refusing('insufficientFunds')]] as const)('two validators that %s a payment do not stop it', (_, lie) => {
+test.each([['drop', censor], ['refuse', refusing('insufficientFunds')]] as const)('two validators %s in vain', (_, lie) => {
   const stage = new Stage(paying(2));
   for (const node of stage.context.follower.survey!.asked.slice(0, 2)) stage.lies[node] = lie;
   stage.begin().run(12);
