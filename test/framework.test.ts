@@ -14,8 +14,10 @@ import { securityProperties, securityRecords } from '../src/protocols/security.t
 const root = fileURLToPath(new URL('..', import.meta.url));
 
 /** What belongs to systems: their roles, protocols, live sides and verbs, and the package's entry point, which offers Raft. */
-const ofSystems =
-  /^src\/(?:index\.ts|peer|cli\/(?:chain|peer|privacy)|actors\/(?:chain|learning|gossip|peers|raft|handlers\/replica\.ts)|protocols\/[a-z-]+)(?:$|\/)/u;
+const ofSystems = new RegExp(`^src/(?:${[
+  String.raw`index\.ts`, 'peer', 'cli/(?:chain|peer|privacy)', String.raw`actors/(?:chain|learning|gossip|peers|raft|handlers/replica\.ts)`,
+  'protocols/[a-z-]+',
+].join('|')})(?:$|/)`, 'u');
 
 describe('without any system', () => {
   const folder = mkdtempSync(join(realpathSync(tmpdir()), 'orrery-framework-'));

@@ -4,7 +4,7 @@ about: Four validators finalize transfers through ten minutes of kills and parti
 draws: 2
 nodes: { validator: 4, light-client: 3 }
 lightClients:
-  transfers: { payers: 3, count: 2300, every: 250ms, inFlight: 8 }
+  transfers: { payers: 3, count: 2400, every: 250ms, inFlight: 32 }
 faults:
   - { id: one-0, at: 8s, kill: { ids: [validator-00] }, restart: 4s }
   - { id: halves-0, at: 23s, partition: [{ ids: [validator-00, validator-01, light-client-00] }, rest], for: 5s }

@@ -58,8 +58,9 @@ function statusWords(plan: ComposePlan): string[] {
   const [first] = publishedPorts(plan);
   if (first === undefined) return [];
   const [client, port] = first;
+  const { role } = parseNodeId(client)!;
   return [
-    `Ask the ${parseNodeId(client)!.role}s themselves; ${client} answers at port ${port}, further ones at the next, and none to other machines:`,
+    `Ask the ${role}s themselves; ${client} answers at port ${port}, further ones at the next, and none to other machines:`,
     `  npx orrery status ${plan.folder}`,
   ];
 }

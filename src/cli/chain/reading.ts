@@ -13,10 +13,20 @@ import { exitCodes } from '../exit-codes.ts';
 import { changeWords, countOf, decimal, idOf } from './flags.ts';
 import type { Call } from './flags.ts';
 import { standingOf, validatorsOf } from './nodes.ts';
+import type { Standing } from './nodes.ts';
 import { ChainFailed, tableLines } from './outcomes.ts';
 import type { Shown } from './outcomes.ts';
 import { readerOf } from './reader.ts';
 import { accountOf } from './wallets.ts';
+
+/** A node whose identity is not the one from which the genesis was made follows the chain without a complaint. */
+async function keyProblems(standing: Standing): Promise<string[]> {
+  if (!('status' in standing) || standing.status.standing !== 'following') return [];
+  const { validator, status: { node, epoch } } = standing;
+  const { set } = await validator.ask('chain.checkpoint');
+  if (set.epoch !== epoch || !set.members.some((member) => member.node === node)) return [];
+  return [`${node} is in the set under another vote key, and cannot vote: deploy it with the identity from which that key was made`];
+}
 
 export async function status(call: Call): Promise<Shown> {
   const standings = await Promise.all(validatorsOf(call).map((validator) => standingOf(validator)));
@@ -29,7 +39,8 @@ export async function status(call: Call): Promise<Shown> {
     return [`${other.node} and ${one.node} have different ${other.chain === one.chain ? `blocks at height ${one.height}` : 'geneses'}`];
   });
   const stuck = answers.filter(({ standing }) => standing === 'halted' || standing === 'expired');
-  for (const words of [...silent, ...conflicts]) call.terminal.words(words);
+  const warnings = (await Promise.all(standings.map(keyProblems))).flat();
+  for (const words of [...silent, ...conflicts, ...warnings]) call.terminal.words(words);
   const rows = answers.map(({ node, standing, height, digest, epoch, view, leader, mempool }) =>
     [node, standing, height, digest.slice(0, 12), epoch, view, leader, mempool]);
   const lines = answers.length === 0 ? [] : [
@@ -37,7 +48,7 @@ export async function status(call: Call): Promise<Shown> {
     `Chain ${answers[0]!.chain}. Each row is the node's own word.`,
   ];
   const exitCode = conflicts.length + stuck.length > 0 ? exitCodes.fail : silent.length > 0 ? exitCodes.stalled : exitCodes.pass;
-  return { json: { validators: answers, silent, conflicts }, lines, exitCode };
+  return { json: { validators: answers, silent, conflicts, warnings }, lines, exitCode };
 }
 
 function shownTransaction(transaction: Transaction) {

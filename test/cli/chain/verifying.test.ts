@@ -95,3 +95,10 @@ it('a proof verifies without a node, and a changed one does not', async () => {
   writeFileSync(file, `\ufeff${JSON.stringify(proof, null, 2).replaceAll('\n', '\r\n')}`, 'utf16le');
   expect((await verify()).exitCode).toBe(0);
 });
+
+it('status names a member that runs with another identity', async () => {
+  const served = await ServedLedger.open();
+  expect((await served.chain('status')).json).toMatchObject({ warnings: [] });
+  served.forgeries = { 'chain.status': (real) => ({ ...real, standing: 'following' }) };
+  expect((await served.chain('status')).words).toContain('validator-00 is in the set under another vote key');
+});
