@@ -192,7 +192,9 @@ export function stepStamped(role: RoleDefinition, node: string, snapshot: Snapsh
 
 /** A snapshot as a plain value, without fields that are undefined. */
 export function persistSnapshot(role: RoleDefinition, snapshot: Snapshot): Value {
-  const persisted = role.machine.getPersistedSnapshot(snapshot) as unknown as Record<string, Value | undefined>;
+  // xstate would search the context for child actors, byte by byte. Roles have none.
+  const persisted = role.machine.getPersistedSnapshot({ ...snapshot, context: {} }) as unknown as Record<string, Value | undefined>;
+  persisted['context'] = snapshot.context as Value;
   const plain: Record<string, Value> = {};
   for (const [key, value] of Object.entries(persisted)) {
     if (value !== undefined) plain[key] = value;
