@@ -21,7 +21,7 @@ import { read } from './client/reader.ts';
 import type { Step } from './client/step.ts';
 import { accountOf, mayOrder, placeAction } from './client/wallet.ts';
 import { computed, countShares, decline, makeFirstModel, makeNextModel, saved } from './sponsor/making.ts';
-import { currentOf, jobIdOf, jobLabel, modelsRecord, optionsOf } from './sponsor/state.ts';
+import { currentOf, jobIdOf, jobLabel, modelRecords, optionsOf } from './sponsor/state.ts';
 import type { HeldModel, Making, State, Update } from './sponsor/state.ts';
 
 /** The update of a contributor, if the chain names it for the open round and its bytes are here. */
@@ -117,7 +117,7 @@ const sponsoring = definePart<State>({
     named: {}, given: {}, absent: [], served: {}, making: null, restUntil: 0,
   }),
   accounts: ({ contributors }, self) => ({ own: [self], others: contributors }),
-  start: (_, own, keys, records) => own.set({ keys, models: (records[modelsRecord] ?? []) as readonly HeldModel[] }),
+  start: (_, own, keys, records) => own.set({ keys, models: modelRecords.flatMap((key) => (records[key] as HeldModel | undefined) ?? []) }),
   ended: (step, own, _, __, reason) =>
     own.set({ endedAt: step.height, restUntil: reason === null ? 0 : step.context.ticks + patienceTicks }),
   poll, proved, advance, computed, saved,

@@ -7,6 +7,7 @@ import type { ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { factOf, irrelevant, satisfied, unmet, violated } from '../../kernel/properties.ts';
 import type { Fact, Observation, Outcome, Property } from '../../kernel/properties.ts';
+import { vaultRecord } from '../../kernel/vault.ts';
 
 export type KeptFact = { [Field in keyof Fact]: Fact[Field] };
 type Table<Item> = { [key: string]: Item };
@@ -14,8 +15,8 @@ type Said = { readonly value: string; readonly fact: KeptFact };
 
 const short = (digest: string): string => digest.slice(0, 8);
 
-const hasLostRecords = ({ data }: Observation): boolean =>
-  [data['lost'], data['damaged']].some((keys) => Array.isArray(keys) && keys.length > 0);
+const hasLostVault = ({ data }: Observation): boolean =>
+  [data['lost'], data['damaged']].some((keys) => Array.isArray(keys) && keys.includes(vaultRecord));
 
 /** Compares one value of a height between validators and clients. */
 function agree(said: Table<Said>, observation: Observation, what: string, value: string): Outcome {
@@ -115,7 +116,7 @@ const nothingLostOrDoubled: Property<Orders> = {
   start: () => ({ signed: {}, final: {}, owed: {}, forgetful: {} }),
   observe({ signed, final, owed, forgetful }, observation) {
     const { kind, data, node } = observation;
-    if (kind === 'world-restored' && hasLostRecords(observation)) forgetful[node] = true;
+    if (kind === 'world-restored' && hasLostVault(observation)) forgetful[node] = true;
     if (kind === 'world-restored' || forgetful[node] === true && kind.startsWith('order')) return irrelevant;
     if (kind === 'block-finalized') {
       const lost = Object.entries(owed).find(([, { height }]) => height < (data['height'] as number));

@@ -23,7 +23,7 @@ import type { ValidatorSet } from '../../../protocols/simplex/votes.ts';
 import { act, defineRole, roleSetup } from '../../define.ts';
 import type { IssuedCommand, RoleDefinition } from '../../define.ts';
 import {
-  beginSurvey, checkpointRecord, checkpointSaved, headChecked, headRefused, setAdopted, takeCheckpoint, takeHead, tickFollower,
+  beginSurvey, checkpointRecords, checkpointSaved, headChecked, headRefused, setAdopted, takeCheckpoint, takeHead, tickFollower,
 } from './follower.ts';
 import { ownOf } from './part.ts';
 import type { Happened, Part } from './part.ts';
@@ -49,7 +49,7 @@ function firstContext(parts: readonly Part[], start: StartInput): Context {
     profile: { self, validators, witnesses, statusEvery, checkpointFrom, chain: '', unbondingBlocks: 0, keys: plan.keys },
     follower: {
       trusted: { height: 0, digest: '' }, set: { epoch: 0, members: [], leaders: [] }, stored: null, expired: false, source: null,
-      former: null, witness: null, survey: null, checking: null, saving: null, advancedAt: 0, renewAt: 0,
+      former: null, witness: null, survey: null, checking: null, saving: null, turn: 0, advancedAt: 0, renewAt: 0,
     },
     ticks: 0, reads: [], held: null, accounts: [], fee: plan.parameters.minimumFee,
     parts: Object.fromEntries(parts.map((part) => [part.name, part.initial(start)]).filter(([, state]) => state !== null)),
@@ -80,8 +80,11 @@ function opened(step: Step, parts: readonly Part[], { results }: Happened<'vault
     addAccount(step, name, key, purse);
   }
   for (const [index, part] of active.entries()) part.start(step, ownOf(step, part), results[1 + index] as string[], records);
-  const saved = records[checkpointRecord] as SavedCheckpoint | undefined;
-  if (saved?.chain === chain) step.follow({ trusted: { height: saved.height, digest: saved.digest }, stored: saved.stored });
+  for (const [turn, key] of checkpointRecords.entries()) {
+    const saved = records[key] as SavedCheckpoint | undefined;
+    if (saved?.chain !== chain || saved.height <= step.height) continue;
+    step.follow({ trusted: { height: saved.height, digest: saved.digest }, stored: saved.stored, turn: 1 - turn });
+  }
   const { stored } = step.follower;
   if (stored === null) begin(step);
   else step.vault('restore', restoreSet.call({ stored }));
@@ -120,7 +123,7 @@ function handlersOf(parts: readonly Part[]): Record<string, Handler> {
     for (const part of activeOf(step, parts)) part[hook]?.(step, ownOf(step, part), event);
   };
   const saved = (step: Step, event: Happened<'saved' | 'saveFailed'>): void =>
-    (event.key === checkpointRecord ? checkpointSaved(step) : toParts('saved')(step, event as never));
+    (checkpointRecords.includes(event.key) ? checkpointSaved(step, event.type === 'saved') : toParts('saved')(step, event as never));
   const handlers: Record<string, Handler> = {
     HeadGiven: (step, { from, message }: Arrived) => takeHead(step, from, message),
     CheckpointGiven: (step, { from, message }: Arrived) => takeCheckpoint(step, from, message),

@@ -18,7 +18,8 @@ import type { ValidatorSet } from '../../../protocols/simplex/votes.ts';
 import { save } from '../../define.ts';
 import type { Claim, Step, Survey, Trusted } from './step.ts';
 
-export const checkpointRecord = 'checkpoint';
+/** Saves take turns, because a crash can tear the record that is being written. */
+export const checkpointRecords = ['checkpoint/0', 'checkpoint/1'];
 
 /** Status periods that a source may take for a new head or a proof. */
 export const patienceTicks = 3;
@@ -167,15 +168,15 @@ export function setAdopted(step: Step, stored: BlobRef): void {
 
 /** One save is under way at a time, so a slow disk does not gather a queue. */
 function saveCheckpoint(step: Step): void {
-  const { trusted, stored, saving } = step.follower;
+  const { trusted, stored, saving, turn } = step.follower;
   if (saving !== null) return;
   step.follow({ saving: trusted.height });
-  step.commands.push(save(checkpointRecord, { chain: step.profile.chain, ...trusted, stored }));
+  step.commands.push(save(checkpointRecords[turn]!, { chain: step.profile.chain, ...trusted, stored }));
 }
 
-export function checkpointSaved(step: Step): void {
-  const { saving, trusted } = step.follower;
-  step.follow({ saving: null });
+export function checkpointSaved(step: Step, isSaved: boolean): void {
+  const { saving, trusted, turn } = step.follower;
+  step.follow({ saving: null, turn: isSaved ? 1 - turn : turn });
   if (saving !== trusted.height) saveCheckpoint(step);
 }
 

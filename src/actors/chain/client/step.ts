@@ -55,6 +55,8 @@ export type Follower = {
   readonly checking: Claim | null;
   /** The height whose save is under way. */
   readonly saving: number | null;
+  /** Which of the two records the next save takes. */
+  readonly turn: number;
   readonly advancedAt: number;
   readonly renewAt: number;
 };

@@ -9,11 +9,8 @@ import { evaluateTask, firstWeightsTask } from '../../../ml/tasks/training-tasks
 import { compute, save } from '../../define.ts';
 import type { Happened, Own } from '../client/part.ts';
 import type { Step } from '../client/step.ts';
-import { currentOf, jobIdOf, modelsRecord, optionsOf } from './state.ts';
+import { currentOf, jobIdOf, modelRecords, optionsOf } from './state.ts';
 import type { Making, State, Update } from './state.ts';
-
-/** With the current one, they fit into a record. */
-const candidatesMax = 5;
 
 const run = (step: Step, { name }: TaskDefinition, input: object): void => void step.commands.push(compute(name, 'making', input as Value));
 
@@ -60,10 +57,12 @@ function inspected(step: Step, own: Own<State>, making: Making, result: ValueMap
 
 function evaluated(step: Step, own: Own<State>, { round, base, updates, weights }: Making, accuracy: number): void {
   const { models, contributors } = own.state;
-  const others = models.filter((one) => one.round === round && one.weights.blob !== weights!.blob).slice(1 - candidatesMax);
   const current = currentOf(own.state);
-  own.set({ models: [...(current ? [current] : []), ...others, { round, weights: weights!, accuracy }] });
-  step.commands.push(save(modelsRecord, own.state.models));
+  const kept = [...(current ? [current] : []), ...models.filter((one) => one.round === round).slice(2 - modelRecords.length)];
+  const record = modelRecords.find((free) => kept.every((one) => one.record !== free))!;
+  const made = { record, round, weights: weights!, accuracy };
+  own.set({ models: [...kept, made] });
+  step.commands.push(save(record, made));
   if (round === 0) return;
   step.observe('model-merged', {
     job: jobIdOf(step), round, base, model: weights!.blob, accuracy, updates: updates.map(({ update }) => update.blob),
@@ -91,7 +90,8 @@ export function computed(step: Step, own: Own<State>, event: Happened<'computed'
   run(step, evaluateTask, { model, weights, test, seed });
 }
 
-export function saved(step: Step, own: Own<State>, { type }: Happened<'saved' | 'saveFailed'>): void {
-  if (type === 'saveFailed') giveUp(step, own);
-  else own.set({ making: { ...own.state.making!, isSaved: true } });
+export function saved(step: Step, own: Own<State>, { type, key }: Happened<'saved' | 'saveFailed'>): void {
+  if (type === 'saved') return own.set({ making: { ...own.state.making!, isSaved: true } });
+  own.set({ models: own.state.models.filter(({ record }) => record !== key) });
+  giveUp(step, own);
 }

@@ -9,7 +9,8 @@ import type { Digest } from '../../../protocols/simplex/votes.ts';
 import type { Step } from '../client/step.ts';
 import { accountOf } from '../client/wallet.ts';
 
-export type HeldModel = { readonly round: number; readonly weights: BlobRef; readonly accuracy: number };
+/** `record` holds it on disk. */
+export type HeldModel = { readonly record: string; readonly round: number; readonly weights: BlobRef; readonly accuracy: number };
 export type Update = { readonly worker: NodeId; readonly update: BlobRef; readonly samples: number };
 
 /** The making of the model of `round`, from the first task to the order that names it. Round 0 has the first weights. */
@@ -48,7 +49,8 @@ export type State = {
   readonly restUntil: number;
 };
 
-export const modelsRecord = 'models';
+/** Each model has a record of its own, because a crash can tear the record that is being written. */
+export const modelRecords = ['model/0', 'model/1', 'model/2', 'model/3', 'model/4', 'model/5'];
 export const jobLabel = 'job';
 
 export const optionsOf = ({ options }: State): ChainTrainingOptions => options as unknown as ChainTrainingOptions;

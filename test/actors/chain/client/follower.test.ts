@@ -85,6 +85,14 @@ test('a restart begins at the saved head with the set after a handover, and vali
   expect(stage.hear(stage.source, stage.head()).height).toBe(4);
 });
 
+test('a crash that tears the record under way loses only that head', () => {
+  const stage = new Stage().begin().block().block();
+  stage.chain.grow();
+  const { client } = stage;
+  Reflect.deleteProperty(client.stored, client.hear(stage.source, stage.head()).waiting.saves[0]!.key);
+  expect(client.restart().observed).toMatchObject([{ kind: 'checkpoint-restored', data: { height: 3 } }]);
+});
+
 describe('after the unbonding period', () => {
   /** The client sleeps at height 1. Three former validators sign a short fork from there. */
   function awake(chain: Record<string, unknown>): Stage {

@@ -35,7 +35,8 @@ expect:
   - eventually: a light client verifies the last model
 `;
 
-test.each(Array.from({ length: 8 }, () => randomInt(1, 1_000_000)))('payments and a job end under faults with seed %i', async (seed) => {
+// Seed 30 tears the write of a model.
+test.each([30, ...Array.from({ length: 7 }, () => randomInt(1, 1_000_000))])('payments and a job end under faults with seed %i', async (seed) => {
   expect((await runScenario(chaos, { seed, records: [] })).findings).toEqual([]);
 });
 
