@@ -51,7 +51,7 @@ const usualScenario = (validators: number): string => yamlText({
   nodes: { validator: validators },
   simplex: { delta: '1s', emptyBlockAfter: '500ms' },
   chain: { keepBlocks: 2_048 },
-  ledger: { unbondingBlocks: 1_000_000 },
+  ledger: { unbondingBlocks: 300_000 },
   expect: [{ sometimes: 'a transfer was finalized' }],
 });
 

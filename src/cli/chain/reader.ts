@@ -4,6 +4,7 @@ import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { Head } from '../../protocols/chain/heads.ts';
 import { blockDigest } from '../../protocols/ledger/blocks.ts';
 import type { Block, Header } from '../../protocols/ledger/blocks.ts';
+import { parametersKey } from '../../protocols/ledger/entries.ts';
 import type { Key } from '../../protocols/ledger/entries.ts';
 import type { Certificate } from '../../protocols/simplex/votes.ts';
 import { entrySchemas } from './entry-schemas.ts';
@@ -24,12 +25,22 @@ export async function ownVerifier({ flags: { checkpoint: file } }: Call): Promis
   return file === undefined ? undefined : new Verifier({ ...await readFile('checkpoint', file), file });
 }
 
-/** Without a verifier, the chosen validator names the set itself. */
+/**
+ * Takes the validator that claims the highest block, or the next one if it cannot prove that. Without a verifier, the chosen validator
+ * names the set itself.
+ */
 export async function openReader(validators: readonly Validator[], own: Verifier | undefined, chain = own?.anchor.chain): Promise<Reader> {
   const { validator, status } = await furthestOf(validators, chain);
-  if (own !== undefined) return new Reader(validator, status, own);
-  const checkpoint = await validator.ask('chain.checkpoint');
-  return new Reader(validator, status, new Verifier({ ...checkpoint, signatures: status.signatures, node: status.node }));
+  const others = validators.filter((other) => other !== validator);
+  try {
+    const verifier = own ?? new Verifier({ ...await validator.ask('chain.checkpoint'), signatures: status.signatures, node: status.node });
+    if (others.length > 0) await new Reader(validator, status, verifier).proved(parametersKey);
+    return new Reader(validator, status, verifier);
+  } catch (error) {
+    // An expired checkpoint is proved, and a validator on a fork would not show it.
+    if (!(error instanceof ChainFailed) || others.length === 0 || error.reason === 'expired') throw error;
+    return openReader(others, own, chain).catch(() => Promise.reject(error));
+  }
 }
 
 export const readerOf = async (call: Call): Promise<Reader> => openReader(validatorsOf(call), await ownVerifier(call));
@@ -66,6 +77,10 @@ export class Reader {
     if (proved.key !== key) throw notVerified('otherKey', `${this.validator.name} proved another entry than ${key}`);
     if (height < this.verifier.anchor.height) {
       throw new ChainFailed('unavailable', 'behind', `${this.validator.name} is at block ${height}, behind the checkpoint`);
+    }
+    // Otherwise a validator could have itself chosen by a high claim, and then show an old nonce.
+    if (height < this.status.height) {
+      throw new ChainFailed('unavailable', 'behind', `${this.validator.name} claims block ${this.status.height}, and proves ${height}`);
     }
     await this.verifier.checkProof(proved, this.#handoverOf);
     const [lowest, highest] = this.#heights ?? [height, height];

@@ -9,6 +9,7 @@ import type { Header } from '../../protocols/ledger/blocks.ts';
 import { accountKey, parametersKey } from '../../protocols/ledger/entries.ts';
 import { bytesToSign, transactionId } from '../../protocols/ledger/transactions.ts';
 import type { Action, Transaction } from '../../protocols/ledger/transactions.ts';
+import { CommandRefused } from '../command-refused.ts';
 import { amountOf, countOf, decimal, walletFileOf } from './flags.ts';
 import type { Call } from './flags.ts';
 import { validatorsOf } from './nodes.ts';
@@ -20,7 +21,7 @@ import { notVerified, trustOf } from './verifier.ts';
 import { readWallet } from './wallets.ts';
 
 const pollMs = 200;
-/** Polls between two submissions. Each submission goes to the validator that is furthest then. */
+/** Polls between two submissions. Each goes to another validator than the one before, which may have kept it to itself. */
 const pollsPerSubmission = 10;
 
 /** Refusals that later submissions or proofs decide. */
@@ -101,7 +102,9 @@ async function submit(transaction: Transaction, { validator }: Reader, mayReturn
   }
 }
 
-async function deliver(call: Call, untilMs: number, transaction: Transaction, first: Reader, open: () => Promise<Reader>): Promise<Shown> {
+type OpenNext = (before: Reader) => Promise<Reader>;
+
+async function deliver(call: Call, untilMs: number, transaction: Transaction, first: Reader, open: OpenNext): Promise<Shown> {
   const { from, nonce, action } = transaction;
   const [id, fee, waits] = [transactionId(transaction), decimal(transaction.fee), call.flags.wait !== false];
   const facts = { id, from, nonce, fee, type: action.type };
@@ -113,7 +116,7 @@ async function deliver(call: Call, untilMs: number, transaction: Transaction, fi
       const turn = polls;
       // A failure leads to another validator at once.
       polls = pollsPerSubmission;
-      if (turn === pollsPerSubmission) reader = await open();
+      if (turn === pollsPerSubmission) reader = await open(reader);
       const height = await finalBy(transaction, reader);
       if (height !== undefined) return height;
       if (turn % pollsPerSubmission === 0) {
@@ -132,11 +135,15 @@ async function deliver(call: Call, untilMs: number, transaction: Transaction, fi
     const lines = [`${action.type} ${id} is final as of block ${outcome}.`, words];
     return { json: { ...facts, status: 'final', height: outcome, verified }, lines };
   } catch (error) {
+    if (mayBeWaiting && error instanceof CommandRefused) {
+      throw new ChainFailed('pending', 'unauthorized', `the transaction may still become final (${error.message}). ${again}`, facts);
+    }
     if (!(error instanceof ChainFailed)) throw error;
     const { kind, reason, message } = error;
     // Another validator may hold a transaction that this one now refuses, so only a used nonce settles it.
-    const isOpen = kind === 'unavailable' || (mayBeWaiting && reason !== 'nonceUsed' && reason !== 'pruned');
-    if (!isOpen) throw new ChainFailed(kind, reason, message, facts);
+    const isOpen = kind === 'unavailable' || mayBeWaiting;
+    if (reason === 'nonceUsed' || reason === 'pruned') throw new ChainFailed(kind, reason, message, facts);
+    if (!isOpen) throw new ChainFailed(kind, reason, `${message}. That is its word alone: if you try again, give --nonce ${nonce}`, facts);
     throw new ChainFailed('pending', reason, `the transaction may still become final (${message}). ${again}`, facts);
   }
 }
@@ -163,5 +170,10 @@ export async function send(call: Call, actionOf: (from: string, reader: Reader) 
     }
   }))!;
   const transaction = { ...unsigned, signature: sign(bytesToSign(reader.chain, unsigned)) };
-  return deliver(call, untilMs, transaction, reader, () => openReader(validators, own, reader.chain));
+  const open: OpenNext = ({ validator: before }) => {
+    const others = validators.filter((validator) => validator !== before);
+    const ofAll = (): Promise<Reader> => openReader(validators, own, reader.chain);
+    return others.length === 0 ? ofAll() : openReader(others, own, reader.chain).catch(ofAll);
+  };
+  return deliver(call, untilMs, transaction, reader, open);
 }

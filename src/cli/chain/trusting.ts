@@ -27,6 +27,9 @@ export async function checkpoint(call: Call, file: string): Promise<Shown> {
   const { entry: { unbondingBlocks } } = await reader.need(parametersKey);
   const { entry: set, header } = await reader.need(setKey);
   const [{ chain, signatures }, { height }, digest] = [reader.verifier.anchor, header, headerDigest(header)];
+  if (call.flags.checkpoint !== undefined && height === reader.verifier.anchor.height) {
+    throw new ChainFailed('unavailable', 'behind', `${reader.validator.name} shows no block after the checkpoint, so it is not renewed`);
+  }
   await replaceFile('checkpoint', file, { chain, height, digest, signatures, unbondingBlocks, written: timeNow(), set });
   const expiresAt = height + unbondingBlocks;
   const rows = [['file', file], ['chain', chain], ['block', height], ['digest', digest], ['expires', `at block ${expiresAt}`]];

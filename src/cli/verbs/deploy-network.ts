@@ -6,6 +6,8 @@
  * DIR are kept.
  */
 import { dirname, join, resolve } from 'node:path';
+import type { RoleDefinition } from '../../actors/define.ts';
+import type { RoleDuties } from '../../actors/system.ts';
 import { dataFileNames } from '../../scenario/data/data-files.ts';
 import { imageFolder } from '../../deploy/image.ts';
 import { objectName } from '../../deploy/kubernetes-target.ts';
@@ -16,6 +18,7 @@ import { nodeIdsOf } from '../../service/roster.ts';
 import { readText } from '../../scenario/load.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { problemText } from '../../scenario/problems.ts';
+import type { Registry } from '../../scenario/registry.ts';
 import { withDrawsNamed } from '../../scenario/write.ts';
 import { CommandRefused } from '../command-refused.ts';
 import type { DeployFlags, Surroundings } from '../surroundings.ts';
@@ -23,6 +26,12 @@ import {
   imageOf, isOwnRepository, keepSecretsOutOfGit, loadForDeployment, pathInImage, refuseForeignFolder, writeDeployment,
 } from './deployment-folder.ts';
 import { networkTarget } from './network-targets.ts';
+
+/** A scenario's own role takes the duties of its namesake, unless that has operations: it is then not the same kind of node. */
+function dutiesOf({ systems, own }: Registry): RoleDuties[] {
+  const isReplaced = ({ name, operations }: RoleDefinition): boolean => own.has(name) && operations !== undefined;
+  return systems.flatMap(({ duties, roles }) => (roles.some(isReplaced) ? [] : (duties ?? [])));
+}
 
 /** Writes the files of a live network, and the missing keys. */
 export async function deployNetwork(scenarios: readonly string[], flags: DeployFlags, surroundings: Surroundings): Promise<number> {
@@ -40,7 +49,7 @@ export async function deployNetwork(scenarios: readonly string[], flags: DeployF
     image: imageOf(flags, 'orrery-node:latest'),
     memoryMib: mebibytesOf(flags.memory ?? '1Gi'),
     nodes: scenario.nodes,
-    duties: registry.systems.flatMap(({ duties }) => duties ?? []),
+    duties: dutiesOf(registry),
     operated: [...registry.roles.values()].filter(({ operations }) => operations !== undefined).map(({ name }) => name),
     scenarioText: withDrawsNamed(await textOf(file!), registry),
     overrides: [...flags.set, ...rolesIn(projectFolder, scenario, file!)],

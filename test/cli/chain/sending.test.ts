@@ -3,6 +3,7 @@ import { copyFileSync, writeFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { readWallet } from '../../../src/cli/chain/wallets.ts';
 import { nonceOf } from '../../../src/protocols/ledger/execution.ts';
+import { prove, valueAt } from '../../../src/protocols/ledger/state-tree.ts';
 import { bytesToSign, transactionId } from '../../../src/protocols/ledger/transactions.ts';
 import type { Action } from '../../../src/protocols/ledger/transactions.ts';
 import { readJson, ServedLedger } from './served-ledger.ts';
@@ -28,6 +29,20 @@ it('after a time-out the printed flags repeat a transfer without doubling it', a
   served.oldestBlock = 3;
   expect(await served.chain(...pay, ...again)).toMatchObject({ exitCode: 22, json: { reason: 'pruned' } });
   expect((await served.chain('account', 'bob')).json).toMatchObject({ balance: '601' });
+});
+
+it('a validator that claims a high block and shows an old state gets no transfer reported twice, and renews no checkpoint', async () => {
+  const served = await ServedLedger.open();
+  const mine = served.file('mine.json');
+  await served.chain('checkpoint', mine);
+  await served.chain(...pay);
+  const { block: { header }, certificate, ledger: { state } } = served.finals[0]!;
+  served.forgeries['chain.prove'] = ({ key }) =>
+    ({ header, certificate, key, value: valueAt(state, key) ?? null, proof: prove(state, key) });
+  const behind = { exitCode: 22, json: { error: 'unavailable', reason: 'behind' } };
+  expect(await served.chain(...pay, '--checkpoint', mine, '--timeout', '0')).toMatchObject(behind);
+  served.forgeries['chain.status'] = (status) => ({ ...status, height: 1 });
+  expect(await served.chain('checkpoint', mine, '--checkpoint', mine)).toMatchObject(behind);
 });
 
 it('a refusal says why, and wide amounts stay exact', async () => {

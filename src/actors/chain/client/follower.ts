@@ -44,6 +44,8 @@ export function beginSurvey(step: Step): void {
   // The former source may be only slow, and so the one honest validator in reach.
   const asked = former !== null && others.length < step.profile.witnesses ? [...others, former] : others;
   step.follow({ source: null, witness: null, survey: { asked, answered: [], best: null, endsAt: step.context.ticks + 2 } });
+  // Validators keep a limited number of handovers, so they may be unable to prove that the checkpoint has expired.
+  wantCheckpoint(step);
   // Validators give no head before the first block. One that is followed sends it when it comes.
   for (const node of asked) wantHead(step, node, node === asked[0] && step.height === 0);
 }
@@ -134,14 +136,12 @@ export function headChecked(step: Step, set: ValidatorSet | null): void {
 }
 
 export function headRefused(step: Step, reason: string): void {
-  const { checking, trusted, survey, source } = step.follower;
+  const { checking, survey, source } = step.follower;
   const { from, height } = checking!;
   step.follow({ checking: null });
   step.reject(reason, { from, height });
   step.observe('head-refused', { height, reason, from });
   if (from === source) leaveSource(step, reason);
-  // Validators keep a limited number of handovers, so they may be unable to prove that the checkpoint has expired.
-  if (from === step.profile.checkpointFrom && isExpired(trusted.height, height, step.profile.unbondingBlocks)) wantCheckpoint(step);
   if (survey === null) return;
   const [asked, { answered }] = [survey.asked.filter((node) => node !== from), survey];
   step.follow({ survey: { ...survey, asked } });
@@ -197,6 +197,7 @@ export function takeCheckpoint(step: Step, from: NodeId, { checkpoint }: Checkpo
   const { chain, height, digest, set } = checkpoint;
   if (chain !== step.profile.chain) return step.reject('otherChain', { from });
   if (height <= step.follower.trusted.height) return step.reject('notAhead', { from });
+  if (!step.follower.expired) step.observe('checkpoint-expired', { trusted: step.follower.trusted.height, height });
   step.observe('checkpoint-trusted', { height, digest });
   step.follow({ expired: false });
   trust(step, { height, digest }, set);
