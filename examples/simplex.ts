@@ -43,7 +43,7 @@ export default defineModel({
   name: 'simplex',
   about: 'Three honest validators and a Byzantine one vote on blocks by the rules of Simplex.',
   parameters: {
-    views: { about: 'how many views there are', default: 2, min: 2, max: viewsMax },
+    views: { about: 'how many views there are; three with restarts or a plant may need more than 4 GB', default: 2, min: 2, max: viewsMax },
     liarLeads: { about: 'the view of four in turn that the Byzantine validator leads; 0: it leads all', default: 0, min: 0, max: 4 },
     restarts: { about: 'whether validators restart, any number of times, and keep only their own votes', default: false },
     states: { about: 'what a state holds of each validator', default: 'votes', oneOf: ['votes', 'whole'] },

@@ -40,7 +40,7 @@ export class Validators {
   readonly #plant: Plant;
 
   constructor(views: number, restarts: boolean, plant: Plant) {
-    [this.#views, this.#restarts, this.#plant] = [views, restarts || plant === 'forgets-votes', plant];
+    [this.#views, this.#restarts, this.#plant] = [views, restarts, plant];
     this.#numberOf({ voter: firstVoter(0, genesis), cast: 0 });
   }
 
@@ -77,9 +77,12 @@ export class Validators {
     if (this.#plant === 'nullifies-after-finalizing' && roundOf(voter, voter.view - 1).votedFinalize) {
       add('itself', -1, 'handles the timer of the view before', { voter, cast: nullifyBallot(0, voter.view - 1) });
     }
+    if (this.#plant === 'forgets-votes' && ballotsIn(cast).length === 1) {
+      add('itself', -1, 'restarts before its first vote is on its disk', { voter: firstVoter(0, genesis) });
+    }
     if (!this.#restarts) return moves;
     // It loses its certificates, and perhaps the final blocks that were not on its disk yet.
-    const kept = this.#plant === 'forgets-votes' ? [] : ballotsIn(cast);
+    const kept = ballotsIn(cast);
     for (const final of voter.final.view === 0 ? [genesis] : [genesis, voter.final]) {
       add('itself', -1, `restarts at the final view ${final.view}`, { voter: kept.reduce(withOwnVote, firstVoter(0, final)) });
     }
