@@ -36,7 +36,9 @@ expect:
 `;
 
 // Seed 30 tears the write of a model.
-test.each([30, ...Array.from({ length: 7 }, () => randomInt(1, 1_000_000))])('payments and a job end under faults with seed %i', async (seed) => {
+const seeds = [30, ...Array.from({ length: 7 }, () => randomInt(1, 1_000_000))];
+
+test.each(seeds)('payments and a job end under faults with seed %i', async (seed) => {
   expect((await runScenario(chaos, { seed, records: [] })).findings).toEqual([]);
 });
 
