@@ -93,15 +93,14 @@ export async function sendOrder(call: Call, files: readonly string[]): Promise<S
   return send(call, async (_, reader) => {
     if (reader.chain !== chain) throw new ChainFailed('declined', 'otherChain', `${files[0]} is an order for the chain ${chain}`);
     const { entry: council } = await reader.need(councilKey);
-    const stranger = approvals.find(({ signer }) => !council.members.includes(signer));
     // With another nonce this may be a repetition, after the order has changed the council.
-    if (council.nonce === nonce && stranger !== undefined) {
-      throw new ChainFailed('declined', 'notCouncillor', `${stranger.signer} is no member: use a copy without its signature`);
-    }
-    if (council.nonce === nonce && approvals.length < council.threshold) {
-      const words = `the order has ${counted(approvals.length, 'signature')}, and needs ${council.threshold}`;
+    if (council.nonce !== nonce) return { type: 'council', nonce, order, approvals };
+    const valid = approvals.filter(({ signer }) => council.members.includes(signer));
+    for (const one of approvals) if (!valid.includes(one)) call.terminal.words(`${one.signer} is no member: its signature is left out`);
+    if (valid.length < council.threshold) {
+      const words = `the order has ${counted(valid.length, 'signature')} of members, and needs ${council.threshold}`;
       throw new ChainFailed('declined', 'tooFewApprovals', words);
     }
-    return { type: 'council', nonce, order, approvals };
+    return { type: 'council', nonce, order, approvals: valid };
   });
 }

@@ -34,13 +34,14 @@ const advice: Readonly<Record<string, string>> = {
   feeTooLow: 'raise --fee, or leave it out',
   underpriced: 'another transaction with this nonce is waiting. Wait for it, or replace it with a --fee that is a tenth higher',
   nonceTooFar: 'the nonce is too far ahead of the account\'s next one',
-  insufficientStake: 'the account has less bonded stake',
+  insufficientStake: 'the account has less bonded stake, as `orrery chain account` shows',
   stakeTooSmall: 'first bond minimumStake with `orrery chain stake`',
   keyTaken: 'an account has registered the key of this node already',
   stillJailed: '`orrery chain account` shows the block at which it may return',
-  belowThreshold: 'a proposer needs a bonded stake of proposalThreshold',
+  belowThreshold: 'a proposer needs the bonded stake that `orrery chain parameters` shows as proposalThreshold',
   noVotingStake: 'the account had no bonded stake when the proposal was made',
-  wrongCouncilNonce: 'the council has acted since the order was written. Write and sign a new one',
+  wrongCouncilNonce:
+    'the council has acted since the order was written, perhaps by this very order. Look at `orrery chain proposal` first',
 };
 
 /** Tries `attempt` until it gives a result. After the time limit it throws the last `unavailable`, or gives undefined. */
@@ -132,7 +133,7 @@ async function deliver(call: Call, untilMs: number, transaction: Transaction, fi
     if (outcome === undefined) throw new ChainFailed('unavailable', 'timeout', 'the time is up');
     if (outcome === 'submitted') return { json: { ...facts, status: 'submitted' }, lines: [`${action.type} ${id} is submitted.`] };
     const { json: verified, words } = trustOf(reader.verifier.anchor);
-    const lines = [`${action.type} ${id} is final as of block ${outcome}.`, words];
+    const lines = [`${action.type} ${id} ${mayBeWaiting ? 'is' : 'was already'} final, by a proof of block ${outcome}.`, words];
     return { json: { ...facts, status: 'final', height: outcome, verified }, lines };
   } catch (error) {
     if (mayBeWaiting && error instanceof CommandRefused) {

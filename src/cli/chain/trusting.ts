@@ -5,7 +5,7 @@ import { handoversMax, isExpired } from '../../protocols/chain/heads.ts';
 import type { Head } from '../../protocols/chain/heads.ts';
 import { headerDigest } from '../../protocols/ledger/blocks.ts';
 import type { Header } from '../../protocols/ledger/blocks.ts';
-import { parametersKey, setKey } from '../../protocols/ledger/entries.ts';
+import { keyKinds, parametersKey, setKey } from '../../protocols/ledger/entries.ts';
 import { keyLengthMax } from '../../protocols/ledger/state-tree.ts';
 import { CommandRefused } from '../command-refused.ts';
 import { exitCodes } from '../exit-codes.ts';
@@ -81,6 +81,7 @@ const entryLines = ({ key, value, header }: Proved): string[] => tableLines([
 export async function prove(call: Call, written: string, file: string): Promise<Shown> {
   const [, kind, name] = /^(account|stake|validator|reputation|contributions)\/(.+)$/u.exec(written) ?? [];
   const key = kind === undefined ? written : `${kind}/${accountOf(name!, call)}`;
+  if (!keyKinds.includes(key.split('/')[0]!)) throw new CommandRefused(`${written} is no key: one begins with ${keyKinds.join(', ')}`);
   if (key.length > keyLengthMax) throw new CommandRefused(`a key of the state has ${keyLengthMax} characters at most`);
   const reader = await readerOf(call);
   const proved = await reader.proved(key);

@@ -129,3 +129,10 @@ export const setKey: Key<ValidatorSet> = 'set';
 export const candidatesKey: Key<readonly string[]> = 'candidates';
 /** Active and queued proposals, oldest first. */
 export const openProposalsKey: Key<readonly Digest[]> = 'proposals';
+
+/** What a key may be, or begin with before a slash. */
+export const keyKinds: readonly string[] = [
+  accountKey(''), stakeKey(''), validatorKey(''), reputationKey(''), contributionsKey(''), ownerKey(''), jobKey(''), roundKey('', 0),
+  proposalKey(''), epochEndKey(0), releasesKey(0), deadlinesKey(0), chainKey, parametersKey, supplyKey, councilKey, setKey, candidatesKey,
+  openProposalsKey,
+].map((key) => key.split('/')[0]!);

@@ -183,6 +183,23 @@ const followedATurnOver: Property<NodeId[][]> = {
 export const seen = (name: string, kind: Property['kind'], watched: string, holds?: (data: ValueMap) => boolean): Property<null> =>
   ({ name, kind, watches: [watched], start: () => null, observe: (_, { data }) => ((holds?.(data) ?? true) ? satisfied : unmet) });
 
+const scriptEnds: Property<{ ended: number[]; height: number }> = {
+  name: 'the script ends',
+  kind: 'eventually',
+  watches: ['script-finished', 'step-ended', 'head-verified', 'world-run-ended'],
+  start: () => ({ ended: [], height: 0 }),
+  observe(state, { kind, data }) {
+    if (kind === 'script-finished') return satisfied;
+    if (kind === 'step-ended') state.ended.push(data['step'] as number);
+    if (kind === 'head-verified') state.height = Math.max(state.height, data['height'] as number);
+    if (kind !== 'world-run-ended') return irrelevant;
+    let step = 1;
+    while (state.ended.includes(step)) step += 1;
+    const because = `step ${step} had not ended at block ${state.height}: see its at, after and when, or give the run more time`;
+    return { ...unmet, because };
+  },
+};
+
 export const lightClientInvariants: readonly Property[] = [
   onlyFinalHeaders, onlyTrueValues, neverBack, nothingLostOrDoubled, stepsEndAsExpected,
 ];
@@ -190,7 +207,7 @@ export const lightClientInvariants: readonly Property[] = [
 export const lightClientPhrases: readonly Property[] = [
   allTransfersConfirmed,
   followedATurnOver,
-  seen('the script ends', 'eventually', 'script-finished'),
+  scriptEnds,
   seen('a light client verified a proof', 'sometimes', 'proof-verified'),
   seen('a light client followed a handover', 'sometimes', 'head-verified', ({ epoch }) => epoch !== 0),
   seen('a light client left a validator', 'sometimes', 'source-left'),

@@ -50,6 +50,7 @@ it('a refusal says why, and wide amounts stay exact', async () => {
   const served = await ServedLedger.open(`balances.alice="${2n ** 201n}"`);
   expect(await served.chain('transfer', 'alice', '500', '--from', 'bob'))
     .toMatchObject({ exitCode: 20, json: { error: 'declined', reason: 'insufficientFunds' }, words: expect.stringContaining('the fee') });
+  expect((await served.chain('prove', 'acount/bob', served.file('proof.json'))).exitCode).toBe(2);
   expect((await served.chain('unjail', '--from', 'validator-00')).json).toMatchObject({ reason: 'notJailed' });
   for (const amount of ['1.5', '1,000', '1e3', '', `${2n ** 256n}`]) {
     expect((await served.chain('transfer', 'bob', amount, '--from', 'alice')).exitCode, amount).toBe(2);
@@ -82,7 +83,9 @@ it('councillors sign copies of an order without a network, and any account sends
     expect((await served.offline('council', 'sign', file, '--from', `council-${member}`)).out).toContain('schedule jailBlocks=9');
   }
   const send = (...files: readonly string[]) => served.chain('council', 'send', ...files, '--from', 'alice', '--nonce', '0');
-  expect((await send(first)).json).toMatchObject({ reason: 'tooFewApprovals' });
+  copyFileSync(first, third);
+  await served.offline('council', 'sign', third, '--from', 'bob');
+  expect(await send(third)).toMatchObject({ json: { reason: 'tooFewApprovals' }, words: expect.stringContaining('is no member') });
   writeFileSync(third, JSON.stringify({ ...readJson(first), nonce: 1 }));
   expect((await served.offline('council', 'sign', third, '--from', 'council-c')).words).toContain('the file was changed');
   const { id } = (await send(first, second)).json;

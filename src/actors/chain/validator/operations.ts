@@ -5,19 +5,20 @@ import { sizeOf } from '../../../protocols/chain/mempool.ts';
 import { chainOperations } from '../../../protocols/chain/operations.ts';
 import type { OperationResults, Standing } from '../../../protocols/chain/operations.ts';
 import { readHandover, readStored } from '../../../protocols/chain/validator-acts.ts';
-import { provePossession } from '../../../protocols/chain/vote-log.ts';
+import { provePossession, slotNumber } from '../../../protocols/chain/vote-log.ts';
 import type { Checkpoint } from '../../../protocols/chain/heads.ts';
 import type { Transaction } from '../../../protocols/ledger/transactions.ts';
 import { answer, decline } from '../../define.ts';
 import { checkpointOf, proofOf, takeTransaction } from './serving.ts';
 import type { Continuation, Step } from './step.ts';
-import { trust } from './syncing.ts';
+import { nearBlocks, trust } from './syncing.ts';
 
-function standingOf({ context: { isHalted, sync, signer, isGreeted, seat } }: Step): Standing {
+function standingOf({ context: { isHalted, sync, signer, isGreeted, seat, voter, tip } }: Step): Standing {
+  const ahead = Object.values(sync.claims).filter(({ height }) => height > tip.header.height + nearBlocks);
   if (isHalted) return 'halted';
   if (sync.isExpired) return 'expired';
-  if (signer.isSuspended) return 'suspended';
-  if (sync.checkpoint !== null || (!isGreeted && sync.request !== null)) return 'syncing';
+  if (signer.isSuspended || (signer.abstainedUntil !== null && slotNumber(voter) <= slotNumber(signer.abstainedUntil))) return 'suspended';
+  if (sync.checkpoint !== null || 2 * ahead.length > Object.keys(sync.claims).length) return 'syncing';
   return !isGreeted ? 'greeting' : seat < 0 ? 'following' : 'voting';
 }
 

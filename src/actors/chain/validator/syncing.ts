@@ -33,7 +33,7 @@ const forgivingTicks = 4;
 /** A peer has this time to prove a far height, once. So a liar cannot hold a validator up for longer. */
 const provingTicks = 6;
 /** Up to this distance, consensus usually closes the gap by itself. */
-const nearBlocks = 3;
+export const nearBlocks = 3;
 /** While the disk does not take blocks, the tip stops after so many records. */
 const writesMax = 1_000;
 

@@ -50,7 +50,8 @@ export function takeVote(step: Step, from: NodeId, message: VoteCast): void {
   const conflict = conflictOf(tally, vote);
   if (conflict !== undefined && (isSigner || conflict.isVerified)) return accuse(step, from, conflict, vote);
   if (!isSigner) return step.reject('notTheSigner', from);
-  if (pileOf(tally, ballot)?.votes[signer]) return step.reject('duplicate', from);
+  // Validators repeat their votes while a view lasts.
+  if (pileOf(tally, ballot)?.votes[signer]) return;
   countVote(step, vote, false);
   if (ballot.vote === 'notarize') showOtherProposal(step, from, tally, ballot);
 }
