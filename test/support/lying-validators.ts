@@ -5,7 +5,7 @@ import type { ScenarioRun } from '../../src/testing/run-scenario.ts';
 export const seed = Number(process.env['LIARS_SEED'] ?? 1 + Math.floor(Math.random() * 1_000_000));
 export const liar = 'validator-03';
 
-export const withLiar = (wrap: object, changes: object = {}): Promise<ScenarioRun> => runScenario({
+export const withLiar = (wrap: object, changes: object = {}, attempt: number = 0): Promise<ScenarioRun> => runScenario({
   name: 'one-liar',
   draws: 2,
   nodes: { validator: 4 },
@@ -16,7 +16,7 @@ export const withLiar = (wrap: object, changes: object = {}): Promise<ScenarioRu
   limits: { virtualTime: '600ms' },
   expect: [{ sometimes: 'block-finalized' }, { eventually: 'every validator finalizes a block within f + 2 views of the last fault' }],
   ...changes,
-}, { seed });
+}, { seed: seed + attempt });
 
 /** The different values of a field in the observations of honest nodes. */
 export const honestly = ({ observations }: ScenarioRun, kind: string, field: string): unknown[] =>

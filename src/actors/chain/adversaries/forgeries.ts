@@ -76,7 +76,9 @@ export const forgeries: { readonly [One in Sent as One['kind']]?: Readonly<Recor
     'another body': (proposal, forge) => ({ ...proposal, block: { ...proposal.block, transactions: [theft(forge)] } }),
     'a wrong state': proposing(({ header }) => ({ header: withFalseState(header) })),
     'a wrong parent': proposing(({ header }) => ({ header: { ...header, parent: falseDigest } })),
-    'a stolen transfer': proposing((_, forge) => ({ transactions: [theft(forge)] })),
+    // The state does not depend on signatures, so such a block executes and only their check refuses it.
+    'a wrongly signed transaction': proposing(({ transactions: [first, ...others] }, forge) =>
+      ({ transactions: [first === undefined ? theft(forge) : { ...first, signature: flipped(first.signature) }, ...others] })),
     'an oversized block': proposing((_, forge) => {
       const one = transfer(forge);
       return { transactions: times(Math.floor(blockBytesMax / transactionSize(one)) + 1, one) };
