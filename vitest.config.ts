@@ -15,14 +15,18 @@ import { CountingReporter } from './test/support/reporter.ts';
  * The tests of the folders whose code is pure. They cover nearly all of it and run with coverage. Tests that explore
  * thousands of states add no coverage, and collecting it makes them 50 % slower.
  */
-const pureFolders = 'test/{judge,kernel,protocols}/**/!(acceptance|echoes|proof|random).test.ts';
+const pureFolders = [
+  'test/{judge,kernel,protocols}/**/!(acceptance|echoes|proof|random).test.ts',
+  // The acts of a chain are tested through the roles that call them.
+  'test/actors/chain/{validator,client/*}.test.ts',
+];
 const exclude = [...configDefaults.exclude, 'test/**/*.long.test.ts'];
 
 export default defineConfig({
   test: {
     projects: [
-      { extends: true, test: { name: 'pure folders', include: [pureFolders], exclude } },
-      { extends: true, test: { name: 'other folders', include: ['test/**/*.test.ts'], exclude: [...exclude, pureFolders] } },
+      { extends: true, test: { name: 'pure folders', include: pureFolders, exclude } },
+      { extends: true, test: { name: 'other folders', include: ['test/**/*.test.ts'], exclude: [...exclude, ...pureFolders] } },
     ],
     alias: [{ find: /^orrery$/u, replacement: fileURLToPath(new URL('src/index.ts', import.meta.url)) }],
     maxWorkers: 2,

@@ -66,8 +66,8 @@ describe('elections', () => {
       .from({ length: Math.ceil(names.length / size) }, (_, index) => names.slice(index * size, (index + 1) * size))
       .flatMap((part) => chain.block(part.map((name) => chain.transaction(name, action(name)))).refused.map(({ reason }) => reason));
     expect(everyone(130, () => stake(1_001))).toEqual([]);
-    const five = names.slice(0, 5).map((name) => chain.transaction(name, register(v4, keysOf.vote(name))));
-    expect(buildBlock(chain.ledger, 9, five, [])).toMatchObject({ block: { transactions: five.slice(0, 4) }, refused: [] });
+    const crowd = names.slice(0, 5).map((name) => chain.transaction(name, register(v4, keysOf.vote(name))));
+    expect(buildBlock(chain.ledger, 9, crowd, [])).toMatchObject({ block: { transactions: crowd.slice(0, 4) }, refused: [] });
     expect(everyone(4, (name) => register(v4, keysOf.vote(name)))).toEqual(Array.from({ length: 6 }, () => 'candidatesFull'));
     chain.send(names.at(-1)!, stake(1));
     chain.send(names.at(-1)!, register(v4));

@@ -58,7 +58,9 @@ export function firstContext({ self, peers, plan, simplex, options, records }: O
       handovers: recordsOf<HandoverRecord>(records, 'handover/', { epoch }).sort((a, b) => a.epoch - b.epoch),
     },
     writes: [], nextWrite: 0,
-    sync: { claims: {}, request: null, overdueHeight: 0, hasListened: peers.length === 0, movedTick: 0, isExpired: false, checkpoint: null },
+    sync: {
+      claims: {}, request: null, overdueHeight: 0, hasListened: peers.length === 0, movedTick: 0, isExpired: false, checkpoint: null,
+    },
     announcements: [], tick: 0, heard: {}, spent: {}, muted: {}, followers: {},
   };
 }

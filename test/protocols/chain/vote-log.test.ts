@@ -1,0 +1,55 @@
+/** The log of votes guards the key even against a role that asks for anything. */
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { standInPrimitives } from '../../../src/crypto/stand-in-primitives.ts';
+import { Vault } from '../../../src/crypto/vault.ts';
+import { blobsForActs } from '../../../src/host/vault-ports.ts';
+import { BlobStore } from '../../../src/kernel/blobs.ts';
+import type { VaultCall } from '../../../src/kernel/vault.ts';
+import { sha256Node } from '../../../src/platform/sha256.ts';
+import { openLog, resumeAfter, signVotes, voteLogActs } from '../../../src/protocols/chain/vote-log.ts';
+import { nullifyBallot, voteKinds } from '../../../src/protocols/simplex/votes.ts';
+import type { Ballot } from '../../../src/protocols/simplex/votes.ts';
+
+function signer(hasRun = false) {
+  const ports = { primitives: standInPrimitives, blobs: blobsForActs(new BlobStore(sha256Node)), random: () => new Uint8Array(0) };
+  const vault = new Vault({ name: 'signer', acts: voteLogActs }, ports);
+  const run = (call: VaultCall) =>
+    (vault.run({ type: 'vault', ticket: null, calls: [call] }) as { results: readonly unknown[] }).results[0];
+  const restart = () => {
+    vault.crash();
+    vault.transact((context) => context.put('chain/trust', { chain: 'c', signatures: 'ed25519', set: null }, 'memory'));
+    run(openLog.call({ self: 'validator-00', hasRun }));
+  };
+  const signs = (ballot: Ballot, prunedTo = 0) =>
+    (run(signVotes.call({ ballots: [ballot], certificates: [], blocks: [null], prunedTo })) as unknown[])[0] !== null;
+  restart();
+  return { run, restart, signs };
+}
+
+const ballots = fc.record({ vote: fc.constantFrom(...voteKinds), view: fc.integer({ min: 1, max: 4 }), digest: fc.constantFrom('a', 'b') })
+  .map(({ vote, view, digest }): Ballot => (vote === 'nullify' ? nullifyBallot(0, view) : { vote, epoch: 0, view, parent: 0, digest }));
+
+test('it signs exactly what contradicts no earlier vote and is not pruned, across restarts', () => {
+  fc.assert(fc.property(fc.array(fc.tuple(ballots, fc.boolean(), fc.constantFrom(0, 0, 0, 0, 1, 2)), { size: 'medium' }), (requests) => {
+    const [{ restart, signs }, signed] = [signer(), [] as Ballot[]];
+    let floor = 0;
+    for (const [ballot, restarts, prunedTo] of requests) {
+      if (restarts) restart();
+      floor = Math.max(floor, prunedTo);
+      const contradicts = signed.some(({ vote, view, digest }) => view === ballot.view
+        && (vote === ballot.vote ? digest !== ballot.digest : [vote, ballot.vote].sort().join() === 'finalize,nullify'));
+      const isSigned = signs(ballot, prunedTo);
+      expect(isSigned).toBe(!contradicts && ballot.view > floor);
+      if (isSigned) signed.push(ballot);
+    }
+  }));
+});
+
+test('a lost log signs nothing until it resumes, and then only later views', () => {
+  const { run, restart, signs } = signer(true);
+  restart();
+  expect(signs(nullifyBallot(0, 9))).toBe(false);
+  run(resumeAfter.call({ slot: { epoch: 0, view: 5 } }));
+  expect([5, 6].map((view) => signs(nullifyBallot(0, view)))).toEqual([false, true]);
+});
