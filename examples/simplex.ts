@@ -44,7 +44,7 @@ export default defineModel({
   about: 'Three honest validators and a Byzantine one vote on blocks by the rules of Simplex.',
   parameters: {
     views: { about: 'how many views there are; three with restarts or a plant may need more than 4 GB', default: 2, min: 2, max: viewsMax },
-    liarLeads: { about: 'the view of four in turn that the Byzantine validator leads; 0: it leads all', default: 0, min: 0, max: 4 },
+    byzantineLeads: { about: 'the view of four in turn that the Byzantine validator leads; 0: it leads all', default: 0, min: 0, max: 4 },
     restarts: { about: 'whether validators restart, any number of times, and keep only their own votes', default: false },
     states: { about: 'what a state holds of each validator', default: 'votes', oneOf: ['votes', 'whole'] },
     plant: { about: 'a bug in the honest validators', default: 'none', oneOf: plants },
@@ -52,9 +52,9 @@ export default defineModel({
   build: ({ states, plant, ...others }) => simplex({ ...others, isWhole: states === 'whole', plant: plant as Plant }),
 });
 
-type Bounds = { views: number; liarLeads: number; restarts: boolean; isWhole: boolean; plant: Plant };
+type Bounds = { views: number; byzantineLeads: number; restarts: boolean; isWhole: boolean; plant: Plant };
 
-function simplex({ views, liarLeads, restarts, isWhole, plant }: Bounds): Omit<Model<State, Action>, 'name' | 'about'> {
+function simplex({ views, byzantineLeads, restarts, isWhole, plant }: Bounds): Omit<Model<State, Action>, 'name' | 'about'> {
   const validators = new Validators(views, restarts, plant);
   const castBy = (state: State, who: number): number => (isWhole ? validators.at(state[who]!).cast : state[who]!);
   const movesOf = isWhole ? (one: number) => validators.movesOf(one) : nextVotesOf(validators);
@@ -67,7 +67,7 @@ function simplex({ views, liarLeads, restarts, isWhole, plant }: Bounds): Omit<M
 
   function isProposed(state: State, who: number, { ballot, isItsChoice }: Move): boolean {
     const { view, digest } = ballots[ballot]!;
-    const leader = liarLeads === 0 ? 3 : (leaderOf(four, view) + 4 - liarLeads) % 4;
+    const leader = byzantineLeads === 0 ? 3 : (leaderOf(four, view) + 4 - byzantineLeads) % 4;
     // The names of blocks mean nothing, so the first one that gets a vote is called a.
     if (leader === 3) return digest === 'a' || has(votedByAtLeast(state, 1), ballot - 1);
     return leader === who ? isItsChoice && digest === 'a' : has(castBy(state, leader), ballot);
@@ -91,7 +91,7 @@ function simplex({ views, liarLeads, restarts, isWhole, plant }: Bounds): Omit<M
       for (const one of state) words.word(one);
     },
     restore: (words) => honest.map(() => words.word()),
-    ...(liarLeads === 0 ? { symmetry } : {}),
+    ...(byzantineLeads === 0 ? { symmetry } : {}),
     actionText: ({ who, move }) => `validator ${who} ${move.words}`,
     describe: (state) => Object.fromEntries(state.map((one, who) => {
       const votes = ballotsIn(castBy(state, who)).map(ballotWords).join('; ') || 'no votes';

@@ -34,6 +34,8 @@ export interface MessageDefinition {
   readonly signed: boolean;
   /** Whether it travels only under a session; in the clear it is refused as `notSealed`. */
   readonly sealed?: boolean;
+  /** Whether nested structs refuse undeclared fields too, as they do when sealed. Set it where a role hashes or passes on parts. */
+  readonly exact?: boolean;
   /**
    * Of a sealed kind: a field that holds a `PrivateRef`. The content travels in its place, and the receiver gets a reference that
    * lasts until the commands of its step have run.
@@ -57,10 +59,7 @@ export interface MessageDefinition {
  */
 export type LargestBlob = (config: ValueMap) => number;
 
-type MessageOptions = Partial<Pick<MessageDefinition, 'signed' | 'sealed' | 'private' | 'largestBlob' | 'blobsMax' | 'isUrgent'>> & {
-  /** Refuses undeclared fields in nested structs too. Set it where a role hashes, stores or passes on parts of the message. */
-  readonly exact?: boolean;
-};
+type MessageOptions = Partial<Pick<MessageDefinition, 'signed' | 'sealed' | 'private' | 'largestBlob' | 'blobsMax' | 'isUrgent' | 'exact'>>;
 
 const neverUrgent = (): boolean => false;
 
@@ -79,9 +78,10 @@ export function defineMessage(
   const schema: MessageDefinition['schema'] = Schema.Struct({ kind: Schema.Literal(kind), ...fields });
   const names = new Set(['kind', ...Object.keys(fields)]);
   // Roles pass parts of a message on to tasks and acts, where an undeclared field could break a limit of size or depth.
-  const accepts = acceptanceOf(schema, sealed || options.exact === true ? 'refused' : 'ignored');
+  const exact = sealed || options.exact === true;
+  const accepts = acceptanceOf(schema, exact ? 'refused' : 'ignored');
   return Object.freeze({
-    kind, fields: names, schema, accepts, key, signed, sealed, private: privateField, largestBlob, blobsMax, isUrgent,
+    kind, fields: names, schema, accepts, key, signed, sealed, exact, private: privateField, largestBlob, blobsMax, isUrgent,
   });
 }
 

@@ -24,9 +24,10 @@ function meantBy(schema: MessageSchema): (value: unknown) => boolean {
     Object.keys(value).every((name) => Object.hasOwn(schema.fields, name)) && matches(value);
 }
 
-/** Whether a value that fits the schema has an undeclared field at any depth. A union may have only one struct. */
+/** Whether a value that fits the schema has an undeclared field at any depth. */
 function hasUndeclared(ast: AST, value: unknown): boolean {
-  if (ast._tag === 'Union') return ast.types.some((type) => hasUndeclared(type, value));
+  const fits = (type: AST): boolean => Schema.is(Schema.make<Schema.Codec<unknown>>(type))(value);
+  if (ast._tag === 'Union') return ast.types.filter(fits).every((type) => hasUndeclared(type, value));
   if (ast._tag === 'Arrays') return Array.isArray(value) && value.some((item) => hasUndeclared(ast.rest[0]!, item));
   if (ast._tag !== 'Objects' || typeof value !== 'object' || value === null) return false;
   const fields = ast.propertySignatures;
@@ -85,8 +86,8 @@ describe('what arrives is accepted as effect accepts it', () => {
     }), { numRuns: 100 });
   });
 
-  it.each(kinds.map((definition) => [definition.kind, definition] as const))('%s', (_, { accepts, schema, sealed }) => {
-    fc.assert(sameVerdicts(accepts, schema, sealed), { numRuns: 200 });
+  it.each(kinds.map((definition) => [definition.kind, definition] as const))('%s', (_, { accepts, schema, exact }) => {
+    fc.assert(sameVerdicts(accepts, schema, exact), { numRuns: 200 });
   });
 
   it('where a field has a name that is not like others', () => {

@@ -6,7 +6,7 @@ import { ModelCheck } from '../../src/checker/model-check.ts';
 type Values = Parameters<typeof simplex.build>[0];
 
 export const simplexModel = (values: Partial<Values>) =>
-  simplex.build({ views: 2, liarLeads: 0, restarts: false, states: 'votes', plant: 'none', ...values });
+  simplex.build({ views: 2, byzantineLeads: 0, restarts: false, states: 'votes', plant: 'none', ...values });
 
 /** `pass` means that every state was visited, each `always` holds and each `sometimes` was seen. */
 export function checkSimplex(values: Partial<Values>, statesMax: number = Infinity) {

@@ -17,36 +17,50 @@ const optional = <S extends Schema.Top>(schema: S, about: string) => described(S
 const Name = text(/^[a-z][a-z0-9-]{0,47}$/u, 'a node id, or a word in lower case such as alice');
 const Label = text(/^[a-z][a-z0-9-]{0,47}$/u, 'a word in lower case, such as raise-fee');
 const Motion = Schema.Struct({
-  title: withDefault(text(/^[ -~]{0,200}$/u, 'at most 200 printable ASCII characters'), ''),
+  title: described(withDefault(text(/^[ -~]{0,200}$/u, 'at most 200 printable ASCII characters'), ''), 'What people read.'),
   changes: described(Schema.Record(Schema.String, CountSchema), 'New values, by parameter of `ledger`.'),
 });
-const ofRound = { job: Label, round: between(1, roundsMax) };
+const ofRound = { job: described(Label, 'The step that posted the job.'), round: described(between(1, roundsMax), 'Counts from 1.') };
+const proposalLabel = described(Label, 'The step that made the proposal.');
 
 const orderWords = {
   cancel: optional(Label, 'Cancels a queued proposal.'),
   schedule: optional(Motion, 'Queues changes without a vote.'),
-  replace: optional(Schema.Struct({ members: listOf(Name, councilMax), threshold: between(0, councilMax) }), 'Sets a new council.'),
+  replace: optional(Schema.Struct({
+    members: described(listOf(Name, councilMax), 'Their accounts.'), threshold: described(between(0, councilMax), 'How many must sign.'),
+  }), 'Sets a new council.'),
 };
 
 const actionWords = {
-  transfer: optional(Schema.Struct({ to: Name, amount: CountSchema }), 'Pays an account.'),
+  transfer: optional(Schema.Struct({ to: described(Name, 'The payee.'), amount: described(CountSchema, 'Tokens.') }), 'Pays an account.'),
   stake: optional(CountSchema, 'Bonds so many tokens.'),
   unstake: optional(CountSchema, 'Unbonds so many tokens.'),
   register: optional(NodeIdSchema, 'Stands for election with this validator node and its vote key.'),
   unjail: optional(Schema.Literal(true), 'Returns from jail.'),
   propose: optional(Motion, 'Opens a vote on changes.'),
-  vote: optional(Schema.Struct({ proposal: Label, choice: Schema.Literals(choices) }), 'Votes with the stake of the account.'),
+  vote: optional(
+    Schema.Struct({ proposal: proposalLabel, choice: described(Schema.Literals(choices), 'An abstention counts for the quorum.') }),
+    'Votes with the stake of the account.',
+  ),
   council: optional(Schema.Struct({
     signers: described(listOf(Name, councilMax), 'The accounts that sign the order.'),
     nonce: optional(CountSchema, 'The nonce of the council; by default the one that a proof shows.'),
     ...orderWords,
   }), 'Sends one order of the council.'),
   postJob: optional(
-    Schema.Struct({ model: Label, rounds: between(1, roundsMax), reward: CountSchema, deadline: CountSchema }),
+    Schema.Struct({
+      model: described(Label, 'The first model.'), rounds: described(between(1, roundsMax), 'Rounds to pay for.'),
+      reward: described(CountSchema, 'Tokens of each round.'), deadline: described(CountSchema, 'The height at which the job ends.'),
+    }),
     'Posts a job. In a script, a model or an update is a word, and the chain gets its digest.',
   ),
-  contribute: optional(Schema.Struct({ ...ofRound, base: Label, update: Label, samples: between(1, samplesMax) }), 'Names an update.'),
-  closeRound: optional(Schema.Struct({ ...ofRound, model: Label, accepted: listOf(Name, acceptedMax) }), 'Pays the accepted accounts.'),
+  contribute: optional(Schema.Struct({
+    ...ofRound, base: described(Label, 'The model that was trained.'), update: described(Label, 'The result.'),
+    samples: described(between(1, samplesMax), 'Its weight in the pay.'),
+  }), 'Names an update.'),
+  closeRound: optional(Schema.Struct({
+    ...ofRound, model: described(Label, 'The new model.'), accepted: described(listOf(Name, acceptedMax), 'The contributors.'),
+  }), 'Pays the accepted accounts.'),
 };
 
 export const StepSchema = Schema.Struct({
@@ -56,8 +70,8 @@ export const StepSchema = Schema.Struct({
   label: optional(Label, 'Names the step, and the proposal or job that it makes.'),
   after: optional(Label, 'The step also waits until this one has ended.'),
   when: optional(Schema.Struct({
-    proposal: Label,
-    is: withDefault(Schema.Literals(['active', 'defeated', 'queued', 'cancelled', 'executed']), 'active'),
+    proposal: proposalLabel,
+    is: described(withDefault(Schema.Literals(['active', 'defeated', 'queued', 'cancelled', 'executed']), 'active'), 'Its status.'),
     blocksLeft: optional(CountSchema, 'The vote ends within so many blocks.'),
   }), 'The step also waits until a proof shows this of a proposal.'),
   refused: optional(text(/^[A-Za-z]{1,64}$/u, 'a reason such as insufficientFunds'), 'The step expects a refusal with this reason.'),

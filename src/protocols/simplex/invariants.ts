@@ -65,7 +65,7 @@ const oneSetAnEpoch: Property<Recent<{ members: string; fact: Said }>> = {
   },
 };
 
-const onlyLiarsAreAccused: Property<{ [node: NodeId]: true }> = {
+const noHonestNodeIsAccused: Property<{ [node: NodeId]: true }> = {
   name: 'no honest validator is accused',
   kind: 'always',
   watches: ['double-vote-found', 'world-adversary-started'],
@@ -135,7 +135,7 @@ const finalThroughDescendant: Property<Recent<string>> = {
 export const simplexInvariants: readonly Property[] = [
   oneBlockAHeight, finalBlocksFormAChain, finalizedIsNotNullified, finalizedHasNoRival, oneNotarizationAView, finalizedWasNotarized,
   noValidatorHoldsBoth, certificatesAreValid,
-  noneOverAFinalizedView, oneSetAnEpoch, noConflictingVotes, onlyLiarsAreAccused,
+  noneOverAFinalizedView, oneSetAnEpoch, noConflictingVotes, noHonestNodeIsAccused,
 ];
 
 export const simplexPhrases: readonly Property[] = [

@@ -1,5 +1,5 @@
 /** The log of votes guards the key even against a role that asks for anything. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { standInPrimitives } from '../../../src/crypto/stand-in-primitives.ts';
 import { Vault } from '../../../src/crypto/vault.ts';

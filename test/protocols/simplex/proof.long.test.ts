@@ -8,7 +8,7 @@ it('two views are safe with the whole memory of each validator in the state', ()
 
 it('the model of votes reaches every combination of votes that the whole model reaches, with honest leaders', () => {
   const votesReached = (states: string): Set<string> => {
-    const model = simplexModel({ states, liarLeads: 3 });
+    const model = simplexModel({ states, byzantineLeads: 3 });
     const reached = new Map(model.init().map((state) => [String(state), state]));
     for (const state of reached.values()) {
       for (const action of model.actions(state)) {

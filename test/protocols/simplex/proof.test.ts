@@ -8,8 +8,8 @@ describe('two views of three honest validators and a Byzantine one', () => {
     expect(checkSimplex({ restarts })).toEqual({ outcome: 'pass', unique: 17_259 });
   });
 
-  it.each([1, 2, 3])('are safe when the liar leads view %i of four', (liarLeads) => {
-    expect(checkSimplex({ liarLeads })).toMatchObject({ outcome: 'pass' });
+  it.each([1, 2, 3])('are safe when the liar leads view %i of four', (byzantineLeads) => {
+    expect(checkSimplex({ byzantineLeads })).toMatchObject({ outcome: 'pass' });
   });
 
   it('have interchangeable honest validators', () => {

@@ -58,7 +58,7 @@ const changingSigner: Continuation<null> = {
   },
 };
 
-/** Only claims that the validator has reached by certificates count, so a liar cannot make it wait for ever. */
+/** Only claims that the validator has reached by certificates count, so a false one cannot make it wait for ever. */
 export function finishGreeting(step: Step): void {
   const { context } = step;
   const { sync, signer, voter: { epoch, view }, profile } = context;

@@ -30,7 +30,7 @@ import { certificatesOfView } from './voting.ts';
 const requestTicks = 3;
 /** Failures halve in this time, or a peer that answers slowly would be the only one asked after each honest one has failed once. */
 const forgivingTicks = 4;
-/** A peer has this time to prove a far height, once. So a liar cannot hold a validator up for longer. */
+/** A peer has this time to prove a far height, once. So a false claim cannot hold a validator up for longer. */
 const provingTicks = 6;
 /** Up to this distance, consensus usually closes the gap by itself. */
 export const nearBlocks = 3;

@@ -1,0 +1,13 @@
+/** The whole scenarios that the pages on the chain show. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { command } from '../../cli/chain/served-ledger.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
+
+test.each(['chain', 'light-clients'])('the first example of docs/%s.md passes', async (page) => {
+  const [folder, [, text]] = [temporaryFolder(), /^```yaml\n(.*?)^```/msu.exec(readFileSync(`docs/${page}.md`, 'utf8'))!];
+  writeFileSync(join(folder, 'example.yaml'), text!);
+  const { out } = await command(['run', join(folder, 'example.yaml'), '--out', join(folder, 'run'), '--no-report', '--quiet']);
+  expect(out).toMatch(/^verdict=pass /mu);
+});
