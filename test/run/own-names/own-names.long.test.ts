@@ -23,7 +23,7 @@ const counting = fileURLToPath(new URL('../../../examples/counter/counting.yaml'
 
 /** A built-in role as a later version may have it: it speaks a copy of a protocol, and could not take a step. */
 const itsProtocol = { ...counterProtocol };
-const later = ['chat', 'counter', 'ledger', 'validator'].map(
+const later = ['chat', 'counter', 'ledger'].map(
   (name): RoleDefinition => ({ ...builtinRoles[0]!, name, tasks: [], protocols: [itsProtocol] }),
 );
 const laterEngine = { ...engine, systems: [...systems, ...systemsOf(later)] };
