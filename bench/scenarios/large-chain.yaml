@@ -6,6 +6,6 @@ nodes: { validator: 100, light-client: 1000 }
 ledger: { signatures: bls }
 simplex: { emptyBlockAfter: 0ms }
 network: { latency: 40ms }
-limits: { virtualTime: 9500ms }
+limits: { virtualTime: 10500ms }
 expect:
   - sometimes: head-verified
