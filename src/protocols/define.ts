@@ -103,6 +103,11 @@ export const DigestSchema = Schema.String.check(Schema.isPattern(/^[0-9a-f]{64}$
 /** A count on the wire: a whole number from 0 to 2^53 − 1. */
 export const CountSchema = Schema.Int.check(Schema.isGreaterThanOrEqualTo(0));
 
+/** A whole number within bounds, both included. */
+export const between = (minimum: number, maximum: number) => Schema.Int.check(Schema.isBetween({ minimum, maximum }));
+
+export const listOf = <Item extends Schema.Constraint>(item: Item, most: number) => Schema.Array(item).check(Schema.isMaxLength(most));
+
 /** A named number that scenarios may put bounds on: `accuracy: ">= 0.90"`. */
 export interface Measure {
   readonly name: string;

@@ -83,7 +83,7 @@ function ticked(step: Step): void {
     Object.fromEntries(Object.entries(table).filter(([, item]) => until(item) > context.tick));
   context.tick += 1;
   context.spent = {};
-  context.isDiskFailing = false;
+  context.isSigningPaused = false;
   context.muted = keeping(context.muted, (tick) => tick);
   context.followers = keeping(context.followers, ({ untilTick }) => untilTick);
   beginSaves(step, 'failed');

@@ -4,11 +4,11 @@
  * A node that names the validator set itself can prove any value, so a proof does not vouch for a form.
  */
 import * as Schema from 'effect/Schema';
-import { CountSchema as Count, DigestSchema as Digest, NodeIdSchema } from '../../protocols/define.ts';
+import { CountSchema as Count, DigestSchema as Digest, listOf, NodeIdSchema } from '../../protocols/define.ts';
 import { AmountSchema as Amount } from '../../protocols/ledger/amounts.ts';
 import { candidatesMax } from '../../protocols/ledger/elections.ts';
 import { parameterNames, parameterRules } from '../../protocols/ledger/parameters.ts';
-import { listOf, ValidatorSetSchema, VoteKeySchema } from '../../protocols/simplex/votes.ts';
+import { ValidatorSetSchema, VoteKeySchema } from '../../protocols/simplex/votes.ts';
 
 const { Array: list, NullOr: orNull, String: Text, Struct: struct } = Schema;
 

@@ -11,14 +11,14 @@ import { CheckpointSchema, handoversMax, HeadSchema } from '../../protocols/chai
 import type { Checkpoint, Head } from '../../protocols/chain/heads.ts';
 import { StateKeySchema } from '../../protocols/chain/messages.ts';
 import type { OperationResults } from '../../protocols/chain/operations.ts';
-import { CountSchema, DigestSchema } from '../../protocols/define.ts';
+import { CountSchema, DigestSchema, listOf } from '../../protocols/define.ts';
 import { HeaderSchema } from '../../protocols/ledger/blocks.ts';
 import { StateProofSchema } from '../../protocols/ledger/state-tree.ts';
 import { councilMax, CouncilOrderSchema } from '../../protocols/ledger/transactions.ts';
 import type { Approval, CouncilOrder } from '../../protocols/ledger/transactions.ts';
 import { schemeNames } from '../../protocols/simplex/signatures.ts';
 import type { SchemeName } from '../../protocols/simplex/signatures.ts';
-import { CertificateSchema, listOf, SignatureSchema } from '../../protocols/simplex/votes.ts';
+import { CertificateSchema, SignatureSchema } from '../../protocols/simplex/votes.ts';
 import { readText } from '../../scenario/load.ts';
 import { problemText } from '../../scenario/problems.ts';
 import { decodeStrictly } from '../../scenario/schema-problems.ts';

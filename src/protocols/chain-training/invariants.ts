@@ -2,11 +2,11 @@
 import { toHex } from '../../kernel/bytes.ts';
 import { encode } from '../../kernel/codec.ts';
 import type { Value } from '../../kernel/codec.ts';
-import { factOf, irrelevant, satisfied, violated } from '../../kernel/properties.ts';
+import { factOf, irrelevant, satisfied, unmet, violated } from '../../kernel/properties.ts';
 import type { Observation, Outcome, Property } from '../../kernel/properties.ts';
 import type { Earner } from '../ledger/entries.ts';
-import { seen } from '../light-client/invariants.ts';
 import type { KeptFact } from '../light-client/invariants.ts';
+import { sometimes } from '../sometimes.ts';
 
 type Table<Item> = { [key: string]: Item };
 type Verified = { readonly model: string; readonly base: string; readonly contributors: readonly Earner[]; readonly fact: KeptFact };
@@ -100,6 +100,9 @@ const trainsOnCurrentModels: Property<Table<{ readonly model: string; readonly f
 export const chainTrainingInvariants: readonly Property[] = [verifiedModelsWereEarned, trainsOnCurrentModels];
 
 export const chainTrainingPhrases: readonly Property[] = [
-  seen('a light client verifies the last model', 'eventually', 'model-verified', ({ isLast }) => isLast === true),
-  seen('a sponsor merged a round without a contributor', 'sometimes', 'model-merged', ({ missing }) => missing !== 0),
+  {
+    name: 'a light client verifies the last model', kind: 'eventually', watches: ['model-verified'], start: () => null,
+    observe: (_, { data }) => (data['isLast'] === true ? satisfied : unmet),
+  },
+  sometimes('a sponsor merged a round without a contributor', 'model-merged', ({ missing }) => missing !== 0),
 ];

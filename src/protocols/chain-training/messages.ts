@@ -2,9 +2,8 @@
 import type { BlobRef } from '../../kernel/blobs.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { parameterCount } from '../../ml/models/models.ts';
-import { BlobRefSchema, defineMessage, DigestSchema } from '../define.ts';
+import { between, BlobRefSchema, defineMessage, DigestSchema } from '../define.ts';
 import { roundsMax } from '../ledger/transactions.ts';
-import { between } from '../simplex/votes.ts';
 import type { Digest } from '../simplex/votes.ts';
 import { chainTrainingOptionsOf } from './options.ts';
 

@@ -2,12 +2,11 @@
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { limits } from '../../kernel/limits.ts';
-import { SectionRefused } from '../define.ts';
+import { between, SectionRefused } from '../define.ts';
 import type { PrepareInput, SectionDefinition } from '../define.ts';
 import { jobBlocksMax } from '../ledger/jobs.ts';
 import { acceptedMax, roundsMax } from '../ledger/transactions.ts';
 import { described, DurationUs, withDefault } from '../quantities.ts';
-import { between } from '../simplex/votes.ts';
 import { learningAdvice, learningFiles, learningWords, notesOnData, prepareLearning, tableAdvice } from '../training/learning.ts';
 import type { LearningOptions } from '../training/learning.ts';
 import { modelModules } from '../training/model.ts';

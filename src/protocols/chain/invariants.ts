@@ -2,6 +2,7 @@
 import type { NodeId } from '../../kernel/ids.ts';
 import { factOf, irrelevant, satisfied, violated } from '../../kernel/properties.ts';
 import type { Fact, Property } from '../../kernel/properties.ts';
+import { sometimes } from '../sometimes.ts';
 
 type Reached = { readonly height: number; readonly fact: { [Field in keyof Fact]: Fact[Field] } };
 
@@ -37,12 +38,9 @@ const finalBlocksExecute: Property<null> = {
   },
 };
 
-const seen = (name: string, kind: string): Property<null> =>
-  ({ name, kind: 'sometimes', watches: [kind], start: () => null, observe: () => satisfied });
-
 export const chainInvariants: readonly Property[] = [noFinalBlockLost, finalBlocksExecute];
 
 export const chainPhrases: readonly Property[] = [
-  seen('a validator synced from a snapshot', 'state-synced'),
-  seen('a validator caught up by blocks', 'blocks-synced'),
+  sometimes('a validator synced from a snapshot', 'state-synced'),
+  sometimes('a validator caught up by blocks', 'blocks-synced'),
 ];

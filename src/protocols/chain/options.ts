@@ -4,10 +4,9 @@ import type { ValueMap } from '../../kernel/codec.ts';
 import { parseNodeId } from '../../kernel/ids.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { NodeIdSchema, SectionRefused } from '../define.ts';
+import { between, NodeIdSchema, SectionRefused } from '../define.ts';
 import type { SectionDefinition } from '../define.ts';
 import { described, DurationUs, withDefault } from '../quantities.ts';
-import { between } from '../simplex/votes.ts';
 import { batchBlocksMax } from './messages.ts';
 
 export type ChainOptions = {

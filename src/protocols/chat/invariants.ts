@@ -3,6 +3,7 @@ import type { Value } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Observation, Outcome, Property } from '../../kernel/properties.ts';
 import { factOf, irrelevant, satisfied, unmet, violated } from '../../kernel/properties.ts';
+import { sometimes } from '../sometimes.ts';
 
 type Data = { chat: string; from: NodeId; by: NodeId; number: number; index: number; digest: string; nonce: string };
 
@@ -133,10 +134,6 @@ export function amongHonest(property: Property): Property<{ byzantine: NodeId[];
       return isSkipped ? irrelevant : property.observe(inner, observation);
     },
   };
-}
-
-function sometimes(name: string, kind: string, holds: (data: Observation['data']) => boolean = () => true): Property<null> {
-  return { name, kind: 'sometimes', watches: [kind], start: () => null, observe: (_, { data }) => (holds(data) ? satisfied : irrelevant) };
 }
 
 export const chatOccasions: readonly Property[] = [

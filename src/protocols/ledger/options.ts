@@ -2,11 +2,11 @@
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { makeNodeId } from '../../kernel/ids.ts';
-import { CountSchema, NodeIdSchema, SectionRefused } from '../define.ts';
+import { between, CountSchema, listOf, NodeIdSchema, SectionRefused } from '../define.ts';
 import type { PrepareInput, SectionDefinition } from '../define.ts';
 import { described, withDefault } from '../quantities.ts';
 import { schemeNames } from '../simplex/signatures.ts';
-import { between, leadersMax, listOf, validatorsMax } from '../simplex/votes.ts';
+import { leadersMax, validatorsMax } from '../simplex/votes.ts';
 import { parameterRules } from './parameters.ts';
 import { checkGenesis, fundedLightClientsMax, namesIn, planOf } from './plan.ts';
 import type { Cast, LedgerOptions } from './plan.ts';

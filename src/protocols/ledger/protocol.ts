@@ -1,19 +1,16 @@
 /** The ledger as a protocol. It has no messages: validators apply it to the blocks on which they agree. */
 import { toBigInt } from '../../kernel/integers.ts';
-import { irrelevant, satisfied } from '../../kernel/properties.ts';
 import type { Property } from '../../kernel/properties.ts';
 import { defineProtocol } from '../define.ts';
+import { sometimes as sometimesObserved } from '../sometimes.ts';
 import { eventWords } from './events.ts';
 import type { Events } from './events.ts';
 import { ledgerInvariants } from './invariants.ts';
 import { ledgerSection } from './options.ts';
 
-function sometimes<Kind extends keyof Events>(name: string, kind: Kind, test?: (data: Events[Kind]) => boolean): Property<null> {
-  return {
-    name, kind: 'sometimes', watches: [kind], start: () => null,
-    observe: (_, { data }) => ((test?.(data as Events[Kind]) ?? true) ? satisfied : irrelevant),
-  };
-}
+/** With the type of the event's data. */
+const sometimes = sometimesObserved as
+  <Kind extends keyof Events>(name: string, kind: Kind, holds?: (data: Events[Kind]) => boolean) => Property<null>;
 
 const phrases = [
   sometimes('a transfer was finalized', 'transaction-finalized', ({ type }) => type === 'transfer'),

@@ -3,11 +3,11 @@
  *
  * A Byzantine validator can prove a block before an honest one has stored it, so either side may come first.
  */
-import type { ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { factOf, irrelevant, satisfied, unmet, violated } from '../../kernel/properties.ts';
 import type { Fact, Observation, Outcome, Property } from '../../kernel/properties.ts';
 import { vaultRecord } from '../../kernel/vault.ts';
+import { sometimes } from '../sometimes.ts';
 
 export type KeptFact = { [Field in keyof Fact]: Fact[Field] };
 type Table<Item> = { [key: string]: Item };
@@ -180,9 +180,6 @@ const followedATurnOver: Property<NodeId[][]> = {
   },
 };
 
-export const seen = (name: string, kind: Property['kind'], watched: string, holds?: (data: ValueMap) => boolean): Property<null> =>
-  ({ name, kind, watches: [watched], start: () => null, observe: (_, { data }) => ((holds?.(data) ?? true) ? satisfied : unmet) });
-
 const scriptEnds: Property<{ ended: number[]; height: number }> = {
   name: 'the script ends',
   kind: 'eventually',
@@ -208,8 +205,8 @@ export const lightClientPhrases: readonly Property[] = [
   allTransfersConfirmed,
   followedATurnOver,
   scriptEnds,
-  seen('a light client verified a proof', 'sometimes', 'proof-verified'),
-  seen('a light client followed a handover', 'sometimes', 'head-verified', ({ epoch }) => epoch !== 0),
-  seen('a light client left a validator', 'sometimes', 'source-left'),
-  seen('a wallet believed a refusal', 'sometimes', 'order-refused'),
+  sometimes('a light client verified a proof', 'proof-verified'),
+  sometimes('a light client followed a handover', 'head-verified', ({ epoch }) => epoch !== 0),
+  sometimes('a light client left a validator', 'source-left'),
+  sometimes('a wallet believed a refusal', 'order-refused'),
 ];

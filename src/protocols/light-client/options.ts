@@ -1,11 +1,11 @@
 /** What a scenario may set under `lightClients`. Durations decode to microseconds. */
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../kernel/codec.ts';
-import { SectionRefused } from '../define.ts';
+import { between, listOf, SectionRefused } from '../define.ts';
 import type { PrepareInput, SectionDefinition } from '../define.ts';
 import { fundedLightClientsMax } from '../ledger/plan.ts';
 import { described, DurationUs, withDefault } from '../quantities.ts';
-import { between, listOf, validatorsMax } from '../simplex/votes.ts';
+import { validatorsMax } from '../simplex/votes.ts';
 import { checkScript, StepSchema, stepsMax } from './script-words.ts';
 
 const Transfers = Schema.Struct({

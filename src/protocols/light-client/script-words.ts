@@ -2,12 +2,11 @@
 import * as Schema from 'effect/Schema';
 import { parseNodeId } from '../../kernel/ids.ts';
 import { editDistance } from '../../kernel/misspelt.ts';
-import { CountSchema, NodeIdSchema, SectionRefused } from '../define.ts';
+import { between, CountSchema, listOf, NodeIdSchema, SectionRefused } from '../define.ts';
 import type { PrepareInput } from '../define.ts';
 import { parameterNames } from '../ledger/parameters.ts';
 import { acceptedMax, changesMax, choices, councilMax, roundsMax, samplesMax } from '../ledger/transactions.ts';
 import { described, withDefault } from '../quantities.ts';
-import { between, listOf } from '../simplex/votes.ts';
 
 export const stepsMax = 500;
 

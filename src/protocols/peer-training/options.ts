@@ -1,8 +1,8 @@
 /** What a scenario may set under `peerWork`: the workload that stands in for the owners of the peers. */
 import * as Schema from 'effect/Schema';
 import type { SectionDefinition } from '../define.ts';
+import { between } from '../define.ts';
 import { described, withDefault } from '../quantities.ts';
-import { between } from '../requests/messages.ts';
 import { trainingLimits } from './rules.ts';
 
 const Workload = Schema.Struct({

@@ -5,8 +5,8 @@ import { forwardOperations, parameterCount } from '../../ml/models/models.ts';
 import type { NetworkModel } from '../../ml/models/models.ts';
 import { acceptanceOf } from '../acceptance.ts';
 import { pieceBytes } from '../bundles/acts.ts';
-import { CountSchema, DigestSchema } from '../define.ts';
-import { between, piecesMax } from '../requests/messages.ts';
+import { between, CountSchema, DigestSchema } from '../define.ts';
+import { piecesMax } from '../requests/messages.ts';
 
 export const trainingLimits = {
   workersMax: 32,

@@ -1,7 +1,7 @@
 /** Requests between peers and their replies. A reply repeats the `id` of its request as `replyTo`. All travel sealed. */
 import * as Schema from 'effect/Schema';
 import { bundleLimits } from '../bundles/limits.ts';
-import { BlobRefSchema, CountSchema, defineMessage, DigestSchema } from '../define.ts';
+import { between, BlobRefSchema, CountSchema, defineMessage, DigestSchema } from '../define.ts';
 import type { MessageDefinition } from '../define.ts';
 
 /** The error codes of the go-p2p network. */
@@ -11,8 +11,6 @@ export const logLinesMax = 50;
 export const lineLengthMax = 240;
 /** A shard travels in at most this many bundles. */
 export const piecesMax = 16;
-
-export const between = (minimum: number, maximum: number) => Schema.Int.check(Schema.isBetween({ minimum, maximum }));
 
 /** Text from a peer reaches terminals, so it has no control characters. */
 export const lineOf = (text: string): string => text.slice(0, lineLengthMax).replaceAll(/[\p{Cc}\p{Cs}]/gu, ' ');

@@ -4,7 +4,6 @@
  * The first eight are those of Commonware's fuzzer (consensus/fuzz/src/invariants.rs). They import nothing of the rules or of the
  * quorum arithmetic, so that a bug there cannot hide itself.
  */
-import type { ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { factOf, irrelevant, satisfied, violated } from '../../kernel/properties.ts';
 import type { Property } from '../../kernel/properties.ts';
@@ -15,6 +14,7 @@ import {
 import { ballotOf, noneRecent, placeOf, recentAt, recentEntry, remembered, short, viewWords } from './judging.ts';
 import type { Recent, Said, SeenMember, Slot } from './judging.ts';
 import { allReachOneHeight, finalizesAfterHealing } from './liveness.ts';
+import { sometimes } from '../sometimes.ts';
 
 type Final = Slot & { readonly height: number; readonly digest: string; readonly parent: string };
 
@@ -82,10 +82,6 @@ const noHonestNodeIsAccused: Property<{ [node: NodeId]: true }> = {
   },
 };
 
-function happened(name: string, kind: string, holds: (data: ValueMap) => boolean = () => true): Property<null> {
-  return { name, kind: 'sometimes', watches: [kind], start: () => null, observe: (_, { data }) => (holds(data) ? satisfied : irrelevant) };
-}
-
 /** The newest final block, and the blocks of later views that are notarized. */
 type Open = { height: number; place: number; digest: string; notarized: { place: number; digest: string }[] };
 
@@ -141,11 +137,11 @@ export const simplexInvariants: readonly Property[] = [
 export const simplexPhrases: readonly Property[] = [
   finalizesAfterHealing,
   allReachOneHeight,
-  happened('a view was nullified', 'certificate-accepted', ({ vote }) => vote === 'nullify'),
+  sometimes('a view was nullified', 'certificate-accepted', ({ vote }) => vote === 'nullify'),
   abandoned('a notarized block was abandoned', 1),
   abandoned('a fork of five notarized blocks was abandoned', 5),
   finalThroughDescendant,
-  happened('a double vote was found', 'double-vote-found'),
-  happened('a proposal was refused', 'proposal-refused'),
-  happened('an epoch ended', 'epoch-entered', ({ epoch }) => (epoch as number) > 0),
+  sometimes('a double vote was found', 'double-vote-found'),
+  sometimes('a proposal was refused', 'proposal-refused'),
+  sometimes('an epoch ended', 'epoch-entered', ({ epoch }) => (epoch as number) > 0),
 ];

@@ -1,8 +1,8 @@
 /** Messages of Simplex. A ballot's fields stand at the top of a message, so that faults and traces can name a view. */
-import { defineMessage, DigestSchema } from '../define.ts';
+import { defineMessage, DigestSchema, listOf } from '../define.ts';
 import { BlockSchema } from '../ledger/blocks.ts';
 import type { Block } from '../ledger/blocks.ts';
-import { BallotSchema, CertificateSchema, EpochSchema, EvidenceSchema, listOf, ViewSchema, VoteSchema } from './votes.ts';
+import { BallotSchema, CertificateSchema, EpochSchema, EvidenceSchema, ViewSchema, VoteSchema } from './votes.ts';
 import type { Ballot, Certificate, Digest, Evidence, Vote } from './votes.ts';
 
 export const viewsWantedMax = 32;

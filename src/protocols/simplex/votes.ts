@@ -2,7 +2,7 @@
 import * as Schema from 'effect/Schema';
 import { statementBytes } from '../../crypto/statements.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { DigestSchema, NodeIdSchema } from '../define.ts';
+import { between, DigestSchema, listOf, NodeIdSchema } from '../define.ts';
 
 /** A SHA-256 in hexadecimal. */
 export type Digest = string;
@@ -97,8 +97,6 @@ export function quorumIn(set: ValidatorSet, { ballot, signers }: Certificate): r
   return members.reduce((sum, { power }) => sum + power, 0) >= quorumOf(set) ? members : undefined;
 }
 
-export const between = (minimum: number, maximum: number) => Schema.Int.check(Schema.isBetween({ minimum, maximum }));
-export const listOf = <Item extends Schema.Constraint>(item: Item, most: number) => Schema.Array(item).check(Schema.isMaxLength(most));
 const bytesUpTo = (most: number) => Schema.Uint8Array.check(Schema.isMaxLength(most));
 
 /** Ed25519 has keys of 32 bytes and signatures of 64; BLS has 48 and 96. */

@@ -104,8 +104,8 @@ export type ValidatorContext = {
   isGreeted: boolean;
   toSign: readonly Ballot[];
   unlogged: readonly Certificate[];
-  /** After a failed write, nothing is signed until the next tick. */
-  isDiskFailing: boolean;
+  /** Nothing is signed while the vault changes the signer, nor after a failed write until the next tick. */
+  isSigningPaused: boolean;
   /** What the log held at the start, of epochs that it has yet to enter. */
   log: readonly LogEntry[];
 

@@ -3,7 +3,7 @@
  * of it with its log. A validator whose log is lost or old counts as faulty until it is past every view that it may have voted in.
  *
  * To vote in view v + 1 it needed a certificate of v, so a quorum had reached v. A quorum of the *other* validators therefore includes
- * an honest one that reports v or more, and the validator signs again from two views after the highest report.
+ * an honest one that reports v or more. The validator catches up with all those reports, and signs again two views later.
  */
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { ChainStatus } from '../../../protocols/chain/messages.ts';
@@ -35,7 +35,7 @@ function noteSigner(step: Step, signer: Signer): void {
   const { context } = step;
   const wasSuspended = context.signer.isSuspended;
   context.signer = signer;
-  context.isDiskFailing = false;
+  context.isSigningPaused = false;
   if (signer.isSuspended === wasSuspended) return;
   if (!signer.isSuspended) return step.observe('signing-resumed', signer.abstainedUntil!);
   step.observe('signing-suspended', {});
@@ -53,7 +53,7 @@ const changingSigner: Continuation<null> = {
   done: (step, _, [signer]) => noteSigner(step, signer as Signer),
   refused(step) {
     // What the vault could not write may be that its log is old. The peers have to show their votes again.
-    step.context.isDiskFailing = true;
+    step.context.isSigningPaused = true;
     greetAgain(step);
   },
 };
@@ -62,15 +62,14 @@ const changingSigner: Continuation<null> = {
 export function finishGreeting(step: Step): void {
   const { context } = step;
   const { sync, signer, voter: { epoch, view }, profile } = context;
-  if (context.isGreeted || context.isDiskFailing || !sync.hasListened || sync.isExpired || sync.checkpoint !== null) return;
+  if (context.isGreeted || context.isSigningPaused || !sync.hasListened || sync.isExpired || sync.checkpoint !== null) return;
   const isReached = (node: NodeId): boolean => {
     const slot = sync.claims[node]?.slot ?? Infinity;
     return node === profile.self ? !signer.isSuspended : slot <= slotNumber(context.voter);
   };
   if (step.set.members.reduce((sum, { node, power }) => sum + (isReached(node) ? power : 0), 0) < context.quorum) return;
   if (signer.isSuspended) {
-    // Set until the vault has answered, so that it is asked once.
-    context.isDiskFailing = true;
+    context.isSigningPaused = true;
     return step.ask(changingSigner, null, resumeAfter.call({ slot: { epoch, view: view + 1 } }));
   }
   context.isGreeted = true;

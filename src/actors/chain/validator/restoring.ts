@@ -50,7 +50,7 @@ export function firstContext({ self, peers, plan, simplex, options, records }: O
     tip: { header, digest: chain, state: treeOf(opened.entries), set }, head: null, isHalted: false,
     voter: firstVoter(0, { view: 0, digest: chain }), seat: -1, quorum: 0, timedView: 0, hasWaited: false,
     tallies: [], proposals: [], certificates: [], ownVotes: [], toForward: [],
-    signer: log.signer, isGreeted: false, toSign: [], unlogged: [], isDiskFailing: false, log: log.entries,
+    signer: log.signer, isGreeted: false, toSign: [], unlogged: [], isSigningPaused: false, log: log.entries,
     blocks: {}, asked: [], wantedBlocks: [], mempool: emptyMempool, evidence: [],
     archive: {
       height: 0, finalSlot: 0, blocks: blocks.sort((a, b) => a.height - b.height),

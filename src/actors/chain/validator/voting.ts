@@ -138,7 +138,7 @@ export function giveCertificates(step: Step, from: NodeId, { epoch, views }: Cer
  */
 export function signAndForward(step: Step): void {
   const { context } = step;
-  if (context.toSign.length > 0 && context.isGreeted && !context.isDiskFailing) return signCastVotes(step);
+  if (context.toSign.length > 0 && context.isGreeted && !context.isSigningPaused) return signCastVotes(step);
   for (const certificate of context.toForward) step.broadcast(certified(certificate));
   context.toForward = [];
 }
@@ -167,7 +167,7 @@ const signing: Continuation<{ ballots: readonly Ballot[]; logged: readonly Ballo
   },
   refused({ context, set }, { ballots }) {
     context.toSign = [...ballots.filter(({ epoch }) => epoch === set.epoch).toReversed(), ...context.toSign];
-    context.isDiskFailing = true;
+    context.isSigningPaused = true;
   },
 };
 

@@ -2,11 +2,10 @@
 import * as Schema from 'effect/Schema';
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
-import { CountSchema, DigestSchema } from '../../../protocols/define.ts';
+import { between, CountSchema, DigestSchema } from '../../../protocols/define.ts';
 import { excessOf, parametersOf, Settings, trainingLimits } from '../../../protocols/peer-training/rules.ts';
 import { gradientTask, modelFileTask, nextModelTask, tableOptions } from '../../../protocols/peer-training/tasks.ts';
 import type { Evaluated } from '../../../protocols/peer-training/tasks.ts';
-import { between } from '../../../protocols/requests/messages.ts';
 import { answered, compute, continuation, isError, save } from './continuations.ts';
 import type { Fallible } from './continuations.ts';
 import { distribute, remoteShards } from './distribution.ts';
