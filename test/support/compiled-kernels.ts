@@ -23,16 +23,21 @@ export const assemblyModules: readonly AssemblyModule[] = [
   { source: 'philox.ts', file: pathOf('src/kernel/philox-code.ts'), constant: 'philoxCode' },
   { source: 'murmur.ts', file: pathOf('src/kernel/murmur-code.ts'), constant: 'murmurCode' },
   { source: 'words.ts', file: pathOf('src/protocols/secure-sum/word-kernels.ts'), constant: 'wordKernels' },
+  { source: 'residues.ts', file: pathOf('src/protocols/work-proof/residue-kernels.ts'), constant: 'residueKernels' },
+  { source: 'integers.ts', file: pathOf('src/ml/integer/integer-kernels.ts'), constant: 'integerKernels' },
 ];
 
 const flags = ['--optimizeLevel', '3', '--noAssert', '--runtime', 'stub', '--enable', 'simd', '--importMemory'];
 const lineLength = 128;
 
+/** A decorator on a function is not TypeScript, which the linter reads, so the sources have a comment in its place. */
+const sourceOf = (name: string): string => readFileSync(pathOf(`assembly/${name}`), 'utf8').replaceAll('/* inline */', '@inline');
+
 /** The text of a compiled file. Throws what the compiler says when the source is wrong. */
 export async function compiledText({ source, constant }: AssemblyModule): Promise<string> {
   let bytes: Uint8Array | undefined;
   const { error, stderr } = await main([source, '--outFile', 'kernels.wasm', ...flags], {
-    readFile: (name) => (assemblyModules.some((one) => one.source === name) ? readFileSync(pathOf(`assembly/${name}`), 'utf8') : null),
+    readFile: (name) => (assemblyModules.some((one) => one.source === name) ? sourceOf(name) : null),
     writeFile: (_name, contents) => void (bytes = contents as Uint8Array),
   });
   if (error !== null || bytes === undefined) throw new Error(`assembly/${source} does not compile: ${stderr.toString()}`);

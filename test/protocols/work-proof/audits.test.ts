@@ -1,0 +1,104 @@
+import * as fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { concatBytes } from '../../../src/kernel/bytes.ts';
+import { sha256Node } from '../../../src/platform/sha256.ts';
+import { checkSegment, openingBytesMax, openSegment, stateIn } from '../../../src/protocols/work-proof/audits.ts';
+import type { Finding } from '../../../src/protocols/work-proof/audits.ts';
+import { segmentOf, stateDigest } from '../../../src/protocols/work-proof/terms.ts';
+import { checkpointsOf, stateAfter } from '../../../src/protocols/work-proof/training.ts';
+import { smallMlp, surrogate, withCode } from './small-jobs.ts';
+
+const { work, state } = smallMlp;
+const segment = { first: 3, steps: 3 };
+const [before, after] = [stateDigest(state), stateDigest(stateAfter(work, state, segment))];
+const opening = openSegment(work, state, segment);
+const seed = Uint8Array.of(9);
+const productsAt = 4 + state.length;
+const check = (given: Uint8Array, claimed = after): Finding => checkSegment(work, given, segment, before, claimed, seed, sha256Node);
+
+test.each([['mlp', smallMlp], ['surrogate', surrogate]])('every segment of an honest %s lease is sound', (_kind, job) => {
+  const span = { first: 7, steps: 11 };
+  const checkpoints = checkpointsOf(job.work, job.state, span, 4);
+  expect(checkpoints.at(-1)).toEqual(stateAfter(job.work, job.state, span));
+  const findings = checkpoints.slice(0, -1).map((start, index) => {
+    const part = segmentOf(span, 4, index);
+    const opened = openSegment(job.work, start, part);
+    expect(stateIn(opened)).toEqual(start);
+    return checkSegment(job.work, opened, part, stateDigest(start), stateDigest(checkpoints[index + 1]!), seed);
+  });
+  expect(findings).toEqual(['sound', 'sound', 'sound', 'sound']);
+});
+
+test('an opening holds exactly the products of its steps', () => {
+  const products: Uint8Array[] = [];
+  stateAfter(work, state, segment, (_product, multiply) => {
+    const entries = multiply();
+    products.push(new Uint8Array(entries.slice().buffer));
+    return entries;
+  });
+  expect(products).toHaveLength(5 * segment.steps);
+  expect(opening.subarray(productsAt)).toEqual(concatBytes(...products));
+});
+
+test('a skipped step is wrong', () => {
+  const shorter = { ...segment, steps: 2 };
+  const claimed = stateDigest(stateAfter(work, state, shorter));
+  expect([check(opening, claimed), check(openSegment(work, state, shorter), claimed)]).toEqual(['wrong', 'wrong']);
+});
+
+test('a result that follows from one false product is wrong, although the opening fits it', () => {
+  fc.assert(fc.property(fc.nat(5 * segment.steps - 1), (place) => {
+    const products: Uint8Array[] = [];
+    const forged = stateAfter(work, state, segment, (_product, multiply) => {
+      const entries = products.length === place ? multiply().map(() => 0) : multiply().slice();
+      products.push(new Uint8Array(entries.buffer));
+      return entries;
+    });
+    expect(check(concatBytes(opening.subarray(0, productsAt), ...products), stateDigest(forged))).toBe('wrong');
+  }), { numRuns: 30 });
+});
+
+test('false, missing or surplus products never make a true result wrong, nor a false one sound', () => {
+  fc.assert(fc.property(fc.nat(opening.length - productsAt), fc.uint8Array({ maxLength: 600 }), fc.boolean(), (kept, junk, goesOn) => {
+    const rest = goesOn ? opening.subarray(productsAt + kept + junk.length) : new Uint8Array(0);
+    const given = concatBytes(opening.subarray(0, productsAt + kept), junk, rest);
+    expect([check(given), check(given, before)]).toEqual(['sound', 'wrong']);
+  }), { numRuns: 50 });
+});
+
+test('an opening without the committed state is unreadable', () => {
+  fc.assert(fc.property(fc.uint8Array({ maxLength: 40 }), fc.nat(productsAt - 1), (junk, at) => {
+    for (const given of [junk, opening.subarray(0, at), opening.with(at, opening[at]! ^ 1)]) expect(check(given)).toBe('unreadable');
+  }));
+  expect(stateIn(new Uint8Array(openingBytesMax + 1))).toBeUndefined();
+});
+
+test('the vector depends on the seed and on every byte of the opening', () => {
+  const hashed: Uint8Array[] = [];
+  const spy = (bytes: Uint8Array): Uint8Array => {
+    hashed.push(bytes);
+    return sha256Node(bytes);
+  };
+  const secret = new Uint8Array(32).fill(0xab);
+  checkSegment(work, opening, segment, before, after, secret, spy);
+  const holds = (bytes: Uint8Array, part: Uint8Array): boolean => Buffer.from(bytes).includes(Buffer.from(part));
+  expect(hashed.some((bytes) => holds(bytes, secret) && holds(bytes, sha256Node(opening)))).toBe(true);
+});
+
+test('an opening of large products stays within its limit, and is sound', () => {
+  const job = withCode('pop, add, push 1, push 1024, push 1, fill 2, dup, matmul nt, pop');
+  const large = { ...job.work, stepGas: 1_000_000_000 };
+  const span = { first: 0, steps: 17 };
+  const opened = openSegment(large, job.state, span);
+  expect(opened.length).toBe(4 + job.state.length + 15 * 4 * 1024 * 1024);
+  const ends = [stateDigest(job.state), stateDigest(stateAfter(large, job.state, span))] as const;
+  expect(checkSegment(large, opened, span, ...ends, seed, sha256Node)).toBe('sound');
+});
+
+test('one false segment can save all work, because an unreadable state stays as it is', () => {
+  const garbage = new Uint8Array(state.length).fill(0xff);
+  const digest = stateDigest(garbage);
+  expect(check(opening, digest)).toBe('wrong');
+  const later = { first: 6, steps: 3 };
+  expect(checkSegment(work, openSegment(work, garbage, later), later, digest, digest, seed)).toBe('sound');
+});
