@@ -93,71 +93,110 @@ enum Op { Add, Sub, Mul, Div, Mod, Min, Max, Shl, Shr, And, Xor, Eq, Lt, Gt, Mas
 }
 
 /** Lanes whose right operand is no divisor or no shift are not zero. */
-/* inline */ function strangersOf(op: Op, b: v128): v128 {
+/* inline */ function refusalsOf(op: Op, b: v128): v128 {
   if (op === Op.Div || op === Op.Mod) return i32x4.eq(b, i32x4.splat(0));
   if (op === Op.Shl || op === Op.Shr || op === Op.Rescale) return v128.and(b, i32x4.splat(~31));
   return i32x4.splat(0);
 }
 
-/* inline */ function eachRow(
-  op: Op, left: usize, leftLine: usize, leftAlike: bool, right: usize, rightLine: usize, rightAlike: bool,
-  into: usize, rows: i32, line: usize, low: i32, high: i32,
-): i32 {
+/** The arguments of `elementwise`, for the loop that it chooses. */
+let leftStart: usize, leftStride: usize, leftIsAlike: bool, rightStart: usize, rightStride: usize, rightIsAlike: bool;
+let intoStart: usize, rowCount: i32, lineBytes: usize, lowest: i32, highest: i32;
+
+/* inline */ function eachRow(op: Op): i32 {
+  const leftAlike = leftIsAlike, rightAlike = rightIsAlike, line = lineBytes, low = lowest, high = highest;
   const lastLanes = i32x4.lt_s(i32x4(0, 4, 8, 12), i32x4.splat(<i32>(line & 15)));
-  let overflows = i32x4.splat(0);
-  let strangers = i32x4.splat(0);
-  for (let row = 0; row < rows; row++, left += leftLine, right += rightLine, into += line) {
+  let overflows = i32x4.splat(0), refusals = overflows;
+  let left = leftStart, right = rightStart, into = intoStart;
+  for (let rows = rowCount; rows > 0; rows--, left += leftStride, right += rightStride, into += line) {
+    const leftFirst = v128.load32_splat(left), rightFirst = v128.load32_splat(right);
     let at: usize = 0;
-    for (; at + 16 <= line; at += 16) {
-      const a = leftAlike ? v128.load32_splat(left) : v128.load(left + at);
-      const b = rightAlike ? v128.load32_splat(right) : v128.load(right + at);
-      const result = valuesOf(op, a, b, rightAlike, low, high);
-      v128.store(into + at, result);
-      overflows = v128.or(overflows, overflowsOf(op, a, b, result, rightAlike, low));
-      strangers = v128.or(strangers, strangersOf(op, b));
+    if (rightAlike && !leftAlike) {
+      for (; at + 16 <= line; at += 16) {
+        const a = v128.load(left + at);
+        const result = valuesOf(op, a, rightFirst, true, low, high);
+        v128.store(into + at, result);
+        overflows = v128.or(overflows, overflowsOf(op, a, rightFirst, result, true, low));
+      }
+      refusals = v128.or(refusals, refusalsOf(op, rightFirst));
     }
-    if (at === line) continue;
-    const a = leftAlike ? v128.load32_splat(left) : v128.load(left + at);
-    const b = rightAlike ? v128.load32_splat(right) : v128.load(right + at);
-    const result = valuesOf(op, a, b, false, low, high);
-    v128.store(into + at, result);
-    overflows = v128.or(overflows, v128.and(lastLanes, overflowsOf(op, a, b, result, false, low)));
-    strangers = v128.or(strangers, v128.and(lastLanes, strangersOf(op, b)));
+    for (; at < line; at += 16) {
+      const a = leftAlike ? leftFirst : v128.load(left + at);
+      const b = rightAlike ? rightFirst : v128.load(right + at);
+      const result = valuesOf(op, a, b, false, low, high);
+      const lanes = at + 16 <= line ? i32x4.splat(-1) : lastLanes;
+      v128.store(into + at, result);
+      overflows = v128.or(overflows, v128.and(lanes, overflowsOf(op, a, b, result, false, low)));
+      refusals = v128.or(refusals, v128.and(lanes, refusalsOf(op, b)));
+    }
   }
-  return (i32x4.bitmask(overflows) === 0 ? 0 : overflowFlag) | (v128.any_true(strangers) ? domainFlag : 0);
+  return (i32x4.bitmask(overflows) === 0 ? 0 : overflowFlag) | (v128.any_true(refusals) ? domainFlag : 0);
 }
+
+// In one function the optimiser would merge these loops into one that tests the operation for every value.
+function eachAdd(): i32 { return eachRow(Op.Add); }
+function eachSub(): i32 { return eachRow(Op.Sub); }
+function eachMul(): i32 { return eachRow(Op.Mul); }
+function eachDiv(): i32 { return eachRow(Op.Div); }
+function eachMod(): i32 { return eachRow(Op.Mod); }
+function eachMin(): i32 { return eachRow(Op.Min); }
+function eachMax(): i32 { return eachRow(Op.Max); }
+function eachShl(): i32 { return eachRow(Op.Shl); }
+function eachShr(): i32 { return eachRow(Op.Shr); }
+function eachAnd(): i32 { return eachRow(Op.And); }
+function eachXor(): i32 { return eachRow(Op.Xor); }
+function eachEq(): i32 { return eachRow(Op.Eq); }
+function eachLt(): i32 { return eachRow(Op.Lt); }
+function eachGt(): i32 { return eachRow(Op.Gt); }
+function eachMask(): i32 { return eachRow(Op.Mask); }
+function eachMulfix(): i32 { return eachRow(Op.Mulfix); }
+function eachRescale(): i32 { return eachRow(Op.Rescale); }
+function eachNeg(): i32 { return eachRow(Op.Neg); }
+function eachAbs(): i32 { return eachRow(Op.Abs); }
+function eachRelu(): i32 { return eachRow(Op.Relu); }
+function eachBits(): i32 { return eachRow(Op.Bits); }
 
 /**
  * into = left op right. An operand's next row is `leftLine` or `rightLine` bytes further, and an operand that is alike has one value a row.
- * Each case is compiled into a loop of its own.
+ * Operations of one operand ignore the right one.
  */
 export function elementwise(
-  op: Op, a: usize, aLine: usize, aAlike: bool, b: usize, bLine: usize, bAlike: bool,
+  op: Op, left: usize, leftLine: usize, leftAlike: bool, right: usize, rightLine: usize, rightAlike: bool,
   into: usize, rows: i32, line: usize, low: i32, high: i32,
 ): i32 {
+  leftStart = left; leftStride = leftLine; leftIsAlike = leftAlike;
+  rightStart = right; rightStride = rightLine; rightIsAlike = rightAlike;
+  intoStart = into; rowCount = rows; lineBytes = line; lowest = low; highest = high;
   switch (op) {
-    case Op.Add: return eachRow(Op.Add, a, aLine, aAlike, b, bLine, bAlike, into, rows, line, low, high);
-    case Op.Sub: return eachRow(Op.Sub, a, aLine, aAlike, b, bLine, bAlike, into, rows, line, low, high);
-    case Op.Mul: return eachRow(Op.Mul, a, aLine, aAlike, b, bLine, bAlike, into, rows, line, low, high);
-    case Op.Div: return eachRow(Op.Div, a, aLine, aAlike, b, bLine, bAlike, into, rows, line, low, high);
-    case Op.Mod: return eachRow(Op.Mod, a, aLine, aAlike, b, bLine, bAlike, into, rows, line, low, high);
-    case Op.Min: return eachRow(Op.Min, a, aLine, aAlike, b, bLine, bAlike, into, rows, line, low, high);
-    case Op.Max: return eachRow(Op.Max, a, aLine, aAlike, b, bLine, bAlike, into, rows, line, low, high);
-    case Op.Shl: return eachRow(Op.Shl, a, aLine, aAlike, b, bLine, bAlike, into, rows, line, low, high);
-    case Op.Shr: return eachRow(Op.Shr, a, aLine, aAlike, b, bLine, bAlike, into, rows, line, low, high);
-    case Op.And: return eachRow(Op.And, a, aLine, aAlike, b, bLine, bAlike, into, rows, line, low, high);
-    case Op.Xor: return eachRow(Op.Xor, a, aLine, aAlike, b, bLine, bAlike, into, rows, line, low, high);
-    case Op.Eq: return eachRow(Op.Eq, a, aLine, aAlike, b, bLine, bAlike, into, rows, line, low, high);
-    case Op.Lt: return eachRow(Op.Lt, a, aLine, aAlike, b, bLine, bAlike, into, rows, line, low, high);
-    case Op.Gt: return eachRow(Op.Gt, a, aLine, aAlike, b, bLine, bAlike, into, rows, line, low, high);
-    case Op.Mask: return eachRow(Op.Mask, a, aLine, aAlike, b, bLine, bAlike, into, rows, line, low, high);
-    case Op.Mulfix: return eachRow(Op.Mulfix, a, aLine, aAlike, b, bLine, bAlike, into, rows, line, low, high);
-    case Op.Rescale: return eachRow(Op.Rescale, a, aLine, aAlike, b, bLine, bAlike, into, rows, line, low, high);
-    case Op.Neg: return eachRow(Op.Neg, a, 0, false, a, 0, false, into, 1, line, 0, 0);
-    case Op.Abs: return eachRow(Op.Abs, a, 0, false, a, 0, false, into, 1, line, 0, 0);
-    case Op.Relu: return eachRow(Op.Relu, a, 0, false, a, 0, false, into, 1, line, 0, 0);
-    default: return eachRow(Op.Bits, a, 0, false, a, 0, false, into, 1, line, 0, 0);
+    case Op.Add: return eachAdd();
+    case Op.Sub: return eachSub();
+    case Op.Mul: return eachMul();
+    case Op.Div: return eachDiv();
+    case Op.Mod: return eachMod();
+    case Op.Min: return eachMin();
+    case Op.Max: return eachMax();
+    case Op.Shl: return eachShl();
+    case Op.Shr: return eachShr();
+    case Op.And: return eachAnd();
+    case Op.Xor: return eachXor();
+    case Op.Eq: return eachEq();
+    case Op.Lt: return eachLt();
+    case Op.Gt: return eachGt();
+    case Op.Mask: return eachMask();
+    case Op.Mulfix: return eachMulfix();
+    case Op.Rescale: return eachRescale();
+    case Op.Neg: return eachNeg();
+    case Op.Abs: return eachAbs();
+    case Op.Relu: return eachRelu();
+    default: return eachBits();
   }
+}
+
+/** Copies to a lower address, or to a place apart. `memory.copy` is ten times slower on some processors for some distances. */
+export function copy(values: usize, count: i32, into: usize): void {
+  const end = values + (<usize>count << 2);
+  for (; values + 16 <= end; values += 16, into += 16) v128.store(into, v128.load(values));
+  for (; values < end; values += 4, into += 4) store<i32>(into, load<i32>(values));
 }
 
 /** Writes the smallest and the largest of `count` values to `into`. */

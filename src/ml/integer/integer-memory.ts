@@ -18,6 +18,7 @@ export interface IntegerKernels {
     operation: number, left: number, leftLine: number, leftAlike: boolean, right: number, rightLine: number, rightAlike: boolean,
     into: number, rows: number, line: number, low: number, high: number,
   ): number;
+  copy(values: number, count: number, into: number): void;
   range(values: number, count: number, into: number): void;
   reduceRows(reduction: number, values: number, rows: number, columns: number, into: number): number;
   reduceColumns(reduction: number, values: number, rows: number, columns: number, into: number, totals: number): number;

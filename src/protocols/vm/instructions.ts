@@ -13,7 +13,7 @@ export const choices = {
 
 export type OperandKind = 'none' | 'integer' | 'integers' | 'local' | 'target' | keyof typeof choices;
 
-/** Name, opcode, operand, and the gas for every 16 elements that the instruction touches. */
+/** Name, opcode, operand, and the gas for every 16 elements. A change of any number here makes a new version of the bytecode. */
 const rows = [
   ['halt', 0x01, 'none', 0],
   ['fail', 0x02, 'none', 0],
@@ -22,7 +22,7 @@ const rows = [
   ['jumpunless', 0x05, 'target', 0],
   ['checkpoint', 0x06, 'none', 0],
   ['push', 0x10, 'integer', 0],
-  ['table', 0x11, 'integers', 4],
+  ['table', 0x11, 'integers', 16],
   ['pop', 0x12, 'none', 0],
   ['dup', 0x13, 'none', 0],
   ['swap', 0x14, 'none', 0],
@@ -36,16 +36,16 @@ const rows = [
   ['mod', 0x24, 'none', 24],
   ['min', 0x25, 'none', 6],
   ['max', 0x26, 'none', 6],
-  ['shl', 0x27, 'none', 12],
-  ['shr', 0x28, 'none', 8],
+  ['shl', 0x27, 'none', 16],
+  ['shr', 0x28, 'none', 16],
   ['and', 0x29, 'none', 6],
   ['xor', 0x2a, 'none', 6],
   ['eq', 0x2b, 'none', 6],
   ['lt', 0x2c, 'none', 6],
   ['gt', 0x2d, 'none', 6],
   ['mask', 0x2e, 'none', 6],
-  ['mulfix', 0x2f, 'fraction', 12],
-  ['rescale', 0x30, 'type', 12],
+  ['mulfix', 0x2f, 'fraction', 16],
+  ['rescale', 0x30, 'type', 16],
   ['neg', 0x40, 'none', 6],
   ['abs', 0x41, 'none', 6],
   ['relu', 0x42, 'none', 6],
@@ -80,12 +80,14 @@ export const instructionKinds: readonly InstructionKind[] = rows.map(([name, opc
 /** Prices that do not depend on the kind of instruction. One gas is about a nanosecond of a present processor. */
 export const prices = {
   /** For each byte of the code, before it is read. */
-  codeByte: 16,
+  codeByte: 32,
   instruction: 48,
   /** For each tensor that is copied in or out: inputs, outputs and the contents of a checkpoint. */
   copiedTensor: 256,
   /** For every 16 elements of those tensors. */
   copyRate: 16,
+  /** For a checkpoint, beside its tensors. */
+  checkpoint: 4_096,
   /** Multiply-adds of a matrix product that one gas pays for. */
   multiplyAdds: 32,
 } as const;

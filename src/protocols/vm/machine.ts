@@ -94,6 +94,7 @@ function run(state: State, code: Uint8Array, program: Program, hooks: Hooks): Ou
     if (operation !== undefined) operation(state, instruction, hooks.product);
     else if (name === 'halt') next = program.length;
     else if (name === 'checkpoint') {
+      state.charge(prices.checkpoint);
       state.chargeCopies(state.stack.length + state.localsSet, state.held + code.length);
       hooks.checkpoint?.(checkpointOf(state, code));
     } else if (name === 'jump' || (state.integerOf(state.pop()) !== 0) === (name === 'jumpif')) next = instruction.operand;

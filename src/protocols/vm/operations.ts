@@ -77,7 +77,7 @@ function unary(name: (typeof elementwiseNames)[number]): Operation {
     const a = state.peek(0);
     state.chargeElements(kind.rate, a.size);
     const result = state.allocate(a.rank, a.rows, a.columns);
-    checkFlags(state.kernels.elementwise(operation, a.at, 0, false, a.at, 0, false, result.at, 1, 4 * a.size, 0, 0));
+    checkFlags(state.kernels.elementwise(operation, a.at, 0, false, a.at, 0, true, result.at, 1, 4 * a.size, 0, 0));
     state.replace(1, result);
   };
 }
@@ -90,7 +90,7 @@ function reduction(name: (typeof reductionNames)[number]): Operation {
     if (axis !== 'all' && a.rank !== 2) trap('badRank');
     const rows = axis === 'rows' ? a.rows : 1;
     const columns = axis === 'columns' ? a.columns : 1;
-    state.chargeElements(kind.rate, a.size + a.rows + a.columns);
+    state.chargeElements(kind.rate, a.size + 2 * rows * columns);
     const result = state.allocate(axis === 'all' ? 0 : 2, rows, columns);
     if (axis === 'columns') checkFlags(state.kernels.reduceColumns(index, a.at, a.rows, a.columns, result.at, scratch));
     else checkFlags(state.kernels.reduceRows(index, a.at, rows, a.size / rows, result.at));
@@ -159,7 +159,6 @@ function shapeOnTop(state: State, rank: number): { readonly rows: number; readon
   const rows = rank === 2 ? state.integerOf(state.peek(1)) : 1;
   const columns = rank === 0 ? 1 : state.integerOf(state.peek(0));
   if (!isDimension(rows) || !isDimension(columns)) trap('badDimension');
-  checkSize(rows, columns);
   return { rows, columns };
 }
 
@@ -209,8 +208,7 @@ const shaping = {
     if (first < 0 || (first + count) * width > a.size) trap('badIndex');
     state.chargeElements(kind.rate, count * width);
     const result = a.rank === 2 ? state.allocate(2, count, width) : state.allocate(1, 1, count);
-    const from = (a.at >> 2) + first * width;
-    state.words.copyWithin(result.at >> 2, from, from + result.size);
+    state.kernels.copy(a.at + 4 * first * width, result.size, result.at);
     state.replace(3, result);
   },
   reshape(state, { operand: rank }) {
@@ -222,6 +220,7 @@ const shaping = {
   fill(state, { kind, operand: rank }) {
     const value = state.integerOf(state.peek(rank));
     const { rows, columns } = shapeOnTop(state, rank);
+    checkSize(rows, columns);
     state.chargeElements(kind.rate, rows * columns);
     const result = state.allocate(rank, rows, columns);
     state.kernels.sequence(value, 0, result.size, result.at);

@@ -148,7 +148,7 @@ export class State {
       // A reshaped or cast tensor has the address and the size of its origin.
       if (slot.at !== from) {
         [from, to] = [slot.at, top];
-        if (from !== to) this.words.copyWithin(to >> 2, from >> 2, (from >> 2) + slot.size);
+        if (from !== to) this.kernels.copy(from, slot.size, to);
         top += 4 * slot.size;
       }
       slot.at = to;
