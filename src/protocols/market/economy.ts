@@ -1,0 +1,137 @@
+/** The market's participants as a protocol: their workload, what they observe of themselves, and what a scenario may expect of profits. */
+import type { ValueMap } from '../../kernel/codec.ts';
+import { factOf, irrelevant, satisfied, violated } from '../../kernel/properties.ts';
+import type { Observation, Outcome, Property } from '../../kernel/properties.ts';
+import { defineProtocol } from '../define.ts';
+import { sometimes } from '../sometimes.ts';
+import type { MarketEvents } from './events.ts';
+import { book, bookedKinds, isFirstReport, noProfits, reportWords, statementsOf, tokensOf } from './profits.ts';
+import type { Profits, Reports } from './profits.ts';
+import { workloadSection } from './workload.ts';
+
+const runEnded = 'world-run-ended';
+const short = (hex: string): string => hex.slice(0, 8);
+
+type Pay = {
+  booked: Profits['booked'];
+  /** By account, the names of the honest workers. */
+  names: { [account: string]: string };
+  /** By name, when each was last seen to stop or to return. */
+  absentAt: { [name: string]: number };
+  /** By job, the lease of an honest worker. */
+  leases: { [job: string]: { worker: string; beganAt: number; due: number; paid: number; isCommitted: boolean } };
+};
+
+function judgePay({ names, absentAt, leases }: Pay, observation: Observation): Outcome {
+  const { job, outcome, lease: number } = observation.data as MarketEvents['lease-ended'];
+  const lease = leases[job];
+  delete leases[job];
+  if (lease?.isCommitted !== true) return irrelevant;
+  const name = names[lease.worker]!;
+  if (outcome === 'paid' && lease.paid === lease.due) return satisfied;
+  if (outcome !== 'paid' && (absentAt[name] ?? -1) >= lease.beganAt) return irrelevant;
+  const words = `lease ${number} of job ${short(job)} ended as ${outcome}`;
+  return violated(`${name} did its work, and got ${lease.paid} of ${lease.due} tokens: ${words}`, factOf(observation, words));
+}
+
+/** A worker that was down during a lease may have missed a deadline of it. */
+const honestWorkersArePaid: Property<Pay> = {
+  name: 'every honest worker is paid',
+  kind: 'always',
+  watches: [
+    'participant-declared', 'participant-absent', 'world-killed', 'world-left', 'lease-begun', 'lease-committed', 'market-paid', 'lease-ended',
+  ],
+  start: () => ({ booked: {}, names: {}, absentAt: {}, leases: {} }),
+  observe(state, observation) {
+    const { kind, data, node, sequence } = observation;
+    if (!isFirstReport(state.booked, data)) return irrelevant;
+    if (kind === 'lease-ended') return judgePay(state, observation);
+    const lease = state.leases[data['job'] as string];
+    if (kind === 'participant-declared') {
+      const { name, account, side, strategy } = data as Reports['participant-declared'];
+      if (side === 'worker' && strategy === 'honest') state.names[account] = name;
+    } else if (kind === 'lease-begun') {
+      const { job, worker, pay } = data as MarketEvents['lease-begun'];
+      if (worker in state.names) state.leases[job] = { worker, beganAt: sequence, due: tokensOf(pay), paid: 0, isCommitted: false };
+    } else if (kind === 'market-paid') {
+      const { account, amount, for: earning } = data as MarketEvents['market-paid'];
+      if (lease?.worker === account && earning === 'work') lease.paid += tokensOf(amount);
+    } else if (kind === 'lease-committed') {
+      if (lease !== undefined) lease.isCommitted = true;
+    } else {
+      state.absentAt[kind === 'participant-absent' ? data['name'] as string : node] = sequence;
+    }
+    return irrelevant;
+  },
+};
+
+/** Judges the accounts when the run is over. */
+const atTheEnd = (name: string, judge: (profits: Profits, end: Observation) => Outcome): Property<Profits> => ({
+  name,
+  kind: 'always',
+  watches: [...bookedKinds, runEnded],
+  start: noProfits,
+  observe(profits, observation) {
+    if (observation.kind === runEnded) return observation.data['complete'] === true ? judge(profits, observation) : irrelevant;
+    book(profits, observation.kind, observation.data);
+    return irrelevant;
+  },
+});
+
+/** What a cheater earns by honest work does not count. A ring is one party. */
+const noCheaterProfits = atTheEnd('no cheater profits', (profits, end) => {
+  const cheaters = statementsOf(profits).filter(({ cheats }) => cheats > 0);
+  for (const [party, members] of Map.groupBy(cheaters, ({ name, strategy }) => (strategy === 'colluding' ? 'the ring' : name))) {
+    const sum = (field: 'spoils' | 'slashed'): number => members.reduce((total, member) => total + member[field], 0);
+    const words = `${party} was paid ${sum('spoils')} tokens for false work, and was slashed ${sum('slashed')}`;
+    if (sum('spoils') > sum('slashed')) return violated(words, factOf(end, words));
+  }
+  return cheaters.length > 0 ? satisfied : irrelevant;
+});
+
+const accountsReconcile = atTheEnd('profit accounts agree with the balances', (profits, end) => {
+  const statements = statementsOf(profits);
+  const odd = statements.find(({ discrepancy }) => discrepancy !== 0);
+  if (odd === undefined) return statements.length > 0 ? satisfied : irrelevant;
+  const words = `the tokens of ${odd.name} differ from its bookings by ${odd.discrepancy}`;
+  return violated(words, factOf(end, words));
+});
+
+type OpenJobs = { booked: Profits['booked']; open: { [job: string]: number } };
+
+const allJobsEnd: Property<OpenJobs> = {
+  name: 'every job has ended when the run ends',
+  kind: 'always',
+  watches: ['job-drafted', 'job-closed', runEnded],
+  start: () => ({ booked: {}, open: {} }),
+  observe({ booked, open }, observation) {
+    const { kind, data } = observation;
+    if (kind === runEnded) {
+      const jobs = data['complete'] === true ? Object.keys(open).sort() : [];
+      const words = `${jobs.length} jobs are open, such as ${short(jobs[0] ?? '')} of height ${open[jobs[0] ?? '']}`;
+      return jobs.length === 0 ? irrelevant : violated(words, factOf(observation, words));
+    }
+    if (!isFirstReport(booked, data)) return irrelevant;
+    if (kind === 'job-closed') delete open[data['job'] as string];
+    else open[data['job'] as string] = data['height'] as number;
+    return kind === 'job-closed' ? satisfied : irrelevant;
+  },
+};
+
+export const economyProtocol = defineProtocol({
+  name: 'market-economy',
+  about: 'The participants of a market follow strategies, and each has a profit account.',
+  version: 1,
+  transport: 'stream',
+  tolerates: { crash: 'any: the accounts follow from observations', byzantine: 'the strategies under `market.strategies`' },
+  messages: [],
+  records: { ...reportWords, 'participant-absent': 'a participant of a marketplace went down, or returned' },
+  section: workloadSection,
+  invariants: [],
+  phrases: [
+    honestWorkersArePaid, noCheaterProfits, accountsReconcile, allJobsEnd,
+    sometimes('a participant cheated', 'work-falsified'),
+    sometimes('a participant paid for a ticket', 'effort-spent', (data: ValueMap) => data['on'] === 'ticket'),
+  ],
+  measures: [],
+});
