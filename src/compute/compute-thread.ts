@@ -40,6 +40,7 @@ async function serve({ number, task: name, input, blobs }: ToThread): Promise<Fr
   const store = new BlobStore(sha256Node);
   const made: NamedBlob[] = [];
   const answer = runTask(task, input, {
+    sha256: sha256Node,
     get: (ref) => present(given.get(ref.blob) ?? store.find(ref), `the blob ${ref.blob.slice(0, 12)}`),
     put: (bytes) => {
       const kept = copyForThread(bytes);

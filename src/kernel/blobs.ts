@@ -77,7 +77,7 @@ function sumOfBlobs(value: Value): number {
 
 /** One world's blobs. */
 export class BlobStore {
-  readonly #sha256: Sha256;
+  readonly sha256: Sha256;
   readonly #bytesBeforeCollection: number;
   readonly #blobs = new Map<string, Uint8Array>();
   /** The blobs that peers may know of; undefined where that is all of them. */
@@ -88,7 +88,7 @@ export class BlobStore {
 
   /** `bytesBeforeCollection` is how many bytes may be added before unreferenced blobs are looked for. */
   constructor(sha256: Sha256, bytesBeforeCollection: number = limits.blobBytesBeforeCollection) {
-    this.#sha256 = sha256;
+    this.sha256 = sha256;
     this.#bytesBeforeCollection = bytesBeforeCollection;
   }
 
@@ -134,7 +134,7 @@ export class BlobStore {
   }
 
   #nameOf(bytes: Uint8Array): string {
-    return this.#sha256.hex?.(bytes) ?? toHex(this.#sha256(bytes));
+    return this.sha256.hex?.(bytes) ?? toHex(this.sha256(bytes));
   }
 
   #keep(blob: string, bytes: Uint8Array): void {

@@ -5,7 +5,7 @@
  * its result may be cached by content, computed on any thread, and is not needed before its virtual
  * due time.
  */
-import type { BlobRef } from './blobs.ts';
+import type { BlobRef, Sha256 } from './blobs.ts';
 import type { Value } from './codec.ts';
 
 /** What a running task may touch. */
@@ -14,6 +14,8 @@ export interface TaskContext {
   read(ref: BlobRef): Uint8Array;
   /** Keeps a large result and returns its name. */
   write(bytes: Uint8Array): BlobRef;
+  /** The platform's SHA-256, for a task that hashes much. All implementations give the same bytes. */
+  readonly sha256?: Sha256 | undefined;
 }
 
 export interface TaskDefinition {
