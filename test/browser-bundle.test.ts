@@ -10,7 +10,7 @@ import { isUnder } from './tidy/import-rules.ts';
 import { readSources, repositoryRoot } from './tidy/sources.ts';
 
 /** Bundles in memory; answers with esbuild's complaints, an unknown Node module among them. */
-async function bundleErrors(input: Pick<BuildOptions, 'entryPoints' | 'stdin'>): Promise<string[]> {
+async function bundleErrors(input: Pick<BuildOptions, 'stdin'>): Promise<string[]> {
   try {
     await build({
       ...input,
@@ -41,7 +41,9 @@ describe('a bundle for a browser', () => {
   test('holds everything from kernel to run/execute', async () => {
     const files = browserFiles();
     expect(files).toEqual(expect.arrayContaining([...browserEntries]));
-    expect(await bundleErrors({ entryPoints: files })).toEqual([]);
+    // One entry for all: an entry for each file would bundle the shared ones a thousand times.
+    const contents = files.map((path, index) => `export * as file${index} from './${path}';`).join('\n');
+    expect(await bundleErrors({ stdin: { contents, resolveDir: repositoryRoot } })).toEqual([]);
   });
 
   test('is refused as soon as a Node module gets in', async () => {

@@ -1,5 +1,5 @@
 /**
- * The process that crash.test.ts kills: it saves records and appends to its journal without an end, and says on
+ * The process that crash.long.test.ts kills: it saves records and appends to its journal without an end, and says on
  * its standard output what was acknowledged, each line written before it goes on.
  *
  * `node killed-node.ts FOLDER` prints `life N`, and then `saved KEY NUMBER` and `flushed NUMBER`.
