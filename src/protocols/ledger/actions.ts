@@ -1,5 +1,6 @@
 /** One transaction: its nonce, its fee and its action. */
 import { acceptanceOf } from '../acceptance.ts';
+import { callMarket } from '../market/rules.ts';
 import { isLess, minus } from './amounts.ts';
 import type { Draft, Refusal, Sender } from './draft.ts';
 import { register, reviewCandidate, unjail } from './elections.ts';
@@ -7,17 +8,9 @@ import { accountKey } from './entries.ts';
 import { actAsCouncil, propose, vote } from './governance.ts';
 import { closeRound, contribute, postJob } from './jobs.ts';
 import { bond, unbond } from './stakes.ts';
-import { stateBytesMax } from './state-tree.ts';
+import { stateLimits } from './state-tree.ts';
 import { transactionBytesMax, transactionId, TransactionSchema, transactionSize } from './transactions.ts';
 import type { Action, Transaction } from './transactions.ts';
-
-/**
- * Sizes of the state beyond which transactions add no entry, transactions enlarge no entry, and elections wait. The rest is left to
- * the end of a block, which cannot be refused.
- */
-export const stateLimits = {
-  entries: stateBytesMax - 1024 * 1024, growth: stateBytesMax - 512 * 1024, elections: stateBytesMax - 256 * 1024,
-} as const;
 
 // A message's schema ignores undeclared fields inside it. Here they would be bytes that the sender has not signed.
 const isTransaction = acceptanceOf(TransactionSchema, 'refused');
@@ -55,8 +48,13 @@ function act(draft: Draft, sender: Sender, action: Action): Refusal {
     case 'post-job': return postJob(draft, sender, action);
     case 'contribute': return contribute(draft, from, action);
     case 'close-round': return closeRound(draft, from, action);
+    case 'market': return callMarket(draft, from, action.call);
   }
 }
+
+/** A full state must not trap stake, nor stop a lease that has begun. */
+const addsTemporaryEntries = (action: Action): boolean =>
+  action.type === 'unstake' || (action.type === 'market' && !['grant-consent', 'join', 'draft'].includes(action.call.type));
 
 /** Executes a transaction whole or not at all. The end of the block hands out its fee. */
 export function applyTransaction(draft: Draft, transaction: Transaction): Refusal {
@@ -70,8 +68,7 @@ export function applyTransaction(draft: Draft, transaction: Transaction): Refusa
     const [to, amount] = ['to' in action ? action.to : null, 'amount' in action ? action.amount : null];
     draft.emit('transaction-finalized', { id, from, nonce, type: action.type, fee, to, amount });
     const refusal = act(draft, { from, id }, action);
-    // The entry that an unstake adds is temporary, and a full state must not trap stake.
-    const limit = draft.added > added && action.type !== 'unstake' ? stateLimits.entries : stateLimits.growth;
+    const limit = draft.added > added && !addsTemporaryEntries(action) ? stateLimits.entries : stateLimits.growth;
     return refusal ?? (draft.bytes > bytes && draft.bytes > limit ? 'stateFull' : undefined);
   });
 }

@@ -2,6 +2,7 @@
 import { present } from '../../kernel/assert.ts';
 import type { Value } from '../../kernel/codec.ts';
 import type { Unsigned } from '../../kernel/integers.ts';
+import type { MarketJob, Member } from '../market/entries.ts';
 import { plus, sumOf } from './amounts.ts';
 import { digestOf } from './blocks.ts';
 import type { Ledger, LedgerEvent } from './blocks.ts';
@@ -14,6 +15,14 @@ import { entriesOf } from './state-tree.ts';
 type Holding = { readonly place: 'free' | 'bonded' | 'lock' | 'common'; readonly amount: Unsigned; readonly until: number | null };
 
 const held = (place: Holding['place'], amount: Unsigned, until: number | null = null): Holding => ({ place, amount, until });
+
+/** A claim ends these locks, so no height is known for them. */
+function marketHoldingsIn(key: string, value: Value): Holding[] {
+  const kind = key.split('/', 2)[1];
+  const amounts = kind === 'member' ? [(value as Member).stake]
+    : kind === 'job' ? [(value as MarketJob).escrow, (value as MarketJob).dispute?.deposit ?? 0] : [];
+  return amounts.filter((amount) => amount !== 0).map((amount) => held('lock', amount));
+}
 
 function holdingsIn(key: string, value: Value): Holding[] {
   switch (key.split('/', 1)[0]) {
@@ -31,6 +40,8 @@ function holdingsIn(key: string, value: Value): Holding[] {
       const { deposit, poll } = value as ProposalEntry;
       return deposit === 0 ? [] : [held('lock', deposit, poll?.deadline)];
     }
+    case 'market':
+      return marketHoldingsIn(key, value);
     case 'supply':
       return [held('common', (value as SupplyEntry).treasury), held('common', (value as SupplyEntry).burned)];
     default:

@@ -3,6 +3,7 @@ import { present } from '../../kernel/assert.ts';
 import { encode } from '../../kernel/codec.ts';
 import type { Value } from '../../kernel/codec.ts';
 import type { Unsigned } from '../../kernel/integers.ts';
+import type { MarketRules } from '../market/books.ts';
 import { isLess, minus, plus } from './amounts.ts';
 import type { Ledger, LedgerEvent } from './blocks.ts';
 import { accountKey, parametersKey, supplyKey } from './entries.ts';
@@ -27,6 +28,8 @@ export class Draft {
   readonly height: number;
   /** Those of the parent: a change applies from the next block. */
   readonly parameters: Parameters;
+  /** Undefined for the sound ones. */
+  readonly marketRules: MarketRules | undefined;
   readonly events: LedgerEvent[] = [];
   /** Null deletes. */
   readonly writes = new Map<string, Value | null>();
@@ -37,8 +40,9 @@ export class Draft {
   readonly #reads = new Map<string, Value | undefined>();
   #undo: (readonly [string, Value | null | undefined])[] = [];
 
-  constructor(parent: Ledger) {
+  constructor(parent: Ledger, marketRules?: MarketRules) {
     this.parent = parent;
+    this.marketRules = marketRules;
     this.height = parent.header.height + 1;
     this.bytes = bytesOf(parent.state);
     this.parameters = this.need(parametersKey);

@@ -134,5 +134,5 @@ export const openProposalsKey: Key<readonly Digest[]> = 'proposals';
 export const keyKinds: readonly string[] = [
   accountKey(''), stakeKey(''), validatorKey(''), reputationKey(''), contributionsKey(''), ownerKey(''), jobKey(''), roundKey('', 0),
   proposalKey(''), epochEndKey(0), releasesKey(0), deadlinesKey(0), chainKey, parametersKey, supplyKey, councilKey, setKey, candidatesKey,
-  openProposalsKey,
+  openProposalsKey, 'market',
 ].map((key) => key.split('/')[0]!);

@@ -1,6 +1,8 @@
 /** What blocks report. A validator observes each event with the `height` of its block; `index` is its place among that block's events. */
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Unsigned } from '../../kernel/integers.ts';
+import { marketEventWords } from '../market/events.ts';
+import type { MarketEvents } from '../market/events.ts';
 import type { Digest } from '../simplex/votes.ts';
 import type { Poll, ProposalStatus } from './entries.ts';
 import type { Action, Choice, CouncilOrder } from './transactions.ts';
@@ -12,7 +14,7 @@ type Who = { account: string; node: NodeId };
 type Lock = { lock: Digest; purpose: LockPurpose; account: string };
 
 /** The data of each kind of event. */
-export type Events = {
+export type Events = MarketEvents & {
   'genesis-account': { account: string; name: string; balance: Unsigned; bonded: Unsigned };
   /** `to` is that of a transfer; `amount` is that of a transfer, stake or unstake. */
   'transaction-finalized': {
@@ -63,7 +65,7 @@ export const eventWords: Readonly<Record<keyof Events, string>> = {
   'balance-changed': 'a final block changed the free balance of an account',
   'stake-changed': 'the bonded stake of an account changed',
   'block-settled': 'a final block moved tokens: its fees, what it minted, and what the entries that it wrote held before and after',
-  'lock-opened': 'tokens were locked as unbonding stake, the escrow of a job, or the deposit of a proposal',
+  'lock-opened': 'tokens were locked as unbonding stake, the escrow of a job, or the deposit of a proposal or a dispute',
   'lock-ended': 'a lock ended: what its owner got back, and what was slashed, paid or forfeited',
   'validator-registered': 'an account registered a node and a vote key',
   'validator-slashed': 'a validator lost stake for a double vote or for downtime',
@@ -82,4 +84,5 @@ export const eventWords: Readonly<Record<keyof Events, string>> = {
   'contributor-paid': 'a closed round paid a contributor',
   'job-ended': 'a job closed its last round, or reached its deadline',
   'ledger-audited': 'a validator summed every entry of its state',
+  ...marketEventWords,
 };

@@ -1,14 +1,16 @@
 /**
  * Builds and executes blocks. A block punishes its evidence, judges the skipped views, and runs its transactions. Its end hands out
- * fees, ends the locks that are due, elects validators, and advances proposals. The caller verifies signatures.
+ * fees, ends the locks that are due, advances the market, elects validators, and advances proposals. The caller verifies signatures.
  */
 import { assert, present } from '../../kernel/assert.ts';
 import { checkedAdd, compareUnsigned } from '../../kernel/integers.ts';
 import type { Unsigned } from '../../kernel/integers.ts';
 import { acceptanceOf } from '../acceptance.ts';
+import type { MarketRules } from '../market/books.ts';
+import { endMarketBlock } from '../market/rules.ts';
 import { EvidenceSchema, leaderOf, viewMax } from '../simplex/votes.ts';
 import type { Digest, Evidence } from '../simplex/votes.ts';
-import { applyTransaction, envelopeRefusal, stateLimits } from './actions.ts';
+import { applyTransaction, envelopeRefusal } from './actions.ts';
 import { minus, plus, shareOf, sumOf } from './amounts.ts';
 import { tokensIn } from './audit.ts';
 import {
@@ -22,7 +24,7 @@ import { advanceProposals } from './governance.ts';
 import { expireJobs } from './jobs.ts';
 import { judgeTurns, punishDoubleVote } from './slashing.ts';
 import { releaseUnbonded } from './stakes.ts';
-import { rootOf, withChanges } from './state-tree.ts';
+import { rootOf, stateLimits, withChanges } from './state-tree.ts';
 import type { StateTree } from './state-tree.ts';
 import { transactionId, transactionSize } from './transactions.ts';
 import type { Transaction } from './transactions.ts';
@@ -76,6 +78,7 @@ function finish(draft: Draft, view: number, body: Digest, transactions: readonly
   const fees = sumOf(transactions.map(({ fee }) => fee));
   payProposer(draft, proposer, fees);
   expireJobs(draft);
+  endMarketBlock(draft);
   releaseUnbonded(draft);
   expireEpoch(draft);
   const elected = draft.bytes > stateLimits.elections ? undefined : elect(draft);
@@ -88,9 +91,11 @@ function finish(draft: Draft, view: number, body: Digest, transactions: readonly
 }
 
 /** Takes the evidence and the candidates that succeed and fit. Candidates come best first, and those of one sender by nonce. */
-export function buildBlock(parent: Ledger, view: number, candidates: Iterable<Transaction>, offered: readonly Evidence[]): Built {
+export function buildBlock(
+  parent: Ledger, view: number, candidates: Iterable<Transaction>, offered: readonly Evidence[], marketRules?: MarketRules,
+): Built {
   assert(followsParent(parent, view) && view <= viewMax, 'a block needs a view after that of its parent');
-  const draft = new Draft(parent);
+  const draft = new Draft(parent, marketRules);
   const evidence: Evidence[] = [];
   for (const one of offered) if (evidence.length < evidencePerBlockMax && punish(draft, one) === undefined) evidence.push(one);
   judgeTurns(draft, view);

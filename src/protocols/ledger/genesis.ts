@@ -2,6 +2,7 @@
 import { assert, present } from '../../kernel/assert.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import { fromBigInt } from '../../kernel/integers.ts';
+import { marketGenesis } from '../market/rules.ts';
 import type { ValidatorSet } from '../simplex/votes.ts';
 import { sumOf } from './amounts.ts';
 import { bodyRoot, headerDigest, setDigest } from './blocks.ts';
@@ -58,6 +59,7 @@ export function genesisOf(plan: GenesisPlan, keysOf: GenesisKeys): Ledger {
   put(setKey, set);
   put(candidatesKey, set.members.map(({ account }) => account));
   put(openProposalsKey, []);
+  for (const [key, value] of plan.market === undefined ? [] : marketGenesis(plan.market, setDigest(set))) entries.set(key, value);
   const state = withChanges(emptyTree, entries);
   const body = bodyRoot({ transactions: [], evidence: [] });
   const header = { height: 0, epoch: 0, view: 0, parent: '0'.repeat(64), body, state: rootOf(state), next: setDigest(set) };

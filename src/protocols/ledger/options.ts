@@ -4,6 +4,7 @@ import type { ValueMap } from '../../kernel/codec.ts';
 import { makeNodeId } from '../../kernel/ids.ts';
 import { between, CountSchema, listOf, NodeIdSchema, SectionRefused } from '../define.ts';
 import type { PrepareInput, SectionDefinition } from '../define.ts';
+import { checkMarket, marketRoles, MarketSchema } from '../market/options.ts';
 import { described, withDefault } from '../quantities.ts';
 import { schemeNames } from '../simplex/signatures.ts';
 import { leadersMax, validatorsMax } from '../simplex/votes.ts';
@@ -39,7 +40,7 @@ const LedgerSchema = Schema.Struct({
   stakes: option(Amounts, {}, 'Other stakes, by node.'),
   leaders: option(listOf(NodeIdSchema, leadersMax), [], 'The leaders of the first views. After them, validators take turns.'),
   balance: option(
-    Amount, 1_000_000, `The balance of each validator, sponsor and contributor, and of the first ${fundedLightClientsMax} light clients.`,
+    Amount, 1_000_000, `The balance of each node of the chain and its market. Of light clients, the first ${fundedLightClientsMax} get it.`,
   ),
   balances: option(Amounts, {}, `Other balances and further accounts, by name: ${nameForm}.`),
   supply: described(Schema.optionalKey(Amount), 'If given, balances and stakes must add up to it.'),
@@ -48,6 +49,7 @@ const LedgerSchema = Schema.Struct({
     threshold: option(between(1, councilMax), usualCouncil.threshold, 'How many members must sign an order.'),
   }), usualCouncil, 'The multisig that may cancel a queued proposal, or queue a change without a vote.'),
   ...parameterFields,
+  market: described(Schema.optionalKey(MarketSchema), 'Gives the ledger a market for training. Write {} for the default parameters.'),
   keys: option(
     Schema.Record(Schema.String, Schema.Struct({ account: Hex, vote: Schema.optionalKey(Hex) })), {},
     'The public keys of a deployed network, by name, as `orrery chain init` writes them. `orrery run` derives its own from the names.',
@@ -57,8 +59,18 @@ const LedgerSchema = Schema.Struct({
 const castOf = (counts: PrepareInput['counts']): Cast =>
   Object.fromEntries(Object.entries(counts).map(([role, length]) => [role, Array.from({ length }, (_, index) => makeNodeId(role, index))]));
 
-function prepare(section: ValueMap, { counts }: PrepareInput): ValueMap {
+/** Validators do not know the nodes of the market, so the section names their accounts. */
+function withMarketAccounts(section: ValueMap, cast: Cast): ValueMap {
+  const { market, balance, balances } = section as unknown as LedgerOptions;
+  if (market === undefined || BigInt(balance) === 0n) return section;
+  const nodes = marketRoles.flatMap((role) => cast[role] ?? []);
+  return { ...section, balances: { ...Object.fromEntries(nodes.map((node) => [node, balance])), ...balances } };
+}
+
+function prepare(written: ValueMap, { counts }: PrepareInput): ValueMap {
+  const section = withMarketAccounts(written, castOf(counts));
   const options = section as unknown as LedgerOptions;
+  if (options.market !== undefined) checkMarket(options.market);
   for (const key of ['balances', 'keys'] as const) {
     const name = Object.keys(options[key]).find((one) => !namePattern.test(one));
     if (name !== undefined) throw new SectionRefused(`is no name of an account: write ${nameForm}`, [key, name]);
@@ -68,9 +80,11 @@ function prepare(section: ValueMap, { counts }: PrepareInput): ValueMap {
 }
 
 function undeployable(section: ValueMap, counts: PrepareInput['counts']): string | undefined {
+  const options = withMarketAccounts(section, castOf(counts)) as unknown as LedgerOptions;
+  if (options.market?.allowProfitableCheating === true) return '`market.allowProfitableCheating` is for studies: remove it';
   let plan;
   try {
-    plan = planOf(section as unknown as LedgerOptions, castOf(counts));
+    plan = planOf(options, castOf(counts));
   } catch (error) {
     if (error instanceof SectionRefused) return `${error.path.join('.')} ${error.message}`;
     throw error;

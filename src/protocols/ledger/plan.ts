@@ -4,6 +4,9 @@ import type { NodeId } from '../../kernel/ids.ts';
 import { fromBigInt, toBigInt } from '../../kernel/integers.ts';
 import type { Unsigned } from '../../kernel/integers.ts';
 import { SectionRefused } from '../define.ts';
+import { marketParametersOf } from '../market/options.ts';
+import type { MarketOptions } from '../market/options.ts';
+import type { MarketParameters } from '../market/parameters.ts';
 import type { SchemeName } from '../simplex/signatures.ts';
 import { isLess } from './amounts.ts';
 import { powerOf, voteKeyLengths } from './elections.ts';
@@ -29,6 +32,7 @@ export type LedgerOptions = { readonly [Name in ParameterName]: Parameters[Name]
   readonly balances: { readonly [name: string]: WrittenAmount };
   readonly supply?: WrittenAmount;
   readonly council: Council;
+  readonly market?: MarketOptions;
   readonly keys: NamedKeys;
 };
 
@@ -40,6 +44,7 @@ export type GenesisPlan = {
   readonly accounts: readonly { readonly name: string; readonly balance: Unsigned }[];
   readonly council: Council;
   readonly parameters: Parameters;
+  readonly market?: MarketParameters;
   readonly keys: NamedKeys;
 };
 
@@ -72,7 +77,8 @@ export function planOf(options: LedgerOptions, cast: Cast): GenesisPlan {
   for (const [name, written] of Object.entries(options.balances)) balances.set(name, amountAt(['balances', name], written));
   const accounts = [...balances].map(([name, balance]) => ({ name, balance })).sort((a, b) => compareText(a.name, b.name));
   const parameters = Object.fromEntries(parameterNames.map((name) => [name, amountAt([name], options[name])])) as Parameters;
-  return { signatures, validators, leaders, accounts, council, parameters, keys };
+  const market = options.market !== undefined && { market: marketParametersOf(options.market) };
+  return { signatures, validators, leaders, accounts, council, parameters, ...market, keys };
 }
 
 /** Every name whose account key the genesis needs, sorted. The nodes of `plan.validators` also need a vote key. */

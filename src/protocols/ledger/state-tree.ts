@@ -21,6 +21,14 @@ export const keyLengthMax = 160;
 export const entryBytesMax = 32 * 1024;
 export const stateBytesMax = 8 * 1024 * 1024;
 
+/**
+ * Sizes of the state beyond which transactions add no entry, transactions enlarge no entry, and elections wait. The rest is left to
+ * the end of a block, which cannot be refused.
+ */
+export const stateLimits = {
+  entries: stateBytesMax - 1024 * 1024, growth: stateBytesMax - 512 * 1024, elections: stateBytesMax - 256 * 1024,
+} as const;
+
 const digestBytes = 32;
 const pathBits = 256;
 const branchBits = 4;

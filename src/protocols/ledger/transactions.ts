@@ -7,6 +7,8 @@ import { encode } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Unsigned } from '../../kernel/integers.ts';
 import { between, CountSchema, DigestSchema, listOf, NodeIdSchema } from '../define.ts';
+import { CallSchema } from '../market/calls.ts';
+import type { Call } from '../market/calls.ts';
 import type { SignatureCheck } from '../simplex/signatures.ts';
 import { ballotBytes, SignatureSchema, VoteKeySchema } from '../simplex/votes.ts';
 import type { Digest, Evidence } from '../simplex/votes.ts';
@@ -50,7 +52,8 @@ export type Action =
   | {
     readonly type: 'close-round'; readonly job: Digest; readonly round: number; readonly model: Digest;
     readonly accepted: readonly string[];
-  };
+  }
+  | { readonly type: 'market'; readonly call: Call };
 
 export type ActionOf<Type extends Action['type']> = Extract<Action, { readonly type: Type }>;
 
@@ -87,6 +90,7 @@ export const ActionSchema = Schema.Union([
   typed('post-job', { model: DigestSchema, rounds: RoundSchema, reward: AmountSchema, deadline: CountSchema }),
   typed('contribute', { job: DigestSchema, round: RoundSchema, base: DigestSchema, update: DigestSchema, samples: between(1, samplesMax) }),
   typed('close-round', { job: DigestSchema, round: RoundSchema, model: DigestSchema, accepted: listOf(AccountSchema, acceptedMax) }),
+  typed('market', { call: CallSchema }),
 ]);
 
 export const TransactionSchema = Schema.Struct({

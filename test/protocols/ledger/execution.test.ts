@@ -2,7 +2,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { fromBigInt, toBigInt } from '../../../src/kernel/integers.ts';
-import { stateLimits } from '../../../src/protocols/ledger/actions.ts';
+import { stateLimits } from '../../../src/protocols/ledger/state-tree.ts';
 import { blockBytesMax, bodyRoot } from '../../../src/protocols/ledger/blocks.ts';
 import type { Block, Header } from '../../../src/protocols/ledger/blocks.ts';
 import { accountKey, supplyKey } from '../../../src/protocols/ledger/entries.ts';

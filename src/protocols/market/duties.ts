@@ -1,0 +1,64 @@
+/** What the market expects of an account, read from the entries that any light client can prove, and the calls that follow from them. */
+import type { Digest } from '../simplex/votes.ts';
+import { checkpointProof } from '../work-proof/commitments.ts';
+import type { Span } from '../work-proof/terms.ts';
+import { partBytes } from './calls.ts';
+import type { CallOf, Opened } from './calls.ts';
+import { hasEnded } from './entries.ts';
+import type { Beacon, Dispute, Lease, MarketJob } from './entries.ts';
+
+export type Turn = 'split' | 'choose' | 'witness' | 'referee';
+
+/** `answer` is accept or decline; `audit` is attest or dispute; `review` is approve or dispute. The others are calls. */
+export type Duty = 'fund' | 'answer' | 'commit' | 'reveal' | 'audit' | 'review' | 'split' | 'choose' | 'witness' | 'claim';
+
+export const defenderOf = ({ defenders, lost }: Dispute): string => defenders[lost]!;
+
+/** The steps that lead to the middle of a range. */
+export const firstHalfOf = ({ first, steps }: Span): Span => ({ first, steps: steps >> 1 });
+
+export function turnOf({ subject, range, middle, isUploaded }: Dispute): Turn {
+  if (isUploaded) return 'referee';
+  if (subject === 'delivery' || range.steps === 1) return 'witness';
+  return middle === null ? 'split' : 'choose';
+}
+
+/** Whether the block of this height takes a claim. */
+export const isOverdue = ({ status, deadline, dispute }: MarketJob, height: number): boolean =>
+  !hasEnded(status) && height > deadline && dispute?.isUploaded !== true;
+
+function dutyInDispute(dispute: Dispute, account: string): Duty | undefined {
+  const turn = turnOf(dispute);
+  return turn !== 'referee' && account === (turn === 'choose' ? dispute.challenger : defenderOf(dispute)) ? turn : undefined;
+}
+
+/** `height` is that of the next block. */
+export function dutyOf(job: MarketJob, account: string, height: number): Duty | undefined {
+  const { status, sponsor, offer, lease, dispute } = job;
+  if (isOverdue(job, height)) return 'claim';
+  if (status === 'draft') return account === sponsor ? 'fund' : undefined;
+  if (lease === null) return offer?.worker === account ? 'answer' : undefined;
+  if (dispute !== null) return dutyInDispute(dispute, account);
+  if (lease.result === null) {
+    if (account !== lease.worker) return undefined;
+    return lease.commitment === null ? 'commit' : lease.challenge === null ? undefined : 'reveal';
+  }
+  if (account === sponsor) return lease.review.includes('approved') ? undefined : 'review';
+  return lease.seats.some((seat) => seat.account === account && seat.finding === null) ? 'audit' : undefined;
+}
+
+export const owesSecret = ({ open }: Beacon, account: string): boolean =>
+  open !== null && open.secrets[open.members.indexOf(account)] === null;
+
+/** `digests` are those of the lease's checkpoints. */
+export function revealOf(job: Digest, { number, challenge }: Lease, digests: readonly Digest[]): CallOf<'reveal'> {
+  const opened = (index: number): Opened => ({ digest: digests[index]!, proof: checkpointProof(digests, index) });
+  const ends = challenge!.segments.map((index) => ({ before: opened(index), after: opened(index + 1) }));
+  return { type: 'reveal', job, lease: number, result: opened(digests.length - 1), ends };
+}
+
+/** The part that the ledger expects next. `bytes` is the witness of the disputed step, or the result for a delivery. */
+export function nextPartOf({ id: job, move, parts: part }: MarketJob, bytes: Uint8Array): CallOf<'witness'> {
+  const end = (part + 1) * partBytes;
+  return { type: 'witness', job, move, part, bytes: bytes.slice(part * partBytes, end), isLast: end >= bytes.length };
+}

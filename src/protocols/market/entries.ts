@@ -1,0 +1,184 @@
+/** The market's keys in the ledger's state, and the types of their values. A deadline is the last block that takes a move. */
+import type { NodeId } from '../../kernel/ids.ts';
+import type { Unsigned } from '../../kernel/integers.ts';
+import { digestOf } from '../ledger/blocks.ts';
+import type { Key } from '../ledger/entries.ts';
+import type { Consent } from '../personal-data/consent.ts';
+import type { Digest } from '../simplex/votes.ts';
+import type { Span, Terms } from '../work-proof/terms.ts';
+import type { MarketParameters } from './parameters.ts';
+
+export type EndStatus = 'settled' | 'expired' | 'cancelled' | 'failed';
+export type JobStatus = 'draft' | 'funded' | 'assigned' | 'committed' | 'revealed' | 'accepted' | 'disputed' | 'resolved' | EndStatus;
+
+export const hasEnded = (status: JobStatus): status is EndStatus => ['settled', 'expired', 'cancelled', 'failed'].includes(status);
+
+/** `stake` is locked from the offer on. */
+export type Offer = Span & { readonly worker: string; readonly pay: Unsigned; readonly stake: Unsigned };
+
+export type AuditCause = 'rate' | 'probation' | 'withheldSecret';
+
+/** What the beacon drew. `auditors` fill the panels in this order. Without an audit, `cause` is null and the lists are empty. */
+export type Challenge = {
+  readonly cause: AuditCause | null; readonly seed: Digest; readonly segments: readonly number[]; readonly auditors: readonly string[];
+};
+
+/** The digests of the states at both ends of some steps. */
+export type Ends = { readonly before: Digest; readonly after: Digest };
+
+/** `unavailable`: the auditor got neither the job's data nor its model. */
+export type Finding = 'sound' | 'unavailable' | 'disputed' | 'silent';
+export type Seat = { readonly account: string; readonly node: NodeId; readonly finding: Finding | null };
+
+export type Lease = Offer & {
+  /** Counts the leases of its job, from 1. */
+  readonly number: number;
+  readonly node: NodeId;
+  /** The hash of the consent manifest. */
+  readonly consent: Digest;
+  /** The hash of the model with which it begins. */
+  readonly artifact: Digest;
+  readonly beganAt: number;
+  /** `blocks` is how long the work took, and `round` is the first round of the beacon that opens after the commitment. */
+  readonly commitment: { readonly root: Digest; readonly blocks: number; readonly round: number } | null;
+  readonly challenge: Challenge | null;
+  /** The hash of the model with which it ends; null until it is revealed. */
+  readonly result: Digest | null;
+  /** Of each sampled segment. */
+  readonly ends: readonly Ends[];
+  readonly seats: readonly Seat[];
+  /** What the sponsor has done about it. */
+  readonly review: readonly ('approved' | 'disputed' | 'demanded')[];
+};
+
+export type Range = Span & Ends;
+
+/** A sampled segment, all steps of the lease, or the delivery of its result. */
+export type Subject = 'segment' | 'lease' | 'delivery';
+
+export type Dispute = {
+  /** The job's `move` before it. */
+  readonly number: number;
+  readonly challenger: string;
+  readonly subject: Subject;
+  readonly deposit: Unsigned;
+  readonly whole: Range;
+  /** Both parties agree on its `before`, and disagree on its `after`. */
+  readonly range: Range;
+  /** The defender's digest after the first half of `range`; null until it gives one. */
+  readonly middle: Digest | null;
+  /** The worker, and then the auditors that confirmed the segment. Each defends `whole` when the one before it has lost. */
+  readonly defenders: readonly string[];
+  /** How many of them have lost. */
+  readonly lost: number;
+  /** Whether the witness is complete and waits for the referee. */
+  readonly isUploaded: boolean;
+};
+
+export type MarketJob = {
+  readonly id: Digest;
+  readonly sponsor: string;
+  /** Where workers and auditors get the contract, the data and the model. */
+  readonly node: NodeId;
+  readonly status: JobStatus;
+  /** Of an ended job: the height at which it ended. */
+  readonly deadline: number;
+  /** The last block in which a lease may begin. */
+  readonly expiresAt: number;
+  readonly terms: Terms;
+  readonly consent: Digest;
+  readonly purpose: string;
+  /** The hash of the model after `done` steps, and the node that made it. */
+  readonly artifact: Digest;
+  readonly holder: NodeId;
+  readonly steps: number;
+  readonly done: number;
+  readonly reward: Unsigned;
+  /** The least measured speed of its workers, in gas per block. */
+  readonly speedMin: number;
+  readonly escrow: Unsigned;
+  readonly spent: Unsigned;
+  readonly offers: number;
+  /** Workers that lately declined or failed it. */
+  readonly passedOver: readonly string[];
+  readonly leases: number;
+  readonly failures: number;
+  /** Counts the turns of all its disputes, so that no late move fits another turn. */
+  readonly move: number;
+  /** How many parts of a witness the state holds. */
+  readonly parts: number;
+  readonly offer: Offer | null;
+  readonly lease: Lease | null;
+  readonly dispute: Dispute | null;
+};
+
+/** A paused member is drawn for nothing until it sends `update`. A member that left or was banned only withdraws. */
+export type Standing = 'active' | 'paused' | 'left' | 'banned';
+
+export type Member = {
+  readonly role: 'worker' | 'auditor';
+  readonly node: NodeId;
+  readonly standing: Standing;
+  /** Includes `locked`. */
+  readonly stake: Unsigned;
+  readonly locked: Unsigned;
+  /** The height from which it may withdraw; null while it takes part. */
+  readonly freeAt: number | null;
+  /** The jobs in which it has an offer, a lease or a seat. */
+  readonly jobs: readonly Digest[];
+  /** Of a worker: the jobs that it takes at once, its least pay for a unit, its measured gas per block, and its paid leases. */
+  readonly slots: number;
+  readonly priceMin: Unsigned;
+  readonly speed: number;
+  readonly paid: number;
+  /** Of an auditor: `commitmentTo` its next secret, and how many commitments it has made. */
+  readonly commitment: Digest | null;
+  readonly commitments: number;
+};
+
+/** `drafted` is the number of the sponsor's next job, and `jobs` are those that have not ended. */
+export type Sponsor = { readonly drafted: number; readonly jobs: readonly Digest[] };
+
+/** The manifest's subject is the account that granted it. It covers the rows of `data` in the jobs of `sponsor`, up to block `until`. */
+export type ConsentEntry = {
+  readonly manifest: Consent; readonly data: Digest; readonly sponsor: string; readonly until: number; readonly isRevoked: boolean;
+};
+
+/** `round` is the last that opened, and `value` is that of the last that closed. `secrets` are in the order of `members`. */
+export type Beacon = {
+  readonly round: number;
+  readonly value: Digest;
+  readonly open: { readonly members: readonly string[]; readonly secrets: readonly (Digest | null)[]; readonly deadline: number } | null;
+};
+
+export type Candidate = { readonly account: string; readonly stake: Unsigned };
+
+/** `used` is the units that this block has funded, and `funded` counts the jobs that hold an escrow. */
+export type Prices = { readonly baseFee: Unsigned; readonly used: number; readonly funded: number };
+
+/** `count` workers have joined since height `anchorAt`. `seeds` are the valid ones, newest first. */
+export type Admission = { readonly anchorAt: number; readonly count: number; readonly seeds: readonly Digest[] };
+
+export const jobIdOf = (sponsor: string, number: number): Digest => digestOf('market-job', [sponsor, number]);
+
+export const marketKey: Key<MarketParameters> = 'market';
+export const pricesKey: Key<Prices> = 'market/prices';
+export const admissionKey: Key<Admission> = 'market/admission';
+export const beaconKey: Key<Beacon> = 'market/beacon';
+/** The active auditors when the open round began. A member that knows its value cannot change them any more. */
+export const candidatesKey: Key<readonly Candidate[]> = 'market/candidates';
+/** Committed jobs that have no challenge yet. */
+export const undrawnKey: Key<readonly Digest[]> = 'market/undrawn';
+/** Funded jobs without an offer, in the order in which they get one. */
+export const queueKey: Key<readonly Digest[]> = 'market/queue';
+/** Jobs whose witness waits for the referee. */
+export const refereeKey: Key<readonly Digest[]> = 'market/referee';
+/** The active and paused members. */
+export const rosterKey = (role: Member['role']): Key<readonly string[]> => `market/${role}s`;
+/** The jobs that a block visits if its height leaves this remainder modulo `sweepBlocks`. */
+export const sweepKey = (remainder: number): Key<readonly Digest[]> => `market/sweep/${remainder}`;
+export const marketJobKey = (job: Digest): Key<MarketJob> => `market/job/${job}`;
+export const memberKey = (account: string): Key<Member> => `market/member/${account}`;
+export const sponsorKey = (account: string): Key<Sponsor> => `market/sponsor/${account}`;
+export const consentKey = (hash: Digest): Key<ConsentEntry> => `market/consent/${hash}`;
+export const witnessKey = (job: Digest, part: number): Key<Uint8Array> => `market/witness/${job}/${part}`;

@@ -1,0 +1,114 @@
+/** A lease from its commitment to the end of its review. */
+import type { Digest } from '../simplex/votes.ts';
+import { isCheckpoint } from '../work-proof/commitments.ts';
+import { segmentCount } from '../work-proof/terms.ts';
+import type { Books, Handler } from './books.ts';
+import type { Opened } from './calls.ts';
+import { beaconKey, undrawnKey } from './entries.ts';
+import type { Finding, JobStatus, Lease } from './entries.ts';
+import { dropLease, payLease } from './settlement.ts';
+import type { Leased } from './settlement.ts';
+
+/** The open round, the lease's own, and one more if all members of that one were silent. */
+const roundsUntilChallenge = 3;
+
+export const withLease = (job: Leased, changes: Partial<Lease>): Leased => ({ ...job, lease: { ...job.lease, ...changes } });
+
+export function leasedIn(books: Books, call: { readonly job: Digest; readonly lease: number }, ...states: JobStatus[]): Leased | string {
+  const job = books.jobIn(call.job, ...states);
+  if (typeof job === 'string') return job;
+  return job.lease?.number === call.lease ? { ...job, lease: job.lease } : 'wrongLease';
+}
+
+export const commit: Handler<'commit'> = (books, from, call) => {
+  const { draft, parameters, height } = books;
+  const job = leasedIn(books, call, 'assigned');
+  if (typeof job === 'string') return job;
+  if (from !== job.lease.worker) return 'notWorker';
+  const commitment = { root: call.root, blocks: height - job.lease.beganAt, round: draft.need(beaconKey).round + 1 };
+  books.moveJob(withLease(job, { commitment }), 'committed', height + roundsUntilChallenge * (parameters.beaconBlocks + 1));
+  books.append(undrawnKey, job.id);
+  draft.emit('lease-committed', { job: job.id, lease: call.lease, worker: from, root: call.root });
+  return undefined;
+};
+
+/** A reviewer that gets no opening has to repeat the whole lease. */
+export const reviewDeadline = ({ parameters, height }: Books, { commitment }: Lease): number =>
+  height + parameters.reviewBlocks + commitment!.blocks;
+
+/** Seats the next panel of the drawn auditors. One that has withdrawn its stake since the draw would risk nothing. */
+function withNextPanel(books: Books, job: Leased): Leased {
+  const { seats, challenge } = job.lease;
+  const added = challenge!.auditors
+    .filter((account) => !seats.some((seat) => seat.account === account))
+    .map((account) => ({ ...books.member(account), account }))
+    .filter(({ role, stake }) => role === 'auditor' && stake !== 0)
+    .slice(0, books.parameters.panel)
+    .map(({ account, node }) => ({ account, node, finding: null }));
+  for (const { account } of added) books.engage(account, job.id, 0);
+  return withLease(job, { seats: [...seats, ...added] });
+}
+
+export const reveal: Handler<'reveal'> = (books, from, call) => {
+  const job = leasedIn(books, call, 'committed');
+  if (typeof job === 'string') return job;
+  const { lease } = job;
+  if (from !== lease.worker) return 'notWorker';
+  if (lease.challenge === null) return 'noChallengeYet';
+  const last = segmentCount(lease, books.parameters.segments);
+  const holds = (index: number, { digest, proof }: Opened): boolean =>
+    (index > 0 || digest === lease.artifact) && isCheckpoint(lease.commitment!.root, last + 1, index, digest, proof);
+  const { segments } = lease.challenge;
+  const isOpened = call.ends.length === segments.length && holds(last, call.result)
+    && call.ends.every(({ before, after }, place) => holds(segments[place]!, before) && holds(segments[place]! + 1, after));
+  if (!isOpened) return 'notCommitted';
+  const ends = call.ends.map(({ before, after }) => ({ before: before.digest, after: after.digest }));
+  books.moveJob(withNextPanel(books, withLease(job, { result: call.result.digest, ends })), 'revealed', reviewDeadline(books, lease));
+  books.draft.emit('lease-revealed', { job: job.id, lease: call.lease, worker: from, result: call.result.digest });
+  return undefined;
+};
+
+export function withFinding(books: Books, job: Leased, auditor: string, finding: Finding): Leased {
+  books.draft.emit('lease-attested', { job: job.id, lease: job.lease.number, auditor, finding });
+  return withLease(job, { seats: job.lease.seats.map((seat) => (seat.account === auditor ? { ...seat, finding } : seat)) });
+}
+
+export const hasOpenSeat = ({ seats }: Lease, account: string): boolean =>
+  seats.some((seat) => seat.account === account && seat.finding === null);
+
+/**
+ * Ends the review if all seats have a finding, and the sponsor has approved or `isOverdue`. An auditor that has lost its dispute counts
+ * for the worker. A panel without a majority for the worker is followed by the next one.
+ */
+export function advanceReview(books: Books, job: Leased, isOverdue: boolean): void {
+  const { seats, challenge, review } = job.lease;
+  const count = (...findings: (Finding | null)[]): number => seats.filter(({ finding }) => findings.includes(finding)).length;
+  const lead = count('sound', 'disputed') - count('unavailable');
+  if (count(null) > 0) return void books.putJob(job);
+  const mayEnd = isOverdue || review.includes('approved');
+  if (challenge!.cause === null || lead > 0) return mayEnd ? payLease(books, job) : void books.putJob(job);
+  const next = withNextPanel(books, job);
+  if (next.lease.seats.length > seats.length) return void books.moveJob(next, job.status, reviewDeadline(books, job.lease));
+  // A sponsor that has the result and is content must not get it for nothing.
+  if (review.includes('approved') && count('unavailable') === 0) return payLease(books, job);
+  // One auditor alone cannot take a worker's stake, unless panels have one seat.
+  dropLease(books, job, lead <= -Math.min(2, books.parameters.panel) ? 'withheld' : 'void');
+}
+
+export const attest: Handler<'attest'> = (books, from, call) => {
+  const job = leasedIn(books, call, 'revealed', 'resolved');
+  if (typeof job === 'string') return job;
+  if (!hasOpenSeat(job.lease, from)) return 'noSeat';
+  advanceReview(books, withFinding(books, job, from, call.finding), false);
+  return undefined;
+};
+
+/** The sponsor has the result and will not dispute it, so the worker need not wait for the deadline. */
+export const approve: Handler<'approve'> = (books, from, call) => {
+  const job = leasedIn(books, call, 'revealed', 'resolved');
+  if (typeof job === 'string') return job;
+  if (from !== job.sponsor) return 'notSponsor';
+  if (job.lease.review.includes('approved')) return 'alreadyReviewed';
+  advanceReview(books, withLease(job, { review: [...job.lease.review, 'approved'] }), false);
+  return undefined;
+};

@@ -1,0 +1,95 @@
+/** Workers and auditors: how they join, change their settings, and leave. */
+import type { Unsigned } from '../../kernel/integers.ts';
+import { isLess, plus } from '../ledger/amounts.ts';
+import type { Refusal } from '../ledger/draft.ts';
+import { admit } from './admission.ts';
+import type { Books, Handler } from './books.ts';
+import type { CallOf } from './calls.ts';
+import { beaconKey, memberKey, rosterKey } from './entries.ts';
+import type { Member } from './entries.ts';
+
+export const rosterMax = { worker: 256, auditor: 64 } as const;
+
+function settingsRefusal({ parameters }: Books, role: Member['role'], stake: Unsigned, call: CallOf<'join'> | CallOf<'update'>): Refusal {
+  if (isLess(stake, role === 'worker' ? parameters.workerStakeMin : parameters.auditorStakeMin)) return 'stakeTooLow';
+  if (role === 'worker') return call.slots > 0 && call.commitment === null ? undefined : 'wrongSettings';
+  return call.slots === 0 && call.priceMin === 0 && call.commitment !== null ? undefined : 'wrongSettings';
+}
+
+/** A full roster gives the place of a paused member, or else of one with less stake. */
+function makeRoom(books: Books, role: Member['role'], stake: Unsigned): Refusal {
+  const roster = books.list(rosterKey(role)).map((account) => ({ ...books.member(account), account }));
+  if (roster.length < rosterMax[role]) return undefined;
+  const poorest = roster.reduce((least, one) => (isLess(one.stake, least.stake) ? one : least));
+  const leaving = roster.find(({ standing }) => standing === 'paused') ?? (isLess(poorest.stake, stake) ? poorest : undefined);
+  if (leaving === undefined) return 'rosterFull';
+  books.setStanding(leaving.account, 'left');
+  return undefined;
+}
+
+export const join: Handler<'join'> = (books, from, call) => {
+  const { draft, parameters } = books;
+  const { role, node, stake, slots, priceMin, commitment } = call;
+  const former = draft.get(memberKey(from));
+  if (former?.standing === 'banned') return 'banned';
+  if (former !== undefined && (former.standing !== 'left' || former.stake !== 0 || former.jobs.length > 0)) return 'alreadyMember';
+  const refusal = settingsRefusal(books, role, stake, call) ?? draft.debit(from, stake);
+  if (refusal !== undefined) return refusal;
+  const admitted = role === 'worker' ? admit(books, from, call.ticket) : { ticket: null, target: null };
+  if (typeof admitted === 'string') return admitted;
+  const full = makeRoom(books, role, stake);
+  if (full !== undefined) return full;
+  draft.set(memberKey(from), {
+    role, node, standing: 'active', stake, locked: 0, freeAt: null, jobs: [], slots, priceMin, speed: parameters.newcomerSpeed, paid: 0,
+    commitment, commitments: (former?.commitments ?? 0) + 1,
+  });
+  books.append(rosterKey(role), from);
+  draft.emit('member-joined', { account: from, node, role, stake, ...admitted });
+  return undefined;
+};
+
+/** The member, if it is active or paused; otherwise the reason. */
+function memberOf({ draft }: Books, account: string): Member | string {
+  const member = draft.get(memberKey(account));
+  if (member?.standing === 'banned') return 'banned';
+  return member === undefined || member.standing === 'left' ? 'notMember' : member;
+}
+
+const sitsInBeacon = ({ draft }: Books, account: string): boolean => draft.need(beaconKey).open?.members.includes(account) === true;
+
+export const update: Handler<'update'> = (books, from, call) => {
+  const member = memberOf(books, from);
+  if (typeof member === 'string') return member;
+  // A new commitment would let it choose its secret after it has seen the others.
+  const isRenewed = call.commitment !== member.commitment;
+  if (isRenewed && sitsInBeacon(books, from)) return 'beaconOpen';
+  // The secret of a round that it missed may have been seen in a mempool.
+  if (!isRenewed && member.role === 'auditor' && member.standing === 'paused') return 'secretRepeated';
+  const refusal = books.draft.debit(from, call.stake) ?? settingsRefusal(books, member.role, plus(member.stake, call.stake), call);
+  if (refusal !== undefined) return refusal;
+  const { slots, priceMin, commitment } = call;
+  const commitments = member.commitments + (isRenewed ? 1 : 0);
+  books.changeMember(from, { stake: plus(member.stake, call.stake), slots, priceMin, commitment, commitments });
+  if (call.stake !== 0) books.draft.emit('member-staked', { account: from, amount: call.stake });
+  books.setStanding(from, 'active');
+  return undefined;
+};
+
+export const leave: Handler<'leave'> = (books, from) => {
+  const member = memberOf(books, from);
+  if (typeof member === 'string') return member;
+  books.setStanding(from, 'left');
+  return undefined;
+};
+
+export const withdraw: Handler<'withdraw'> = (books, from) => {
+  const member = books.draft.get(memberKey(from));
+  if (member === undefined) return 'notMember';
+  if (member.freeAt === null || books.height < member.freeAt) return 'stillBonded';
+  if (member.jobs.length > 0 || sitsInBeacon(books, from)) return 'dutiesOpen';
+  if (member.stake === 0) return 'zeroAmount';
+  books.changeMember(from, { stake: 0 });
+  books.draft.credit(from, member.stake);
+  books.draft.emit('member-withdrew', { account: from, amount: member.stake });
+  return undefined;
+};
