@@ -2,7 +2,8 @@
 import { chain } from './chain/system.ts';
 import { gossip } from './gossip/system.ts';
 import { learning } from './learning/system.ts';
+import { market } from './market/system.ts';
 import { peers } from './peers/system.ts';
 import type { SystemDefinition } from './system.ts';
 
-export const systems: readonly SystemDefinition[] = [learning, gossip, peers, chain];
+export const systems: readonly SystemDefinition[] = [learning, gossip, peers, chain, market];

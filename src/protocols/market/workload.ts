@@ -4,7 +4,7 @@ import type { ValueMap } from '../../kernel/codec.ts';
 import { toBigInt } from '../../kernel/integers.ts';
 import { percentagePattern, readPercentage } from '../../kernel/units.ts';
 import { between, CountSchema, SectionRefused } from '../define.ts';
-import type { SectionDefinition } from '../define.ts';
+import type { PrepareInput, SectionDefinition } from '../define.ts';
 import { reputationMax } from '../ledger/reputation.ts';
 import { described, Share, withDefault } from '../quantities.ts';
 import { jobKinds } from '../work-proof/kinds.ts';
@@ -102,8 +102,12 @@ const WorkloadSchema = Schema.Struct({
 
 const shareIn = (heads: Heads): number => (typeof heads === 'number' ? 0 : readPercentage(heads) ?? Infinity);
 
-function prepare(section: ValueMap): ValueMap {
-  for (const [side, heads] of Object.entries((section as unknown as Workload).strategies)) {
+function prepare(section: ValueMap, { counts }: PrepareInput): ValueMap {
+  const { kind, strategies } = section as unknown as Workload;
+  if (kind !== 'surrogate' && 'marketplace' in counts) {
+    throw new SectionRefused(`is ${kind}, and a marketplace runs only the surrogate: give that the \`stepGas\` of such a job`, ['kind']);
+  }
+  for (const [side, heads] of Object.entries(strategies)) {
     if (Object.values(heads).reduce((sum: number, one) => sum + shareIn(one), 0) <= 1 + 1e-9) continue;
     throw new SectionRefused('the shares add up to more than 100%: lower them', ['strategies', side]);
   }

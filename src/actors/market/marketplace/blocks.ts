@@ -1,0 +1,150 @@
+/** A marketplace's genesis, and each of its blocks: outages, the participants' turns, and the real ledger. */
+import { present } from '../../../kernel/assert.ts';
+import type { ValueMap } from '../../../kernel/codec.ts';
+import { choose, expand, uniform } from '../../../kernel/draws.ts';
+import type { Dice } from '../../../kernel/draws.ts';
+import { makeNodeId } from '../../../kernel/ids.ts';
+import { digestOf } from '../../../protocols/ledger/blocks.ts';
+import type { Ledger, LedgerEvent } from '../../../protocols/ledger/blocks.ts';
+import { entryAt } from '../../../protocols/ledger/entries.ts';
+import { auditOf, buildBlock, nonceOf } from '../../../protocols/ledger/execution.ts';
+import type { Built } from '../../../protocols/ledger/execution.ts';
+import { genesisEventsOf, genesisOf } from '../../../protocols/ledger/genesis.ts';
+import { ledgerOptionsOf } from '../../../protocols/ledger/options.ts';
+import { planOf } from '../../../protocols/ledger/plan.ts';
+import { transactionId } from '../../../protocols/ledger/transactions.ts';
+import type { Transaction } from '../../../protocols/ledger/transactions.ts';
+import { memberKey } from '../../../protocols/market/entries.ts';
+import { noProfits, tokensOf } from '../../../protocols/market/profits.ts';
+import { identityStakesOf, sides } from '../../../protocols/market/strategies.ts';
+import type { Side } from '../../../protocols/market/strategies.ts';
+import { arrivalsOf, populationOf, stakeOf, workloadOf } from '../../../protocols/market/workload.ts';
+import { makeJob } from '../../../protocols/work-proof/kinds.ts';
+import { termsOf } from '../../../protocols/work-proof/terms.ts';
+import { reject } from '../../define.ts';
+import type { IssuedCommand } from '../../define.ts';
+import { actAsAuditor } from './auditor.ts';
+import { accountOf, Floor } from './floor.ts';
+import type { Market, Participant, Pending, Setting } from './floor.ts';
+import { marketplaceOptionsOf } from './options.ts';
+import { resultsOf } from './results.ts';
+import { actAsSponsor, isFinished } from './sponsor.ts';
+import { actAsWorker, newIdentity } from './worker.ts';
+
+export type Advanced = { readonly market: Market; readonly commands: readonly IssuedCommand[]; readonly isOver: boolean };
+
+/** Participants have the names that they would have as nodes. */
+const roleOf: Readonly<Record<Side, string>> = { sponsor: 'requester', worker: 'provider', auditor: 'auditor' };
+const turnOf = { sponsor: actAsSponsor, worker: actAsWorker, auditor: actAsAuditor } as const;
+
+const auditBlocks = 256;
+/** The chance in each block of a lease that a mortal worker dies. */
+const mortality = 0.1;
+const never = Number.MAX_SAFE_INTEGER;
+const noSignature = new Uint8Array(64);
+/** A draft that is refused for any other reason would be refused for ever. */
+const passingReasons: ReadonlySet<string> = new Set(['tooManyJobs', 'stateFull']);
+
+function participantsOf({ salt, options, workload }: Pick<Setting, 'salt' | 'options' | 'workload'>, dice: Dice): Participant[] {
+  return sides.flatMap((side) => populationOf(workload, side, options[`${side}s`]).map((label, index) => {
+    const name = makeNodeId(roleOf[side], index);
+    return {
+      name, side, label, strategy: options.control ? 'honest' : label, tactics: workload.tactics, account: accountOf(salt, name, 0),
+      speed: Math.max(1, Math.round(options.speed * (1 + options.speedSpread * (2 * uniform(dice, `speed of ${name}`) - 1)))),
+      isMortal: side === 'worker' && index < options.deaths, arrivals: side === 'sponsor' ? arrivalsOf(workload, index, options.sponsors) : [],
+      identities: [], retired: [], made: 0, busyUntil: 0, downUntil: null,
+    };
+  }));
+}
+
+const announce = (floor: Floor, events: readonly LedgerEvent[], { header: { height } }: Ledger): void =>
+  events.forEach(({ kind, data }) => floor.observe(kind, { ...data, height }));
+
+export function openMarket(config: ValueMap, dice: Dice): Advanced {
+  const [options, workload, written] = [marketplaceOptionsOf(config), workloadOf(config), ledgerOptionsOf(config)];
+  const salt = digestOf('marketplace-salt', [0, 1].map(expand(dice, 'salt')));
+  const participants = participantsOf({ salt, options, workload }, dice);
+  const balances = { ...Object.fromEntries(participants.map(({ name }) => [name, written.balance])), ...written.balances };
+  const plan = planOf({ ...written, balances }, { validator: [makeNodeId('validator', 0)] });
+  const keys = { account: (name: string) => accountOf(salt, name, 0), vote: (name: string) => accountOf(salt, name, 1) };
+  const [ledger, parameters] = [genesisOf(plan, keys), present(plan.market, 'the market of a marketplace\'s ledger')];
+  const { work } = makeJob('surrogate', { seed: choose(dice, 'data', 0x7fff_ffff), stepGas: workload.stepGas });
+  const setting = { salt, options, workload, parameters, fee: tokensOf(plan.parameters.minimumFee), work, terms: termsOf(work) };
+  const market = { setting, ledger, participants, desks: {}, profits: noProfits(), ends: {} };
+  const floor = new Floor(market);
+  for (const me of floor.participants) {
+    const stake = me.side === 'sponsor' ? 0 : stakeOf(workload, me.side, work.stepGas, parameters);
+    me.identities = identityStakesOf(me, stake, parameters).map((part) => newIdentity(floor, me, part));
+  }
+  announce(floor, genesisEventsOf(plan, keys), ledger);
+  return { market: { ...market, participants: floor.participants, profits: floor.profits }, commands: floor.commands, isOver: false };
+}
+
+function drawOutage(floor: Floor, me: Participant, dice: Dice): void {
+  const [{ outages, outageBlocks }, { name, downUntil: before }] = [floor.setting.options, me];
+  const isTraining = (): boolean => floor.jobs(floor.entry(memberKey(me.account))?.jobs ?? []).some(({ status }) => status === 'assigned');
+  if (before !== null) me.downUntil = floor.height < before ? before : null;
+  else if (me.isMortal && isTraining() && uniform(dice, `death of ${name}`) < mortality) me.downUntil = never;
+  else if (outages > 0 && uniform(dice, `outage of ${name}`) < outages) me.downUntil = floor.height + 1 + choose(dice, name, outageBlocks);
+  if (me.downUntil === before) return;
+  floor.observe('participant-absent', { name, is: me.downUntil === null ? 'back' : me.downUntil === never ? 'dead' : 'down' });
+}
+
+/** All bids of an account have its next nonce, so that a refused one holds nothing back. */
+function candidatesOf({ ledger, bids, pending, setting: { fee } }: Floor): Transaction[] {
+  const nonces = new Map<string, number>();
+  const numbered = ({ from, action }: Pending): Transaction => {
+    const nonce = nonces.get(from) ?? nonceOf(ledger, from);
+    nonces.set(from, nonce + 1);
+    return { from, nonce, fee, action, signature: noSignature };
+  };
+  const outbidding = bids.map(({ from, action }) => ({ from, nonce: nonceOf(ledger, from), fee: fee + 1, action, signature: noSignature }));
+  return [...outbidding, ...pending.map(numbered)];
+}
+
+function noteRefusals(floor: Floor, candidates: readonly Transaction[], refused: Built['refused']): void {
+  if (refused.length === 0) return;
+  const byId = new Map(candidates.map((one) => [transactionId(one), one]));
+  for (const { id, reason } of refused) {
+    const { from, action } = byId.get(id)!;
+    const [owner, call] = [floor.ownerOf(from), action.type === 'market' ? action.call.type : action.type];
+    floor.commands.push(reject(reason, { call, participant: owner.name }));
+    if ((call === 'draft' || call === 'grant-consent') && !passingReasons.has(reason)) owner.arrivals = [];
+  }
+}
+
+/** Clears the desks of closed jobs, and counts how jobs and leases have ended. Call it before the events are booked. */
+function countEnds(floor: Floor, before: Market['ends'], events: readonly LedgerEvent[]): Market['ends'] {
+  const ends = { ...before };
+  const count = (way: string): void => void (ends[way] = (ends[way] ?? 0) + 1);
+  for (const { kind, data: { job, outcome, status } } of events) {
+    const id = job as string;
+    if (kind === 'lease-ended' && outcome === 'paid' && typeof floor.desks[id]?.report?.falseSegment === 'number') count('false');
+    if (kind !== 'job-closed') continue;
+    count(status as string);
+    delete floor.desks[id];
+  }
+  return ends;
+}
+
+export function advance(market: Market, dice: Dice): Advanced {
+  const floor = new Floor(market);
+  for (const me of floor.participants) drawOutage(floor, me, dice);
+  // Front-runners act last, when they can see what is pending. The others take turns at being first.
+  const first = floor.height % floor.participants.length;
+  const order = [...floor.participants.slice(first), ...floor.participants.slice(0, first)];
+  for (const isLate of [false, true]) {
+    for (const me of order) if (me.downUntil === null && (me.strategy === 'front-runner') === isLate) turnOf[me.side](floor, me);
+  }
+  const [candidates, { header, set }] = [candidatesOf(floor), market.ledger];
+  const { executed: { events, ...ledger }, refused } = buildBlock(market.ledger, (header.epoch === set.epoch ? header.view : 0) + 1, candidates, []);
+  noteRefusals(floor, candidates, refused);
+  const ends = countEnds(floor, market.ends, events);
+  announce(floor, events, ledger);
+  const { participants, desks, profits } = floor;
+  const isOver = participants.every((one) => one.side !== 'sponsor' || isFinished({ entry: (key) => entryAt(ledger.state, key) }, one));
+  if (isOver || floor.height % auditBlocks === 0) announce(floor, [auditOf(ledger)], ledger);
+  const after = { setting: market.setting, ledger, participants, desks, profits, ends };
+  if (isOver) floor.observe('market-closed', resultsOf(after));
+  return { market: after, commands: floor.commands, isOver };
+}

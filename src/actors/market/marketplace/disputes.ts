@@ -1,0 +1,38 @@
+/** The moves of a dispute. A move takes no time, since a party keeps the states that it needs. */
+import { defenderOf, firstHalfOf, nextPartOf } from '../../../protocols/market/duties.ts';
+import type { Duty } from '../../../protocols/market/duties.ts';
+import type { Dispute, MarketJob } from '../../../protocols/market/entries.ts';
+import { claimedState } from '../../../protocols/market/strategies.ts';
+import { witnessOf } from '../../../protocols/work-proof/referee.ts';
+import { stateDigest } from '../../../protocols/work-proof/terms.ts';
+import { stateAfter } from '../../../protocols/work-proof/training.ts';
+import type { Floor, Leased, Participant } from './floor.ts';
+
+/** The state before `step`, as a party has it. The worker keeps to its report, and the others train from where the dispute begins. */
+function stateBefore(floor: Floor, job: Leased, { whole }: Dispute, account: string, step: number): Uint8Array {
+  const [{ state, report }, { work }, { lease }] = [floor.deskOf(job), floor.setting, job];
+  const claim = { work, state, span: lease, trained: report!.trained };
+  if (account === lease.worker) return claimedState(claim, step - lease.first);
+  return stateAfter(work, claimedState(claim, whole.first - lease.first), { first: whole.first, steps: step - whole.first });
+}
+
+/** Makes the move if the duty is one of a dispute. */
+export function playDispute(floor: Floor, me: Participant, account: string, found: MarketJob, duty: Duty | undefined): void {
+  const { id, move, lease, dispute, terms } = found;
+  if (lease === null || dispute === null || (duty !== 'split' && duty !== 'choose' && duty !== 'witness')) return;
+  const [job, { range, whole, subject, challenger }] = [{ ...found, lease }, dispute];
+  if (subject === 'delivery') return floor.call(account, nextPartOf(job, floor.deskOf(job).report!.checkpoints.at(-1)!));
+  // The second half is never the shorter one, so it keeps the defender busy for longest.
+  if (me.strategy === 'griefing' && account !== defenderOf(dispute)) return floor.call(account, { type: 'choose', job: id, move, half: 'second' });
+  floor.once(job, `${account} in the dispute of ${challenger}`, () => {
+    floor.spend(account, 'dispute', whole.steps * terms.stepGas);
+    return floor.height;
+  });
+  if (duty === 'witness') {
+    const witness = witnessOf(floor.setting.work, stateBefore(floor, job, dispute, account, range.first), range.first);
+    return floor.call(account, nextPartOf(job, witness));
+  }
+  const middle = stateDigest(stateBefore(floor, job, dispute, account, range.first + firstHalfOf(range).steps));
+  if (duty === 'split') floor.call(account, { type: 'split', job: id, move, middle });
+  else floor.call(account, { type: 'choose', job: id, move, half: middle === dispute.middle ? 'second' : 'first' });
+}

@@ -1,0 +1,175 @@
+/** The state of a marketplace, and the floor on which its participants act while one block is made. */
+import type { Value, ValueMap } from '../../../kernel/codec.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import { digestOf } from '../../../protocols/ledger/blocks.ts';
+import type { Ledger } from '../../../protocols/ledger/blocks.ts';
+import { accountKey, entryAt } from '../../../protocols/ledger/entries.ts';
+import type { Key } from '../../../protocols/ledger/entries.ts';
+import type { Action } from '../../../protocols/ledger/transactions.ts';
+import type { Call } from '../../../protocols/market/calls.ts';
+import { marketJobKey } from '../../../protocols/market/entries.ts';
+import type { Lease, MarketJob } from '../../../protocols/market/entries.ts';
+import type { MarketParameters } from '../../../protocols/market/parameters.ts';
+import { book, tokensOf } from '../../../protocols/market/profits.ts';
+import type { Effort, Profits, Reports } from '../../../protocols/market/profits.ts';
+import type { Player, Side, Strategy } from '../../../protocols/market/strategies.ts';
+import { costOf } from '../../../protocols/market/workload.ts';
+import type { Workload } from '../../../protocols/market/workload.ts';
+import type { Digest } from '../../../protocols/simplex/votes.ts';
+import type { Terms, Work } from '../../../protocols/work-proof/terms.ts';
+import { observe } from '../../define.ts';
+import type { IssuedCommand } from '../../define.ts';
+import type { MarketplaceOptions } from './options.ts';
+
+/** What no block changes. `salt` is drawn at the start, and all accounts and secrets follow from it. */
+export type Setting = {
+  readonly salt: Digest;
+  readonly options: MarketplaceOptions;
+  readonly workload: Workload;
+  readonly parameters: MarketParameters;
+  readonly fee: number;
+  readonly work: Work;
+  readonly terms: Terms;
+};
+
+/** `nonce` is the next try of its ticket. */
+export type Identity = { readonly account: string; readonly stake: number; readonly nonce: number };
+
+/** A copy of it may be changed during its turn. `strategy` is what it plays, and `label` is what its account calls that. */
+export type Participant = Player & {
+  readonly name: NodeId;
+  readonly side: Side;
+  readonly label: Strategy;
+  /** The account that the genesis funds. */
+  readonly account: string;
+  readonly speed: number;
+  readonly isMortal: boolean;
+  /** Of a sponsor: the heights at which its jobs arrive. */
+  arrivals: readonly number[];
+  identities: readonly Identity[];
+  /** Banned identities that still hold tokens. */
+  retired: readonly string[];
+  /** How many accounts it has made. */
+  made: number;
+  /** The height at which its processor is free, with a fraction. */
+  busyUntil: number;
+  /** The height at which it returns; null while it is up. */
+  downUntil: number | null;
+};
+
+/** What a worker reports of its lease. */
+export type Report = {
+  readonly trained: number; readonly checkpoints: readonly Uint8Array[]; readonly digests: readonly Digest[];
+  readonly falseSegment: number | null;
+};
+
+/** What participants hold of a job off the chain: the model before its lease, and the height at which each task of that lease is done. */
+export type Desk = {
+  readonly state: Uint8Array; readonly lease: number; readonly report: Report | null; readonly tasks: { readonly [task: string]: number };
+};
+
+export type Market = {
+  readonly setting: Setting;
+  readonly ledger: Ledger;
+  readonly participants: readonly Participant[];
+  readonly desks: { readonly [job: Digest]: Desk };
+  readonly profits: Profits;
+  /** How many jobs and leases have ended in each way. */
+  readonly ends: { readonly [way: string]: number };
+};
+
+export type Leased = MarketJob & { readonly lease: Lease };
+export type Pending = { readonly from: string; readonly action: Action };
+
+export const accountOf = (salt: Digest, name: string, number: number): string => digestOf('marketplace-account', [salt, name, number]);
+
+export class Floor {
+  readonly setting: Setting;
+  readonly ledger: Ledger;
+  /** Of the block that is being made. */
+  readonly height: number;
+  readonly participants: readonly Participant[];
+  readonly desks: { [job: Digest]: Desk };
+  readonly profits: Profits;
+  /** Transactions with the least fee, in the order of the block. */
+  readonly pending: Pending[] = [];
+  /** Transactions that pay one token more, and so come first. */
+  readonly bids: Pending[] = [];
+  readonly commands: IssuedCommand[] = [];
+
+  constructor({ setting, ledger, participants, desks, profits }: Market) {
+    this.setting = setting;
+    this.ledger = ledger;
+    this.height = ledger.header.height + 1;
+    this.participants = participants.map((one) => ({ ...one }));
+    this.desks = { ...desks };
+    this.profits = { ...profits, booked: {}, owners: { ...profits.owners }, accounts: { ...profits.accounts }, jobs: { ...profits.jobs } };
+  }
+
+  entry<Entry extends Value>(key: Key<Entry>): Entry | undefined {
+    return entryAt(this.ledger.state, key);
+  }
+
+  jobs(ids: readonly Digest[]): MarketJob[] {
+    return ids.map((id) => this.entry(marketJobKey(id))!);
+  }
+
+  balanceOf(account: string): number {
+    return tokensOf(this.entry(accountKey(account))?.balance ?? 0);
+  }
+
+  ownerOf(account: string): Participant {
+    const name = this.profits.owners[account];
+    return this.participants.find((one) => one.name === name)!;
+  }
+
+  call(from: string, call: Call): void {
+    this.pending.push({ from, action: { type: 'market', call } });
+  }
+
+  observe(kind: string, data: ValueMap): void {
+    book(this.profits, kind, data);
+    this.commands.push(observe(kind, data));
+  }
+
+  tell<Kind extends keyof Reports>(kind: Kind, data: Reports[Kind]): void {
+    this.observe(kind, data);
+  }
+
+  declare({ name, side, label: strategy }: Participant, account: string): void {
+    const { worth, interestPpm } = this.setting.workload;
+    this.tell('participant-declared', { name, account, side, strategy, worth, interestPpm });
+  }
+
+  spend(account: string, on: Effort, gas: number): void {
+    if (gas > 0) this.tell('effort-spent', { account, on, gas, cost: costOf(this.setting.workload, gas, this.setting.parameters) });
+  }
+
+  deskOf({ id, artifact, lease }: Leased): Desk {
+    const desk = this.desks[id]!;
+    if (desk.lease === lease.number) return desk;
+    const state = desk.report?.digests.at(-1) === artifact ? desk.report.checkpoints.at(-1)! : desk.state;
+    return (this.desks[id] = { state, lease: lease.number, report: null, tasks: {} });
+  }
+
+  /** The height at which a task of the lease is done. Only the first call of each task runs `begin`, which gives that height. */
+  once(job: Leased, task: string, begin: () => number): number {
+    const known = this.deskOf(job).tasks[task];
+    if (known !== undefined) return known;
+    const doneAt = begin();
+    const desk = this.deskOf(job);
+    this.desks[job.id] = { ...desk, tasks: { ...desk.tasks, [task]: doneAt } };
+    return doneAt;
+  }
+
+  /** The height at which a participant would have computed `gas`, after all that it has begun. */
+  finishOf({ busyUntil, speed }: Participant, gas: number): number {
+    return Math.max(busyUntil, this.height - 1) + gas / speed;
+  }
+
+  /** Occupies a participant's processor, and gives the height at which it is free again. */
+  compute(me: Participant, on: Effort, gas: number): number {
+    this.spend(me.account, on, gas);
+    return (me.busyUntil = this.finishOf(me, gas));
+  }
+}

@@ -1,0 +1,55 @@
+/** What a scenario may set under `marketplace`: what real nodes, their devices and their faults would otherwise decide. */
+import * as Schema from 'effect/Schema';
+import type { ValueMap } from '../../../kernel/codec.ts';
+import { between, SectionRefused } from '../../../protocols/define.ts';
+import type { SectionDefinition } from '../../../protocols/define.ts';
+import { rosterMax } from '../../../protocols/market/members.ts';
+import { gasMax } from '../../../protocols/market/parameters.ts';
+import { described, Share, withDefault } from '../../../protocols/quantities.ts';
+
+export type MarketplaceOptions = {
+  readonly sponsors: number;
+  readonly workers: number;
+  readonly auditors: number;
+  readonly speed: number;
+  readonly speedSpread: number;
+  readonly outages: number;
+  readonly outageBlocks: number;
+  readonly deaths: number;
+  readonly control: boolean;
+};
+
+const sponsorsMax = 256;
+
+const option = <S extends Schema.Top>(schema: S, usual: S['Encoded'], about: string) => described(withDefault(schema, usual), about);
+
+const MarketplaceSchema = Schema.Struct({
+  sponsors: option(between(1, sponsorsMax), 2, 'How many sponsors it has.'),
+  workers: option(between(1, rosterMax.worker), 8, 'How many workers it has. A Sybil counts as one.'),
+  auditors: option(between(1, rosterMax.auditor), 4, 'How many auditors it has.'),
+  speed: option(between(1_000, gasMax), 10_000_000, 'The mean gas that a participant computes in a block.'),
+  speedSpread: option(Share, '0%', 'Each participant\'s speed is drawn evenly within this share above and below the mean.'),
+  outages: option(Share, '0%', 'The chance in each block that a participant goes down.'),
+  outageBlocks: option(between(1, 1_000_000), 20, 'An outage lasts up to this many blocks.'),
+  deaths: option(between(0, rosterMax.worker), 0, 'The first workers, this many, stop for good during a lease.'),
+  control: option(Schema.Boolean, false, 'All participants play honestly, and keep the names of their strategies: the baseline of a study.'),
+});
+
+function prepare(section: ValueMap, { counts }: { readonly counts: Readonly<Record<string, number>> }): ValueMap {
+  const other = ['validator', 'requester', 'provider', 'auditor'].find((role) => (counts[role] ?? 0) > 0);
+  if (other !== undefined) throw new SectionRefused(`has its own ledger and participants: remove \`${other}\` from \`nodes\``, []);
+  if (counts['marketplace'] !== 1) throw new SectionRefused('is one node: write `marketplace: 1` under `nodes`', []);
+  return section;
+}
+
+export const marketplaceSection: SectionDefinition = {
+  key: 'marketplace',
+  about: 'The participants of a marketplace, their speeds and their outages.',
+  schema: MarketplaceSchema as unknown as SectionDefinition['schema'],
+  prepare,
+  sizes: ['sponsors', 'workers', 'auditors', 'deaths'],
+  undeployable: () => 'a marketplace is a simulation without signatures or consensus: deploy validators, requesters, providers and auditors',
+};
+
+export const marketplaceOptionsOf = (config: ValueMap): MarketplaceOptions =>
+  config[marketplaceSection.key] as unknown as MarketplaceOptions;

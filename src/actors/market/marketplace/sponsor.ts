@@ -1,0 +1,88 @@
+/** The turn of a sponsor: its consent, its drafts and their funding, and the review of each lease. */
+import { wholeBps } from '../../../protocols/ledger/amounts.ts';
+import { drawBelow } from '../../../protocols/market/draws.ts';
+import { dutyOf } from '../../../protocols/market/duties.ts';
+import { consentKey, jobIdOf, pricesKey, sponsorKey } from '../../../protocols/market/entries.ts';
+import type { MarketJob } from '../../../protocols/market/entries.ts';
+import { fundedMax, jobsPerSponsorMax } from '../../../protocols/market/jobs.ts';
+import { unitsOf } from '../../../protocols/market/prices.ts';
+import { tokensOf } from '../../../protocols/market/profits.ts';
+import { reviewResponseOf } from '../../../protocols/market/strategies.ts';
+import { rewardOf } from '../../../protocols/market/workload.ts';
+import { grantConsent } from '../../../protocols/personal-data/consent.ts';
+import { rememberedByText } from '../../../protocols/remembered.ts';
+import { makeJob } from '../../../protocols/work-proof/kinds.ts';
+import { stateDigest } from '../../../protocols/work-proof/terms.ts';
+import { stateAfter } from '../../../protocols/work-proof/training.ts';
+import { playDispute } from './disputes.ts';
+import type { Floor, Leased, Participant } from './floor.ts';
+
+const purpose = 'training';
+const retention = { from: '1970-01-01T00:00:00Z', until: '9999-01-01T00:00:00Z' };
+const manifestOf = rememberedByText(1_024, (subject) => grantConsent({ subject, dataProduct: 'surrogate', purpose, retention }));
+
+const noJobs = { drafted: 0, jobs: [] };
+
+export function isFinished(floor: Pick<Floor, 'entry'>, { account, arrivals }: Participant): boolean {
+  const { drafted, jobs } = floor.entry(sponsorKey(account)) ?? noJobs;
+  return drafted >= arrivals.length && jobs.length === 0;
+}
+
+function review(floor: Floor, me: Participant, job: Leased): void {
+  const [{ salt, workload: { recheck }, work }, { id, lease, deadline }] = [floor.setting, job];
+  const of = { job: id, lease: lease.number };
+  const rechecks = recheck > 0 && Number(drawBelow(salt, `recheck ${id} ${lease.number}`, BigInt(wholeBps))) < recheck * wholeBps;
+  const response = reviewResponseOf(me, rechecks);
+  if (response === 'ignore') return;
+  if (floor.ownerOf(lease.worker).downUntil !== null && !lease.review.includes('demanded')) {
+    if (floor.height + 1 >= deadline) floor.call(me.account, { type: 'dispute', ...of, about: 'delivery' });
+    return;
+  }
+  if (lease.review.includes('disputed') || response === 'confirm') return floor.call(me.account, { type: 'approve', ...of });
+  if (response === 'check') {
+    if (floor.height < floor.once(job, 'recheck', () => floor.compute(me, 'check', lease.steps * work.stepGas))) return;
+    if (stateDigest(stateAfter(work, floor.deskOf(job).state, lease)) === lease.result) return floor.call(me.account, { type: 'approve', ...of });
+  }
+  floor.call(me.account, { type: 'dispute', ...of, about: 'lease' });
+}
+
+function draft(floor: Floor, { account, name: node, arrivals }: Participant, drafted: number, room: number): void {
+  const [{ workload, terms, parameters }, { height }] = [floor.setting, floor];
+  for (let number = drafted; number < drafted + room && (arrivals[number] ?? Infinity) <= height; number += 1) {
+    const id = jobIdOf(account, number);
+    floor.desks[id] ??= { state: makeJob('surrogate', { seed: Number.parseInt(id.slice(0, 12), 16) }).state, lease: 0, report: null, tasks: {} };
+    floor.call(account, {
+      type: 'draft', number, node, terms, artifact: stateDigest(floor.desks[id].state), consent: manifestOf(account).hash, purpose,
+      steps: workload.steps, reward: rewardOf(workload, terms.stepGas, parameters), speedMin: workload.speedMin,
+      expiresAt: height + workload.lifeBlocks,
+    });
+  }
+}
+
+/** It waits while the base fee is above its limit, and offers no more than one block can take. */
+function fund(floor: Floor, { account }: Participant, drafts: readonly MarketJob[]): void {
+  const [{ workload: { baseFeeMax, steps }, terms, parameters }, { baseFee, funded }] = [floor.setting, floor.entry(pricesKey)!];
+  if (tokensOf(baseFee) > baseFeeMax) return;
+  const most = Math.min(fundedMax - funded, Math.floor((2 * parameters.unitsTarget) / unitsOf(steps, terms.stepGas, parameters)));
+  for (const { id } of drafts.slice(0, most)) floor.call(account, { type: 'fund', job: id, baseFeeMax });
+}
+
+export function actAsSponsor(floor: Floor, me: Participant): void {
+  const { account } = me;
+  const manifest = manifestOf(account);
+  if (me.arrivals.length > 0 && floor.entry(consentKey(manifest.hash)) === undefined) {
+    floor.call(account, { type: 'grant-consent', manifest, data: floor.setting.terms.data, sponsor: account, until: Number.MAX_SAFE_INTEGER });
+  }
+  const { drafted, jobs } = floor.entry(sponsorKey(account)) ?? noJobs;
+  const drafts: MarketJob[] = [];
+  for (const job of floor.jobs(jobs)) {
+    const duty = dutyOf(job, account, floor.height);
+    if (duty === 'fund') drafts.push(job);
+    else if (duty === 'review') review(floor, me, { ...job, lease: job.lease! });
+    else if (duty === 'claim' && me.strategy !== 'silent') floor.call(account, { type: 'claim', job: job.id });
+    else playDispute(floor, me, account, job, duty);
+  }
+  // A refused call holds back the later ones of its account, and funding is the one that may be refused for long.
+  draft(floor, me, drafted, jobsPerSponsorMax - jobs.length);
+  fund(floor, me, drafts);
+}

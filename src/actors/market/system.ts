@@ -1,0 +1,9 @@
+/** The market: strangers train for money on the chain, and cheating does not pay. */
+import type { SystemDefinition } from '../system.ts';
+import { marketplace } from './marketplace.ts';
+
+export const market: SystemDefinition = {
+  name: 'market',
+  about: 'Sponsors pay strangers for training, auditors sample the work, and the ledger referees disputes.',
+  roles: [marketplace],
+};
