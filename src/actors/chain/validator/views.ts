@@ -101,6 +101,7 @@ function propose(step: Step, { view: parent, digest }: Link): void {
   if (typeof ledger !== 'object') return;
   const ballot: Ballot = { vote: 'notarize', epoch, view, parent, digest };
   if (ledger.set.epoch > epoch) return takeTurn(step, onProposal(context.voter, ballot));
+  if (context.profile.simplex.steadyBlocks === true && !context.hasWaited) return;
   const candidates = candidatesOf(context.mempool, (account) => nonceOf(ledger, account));
   const evidence = context.evidence.filter((one) => evidenceRefusal(ledger, one) === undefined);
   const { block, executed, refused } = buildBlock(ledger, view, candidates, evidence);
