@@ -67,7 +67,16 @@ function withMarketAccounts(section: ValueMap, cast: Cast): ValueMap {
   return { ...section, balances: { ...Object.fromEntries(nodes.map((node) => [node, balance])), ...balances } };
 }
 
-function prepare(written: ValueMap, { counts }: PrepareInput): ValueMap {
+/** A scenario with a market and one role runs the ledger inside its node, which stands in for one validator. */
+function withStandIn({ market }: ValueMap, counts: PrepareInput['counts']): PrepareInput['counts'] {
+  if (market === undefined && 'marketplace' in counts) throw new SectionRefused('has no market: write `market: {}` under `ledger`', []);
+  const roles = Object.keys(counts);
+  const needsValidators = roles.length > 1 || ['validator', 'light-client', 'sponsor', 'contributor', ...marketRoles].includes(roles[0]!);
+  return market === undefined || needsValidators ? counts : { validator: 1 };
+}
+
+function prepare(written: ValueMap, input: PrepareInput): ValueMap {
+  const counts = withStandIn(written, input.counts);
   const section = withMarketAccounts(written, castOf(counts));
   const options = section as unknown as LedgerOptions;
   if (options.market !== undefined) checkMarket(options.market);
