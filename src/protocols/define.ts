@@ -177,6 +177,8 @@ export interface PrepareInput {
   readonly files: ReadonlyMap<string, Uint8Array>;
   /** How many nodes of each role the scenario has. */
   readonly counts: Readonly<Record<string, number>>;
+  /** All sections of the scenario by key, decoded but not prepared, where the caller has them. */
+  readonly beside?: Readonly<Record<string, ValueMap>>;
   readonly gunzip: (bytes: Uint8Array) => Uint8Array;
   write(bytes: Uint8Array): BlobRef;
   /** A module that `modules` named. Tasks find it by its id: `moduleOf` of kernel/modules. */

@@ -1,7 +1,7 @@
 /** The chart of every client: it opens the chain, its checkpoint and its wallet, and then routes each event. */
 import type { AnyStateMachine } from 'xstate';
 import type { BlobRef } from '../../../kernel/blobs.ts';
-import type { ValueMap } from '../../../kernel/codec.ts';
+import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { Stamp, StartInput } from '../../../kernel/contract.ts';
 import { uniform } from '../../../kernel/draws.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
@@ -118,6 +118,13 @@ function vaultRefused(step: Step, { ticket, reason }: Happened<'vaultRefused'>):
   begin(step);
 }
 
+/** False if no part has asked. */
+function answerParts(step: Step, parts: readonly Part[], ticket: Value, result: Value): boolean {
+  if (!Array.isArray(ticket) || ticket[0] !== 'part') return false;
+  for (const part of activeOf(step, parts)) part.answered?.(step, ownOf(step, part), ticket[1] as string, result);
+  return true;
+}
+
 function handlersOf(parts: readonly Part[]): Record<string, Handler> {
   const toParts = (hook: 'computed' | 'saved') => (step: Step, event: never): void => {
     for (const part of activeOf(step, parts)) part[hook]?.(step, ownOf(step, part), event);
@@ -131,7 +138,14 @@ function handlersOf(parts: readonly Part[]): Record<string, Handler> {
     ProofGiven(step, { from, message }: { from: NodeId; message: ProofGiven }) {
       if (takeProof(step, from, message)) step.context.held = message;
     },
-    vaultDone, vaultRefused, saved, saveFailed: saved, computed: toParts('computed'), computeFailed: toParts('computed'),
+    vaultDone(step, event: Happened<'vaultDone'>) {
+      if (!answerParts(step, parts, event.ticket, event.results[0]!)) vaultDone(step, event);
+    },
+    vaultRefused(step, event: Happened<'vaultRefused'>) {
+      if (answerParts(step, parts, event.ticket, null)) step.reject(event.reason);
+      else vaultRefused(step, event);
+    },
+    saved, saveFailed: saved, computed: toParts('computed'), computeFailed: toParts('computed'),
   };
   for (const part of parts) {
     for (const [kind, handle] of Object.entries(part.on ?? {})) {
@@ -211,13 +225,15 @@ function chartOf(name: string, parts: readonly Part[]): AnyStateMachine {
 
 type ClientParts = Pick<RoleDefinition, 'name' | 'about' | 'tasks'> & {
   readonly protocols: readonly ProtocolDefinition[]; readonly parts: readonly Part[];
+  /** Further roles to which it sends. */
+  readonly knows?: readonly string[];
 };
 
-export function clientRole({ name, about, protocols, tasks, parts }: ClientParts): RoleDefinition {
+export function clientRole({ name, about, protocols, tasks, parts, knows = [] }: ClientParts): RoleDefinition {
   return defineRole({
     name, about, tasks, machine: chartOf(name, parts), ticks: true,
     protocols: [chainProtocol, ledgerProtocol, lightClientProtocol, ...protocols],
-    knows: ['validator', 'light-client', 'sponsor', 'contributor'],
+    knows: ['validator', 'light-client', 'sponsor', 'contributor', ...knows],
     acts: [openChain, checkHead, adoptSet, restoreSet, ...walletActs, ...parts.flatMap(({ acts = [] }) => acts)],
   });
 }

@@ -3,6 +3,7 @@ import type { AnyAct } from '../../../crypto/acts.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { HostEvent, StartInput } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
+import type { VaultCall } from '../../../kernel/vault.ts';
 import type { Order } from '../../../protocols/light-client/wallet-acts.ts';
 import type { Step } from './step.ts';
 
@@ -34,11 +35,15 @@ export interface Part<State extends ValueMap = ValueMap> {
   readonly ended?: Hook<State, [account: string, order: Order, reason: string | null]>;
   readonly on?: { readonly [kind: string]: Hook<State, [from: NodeId, message: never]> };
   readonly computed?: Hook<State, [event: Happened<'computed' | 'computeFailed'>]>;
+  /** The vault's answer to `askVault`; null if it refused. */
+  readonly answered?: Hook<State, [about: string, result: Value]>;
   readonly saved?: Hook<State, [event: Happened<'saved' | 'saveFailed'>]>;
 }
 
 /** Forgets the type of the state, which only the part itself sees. */
 export const definePart = <State extends ValueMap>(part: Part<State>): Part => part as unknown as Part;
+
+export const askVault = (step: Step, about: string, call: VaultCall): void => step.vault(['part', about], call);
 
 export function ownOf(step: Step, { name }: Part): Own<ValueMap> {
   return {

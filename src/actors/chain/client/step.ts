@@ -107,14 +107,17 @@ export class Step {
   readonly notices: Notice[] = [];
   readonly dice: Dice;
   readonly now: Micros;
+  /** The wall clock, for documents that name times. */
+  readonly at: Micros;
   /** Whether a new head, a new source or a new period makes it worth asking for proofs. */
   isPollDue = false;
   #draws = 0;
 
-  constructor(context: ClientContext, { dice, mono }: Stamp) {
+  constructor(context: ClientContext, { dice, mono, at }: Stamp) {
     this.context = { ...context };
     this.dice = dice;
     this.now = mono;
+    this.at = at;
   }
 
   get profile(): Profile {

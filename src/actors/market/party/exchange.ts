@@ -1,0 +1,139 @@
+/** Asks other parties for a job's blobs, and serves those that the ledger entitles. */
+import type { BlobRef } from '../../../kernel/blobs.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import { bundleBytesMax } from '../../../protocols/market-exchange/messages.ts';
+import type { Given, Wanted } from '../../../protocols/market-exchange/messages.ts';
+import { mayHave } from '../../../protocols/market-exchange/rules.ts';
+import { checkBundleTask } from '../../../protocols/market-exchange/tasks.ts';
+import { memberKey } from '../../../protocols/market/entries.ts';
+import type { Digest } from '../../../protocols/simplex/votes.ts';
+import { openingBytesMax } from '../../../protocols/work-proof/audits.ts';
+import { witnessBytesMax } from '../../../protocols/work-proof/referee.ts';
+import type { Own } from '../../chain/client/part.ts';
+import { read } from '../../chain/client/reader.ts';
+import type { Step } from '../../chain/client/step.ts';
+import { changeFolder, eraOf, itemOf, made, putItem, stateLabel, stateOf } from './folders.ts';
+import { folderOf } from './state.ts';
+import type { Case, Party } from './state.ts';
+
+/** Status periods after which a party asks again, and for which it remembers a request. */
+const askTicks = 2;
+const requestsMax = 256;
+const requestsOfNodeMax = 32;
+
+export const bundleLabel = 'bundle';
+const offeredLabel = (from: NodeId): string => `bundle of ${from}`;
+
+function labelOf(wanted: Wanted): string {
+  if (wanted.kind === 'BundleWanted') return bundleLabel;
+  return wanted.kind === 'StateWanted' ? stateLabel(wanted.state) : `opening ${wanted.lease} ${wanted.place}`;
+}
+
+/** A bundle is large, so at first only one node is asked for it. */
+function ask(at: Case, wanted: Wanted, sources: readonly NodeId[]): void {
+  const [{ step, own, job }, { asking }, label] = [at, folderOf(at), labelOf(wanted)];
+  const [{ ticks }, before] = [step.context, asking[label]];
+  if (before !== undefined && ticks - before.at < (before.at === before.since ? 1 : askTicks)) return;
+  const nodes = [...new Set(sources)].filter((node) => node !== step.profile.self);
+  changeFolder(own, job.id, { asking: { ...asking, [label]: { nodes, since: before?.since ?? ticks, at: ticks } } });
+  for (const node of before === undefined && label === bundleLabel ? nodes.slice(0, 1) : nodes) step.send(node, wanted);
+}
+
+/** Whether all sources of something that the party lacks have had a whole status period. */
+export const hasAskedInVain = (at: Case): boolean =>
+  Object.entries(folderOf(at).asking).some(([label, { since }]) => itemOf(at, label) === undefined && at.step.context.ticks > since + 1);
+
+export function fetchedBundle(at: Case, sources: readonly NodeId[]): BlobRef | undefined {
+  const { own, job: { id, terms } } = at;
+  const held = itemOf<BlobRef>(at, bundleLabel);
+  if (held !== undefined) return held;
+  for (const node of sources) {
+    const bundle = itemOf<BlobRef>(at, offeredLabel(node));
+    if (bundle === undefined) continue;
+    const isSound = made(at, `terms of ${bundle.blob}`, checkBundleTask, { bundle, terms });
+    if (isSound === undefined) return undefined;
+    if (!isSound) continue;
+    putItem(own, id, bundleLabel, 0, bundle);
+    return bundle;
+  }
+  ask(at, { kind: 'BundleWanted', job: id }, sources.filter((node) => itemOf(at, offeredLabel(node)) === undefined));
+  return undefined;
+}
+
+function fetched(at: Case, wanted: Wanted, sources: readonly NodeId[]): BlobRef | undefined {
+  const held = itemOf<BlobRef>(at, labelOf(wanted));
+  if (held === undefined) ask(at, wanted, sources);
+  return held;
+}
+
+export const fetchedState = (at: Case, state: Digest, sources: readonly NodeId[]): BlobRef | undefined =>
+  fetched(at, { kind: 'StateWanted', job: at.job.id, state }, sources);
+
+export const fetchedOpening = (at: Case, place: number): BlobRef | undefined =>
+  fetched(at, { kind: 'OpeningWanted', job: at.job.id, lease: at.job.lease!.number, place }, [at.job.lease!.node]);
+
+function requestFor(given: Given): [Wanted, BlobRef, bytesMax: number] {
+  const { job } = given;
+  if (given.kind === 'BundleGiven') return [{ kind: 'BundleWanted', job }, given.bundle, bundleBytesMax];
+  // The name of a blob is its digest, so the host has verified the bytes.
+  if (given.kind === 'StateGiven') return [{ kind: 'StateWanted', job, state: given.state.blob }, given.state, witnessBytesMax];
+  return [{ kind: 'OpeningWanted', job, lease: given.lease, place: given.place }, given.opening, openingBytesMax];
+}
+
+/** A node has one try for each item of a lease, so it cannot keep the party checking. */
+export function takeGiven(step: Step, own: Own<Party>, from: NodeId, given: Given): void {
+  const [folder, [wanted, blob, bytesMax]] = [own.state.folders[given.job], requestFor(given)];
+  const label = labelOf(wanted);
+  if (folder?.asking[label]?.nodes.includes(from) !== true) return step.reject('notAsked', { from });
+  if (blob.bytes > bytesMax) return step.reject('tooLarge', { from });
+  putItem(own, given.job, label === bundleLabel ? offeredLabel(from) : label, eraOf(folder.job!), blob);
+}
+
+export function takeWanted(step: Step, own: Own<Party>, from: NodeId, wanted: Wanted): void {
+  const { folders, requests } = own.state;
+  if (!(wanted.job in folders)) return step.reject('unknownJob', { from });
+  const others = requests.filter((one) => one.from === from);
+  if (others.some((one) => one.wanted.job === wanted.job && labelOf(one.wanted) === labelOf(wanted))) return;
+  if (requests.length >= requestsMax || others.filter(({ isServed }) => !isServed).length >= requestsOfNodeMax) {
+    return step.reject('rateLimited', { from });
+  }
+  own.set({ requests: [...requests, { from, wanted, at: step.context.ticks, isServed: false }] });
+}
+
+/** What a role gives for a request of an opening; undefined while it has none. */
+export type Opener = (at: Case, place: number) => BlobRef | undefined;
+
+function answerTo(at: Case, wanted: Wanted, opener: Opener | undefined): Given | undefined {
+  const { job } = wanted;
+  if (wanted.kind === 'OpeningWanted') {
+    const opening = opener?.(at, wanted.place);
+    return opening && { kind: 'OpeningGiven', job, lease: wanted.lease, place: wanted.place, opening };
+  }
+  const blob = wanted.kind === 'BundleWanted' ? itemOf<BlobRef>(at, bundleLabel) : stateOf(at, wanted.state);
+  return blob && (wanted.kind === 'BundleWanted' ? { kind: 'BundleGiven', job, bundle: blob } : { kind: 'StateGiven', job, state: blob });
+}
+
+/** A request may come before the proof that allows it, so it waits. */
+export function serve(step: Step, own: Own<Party>, opener: Opener | undefined): void {
+  if (own.state.requests.length === 0) return;
+  const requests = own.state.requests.flatMap((request) => {
+    const { from, wanted, at: since, isServed } = request;
+    const folder = own.state.folders[wanted.job];
+    if (step.context.ticks - since >= askTicks || folder === undefined) {
+      if (!isServed) step.reject('notServed', { from });
+      return [];
+    }
+    const { job, offered } = folder;
+    if (isServed || job === null) return request;
+    const offeredNode = offered !== null && offered.worker === job.offer?.worker ? offered.node : undefined;
+    if (!mayHave(job, offeredNode, from, wanted)) {
+      if (job.offer !== null && offeredNode === undefined) read(step, memberKey(job.offer.worker));
+      return request;
+    }
+    const given = answerTo({ step, own, job }, wanted, opener);
+    if (given === undefined) return request;
+    step.send(from, given);
+    return { ...request, isServed: true };
+  });
+  own.set({ requests });
+}

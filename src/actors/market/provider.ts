@@ -1,0 +1,61 @@
+/** The role `provider`: a worker of the market. It joins with a ticket, and trains the leases whose offers it has checked. */
+import { reputationKey } from '../../protocols/ledger/entries.ts';
+import type { ReputationEntry } from '../../protocols/ledger/entries.ts';
+import { genesisPlanOf } from '../../protocols/ledger/genesis.ts';
+import { admissionKey, consentKey, hasEnded, memberKey } from '../../protocols/market/entries.ts';
+import type { Admission, MarketJob } from '../../protocols/market/entries.ts';
+import { identityStakesOf } from '../../protocols/market/strategies.ts';
+import { stakeOf } from '../../protocols/market/workload.ts';
+import { read } from '../chain/client/reader.ts';
+import { dropItems, eraOf, putItem, stateLabel } from './party/folders.ts';
+import { mayJoin, memberProved, takesPart, withdrawalOf } from './party/membership.ts';
+import { folderAt, partyRole, playersOf } from './party/role.ts';
+import { isWeak, joiningOf, returnOf, ticketEnded } from './provider/joining.ts';
+import { commitOf, openingOf, prepareLeases, revealFor } from './provider/leases.ts';
+import { answerOf, consentLabel } from './provider/offers.ts';
+import type { State } from './provider/state.ts';
+
+export const provider = partyRole<State>('Stakes, trains the leases that the market offers it, and proves its work to auditors and the referee.', {
+  side: 'worker',
+  initial({ config, self }, party) {
+    const { workload, player, parameters } = party;
+    const stakes = identityStakesOf(player, stakeOf(workload, 'worker', workload.stepGas, parameters), parameters);
+    // Each node is one identity, so consecutive nodes make up a Sybil.
+    const sybils = playersOf(config, 'worker', 'sybil');
+    const owner = sybils[sybils.indexOf(self) - (sybils.indexOf(self) % stakes.length)] ?? self;
+    return {
+      ...party, member: null, memberAt: 0, stake: stakes[0]!, owner, ledger: genesisPlanOf(config).parameters, reputation: null,
+      friends: player.strategy === 'colluding' ? playersOf(config, 'auditor', 'colluding') : [], friendKeys: [],
+      admission: null, admissionAt: 0, search: null,
+    };
+  },
+  others: ({ friends }) => friends,
+  start: (own, friendKeys) => own.set({ friendKeys }),
+  owner: ({ owner }) => owner,
+  poll(step, { state }) {
+    read(step, memberKey(state.account));
+    if (state.memberAt === 0 || mayJoin(state)) read(step, admissionKey);
+    if (state.player.strategy === 'hoarding') read(step, reputationKey(state.account));
+  },
+  moves: takesPart,
+  proved(step, own, key, value) {
+    const { account, folders } = own.state;
+    if (key === admissionKey) own.set({ admission: value as Admission, admissionAt: step.height });
+    if (key === reputationKey(account)) own.set({ reputation: value as ReputationEntry | null });
+    for (const { job } of Object.values(folders)) {
+      if (job?.offer?.worker === account && key === consentKey(job.consent)) putItem(own, job.id, consentLabel(job), eraOf(job), value ?? false);
+    }
+    // The next worker, or a sponsor that was away, may need the model that it made.
+    memberProved(step, own, key, value, ({ holder }) => holder === step.profile.self);
+    const [id, job] = [folderAt(own.state, key), value as MarketJob | null];
+    if (id !== undefined && job !== null && hasEnded(job.status)) dropItems(step, own, id, (label) => label !== stateLabel(job.artifact));
+  },
+  wishes(step, own) {
+    prepareLeases(step, own);
+    return [joiningOf(step, own), returnOf(step, own.state), withdrawalOf(step, own.state)];
+  },
+  wishFor: (at, duty) => (duty === 'answer' ? answerOf(at) : duty === 'commit' ? commitOf(at) : revealFor(at)),
+  overtakenAt: (state, call) => (call.type === 'join' && isWeak(state, call.ticket!) ? state.admissionAt : undefined),
+  opener: openingOf,
+  computed: ticketEnded,
+});

@@ -1,0 +1,63 @@
+/** A provider's answer to an offer. It risks nothing before it accepts, so it has all that the lease needs on its disk by then. */
+import { checkFitTask } from '../../../protocols/market-exchange/tasks.ts';
+import { consentKey } from '../../../protocols/market/entries.ts';
+import type { ConsentEntry, MarketJob } from '../../../protocols/market/entries.ts';
+import { tokensOf } from '../../../protocols/market/profits.ts';
+import { acceptsOffer } from '../../../protocols/market/strategies.ts';
+import { costOf } from '../../../protocols/market/workload.ts';
+import { faultOfConsent } from '../../../protocols/personal-data/consent.ts';
+import { timestampOf } from '../../../protocols/personal-data/documents.ts';
+import { read } from '../../chain/client/reader.ts';
+import { bundleLabel, fetchedBundle, fetchedState } from '../party/exchange.ts';
+import { decided, itemOf, keeps, made, stateLabel } from '../party/folders.ts';
+import type { CaseOf } from '../party/role.ts';
+import { wishOf } from '../party/state.ts';
+import type { Wish } from '../party/state.ts';
+import type { State } from './state.ts';
+
+/** The item is false if the ledger has no such consent. Each offer reads it anew. */
+export const consentLabel = ({ offers }: MarketJob): string => `consent ${offers}`;
+
+/** The ledger has no clock, so only the worker checks the retention. */
+function consentFault({ step, job }: CaseOf<State>, entry: ConsentEntry | false): string | undefined {
+  if (entry === false) return 'invalidConsent';
+  const { manifest, isRevoked, until, sponsor, data } = entry;
+  if (isRevoked) return 'revoked';
+  if (step.height >= until) return 'expired';
+  if (sponsor !== job.sponsor || data !== job.terms.data) return 'otherUse';
+  return faultOfConsent(manifest, manifest.subject, { dataProduct: manifest.dataProduct, purpose: job.purpose, at: timestampOf(step.at) });
+}
+
+/** A reason to decline, null to accept, or undefined while something is missing. It asks for no data without a consent. */
+function objectionTo(at: CaseOf<State>): string | null | undefined {
+  const { step, job, own: { state: { workload, parameters, player, folders, account } } } = at;
+  const { pay, steps } = job.offer!;
+  const training = Object.values(folders).filter(({ job: other }) => other?.lease?.worker === account && other.status === 'assigned');
+  // The pay of a span is rounded down.
+  if (tokensOf(pay) + 1 < costOf(workload, steps * job.terms.stepGas, parameters)) return 'priceTooLow';
+  if (!acceptsOffer(player, training.length < workload.slots)) return 'busy';
+  const consent = itemOf<ConsentEntry | false>(at, consentLabel(job));
+  if (consent === undefined) return void read(step, consentKey(job.consent));
+  const fault = consentFault(at, consent);
+  if (fault !== undefined) return fault;
+  const [bundle, state] = [fetchedBundle(at, [job.node]), fetchedState(at, job.artifact, [job.holder, job.node])];
+  const fits = bundle && state && made(at, 'fits', checkFitTask, { bundle, state });
+  if (fits === undefined) return undefined;
+  if (!fits) return 'witnessTooLarge';
+  return keeps(at, bundleLabel, stateLabel(job.artifact)) ? null : undefined;
+}
+
+/** An offer without an answer pauses the worker, so it declines with a third of the time left. */
+export function answerOf(at: CaseOf<State>): Wish | undefined {
+  const { step, job: { id: job, offers: offer, deadline }, own } = at;
+  const label = `declined ${offer}`;
+  const objection = itemOf<string>(at, label) ?? objectionTo(at);
+  if (objection === null) return wishOf(at, { type: 'accept', job, offer });
+  if (objection === undefined && 3 * (deadline - step.height) > own.state.parameters.offerBlocks) return undefined;
+  decided(at, label, () => {
+    const reason = objection ?? 'unavailable';
+    step.observe('offer-declined', { job, offer, reason });
+    return reason;
+  });
+  return wishOf(at, { type: 'decline', job, offer });
+}

@@ -1,0 +1,24 @@
+/** The state of a provider. */
+import type { NodeId } from '../../../kernel/ids.ts';
+import type { ReputationEntry } from '../../../protocols/ledger/entries.ts';
+import type { Parameters } from '../../../protocols/ledger/parameters.ts';
+import type { Solved } from '../../../protocols/market-exchange/tasks.ts';
+import type { Admission } from '../../../protocols/market/entries.ts';
+import type { Digest } from '../../../protocols/simplex/votes.ts';
+import type { Membership } from '../party/membership.ts';
+
+/** The search for a ticket under one seed. `tries` are those of the task under way, from the nonce `next` on. */
+export type Search = { readonly seed: Digest; readonly next: number; readonly tries: number; readonly found: Solved | null };
+
+export type State = Membership & {
+  readonly owner: NodeId;
+  /** Of the genesis. Only a hoarder needs them, for the decay of its reputation. */
+  readonly ledger: Parameters;
+  readonly reputation: ReputationEntry | null;
+  /** The auditors with which it colludes, and their accounts. */
+  readonly friends: readonly NodeId[];
+  readonly friendKeys: readonly string[];
+  readonly admission: Admission | null;
+  readonly admissionAt: number;
+  readonly search: Search | null;
+};

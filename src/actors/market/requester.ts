@@ -1,0 +1,110 @@
+/** The role `requester`: a sponsor of the market. It posts jobs on its own data, serves them, and reviews each result. */
+import type { BlobRef } from '../../kernel/blobs.ts';
+import type { Value } from '../../kernel/codec.ts';
+import { isLess } from '../../protocols/ledger/amounts.ts';
+import { requesterOptionsOf, requestersSection } from '../../protocols/market-exchange/options.ts';
+import { consentKey, hasEnded, jobIdOf, pricesKey, sponsorKey, witnessKey } from '../../protocols/market/entries.ts';
+import type { ConsentEntry, Prices, Sponsor } from '../../protocols/market/entries.ts';
+import { arrivalsOf } from '../../protocols/market/workload.ts';
+import type { Digest } from '../../protocols/simplex/votes.ts';
+import { nodesOf } from '../chain/client/job.ts';
+import type { Own } from '../chain/client/part.ts';
+import { read } from '../chain/client/reader.ts';
+import type { Step } from '../chain/client/step.ts';
+import { defineRole } from '../define.ts';
+import { bundleLabel } from './party/exchange.ts';
+import { dropFolder, eraOf, putItem, stateLabel } from './party/folders.ts';
+import { folderAt, followJobs, partyRole } from './party/role.ts';
+import { dueNumber, fundingOf, postingOf, revocationsOf, revokes } from './requester/posting.ts';
+import { conclude, concludeEnded, nextPartIn, partLabel, reviewOf, settledRecord } from './requester/reviews.ts';
+import { madeJobOf, numberLabel } from './requester/state.ts';
+import type { State } from './requester/state.ts';
+
+const numberIn = ({ folders }: State, id: Digest): number | undefined => folders[id]?.items[numberLabel]?.value as number | undefined;
+
+/** A requester that has lost its disk finds the numbers of its jobs by their ids. */
+function takeSponsor(step: Step, own: Own<State>, sponsor: Sponsor): void {
+  own.set({ sponsor, sponsorAt: step.height });
+  let unknown = sponsor.jobs.filter((id) => numberIn(own.state, id) === undefined);
+  for (let number = sponsor.drafted - 1; number >= 0 && unknown.length > 0; number -= 1) {
+    const id = jobIdOf(own.state.account, number);
+    if (unknown.includes(id)) putItem(own, id, numberLabel, 0, number);
+    unknown = unknown.filter((other) => other !== id);
+  }
+  followJobs(step, own, sponsor.jobs);
+}
+
+/** The ledger has no such job: it is not drafted yet, or its entry is deleted. */
+function takeAbsence(step: Step, own: Own<State>, id: Digest): void {
+  const [{ sponsor, folders }, number] = [own.state, numberIn(own.state, id)];
+  if (sponsor === null || sponsor.jobs.includes(id)) return;
+  if (number === undefined || (number >= sponsor.drafted && revokes(step, own.state))) return dropFolder(step, own, id);
+  if (number >= sponsor.drafted) return;
+  const { job, items } = folders[id]!;
+  const ended = job !== null && hasEnded(job.status) ? job : null;
+  // A model that it has is being measured.
+  if (ended !== null && stateLabel(ended.artifact) in items) return;
+  const saved = Object.keys(items).sort().filter((label) => label.startsWith(stateLabel('')) && items[label]!.record !== null);
+  const newest = saved.map((label) => items[label]!).sort((a, b) => b.era - a.era)[0];
+  conclude(step, own, id, ended, ended === null ? newest?.value as BlobRef | undefined : undefined);
+}
+
+function proved(step: Step, own: Own<State>, key: string, value: Value): void {
+  const [{ account, consents, folders }, id] = [own.state, folderAt(own.state, key)];
+  if (key === sponsorKey(account)) return takeSponsor(step, own, (value as Sponsor | null) ?? { drafted: 0, jobs: [] });
+  if (key === pricesKey) return own.set({ prices: value as Prices, pricesAt: step.height });
+  if (id !== undefined) return value === null ? takeAbsence(step, own, id) : undefined;
+  const hash = Object.keys(consents).find((one) => consentKey(one) === key);
+  if (hash !== undefined) {
+    const standing = value === null ? 'unknown' : (value as ConsentEntry).isRevoked ? 'revoked' : 'granted';
+    return own.set({ consents: { ...(revokes(step, own.state) && consents), [hash]: { standing, at: step.height } } });
+  }
+  for (const { job } of Object.values(folders)) {
+    const part = job === null ? undefined : nextPartIn({ step, own, job });
+    if (part !== undefined && key === witnessKey(job!.id, part) && value !== null) putItem(own, job!.id, partLabel(part), eraOf(job!), value);
+  }
+}
+
+function tendJobs(step: Step, own: Own<State>): void {
+  for (const id of Object.keys(own.state.folders).sort()) {
+    const [{ job, items }, number] = [own.state.folders[id]!, numberIn(own.state, id)];
+    if (job === null || number === undefined) continue;
+    if (!(bundleLabel in items)) madeJobOf(step, own, id, number);
+    if (hasEnded(job.status)) concludeEnded({ step, own, job });
+  }
+  const { sponsor, arrivals, folders, settled, requesters, isFinished } = own.state;
+  if (isFinished || sponsor === null || Object.keys(folders).length > 0) return;
+  if (sponsor.drafted < arrivals.length && !revokes(step, own.state)) return;
+  own.set({ isFinished: true });
+  step.observe('requester-finished', { requesters, jobs: arrivals.length, unsettled: Math.max(0, arrivals.length - settled) });
+}
+
+const requesting = partyRole<State>('Posts and funds training jobs on its own data, and reviews each result before it approves it.', {
+  side: 'sponsor',
+  initial({ config, self }, party) {
+    const nodes = nodesOf(config, 'requester');
+    const [index, requesters] = [nodes.indexOf(self), nodes.length];
+    return {
+      ...party, options: requesterOptionsOf(config), index, requesters, arrivals: arrivalsOf(party.workload, index, requesters),
+      sponsor: null, sponsorAt: 0, prices: null, pricesAt: 0, consents: {}, settled: 0, isFinished: false,
+    };
+  },
+  start: (own, _, records) => own.set({ settled: (records[settledRecord] as number | undefined) ?? 0 }),
+  poll(step, { state }) {
+    if (state.isFinished) return;
+    read(step, sponsorKey(state.account));
+    const hasDraft = Object.values(state.folders).some(({ job }) => job?.status === 'draft');
+    if (hasDraft || dueNumber(step, state) !== undefined) read(step, pricesKey);
+  },
+  moves: (_, { status }) => !hasEnded(status),
+  proved,
+  wishes(step, own) {
+    tendJobs(step, own);
+    return [...revocationsOf(step, own), postingOf(step, own)];
+  },
+  wishFor: (at, duty) => (duty === 'fund' ? fundingOf(at) : reviewOf(at)),
+  overtakenAt: ({ prices, pricesAt }, call) =>
+    (call.type === 'fund' && prices !== null && isLess(call.baseFeeMax, prices.baseFee) ? pricesAt : undefined),
+});
+
+export const requester = defineRole({ ...requesting, section: requestersSection });

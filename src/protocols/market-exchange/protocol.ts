@@ -1,0 +1,53 @@
+/** The parties of a market as light clients. The ledger has the jobs (protocols/market); this protocol moves their blobs. */
+import { satisfied, unmet } from '../../kernel/properties.ts';
+import type { Property } from '../../kernel/properties.ts';
+import { defineProtocol } from '../define.ts';
+import { sometimes } from '../sometimes.ts';
+import { exchangeMessages } from './messages.ts';
+
+/** Each requester reports how many requesters there are, and how many of its jobs ended otherwise than settled. */
+const allJobsSettle: Property<{ [node: string]: true }> = {
+  name: 'every job of the requesters is settled',
+  kind: 'eventually',
+  watches: ['requester-finished'],
+  start: () => ({}),
+  observe(finished, { node, data }) {
+    if (data['unsettled'] === 0) finished[node] = true;
+    return Object.keys(finished).length === data['requesters'] ? satisfied : unmet;
+  },
+};
+
+export const exchangeProtocol = defineProtocol({
+  name: 'market-exchange',
+  about: 'The parties that the ledger names give each other a job\'s contract, data, models and openings, and verify them by their digests.',
+  version: 1,
+  transport: 'stream',
+  tolerates: {
+    crash: 'any nodes; a party that is down at a deadline loses what the market says',
+    byzantine: 'any parties: a false or missing blob ends in a declined offer, a repeated lease, or a delivery on the chain',
+    liars: ['requester', 'provider', 'auditor'],
+  },
+  messages: exchangeMessages,
+  records: {
+    'offer-declined': 'a provider will not take an offer, and why',
+    'lease-checked': 'an auditor or a requester checked a lease, by `openings` or by `repetition`, and found it sound or not',
+    'result-demanded': 'a requester got no result from a worker, and will demand it on the chain',
+    'funding-deferred': 'a requester holds a job back, because the base fee is above its limit',
+    'job-concluded': 'a requester saw one of its jobs end; `state` names the last model, if it has it',
+    'job-evaluated': 'a requester measured the accuracy of the model of a settled job',
+    'requester-finished': 'a requester has no job left; `unsettled` counts those that did not bring it a finished model',
+  },
+  invariants: [],
+  phrases: [
+    allJobsSettle,
+    sometimes('a provider declined an offer', 'offer-declined'),
+    sometimes('an auditor checked openings', 'lease-checked', ({ by }) => by === 'openings'),
+    sometimes('a lease was repeated', 'lease-checked', ({ by }) => by === 'repetition'),
+    sometimes('a requester demanded a result', 'result-demanded'),
+    sometimes('a requester waited for a lower base fee', 'funding-deferred'),
+  ],
+  measures: [{
+    name: 'jobAccuracy', about: 'The share of test samples that the model of a settled job of the market classifies correctly.',
+    bounds: { min: 0, max: 1 }, kind: 'job-evaluated', field: 'accuracy',
+  }],
+});

@@ -1,0 +1,153 @@
+/** What the parties compute. A task's `work` is its gas, so a device's speed decides how long a lease takes. */
+import type { BlobRef } from '../../kernel/blobs.ts';
+import { concatBytes } from '../../kernel/bytes.ts';
+import { decode, encode } from '../../kernel/codec.ts';
+import type { Value, ValueMap } from '../../kernel/codec.ts';
+import { childKey, seedKey } from '../../kernel/draws.ts';
+import { TaskRefused } from '../../kernel/tasks.ts';
+import type { TaskContext, TaskDefinition } from '../../kernel/tasks.ts';
+import { decodeDataset, selectSamples } from '../../ml/data/dataset.ts';
+import type { Dataset } from '../../ml/data/dataset.ts';
+import { permutation, streamOf } from '../../ml/streams.ts';
+import { claimedCheckpoints, falseSegmentOf } from '../market/strategies.ts';
+import type { Digest } from '../simplex/votes.ts';
+import { checkSegment, openSegment, stateIn } from '../work-proof/audits.ts';
+import type { Finding } from '../work-proof/audits.ts';
+import { solveTicket, ticketDigest, ticketGas } from '../work-proof/difficulty.ts';
+import { accuracyOf, makeJob } from '../work-proof/kinds.ts';
+import type { Job, JobKind } from '../work-proof/kinds.ts';
+import { fitsWitness, witnessOf } from '../work-proof/referee.ts';
+import { termsOf } from '../work-proof/terms.ts';
+import type { Span, Terms, Work } from '../work-proof/terms.ts';
+
+/** A role makes each input from values that a schema or a proof has passed. The blobs may be hostile. */
+export interface MarketTask<Input extends ValueMap, Result extends Value> extends TaskDefinition {
+  readonly perform: (input: Input, context: TaskContext) => Result;
+}
+
+/** About two milliseconds. */
+const smallGas = 2_000_000;
+
+function defineTask<Input extends ValueMap, Result extends Value>(
+  verb: string, gasOf: (input: Input) => number, perform: (input: Input, context: TaskContext) => Result,
+): MarketTask<Input, Result> {
+  const work = (input: Value): number => gasOf(input as Input);
+  const run = (input: Value, context: TaskContext): Value => perform(input as Input, context);
+  return { name: `market/${verb}`, version: 1, work, small: (input) => work(input) <= smallGas, run, perform };
+}
+
+/** A bundle's blob is a list of byte strings: the code, and then the batches. */
+function workIn(bytes: Uint8Array, stepGas: number): Work | undefined {
+  const parts = decode(bytes);
+  if (!Array.isArray(parts) || parts.length < 2 || !parts.every((part) => part instanceof Uint8Array)) return undefined;
+  return { code: parts[0]!, batches: parts.slice(1), stepGas };
+}
+
+type OfBundle = { readonly bundle: BlobRef };
+type OfWork = OfBundle & { readonly stepGas: number; readonly span: Span };
+type OfState = { readonly state: BlobRef };
+
+function workOf({ bundle, stepGas = 0 }: OfBundle & Partial<OfWork>, { read }: TaskContext): Work {
+  const work = workIn(read(bundle), stepGas);
+  if (work === undefined) throw new TaskRefused('malformedBundle');
+  return work;
+}
+
+/** Hashing or copying a byte costs about one gas. */
+const bundleGas = ({ bundle }: OfBundle): number => bundle.bytes;
+
+/** `train` is null for a surrogate. */
+export type JobRecipe = {
+  readonly kind: JobKind; readonly seed: number; readonly steps: number; readonly stepGas: number; readonly batch: number;
+  readonly hidden: number; readonly rate: number; readonly train: BlobRef | null;
+};
+
+/** A job holds only the rows that its steps use, drawn by its seed. Throws `JobRefused`. */
+export function jobFrom({ kind, seed, steps, stepGas, batch, hidden, rate }: Omit<JobRecipe, 'train'>, train: Dataset | undefined): Job {
+  if (train === undefined) return makeJob(kind, { seed, stepGas });
+  const rows = permutation(train.labels.length, streamOf(childKey(seedKey(seed, 0), 'rows'))).subarray(0, steps * batch);
+  return makeJob(kind, { seed, batch, hidden, rate, data: selectSamples(train, rows) });
+}
+
+export type MadeJob = OfBundle & OfState & { readonly terms: Terms };
+
+export const makeJobTask = defineTask('make-job', ({ train }: JobRecipe) => train?.bytes ?? 0, (recipe, { read, write, sha256 }): MadeJob => {
+  const { work, state } = jobFrom(recipe, recipe.train === null ? undefined : decodeDataset(read(recipe.train), 'the training set'));
+  return { bundle: write(encode([work.code, ...work.batches])), state: write(state), terms: termsOf(work, sha256) };
+});
+
+export const checkBundleTask = defineTask(
+  'check-bundle', bundleGas,
+  ({ bundle, terms }: OfBundle & { readonly terms: Terms }, { read, sha256 }): boolean => {
+    const work = workIn(read(bundle), terms.stepGas);
+    const found = work?.batches.length === terms.batches ? termsOf(work, sha256) : undefined;
+    return found?.contract === terms.contract && found.data === terms.data;
+  },
+);
+
+export const checkFitTask = defineTask('check-fit', bundleGas, (input: OfBundle & OfState, context): boolean =>
+  fitsWitness(workOf(input, context), context.read(input.state)));
+
+export type Trained = { readonly checkpoints: readonly BlobRef[]; readonly falseSegment: number | null };
+
+/** An honest party has `trained` equal to the steps of the span. */
+export const trainTask = defineTask(
+  'train', ({ trained, stepGas }: OfWork & OfState & { readonly segments: number; readonly trained: number }) => trained * stepGas,
+  (input, context): Trained => {
+    const claim = { work: workOf(input, context), state: context.read(input.state), span: input.span, trained: input.trained };
+    const checkpoints = claimedCheckpoints(claim, input.segments).map((state) => context.write(state));
+    return { checkpoints, falseSegment: falseSegmentOf(claim, input.segments) };
+  },
+);
+
+export const openTask = defineTask('open', ({ span, stepGas }: OfWork & OfState) => span.steps * stepGas, (input, context): BlobRef =>
+  context.write(openSegment(workOf(input, context), context.read(input.state), input.span)));
+
+/** `share` is what a check costs beside training the steps. */
+type Check = OfWork & {
+  readonly opening: BlobRef; readonly before: Digest; readonly after: Digest; readonly seed: BlobRef; readonly share: number;
+};
+
+/** `state` is the one before the segment, which the auditor needs in a dispute. */
+export type Checked = { readonly finding: Finding; readonly state: BlobRef | null };
+
+/** An auditor has to defend what it confirms, so a state that no witness can hold is unreadable. */
+export const checkTask = defineTask(
+  'check', ({ span, stepGas, share }: Check) => Math.ceil(span.steps * stepGas * share),
+  (input, context): Checked => {
+    const [{ span, before, after }, { read, write, sha256 }, work] = [input, context, workOf(input, context)];
+    const [opening, seed] = [read(input.opening), read(input.seed)];
+    const state = stateIn(opening);
+    const finding = state && fitsWitness(work, state) ? checkSegment(work, opening, span, before, after, seed, sha256) : 'unreadable';
+    return { finding, state: finding === 'unreadable' ? null : write(state!.slice()) };
+  },
+);
+
+export const witnessTask = defineTask('witness', bundleGas, (input: OfBundle & OfState & { readonly step: number }, context): BlobRef =>
+  context.write(witnessOf(workOf(input, context), context.read(input.state), input.step, context.sha256)));
+
+/** Joins the parts of a result that was delivered on the chain. */
+export const appendTask = defineTask(
+  'append', ({ head, bytes }: { readonly head: BlobRef | null; readonly bytes: Uint8Array }) => (head?.bytes ?? 0) + bytes.length,
+  ({ head, bytes }, { read, write }): BlobRef => write(head === null ? bytes : concatBytes(read(head), bytes)),
+);
+
+export type Solved = { readonly nonce: number; readonly digest: Digest };
+
+/** `target` is hexadecimal. */
+type Puzzle = { readonly challenge: Digest; readonly target: string; readonly first: number; readonly tries: number };
+
+export const ticketTask = defineTask('ticket', ({ tries }: Puzzle) => tries * ticketGas, (puzzle): Solved | null => {
+  const nonce = solveTicket(puzzle.challenge, BigInt(`0x${puzzle.target}`), puzzle.first, puzzle.tries);
+  return nonce === undefined ? null : { nonce, digest: ticketDigest(puzzle.challenge, nonce) };
+});
+
+/** A state that is no model, as a cheater leaves it, classifies nothing. */
+export const accuracyTask = defineTask(
+  'accuracy', ({ test }: OfState & { readonly test: BlobRef }) => 10 * test.bytes,
+  ({ state, test }, { read }): number => accuracyOf(read(state), decodeDataset(read(test), 'the test set')) ?? 0,
+);
+
+export const exchangeTasks: readonly TaskDefinition[] = [
+  makeJobTask, checkBundleTask, checkFitTask, trainTask, openTask, checkTask, witnessTask, appendTask, ticketTask, accuracyTask,
+];
