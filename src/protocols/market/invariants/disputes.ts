@@ -1,0 +1,90 @@
+/** Properties of disputes: who may open one, its deposit, and its verdict. */
+import { toBigInt as big } from '../../../kernel/integers.ts';
+import type { Unsigned } from '../../../kernel/integers.ts';
+import { always, forgetJob, leaseWords, short, take } from './history.ts';
+import type { ById } from './history.ts';
+
+/** `rights` names an account once for each dispute that it may still open. */
+type Rights = { sponsor: string; rights: string[] };
+
+export const challengersHaveStanding = always('only the sponsor or an auditor of a lease disputes it', (): ById<Rights> => ({}), {
+  'job-drafted'({ job, sponsor }, jobs) {
+    jobs[job] = { sponsor, rights: [] };
+  },
+  'challenge-drawn'({ job: id, auditors }, jobs) {
+    const job = jobs[id];
+    // The sponsor may dispute the work and the delivery.
+    if (job !== undefined) job.rights = [job.sponsor, job.sponsor, ...auditors];
+  },
+  'job-moved'({ job, from, to, by }, jobs) {
+    const rights = jobs[job]?.rights;
+    if (rights === undefined || to !== 'disputed' || from === to) return undefined;
+    const place = rights.findIndex((account) => account === by);
+    if (place >= 0) rights.splice(place, 1);
+    return place >= 0 || `${short(by ?? 'a block')} disputed job ${short(job)}, and had no right to, or had used it`;
+  },
+  'job-closed': forgetJob,
+});
+
+export const depositsFollowPay = always('a deposit is its share of the pay, in tokens', (): ById<Unsigned> => ({}), {
+  'lease-begun'({ job, pay }, pays) {
+    pays[job] = pay;
+  },
+  'dispute-opened'(dispute, pays, { parameters }) {
+    const pay = pays[dispute.job];
+    if (pay === undefined || parameters === null) return undefined;
+    const [share, least] = [(big(pay) * BigInt(parameters.depositBps)) / 10_000n, BigInt(parameters.depositMin)];
+    const [due, given] = [share > least ? share : least, big(dispute.deposit)];
+    return given === due || `${leaseWords(dispute)} pays ${big(pay)}, so a deposit is ${due}, but it was ${given}`;
+  },
+  'lease-ended': ({ job }, pays) => void take(pays, job),
+});
+
+/** Of this block: the latest lock of a deposit that opened or ended, and whether a dispute was opened. */
+type Deposits = { lock: { account: string; amount: Unsigned | null } | null; isDisputed: boolean };
+
+export const depositsAreLocked = always(
+  'a deposit leaves the balance of its challenger until the dispute ends',
+  (): Deposits => ({ lock: null, isDisputed: false }),
+  {
+    'lock-opened'({ purpose, account, amount }, deposits) {
+      if (purpose === 'deposit') deposits.lock = { account, amount };
+    },
+    'lock-ended'({ purpose, account }, deposits) {
+      if (purpose === 'deposit') deposits.lock = { account, amount: null };
+    },
+    'dispute-opened'(dispute, deposits) {
+      const { lock } = deposits;
+      Object.assign(deposits, { lock: null, isDisputed: true });
+      const isLocked = lock?.account === dispute.challenger && lock.amount !== null && big(lock.amount) === big(dispute.deposit);
+      return isLocked || `the dispute about ${leaseWords(dispute)} began without a lock of its deposit`;
+    },
+    'dispute-resolved'(dispute, deposits) {
+      const { lock } = deposits;
+      deposits.lock = null;
+      return (lock?.account === dispute.challenger && lock.amount === null) || `a deposit outlived a dispute on ${leaseWords(dispute)}`;
+    },
+    // The sums are taken from the entries of the state, so they show a lock that no balance has paid for.
+    'block-settled'({ height, minted, before, after }, { isDisputed }) {
+      if (!isDisputed) return undefined;
+      const unpaid = big(after) - big(before) - big(minted);
+      return unpaid <= 0n || `block ${height} opened a dispute, and holds ${unpaid} tokens that no account has paid`;
+    },
+    atNewBlock: (deposits) => void Object.assign(deposits, { lock: null, isDisputed: false }),
+  },
+);
+
+type Judged = { defender: string; isUpheld: boolean };
+
+export const refereeDecides = always('the step that the referee ran decides its dispute', (): ById<Judged> => ({}), {
+  'step-refereed'({ job, defender, claimed, found }, judged) {
+    judged[job] = { defender, isUpheld: found === claimed };
+  },
+  'dispute-resolved'(dispute, judged) {
+    const { job, by, subject, challenger, winner } = dispute;
+    const step = take(judged, job);
+    if (by !== 'referee' || subject === 'delivery') return undefined;
+    if (step === undefined) return `the referee decided about ${leaseWords(dispute)} without running a step`;
+    return winner === (step.isUpheld ? step.defender : challenger) || `the dispute about ${leaseWords(dispute)} went against the referee`;
+  },
+});
