@@ -7,5 +7,8 @@
 import { sha256 } from '@noble/hashes/sha2.js';
 import type { Sha256 } from '../kernel/blobs.ts';
 
+/** Making a hasher takes longer than hashing a short input, so one is reset instead. */
+const [unused, reused] = [sha256.create(), sha256.create()];
+
 /** SHA-256 (FIPS 180-4) of some bytes, in JavaScript alone. */
-export const sha256Pure: Sha256 = (bytes) => sha256(bytes);
+export const sha256Pure: Sha256 = (bytes) => unused._cloneInto(reused).update(bytes).digest();

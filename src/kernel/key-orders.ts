@@ -16,6 +16,7 @@ export interface OrderedKeys<Encoded = Uint8Array> {
 
 /** Maps with more keys are mostly tables, whose keys seldom come again. */
 const keysMax = 12;
+const longKeysMax = 48;
 
 /** Longer keys are not field names and are never cached: a peer may send 65 kB of them in each frame. */
 const keyLengthMax = 64;
@@ -50,6 +51,8 @@ export class KeyOrders<Encoded = Uint8Array> {
   readonly #encode: (key: string) => Encoded;
   #first = new Step<Encoded>();
   #steps = 0;
+  /** By its number of keys, the latest row that is too long for the trie. */
+  readonly #long: ({ readonly written: readonly string[]; readonly order: OrderedKeys<Encoded> } | undefined)[] = [];
 
   constructor(encode: (key: string) => Encoded) {
     this.#encode = encode;
@@ -61,11 +64,20 @@ export class KeyOrders<Encoded = Uint8Array> {
     let count = 0;
     // Unlike Object.keys, this makes no list.
     for (const key in value) {
-      if (count === keysMax || key.length > keyLengthMax) return { keys: inOrder(Object.keys(value)) };
+      if (count === keysMax || key.length > keyLengthMax) return this.#ofLong(Object.keys(value));
       count += 1;
       step = step.after(key) ?? this.#add(step, key);
     }
     return (step.order ??= this.#ordered(value));
+  }
+
+  /** Large records are no tables: they come again with the same keys. */
+  #ofLong(written: readonly string[]): OrderedKeys<Encoded> {
+    const last = this.#long[written.length];
+    if (last?.written.every((key, index) => key === written[index]) === true) return last.order;
+    const order = { keys: inOrder(written) };
+    if (written.length <= longKeysMax && written.every((key) => key.length <= keyLengthMax)) this.#long[written.length] = { written, order };
+    return order;
   }
 
   #ordered(value: object): OrderedKeys<Encoded> {

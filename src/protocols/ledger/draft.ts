@@ -4,6 +4,7 @@ import { encode } from '../../kernel/codec.ts';
 import type { Value } from '../../kernel/codec.ts';
 import type { Unsigned } from '../../kernel/integers.ts';
 import type { MarketRules } from '../market/books.ts';
+import { rememberedByIdentity } from '../remembered.ts';
 import { isLess, minus, plus } from './amounts.ts';
 import type { Ledger, LedgerEvent } from './blocks.ts';
 import { accountKey, parametersKey, supplyKey } from './entries.ts';
@@ -21,7 +22,11 @@ export type Sender = { readonly from: string; readonly id: string };
 /** As long as an id, so that the first transaction of an account does not enlarge a state that may be full by then. */
 const noTransaction = '0'.repeat(64);
 
-const entryBytes = (key: string, value: Value | null): number => (value === null ? 0 : encode([key, value]).length);
+/** A value is measured when it is written, and again when it is replaced. */
+const objectBytes = rememberedByIdentity((value: Value & object): number => encode(value).length);
+
+const valueBytes = (value: Value): number => (typeof value === 'object' && value !== null ? objectBytes(value) : encode(value).length);
+const entryBytes = (key: string, value: Value | null): number => (value === null ? 0 : 1 + encode(key).length + valueBytes(value));
 
 export class Draft {
   readonly parent: Ledger;
@@ -67,7 +72,7 @@ export class Draft {
     const old = this.get(key) ?? null;
     if (old === null && value === null) return;
     if (old === null) this.added += 1;
-    this.bytes += entryBytes(key, value) - entryBytes(key, old);
+    this.bytes += old === null || value === null ? entryBytes(key, value) - entryBytes(key, old) : valueBytes(value) - valueBytes(old);
     this.#undo.push([key, this.writes.get(key)]);
     this.writes.set(key, value);
   }
