@@ -8,6 +8,7 @@ import type { Sha256 } from '../../kernel/blobs.ts';
 import { encode } from '../../kernel/codec.ts';
 import type { Digest } from '../simplex/votes.ts';
 import { challengeOf, checkedProduct } from './freivalds.ts';
+import { fitsWitness } from './referee.ts';
 import { stateDigest } from './terms.ts';
 import type { Span, Work } from './terms.ts';
 import { stateAfter } from './training.ts';
@@ -30,7 +31,7 @@ export function openSegment(work: Work, state: Uint8Array, segment: Span): Uint8
   new DataView(opening.buffer).setUint32(0, state.length, true);
   opening.set(state, lengthBytes);
   let [reached, isFull] = [state, false];
-  for (let done = 0; done < segment.steps && !isFull; done += 1) {
+  for (let done = 0; done < segment.steps; done += 1) {
     // Most contracts have the same products in every step, so the first step tells the size.
     const expected = done === 1 ? end + (end - lengthBytes - state.length) * (segment.steps - 1) : 0;
     reached = stateAfter(work, reached, { first: segment.first + done, steps: 1 }, (_product, multiply) => {
@@ -43,6 +44,7 @@ export function openSegment(work: Work, state: Uint8Array, segment: Span): Uint8
       end = needed;
       return entries;
     });
+    if (isFull) break;
   }
   return end === opening.length ? opening : opening.slice(0, end);
 }
@@ -55,14 +57,15 @@ export function stateIn(opening: Uint8Array): Uint8Array | undefined {
 }
 
 /**
- * 'unreadable': the opening does not hold the state `before`. 'wrong': that state does not lead to `after`, which is certain, so a
- * dispute will be won. 'sound' errs with probability below 2^−25. The worker must not know `seed` when it makes the opening.
+ * 'unreadable': the opening does not hold the state `before`, or that state is too large to defend before the referee. 'wrong': the
+ * state does not lead to `after`, which is certain, so a dispute will be won. 'sound' errs with probability below 2^−25. The worker
+ * must not know `seed` when it makes the opening.
  */
 export function checkSegment(
   work: Work, opening: Uint8Array, segment: Span, before: Digest, after: Digest, seed: Uint8Array, sha256: Sha256 = sha256Pure,
 ): Finding {
   const state = stateIn(opening);
-  if (state === undefined || stateDigest(state, sha256) !== before) return 'unreadable';
+  if (state === undefined || !fitsWitness(work, state) || stateDigest(state, sha256) !== before) return 'unreadable';
   // One vector serves all products, because only the first false one has to fail.
   const challenge = challengeOf(sha256(encode([seed, sha256(opening)])));
   let at = lengthBytes + state.length;

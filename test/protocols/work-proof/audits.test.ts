@@ -1,9 +1,12 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { concatBytes } from '../../../src/kernel/bytes.ts';
+import { encode } from '../../../src/kernel/codec.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
 import { checkSegment, openingBytesMax, openSegment, stateIn } from '../../../src/protocols/work-proof/audits.ts';
 import type { Finding } from '../../../src/protocols/work-proof/audits.ts';
+import { challengeOf } from '../../../src/protocols/work-proof/freivalds.ts';
+import { witnessBytesMax } from '../../../src/protocols/work-proof/referee.ts';
 import { segmentOf, stateDigest } from '../../../src/protocols/work-proof/terms.ts';
 import { checkpointsOf, stateAfter } from '../../../src/protocols/work-proof/training.ts';
 import { smallMlp, surrogate, withCode } from './small-jobs.ts';
@@ -47,7 +50,7 @@ test('a skipped step is wrong', () => {
 });
 
 test('a result that follows from one false product is wrong, although the opening fits it', () => {
-  fc.assert(fc.property(fc.nat(5 * segment.steps - 1), (place) => {
+  for (let place = 0; place < 5 * segment.steps; place += 1) {
     const products: Uint8Array[] = [];
     const forged = stateAfter(work, state, segment, (_product, multiply) => {
       const entries = products.length === place ? multiply().map(() => 0) : multiply().slice();
@@ -55,7 +58,7 @@ test('a result that follows from one false product is wrong, although the openin
       return entries;
     });
     expect(check(concatBytes(opening.subarray(0, productsAt), ...products), stateDigest(forged))).toBe('wrong');
-  }), { numRuns: 30 });
+  }
 });
 
 test('false, missing or surplus products never make a true result wrong, nor a false one sound', () => {
@@ -73,6 +76,12 @@ test('an opening without the committed state is unreadable', () => {
   expect(stateIn(new Uint8Array(openingBytesMax + 1))).toBeUndefined();
 });
 
+test('a state that no witness can hold is never confirmed', () => {
+  const large = new Uint8Array(witnessBytesMax);
+  const digest = stateDigest(large);
+  expect(checkSegment(work, openSegment(work, large, segment), segment, digest, digest, seed)).toBe('unreadable');
+});
+
 test('the vector depends on the seed and on every byte of the opening', () => {
   const hashed: Uint8Array[] = [];
   const spy = (bytes: Uint8Array): Uint8Array => {
@@ -83,6 +92,22 @@ test('the vector depends on the seed and on every byte of the opening', () => {
   checkSegment(work, opening, segment, before, after, secret, spy);
   const holds = (bytes: Uint8Array, part: Uint8Array): boolean => Buffer.from(bytes).includes(Buffer.from(part));
   expect(hashed.some((bytes) => holds(bytes, secret) && holds(bytes, sha256Node(opening)))).toBe(true);
+});
+
+test('a false product that passes by luck does not make an auditor dispute a true result', () => {
+  const job = withCode('pop, pop, push 30000, mod, push 2, push 2, reshape 2, dup, matmul nn, push 4, reshape 1');
+  const span = { first: 0, steps: 1 };
+  const [opened, result] = [openSegment(job.work, job.state, span), stateAfter(job.work, job.state, span)];
+  // A hash that ignores the opening stands for the luck, since it makes the vector known.
+  const blind = (bytes: Uint8Array): Uint8Array => (bytes === opened ? seed : sha256Node(bytes));
+  const [first, second] = challengeOf(sha256Node(encode([seed, seed])))(2);
+  const entries = new DataView(opened.buffer, opened.length - 16);
+  entries.setInt32(0, entries.getInt32(0, true) + second!, true);
+  entries.setInt32(4, entries.getInt32(4, true) - first!, true);
+  const forged = concatBytes(result.subarray(0, -16), opened.subarray(-16));
+  const findingsBy = (sha256: typeof blind): Finding[] =>
+    [result, forged].map((end) => checkSegment(job.work, opened, span, stateDigest(job.state), stateDigest(end), seed, sha256));
+  expect([findingsBy(blind), findingsBy(sha256Node)]).toEqual([['sound', 'sound'], ['sound', 'wrong']]);
 });
 
 test('an opening of large products stays within its limit, and is sound', () => {

@@ -76,6 +76,6 @@ describe('tickets', () => {
 
   test('a digest belongs to one challenge, and is the same on every machine', () => {
     expect(ticketDigest(digest('d', '1'), 0)).not.toBe(ticketDigest(challenge, 0));
-    expect(ticketDigest(challenge, 0)).toMatchInlineSnapshot();
+    expect(ticketDigest(challenge, 0)).toMatchInlineSnapshot(`"f9a1221e804840709b7bbfaa95189ff60cdb3fec7e890916078fab1fa86f8576"`);
   });
 });

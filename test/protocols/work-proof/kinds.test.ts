@@ -52,7 +52,8 @@ describe('networks', () => {
 
   test('the result has the same bytes on every machine', () => {
     const { work, state } = makeJob('mlp', { seed: 1, data: digits.train, batch: 16, hidden: 8 });
-    expect(stateDigest(stateAfter(work, state, { first: 0, steps: 10 }))).toMatchInlineSnapshot(`"781b8a660e3e21268d9fd2d5c71ccd6f6f08116c8399844ce8f23a0eef5eec3e"`);
+    const digest = stateDigest(stateAfter(work, state, { first: 0, steps: 10 }));
+    expect(digest).toMatchInlineSnapshot(`"781b8a660e3e21268d9fd2d5c71ccd6f6f08116c8399844ce8f23a0eef5eec3e"`);
   });
 
   test('a state of another kind or for other data has no accuracy', () => {
