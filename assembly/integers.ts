@@ -119,7 +119,16 @@ let intoStart: usize, rowCount: i32, lineBytes: usize, lowest: i32, highest: i32
         overflows = v128.or(overflows, overflowsOf(op, a, rightFirst, result, true, low));
       }
       refusals = v128.or(refusals, refusalsOf(op, rightFirst));
+    } else if (!leftAlike) {
+      for (; at + 16 <= line; at += 16) {
+        const a = v128.load(left + at), b = v128.load(right + at);
+        const result = valuesOf(op, a, b, false, low, high);
+        v128.store(into + at, result);
+        overflows = v128.or(overflows, overflowsOf(op, a, b, result, false, low));
+        refusals = v128.or(refusals, refusalsOf(op, b));
+      }
     }
+    // The last values of a row, or all of a row whose left operand is alike.
     for (; at < line; at += 16) {
       const a = leftAlike ? leftFirst : v128.load(left + at);
       const b = rightAlike ? rightFirst : v128.load(right + at);

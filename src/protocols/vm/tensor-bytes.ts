@@ -8,9 +8,12 @@ import { assert } from '../../kernel/assert.ts';
 import { elementsOf, elementTypes, isTensor, typeOf } from './tensors.ts';
 import type { Tensor } from './tensors.ts';
 
-const header = [0x4f, 0x56, 0x54, 1];
+const magic = [0x4f, 0x56, 0x54];
+const header = [...magic, 1];
 const headerBytes = header.length + 2;
-export const tensorsMax = 1_024;
+const tensorsMax = 1_024;
+
+export const isTensorFile = (bytes: Uint8Array): boolean => magic.every((byte, index) => bytes[index] === byte);
 
 export function encodeTensors(tensors: readonly Tensor[]): Uint8Array {
   assert(tensors.length <= tensorsMax && tensors.every(isTensor), 'only tensors within the limits are encoded');
