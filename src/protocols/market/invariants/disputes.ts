@@ -4,17 +4,24 @@ import type { Unsigned } from '../../../kernel/integers.ts';
 import { always, forgetJob, leaseWords, short, take } from './history.ts';
 import type { ById } from './history.ts';
 
-/** `rights` names an account once for each dispute that it may still open. */
-type Rights = { sponsor: string; rights: string[] };
+/** `drawn` are the auditors that have no finding yet, and `rights` names an account once for each dispute that it may still open. */
+type Rights = { sponsor: string; drawn: string[]; rights: string[] };
 
 export const challengersHaveStanding = always('only the sponsor or an auditor of a lease disputes it', (): ById<Rights> => ({}), {
   'job-drafted'({ job, sponsor }, jobs) {
-    jobs[job] = { sponsor, rights: [] };
+    jobs[job] = { sponsor, drawn: [], rights: [] };
   },
   'challenge-drawn'({ job: id, auditors }, jobs) {
     const job = jobs[id];
-    // The sponsor may dispute the work and the delivery.
-    if (job !== undefined) job.rights = [job.sponsor, job.sponsor, ...auditors];
+    // The sponsor may dispute the work, and demand the result before and after that.
+    if (job !== undefined) [job.drawn, job.rights] = [auditors, [job.sponsor, job.sponsor, job.sponsor]];
+  },
+  'lease-attested'({ job: id, auditor, finding }, jobs) {
+    const job = jobs[id];
+    if (job === undefined || !job.drawn.includes(auditor)) return;
+    job.drawn = job.drawn.filter((other) => other !== auditor);
+    // This dispute may delete a delivered result, which the sponsor may then demand again.
+    if (finding === 'disputed') job.rights.push(auditor, job.sponsor);
   },
   'job-moved'({ job, from, to, by }, jobs) {
     const rights = jobs[job]?.rights;
