@@ -15,6 +15,8 @@ export const batchesMax = 1 << 20;
 export const slotsMax = 16;
 /** Every part of a witness but the last has this size. */
 export const partBytes = 5 * 1024;
+/** A message holds no longer byte string, so a part is a list of such chunks. */
+export const chunkBytes = 1024;
 
 /** A checkpoint's digest with its Merkle proof under the commitment. */
 export type Opened = { readonly digest: Digest; readonly proof: readonly Uint8Array[] };
@@ -57,7 +59,7 @@ export type Calls = {
   'split': OfMove & { readonly middle: Digest };
   /** The half whose end the challenger denies first. */
   'choose': OfMove & { readonly half: 'first' | 'second' };
-  'witness': OfMove & { readonly part: number; readonly bytes: Uint8Array; readonly isLast: boolean };
+  'witness': OfMove & { readonly part: number; readonly chunks: readonly Uint8Array[]; readonly isLast: boolean };
   'claim': { readonly job: Digest };
 };
 
@@ -71,6 +73,7 @@ const job = DigestSchema;
 const [ofLease, ofMove] = [{ job, lease: CountSchema }, { job, move: CountSchema }];
 const settings = { stake: AmountSchema, slots: between(0, slotsMax), priceMin: AmountSchema, commitment: Schema.NullOr(DigestSchema) };
 const HashSchema = Schema.Uint8Array.check(Schema.isMinLength(32), Schema.isMaxLength(32));
+const ChunkSchema = Schema.Uint8Array.check(Schema.isMaxLength(chunkBytes));
 const OpenedSchema = Schema.Struct({ digest: DigestSchema, proof: listOf(HashSchema, 7) });
 const EndsSchema = Schema.Struct({ before: OpenedSchema, after: OpenedSchema });
 
@@ -101,6 +104,6 @@ export const CallSchema = Schema.Union([
   typed('dispute', { ...ofLease, about: Schema.Union([between(0, samplesMax - 1), Schema.Literals(['lease', 'delivery'])]) }),
   typed('split', { ...ofMove, middle: DigestSchema }),
   typed('choose', { ...ofMove, half: Schema.Literals(['first', 'second']) }),
-  typed('witness', { ...ofMove, part: CountSchema, bytes: Schema.Uint8Array.check(Schema.isMaxLength(partBytes)), isLast: Schema.Boolean }),
+  typed('witness', { ...ofMove, part: CountSchema, chunks: listOf(ChunkSchema, partBytes / chunkBytes), isLast: Schema.Boolean }),
   typed('claim', { job }),
 ]);

@@ -102,12 +102,13 @@ export const choose: Handler<'choose'> = (books, from, call) => {
 
 /** The referee runs at the end of a block, so that admitting a transaction never costs a step's gas. */
 export const witness: Handler<'witness'> = (books, from, call) => {
-  const { part, bytes, isLast } = call;
+  const { part, chunks, isLast } = call;
+  const bytes = chunks.reduce((sum, { length }) => sum + length, 0);
   const job = onTurn(books, from, call, 'witness');
   if (typeof job === 'string') return job;
-  if (part !== job.parts || (!isLast && bytes.length !== partBytes)) return 'wrongPart';
-  if (part * partBytes + bytes.length > witnessBytesMax) return 'witnessTooLarge';
-  books.draft.set(witnessKey(job.id, part), bytes);
+  if (part !== job.parts || (!isLast && bytes !== partBytes)) return 'wrongPart';
+  if (part * partBytes + bytes > witnessBytesMax) return 'witnessTooLarge';
+  books.draft.set(witnessKey(job.id, part), chunks);
   if (isLast) books.append(refereeKey, job.id);
   const wait = isLast ? fundedMax / judgementsPerBlock : books.parameters.moveBlocks;
   books.moveJob({ ...job, parts: part + 1, dispute: { ...job.dispute, isUploaded: isLast } }, 'disputed', books.height + wait);
@@ -155,7 +156,7 @@ function refuteDefender(books: Books, job: Disputed, by: Decider): void {
 
 function judge(books: Books, job: Disputed): void {
   const { id, terms, lease, parts, dispute: { range, subject } } = job;
-  const bytes = concatBytes(...Array.from({ length: parts }, (_, part) => books.draft.need(witnessKey(id, part))));
+  const bytes = concatBytes(...Array.from({ length: parts }, (_, part) => books.draft.need(witnessKey(id, part))).flat());
   const found = subject === 'delivery' ? stateDigest(bytes) : books.rules.refereeStep(terms, range.first, range.before, bytes) ?? null;
   if (subject !== 'delivery') {
     const defender = defenderOf(job.dispute);

@@ -2,7 +2,7 @@
 import type { Digest } from '../simplex/votes.ts';
 import { checkpointProof } from '../work-proof/commitments.ts';
 import type { Span } from '../work-proof/terms.ts';
-import { partBytes } from './calls.ts';
+import { chunkBytes, partBytes } from './calls.ts';
 import type { CallOf, Opened } from './calls.ts';
 import { hasEnded } from './entries.ts';
 import type { Beacon, Dispute, Lease, MarketJob } from './entries.ts';
@@ -59,6 +59,7 @@ export function revealOf(job: Digest, { number, challenge }: Lease, digests: rea
 
 /** The part that the ledger expects next. `bytes` is the witness of the disputed step, or the result for a delivery. */
 export function nextPartOf({ id: job, move, parts: part }: MarketJob, bytes: Uint8Array): CallOf<'witness'> {
-  const end = (part + 1) * partBytes;
-  return { type: 'witness', job, move, part, bytes: bytes.slice(part * partBytes, end), isLast: end >= bytes.length };
+  const [chunks, end] = [[] as Uint8Array[], Math.min(bytes.length, (part + 1) * partBytes)];
+  for (let at = part * partBytes; at < end; at += chunkBytes) chunks.push(bytes.slice(at, at + chunkBytes));
+  return { type: 'witness', job, move, part, chunks, isLast: end === bytes.length };
 }

@@ -181,4 +181,4 @@ export const marketJobKey = (job: Digest): Key<MarketJob> => `market/job/${job}`
 export const memberKey = (account: string): Key<Member> => `market/member/${account}`;
 export const sponsorKey = (account: string): Key<Sponsor> => `market/sponsor/${account}`;
 export const consentKey = (hash: Digest): Key<ConsentEntry> => `market/consent/${hash}`;
-export const witnessKey = (job: Digest, part: number): Key<Uint8Array> => `market/witness/${job}/${part}`;
+export const witnessKey = (job: Digest, part: number): Key<readonly Uint8Array[]> => `market/witness/${job}/${part}`;

@@ -1,6 +1,7 @@
 /** Bisection, the referee, and who pays. */
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { assertInline } from '../../../src/host/frames.ts';
 import { partBytes } from '../../../src/protocols/market/calls.ts';
 import type { CallOf } from '../../../src/protocols/market/calls.ts';
 import { nextPartOf } from '../../../src/protocols/market/duties.ts';
@@ -97,8 +98,9 @@ test('a false witness loses, and parts come whole and in order', () => {
   market.call('ann', dispute(job, 0));
   const bytes = new Uint8Array(partBytes + 1);
   const part = nextPartOf(market.job(job), bytes);
-  expect([market.refuses('wen', { ...part, part: 1 }), market.refuses('wen', { ...part, bytes: new Uint8Array(1) })])
+  expect([market.refuses('wen', { ...part, part: 1 }), market.refuses('wen', { ...part, chunks: part.chunks.slice(1) })])
     .toEqual(['wrongPart', 'wrongPart']);
+  assertInline(part, () => 'a part');
   market.call('wen', part);
   market.call('wen', nextPartOf(market.job(job), bytes));
   expect([market.events('step-refereed')[0]!.found, market.gain('wen'), market.entry(witnessKey(job, 0))])
@@ -110,7 +112,7 @@ test('a sponsor can demand the result, and neither party gains by that', () => {
   const job = delivered.revealed();
   delivered.call('sponsor', dispute(job, 'delivery'));
   delivered.argue(job, truth);
-  expect([delivered.entry(witnessKey(job, 0)), delivered.gain('wen'), delivered.gain('sponsor')]).toEqual([truth[16], 1, -1 - 128]);
+  expect([delivered.entry(witnessKey(job, 0)), delivered.gain('wen'), delivered.gain('sponsor')]).toEqual([[truth[16]], 1, -1 - 128]);
   withheld.call('sponsor', dispute(withheld.revealed(), 'delivery'));
   withheld.argue(job, historyOf(3));
   expect([withheld.events('lease-ended')[0]!.outcome, withheld.gain('wen')]).toEqual(['withheld', -8_000]);
@@ -126,7 +128,7 @@ test('a sponsor may demand the result again if another dispute has deleted it', 
   market.argue(job, truth);
   market.call('sponsor', dispute(job, 'delivery'));
   market.argue(job, truth);
-  expect([market.entry(witnessKey(job, 0)), market.violations()]).toEqual([truth[16], []]);
+  expect([market.entry(witnessKey(job, 0)), market.violations()]).toEqual([[truth[16]], []]);
 });
 
 test('a defender is not slashed if the state has no room for its move', () => {
