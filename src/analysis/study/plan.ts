@@ -14,7 +14,7 @@ import { passedMeasure, studyMeasures } from './measures/registry.ts';
 import { changesOf, plainChange } from './settings.ts';
 import { columnOf } from './study-file.ts';
 import type { StudyFile } from './study-file.ts';
-import type { ChartWords, MeasureChoiceWords } from './words.ts';
+import type { ChartWords, ContrastWords, MeasureChoiceWords } from './words.ts';
 import { toHex } from '../../kernel/bytes.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { sha256Node } from '../../platform/sha256.ts';
@@ -55,6 +55,9 @@ export interface StudyPlan {
   readonly alsoSeeded: readonly string[];
   readonly measures: readonly ChosenMeasure[];
   readonly charts: readonly ChartWords[];
+  readonly contrasts?: readonly ContrastWords[];
+  /** The columns whose variance is divided among the axes. */
+  readonly sensitivity?: readonly string[];
   /** By cell, and by seed within a cell. */
   readonly runs: readonly PlannedRun[];
   /** Role files of the scenario, by absolute path. */
@@ -132,6 +135,8 @@ class Planner {
       axes, cells: this.#cells, seeds, measures,
       alsoSeeded: words.alsoSeeded ?? [],
       charts: words.charts ?? [],
+      ...(words.contrasts && { contrasts: words.contrasts }),
+      ...(words.sensitivity && { sensitivity: words.sensitivity }),
       runs: this.#runs,
       roleFiles: this.#roleFiles(this.#runs[0]!.scenario),
       limits: { ...(time === undefined ? {} : { timeUs: time }), ...(memory === undefined ? {} : { memoryBytes: memory }) },

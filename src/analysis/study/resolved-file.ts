@@ -31,6 +31,8 @@ export function resolvedStudyText(plan: StudyPlan): string {
     draws: versions.length === 1 ? versions[0] : versions,
     alsoSeeded: plan.alsoSeeded,
     measures: plan.measures.map(({ column, measure, parameters }) => ({ measure, as: column, with: parameters })),
+    ...(plan.contrasts && { contrasts: plan.contrasts }),
+    ...(plan.sensitivity && { sensitivity: plan.sensitivity }),
     charts: plan.charts,
   };
   return heading + yamlText(words);

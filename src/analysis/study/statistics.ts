@@ -42,6 +42,29 @@ export function studentQuantile(degrees: number): number {
   return quantiles[degrees - 1] ?? laterQuantiles.find(([from]) => degrees >= from)![1];
 }
 
+/** The chance that Student's t lies within ±`t`, by the finite series for whole degrees of freedom. */
+function studentWithin(degrees: number, t: number): number {
+  const [sine, cosineSquared] = [t / Math.sqrt(degrees + t * t), degrees / (degrees + t * t)];
+  const isOdd = degrees % 2 === 1;
+  let [sum, term] = [0, isOdd ? Math.sqrt(cosineSquared) : 1];
+  for (let power = degrees % 2; power <= degrees - 2; power += 2) {
+    sum += term;
+    term *= (cosineSquared * (power + 1)) / (power + 2);
+  }
+  return isOdd ? (2 / Math.PI) * (Math.atan(t / Math.sqrt(degrees)) + sine * sum) : sine * sum;
+}
+
+/** The value that Student's t exceeds with the chance `tail`. It has three decimals, like the table, so all machines agree on it. */
+export function studentQuantileAt(degrees: number, tail: number): number {
+  let [low, high] = [0, 1 / tail];
+  while (high - low > 1e-7) {
+    const middle = (low + high) / 2;
+    if (studentWithin(degrees, middle) < 1 - 2 * tail) low = middle;
+    else high = middle;
+  }
+  return Math.round(high * 1_000) / 1_000;
+}
+
 /** The 0.975 quantile of the normal distribution, in the same source, §1.3.6.7.1. */
 const normalQuantile = 1.96;
 

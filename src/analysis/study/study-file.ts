@@ -4,6 +4,7 @@
  * What is checked here needs no scenario: keys, forms, axes with values and labels, seeds, charts that refer to existing axes and
  * measures, and the total number of runs.
  */
+import { candidatesOf, isRatio } from './contrasts.ts';
 import { cellCount } from './grid.ts';
 import type { Axis, AxisValue, Label } from './grid.ts';
 import { seedsOf } from './seeds.ts';
@@ -63,6 +64,7 @@ export async function readStudy(request: StudyRequest): Promise<StudyRead> {
   const axes = axesOf(words, root, request.grid, report);
   const seeds = seedsAsked(words, request, report);
   checkCharts(words, report);
+  checkContrasts(words, axes, report);
   checkSize(axes, seeds, report);
   if (problems.length > 0) return { kind: 'refused', problems: inOrderOfPlace(problems) };
   return { kind: 'read', study: { words, root, axes, seeds } };
@@ -81,22 +83,75 @@ export function columnOf(words: MeasureChoiceWords): string {
   return typeof words === 'string' ? words : (words.as ?? words.measure);
 }
 
+const measuresIn = ({ measures }: StudyWords): string[] => [...measures.map(columnOf), 'passed'];
+const columnsIn = (words: StudyWords): string[] => [...measuresIn(words), ...(words.contrasts ?? []).map(({ as }) => as)];
+
+function checkColumn(word: string, known: readonly string[], path: KeyPath, report: ReportProblem): void {
+  if (known.includes(word)) return;
+  const message = `"${word}" is not a measure of this study: name it under "measures", which has ${[...new Set(known)].join(', ')}`;
+  report(path, message, nearestWord(word, known));
+}
+
+function checkContrasts(words: StudyWords, axes: readonly Axis[], report: ReportProblem): void {
+  const [{ contrasts = [], sensitivity = [] }, measures, columns] = [words, measuresIn(words), columnsIn(words)];
+  contrasts.forEach((contrast, index) => {
+    const [{ as, minus, over, baseline, relative }, path] = [contrast, ['contrasts', index]];
+    if (columns.indexOf(as) < measures.length + index) report([...path, 'as'], `two columns are called "${as}": give one another name`);
+    for (const word of candidatesOf(contrast)) checkColumn(word, measures, [...path, 'of'], report);
+    for (const [key, word] of Object.entries({ minus, over })) if (word !== undefined) checkColumn(word, measures, [...path, key], report);
+    if (isRatio(contrast) && candidatesOf(contrast).length > 1) report([...path, 'of'], 'a ratio takes one measure: name only one');
+    if (relative === true && (baseline === undefined || over !== undefined)) {
+      report([...path, 'relative'], 'needs a "baseline", and no "over"');
+    }
+    for (const [name, label] of Object.entries(baseline ?? {})) {
+      const labels = axes.find((axis) => axis.name === name)?.values.map((value) => String(value.label));
+      const place = [...path, 'baseline', name];
+      if (labels === undefined) report(place, `"${name}" is not an axis of this study`, nearestWord(name, Object.keys(words.axes)));
+      else if (!labels.includes(String(label))) report(place, `"${label}" is not in this grid: expected ${labels.join(', ')}`);
+    }
+  });
+  sensitivity.forEach((word, index) => {
+    checkColumn(word, columns, ['sensitivity', index], report);
+    const contrast = contrasts.find(({ as }) => as === word);
+    if (contrast !== undefined && isRatio(contrast)) {
+      report(['sensitivity', index], 'is a ratio of means, which no single run has: name its parts');
+    }
+  });
+}
+
+function checkClaims(chart: ChartWords, columns: readonly string[], path: KeyPath, report: ReportProblem): void {
+  if (chart.chart !== 'study-regions') {
+    const key = (['regions', 'otherwise', 'marks'] as const).find((one) => chart[one] !== undefined);
+    if (key !== undefined) report([...path, key], 'belongs to the chart study-regions');
+    return;
+  }
+  if ((chart.regions ?? []).length === 0) {
+    report(path, 'a study-regions needs "regions", such as [{ label: low, of: accuracy, below: 0.9 }]');
+  }
+  if (chart.colour !== undefined) report([...path, 'colour'], 'the regions decide the colour: remove it');
+  for (const key of ['regions', 'marks'] as const) {
+    chart[key]?.forEach(({ of, above, below }, index) => {
+      checkColumn(of, columns, [...path, key, index, 'of'], report);
+      if ((above === undefined) === (below === undefined)) report([...path, key, index], 'expected exactly one of above and below');
+    });
+  }
+}
+
 function checkCharts(words: StudyWords, report: ReportProblem): void {
-  const columns = [...words.measures.map(columnOf), 'passed'];
+  const columns = columnsIn(words);
   const axes = Object.keys(words.axes);
   (words.charts ?? []).forEach((chart, index) => {
+    checkClaims(chart, columns, ['charts', index], report);
     for (const [key, wanted] of wantedBy(chart)) {
       const word = chart[key];
       if (word === undefined) {
         if (chart.chart === 'study-heat') report(['charts', index], `a ${chart.chart} needs a "${key}"`);
         continue;
       }
-      const known = wanted === 'axis' ? axes : columns;
-      if (known.includes(word)) continue;
-      const fix = wanted === 'axis' ? 'expected' : 'name it under "measures", which has';
-      const what = wanted === 'axis' ? 'an axis' : 'a measure';
-      const message = `"${word}" is not ${what} of this study: ${fix} ${[...new Set(known)].join(', ')}`;
-      report(['charts', index, key], message, nearestWord(word, known));
+      const path = ['charts', index, key];
+      if (wanted === 'measure') checkColumn(word, columns, path, report);
+      if (wanted === 'measure' || axes.includes(word)) continue;
+      report(path, `"${word}" is not an axis of this study: expected ${axes.join(', ')}`, nearestWord(word, axes));
     }
   });
 }
@@ -104,6 +159,7 @@ function checkCharts(words: StudyWords, report: ReportProblem): void {
 /** Which keys of a chart name axes, and which a measure. */
 function wantedBy({ chart }: ChartWords): readonly (readonly ['x' | 'y' | 'colour', 'axis' | 'measure'])[] {
   if (chart === 'study-heat') return [['x', 'axis'], ['y', 'axis'], ['colour', 'measure']];
+  if (chart === 'study-regions') return [['x', 'axis'], ['y', 'axis']];
   return [['x', 'axis'], ['y', 'measure'], ['colour', 'axis']];
 }
 

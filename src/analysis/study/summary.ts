@@ -6,11 +6,14 @@
  */
 import type { LedgerEntry } from '../results/entry.ts';
 import { isFailure } from './conduct.ts';
+import { columnFor, Figures } from './contrasts.ts';
 import { cellText } from './grid.ts';
 import type { Cell } from './grid.ts';
 import { figureName } from './measures/define.ts';
 import type { ChosenMeasure } from './measures/define.ts';
 import type { PlannedRun, StudyPlan } from './plan.ts';
+import { indicesOf } from './sensitivity.ts';
+import type { Indices } from './sensitivity.ts';
 import { estimateOf, estimateOfShare } from './statistics.ts';
 import type { Estimate } from './statistics.ts';
 import { unreadAxes } from './unread.ts';
@@ -31,31 +34,51 @@ export interface FailedRun {
   readonly message: string;
 }
 
+export interface Sensitivity {
+  readonly column: string;
+  /** Of each axis, and then of the seed; none if a run has no value. */
+  readonly factors: readonly (Indices & { readonly factor: string })[];
+}
+
 /** A study whose runs have all ended. */
 export interface StudySummary {
   readonly plan: StudyPlan;
   /** In the order of the plan. */
   readonly entries: readonly LedgerEntry[];
-  /** By cell, and by measure within a cell. */
+  /** By cell, and by measure and contrast within a cell. */
   readonly estimates: readonly CellEstimate[];
   readonly failures: readonly FailedRun[];
   /** How many runs ended in each verdict class, by name. */
   readonly verdicts: Readonly<Record<string, number>>;
   readonly unread: readonly UnreadAxis[];
+  readonly sensitivities: readonly Sensitivity[];
 }
 
 /** Sums a study up. */
 export function summarize(plan: StudyPlan, entries: readonly LedgerEntry[]): StudySummary {
   const ofCell = new Map<Cell, LedgerEntry[]>(plan.cells.map((cell) => [cell, []]));
   plan.runs.forEach(({ cell }, index) => ofCell.get(cell)!.push(entries[index]!));
-  const estimates = plan.cells.flatMap((cell) => plan.measures.map((measure) => estimateCell(cell, measure, ofCell.get(cell)!)));
+  const figures = new Figures(plan, ofCell);
+  const contrasts = (plan.contrasts ?? []).map((contrast) => [contrast, columnFor(contrast, plan.measures)] as const);
+  const estimates = plan.cells.flatMap((cell) => [
+    ...plan.measures.map((measure) => estimateCell(cell, measure, ofCell.get(cell)!)),
+    ...contrasts.map(([contrast, column]) => figures.estimate(cell, contrast, column)),
+  ]);
+  const sensitivities = (plan.sensitivity ?? []).map((column) => sensitivityOf(plan, figures, column));
   const failures = plan.runs.flatMap((run, index): FailedRun[] => {
     const entry = entries[index]!;
     return isFailure(entry) ? [{ run, verdict: entry.verdict, message: entry.findings[0]?.message ?? '' }] : [];
   });
   const verdicts: Record<string, number> = {};
   for (const name of entries.map(({ verdict }) => verdict).sort()) verdicts[name] = (verdicts[name] ?? 0) + 1;
-  return { plan, entries, estimates, failures, verdicts, unread: unreadAxes(plan, entries) };
+  return { plan, entries, estimates, failures, verdicts, unread: unreadAxes(plan, entries), sensitivities };
+}
+
+function sensitivityOf({ axes, cells }: StudyPlan, figures: Figures, column: string): Sensitivity {
+  const values = cells.map((cell) => figures.valuesOf(cell, column));
+  if (!values.every((one) => one !== undefined)) return { column, factors: [] };
+  const indices = indicesOf(values, axes.map((axis) => axis.values.length));
+  return { column, factors: indices.map((one, index) => ({ factor: axes[index]?.name ?? 'seed', ...one })) };
 }
 
 function estimateCell(cell: Cell, measure: ChosenMeasure, entries: readonly LedgerEntry[]): CellEstimate {

@@ -58,16 +58,35 @@ const MeasureWords = Schema.Union([
   }),
 ]).annotate({ expected: 'the name of a measure, or { measure, as, with }' });
 
+const Contrast = Schema.Struct({
+  as: Name.annotate(about('What the table calls it.')),
+  of: Schema.Union([Name, Schema.Array(Name).check(Schema.isMinLength(1))]).annotate(about('A measure; of several, the greatest.')),
+  minus: optional(Name.annotate(about('A measure that is subtracted in each run.'))),
+  baseline: optional(Schema.Record(Schema.String, Label).annotate(about('By axis, the label of the cell whose figure is subtracted.'))),
+  relative: optional(Schema.Boolean.annotate(about('Divides by the figure of the baseline instead.'))),
+  over: optional(Name.annotate(about('A measure by which it is divided; with a baseline, by the difference of that measure.'))),
+});
+
+const Claim = Schema.Struct({
+  label: Schema.String,
+  of: Name.annotate(about('A measure or a contrast.')),
+  above: optional(Schema.Finite),
+  below: optional(Schema.Finite),
+});
+
 /** The charts that a study can have: reports/charts/NAME.json each. */
-export const chartNames = ['study-lines', 'study-bars', 'study-heat'] as const;
+export const chartNames = ['study-lines', 'study-bars', 'study-heat', 'study-regions'] as const;
 export type ChartName = (typeof chartNames)[number];
 
 const Chart = Schema.Struct({
   chart: Schema.Literals(chartNames).annotate({ title: 'chart' }),
   title: optional(Schema.String),
   x: Schema.String.annotate(about('The axis of the study that runs along the chart.')),
-  y: Schema.String.annotate(about('A measure of the study; for study-heat an axis.')),
+  y: Schema.String.annotate(about('A measure of the study; for study-heat and study-regions an axis.')),
   colour: optional(Schema.String.annotate(about('The axis that is told apart by colour; for study-heat the measure.'))),
+  regions: optional(Schema.Array(Claim).check(Schema.isMaxLength(4)).annotate(about('Of study-regions: the claims that colour a cell.'))),
+  otherwise: optional(Schema.String.annotate(about('Of study-regions: the label of the cells in which all claims are false.'))),
+  marks: optional(Schema.Array(Claim).check(Schema.isMaxLength(3)).annotate(about('Of study-regions: claims that add a sign to a cell.'))),
 });
 
 /** The same study on fewer values and seeds, for tests and a first look. */
@@ -86,6 +105,8 @@ const Words = Schema.Struct({
   seeds: Seeds,
   alsoSeeded: optional(Schema.Array(Path).annotate(about('Paths that are set to the seed as well, such as training.seed.'))),
   measures: Schema.Array(MeasureWords),
+  contrasts: optional(Schema.Array(Contrast)),
+  sensitivity: optional(Schema.Array(Name).annotate(about('The measures and contrasts whose variance is divided among the axes.'))),
   charts: optional(Schema.Array(Chart)),
   limits: optional(
     Schema.Struct({
@@ -99,6 +120,8 @@ const Words = Schema.Struct({
 export type StudyWords = typeof Words.Type;
 export type AxisWords = typeof Axis.Type;
 export type ChartWords = typeof Chart.Type;
+export type ContrastWords = typeof Contrast.Type;
+export type ClaimWords = typeof Claim.Type;
 export type SeedsWords = typeof Seeds.Type;
 export type MeasureChoiceWords = typeof MeasureWords.Type;
 

@@ -5,15 +5,20 @@
  * as a whole by a value, so that no text of a study can change the structure of a specification.
  */
 import { present } from '../../kernel/assert.ts';
+import { columnsOf } from '../../analysis/study/contrasts.ts';
 import type { StudySummary } from '../../analysis/study/summary.ts';
 import type { Axis } from '../../analysis/study/grid.ts';
 import type { ChartWords } from '../../analysis/study/words.ts';
 import { readChart } from '../chart.ts';
 import type { ChartSpecification } from '../chart.ts';
 import type { PageChart } from '../figure.ts';
+import { regionsCaption, regionScale, regionsTable } from './regions.ts';
 import { heatTable, measureTitle, missingTable, seriesTable } from './tables.ts';
 
 type Words = Readonly<Record<string, unknown>>;
+
+/** Of a chart of regions, in pixels. */
+const fieldHeight = 40;
 
 /** All charts that a study defines, in its order. Throws `ChartRefused`. */
 export async function studyCharts(summary: StudySummary): Promise<PageChart[]> {
@@ -28,6 +33,19 @@ async function studyChart(summary: StudySummary, words: ChartWords, index: numbe
   const axis = (name: string): Axis => present(plan.axes.find((one) => one.name === name), `the axis "${name}"`);
   const x = axis(words.x);
   const seeds = plan.seeds.length === 1 ? 'one seed' : `${plan.seeds.length} seeds`;
+  if (words.chart === 'study-regions') {
+    const y = axis(words.y);
+    const [xOrder, yOrder] = [x, y].map(({ values }) => values.map(({ label }) => String(label)));
+    return {
+      name: `${index + 1}-regions`,
+      title: words.title ?? `Regions by ${x.title} and ${y.title}`,
+      caption: regionsCaption(words, seeds),
+      specification: withWords(specification, {
+        x: x.title, y: y.title, xOrder, yOrder, scale: regionScale(words), yStep: fieldHeight, yMiddle: (fieldHeight * y.values.length) / 2,
+      }),
+      tables: { table: regionsTable(summary, words, x, y) },
+    };
+  }
   if (words.chart === 'study-heat') {
     const [y, column] = [axis(words.y), words.colour!];
     return {
@@ -72,7 +90,7 @@ function legendOf(colour: Axis | undefined): Words {
 }
 
 function titleOf({ plan }: StudySummary, column: string): string {
-  return measureTitle(present(plan.measures.find((measure) => measure.column === column), `the measure "${column}"`));
+  return measureTitle(present(columnsOf(plan).find((measure) => measure.column === column), `the measure "${column}"`));
 }
 
 /** The specification with every text `$word` replaced by that word's value. */

@@ -17,7 +17,7 @@ export interface ResultsKind {
   readonly names: RegExp;
 }
 
-const studyNames = /^(?:table\.csv|runs\.csv|small\.csv|study\.html|study\.resolved\.yaml|index\.md|charts|[a-z0-9.-]+\.svg)$/u;
+const studyNames = /^(?:(?:table|runs|small|sensitivity)\.csv|study\.html|study\.resolved\.yaml|index\.md|charts|[a-z0-9.-]+\.svg)$/u;
 const studyResults: ResultsKind = { what: 'a study', names: studyNames };
 
 /** Refuses a path that is not a folder, or a folder with files that no study (or hunt) wrote. Throws `FolderRefused`. */

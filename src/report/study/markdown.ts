@@ -12,7 +12,8 @@ export function studyMarkdown(summary: StudySummary, charts: readonly PageChart[
   const { plan, verdicts, unread, failures } = summary;
   const ends = Object.entries(verdicts).map(([verdict, count]) => `${verdict} ${count}`).join(', ');
   const figures = charts.flatMap(({ name, title, caption }) => [`## ${escaped(title)}`, picture(name, title), escaped(caption)]);
-  const tables = readerTables(summary).flatMap((table) => [`## ${escaped(table.title)}`, tableText(table)]);
+  const tables = readerTables(summary).flatMap((table) =>
+    [`## ${escaped(table.title)}`, ...(table.lead === undefined ? [] : [escaped(table.lead)]), tableText(table)]);
   const notes = [...unread.map(unreadText), ...failures.map(failureText)];
   const parts = [
     `# ${plan.name}`,

@@ -29,9 +29,13 @@ const skewMax = 0.02;
  * A mean with half of its interval, `0.853 ± 0.012`; with both ends where the interval is asymmetric, `0.8
  * (0.376–0.964)`.
  */
-export function estimateText({ mean, low, high }: Pick<Estimate, 'mean' | 'low' | 'high'>, isShare: boolean): string {
+export function estimateText(
+  { n = 0, mean, low, high }: Pick<Estimate, 'mean' | 'low' | 'high'> & { readonly n?: number }, isShare: boolean,
+): string {
+  // Only a ratio whose divisor may be 0 has several values and no interval.
+  if (n > 1 && low === null) return `${figureText(mean)} (unbounded)`;
   if (mean === null || low === null || high === null) return figureText(mean);
   const isSkewed = Math.abs(mean - (low + high) / 2) > skewMax * (high - low);
-  if (isShare || isSkewed) return `${figureText(mean)} (${figureText(low)}–${figureText(high)})`;
+  if (isShare || isSkewed) return `${figureText(mean)} (${figureText(low)}${low < 0 ? ' to ' : '–'}${figureText(high)})`;
   return `${figureText(mean)} ± ${figureText((high - low) / 2)}`;
 }

@@ -19,7 +19,8 @@ export function studyPage(summary: StudySummary, charts: readonly PageChart[], c
   const { plan } = summary;
   const figures: PageSection[] = charts.length === 0 ? [] : [{ title: 'Charts', charts }];
   const lead = plan.seeds.length > 1 ? 'Mean over seeds ± half of its 95 % interval.' : 'One seed.';
-  const tables = readerTables(summary).map((table): PageSection => ({ title: table.title, lead, body: tableNode(table) }));
+  const tables = readerTables(summary).map((table): PageSection =>
+    ({ title: table.title, lead: table.lead ?? lead, body: tableNode(table) }));
   return pageOf({
     title: plan.name,
     head: html`<header class="head"><h1>${plan.name}</h1><p class="lead">${plan.about}</p></header>` as VNode,

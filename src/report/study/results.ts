@@ -12,7 +12,7 @@ import { studyCharts } from './charts.ts';
 import type { Files } from './files.ts';
 import { studyMarkdown } from './markdown.ts';
 import { studyPage } from './page.ts';
-import { estimatesTable, runsTable } from './tables.ts';
+import { estimatesTable, runsTable, sensitivityTable } from './tables.ts';
 
 export interface ResultsRequest {
   readonly summary: StudySummary;
@@ -20,12 +20,16 @@ export interface ResultsRequest {
   readonly command: string;
 }
 
+const sensitivityFile = (summary: StudySummary): [name: string, csv: string][] =>
+  (summary.sensitivities.length === 0 ? [] : [['sensitivity.csv', csvOf(sensitivityTable(summary))]]);
+
 /** The files of a study's own folder. */
 export async function studyFiles({ summary, command }: ResultsRequest): Promise<Files> {
   const charts = await studyCharts(summary);
   const files = new Map([
     ['table.csv', csvOf(estimatesTable(summary))],
     ['runs.csv', csvOf(runsTable(summary))],
+    ...sensitivityFile(summary),
     ['study.resolved.yaml', resolvedStudyText(summary.plan)],
     ['study.html', await studyPage(summary, charts, command)],
   ]);
@@ -40,6 +44,7 @@ export async function galleryFiles({ summary, command }: ResultsRequest, small: 
     ['index.md', studyMarkdown(summary, charts, command)],
     ['table.csv', csvOf(estimatesTable(summary))],
     ['small.csv', csvOf(estimatesTable(small))],
+    ...sensitivityFile(summary),
   ]);
   for (const chart of charts) for (const [name, svg] of await bothThemes(chart)) files.set(name, svg);
   return files;

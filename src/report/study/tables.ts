@@ -5,10 +5,12 @@
  * names of machines or digests of the code, apart from the trace hashes in runs.csv, so the same study gives
  * the same bytes on every machine.
  */
+import { columnsOf, contrastText } from '../../analysis/study/contrasts.ts';
 import { figureName } from '../../analysis/study/measures/define.ts';
 import type { ChosenMeasure } from '../../analysis/study/measures/define.ts';
 import type { Axis, Label } from '../../analysis/study/grid.ts';
-import type { CellEstimate, StudySummary } from '../../analysis/study/summary.ts';
+import type { Index } from '../../analysis/study/sensitivity.ts';
+import type { CellEstimate, Sensitivity, StudySummary } from '../../analysis/study/summary.ts';
 import type { Cell as TableCell, Table } from '../../kernel/table.ts';
 import { estimateText, figureText, tableNumber } from './numbers.ts';
 
@@ -41,6 +43,13 @@ export function runsTable({ plan, entries }: StudySummary): Table {
     ];
   });
   return { columns, rows };
+}
+
+/** One row for each figure, factor and kind of index. */
+export function sensitivityTable({ sensitivities }: StudySummary): Table {
+  const rows = sensitivities.flatMap(({ column, factors }) => factors.flatMap(({ factor, ...indices }) =>
+    Object.entries(indices).map(([index, { mean, low, high }]) => [column, factor, index, ...[mean, low, high].map(tableNumber)])));
+  return { columns: ['measure', 'factor', 'index', 'mean', 'low', 'high'], rows };
 }
 
 /** The axes and the measure of a study that a chart shows. */
@@ -88,7 +97,7 @@ interface SeriesCell {
 
 function seriesOf(summary: StudySummary, { x, colour, column }: ChartFields): SeriesCell[] {
   const others = summary.plan.axes.filter((axis) => axis !== x && axis !== colour && axis.values.length > 1);
-  return estimatesOf(summary, column).map((one) => {
+  return estimatesOf(summary, column).filter(({ estimate, missing, failed }) => estimate.n + missing + failed > 0).map((one) => {
     const { cell, estimate } = one;
     const names = [...(colour === undefined ? [] : [colour]), ...others].map(({ name }) => cell.labels[name]!);
     return { x: cell.labels[x.name]!, name: names.join(' · '), estimate, lacks: lacksOf(one) };
@@ -116,6 +125,8 @@ export function heatTable(summary: StudySummary, x: Axis, y: Axis, column: strin
 /** A table for readers: names in the first column and row, figures with their intervals as text. */
 export interface ReaderTable {
   readonly title: string;
+  /** What its figures are, unless they are means of a measure. */
+  readonly lead?: string;
   readonly corner: string;
   readonly across: readonly string[];
   readonly rows: readonly (readonly [down: string, ...cells: string[]])[];
@@ -126,15 +137,35 @@ export interface ReaderTable {
  * measure.
  */
 export function readerTables(summary: StudySummary): ReaderTable[] {
+  return [...summary.sensitivities.map(indicesTable), ...figureTables(summary)];
+}
+
+const indexText = ({ mean, low, high }: Index): string =>
+  `${mean.toFixed(2)}${low === null || high === null ? '' : ` (${low.toFixed(2)}–${high.toFixed(2)})`}`;
+
+function indicesTable({ column, factors }: Sensitivity): ReaderTable {
+  const lead = factors.length === 0 ? 'Some runs have no value, so its variance cannot be divided.'
+    : 'The share of its variance that each factor explains, with the 95 % interval of a bootstrap over the seeds.';
+  const rows = factors.map(({ factor, first, total }) => [factor, indexText(first), indexText(total)] as const);
+  return { title: `Sensitivity of ${column}`, lead, corner: 'factor', across: ['alone (first order)', 'with interactions (total)'], rows };
+}
+
+function leadOf({ plan: { contrasts = [] } }: StudySummary, measures: readonly ChosenMeasure[]): { lead?: string } {
+  const shown = contrasts.filter(({ as }) => measures.some(({ column }) => column === as));
+  return shown.length === 0 ? {} : { lead: `${shown.map(contrastText).join(' ')} Runs are paired by seed, and intervals are of 95 %.` };
+}
+
+function figureTables(summary: StudySummary): ReaderTable[] {
   const { axes } = summary.plan;
-  const measures = summary.plan.measures.filter((measure) => !alwaysPassed(summary, measure));
+  const measures = columnsOf(summary.plan).filter((measure) => !alwaysPassed(summary, measure));
   const [only] = axes;
-  if (axes.length > 1) return measures.map((measure) => crossTable(summary, measure));
+  if (axes.length > 1) return measures.map((measure) => ({ ...crossTable(summary, measure), ...leadOf(summary, [measure]) }));
   const rows = only!.values.map(({ label }): [string, ...string[]] => {
-    const ofCell = summary.estimates.filter(({ cell, measure }) => cell.labels[only!.name] === label && measures.includes(measure));
+    const ofCell = summary.estimates.filter(({ cell, measure }) =>
+      cell.labels[only!.name] === label && measures.some(({ column }) => column === measure.column));
     return [String(label), ...ofCell.map(cellText)];
   });
-  return [{ title: 'Figures', corner: only!.title, across: measures.map(measureTitle), rows }];
+  return [{ title: 'Figures', ...leadOf(summary, measures), corner: only!.title, across: measures.map(measureTitle), rows }];
 }
 
 /** Whether every run passed, which the verdicts show already. */

@@ -1,0 +1,60 @@
+/** The chart of regions: for each cell of a study, the claim that its intervals support. */
+import type { Axis, Cell } from '../../analysis/study/grid.ts';
+import type { CellEstimate, StudySummary } from '../../analysis/study/summary.ts';
+import type { ChartWords, ClaimWords } from '../../analysis/study/words.ts';
+import type { Table } from '../../kernel/table.ts';
+import { estimateText, figureText } from './numbers.ts';
+
+const undecided = 'undecided';
+const signs = ['*', '†', '‡'];
+const regionColours = ['series-2', 'series-5', 'series-4', 'series-7'];
+
+/** Undefined if the interval holds the bound, or if runs are missing. */
+function holds({ above, below }: ClaimWords, { estimate: { low, high }, missing, failed }: CellEstimate): boolean | undefined {
+  if (low === null || high === null || missing + failed > 0) return undefined;
+  if (above === undefined) return high < below! ? true : low >= below! ? false : undefined;
+  return low > above ? true : high <= above ? false : undefined;
+}
+
+const otherwiseOf = ({ otherwise = 'otherwise' }: ChartWords): string => otherwise;
+
+/** Further axes make panels: the first one across, and the others downwards. */
+export function regionsTable({ plan, estimates }: StudySummary, words: ChartWords, x: Axis, y: Axis): Table {
+  const { regions = [], marks = [] } = words;
+  const byCell = Map.groupBy(estimates, ({ cell }) => cell);
+  const [across, ...down] = plan.axes.filter((axis) => axis !== x && axis !== y && axis.values.length > 1);
+  // An empty text would be read as a missing value, which no panel can have.
+  const panelOf = (cell: Cell, axes: readonly Axis[]): string =>
+    axes.map(({ name, title }) => `${title}: ${cell.labels[name]}`).join(' · ') || ' ';
+  const rows = plan.cells.map((cell) => {
+    const of = (claim: ClaimWords): CellEstimate => byCell.get(cell)!.find(({ measure }) => measure.column === claim.of)!;
+    const verdicts = regions.map((claim) => holds(claim, of(claim)));
+    const region = regions[verdicts.indexOf(true)]?.label ?? (verdicts.includes(undefined) ? undecided : otherwiseOf(words));
+    const marked = marks.map((claim, index) => (isMarked(claim, of(claim)) ? signs[index]! : '')).join('');
+    return [
+      String(cell.labels[x.name]), String(cell.labels[y.name]), panelOf(cell, across === undefined ? [] : [across]), panelOf(cell, down),
+      cell.index, region, `${figureText(of(regions[0]!).estimate.mean)}${region === undecided ? ' ?' : ''}${marked && ` ${marked}`}`,
+      [...regions, ...marks].map((claim) => `${claim.of} ${estimateText(of(claim).estimate, false)}`).join('; '),
+    ];
+  });
+  return { columns: ['x', 'y', 'across', 'down', 'order', 'region', 'text', 'figures'], rows };
+}
+
+/** A mark goes by the mean, since it usually shows a prediction, which has no spread. */
+const isMarked = ({ above, below }: ClaimWords, { estimate: { mean } }: CellEstimate): boolean =>
+  mean !== null && (above === undefined ? mean < below! : mean > above);
+
+export const regionScale = (words: ChartWords): object => ({
+  domain: [...words.regions!.map(({ label }) => label), undecided, otherwiseOf(words)],
+  range: [...regionColours.slice(0, words.regions!.length), 'pale', 'series-1'].map((colour) => `var(--${colour})`),
+});
+
+export function regionsCaption({ regions = [], marks = [] }: ChartWords, seeds: string): string {
+  const claimText = ({ label, of, above, below }: ClaimWords): string =>
+    `${label} (${of} ${above === undefined ? `below ${below}` : `above ${above}`})`;
+  return [
+    `A field has the colour of the first claim that its 95 % interval over ${seeds} supports: ${regions.map(claimText).join(', ')}.`,
+    `It is ${undecided} (?) if an interval leaves a claim open. The number is the mean of ${regions[0]!.of}.`,
+    ...marks.map((claim, index) => `${signs[index]} marks ${claimText(claim)}.`),
+  ].join(' ');
+}
