@@ -16,7 +16,7 @@ const root = fileURLToPath(new URL('..', import.meta.url));
 /** What belongs to systems: their roles, protocols, live sides and verbs, and the package's entry point, which offers Raft. */
 const ofSystems = new RegExp(`^src/(?:${[
   String.raw`index\.ts`, 'peer', 'cli/(?:chain|market|peer|privacy|vm)',
-  String.raw`actors/(?:chain|learning|gossip|peers|raft|handlers/replica\.ts)`,
+  String.raw`actors/(?:chain|learning|gossip|market|peers|raft|handlers/replica\.ts)`,
   'protocols/[a-z-]+',
 ].join('|')})(?:$|/)`, 'u');
 

@@ -58,8 +58,8 @@ export interface ReportDefinition {
   readonly charts: readonly ReportChart[];
   /** Begins to read the observations of a run. */
   readonly read: () => ReportReader;
-  /** Sections that show the reader's table `data` as text, where it has rows. */
-  readonly listings?: readonly { readonly title: string; readonly lead: string; readonly data: string }[];
+  /** Sections that show the reader's table `data` as text, where it has rows. `isInSummary` also puts a short one on the terminal. */
+  readonly listings?: readonly { readonly title: string; readonly lead: string; readonly data: string; readonly isInSummary?: boolean }[];
   readonly nodeMetrics?: NodeMetricsDefinition;
 }
 

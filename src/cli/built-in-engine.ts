@@ -10,7 +10,7 @@ import type { Engine } from './engine.ts';
 
 const writeReport: ReportWriter = async (folder, registry) => {
   const { writeRunReport } = await import('../report/report-files.ts');
-  await writeRunReport(folder, registry);
+  return writeRunReport(folder, registry);
 };
 
 const executeScenario: Engine['executeScenario'] = async (scenario, registry, options) => {

@@ -53,7 +53,8 @@ function expectationLines({ expectations = [], verdict }: RunResult): StyledLine
   })];
 }
 
-function outcomeLines({ verdict, measures = {}, folder, stopReason, artifactLines = [] }: RunResult, { twice }: RunFlags): string[] {
+function outcomeLines(result: RunResult, { twice }: RunFlags): string[] {
+  const { verdict, measures = {}, folder, stopReason, artifactLines = [], reportLines = [] } = result;
   if (verdict.verdict === 'invalid') return [];
   const { events, messages, virtualSeconds, world, rounds, faultHits, findings, recreation } = verdict;
   const many = (count: number, noun: string): string => `${grouped(count)} ${noun}${count === 1 ? '' : 's'}`;
@@ -64,7 +65,7 @@ function outcomeLines({ verdict, measures = {}, folder, stopReason, artifactLine
   const figures = [...(rounds === null ? [] : [counted(rounds, 'round')]), ...learningParts({ round: null, rounds: null, measures })];
   if (figures.length > 0) lines.push(figures.join(' · '));
   if (stopReason !== undefined) lines.push(stopReason);
-  lines.push(...artifactLines);
+  lines.push(...artifactLines, ...reportLines);
   if (!findings.some((finding) => finding.class === 'nondeterministic' || finding.class === 'interrupted')) {
     if (twice === true) lines.push('The two runs agreed: a fresh process gave the same trace, observations and results.');
     // Only a replay has no folder of its own.

@@ -76,7 +76,9 @@ export class KeyOrders<Encoded = Uint8Array> {
     const last = this.#long[written.length];
     if (last?.written.every((key, index) => key === written[index]) === true) return last.order;
     const order = { keys: inOrder(written) };
-    if (written.length <= longKeysMax && written.every((key) => key.length <= keyLengthMax)) this.#long[written.length] = { written, order };
+    if (written.length <= longKeysMax && written.every((key) => key.length <= keyLengthMax)) {
+      this.#long[written.length] = { written, order };
+    }
     return order;
   }
 

@@ -123,6 +123,8 @@ export interface Measure {
   readonly roundField?: string;
   /** Which value a run's progress and summary show, where nodes report their own; the latest by default. */
   readonly summary?: 'largest';
+  /** Whether a run reports it once, at its end, and the tables of its system's report show it. It then has no curve and no progress. */
+  readonly isFinal?: boolean;
 }
 
 /** What a protocol or role lets a scenario set, under one key of the scenario file. */
@@ -157,7 +159,7 @@ export interface SectionDefinition {
   /** Why a valid section is unsafe outside of a test. `orrery node` and `orrery deploy` then refuse it. */
   readonly undeployable?: (section: ValueMap, counts: PrepareInput['counts']) => string | undefined;
   /** Warnings about a valid section, one sentence each. */
-  readonly advise?: (section: ValueMap, counts: PrepareInput['counts']) => readonly string[];
+  readonly advise?: (section: ValueMap, counts: PrepareInput['counts'], beside?: PrepareInput['beside']) => readonly string[];
 }
 
 /** A user's process (kernel/programs). */

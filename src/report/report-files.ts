@@ -18,12 +18,14 @@ import type { PageChart } from './figure.ts';
 import { nodeMetricsFile } from './node-metrics-words.ts';
 import { chartsOf, readRunMaterial, runReportOf } from './run-report.ts';
 import type { RunMaterial } from './run-report.ts';
-import { csvOf } from './table.ts';
+import { alignedLines, csvOf } from './table.ts';
 
-/** Writes report.html into a folder that was just written. Throws `FolderRefused`. */
-export async function writeRunReport(folder: string, registry: Registry): Promise<void> {
+/** Writes report.html into a folder that was just written, and gives the lines for the run's summary. Throws `FolderRefused`. */
+export async function writeRunReport(folder: string, registry: Registry): Promise<readonly string[]> {
   const material = readRunMaterial(folder, { registry, verifies: false, isBeingWritten: true });
   writeWhole(join(folder, runFiles.report), await runReportOf(material));
+  const shown = material.tables.listings.filter(({ isInSummary }) => isInSummary === true);
+  return shown.flatMap(({ title, table }) => [`${title}:`, ...alignedLines(table).map((line) => `  ${line}`)]);
 }
 
 /** The files to write for a finished run. */

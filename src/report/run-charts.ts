@@ -65,7 +65,7 @@ function timelinePlan({ timeline }: RunTables): Plan {
 
 function roundPlans(scenario: StoredScenario, { measures, ofSystems }: RunTables, clock: Clock): Plan[] {
   const shown = new Set(ofSystems.flatMap(({ chart, table }) => (table.rows.length === 0 ? [] : [chart.measure])));
-  const others = measures.filter(({ measure }) => !shown.has(measure.name));
+  const others = measures.filter(({ measure }) => !shown.has(measure.name) && measure.isFinal !== true);
   return [
     ...others.filter(countsRounds).map((measured) => measurePlan(scenario, measured, 'round', 'round')),
     ...others.map((measured) => measurePlan(scenario, measured, 'time', clock)),

@@ -13,6 +13,7 @@ import { runId } from '../scenario/identity.ts';
 import type { FinishedRun } from './judged-run.ts';
 import type { Registry } from '../scenario/registry.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
+import { withoutFinal } from './outcome.ts';
 import type { RunOptions, RunResult } from './result.ts';
 import { findingOfSecondRun } from './second-run.ts';
 import { reportOf, verdictFileOf } from './verdict-of.ts';
@@ -44,11 +45,12 @@ export async function concludeRun(
   let notes: readonly string[] = [];
   let verdict = verdictFileOf(scenario, execution, naming);
   const artifact = artifactOf(scenario, execution, verdict.virtualSeconds);
+  let reportLines: readonly string[] = [];
   if (folder !== undefined) {
     if (execution.outcome.modelFile !== null) folder.writeModel(execution.outcome.modelFile);
     if (artifact !== undefined) folder.writeArtifact(artifact.document);
     folder.close(verdict, execution.hashes);
-    await reportWhatCanBe(options, folder.writtenPath, registry);
+    reportLines = await reportWhatCanBe(options, folder.writtenPath, registry);
     const settled = folder.settle();
     if (options.shownFolder === undefined) {
       const named = (path: string): string => (path === folder.path ? options.folder! : join(dirname(options.folder!), basename(path)));
@@ -69,7 +71,9 @@ export async function concludeRun(
   }
   return {
     verdict, report: reportOf(scenario, execution, verdict, shown), folder: shown, notes: [...notesOnInputs, ...notes],
-    expectations: expectationResults(scenario, registry, execution), measures: execution.outcome.measures, stopReason: execution.stopReason,
+    expectations: expectationResults(scenario, registry, execution), stopReason: execution.stopReason,
+    measures: reportLines.length === 0 ? execution.outcome.measures : withoutFinal(execution.outcome.measures, registry.measures),
+    ...(reportLines.length > 0 && { reportLines }),
     ...(artifact && { artifactLines: artifact.lines }),
   };
 }
@@ -106,10 +110,12 @@ function notesOf({ path, fate, earlier }: Settled, named: (path: string) => stri
 }
 
 /** Writes the report. A run keeps its verdict even when its report fails; the failure is reported, and `orrery report` can try again. */
-async function reportWhatCanBe({ writeReport, onReportFailed }: RunOptions, folder: string, registry: Registry): Promise<void> {
+async function reportWhatCanBe(options: RunOptions, folder: string, registry: Registry): Promise<readonly string[]> {
+  const { writeReport, onReportFailed } = options;
   try {
-    await writeReport?.(folder, registry);
+    return (await writeReport?.(folder, registry)) ?? [];
   } catch (error) {
     onReportFailed?.(error instanceof Error ? error.message : String(error));
+    return [];
   }
 }

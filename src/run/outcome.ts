@@ -26,10 +26,14 @@ export interface Outcome {
   readonly artifact?: (run: Omit<RunWithModel, 'round' | 'mostOfOneNode'>) => RunArtifact;
 }
 
+export const withoutFinal = (values: Outcome['measures'], measures: Registry['measures']): Outcome['measures'] =>
+  Object.fromEntries(Object.entries(values).filter(([name]) => measures.get(name)?.isFinal !== true));
+
 export class OutcomeWatch {
   readonly #protocol: ProtocolDefinition | undefined;
   readonly #section: ValueMap;
   readonly #measures = new Map<string, Measure[]>();
+  readonly #definitions: Registry['measures'];
   readonly #quality: string;
   readonly #latest: Record<string, number> = {};
   readonly #roundsMax: number | null;
@@ -49,6 +53,7 @@ export class OutcomeWatch {
     this.#protocol = [...vocabulary.protocols.values()].find(({ outcome }) => outcome !== undefined);
     const key = this.#protocol?.section?.key;
     this.#section = key === undefined ? {} : (prepared[key] ?? {});
+    this.#definitions = vocabulary.measures;
     for (const measure of vocabulary.measures.values()) {
       this.#measures.set(measure.kind, [...(this.#measures.get(measure.kind) ?? []), measure]);
     }
@@ -99,7 +104,7 @@ export class OutcomeWatch {
   }
 
   progress(): Pick<RunProgress, 'round' | 'rounds' | 'measures'> {
-    return { round: this.#opened, rounds: this.#roundsMax, measures: this.#latest };
+    return { round: this.#opened, rounds: this.#roundsMax, measures: withoutFinal(this.#latest, this.#definitions) };
   }
 
   end(blobs: BlobStore): Outcome {

@@ -78,8 +78,8 @@ export interface RunOptions {
   readonly breakPoint?: BreakPoint;
 }
 
-/** Writes report.html into a run folder, whose roles `registry` describes. Throws `FolderRefused`. */
-export type ReportWriter = (folder: string, registry: Registry) => Promise<void>;
+/** Writes report.html into a run folder, whose roles `registry` describes. It may give lines for the summary. Throws `FolderRefused`. */
+export type ReportWriter = (folder: string, registry: Registry) => Promise<readonly string[] | void>;
 
 /** What became of one line under `expect`. */
 export interface ExpectationResult {
@@ -101,6 +101,8 @@ export interface RunResult {
   readonly stopReason?: string | undefined;
   /** What the artifact of the model states, a line each. */
   readonly artifactLines?: readonly string[];
+  /** The tables of the report that belong into the summary. */
+  readonly reportLines?: readonly string[];
   /** What became of an earlier run in its place, a sentence each. */
   readonly notes?: readonly string[];
 }

@@ -7,6 +7,7 @@ import * as Schema from 'effect/Schema';
 import { gunzipSync } from 'node:zlib';
 import type { Wrapping } from '../../src/actors/adversaries/define.ts';
 import { chain } from '../../src/actors/chain/system.ts';
+import { market } from '../../src/actors/market/system.ts';
 import { builtinRoles } from '../../src/actors/registry.ts';
 import type { RoleDefinition } from '../../src/actors/define.ts';
 import type { SimulatedIdentities } from '../../src/crypto/simulated-identities.ts';
@@ -112,7 +113,8 @@ function rolesOf({ roles = [], counts }: Simulation): RoleDefinition[] {
   // Peers need no committee, whose section would be refused without aggregators.
   if ('peer' in counts) return [[...roles, ...builtinRoles].find(({ name }) => name === 'peer')!];
   // The section of a ledger would be refused without validators.
-  return builtinRoles.filter((role) => !chain.roles.includes(role)).map((role) => roles.find(({ name }) => name === role.name) ?? role);
+  return builtinRoles.filter((role) => ![...chain.roles, ...market.roles].includes(role))
+    .map((role) => roles.find(({ name }) => name === role.name) ?? role);
 }
 
 function specificationsOf(simulation: Simulation, blobs: BlobStore, identities: SimulatedIdentities): NodeSpecification[] {

@@ -25,7 +25,7 @@ interface Context {
 const effectsOf = ({ market, commands, isOver }: Advanced): Effects<Context> => ({ context: { market, isOver }, commands });
 
 const open = act<Context, RoleEvent>(({ context: { config, incarnation }, event }) => {
-  // It keeps nothing on its disk, and a second genesis would contradict the first.
+  // It keeps no ledger on its disk, and a second genesis would contradict the first.
   if (incarnation > 0) return { context: { isOver: true }, commands: [reject('marketplaceRestarted')] };
   return effectsOf(openMarket(config, event.dice));
 });

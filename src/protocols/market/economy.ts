@@ -39,7 +39,8 @@ const honestWorkersArePaid: Property<Pay> = {
   name: 'every honest worker is paid',
   kind: 'always',
   watches: [
-    'participant-declared', 'participant-absent', 'world-killed', 'world-left', 'lease-begun', 'lease-committed', 'market-paid', 'lease-ended',
+    'participant-declared', 'participant-absent', 'world-killed', 'world-left',
+    'lease-begun', 'lease-committed', 'market-paid', 'lease-ended',
   ],
   start: () => ({ booked: {}, names: {}, absentAt: {}, leases: {} }),
   observe(state, observation) {

@@ -66,7 +66,8 @@ export type Profits = {
 export const noProfits = (): Profits => ({ height: 0, booked: {}, owners: {}, accounts: {}, jobs: {} });
 
 const noSums: Sums = {
-  earned: 0, charged: 0, fees: 0, effort: 0, received: 0, held: 0, heldSince: 0, transferred: 0, gained: 0, cheats: 0, spoils: 0, slashed: 0,
+  earned: 0, charged: 0, fees: 0, effort: 0, received: 0, held: 0, heldSince: 0, transferred: 0, gained: 0,
+  cheats: 0, spoils: 0, slashed: 0,
 };
 const noJob: OpenJob = { pay: 0, lease: 0, cheaters: [], isSpoilt: false };
 
@@ -111,7 +112,8 @@ const bookings: Bookings = {
   'lock-opened': (profits, { account, amount, height }) => add(profits, account, holding(tokensOf(amount), height)),
   'lock-ended'(profits, { account, purpose, returned, spent, height }) {
     // A forfeited deposit is also reported as a charge.
-    add(profits, account, { ...holding(-tokensOf(returned) - tokensOf(spent), height), charged: purpose === 'escrow' ? tokensOf(spent) : 0 });
+    const charged = purpose === 'escrow' ? tokensOf(spent) : 0;
+    add(profits, account, { ...holding(-tokensOf(returned) - tokensOf(spent), height), charged });
   },
   'market-paid'(profits, { account, amount, job, for: earning }) {
     const isFalse = (earning === 'work' || earning === 'audit') && profits.jobs[job ?? '']?.cheaters.includes(account) === true;

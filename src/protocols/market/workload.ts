@@ -1,4 +1,4 @@
-/** What a scenario may set under `market`: the jobs, what work costs, and the participants' strategies. The rules are in `ledger.market`. */
+/** What a scenario may set under `market`: the jobs, what work costs, and the strategies. The market's rules are in `ledger.market`. */
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { toBigInt } from '../../kernel/integers.ts';
@@ -49,7 +49,8 @@ const identitiesMax = 256;
 
 const option = <S extends Schema.Top>(schema: S, usual: S['Encoded'], about: string) => described(withDefault(schema, usual), about);
 const upTo = (maximum: number, minimum = 0) => Schema.Finite.check(Schema.isBetween({ minimum, maximum }));
-const HeadsSchema = Schema.Union([CountSchema, Schema.String.check(Schema.isPattern(percentagePattern, { expected: 'a share such as 25%' }))]);
+const ShareText = Schema.String.check(Schema.isPattern(percentagePattern, { expected: 'a share such as 25%' }));
+const HeadsSchema = Schema.Union([CountSchema, ShareText]);
 
 const sideOption = (side: Side) => option(
   Schema.Struct(Object.fromEntries(Object.entries(strategiesOf[side]).map(([name, about]) =>

@@ -34,7 +34,7 @@ export interface RunTables {
   /** The charts of the known systems. */
   readonly ofSystems: readonly SystemChart[];
   /** The tables of the known systems that are shown as text, where they have rows. */
-  readonly listings: readonly { readonly title: string; readonly lead: string; readonly table: Table }[];
+  readonly listings: readonly { readonly title: string; readonly lead: string; readonly table: Table; readonly isInSummary?: boolean }[];
   /** One entry for each system whose nodes recorded metrics. */
   readonly nodeMetrics: readonly NodeMetrics[];
   readonly trafficByTime: Table;

@@ -19,7 +19,8 @@ import { playDispute } from './disputes.ts';
 import type { Floor, Leased, Participant } from './floor.ts';
 import { exposureAt, mayWithdraw } from './worker.ts';
 
-const secretOf = (floor: Floor, account: string, number: number): Digest => digestOf('marketplace-secret', [floor.setting.salt, account, number]);
+const secretOf = (floor: Floor, account: string, number: number): Digest =>
+  digestOf('marketplace-secret', [floor.setting.salt, account, number]);
 const commitmentOf = (floor: Floor, account: string, number: number): Digest => commitmentTo(account, secretOf(floor, account, number));
 const isInRing = (floor: Floor, account: string): boolean => floor.ownerOf(account).strategy === 'colluding';
 
@@ -28,7 +29,9 @@ function escapeOf(floor: Floor, { lease }: Leased): number {
   const [{ samples, segments, panel }, candidates] = [floor.setting.parameters, floor.entry(candidatesKey)!];
   const friends = candidates.filter(({ account }) => isInRing(floor, account)).length;
   let onlyFriends = 1;
-  for (let seat = 0; seat < Math.min(panel, candidates.length); seat += 1) onlyFriends *= Math.max(0, friends - seat) / (candidates.length - seat);
+  for (let seat = 0; seat < Math.min(panel, candidates.length); seat += 1) {
+    onlyFriends *= Math.max(0, friends - seat) / (candidates.length - seat);
+  }
   return 1 - Math.min(1, samples / segmentCount(lease, segments)) * (1 - onlyFriends);
 }
 
@@ -44,7 +47,8 @@ function holdsBack(floor: Floor, account: string, { stake }: Member, open: NonNu
   const leases = atRisk.flatMap((job) => {
     const { lease } = draft.need(marketJobKey(job.id));
     if (lease === null || lease.challenge === null) return [];
-    return { exposure: exposureAt(floor, { ...job, lease }), loss: tokensOf(lease.stake) + tokensOf(lease.pay), escape: escapeOf(floor, job) };
+    const loss = tokensOf(lease.stake) + tokensOf(lease.pay);
+    return { exposure: exposureAt(floor, { ...job, lease }), loss, escape: escapeOf(floor, job) };
   });
   return withholdsSecret(leases, (tokensOf(stake) * floor.setting.parameters.auditorSilenceBps) / wholeBps);
 }
@@ -112,6 +116,8 @@ export function actAsAuditor(floor: Floor, me: Participant): void {
     else playDispute(floor, me, account, job, duty);
   }
   if (beacon.open?.members.includes(account) === true) return;
-  if (member.standing === 'paused') floor.call(account, { type: 'update', stake: Math.max(0, stake - tokensOf(member.stake)), ...settings() });
+  if (member.standing === 'paused') {
+    floor.call(account, { type: 'update', stake: Math.max(0, stake - tokensOf(member.stake)), ...settings() });
+  }
   if (mayWithdraw(member, floor.height)) floor.call(account, { type: 'withdraw' });
 }

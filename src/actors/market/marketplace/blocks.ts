@@ -21,7 +21,7 @@ import type { Side } from '../../../protocols/market/strategies.ts';
 import { arrivalsOf, populationOf, stakeOf, workloadOf } from '../../../protocols/market/workload.ts';
 import { makeJob } from '../../../protocols/work-proof/kinds.ts';
 import { termsOf } from '../../../protocols/work-proof/terms.ts';
-import { reject } from '../../define.ts';
+import { reject, save } from '../../define.ts';
 import type { IssuedCommand } from '../../define.ts';
 import { actAsAuditor } from './auditor.ts';
 import { accountOf, Floor } from './floor.ts';
@@ -51,7 +51,8 @@ function participantsOf({ salt, options, workload }: Pick<Setting, 'salt' | 'opt
     return {
       name, side, label, strategy: options.control ? 'honest' : label, tactics: workload.tactics, account: accountOf(salt, name, 0),
       speed: Math.max(1, Math.round(options.speed * (1 + options.speedSpread * (2 * uniform(dice, `speed of ${name}`) - 1)))),
-      isMortal: side === 'worker' && index < options.deaths, arrivals: side === 'sponsor' ? arrivalsOf(workload, index, options.sponsors) : [],
+      isMortal: side === 'worker' && index < options.deaths,
+      arrivals: side === 'sponsor' ? arrivalsOf(workload, index, options.sponsors) : [],
       identities: [], retired: [], made: 0, busyUntil: 0, downUntil: null,
     };
   }));
@@ -137,14 +138,20 @@ export function advance(market: Market, dice: Dice): Advanced {
     for (const me of order) if (me.downUntil === null && (me.strategy === 'front-runner') === isLate) turnOf[me.side](floor, me);
   }
   const [candidates, { header, set }] = [candidatesOf(floor), market.ledger];
-  const { executed: { events, ...ledger }, refused } = buildBlock(market.ledger, (header.epoch === set.epoch ? header.view : 0) + 1, candidates, []);
+  const view = (header.epoch === set.epoch ? header.view : 0) + 1;
+  const { executed: { events, ...ledger }, refused } = buildBlock(market.ledger, view, candidates, []);
   noteRefusals(floor, candidates, refused);
   const ends = countEnds(floor, market.ends, events);
   announce(floor, events, ledger);
   const { participants, desks, profits } = floor;
   const isOver = participants.every((one) => one.side !== 'sponsor' || isFinished({ entry: (key) => entryAt(ledger.state, key) }, one));
-  if (isOver || floor.height % auditBlocks === 0) announce(floor, [auditOf(ledger)], ledger);
   const after = { setting: market.setting, ledger, participants, desks, profits, ends };
-  if (isOver) floor.observe('market-closed', resultsOf(after));
+  if (isOver || floor.height % auditBlocks === 0) {
+    announce(floor, [auditOf(ledger)], ledger);
+    const results = resultsOf(after);
+    if (isOver) floor.observe('market-closed', results);
+    // The hash of a trace leaves observations out. This makes it cover every block and the profits.
+    floor.commands.push(save('head', { digest: ledger.digest, results }));
+  }
   return { market: after, commands: floor.commands, isOver };
 }

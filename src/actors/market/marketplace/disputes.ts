@@ -23,9 +23,13 @@ export function playDispute(floor: Floor, me: Participant, account: string, foun
   const [job, { range, whole, subject, challenger }] = [{ ...found, lease }, dispute];
   if (subject === 'delivery') return floor.call(account, nextPartOf(job, floor.deskOf(job).report!.checkpoints.at(-1)!));
   // The second half is never the shorter one, so it keeps the defender busy for longest.
-  if (me.strategy === 'griefing' && account !== defenderOf(dispute)) return floor.call(account, { type: 'choose', job: id, move, half: 'second' });
+  if (me.strategy === 'griefing' && account !== defenderOf(dispute)) {
+    return floor.call(account, { type: 'choose', job: id, move, half: 'second' });
+  }
   floor.once(job, `${account} in the dispute of ${challenger}`, () => {
-    floor.spend(account, 'dispute', whole.steps * terms.stepGas);
+    // The worker has its checkpoints, so it only trains within one segment again.
+    const steps = account === lease.worker ? Math.ceil(lease.steps / floor.setting.parameters.segments) : whole.steps;
+    floor.spend(account, 'dispute', steps * terms.stepGas);
     return floor.height;
   });
   if (duty === 'witness') {

@@ -2,9 +2,12 @@
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { between, SectionRefused } from '../../../protocols/define.ts';
-import type { SectionDefinition } from '../../../protocols/define.ts';
+import type { PrepareInput, SectionDefinition } from '../../../protocols/define.ts';
+import { ledgerOptionsOf } from '../../../protocols/ledger/options.ts';
 import { rosterMax } from '../../../protocols/market/members.ts';
 import { gasMax } from '../../../protocols/market/parameters.ts';
+import { unitsOf } from '../../../protocols/market/prices.ts';
+import { stakeOf, workloadOf } from '../../../protocols/market/workload.ts';
 import { described, Share, withDefault } from '../../../protocols/quantities.ts';
 
 export type MarketplaceOptions = {
@@ -32,13 +35,34 @@ const MarketplaceSchema = Schema.Struct({
   outages: option(Share, '0%', 'The chance in each block that a participant goes down.'),
   outageBlocks: option(between(1, 1_000_000), 20, 'An outage lasts up to this many blocks.'),
   deaths: option(between(0, rosterMax.worker), 0, 'The first workers, this many, stop for good during a lease.'),
-  control: option(Schema.Boolean, false, 'All participants play honestly, and keep the names of their strategies: the baseline of a study.'),
+  control: option(Schema.Boolean, false, 'All play honestly, and keep the names of their strategies: the baseline of a study.'),
 });
 
-function prepare(section: ValueMap, { counts }: { readonly counts: Readonly<Record<string, number>> }): ValueMap {
+function refuse(message: string, ...path: string[]): never {
+  throw new SectionRefused(message, path);
+}
+
+/** Refuses a market in which no job could be done. */
+function checkTrade({ auditors }: MarketplaceOptions, beside: ValueMap): void {
+  const [workload, { market, balance, minimumFee }] = [workloadOf(beside), ledgerOptionsOf(beside)];
+  if (market === undefined) return;
+  const [{ steps, stepGas }, { stepGasMax, unitsTarget, panel, assumedWithholders }] = [workload, market];
+  const [units, needed] = [unitsOf(steps, stepGas, market), Math.max(panel, assumedWithholders + 1)];
+  if (stepGas > stepGasMax) refuse(`market.stepGas is ${stepGas}, and ledger.market.stepGasMax is ${stepGasMax}: raise that`);
+  if (units > 2 * unitsTarget) refuse(`a job has ${units} units, and a block funds ${2 * unitsTarget}: raise ledger.market.unitsTarget`);
+  if (auditors < needed) refuse(`is ${auditors}, and the panel and the beacon need ${needed}: raise it`, 'auditors');
+  for (const side of ['worker', 'auditor'] as const) {
+    const [stake, least] = [stakeOf(workload, side, stepGas, market), market[`${side}StakeMin`]];
+    if (stake < least) refuse(`market.${side}Stake is ${stake}, and ledger.market.${side}StakeMin is ${least}: raise the stake`);
+    if (stake + Number(minimumFee) >= Number(balance)) refuse(`each ${side} stakes ${stake}, and ledger.balance is ${balance}: raise that`);
+  }
+}
+
+function prepare(section: ValueMap, { counts, beside }: PrepareInput): ValueMap {
   const other = ['validator', 'requester', 'provider', 'auditor'].find((role) => (counts[role] ?? 0) > 0);
-  if (other !== undefined) throw new SectionRefused(`has its own ledger and participants: remove \`${other}\` from \`nodes\``, []);
-  if (counts['marketplace'] !== 1) throw new SectionRefused('is one node: write `marketplace: 1` under `nodes`', []);
+  if (other !== undefined) refuse(`has its own ledger and participants: remove \`${other}\` from \`nodes\``);
+  if (counts['marketplace'] !== 1) refuse('is one node: write `marketplace: 1` under `nodes`');
+  if (beside !== undefined) checkTrade(section as unknown as MarketplaceOptions, beside);
   return section;
 }
 
@@ -48,7 +72,7 @@ export const marketplaceSection: SectionDefinition = {
   schema: MarketplaceSchema as unknown as SectionDefinition['schema'],
   prepare,
   sizes: ['sponsors', 'workers', 'auditors', 'deaths'],
-  undeployable: () => 'a marketplace is a simulation without signatures or consensus: deploy validators, requesters, providers and auditors',
+  undeployable: () => 'a marketplace is a simulation without signatures or consensus: deploy validators and the market\'s other roles',
 };
 
 export const marketplaceOptionsOf = (config: ValueMap): MarketplaceOptions =>

@@ -14,7 +14,7 @@ const profitName = (side: Side, strategy: string): string => `profit-${strategy}
 const totalOf = (statements: readonly Statement[]): number => statements.reduce((sum, { profit }) => sum + profit, 0);
 
 const measure = (name: string, unit: string, about: string, bounds?: Measure['bounds']): Measure =>
-  ({ name, unit, about, kind: 'market-closed', field: name, ...(bounds && { bounds }) });
+  ({ name, unit, about, kind: 'market-closed', field: name, isFinal: true, ...(bounds && { bounds }) });
 
 export const marketplaceMeasures: readonly Measure[] = [
   ...sides.flatMap((side) => ['honest', ...Object.keys(strategiesOf[side])].map((strategy) =>

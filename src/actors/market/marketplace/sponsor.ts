@@ -41,7 +41,9 @@ function review(floor: Floor, me: Participant, job: Leased): void {
   if (lease.review.includes('disputed') || response === 'confirm') return floor.call(me.account, { type: 'approve', ...of });
   if (response === 'check') {
     if (floor.height < floor.once(job, 'recheck', () => floor.compute(me, 'check', lease.steps * work.stepGas))) return;
-    if (stateDigest(stateAfter(work, floor.deskOf(job).state, lease)) === lease.result) return floor.call(me.account, { type: 'approve', ...of });
+    if (stateDigest(stateAfter(work, floor.deskOf(job).state, lease)) === lease.result) {
+      return floor.call(me.account, { type: 'approve', ...of });
+    }
   }
   floor.call(me.account, { type: 'dispute', ...of, about: 'lease' });
 }
@@ -50,7 +52,8 @@ function draft(floor: Floor, { account, name: node, arrivals }: Participant, dra
   const [{ workload, terms, parameters }, { height }] = [floor.setting, floor];
   for (let number = drafted; number < drafted + room && (arrivals[number] ?? Infinity) <= height; number += 1) {
     const id = jobIdOf(account, number);
-    floor.desks[id] ??= { state: makeJob('surrogate', { seed: Number.parseInt(id.slice(0, 12), 16) }).state, lease: 0, report: null, tasks: {} };
+    const seed = Number.parseInt(id.slice(0, 12), 16);
+    floor.desks[id] ??= { state: makeJob('surrogate', { seed }).state, lease: 0, report: null, tasks: {} };
     floor.call(account, {
       type: 'draft', number, node, terms, artifact: stateDigest(floor.desks[id].state), consent: manifestOf(account).hash, purpose,
       steps: workload.steps, reward: rewardOf(workload, terms.stepGas, parameters), speedMin: workload.speedMin,
@@ -71,7 +74,8 @@ export function actAsSponsor(floor: Floor, me: Participant): void {
   const { account } = me;
   const manifest = manifestOf(account);
   if (me.arrivals.length > 0 && floor.entry(consentKey(manifest.hash)) === undefined) {
-    floor.call(account, { type: 'grant-consent', manifest, data: floor.setting.terms.data, sponsor: account, until: Number.MAX_SAFE_INTEGER });
+    const { data } = floor.setting.terms;
+    floor.call(account, { type: 'grant-consent', manifest, data, sponsor: account, until: Number.MAX_SAFE_INTEGER });
   }
   const { drafted, jobs } = floor.entry(sponsorKey(account)) ?? noJobs;
   const drafts: MarketJob[] = [];

@@ -1,0 +1,87 @@
+/** What the report of a run shows of a market: the profit accounts, and what became of jobs and leases. */
+import type { ValueMap } from '../../kernel/codec.ts';
+import { compareText } from '../../kernel/ids.ts';
+import { tableOf } from '../../kernel/table.ts';
+import type { Cell, Table } from '../../kernel/table.ts';
+import { book, bookedKinds, noProfits, ownerOf, perHead, statementsOf } from '../../protocols/market/profits.ts';
+import type { Profits } from '../../protocols/market/profits.ts';
+import { sides } from '../../protocols/market/strategies.ts';
+import type { ReportDefinition, ReportReader } from '../system.ts';
+
+const readKinds: ReadonlySet<string> = new Set([...bookedKinds, 'job-drafted']);
+const participantsShownMax = 200;
+const sums = ['earned', 'received', 'charged', 'fees', 'effort', 'interest', 'profit'];
+
+const rounded = (record: Readonly<Record<string, Cell>>): Record<string, Cell> =>
+  Object.fromEntries(Object.entries(record).map(([name, cell]) => [name, typeof cell === 'number' ? Math.round(cell) || 0 : cell]));
+
+/** Counts rows, which are equal if all their cells are. */
+class Tally {
+  readonly #rows = new Map<string, { readonly cells: readonly string[]; count: number }>();
+
+  add(cells: readonly string[], count = 1): void {
+    const key = cells.join('\n');
+    this.#rows.set(key, { cells, count: (this.#rows.get(key)?.count ?? 0) + count });
+  }
+
+  table(columns: readonly string[]): Table {
+    const rows = [...this.#rows].sort(([a], [b]) => compareText(a, b)).filter(([, { count }]) => count > 0);
+    return { columns, rows: rows.map(([, { cells, count }]) => [...cells, count]) };
+  }
+}
+
+function leaseRow(profits: Profits, { job, lease, worker, outcome }: ValueMap): string[] {
+  const open = profits.jobs[job as string];
+  const isFalse = open !== undefined && open.lease === lease && open.cheaters.includes(worker as string);
+  return [ownerOf(profits, worker as string)?.strategy ?? 'unknown', isFalse ? 'false' : 'true', String(outcome)];
+}
+
+function read(): ReportReader {
+  const [profits, jobs, leases] = [noProfits(), new Tally(), new Tally()];
+  let isReadable = true;
+  const take = (kind: string, data: ValueMap): void => {
+    const lease = kind === 'lease-ended' ? leaseRow(profits, data) : undefined;
+    if (!book(profits, kind, data)) return;
+    if (lease !== undefined) leases.add(lease);
+    if (kind === 'job-drafted' || kind === 'job-closed') jobs.add(['open', ''], kind === 'job-drafted' ? 1 : -1);
+    if (kind === 'job-closed') jobs.add([String(data['status']), String(data['reason'])]);
+  };
+  return {
+    observation({ kind, data }) {
+      if (!isReadable || !readKinds.has(kind)) return;
+      try {
+        take(kind, data);
+      } catch {
+        isReadable = false; // A user's role may use these kinds with other fields.
+      }
+    },
+    tables() {
+      const statements = statementsOf(profits).filter(({ side }) => isReadable && sides.includes(side));
+      if (statements.length === 0) return {};
+      const bySide = statements.toSorted((a, b) => sides.indexOf(a.side) - sides.indexOf(b.side));
+      return {
+        'strategies': tableOf(['side', 'strategy', 'heads', ...sums], perHead(bySide).map(rounded)),
+        'jobs': jobs.table(['end', 'reason', 'jobs']),
+        'leases': leases.table(['worker', 'work', 'outcome', 'leases']),
+        'accounts': tableOf(['name', 'strategy', 'cheats', ...sums], bySide.slice(0, participantsShownMax).map(rounded)),
+      };
+    },
+    spans: () => [],
+  };
+}
+
+export const marketReport: ReportDefinition = {
+  facts: { section: 'market', keys: ['jobs', 'kind', 'steps', 'price', 'cost'] },
+  charts: [],
+  read,
+  listings: [
+    {
+      title: 'Profit per head', data: 'strategies', isInSummary: true,
+      lead: 'Means in tokens. Profit is what was earned, and the worth of the true work received, less charges, transaction fees, '
+        + 'the cost of computing, and interest on locked tokens.',
+    },
+    { title: 'Jobs', data: 'jobs', isInSummary: true, lead: 'How the jobs ended.' },
+    { title: 'Leases', data: 'leases', lead: 'How the leases ended, by the strategy of the worker, and by whether it falsified the work.' },
+    { title: 'Profit accounts', data: 'accounts', lead: `Of the first ${participantsShownMax} participants, in tokens.` },
+  ],
+};
