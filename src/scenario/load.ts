@@ -140,7 +140,7 @@ function withChanges(opened: Opened, changes: readonly Change[]): Opened {
 /** What sections have to say about a scenario that is not wrong. */
 function adviceOf({ nodes, sections }: ResolvedScenario, registry: Registry): string[] {
   const counts = Object.fromEntries(Object.entries(nodes).map(([role, indices]) => [role, indices.length]));
-  return Object.entries(sections).flatMap(([key, section]) => registry.sections.get(key)?.advise?.(section, counts) ?? []);
+  return Object.entries(sections).flatMap(([key, section]) => registry.sections.get(key)?.advise?.(section, counts, sections) ?? []);
 }
 
 /** What of a built-in role in use goes by another name, because the scenario's own roles have taken it. */

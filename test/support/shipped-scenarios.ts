@@ -17,13 +17,16 @@ const root = fileURLToPath(new URL('../..', import.meta.url));
 
 /** Too large to be run with many seeds and engines; test/scenarios/selection.long.test.ts runs it once. */
 export const largeScenario = 'scenarios/ten-thousand-clients.yaml';
+/** The same; test/actors/market/scenarios.long.test.ts runs it. */
+export const largeMarket = 'scenarios/hundred-jobs.yaml';
 
 /**
  * Paths of the files that match, from the root of the project, in the order of their names. Failures that
  * were kept have a test of their own (test/scenarios/found.test.ts).
  */
 export function scenarioFiles(...patterns: readonly string[]): readonly string[] {
-  return globSync(patterns, { cwd: root }).filter((file) => !file.startsWith('scenarios/found/') && file !== largeScenario).sort();
+  const isLarge = (file: string): boolean => file === largeScenario || file === largeMarket;
+  return globSync(patterns, { cwd: root }).filter((file) => !file.startsWith('scenarios/found/') && !isLarge(file)).sort();
 }
 
 const textOf = (file: string): string => readFileSync(join(root, file), 'utf8');
@@ -53,7 +56,7 @@ export async function verdictOf(
   file: string,
   seed: number,
   learning: 'surrogate' | 'trained',
-  { set = [], ...how }: { readonly set?: readonly string[] } & Pick<RunOptions, 'pure' | 'stepper' | 'wire'> = {},
+  { set = [], ...how }: { readonly set?: readonly string[] } & Pick<RunOptions, 'pure' | 'stepper' | 'wire' | 'onObservation'> = {},
 ): Promise<VerdictFile> {
   const path = join(root, file);
   const surrogate = learning === 'surrogate' && trains(file) ? ['training.model=bowl'] : [];

@@ -22,8 +22,8 @@ const committing = ({ member }: State, call: Committing): Wish['sign'] => (order
 function secretOf(step: Step, state: State): Wish | undefined {
   const { beacon, beaconAt, member, memberAt, account } = state;
   if (beacon === null || member === null || !owesSecret(beacon, account) || step.height >= beacon.open!.deadline) return undefined;
-  const { round } = beacon;
-  return { name: `beacon ${round}`, deadline: 0, shownAt: Math.min(beaconAt, memberAt), sign: committing(state, { type: 'beacon', round }) };
+  const [{ round }, shownAt] = [beacon, Math.min(beaconAt, memberAt)];
+  return { name: `beacon ${round}`, deadline: 0, shownAt, sign: committing(state, { type: 'beacon', round }) };
 }
 
 /** A return commits to a new secret, since a late call may have shown the old one. */

@@ -15,7 +15,7 @@ import { commitOf, openingOf, prepareLeases, revealFor } from './provider/leases
 import { answerOf, consentLabel } from './provider/offers.ts';
 import type { State } from './provider/state.ts';
 
-export const provider = partyRole<State>('Stakes, trains the leases that the market offers it, and proves its work to auditors and the referee.', {
+export const provider = partyRole<State>('Stakes, trains the leases that the market offers it, and proves its work.', {
   side: 'worker',
   initial({ config, self }, party) {
     const { workload, player, parameters } = party;
@@ -43,7 +43,8 @@ export const provider = partyRole<State>('Stakes, trains the leases that the mar
     if (key === admissionKey) own.set({ admission: value as Admission, admissionAt: step.height });
     if (key === reputationKey(account)) own.set({ reputation: value as ReputationEntry | null });
     for (const { job } of Object.values(folders)) {
-      if (job?.offer?.worker === account && key === consentKey(job.consent)) putItem(own, job.id, consentLabel(job), eraOf(job), value ?? false);
+      if (job?.offer?.worker !== account) continue;
+      if (key === consentKey(job.consent)) putItem(own, job.id, consentLabel(job), eraOf(job), value ?? false);
     }
     // The next worker, or a sponsor that was away, may need the model that it made.
     memberProved(step, own, key, value, ({ holder }) => holder === step.profile.self);

@@ -61,7 +61,8 @@ function proved(step: Step, own: Own<State>, key: string, value: Value): void {
   }
   for (const { job } of Object.values(folders)) {
     const part = job === null ? undefined : nextPartIn({ step, own, job });
-    if (part !== undefined && key === witnessKey(job!.id, part) && value !== null) putItem(own, job!.id, partLabel(part), eraOf(job!), value);
+    if (part === undefined || value === null) continue;
+    if (key === witnessKey(job!.id, part)) putItem(own, job!.id, partLabel(part), eraOf(job!), value);
   }
 }
 
@@ -76,7 +77,7 @@ function tendJobs(step: Step, own: Own<State>): void {
   if (isFinished || sponsor === null || Object.keys(folders).length > 0) return;
   if (sponsor.drafted < arrivals.length && !revokes(step, own.state)) return;
   own.set({ isFinished: true });
-  step.observe('requester-finished', { requesters, jobs: arrivals.length, unsettled: Math.max(0, arrivals.length - settled) });
+  step.observe('requester-finished', { requesters, jobs: arrivals.length, unsettled: Math.max(0, arrivals.length - settled.count) });
 }
 
 const requesting = partyRole<State>('Posts and funds training jobs on its own data, and reviews each result before it approves it.', {
@@ -86,10 +87,10 @@ const requesting = partyRole<State>('Posts and funds training jobs on its own da
     const [index, requesters] = [nodes.indexOf(self), nodes.length];
     return {
       ...party, options: requesterOptionsOf(config), index, requesters, arrivals: arrivalsOf(party.workload, index, requesters),
-      sponsor: null, sponsorAt: 0, prices: null, pricesAt: 0, consents: {}, settled: 0, isFinished: false,
+      sponsor: null, sponsorAt: 0, prices: null, pricesAt: 0, consents: {}, settled: { count: 0, last: null }, isFinished: false,
     };
   },
-  start: (own, _, records) => own.set({ settled: (records[settledRecord] as number | undefined) ?? 0 }),
+  start: (own, _, records) => own.set({ settled: (records[settledRecord] as State['settled'] | undefined) ?? own.state.settled }),
   poll(step, { state }) {
     if (state.isFinished) return;
     read(step, sponsorKey(state.account));

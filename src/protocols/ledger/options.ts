@@ -60,7 +60,7 @@ const castOf = (counts: PrepareInput['counts']): Cast =>
   Object.fromEntries(Object.entries(counts).map(([role, length]) => [role, Array.from({ length }, (_, index) => makeNodeId(role, index))]));
 
 /** Validators do not know the nodes of the market, so the section names their accounts. */
-function withMarketAccounts(section: ValueMap, cast: Cast): ValueMap {
+export function withMarketAccounts(section: ValueMap, cast: Cast): ValueMap {
   const { market, balance, balances } = section as unknown as LedgerOptions;
   if (market === undefined || BigInt(balance) === 0n) return section;
   const nodes = marketRoles.flatMap((role) => cast[role] ?? []);

@@ -20,7 +20,8 @@ function derived(vault: ActContext, name: string, use: string, from: Value): Uin
 }
 
 /** A call that commits to a secret, without the fields that the vault fills in. */
-export type Committing = Omit<CallOf<'join'>, 'commitment'> | Omit<CallOf<'update'>, 'commitment'> | Pick<CallOf<'beacon'>, 'type' | 'round'>;
+export type Committing =
+  | Omit<CallOf<'join'>, 'commitment'> | Omit<CallOf<'update'>, 'commitment'> | Pick<CallOf<'beacon'>, 'type' | 'round'>;
 
 /** `commitments` is the member's count, which numbers its current secret. The call commits to the next one. */
 export const signCommitting = defineAct(

@@ -1,4 +1,4 @@
-/** What a scenario may set under `requesters`: their data, models and consents. Only requesters get this section, and so the data. */
+/** What a scenario may set under `requesters`: their data, models and consents. Only requesters are configured with it. */
 import * as Schema from 'effect/Schema';
 import type { BlobRef } from '../../kernel/blobs.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
@@ -15,6 +15,7 @@ import { workloadOf } from '../market/workload.ts';
 import type { Workload } from '../market/workload.ts';
 import { Name } from '../personal-data/documents.ts';
 import { described, DurationUs, withDefault } from '../quantities.ts';
+import { simplexOptionsOf, simplexSection } from '../simplex/options.ts';
 import { networkLimits } from '../work-proof/contracts.ts';
 import { jobDefaults, JobRefused } from '../work-proof/kinds.ts';
 import { bundleBytesMax } from './messages.ts';
@@ -36,7 +37,7 @@ const Words = Schema.Struct({
   purpose: option(Name, 'training', 'What the consents allow, and the jobs declare.'),
   retention: option(DurationUs, '24h', 'How long a consent is valid, by the requester\'s clock.'),
   revokeAt: option(
-    Schema.NullOr(between(1, Number.MAX_SAFE_INTEGER)), null, 'From this height on, requesters revoke their consents and post no more jobs.',
+    Schema.NullOr(between(1, Number.MAX_SAFE_INTEGER)), null, 'The height at which requesters revoke their consents and stop posting.',
   ),
 });
 
@@ -88,6 +89,8 @@ export const requestersSection: SectionDefinition = {
   files: (section) => dataFiles(wordsOf(section)),
   notesOnFiles: (section, input) => notesOnData(wordsOf(section), input),
   prepare,
+  advise: (_, __, beside) => (beside?.[simplexSection.key] === undefined || simplexOptionsOf(beside).steadyBlocks === true ? []
+    : ['The market\'s deadlines count blocks, and any sender can make blocks come faster: write simplex.steadyBlocks: true.']),
 };
 
 export const requesterOptionsOf = (config: ValueMap): RequesterOptions => config[requestersSection.key] as RequesterOptions;

@@ -1,7 +1,8 @@
 /** The parties of a market as light clients. The ledger has the jobs (protocols/market); this protocol moves their blobs. */
-import { satisfied, unmet } from '../../kernel/properties.ts';
+import { irrelevant, satisfied, unmet } from '../../kernel/properties.ts';
 import type { Property } from '../../kernel/properties.ts';
 import { defineProtocol } from '../define.ts';
+import type { MarketEvents } from '../market/events.ts';
 import { sometimes } from '../sometimes.ts';
 import { exchangeMessages } from './messages.ts';
 
@@ -17,9 +18,23 @@ const allJobsSettle: Property<{ [node: string]: true }> = {
   },
 };
 
+/** The first ticket has the easiest target. */
+const ticketsHarden: Property<{ first: string | null }> = {
+  name: 'a ticket was four times as hard as the first',
+  kind: 'sometimes',
+  watches: ['member-joined'],
+  start: () => ({ first: null }),
+  observe(state, { data }) {
+    const { target } = data as MarketEvents['member-joined'];
+    if (target === null) return irrelevant;
+    state.first ??= target;
+    return 4n * BigInt(`0x${target}`) <= BigInt(`0x${state.first}`) ? satisfied : irrelevant;
+  },
+};
+
 export const exchangeProtocol = defineProtocol({
   name: 'market-exchange',
-  about: 'The parties that the ledger names give each other a job\'s contract, data, models and openings, and verify them by their digests.',
+  about: 'The parties that the ledger names give each other a job\'s contract, data, models and openings, and verify their digests.',
   version: 1,
   transport: 'stream',
   tolerates: {
@@ -30,8 +45,10 @@ export const exchangeProtocol = defineProtocol({
   messages: exchangeMessages,
   records: {
     'offer-declined': 'a provider will not take an offer, and why',
+    'training-begun': 'a provider began the steps of a lease; it names itself, so that a fault can wait for one provider',
     'lease-checked': 'an auditor or a requester checked a lease, by `openings` or by `repetition`, and found it sound or not',
     'result-demanded': 'a requester got no result from a worker, and will demand it on the chain',
+    'deadline-claimed': 'a proof showed a party that its claim of an overdue job was executed',
     'funding-deferred': 'a requester holds a job back, because the base fee is above its limit',
     'job-concluded': 'a requester saw one of its jobs end; `state` names the last model, if it has it',
     'job-evaluated': 'a requester measured the accuracy of the model of a settled job',
@@ -40,6 +57,12 @@ export const exchangeProtocol = defineProtocol({
   invariants: [],
   phrases: [
     allJobsSettle,
+    {
+      name: 'a requester has the model of a settled job', kind: 'eventually', watches: ['job-concluded'], start: () => null,
+      observe: (_, { data }) => (data['status'] === 'settled' && data['state'] !== null ? satisfied : unmet),
+    },
+    ticketsHarden,
+    sometimes('a party claimed an overdue job', 'deadline-claimed'),
     sometimes('a provider declined an offer', 'offer-declined'),
     sometimes('an auditor checked openings', 'lease-checked', ({ by }) => by === 'openings'),
     sometimes('a lease was repeated', 'lease-checked', ({ by }) => by === 'repetition'),

@@ -9,9 +9,9 @@ import type { Wanted } from './messages.ts';
 /** `offeredNode` is that of the worker which has the job's offer, if a proof has shown it. */
 export function mayHave(job: MarketJob, offeredNode: NodeId | undefined, node: NodeId, wanted: Wanted): boolean {
   const { lease } = job;
-  const isAuditor = lease?.seats.some((seat) => seat.node === node && seat.finding === null) === true;
-  if (wanted.kind === 'OpeningWanted') return isAuditor && lease?.number === wanted.lease && wanted.place < lease.ends.length;
-  const isParty = isAuditor || node === job.node || node === lease?.node || node === offeredNode;
+  const seat = lease?.seats.find((one) => one.node === node);
+  if (wanted.kind === 'OpeningWanted') return seat?.finding === null && lease?.number === wanted.lease && wanted.place < lease.ends.length;
+  const isParty = seat !== undefined || node === job.node || node === lease?.node || node === offeredNode;
   if (wanted.kind === 'BundleWanted' || wanted.state === job.artifact) return isParty;
   return node === job.node && wanted.state === lease?.result;
 }

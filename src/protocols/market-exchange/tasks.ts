@@ -9,6 +9,7 @@ import type { TaskContext, TaskDefinition } from '../../kernel/tasks.ts';
 import { decodeDataset, selectSamples } from '../../ml/data/dataset.ts';
 import type { Dataset } from '../../ml/data/dataset.ts';
 import { permutation, streamOf } from '../../ml/streams.ts';
+import { partBytes } from '../market/calls.ts';
 import { claimedCheckpoints, falseSegmentOf } from '../market/strategies.ts';
 import type { Digest } from '../simplex/votes.ts';
 import { checkSegment, openSegment, stateIn } from '../work-proof/audits.ts';
@@ -71,7 +72,9 @@ export function jobFrom({ kind, seed, steps, stepGas, batch, hidden, rate }: Omi
 
 export type MadeJob = OfBundle & OfState & { readonly terms: Terms };
 
-export const makeJobTask = defineTask('make-job', ({ train }: JobRecipe) => train?.bytes ?? 0, (recipe, { read, write, sha256 }): MadeJob => {
+const recipeGas = ({ train }: JobRecipe): number => train?.bytes ?? 0;
+
+export const makeJobTask = defineTask('make-job', recipeGas, (recipe, { read, write, sha256 }): MadeJob => {
   const { work, state } = jobFrom(recipe, recipe.train === null ? undefined : decodeDataset(read(recipe.train), 'the training set'));
   return { bundle: write(encode([work.code, ...work.batches])), state: write(state), terms: termsOf(work, sha256) };
 });
@@ -128,8 +131,8 @@ export const witnessTask = defineTask('witness', bundleGas, (input: OfBundle & O
 
 /** Joins the parts of a result that was delivered on the chain. */
 export const appendTask = defineTask(
-  'append', ({ head, bytes }: { readonly head: BlobRef | null; readonly bytes: Uint8Array }) => (head?.bytes ?? 0) + bytes.length,
-  ({ head, bytes }, { read, write }): BlobRef => write(head === null ? bytes : concatBytes(read(head), bytes)),
+  'append', ({ head }: { readonly head: BlobRef | null; readonly chunks: readonly Uint8Array[] }) => (head?.bytes ?? 0) + partBytes,
+  ({ head, chunks }, { read, write }): BlobRef => write(concatBytes(head === null ? new Uint8Array(0) : read(head), ...chunks)),
 );
 
 export type Solved = { readonly nonce: number; readonly digest: Digest };

@@ -87,3 +87,15 @@ it('every target of deploy gives validators a token and a control server', async
   expect(await deploy('kubernetes')).toBe(0);
   expect(yamlOf('disruption-budget.yaml')).toMatchObject({ metadata: { name: 'chain-validator' }, spec: { maxUnavailable: 1 } });
 });
+
+it('gives the parties of a market their keys and balances, and refuses a market in which cheating pays', async () => {
+  const { chain, file } = network();
+  const refused = await chain('init', 'lazy-workers', '--set', 'ledger.market.stakeBps=1');
+  expect([refused.exitCode, existsSync(file('keys'))]).toEqual([2, false]);
+  const { json } = await chain('init', 'lazy-workers');
+  const { ledger: { keys, balances } } = parse(readFileSync(file('chain.yaml'), 'utf8'));
+  for (const node of ['requester-02', 'provider-03', 'auditor-02']) {
+    expect([keys[node], balances[node]], node).toEqual([{ account: expect.stringMatching(/^[\da-f]{64}$/u) }, 1_000_000]);
+    expect(json['accounts']).toHaveProperty(node, keys[node].account);
+  }
+});

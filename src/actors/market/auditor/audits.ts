@@ -30,7 +30,8 @@ function checked(at: At, bundle: BlobRef | undefined, place: number): Checked | 
   const [{ challenge, ends }, opening] = [lease!, fetchedOpening(at, place)];
   if (bundle === undefined || opening === undefined) return undefined;
   const drawing = drawCheckSeed.call({ name: step.profile.self, challenge: challenge!.seed, opening: opening.blob });
-  const [seed, span] = [askedOfVault<BlobRef>(at, `seed ${place}`, drawing), segmentOf(lease!, parameters.segments, challenge!.segments[place]!)];
+  const seed = askedOfVault<BlobRef>(at, `seed ${place}`, drawing);
+  const span = segmentOf(lease!, parameters.segments, challenge!.segments[place]!);
   const input = seed && { bundle, stepGas, span, opening, ...ends[place]!, seed, share: workload.checkCost };
   const result = input && made(at, `checked ${place}`, checkTask, input, 'check');
   if (result !== undefined && result.state !== null) putState(at, result.state);

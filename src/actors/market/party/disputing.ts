@@ -20,7 +20,8 @@ function stateAfter(at: Case, bundle: BlobRef, state: BlobRef, span: Span): Blob
 export function repeatedLease(at: Case, bundle: BlobRef, state: BlobRef): readonly BlobRef[] | undefined {
   const { job: { terms: { stepGas }, lease }, own: { state: { parameters: { segments } } } } = at;
   const { first, steps } = lease!;
-  return made(at, 'repetition', trainTask, { bundle, stepGas, state, span: { first, steps }, segments, trained: steps }, 'check')?.checkpoints;
+  const input = { bundle, stepGas, state, span: { first, steps }, segments, trained: steps };
+  return made(at, 'repetition', trainTask, input, 'check')?.checkpoints;
 }
 
 /** A restart loses the middles, and the party computes from the start of the dispute again. */

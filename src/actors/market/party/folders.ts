@@ -66,6 +66,7 @@ export function madeIn<Input extends ValueMap, Result extends Value>(
 ): Result | undefined {
   const item = own.state.folders[where.job]?.items[where.label];
   if (item !== undefined) return (item.value ?? undefined) as Result | undefined;
+  if (own.state.failedIn === step.context.ticks) return undefined;
   const key = beginMaking(own, { ...where, spends: on === undefined ? null : { on, gas: task.work(input) } });
   if (key !== undefined) step.commands.push(compute(task.name, key, input));
   return undefined;

@@ -31,7 +31,7 @@ import { moveOf } from './disputing.ts';
 import { serve, takeGiven, takeWanted } from './exchange.ts';
 import type { Opener } from './exchange.ts';
 import { changeFolder, endMaking, itemSaved, restoreFolders, takeJob, taskEnded } from './folders.ts';
-import { wishOf, without } from './state.ts';
+import { folderOf, wishOf, without } from './state.ts';
 import type { Case, Party, Wish } from './state.ts';
 
 const roleOf = { sponsor: 'requester', worker: 'provider', auditor: 'auditor' } as const;
@@ -83,11 +83,11 @@ function firstState<State extends Party>({ side, initial }: Conduct<State>, star
   const player = { strategy: populationOf(workload, side, nodes.length)[nodes.indexOf(start.self)] ?? 'honest', tactics: workload.tactics };
   return initial(start, {
     parameters, workload, player, account: '', folders: {}, making: {}, requests: [], ordered: '', endedAt: 0, refused: {}, pollAt: 0,
-    polledIn: -1,
+    polledIn: -1, failedIn: -1,
   });
 }
 
-/** Fast blocks do not make it ask for more proofs than validators give. */
+/** A leaky bucket of half a period, so that fast blocks do not make it ask for more proofs than validators give. */
 function poll<State extends Party>(conduct: Conduct<State>, step: Step, own: Own<State>): void {
   const [{ folders, requests, pollAt, polledIn }, { ticks, reads }] = [own.state, step.context];
   if (step.now < pollAt) return;
@@ -98,7 +98,7 @@ function poll<State extends Party>(conduct: Conduct<State>, step: Step, own: Own
     if (polledIn !== ticks || isAsked || (job !== null && conduct.moves(own.state, job))) read(step, marketJobKey(id));
   }
   const pause = Math.ceil(((step.context.reads.length - reads.length) * step.profile.statusEvery) / proofsPerPeriod);
-  (own as Own<Party>).set({ pollAt: step.now + pause, polledIn: ticks });
+  (own as Own<Party>).set({ pollAt: Math.max(pollAt, step.now - Math.ceil(step.profile.statusEvery / 2)) + pause, polledIn: ticks });
 }
 
 function proved(step: Step, own: Own<Party>, key: string, value: Value): void {
@@ -127,8 +127,8 @@ export function folderAt({ folders }: Party, key: string): Digest | undefined {
 
 /** A party does not claim its own lapse. */
 function wishInJob<State extends Party>(conduct: Conduct<State>, at: CaseOf<State>): Wish | undefined {
-  const { step, job, own: { state: { account, player } } } = at;
-  const duty = dutyOf(job, account, step.height + 1);
+  const { job, own: { state: { account, player } } } = at;
+  const duty = dutyOf(job, account, folderOf(at).shownAt + 1);
   if (duty === undefined) return undefined;
   if (duty === 'split' || duty === 'choose' || duty === 'witness') return moveOf(at, duty);
   if (duty !== 'claim') return conduct.wishFor(at, duty);
@@ -153,7 +153,7 @@ function advance<State extends Party>(conduct: Conduct<State>, step: Step, own: 
     if (job !== null) wishes.push(wishInJob(conduct, { step, own, job }));
   }
   serve(step, own, conduct.opener);
-  const [account, { endedAt, refused }] = [accountOf(step, step.profile.self), own.state];
+  const [account, { endedAt, refused, ordered }] = [accountOf(step, step.profile.self), own.state];
   const action = pendingOf(account)[0]?.transaction.action;
   const lateAt = action?.type === 'market' ? overtakenAt(conduct, step, own.state, action.call) : undefined;
   if (lateAt !== undefined) withdrawLate(step, account, lateAt, overtaken);
@@ -161,6 +161,8 @@ function advance<State extends Party>(conduct: Conduct<State>, step: Step, own: 
   let first: Wish | undefined;
   for (const wish of wishes) {
     if (wish === undefined || wish.shownAt < endedAt || (refused[wish.name]?.until ?? 0) > step.context.ticks) continue;
+    // Each try raises the fee, so a call that was given up is not signed again in the same block.
+    if (wish.name === ordered && account.purse.slots.length > 0 && step.height === endedAt) continue;
     if (first === undefined || wish.deadline < first.deadline) first = wish;
   }
   if (first === undefined) return;
@@ -171,10 +173,12 @@ function advance<State extends Party>(conduct: Conduct<State>, step: Step, own: 
 /** Each repetition of a refused call raises its fee, so the pauses between them double. */
 function ended(step: Step, own: Own<Party>, reason: string | null): void {
   const [{ ordered, refused }, { ticks }] = [own.state, step.context];
-  const recent = Object.fromEntries(Object.entries(without(refused, ordered)).filter(([, { times, until }]) => ticks < until + (2 << times)));
+  const recent = Object.entries(without(refused, ordered)).filter(([, { times, until }]) => ticks < until + (2 << times));
   const times = Math.min(20, (refused[ordered]?.times ?? -1) + 1);
-  const isRefused = reason !== null && reason !== overtaken;
-  own.set({ endedAt: step.height, refused: !isRefused ? recent : { ...recent, [ordered]: { times, until: ticks + (1 << times) } } });
+  const [type, job = ''] = ordered.split(' ');
+  if (reason === null && type === 'claim') step.observe('deadline-claimed', { job });
+  if (reason !== null && reason !== overtaken) recent.push([ordered, { times, until: ticks + (1 << times) }]);
+  own.set({ endedAt: step.height, refused: Object.fromEntries(recent) });
 }
 
 function partOf<State extends Party>(conduct: Conduct<State>): Part {
@@ -186,7 +190,8 @@ function partOf<State extends Party>(conduct: Conduct<State>): Part {
     initial: (start) => firstState(conduct, start),
     accounts: (state, self) => ({ own: [self], others: conduct.others?.(state) ?? [] }),
     start(step, own, keys, records) {
-      const [{ key: account }, { player: { strategy }, workload: { worth, interestPpm } }] = [accountOf(step, step.profile.self), own.state];
+      const { player: { strategy }, workload: { worth, interestPpm } } = own.state;
+      const account = accountOf(step, step.profile.self).key;
       const name = conduct.owner?.(own.state) ?? step.profile.self;
       (own as Own<Party>).set({ account });
       restoreFolders(own, records);
@@ -200,7 +205,11 @@ function partOf<State extends Party>(conduct: Conduct<State>): Part {
     },
     advance: (step, own) => advance(conduct, step, own),
     ended: (step, own, _, __, reason) => ended(step, own, reason),
-    computed: (step, own, event) => (event.key in own.state.making ? taskEnded(step, own, event) : conduct.computed?.(step, own, event)),
+    computed(step, own, event) {
+      if (event.type === 'computeFailed') (own as Own<Party>).set({ failedIn: step.context.ticks });
+      if (event.key in own.state.making) taskEnded(step, own, event);
+      else conduct.computed?.(step, own, event);
+    },
     answered: (_, own, key, result) => endMaking(own, key, result),
     saved: itemSaved,
     on: { BundleWanted: wanted, StateWanted: wanted, OpeningWanted: wanted, BundleGiven: given, StateGiven: given, OpeningGiven: given },

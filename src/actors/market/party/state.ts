@@ -56,6 +56,8 @@ export type Party = {
   readonly account: string;
   readonly folders: { readonly [job: Digest]: Folder };
   readonly making: { readonly [key: string]: Making };
+  /** The status period in which its device last failed. It begins no task until the next one. */
+  readonly failedIn: number;
   readonly requests: readonly Request[];
   /** The name of the last wish that it ordered, and the height at which an order last ended. */
   readonly ordered: string;

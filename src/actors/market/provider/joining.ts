@@ -35,6 +35,7 @@ export function joiningOf(step: Step, own: Own<State>): Wish | undefined {
     const call = { type: 'join', role: 'worker', node: step.profile.self, stake, ...settingsOf(own.state), ticket } as const;
     return memberWish(own.state, 'join', signing(call));
   }
+  if (own.state.failedIn === step.context.ticks) return undefined;
   const wanted = 1n + workOfTarget(target) / 8n;
   const tries = Number(wanted < triesMax ? wanted : triesMax);
   own.set({ search: { seed, next, tries, found: null } });

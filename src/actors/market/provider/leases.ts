@@ -11,7 +11,7 @@ import { segmentOf } from '../../../protocols/work-proof/terms.ts';
 import type { Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
 import { bundleLabel, fetchedBundle, fetchedState } from '../party/exchange.ts';
-import { decided, itemOf, keeps, made, putState, stateLabel, stateOf } from '../party/folders.ts';
+import { decided, itemOf, keeps, made, putState, stateLabel } from '../party/folders.ts';
 import type { CaseOf } from '../party/role.ts';
 import { signing, wishIn } from '../party/state.ts';
 import type { Case, Wish } from '../party/state.ts';
@@ -27,14 +27,13 @@ function train(at: CaseOf<State>): void {
   const { artifact, first, steps } = job.lease!;
   const [bundle, state] = [fetchedBundle(at, [job.node]), fetchedState(at, artifact, [job.holder, job.node])];
   const trained = itemOf<Trained>(at, trainedLabel);
-  if (trained !== undefined) {
-    const result = trained.checkpoints.at(-1)!;
-    if (stateOf(at, result.blob) !== undefined) return;
-    for (const checkpoint of trained.checkpoints) putState(at, checkpoint);
-    return;
-  }
+  if (trained !== undefined) return trained.checkpoints.forEach((checkpoint) => putState(at, checkpoint));
   const busy = Object.values(making).filter(({ label }) => label === trainedLabel).length;
   if (bundle === undefined || state === undefined || member === null || busy >= workload.slots) return;
+  decided(at, 'begun', () => {
+    step.observe('training-begun', { provider: step.profile.self, job: job.id, lease: job.lease!.number, first, steps });
+    return true;
+  });
   const record = { paid: member.paid, reputation: reputation === null ? 0 : decayed(reputation, step.height, ledger).score };
   const input = { bundle, stepGas: job.terms.stepGas, state, span: { first, steps }, segments: parameters.segments };
   made(at, trainedLabel, trainTask, { ...input, trained: trainedSteps(player, steps, record, parameters) }, 'training');
@@ -65,7 +64,8 @@ export function revealFor(at: CaseOf<State>): Wish | undefined {
   const { job: { id, lease }, own: { state: { player, parameters, friendKeys } } } = at;
   const [trained, challenge] = [itemOf<Trained>(at, trainedLabel), lease!.challenge!];
   if (trained === undefined) return undefined;
-  if (!reveals(player, exposureOf(challenge, trained.falseSegment, (auditor) => friendKeys.includes(auditor), parameters))) return undefined;
+  const exposure = exposureOf(challenge, trained.falseSegment, (auditor) => friendKeys.includes(auditor), parameters);
+  if (!reveals(player, exposure)) return undefined;
   for (const place of challenge.segments.keys()) openingOf(at, place);
   return wishIn(at, 'reveal', (ordered) => signing(revealOf(id, lease!, digestsOf(trained)))(ordered));
 }

@@ -92,6 +92,7 @@ export function revocationsOf(step: Step, own: Own<State>): Wish[] {
     const { job } = own.state.folders[id]!;
     const known = job === null || hasEnded(job.status) ? undefined : standingOf(step, own, job.consent);
     if (known?.standing !== 'granted') return [];
-    return { name: `revoke-consent ${id}`, deadline: 0, shownAt: known.at, sign: signing({ type: 'revoke-consent', consent: job!.consent }) };
+    const sign = signing({ type: 'revoke-consent', consent: job!.consent });
+    return { name: `revoke-consent ${id}`, deadline: 0, shownAt: known.at, sign };
   });
 }

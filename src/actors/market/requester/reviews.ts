@@ -40,7 +40,7 @@ function readDelivery(at: At): void {
   if (next !== undefined) return read(at.step, witnessKey(at.job.id, next));
   let head: BlobRef | null | undefined = null;
   for (let part = 0; head !== undefined && itemOf(at, partLabel(part)) !== undefined; part += 1) {
-    head = made(at, `joined ${part}`, appendTask, { head, bytes: itemOf<Uint8Array>(at, partLabel(part))! });
+    head = made(at, `joined ${part}`, appendTask, { head, chunks: itemOf<readonly Uint8Array[]>(at, partLabel(part))! });
   }
   if (head?.blob === at.job.lease!.result) putState(at, head);
 }
@@ -93,8 +93,8 @@ export function conclude(step: Step, own: Own<State>, id: Digest, job: MarketJob
   const number = own.state.folders[id]!.items[numberLabel]!.value as number;
   const outcome = { job: id, number, status: job?.status ?? 'unknown', done: job?.done ?? null };
   if (state !== undefined) step.commands.push(save(`market/model/${number % modelsKept}`, { ...outcome, state }));
-  if (job?.status === 'settled' && state !== undefined) {
-    own.set({ settled: own.state.settled + 1 });
+  if (job?.status === 'settled' && state !== undefined && own.state.settled.last !== id) {
+    own.set({ settled: { count: own.state.settled.count + 1, last: id } });
     step.commands.push(save(settledRecord, own.state.settled));
   }
   step.observe('job-concluded', { ...outcome, state: state?.blob ?? null });

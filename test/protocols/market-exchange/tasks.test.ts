@@ -1,0 +1,69 @@
+import { randomBytes } from 'node:crypto';
+import { expect, test } from 'vitest';
+import { BlobStore } from '../../../src/kernel/blobs.ts';
+import type { BlobRef } from '../../../src/kernel/blobs.ts';
+import { encode } from '../../../src/kernel/codec.ts';
+import type { Value, ValueMap } from '../../../src/kernel/codec.ts';
+import { encodeDataset } from '../../../src/ml/data/dataset.ts';
+import { sha256Node } from '../../../src/platform/sha256.ts';
+import {
+  accuracyTask, appendTask, checkBundleTask, checkFitTask, checkTask, makeJobTask, openTask, trainTask, witnessTask,
+} from '../../../src/protocols/market-exchange/tasks.ts';
+import type { MarketTask } from '../../../src/protocols/market-exchange/tasks.ts';
+import { refereeStep, witnessBytesMax } from '../../../src/protocols/work-proof/referee.ts';
+
+const blobs = new BlobStore(sha256Node);
+const context = { read: (ref: BlobRef) => blobs.get(ref), write: (bytes: Uint8Array) => blobs.put(bytes) };
+const run = <Input extends ValueMap, Result extends Value>(task: MarketTask<Input, Result>, input: Input) => task.perform(input, context);
+
+/** The brighter of two pixels is the class. */
+const labels = Uint8Array.from({ length: 64 }, (_, row) => row % 2);
+const pixels = Uint8Array.from({ length: 128 }, (_, at) => (at % 2 === labels[at >> 1] ? 200 : 50));
+const shape = { height: 1, width: 2, channels: 1, classes: 2 };
+const data = blobs.put(encodeDataset({ name: 'pairs', ...shape, labels, pixels, mean: 0.5, deviation: 0.3 }));
+
+const recipe = { kind: 'softmax', seed: 1, steps: 8, stepGas: 0, batch: 4, hidden: 1, rate: 0.5, train: data } as const;
+const { bundle, state, terms } = run(makeJobTask, recipe);
+const [{ stepGas }, span] = [terms, { first: 0, steps: 8 }];
+const trained = (steps: number) => run(trainTask, { bundle, stepGas, state, span, segments: 2, trained: steps });
+
+test('a job holds only the rows of its steps, and training learns them', () => {
+  expect(terms.batches).toBe(8);
+  const accuracies = [8, 0].map((steps) => run(accuracyTask, { state: trained(steps).checkpoints.at(-1)!, test: data }));
+  expect(accuracies).toEqual([1, 0]);
+});
+
+test('a bundle passes only under its own terms', () => {
+  const others = [randomBytes(40), encode([]), encode([new Uint8Array(1), 7]), encode(Array.from({ length: 9 }, () => new Uint8Array(1)))];
+  expect(run(checkBundleTask, { bundle, terms })).toBe(true);
+  expect(run(checkBundleTask, { bundle, terms: { ...terms, data: terms.contract } })).toBe(false);
+  for (const bytes of others) expect(run(checkBundleTask, { bundle: blobs.put(bytes), terms })).toBe(false);
+  expect(() => run(checkFitTask, { bundle: state, state })).toThrow('malformedBundle');
+});
+
+function findingOf(before: BlobRef, after: BlobRef, opened = before) {
+  const segment = { bundle, stepGas, span: { first: 4, steps: 4 } };
+  const opening = run(openTask, { ...segment, state: opened });
+  return run(checkTask, { ...segment, opening, before: before.blob, after: after.blob, seed: blobs.put(randomBytes(32)), share: 1 });
+}
+
+test('a check tells true, false and foreign openings apart, and keeps the state for a dispute', () => {
+  const [{ checkpoints: [, middle, end] }, lazy] = [trained(8), trained(6)];
+  expect(lazy.falseSegment).toBe(1);
+  expect(findingOf(middle!, end!)).toEqual({ finding: 'sound', state: middle });
+  expect(findingOf(middle!, lazy.checkpoints[2]!)).toEqual({ finding: 'wrong', state: middle });
+  expect(findingOf(middle!, end!, state)).toEqual({ finding: 'unreadable', state: null });
+});
+
+test('a true segment is not confirmed if no witness could defend it', () => {
+  const [small, large] = [100, witnessBytesMax].map((length) => blobs.put(new Uint8Array(length).fill(0xff))) as [BlobRef, BlobRef];
+  expect([findingOf(small, small).finding, findingOf(large, large).finding]).toEqual(['sound', 'unreadable']);
+  expect([small, large].map((one) => run(checkFitTask, { bundle, state: one }))).toEqual([true, false]);
+});
+
+test('the referee takes a witness, also one that was joined from parts', () => {
+  const witness = blobs.get(run(witnessTask, { bundle, state, step: 0 }));
+  const head = run(appendTask, { head: null, chunks: [witness.slice(0, 4), witness.slice(4, 9)] });
+  const { checkpoints } = run(trainTask, { bundle, stepGas, state, span: { first: 0, steps: 1 }, segments: 1, trained: 1 });
+  expect(refereeStep(terms, 0, state.blob, blobs.get(run(appendTask, { head, chunks: [witness.slice(9)] })))).toBe(checkpoints[1]!.blob);
+});
