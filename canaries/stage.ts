@@ -28,6 +28,7 @@ export type Heard = Stamp & {
   readonly ticket: string;
   readonly peer: NodeId;
   readonly records: ValueMap;
+  readonly damaged: readonly string[];
 };
 
 export interface Part<Context extends object> {

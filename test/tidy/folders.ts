@@ -48,7 +48,7 @@ export const folders: ReadonlyMap<string, readonly string[]> = new Map([
   ['page/peer', ['src/kernel', 'src/peer', 'page']],
   ['bin', ['src/cli']],
   ['examples', everySource],
-  ['canaries', everySource],
+  ['canaries', [...everySource, 'examples']],
   ['bench', [...everySource, 'page', 'test/support', 'examples']],
   ['test', [...everySource, 'page', 'test/support', 'bench', 'examples', 'canaries', 'bin']],
   ['test/support', [...everySource, 'test', 'examples']],

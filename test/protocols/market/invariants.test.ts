@@ -94,6 +94,7 @@ const twice = (kind: string, where: ValueMap = {}): Plant =>
 const endsAt = (where: ValueMap): Plant => () =>
   [...history.slice(0, history.indexOf(find('job-moved', where)) + 1), observed(0, v0, 'block-settled', { height: 999, index: 0 })];
 const stranger = digest('stranger');
+const disputedAt = find('dispute-opened', {}).data['height']!;
 const tiny = (last: number): string => `${last}`.padStart(64, '0');
 
 const plants: readonly (readonly [Property, Plant, string])[] = [
@@ -143,7 +144,7 @@ const plants: readonly (readonly [Property, Plant, string])[] = [
   [depositsFollowPay, changed('dispute-opened', {}, { deposit: 2 }), 'a deposit is 200, but it was 2'],
   [depositsAreLocked, without('lock-opened', { purpose: 'deposit' }), 'without a lock'],
   [depositsAreLocked, without('lock-ended', { purpose: 'deposit' }), 'a deposit outlived'],
-  [depositsAreLocked, changed('block-settled', { height: find('dispute-opened', {}).data['height']! }, { before: 0 }), 'no account'],
+  [depositsAreLocked, changed('block-settled', { height: disputedAt }, { before: 0, after: 200 }), 'no account has paid'],
   [refereeDecides, changed('dispute-resolved', {}, { winner: stranger }), 'went against'],
   [refereeDecides, () => history.filter(({ kind }) => kind !== 'step-refereed'), 'without running a step'],
   [ticketsMeetTargets, changed('member-joined', { role: 'worker' }, { ticket: tiny(2), target: tiny(1) }), 'joined with the ticket'],

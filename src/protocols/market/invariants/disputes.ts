@@ -7,7 +7,7 @@ import type { ById } from './history.ts';
 /** `drawn` are the auditors that have no finding yet, and `rights` names an account once for each dispute that it may still open. */
 type Rights = { sponsor: string; drawn: string[]; rights: string[] };
 
-export const challengersHaveStanding = always('only the sponsor or an auditor of a lease disputes it', (): ById<Rights> => ({}), {
+export const challengersHaveStanding = always('a challenger is the sponsor or an auditor of the lease', (): ById<Rights> => ({}), {
   'job-drafted'({ job, sponsor }, jobs) {
     jobs[job] = { sponsor, drawn: [], rights: [] };
   },
@@ -47,12 +47,12 @@ export const depositsFollowPay = always('a deposit is its share of the pay, in t
   'lease-ended': ({ job }, pays) => void take(pays, job),
 });
 
-/** Of this block: the latest lock of a deposit that opened or ended, and whether a dispute was opened. */
-type Deposits = { lock: { account: string; amount: Unsigned | null } | null; isDisputed: boolean };
+/** Of this block: the latest lock of a deposit that opened or ended, and the deposits of the disputes that were opened. */
+type Deposits = { lock: { account: string; amount: Unsigned | null } | null; opened: Unsigned[] };
 
 export const depositsAreLocked = always(
   'a deposit leaves the balance of its challenger until the dispute ends',
-  (): Deposits => ({ lock: null, isDisputed: false }),
+  (): Deposits => ({ lock: null, opened: [] }),
   {
     'lock-opened'({ purpose, account, amount }, deposits) {
       if (purpose === 'deposit') deposits.lock = { account, amount };
@@ -62,7 +62,7 @@ export const depositsAreLocked = always(
     },
     'dispute-opened'(dispute, deposits) {
       const { lock } = deposits;
-      Object.assign(deposits, { lock: null, isDisputed: true });
+      [deposits.lock, deposits.opened] = [null, [...deposits.opened, dispute.deposit]];
       const isLocked = lock?.account === dispute.challenger && lock.amount !== null && big(lock.amount) === big(dispute.deposit);
       return isLocked || `the dispute about ${leaseWords(dispute)} began without a lock of its deposit`;
     },
@@ -72,12 +72,13 @@ export const depositsAreLocked = always(
       return (lock?.account === dispute.challenger && lock.amount === null) || `a deposit outlived a dispute on ${leaseWords(dispute)}`;
     },
     // The sums are taken from the entries of the state, so they show a lock that no balance has paid for.
-    'block-settled'({ height, minted, before, after }, { isDisputed }) {
-      if (!isDisputed) return undefined;
-      const unpaid = big(after) - big(before) - big(minted);
-      return unpaid <= 0n || `block ${height} opened a dispute, and holds ${unpaid} tokens that no account has paid`;
+    'block-settled'({ height, minted, before, after }, { opened }) {
+      if (opened.length === 0) return undefined;
+      const [unpaid, amounts] = [big(after) - big(before) - big(minted), opened.map(big)];
+      const isDeposit = unpaid > 0n && [...amounts, amounts.reduce((sum, amount) => sum + amount)].includes(unpaid);
+      return !isDeposit || `block ${height} locked deposits of ${unpaid} that no account has paid`;
     },
-    atNewBlock: (deposits) => void Object.assign(deposits, { lock: null, isDisputed: false }),
+    atNewBlock: (deposits) => void Object.assign(deposits, { lock: null, opened: [] }),
   },
 );
 
