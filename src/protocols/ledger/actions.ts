@@ -52,9 +52,13 @@ function act(draft: Draft, sender: Sender, action: Action): Refusal {
   }
 }
 
-/** A full state must not trap stake, nor stop a lease that has begun. */
-const addsTemporaryEntries = (action: Action): boolean =>
-  action.type === 'unstake' || (action.type === 'market' && !['grant-consent', 'join', 'draft'].includes(action.call.type));
+/** The size beyond which an action may not enlarge the state. */
+function sizeLimitOf(action: Action, hasAddedEntry: boolean): number {
+  // A party that is refused would lose its stake at its deadline. The market bounds what its other calls add, and deletes it again.
+  if (action.type === 'market' && !['grant-consent', 'join', 'draft'].includes(action.call.type)) return Infinity;
+  // The entry that an unstake adds is temporary, and a full state must not trap stake.
+  return hasAddedEntry && action.type !== 'unstake' ? stateLimits.entries : stateLimits.growth;
+}
 
 /** Executes a transaction whole or not at all. The end of the block hands out its fee. */
 export function applyTransaction(draft: Draft, transaction: Transaction): Refusal {
@@ -68,7 +72,7 @@ export function applyTransaction(draft: Draft, transaction: Transaction): Refusa
     const [to, amount] = ['to' in action ? action.to : null, 'amount' in action ? action.amount : null];
     draft.emit('transaction-finalized', { id, from, nonce, type: action.type, fee, to, amount });
     const refusal = act(draft, { from, id }, action);
-    const limit = draft.added > added && !addsTemporaryEntries(action) ? stateLimits.entries : stateLimits.growth;
+    const limit = sizeLimitOf(action, draft.added > added);
     return refusal ?? (draft.bytes > bytes && draft.bytes > limit ? 'stateFull' : undefined);
   });
 }

@@ -7,7 +7,8 @@
  */
 import { compareText } from '../../kernel/ids.ts';
 import { compareUnsigned } from '../../kernel/integers.ts';
-import { least, minus, wholeBps } from '../ledger/amounts.ts';
+import type { Unsigned } from '../../kernel/integers.ts';
+import { isLess, least, minus, plus, shareOf, sumOf, wholeBps } from '../ledger/amounts.ts';
 import { digestOf } from '../ledger/blocks.ts';
 import { supplyKey } from '../ledger/entries.ts';
 import type { Digest } from '../simplex/votes.ts';
@@ -15,7 +16,7 @@ import { segmentCount } from '../work-proof/terms.ts';
 import type { Books, Handler } from './books.ts';
 import { drawBelow, drawDistinct } from './draws.ts';
 import { beaconKey, candidatesKey, undrawnKey } from './entries.ts';
-import type { AuditCause, Beacon, MarketJob } from './entries.ts';
+import type { AuditCause, Beacon, Candidate, MarketJob } from './entries.ts';
 
 /** Panels that one audit tries. */
 export const panelsMax = 3;
@@ -77,12 +78,24 @@ function closeRound(books: Books, { round, value: before }: Beacon, { members, s
   draft.set(candidatesKey, null);
 }
 
-/** The members follow from stake alone. If they were drawn, a worker could wait for a round that has only its friends. */
+/**
+ * The richest auditors, until they hold more stake than may collude: members that all collude know the value before a worker commits.
+ * If they were drawn, a worker could wait for a round that has only its friends.
+ */
+function membersOf({ parameters }: Books, byStake: readonly Candidate[]): string[] {
+  const colluding = shareOf(sumOf(byStake.map(({ stake }) => stake)), parameters.assumedColludingBps);
+  let [count, held]: [number, Unsigned] = [0, 0];
+  for (; count < byStake.length && (count < parameters.beaconMembers || !isLess(colluding, held)); count += 1) {
+    held = plus(held, byStake[count]!.stake);
+  }
+  return byStake.slice(0, count).map(({ account }) => account);
+}
+
 function openRound(books: Books, beacon: Beacon): void {
   const { draft, parameters, height } = books;
   const candidates = books.active('auditor').sort((a, b) => compareUnsigned(b.stake, a.stake) || compareText(a.account, b.account));
   if (candidates.length <= parameters.assumedWithholders) return;
-  const [round, members] = [beacon.round + 1, candidates.slice(0, parameters.beaconMembers).map(({ account }) => account)];
+  const [round, members] = [beacon.round + 1, membersOf(books, candidates)];
   draft.set(candidatesKey, candidates);
   const open = { members, secrets: members.map(() => null), deadline: height + parameters.beaconBlocks };
   draft.set(beaconKey, { ...beacon, round, open });

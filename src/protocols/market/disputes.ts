@@ -9,7 +9,6 @@ import { checkedScale } from '../../kernel/integers.ts';
 import type { Unsigned } from '../../kernel/integers.ts';
 import { least, minus, shareOf } from '../ledger/amounts.ts';
 import { digestOf } from '../ledger/blocks.ts';
-import { stateLimits } from '../ledger/state-tree.ts';
 import type { Digest } from '../simplex/votes.ts';
 import { witnessBytesMax } from '../work-proof/referee.ts';
 import { segmentOf, stateDigest } from '../work-proof/terms.ts';
@@ -18,7 +17,7 @@ import { partBytes } from './calls.ts';
 import type { Calls } from './calls.ts';
 import { defenderOf, firstHalfOf, turnOf } from './duties.ts';
 import type { Turn } from './duties.ts';
-import { refereeKey, witnessKey } from './entries.ts';
+import { refereeKey, uploadsKey, witnessKey } from './entries.ts';
 import type { Dispute, Range } from './entries.ts';
 import { fundedMax } from './jobs.ts';
 import { advanceReview, hasOpenSeat, leasedIn, reviewDeadline, withFinding, withLease } from './leases.ts';
@@ -27,6 +26,8 @@ import { dropLease, withoutWitness } from './settlement.ts';
 import type { Leased } from './settlement.ts';
 
 export const judgementsPerBlock = 2;
+/** Witnesses of several parts that the state holds at one time. */
+export const uploadsMax = 3;
 
 export type Disputed = Leased & { readonly dispute: Dispute };
 type Decider = 'referee' | 'deadline';
@@ -108,6 +109,11 @@ export const witness: Handler<'witness'> = (books, from, call) => {
   if (typeof job === 'string') return job;
   if (part !== job.parts || (!isLast && bytes !== partBytes)) return 'wrongPart';
   if (part * partBytes + bytes > witnessBytesMax) return 'witnessTooLarge';
+  if (part === 0 && !isLast) {
+    // The defender gets a new turn. A refusal would cost it its stake, and an end without a verdict would let a cheater go.
+    if (books.list(uploadsKey).length >= uploadsMax) return void nextTurn(books, job, job.dispute);
+    books.append(uploadsKey, job.id);
+  }
   books.draft.set(witnessKey(job.id, part), chunks);
   if (isLast) books.append(refereeKey, job.id);
   const wait = isLast ? fundedMax / judgementsPerBlock : books.parameters.moveBlocks;
@@ -116,14 +122,14 @@ export const witness: Handler<'witness'> = (books, from, call) => {
 };
 
 /** Ends the dispute and its deposit, of which the challenger loses `spent`. */
-function resolve(books: Books, job: Disputed, winner: string | null, by: Decider, spent: Unsigned): Leased {
+function resolve(books: Books, job: Disputed, winner: string, by: Decider, spent: Unsigned): Leased {
   const { draft } = books;
   const { id, lease, dispute: { challenger, subject, deposit } } = job;
   draft.credit(challenger, minus(deposit, spent));
   if (spent !== 0) draft.emit('market-charged', { account: challenger, for: 'deposit', amount: spent, job: id });
   draft.emit('lock-ended', { lock: depositLock(job), purpose: 'deposit', account: challenger, returned: minus(deposit, spent), spent });
   draft.emit('dispute-resolved', { job: id, lease: lease.number, challenger, subject, winner, by });
-  return { ...books.moveJob({ ...job, dispute: null }, 'resolved', reviewDeadline(books, lease)), lease };
+  return { ...books.moveJob({ ...job, dispute: null }, 'resolved', reviewDeadline(books, job)), lease };
 }
 
 /** A delivery refunds only the least fees of its parts, or a worker would gain by withholding its result. */
@@ -174,9 +180,8 @@ export function runReferee(books: Books): void {
   }
 }
 
-/** The party on turn has missed its deadline. It is not to blame if the state is too full to take its move. */
+/** The party on turn has missed its deadline. */
 export function timeOutDispute(books: Books, job: Disputed): void {
-  if (books.draft.bytes + 2 * partBytes > stateLimits.growth) return dropLease(books, resolve(books, job, null, 'deadline', 0), 'void');
   if (turnOf(job.dispute) === 'choose') upholdDefender(books, job, 'deadline');
   else refuteDefender(books, job, 'deadline');
 }

@@ -112,7 +112,7 @@ export type MarketJob = {
   readonly dispute: Dispute | null;
 };
 
-/** A paused member is drawn for nothing until it sends `update`. A member that left or was banned only withdraws. */
+/** A paused member gets no offer and enters no round of the beacon until it sends `update`. */
 export type Standing = 'active' | 'paused' | 'left' | 'banned';
 
 export type Member = {
@@ -173,6 +173,8 @@ export const undrawnKey: Key<readonly Digest[]> = 'market/undrawn';
 export const queueKey: Key<readonly Digest[]> = 'market/queue';
 /** Jobs whose witness waits for the referee. */
 export const refereeKey: Key<readonly Digest[]> = 'market/referee';
+/** Jobs that hold a witness of several parts. */
+export const uploadsKey: Key<readonly Digest[]> = 'market/uploads';
 /** The active and paused members. */
 export const rosterKey = (role: Member['role']): Key<readonly string[]> => `market/${role}s`;
 /** The jobs that a block visits if its height leaves this remainder modulo `sweepBlocks`. */

@@ -53,8 +53,7 @@ export type MarketEvents = {
   'dispute-narrowed': OfLease & { first: number; steps: number };
   /** `found` is null for a false witness. */
   'step-refereed': OfLease & { defender: string; step: number; claimed: Digest; found: Digest | null };
-  /** `winner` is null if the state had no room for the witness. */
-  'dispute-resolved': OfLease & { challenger: string; subject: Subject; winner: string | null; by: 'referee' | 'deadline' };
+  'dispute-resolved': OfLease & { challenger: string; subject: Subject; winner: string; by: 'referee' | 'deadline' };
   'market-paid': { account: string; for: Earning; amount: Unsigned; job: Digest | null };
   'market-charged': { account: string; for: Charge; amount: Unsigned; job: Digest | null };
   'base-fee-moved': { before: Unsigned; baseFee: Unsigned; used: number };

@@ -32,9 +32,12 @@ export const commit: Handler<'commit'> = (books, from, call) => {
   return undefined;
 };
 
-/** A reviewer that gets no opening has to repeat the whole lease. */
-export const reviewDeadline = ({ parameters, height }: Books, { commitment }: Lease): number =>
-  height + parameters.reviewBlocks + commitment!.blocks;
+/** A reviewer that gets no opening has to repeat the lease. A worker that skipped it took no time, so a newcomer's time counts too. */
+export function reviewDeadline({ parameters, height }: Books, { lease, terms }: Leased): number {
+  const { reviewBlocks, leaseBlocks, newcomerSpeed } = parameters;
+  const newcomerBlocks = Math.min(leaseBlocks, Number(BigInt(lease.steps * terms.stepGas) / BigInt(newcomerSpeed)));
+  return height + reviewBlocks + Math.max(lease.commitment!.blocks, newcomerBlocks);
+}
 
 /** Seats the next panel of the drawn auditors. One that has withdrawn its stake since the draw would risk nothing. */
 function withNextPanel(books: Books, job: Leased): Leased {
@@ -63,7 +66,7 @@ export const reveal: Handler<'reveal'> = (books, from, call) => {
     && call.ends.every(({ before, after }, place) => holds(segments[place]!, before) && holds(segments[place]! + 1, after));
   if (!isOpened) return 'notCommitted';
   const ends = call.ends.map(({ before, after }) => ({ before: before.digest, after: after.digest }));
-  books.moveJob(withNextPanel(books, withLease(job, { result: call.result.digest, ends })), 'revealed', reviewDeadline(books, lease));
+  books.moveJob(withNextPanel(books, withLease(job, { result: call.result.digest, ends })), 'revealed', reviewDeadline(books, job));
   books.draft.emit('lease-revealed', { job: job.id, lease: call.lease, worker: from, result: call.result.digest });
   return undefined;
 };
@@ -88,9 +91,9 @@ export function advanceReview(books: Books, job: Leased, isOverdue: boolean): vo
   const mayEnd = isOverdue || review.includes('approved');
   if (challenge!.cause === null || lead > 0) return mayEnd ? payLease(books, job) : void books.putJob(job);
   const next = withNextPanel(books, job);
-  if (next.lease.seats.length > seats.length) return void books.moveJob(next, job.status, reviewDeadline(books, job.lease));
-  // A sponsor that has the result and is content must not get it for nothing.
-  if (review.includes('approved') && count('unavailable') === 0) return payLease(books, job);
+  if (next.lease.seats.length > seats.length) return void books.moveJob(next, job.status, reviewDeadline(books, job));
+  // A sponsor that has the result must not get it for nothing, and could have given its auditors the data.
+  if (review.includes('approved')) return payLease(books, job);
   // One auditor alone cannot take a worker's stake, unless panels have one seat.
   dropLease(books, job, lead <= -Math.min(2, books.parameters.panel) ? 'withheld' : 'void');
 }

@@ -5,7 +5,7 @@ import type { Refusal } from '../ledger/draft.ts';
 import { admit } from './admission.ts';
 import type { Books, Handler } from './books.ts';
 import type { CallOf } from './calls.ts';
-import { beaconKey, memberKey, rosterKey } from './entries.ts';
+import { beaconKey, candidatesKey, memberKey, rosterKey } from './entries.ts';
 import type { Member } from './entries.ts';
 
 export const rosterMax = { worker: 256, auditor: 64 } as const;
@@ -27,12 +27,18 @@ function makeRoom(books: Books, role: Member['role'], stake: Unsigned): Refusal 
   return undefined;
 }
 
+/** Whether the open round of the beacon may still slash the account, or draw it for a panel. */
+const isInRound = (books: Books, account: string): boolean => books.list(candidatesKey).some((one) => one.account === account);
+
+const hasDuties = (books: Books, account: string, { jobs }: Member): boolean => jobs.length > 0 || isInRound(books, account);
+
 export const join: Handler<'join'> = (books, from, call) => {
   const { draft, parameters } = books;
   const { role, node, stake, slots, priceMin, commitment } = call;
   const former = draft.get(memberKey(from));
   if (former?.standing === 'banned') return 'banned';
-  if (former !== undefined && (former.standing !== 'left' || former.stake !== 0 || former.jobs.length > 0)) return 'alreadyMember';
+  if (former !== undefined && (former.standing !== 'left' || former.stake !== 0)) return 'alreadyMember';
+  if (former !== undefined && hasDuties(books, from, former)) return 'dutiesOpen';
   const refusal = settingsRefusal(books, role, stake, call) ?? draft.debit(from, stake);
   if (refusal !== undefined) return refusal;
   const admitted = role === 'worker' ? admit(books, from, call.ticket) : { ticket: null, target: null };
@@ -55,14 +61,12 @@ function memberOf({ draft }: Books, account: string): Member | string {
   return member === undefined || member.standing === 'left' ? 'notMember' : member;
 }
 
-const sitsInBeacon = ({ draft }: Books, account: string): boolean => draft.need(beaconKey).open?.members.includes(account) === true;
-
 export const update: Handler<'update'> = (books, from, call) => {
   const member = memberOf(books, from);
   if (typeof member === 'string') return member;
   // A new commitment would let it choose its secret after it has seen the others.
   const isRenewed = call.commitment !== member.commitment;
-  if (isRenewed && sitsInBeacon(books, from)) return 'beaconOpen';
+  if (isRenewed && books.draft.need(beaconKey).open?.members.includes(from) === true) return 'beaconOpen';
   // The secret of a round that it missed may have been seen in a mempool.
   if (!isRenewed && member.role === 'auditor' && member.standing === 'paused') return 'secretRepeated';
   const refusal = books.draft.debit(from, call.stake) ?? settingsRefusal(books, member.role, plus(member.stake, call.stake), call);
@@ -86,7 +90,7 @@ export const withdraw: Handler<'withdraw'> = (books, from) => {
   const member = books.draft.get(memberKey(from));
   if (member === undefined) return 'notMember';
   if (member.freeAt === null || books.height < member.freeAt) return 'stillBonded';
-  if (member.jobs.length > 0 || sitsInBeacon(books, from)) return 'dutiesOpen';
+  if (hasDuties(books, from, member)) return 'dutiesOpen';
   if (member.stake === 0) return 'zeroAmount';
   books.changeMember(from, { stake: 0 });
   books.draft.credit(from, member.stake);

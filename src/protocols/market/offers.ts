@@ -1,7 +1,7 @@
 /** Matches jobs with workers. A worker risks nothing until it accepts, so it fetches the job's data first. */
 import { toBigInt } from '../../kernel/integers.ts';
 import type { Unsigned } from '../../kernel/integers.ts';
-import { isLess, minus } from '../ledger/amounts.ts';
+import { isLess, minus, shareOf } from '../ledger/amounts.ts';
 import { digestOf } from '../ledger/blocks.ts';
 import { reputationKey } from '../ledger/entries.ts';
 import { decayed, reputationMax } from '../ledger/reputation.ts';
@@ -20,7 +20,7 @@ const speedWeightMax = 4;
 
 /** A worker with a free slot. */
 type Supplier = {
-  readonly account: string; readonly speed: number; readonly priceMin: bigint; readonly free: Unsigned; readonly weight: bigint;
+  readonly account: string; readonly speed: number; readonly priceMin: Unsigned; readonly free: Unsigned; readonly weight: bigint;
 };
 
 /** The weight is linear in the free stake, so a stake gets the same work whether it has one identity or many. */
@@ -32,7 +32,7 @@ function supplierOf(books: Books, account: string): Supplier[] {
   const free = minus(stake, locked);
   const counted = Math.min(speed, speedWeightMax * parameters.newcomerSpeed);
   const weight = toBigInt(free) * BigInt(counted) * BigInt(reputationMax + parameters.reputationWeight * score);
-  return [{ account, speed, priceMin: toBigInt(priceMin), free, weight }];
+  return [{ account, speed, priceMin, free, weight }];
 }
 
 /** The steps that the worker's speed allows, halved until its stake covers them. */
@@ -45,12 +45,16 @@ function offerTo({ parameters }: Books, job: MarketJob, { account: worker, speed
   return undefined;
 }
 
+function suits({ parameters }: Books, job: MarketJob): (worker: Omit<Supplier, 'weight'>) => boolean {
+  const price = shareOf(job.reward, 1, unitsOf(job.steps, job.terms.stepGas, parameters));
+  const stepStake = stakeFor(payOf(job, { first: job.done, steps: 1 }), parameters);
+  return ({ account, speed, priceMin, free }) =>
+    speed >= job.speedMin && !isLess(price, priceMin) && account !== job.sponsor && stepStake !== undefined && !isLess(free, stepStake);
+}
+
 function findOffer(books: Books, job: MarketJob, suppliers: readonly Supplier[]): Offer | undefined {
-  const price = toBigInt(job.reward) / BigInt(unitsOf(job.steps, job.terms.stepGas, books.parameters));
-  const stepStake = stakeFor(payOf(job, { first: job.done, steps: 1 }), books.parameters);
-  const fits = ({ account, speed, priceMin, free }: Supplier): boolean => speed >= job.speedMin && priceMin <= price
-    && account !== job.sponsor && !job.passedOver.includes(account) && stepStake !== undefined && !isLess(free, stepStake);
-  const weights = suppliers.map((one) => (fits(one) ? one.weight : 0n));
+  const isSuited = suits(books, job);
+  const weights = suppliers.map((one) => (isSuited(one) && !job.passedOver.includes(one.account) ? one.weight : 0n));
   const seed = digestOf('market-offer', [books.draft.need(beaconKey).value, job.id, job.offers]);
   const supplier = suppliers[drawWeighted(seed, 'worker', weights)];
   return supplier === undefined ? undefined : offerTo(books, job, supplier);
@@ -78,11 +82,14 @@ export function makeOffers(books: Books): void {
     suppliers = suppliers.flatMap((one) => (one.account === worker ? supplierOf(books, worker) : [one]));
   }
   if (offered.size > 0) draft.setList(queueKey, books.list(queueKey).filter((id) => !offered.has(id)));
-  // Jobs that no idle worker fits must not keep all others out of a full market.
-  const unserved = books.list(queueKey)[0];
-  if (unserved !== undefined && suppliers.length > 0 && draft.need(pricesKey).funded >= fundedMax) {
-    closeJob(books, books.job(unserved)!, 'expired', 'crowdedOut');
-  }
+  if (draft.need(pricesKey).funded >= fundedMax) expireUnservable(books);
+}
+
+/** Jobs that no worker fits, busy or not, must not keep all others out of a full market. */
+function expireUnservable(books: Books): void {
+  const workers = books.active('worker').map(({ account, stake }) => ({ ...books.member(account), account, free: stake }));
+  const id = books.list(queueKey).find((one) => !workers.some(suits(books, books.job(one)!)));
+  if (id !== undefined) closeJob(books, books.job(id)!, 'expired', 'crowdedOut');
 }
 
 function offeredJob(books: Books, from: string, { job: id, offer }: Calls['accept']): MarketJob | string {

@@ -16,7 +16,7 @@ export const marketParameterRules = {
   segments: count(8, 1, segmentsMax, 'A worker commits to the checkpoints between this many segments of its lease.'),
   samples: count(8, 1, samplesMax, 'Segments that an audit checks.'),
   panel: count(2, 1, 5, 'Auditors of one audit. One that is honest suffices to convict a worker.'),
-  beaconMembers: count(3, 1, 16, 'How many auditors, those with the most stake, give a secret to each round of the beacon.'),
+  beaconMembers: count(3, 1, 16, 'How many auditors at least, those with the most stake, give a secret to a round of the beacon.'),
   stakeBps: count(3_000_000, 0, 10_000 * wholeBps, 'The stake that a lease locks, in basis points of its pay.'),
   bountyBps: share(2_500, 'The share of slashed stake that the winner of a dispute gets'),
   silenceBps: share(1_000, 'What a worker loses if it falls silent before an audit is due, as a share of the lease\'s pay'),

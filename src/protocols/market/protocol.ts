@@ -21,7 +21,7 @@ const phrases = [
   sometimes('a lease was audited', 'challenge-drawn', ({ cause }) => cause !== null),
   sometimes('a secret of the beacon was withheld', 'beacon-closed', ({ withheld }) => withheld.length > 0),
   sometimes('the referee ran a step', 'step-refereed'),
-  sometimes('a challenger lost its dispute', 'dispute-resolved', ({ challenger, winner }) => winner !== null && winner !== challenger),
+  sometimes('a challenger lost its dispute', 'dispute-resolved', ({ challenger, winner }) => winner !== challenger),
   sometimes('an auditor was slashed for a false attestation', 'market-charged', (data) => data.for === 'falseAttestation'),
   sometimes('the base fee moved', 'base-fee-moved'),
   sometimes('a consent was cancelled', 'consent-cancelled'),
@@ -34,7 +34,7 @@ export const marketProtocol = defineProtocol({
   transport: 'stream',
   tolerates: {
     crash: 'any: every state of a job has a deadline',
-    byzantine: 'any sponsors and workers; auditors up to `assumedColludingBps` of their stake, if one member of the beacon is honest',
+    byzantine: 'any sponsors and workers; auditors up to `assumedColludingBps` of their stake',
     liars: ['requester', 'provider', 'auditor'],
   },
   messages: [],

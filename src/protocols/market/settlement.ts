@@ -3,7 +3,7 @@ import type { Unsigned } from '../../kernel/integers.ts';
 import { least, minus, plus, shareOf } from '../ledger/amounts.ts';
 import { moveReputation } from '../ledger/reputation.ts';
 import type { Books } from './books.ts';
-import { undrawnKey, witnessKey } from './entries.ts';
+import { undrawnKey, uploadsKey, witnessKey } from './entries.ts';
 import type { Lease, MarketJob } from './entries.ts';
 import type { LeaseOutcome } from './events.ts';
 import { closeJob, enqueue, passedOver } from './jobs.ts';
@@ -14,8 +14,9 @@ export type Leased = MarketJob & { readonly lease: Lease };
 /** One lease multiplies a measured speed by this at most. */
 const speedGrowthMax = 4;
 
-export function withoutWitness<Job extends MarketJob>({ draft }: Books, job: Job): Job {
-  for (let part = 0; part < job.parts; part += 1) draft.set(witnessKey(job.id, part), null);
+export function withoutWitness<Job extends MarketJob>(books: Books, job: Job): Job {
+  if (job.parts > 0) books.remove(uploadsKey, job.id);
+  for (let part = 0; part < job.parts; part += 1) books.draft.set(witnessKey(job.id, part), null);
   return { ...job, parts: 0 };
 }
 

@@ -107,9 +107,41 @@ test.each([
 ] as const)('the findings %j leave a lease %s', (panels, outcome, gain) => {
   const market = new TestMarket(audited, 4);
   const job = market.revealed();
-  market.call('sponsor', { type: 'approve', job, lease: 1 });
   for (const findings of panels) attest(market, job, ...findings);
+  if (market.job(job).lease !== null) market.lapse(job);
   expect([market.events('lease-ended')[0]!.outcome, market.gain('wen'), market.violations()]).toEqual([outcome, gain, []]);
+});
+
+test('auditors that deny the data cannot take the pay of a lease that its sponsor has approved', () => {
+  const market = new TestMarket(audited);
+  const job = market.revealed();
+  market.call('sponsor', { type: 'approve', job, lease: 1 });
+  attest(market, job, 'unavailable', 'unavailable');
+  expect([market.gain('wen'), market.violations()]).toEqual([1_600, []]);
+});
+
+test('a worker that commits at once leaves its reviewers the time that a newcomer would need', () => {
+  const market = new TestMarket({ newcomerSpeed: 4_000_000 });
+  const job = market.revealed();
+  expect(market.job(job).deadline - market.height).toBe(6 + 4);
+});
+
+test('the members of the beacon hold more stake than may collude, so the richest few cannot own it', () => {
+  const many = Array.from({ length: 20 }, (_, index) => `other${index}`);
+  const market = new TestMarket({}, 0, many);
+  market.calls([...many.map((name) => [name, market.joinAsAuditor(name, 10_000)] as const),
+    ...['ann', 'ben', 'cat'].map((name) => [name, market.joinAsAuditor(name, 10_001)] as const)]);
+  market.committed();
+  expect(market.entry(beaconKey).open!.members).toHaveLength(5);
+});
+
+test('an auditor cannot leave a round by joining again', () => {
+  const market = new TestMarket({ ...audited, auditorSilenceBps: 10_000, beaconBlocks: 20 });
+  const job = market.revealed();
+  market.committed();
+  market.lapse(job);
+  market.call('ann', { type: 'leave' });
+  expect([market.member('ann').stake, market.refuses('ann', market.joinAsWorker('ann'))]).toEqual([0, 'dutiesOpen']);
 });
 
 test.each([[true, 'paid'], [false, 'void']])('silent auditors and approval %s leave a lease %s', (isApproved, outcome) => {

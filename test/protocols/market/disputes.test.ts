@@ -4,8 +4,9 @@ import { expect, test } from 'vitest';
 import { assertInline } from '../../../src/host/frames.ts';
 import { partBytes } from '../../../src/protocols/market/calls.ts';
 import type { CallOf } from '../../../src/protocols/market/calls.ts';
+import { uploadsMax } from '../../../src/protocols/market/disputes.ts';
 import { nextPartOf } from '../../../src/protocols/market/duties.ts';
-import { witnessKey } from '../../../src/protocols/market/entries.ts';
+import { uploadsKey, witnessKey } from '../../../src/protocols/market/entries.ts';
 import { stateLimits, withChanges } from '../../../src/protocols/ledger/state-tree.ts';
 import { digest } from '../ledger/test-chain.ts';
 import { historyOf, TestMarket, truth } from './test-market.ts';
@@ -131,12 +132,30 @@ test('a sponsor may demand the result again if another dispute has deleted it', 
   expect([market.entry(witnessKey(job, 0)), market.violations()]).toEqual([[truth[16]], []]);
 });
 
-test('a defender is not slashed if the state has no room for its move', () => {
-  const market = new TestMarket();
-  const job = market.revealed();
-  market.call('sponsor', dispute(job, 'delivery'));
+test('a full state refuses no move of a lease', () => {
+  const market = new TestMarket(audited);
+  const job = market.assigned();
   market.ledger = { ...market.ledger, state: withChanges(market.ledger.state, [[`owner/${digest('a')}`, 'x'.repeat(stateLimits.growth)]]) };
-  expect(market.refuses(...market.moveOf(job, truth, truth))).toBe('stateFull');
+  expect(market.refuses('sponsor', market.draftOf())).toBe('stateFull');
+  market.revealed(truth, market.committed(truth, job));
+  market.call('ann', dispute(job, 0));
+  market.argue(job, truth);
   market.lapse(job);
-  expect([market.events('lease-ended')[0]!.outcome, market.gain('wen'), market.gain('sponsor')]).toEqual(['void', 0, -128]);
+  expect(market.events('lease-ended')[0]!.outcome).toBe('paid');
+});
+
+test('a defender waits while other witnesses fill their places, and neither loses nor escapes by that', () => {
+  const market = new TestMarket({ moveBlocks: 50, reviewBlocks: 50 });
+  const jobs = Array.from({ length: uploadsMax + 1 }, (_, index) => {
+    market.call('wen', { ...market.update('wen'), slots: index + 1 });
+    return market.revealed();
+  });
+  const upload = (job: string) => market.call('wen', nextPartOf(market.job(job), new Uint8Array(partBytes + 1)));
+  for (const job of jobs) market.call('sponsor', dispute(job, 'delivery'));
+  for (const job of jobs) upload(job);
+  const last = jobs.at(-1)!;
+  expect(market.job(last)).toMatchObject({ status: 'disputed', parts: 0, deadline: market.height + 50 });
+  for (const job of [jobs[0]!, last, last]) upload(job);
+  expect(market.events('lease-ended')).toMatchObject([{ job: jobs[0] }, { job: last, outcome: 'withheld' }]);
+  expect([market.entry(uploadsKey), market.violations()]).toEqual([jobs.slice(1, -1), []]);
 });

@@ -51,7 +51,11 @@ test('random histories of a market end with nothing locked', () => {
   fc.assert(fc.property(fc.noShrink(fc.nat()), (seed) => {
     const random = seedrandom(String(seed));
     const pick: Pick = (items) => items[Math.floor(random() * items.length)]!;
-    const market = new TestMarket({ auditRateBps: 5_000, samples: 2, newcomerSpeed: 1_000_000, sweepBlocks: 4, failuresMax: 3 });
+    const extremes = ['auditorSlashBps', 'auditorSilenceBps', 'silenceBps', 'bountyBps', 'depositBps'].filter(() => random() < 0.3);
+    const market = new TestMarket({
+      auditRateBps: 5_000, samples: 2, newcomerSpeed: 1_000_000, sweepBlocks: 4, failuresMax: 3,
+      ...Object.fromEntries(extremes.map((name) => [name, pick([0, 10_000])])),
+    });
     const sent: Call[] = [];
     while (market.height < 100) {
       const calls = names.flatMap((name) => [callOf(market, name, sent, pick) ?? []].flat().map((call) => ({ name, call })));
@@ -60,7 +64,7 @@ test('random histories of a market end with nothing locked', () => {
     }
     const entries = () => entriesOf(market.ledger.state).map(([key]) => key);
     while (entries().some((key) => key.startsWith('market/job/')) && market.height < 400) market.block();
-    expect(entries().filter((key) => /^market\/(?:job|witness|sweep|queue|undrawn|referee)/u.test(key))).toEqual([]);
+    expect(entries().filter((key) => /^market\/(?:job|witness|uploads|sweep|queue|undrawn|referee)/u.test(key))).toEqual([]);
     expect(names.flatMap((name) => market.member(name) ?? []).filter(({ locked, jobs }) => locked !== 0 || jobs.length > 0)).toEqual([]);
     expect([market.entry(pricesKey).funded, market.events('lock-ended').length]).toEqual([0, market.events('lock-opened').length]);
     expect(market.violations()).toEqual([]);
