@@ -1,8 +1,9 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
-  asertTarget, bitsOfTarget, meetsTarget, solveTicket, targetOfBits, ticketDigest, workOfTarget,
+  asertTarget, meetsTarget, solveTicket, ticketDigest, workOfTarget,
 } from '../../../src/protocols/work-proof/difficulty.ts';
+import { bitsOfTarget, targetOfBits } from './compact-targets.ts';
 
 const digest = (start: string, fill: string, end = ''): string => start.padEnd(64 - end.length, fill) + end;
 
