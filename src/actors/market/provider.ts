@@ -1,30 +1,41 @@
 /** The role `provider`: a worker of the market. It joins with a ticket, and trains the leases whose offers it has checked. */
+import type { Unsigned } from '../../kernel/integers.ts';
 import { reputationKey } from '../../protocols/ledger/entries.ts';
 import type { ReputationEntry } from '../../protocols/ledger/entries.ts';
 import { genesisPlanOf } from '../../protocols/ledger/genesis.ts';
 import { admissionKey, consentKey, hasEnded, memberKey } from '../../protocols/market/entries.ts';
 import type { Admission, MarketJob } from '../../protocols/market/entries.ts';
+import { tokensOf } from '../../protocols/market/profits.ts';
 import { identityStakesOf } from '../../protocols/market/strategies.ts';
 import { stakeOf } from '../../protocols/market/workload.ts';
 import { read } from '../chain/client/reader.ts';
 import { dropItems, eraOf, putItem, stateLabel } from './party/folders.ts';
 import { mayJoin, memberProved, takesPart, withdrawalOf } from './party/membership.ts';
 import { folderAt, partyRole, playersOf } from './party/role.ts';
+import type { Party } from './party/state.ts';
 import { isWeak, joiningOf, returnOf, ticketEnded } from './provider/joining.ts';
 import { commitOf, openingOf, prepareLeases, revealFor } from './provider/leases.ts';
 import { answerOf, consentLabel } from './provider/offers.ts';
 import type { State } from './provider/state.ts';
 
+/** It does not know the gas of a real job before an offer, so the default may be far too high. Half of its first balance bounds that. */
+function wantedStake({ workload, parameters }: Party, balance: Unsigned | undefined): number {
+  const stake = stakeOf(workload, 'worker', workload.stepGas, parameters);
+  if (workload.workerStake !== undefined || balance === undefined) return stake;
+  return Math.max(parameters.workerStakeMin, Math.min(stake, Math.floor(tokensOf(balance) / 2)));
+}
+
 export const provider = partyRole<State>('Stakes, trains the leases that the market offers it, and proves its work.', {
   side: 'worker',
   initial({ config, self }, party) {
-    const { workload, player, parameters } = party;
-    const stakes = identityStakesOf(player, stakeOf(workload, 'worker', workload.stepGas, parameters), parameters);
+    const { player, parameters } = party;
+    const plan = genesisPlanOf(config);
+    const stakes = identityStakesOf(player, wantedStake(party, plan.accounts.find(({ name }) => name === self)?.balance), parameters);
     // Each node is one identity, so consecutive nodes make up a Sybil.
     const sybils = playersOf(config, 'worker', 'sybil');
     const owner = sybils[sybils.indexOf(self) - (sybils.indexOf(self) % stakes.length)] ?? self;
     return {
-      ...party, member: null, memberAt: 0, stake: stakes[0]!, owner, ledger: genesisPlanOf(config).parameters, reputation: null,
+      ...party, member: null, memberAt: 0, stake: stakes[0]!, owner, ledger: plan.parameters, reputation: null,
       friends: player.strategy === 'colluding' ? playersOf(config, 'auditor', 'colluding') : [], friendKeys: [],
       admission: null, admissionAt: 0, search: null,
     };

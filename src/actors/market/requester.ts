@@ -16,22 +16,22 @@ import { bundleLabel } from './party/exchange.ts';
 import { dropFolder, eraOf, putItem, stateLabel } from './party/folders.ts';
 import { folderAt, followJobs, partyRole } from './party/role.ts';
 import { dueNumber, fundingOf, postingOf, revocationsOf, revokes } from './requester/posting.ts';
-import { conclude, concludeEnded, nextPartIn, partLabel, reviewOf, settledRecord } from './requester/reviews.ts';
+import { conclude, concludeEnded, nextPartIn, partLabel, reviewOf } from './requester/reviews.ts';
 import { madeJobOf, numberLabel } from './requester/state.ts';
 import type { State } from './requester/state.ts';
 
 const numberIn = ({ folders }: State, id: Digest): number | undefined => folders[id]?.items[numberLabel]?.value as number | undefined;
 
-/** A requester that has lost its disk finds the numbers of its jobs by their ids. */
+/** A requester that has lost records finds the numbers of its jobs by their ids. */
 function takeSponsor(step: Step, own: Own<State>, sponsor: Sponsor): void {
   own.set({ sponsor, sponsorAt: step.height });
-  let unknown = sponsor.jobs.filter((id) => numberIn(own.state, id) === undefined);
+  followJobs(step, own, sponsor.jobs);
+  let unknown = Object.keys(own.state.folders).filter((id) => numberIn(own.state, id) === undefined);
   for (let number = sponsor.drafted - 1; number >= 0 && unknown.length > 0; number -= 1) {
     const id = jobIdOf(own.state.account, number);
     if (unknown.includes(id)) putItem(own, id, numberLabel, 0, number);
     unknown = unknown.filter((other) => other !== id);
   }
-  followJobs(step, own, sponsor.jobs);
 }
 
 /** The ledger has no such job: it is not drafted yet, or its entry is deleted. */
@@ -73,11 +73,11 @@ function tendJobs(step: Step, own: Own<State>): void {
     if (!(bundleLabel in items)) madeJobOf(step, own, id, number);
     if (hasEnded(job.status)) concludeEnded({ step, own, job });
   }
-  const { sponsor, arrivals, folders, settled, requesters, isFinished } = own.state;
+  const { sponsor, arrivals, folders, requesters, isFinished } = own.state;
   if (isFinished || sponsor === null || Object.keys(folders).length > 0) return;
   if (sponsor.drafted < arrivals.length && !revokes(step, own.state)) return;
   own.set({ isFinished: true });
-  step.observe('requester-finished', { requesters, jobs: arrivals.length, unsettled: Math.max(0, arrivals.length - settled.count) });
+  step.observe('requester-finished', { requesters, jobs: arrivals.length });
 }
 
 const requesting = partyRole<State>('Posts and funds training jobs on its own data, and reviews each result before it approves it.', {
@@ -87,10 +87,9 @@ const requesting = partyRole<State>('Posts and funds training jobs on its own da
     const [index, requesters] = [nodes.indexOf(self), nodes.length];
     return {
       ...party, options: requesterOptionsOf(config), index, requesters, arrivals: arrivalsOf(party.workload, index, requesters),
-      sponsor: null, sponsorAt: 0, prices: null, pricesAt: 0, consents: {}, settled: { count: 0, last: null }, isFinished: false,
+      sponsor: null, sponsorAt: 0, prices: null, pricesAt: 0, consents: {}, isFinished: false,
     };
   },
-  start: (own, _, records) => own.set({ settled: (records[settledRecord] as State['settled'] | undefined) ?? own.state.settled }),
   poll(step, { state }) {
     if (state.isFinished) return;
     read(step, sponsorKey(state.account));

@@ -1,4 +1,6 @@
 /** The parties of a market as light clients. The ledger has the jobs (protocols/market); this protocol moves their blobs. */
+import type { ValueMap } from '../../kernel/codec.ts';
+import type { NodeId } from '../../kernel/ids.ts';
 import { irrelevant, satisfied, unmet } from '../../kernel/properties.ts';
 import type { Property } from '../../kernel/properties.ts';
 import { defineProtocol } from '../define.ts';
@@ -6,14 +8,20 @@ import type { MarketEvents } from '../market/events.ts';
 import { sometimes } from '../sometimes.ts';
 import { exchangeMessages } from './messages.ts';
 
-/** Each requester reports how many requesters there are, and how many of its jobs ended otherwise than settled. */
-const allJobsSettle: Property<{ [node: string]: true }> = {
+const bringsModel = ({ status, state }: ValueMap): boolean => status === 'settled' && state !== null;
+
+/** `settled` has the requester of each job that brought it a model, and `finished` those that got all of theirs. */
+const allJobsSettle: Property<{ settled: { [job: string]: NodeId }; finished: { [node: NodeId]: true } }> = {
   name: 'every job of the requesters is settled',
   kind: 'eventually',
-  watches: ['requester-finished'],
-  start: () => ({}),
-  observe(finished, { node, data }) {
-    if (data['unsettled'] === 0) finished[node] = true;
+  watches: ['job-concluded', 'requester-finished'],
+  start: () => ({ settled: {}, finished: {} }),
+  observe({ settled, finished }, { kind, node, data }) {
+    if (kind === 'job-concluded') {
+      if (bringsModel(data)) settled[data['job'] as string] = node;
+      return unmet;
+    }
+    if (Object.values(settled).filter((one) => one === node).length === data['jobs']) finished[node] = true;
     return Object.keys(finished).length === data['requesters'] ? satisfied : unmet;
   },
 };
@@ -52,14 +60,14 @@ export const exchangeProtocol = defineProtocol({
     'funding-deferred': 'a requester holds a job back, because the base fee is above its limit',
     'job-concluded': 'a requester saw one of its jobs end; `state` names the last model, if it has it',
     'job-evaluated': 'a requester measured the accuracy of the model of a settled job',
-    'requester-finished': 'a requester has no job left; `unsettled` counts those that did not bring it a finished model',
+    'requester-finished': 'a requester has no job left of the `jobs` that the scenario gives it',
   },
   invariants: [],
   phrases: [
     allJobsSettle,
     {
       name: 'a requester has the model of a settled job', kind: 'eventually', watches: ['job-concluded'], start: () => null,
-      observe: (_, { data }) => (data['status'] === 'settled' && data['state'] !== null ? satisfied : unmet),
+      observe: (_, { data }) => (bringsModel(data) ? satisfied : unmet),
     },
     ticketsHarden,
     sometimes('a party claimed an overdue job', 'deadline-claimed'),

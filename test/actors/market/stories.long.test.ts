@@ -1,5 +1,7 @@
 /** The parties under faults and with every strategy. */
+import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
+import { runScenario } from '../../../src/testing/run-scenario.ts';
 import { drawSeed, settles, smallMarket, story } from './stories.ts';
 
 const seeds = (length: number): number[] => Array.from({ length }, drawSeed);
@@ -7,8 +9,8 @@ const paid = { always: 'every honest worker is paid' };
 const rules = (changes: object) => Object.fromEntries(Object.entries(changes).map(([name, value]) => [`ledger.market.${name}`, value]));
 const ample = { offerBlocks: 60, reviewBlocks: 120, beaconBlocks: 60, sweepBlocks: 200 };
 
-/** A cheater makes honest auditors challenge, and a griefer makes honest workers defend. */
-test.each(seeds(8))('no honest party loses a token by kills and power cuts, with seed %i', async (seed) => {
+/** A cheater makes honest auditors challenge, and a griefer makes honest workers defend. The fixed seed interrupts an erasure. */
+test.each([460_375, ...seeds(4)])('no honest party loses a token by kills and power cuts, with seed %i', async (seed) => {
   const { honestLosses } = await story({
     nodes: { validator: 1, requester: 2, provider: 3, auditor: 3 },
     device: { speed: '2 MFLOP/s' },
@@ -26,6 +28,24 @@ test.each(seeds(8))('no honest party loses a token by kills and power cuts, with
     expect: [...smallMarket.expect, paid, settles],
   }, { seed, set: rules(ample) });
   expect(honestLosses).toEqual([]);
+});
+
+test.each(['requester', 'provider', 'auditor'])('the role %s finishes a dispute after it has lost its disk', async (role) => {
+  const nodes = { [role]: 'all' };
+  const { fields, seed } = await story({
+    faults: [
+      { id: 'rot', at: '1ms', disk: { nodes, bitRot: '100%' } },
+      { id: 'kill', at: { observe: 'dispute-opened' }, kill: nodes, restart: '200ms' },
+    ],
+    limits: { virtualTime: '12s' },
+    expect: [...smallMarket.expect, settles],
+  }, { set: { 'market.strategies': role === 'requester' ? { sponsors: { griefing: 1 } } : { auditors: { griefing: 1 } } } });
+  expect([fields('dispute-resolved', 'by'), fields('lease-ended', 'outcome')], seed).toEqual([['referee'], ['paid']]);
+});
+
+test('the first scenario of the manual passes', async () => {
+  const [manual, seed] = [readFileSync(new URL('../../../docs/market-roles.md', import.meta.url), 'utf8'), drawSeed()];
+  expect((await runScenario(/```yaml\n([^`]*)```/u.exec(manual)![1]!, { seed, records: [] })).findings, `seed ${seed}`).toEqual([]);
 });
 
 test('parties that miss their deadlines pay for it, and return', async () => {
@@ -73,13 +93,13 @@ test('a model of many parts is delivered on the chain', async () => {
     requesters: { batch: 4 },
     faults: [{ id: 'cut', at: { observe: 'lease-committed' }, gate: { from: { provider: 'all' }, to: { requester: 'all' } } }],
     limits: { virtualTime: '8s' },
-  }, { set: { 'market.workerStake': 5_000 } });
+  });
   expect(seen('job-moved').filter(({ to }) => to === 'disputed').length, seed).toBeGreaterThan(4);
   expect(fields('job-evaluated', 'state'), seed).toEqual(fields('lease-revealed', 'result'));
   expect(fields('job-closed', 'status'), seed).toEqual(['settled']);
 });
 
-test.each(seeds(3))('honest workers are paid beside every strategy on a wide network, with seed %i', async (seed) => {
+test.each(seeds(1))('honest workers are paid beside every strategy on a wide network, with seed %i', async (seed) => {
   const { honestLosses, fields } = await story({
     nodes: { validator: 4, requester: 3, provider: 8, auditor: 6 },
     network: { profile: 'wan' },

@@ -34,13 +34,13 @@ export async function story(sections: object, options: RunOptions = {}) {
   expect(findings, `seed ${seed}`).toEqual([]);
   const reports = observations.filter(({ role, node }) => role !== 'validator' || node === 'validator-00');
   const seen = (kind: string): ValueMap[] => reports.filter((one) => one.kind === kind).map(({ data }) => data);
-  const honest = seen('participant-declared').filter(({ strategy }) => strategy === 'honest').map(({ account }) => account);
+  const honest = new Set(seen('participant-declared').filter(({ strategy }) => strategy === 'honest').map(({ account }) => account));
   return {
     /** For the message of a failure. */
     seed: `seed ${seed}`,
     seen,
     fields: (kind: string, field: string) => seen(kind).map((data) => data[field]),
     /** What honest participants lost, apart from base fees. */
-    honestLosses: seen('market-charged').filter((data) => data['for'] !== 'baseFee' && honest.includes(data['account'])),
+    honestLosses: seen('market-charged').filter((data) => data['for'] !== 'baseFee' && honest.has(data['account'])),
   };
 }

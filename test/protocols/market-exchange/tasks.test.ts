@@ -20,7 +20,7 @@ const run = <Input extends ValueMap, Result extends Value>(task: MarketTask<Inpu
 const labels = Uint8Array.from({ length: 64 }, (_, row) => row % 2);
 const pixels = Uint8Array.from({ length: 128 }, (_, at) => (at % 2 === labels[at >> 1] ? 200 : 50));
 const shape = { height: 1, width: 2, channels: 1, classes: 2 };
-const data = blobs.put(encodeDataset({ name: 'pairs', ...shape, labels, pixels, mean: 0.5, deviation: 0.3 }));
+const data = blobs.put(encodeDataset({ ...shape, labels, pixels, mean: 0.5, deviation: 0.3 }));
 
 const recipe = { kind: 'softmax', seed: 1, steps: 8, stepGas: 0, batch: 4, hidden: 1, rate: 0.5, train: data } as const;
 const { bundle, state, terms } = run(makeJobTask, recipe);

@@ -49,7 +49,7 @@ export interface Conduct<State extends Party> {
   readonly initial: (start: StartInput, party: Party) => State;
   /** The names whose account keys `start` gets. */
   readonly others?: (state: State) => readonly string[];
-  readonly start?: (own: Own<State>, keys: readonly string[], records: ValueMap) => void;
+  readonly start?: (own: Own<State>, keys: readonly string[]) => void;
   /** The participant to which the account belongs; by default the node. */
   readonly owner?: (state: State) => NodeId;
   /** Reads its own entries. The jobs of its folders are read for it: with each head if they `move`, and else in each status period. */
@@ -195,7 +195,7 @@ function partOf<State extends Party>(conduct: Conduct<State>): Part {
       const name = conduct.owner?.(own.state) ?? step.profile.self;
       (own as Own<Party>).set({ account });
       restoreFolders(own, records);
-      conduct.start?.(own, keys, records);
+      conduct.start?.(own, keys);
       step.observe('participant-declared', { name, account, side: conduct.side, strategy, worth, interestPpm });
     },
     poll: (step, own) => poll(conduct, step, own),

@@ -23,7 +23,6 @@ type At = CaseOf<State>;
 
 /** The last models stay on the disk, under `market/model/N` with the job's number modulo this. */
 const modelsKept = 256;
-export const settledRecord = 'market/settled';
 
 export const partLabel = (part: number): string => `part ${part}`;
 
@@ -88,15 +87,11 @@ export function reviewOf(at: At): Wish | undefined {
   return keeps(at, stateLabel(digest!)) ? wishOf(at, { type: 'approve', job, lease: number }) : undefined;
 }
 
-/** `job` is null if the ledger deleted the entry before the requester saw its end. */
+/** `job` is null if the ledger deleted the entry before the requester saw its end. After a crash it may conclude a job again. */
 export function conclude(step: Step, own: Own<State>, id: Digest, job: MarketJob | null, state: BlobRef | undefined): void {
   const number = own.state.folders[id]!.items[numberLabel]!.value as number;
   const outcome = { job: id, number, status: job?.status ?? 'unknown', done: job?.done ?? null };
   if (state !== undefined) step.commands.push(save(`market/model/${number % modelsKept}`, { ...outcome, state }));
-  if (job?.status === 'settled' && state !== undefined && own.state.settled.last !== id) {
-    own.set({ settled: { count: own.state.settled.count + 1, last: id } });
-    step.commands.push(save(settledRecord, own.state.settled));
-  }
   step.observe('job-concluded', { ...outcome, state: state?.blob ?? null });
   dropFolder(step, own, id);
 }

@@ -24,8 +24,6 @@ export type State = Party & {
   readonly pricesAt: number;
   /** The consents of its next job and, once it revokes, of its open ones. */
   readonly consents: { readonly [hash: Digest]: { readonly standing: 'unknown' | 'granted' | 'revoked'; readonly at: number } };
-  /** How many jobs have brought it a finished model, and the last one, which a restart may conclude again. It is on the disk. */
-  readonly settled: { readonly count: number; readonly last: Digest | null };
   readonly isFinished: boolean;
 };
 
