@@ -17,7 +17,7 @@ axes:
   attack:
     title: attack
     values:
-      - { label: worker drops leases, set: { market.strategies.workers.griefing: 1 } }
+      - { label: worker drops, set: { market.strategies.workers.griefing: 1 } }
       - { label: auditor disputes, set: { market.strategies.auditors.griefing: 1 } }
       - { label: sponsor disputes, set: { market.strategies.sponsors.griefing: 1 } }
       - { label: sponsor is silent, set: { market.strategies.sponsors.silent: 1 } }
@@ -35,5 +35,5 @@ charts:
   - { chart: study-bars, title: The victims' loss over the attacker's, x: attack, y: griefing-factor }
 small:
   set: { market.jobs: 24 }
-  axes: { attack: [worker drops leases, sponsor disputes] }
+  axes: { attack: [worker drops, sponsor disputes] }
   seeds: 1..2

@@ -33,7 +33,7 @@ class Tally {
 function leaseRow(profits: Profits, { job, lease, worker, outcome }: ValueMap): string[] {
   const open = profits.jobs[job as string];
   const isFalse = open !== undefined && open.lease === lease && open.cheaters.includes(worker as string);
-  return [ownerOf(profits, worker as string)?.strategy ?? 'unknown', isFalse ? 'false' : 'true', String(outcome)];
+  return [ownerOf(profits, worker as string)?.strategy ?? 'unknown', isFalse ? 'falsified' : 'not falsified', String(outcome)];
 }
 
 function read(): ReportReader {

@@ -17,9 +17,6 @@ import { heatTable, measureTitle, missingTable, seriesTable } from './tables.ts'
 
 type Words = Readonly<Record<string, unknown>>;
 
-/** Of a chart of regions, in pixels. */
-const fieldHeight = 40;
-
 /** All charts that a study defines, in its order. Throws `ChartRefused`. */
 export async function studyCharts(summary: StudySummary): Promise<PageChart[]> {
   const charts: PageChart[] = [];
@@ -35,14 +32,12 @@ async function studyChart(summary: StudySummary, words: ChartWords, index: numbe
   const seeds = plan.seeds.length === 1 ? 'one seed' : `${plan.seeds.length} seeds`;
   if (words.chart === 'study-regions') {
     const y = axis(words.y);
-    const [xOrder, yOrder] = [x, y].map(({ values }) => values.map(({ label }) => String(label)));
+    const [xOrder, yOrder] = [x.values.map(({ label }) => String(label)), y.values.map(({ label }) => `${y.title}: ${label}`)];
     return {
       name: `${index + 1}-regions`,
       title: words.title ?? `Regions by ${x.title} and ${y.title}`,
       caption: regionsCaption(words, seeds),
-      specification: withWords(specification, {
-        x: x.title, y: y.title, xOrder, yOrder, scale: regionScale(words), yStep: fieldHeight, yMiddle: (fieldHeight * y.values.length) / 2,
-      }),
+      specification: withWords(specification, { x: x.title, xOrder, yOrder, scale: regionScale(words) }),
       tables: { table: regionsTable(summary, words, x, y) },
     };
   }

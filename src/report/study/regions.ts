@@ -32,7 +32,7 @@ export function regionsTable({ plan, estimates }: StudySummary, words: ChartWord
     const region = regions[verdicts.indexOf(true)]?.label ?? (verdicts.includes(undefined) ? undecided : otherwiseOf(words));
     const marked = marks.map((claim, index) => (isMarked(claim, of(claim)) ? signs[index]! : '')).join('');
     return [
-      String(cell.labels[x.name]), String(cell.labels[y.name]), panelOf(cell, across === undefined ? [] : [across]), panelOf(cell, down),
+      String(cell.labels[x.name]), panelOf(cell, [y]), panelOf(cell, across === undefined ? [] : [across]), panelOf(cell, down),
       cell.index, region, `${figureText(of(regions[0]!).estimate.mean)}${region === undecided ? ' ?' : ''}${marked && ` ${marked}`}`,
       [...regions, ...marks].map((claim) => `${claim.of} ${estimateText(of(claim).estimate, false)}`).join('; '),
     ];
