@@ -31,7 +31,7 @@ export class Books {
   readonly draft: Draft;
   readonly parameters: MarketParameters;
   readonly rules: MarketRules;
-  /** The sender of the call; null at the end of a block. */
+  /** The sender of the call; null for what the ledger does by itself. */
   readonly caller: string | null;
   readonly height: number;
 

@@ -16,33 +16,36 @@ type Pay = {
   booked: Profits['booked'];
   /** By account, the names of the honest workers. */
   names: { [account: string]: string };
-  /** By name, when each was last seen to stop or to return. */
-  absentAt: { [name: string]: number };
-  /** By job, the lease of an honest worker. */
-  leases: { [job: string]: { worker: string; beganAt: number; due: number; paid: number; isCommitted: boolean } };
+  /** By name, when each returned from its last absence; null while it is down. */
+  backAt: { [name: string]: number | null };
+  /** By job, the lease of an honest worker. `calledAt` is when the market last gave it a duty; null once the referee has refuted it. */
+  leases: { [job: string]: { worker: string; calledAt: number | null; due: number; paid: number; isCommitted: boolean } };
 };
 
-function judgePay({ names, absentAt, leases }: Pay, observation: Observation): Outcome {
+function judgePay({ names, backAt, leases }: Pay, observation: Observation): Outcome {
   const { job, outcome, lease: number } = observation.data as MarketEvents['lease-ended'];
   const lease = leases[job];
   delete leases[job];
   if (lease?.isCommitted !== true) return irrelevant;
   const name = names[lease.worker]!;
   if (outcome === 'paid' && lease.paid === lease.due) return satisfied;
-  if (outcome !== 'paid' && (absentAt[name] ?? -1) >= lease.beganAt) return irrelevant;
+  const wasDown = lease.calledAt !== null && name in backAt && (backAt[name] ?? Infinity) >= lease.calledAt;
+  if (outcome !== 'paid' && wasDown) return irrelevant;
   const words = `lease ${number} of job ${short(job)} ended as ${outcome}`;
   return violated(`${name} did its work, and got ${lease.paid} of ${lease.due} tokens: ${words}`, factOf(observation, words));
 }
 
-/** A worker that was down during a lease may have missed a deadline of it. */
+const dutyKinds = ['challenge-drawn', 'lease-revealed', 'dispute-opened'];
+
+/** A worker that was down during its last duty may have missed the deadline. */
 const honestWorkersArePaid: Property<Pay> = {
   name: 'every honest worker is paid',
   kind: 'always',
   watches: [
-    'participant-declared', 'participant-absent', 'world-killed', 'world-left',
-    'lease-begun', 'lease-committed', 'market-paid', 'lease-ended',
+    'participant-declared', 'participant-absent', 'world-killed', 'world-left', 'world-restored',
+    'lease-begun', 'lease-committed', ...dutyKinds, 'step-refereed', 'market-paid', 'lease-ended',
   ],
-  start: () => ({ booked: {}, names: {}, absentAt: {}, leases: {} }),
+  start: () => ({ booked: {}, names: {}, backAt: {}, leases: {} }),
   observe(state, observation) {
     const { kind, data, node, sequence } = observation;
     if (!isFirstReport(state.booked, data)) return irrelevant;
@@ -53,14 +56,20 @@ const honestWorkersArePaid: Property<Pay> = {
       if (side === 'worker' && strategy === 'honest') state.names[account] = name;
     } else if (kind === 'lease-begun') {
       const { job, worker, pay } = data as MarketEvents['lease-begun'];
-      if (worker in state.names) state.leases[job] = { worker, beganAt: sequence, due: tokensOf(pay), paid: 0, isCommitted: false };
+      if (worker in state.names) state.leases[job] = { worker, calledAt: sequence, due: tokensOf(pay), paid: 0, isCommitted: false };
     } else if (kind === 'market-paid') {
       const { account, amount, for: earning } = data as MarketEvents['market-paid'];
       if (lease?.worker === account && earning === 'work') lease.paid += tokensOf(amount);
     } else if (kind === 'lease-committed') {
       if (lease !== undefined) lease.isCommitted = true;
-    } else {
-      state.absentAt[kind === 'participant-absent' ? data['name'] as string : node] = sequence;
+    } else if (dutyKinds.includes(kind)) {
+      if (lease !== undefined && lease.calledAt !== null) lease.calledAt = sequence;
+    } else if (kind === 'step-refereed') {
+      if (lease?.worker === data['defender'] && data['found'] !== data['claimed']) lease!.calledAt = null;
+    } else if (kind === 'participant-absent') {
+      state.backAt[data['name'] as string] = data['is'] === 'back' ? sequence : null;
+    } else if (kind !== 'world-restored' || node in state.backAt) {
+      state.backAt[node] = kind === 'world-restored' ? sequence : null;
     }
     return irrelevant;
   },

@@ -29,7 +29,7 @@ export type MarketEvents = {
     job: Digest; sponsor: string; steps: number; stepGas: number; units: number; reward: Unsigned; consent: Digest; purpose: string;
     data: Digest; artifact: Digest;
   };
-  /** `by` sent the call that moved it, and is null at the end of a block. */
+  /** `by` sent the call that moved it, and is null if the ledger did. */
   'job-moved': { job: Digest; from: JobStatus | null; to: JobStatus; deadline: number; by: string | null };
   'job-closed': {
     job: Digest; sponsor: string; status: EndStatus; reason: string; done: number; steps: number; artifact: Digest; spent: Unsigned;

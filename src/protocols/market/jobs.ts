@@ -2,11 +2,12 @@
 import { checkedScale, fromBigInt, toBigInt } from '../../kernel/integers.ts';
 import { isLess, plus } from '../ledger/amounts.ts';
 import { nextBaseFee } from './base-fee.ts';
-import type { Books, Handler } from './books.ts';
+import { Books } from './books.ts';
+import type { Handler } from './books.ts';
 import { consentRefusal } from './consents.ts';
 import { jobIdOf, pricesKey, queueKey, sponsorKey, sweepKey } from './entries.ts';
 import type { EndStatus, MarketJob } from './entries.ts';
-import { escrowOf, unitsOf } from './prices.ts';
+import { escrowOf, priceOf, unitsOf } from './prices.ts';
 
 /** Jobs that hold an escrow at one time. Lists of them fit one entry. */
 export const fundedMax = 256;
@@ -43,21 +44,29 @@ export const draftJob: Handler<'draft'> = (books, from, call) => {
   return undefined;
 };
 
+/** So jobs that no honest worker takes at their price cannot keep a full market closed. */
+function displaceCheapest(books: Books, job: MarketJob): boolean {
+  const isCheaper = (a: MarketJob, b: MarketJob): boolean => isLess(priceOf(a, books.parameters), priceOf(b, books.parameters));
+  const cheapest = books.list(queueKey).map((id) => books.job(id)!).reduce((least, one) => (isCheaper(one, least) ? one : least), job);
+  if (cheapest !== job) closeJob(new Books(books.draft, books.parameters, books.rules, null), cheapest, 'expired', 'crowdedOut');
+  return cheapest !== job;
+}
+
 export const fund: Handler<'fund'> = (books, from, { job: id, baseFeeMax }) => {
   const { draft, parameters } = books;
   const job = books.jobIn(id, 'draft');
   if (typeof job === 'string') return job;
   if (from !== job.sponsor) return 'notSponsor';
-  const [{ baseFee, used, funded }, units] = [draft.need(pricesKey), unitsOf(job.steps, job.terms.stepGas, parameters)];
+  const [{ baseFee, used }, units] = [draft.need(pricesKey), unitsOf(job.steps, job.terms.stepGas, parameters)];
   const [escrow, fee] = [escrowOf(job.reward, parameters), checkedScale(baseFee, units)];
   if (escrow === undefined || fee === undefined) return 'overflow';
   if (isLess(baseFeeMax, baseFee)) return 'baseFeeTooHigh';
-  if (funded >= fundedMax) return 'marketFull';
+  if (draft.need(pricesKey).funded >= fundedMax && !displaceCheapest(books, job)) return 'marketFull';
   const refusal = consentRefusal(books, job) ?? draft.debit(from, escrow) ?? draft.debit(from, fee);
   if (refusal !== undefined) return refusal;
   if (used + units > 2 * parameters.unitsTarget) return 'blockFull';
   draft.addTo('burned', fee);
-  draft.set(pricesKey, { baseFee, used: used + units, funded: funded + 1 });
+  draft.set(pricesKey, { baseFee, used: used + units, funded: draft.need(pricesKey).funded + 1 });
   draft.emit('market-charged', { account: from, for: 'baseFee', amount: fee, job: id });
   draft.emit('lock-opened', { lock: id, purpose: 'escrow', account: from, amount: escrow });
   enqueue(books, { ...job, escrow });

@@ -1,7 +1,7 @@
 /** Matches jobs with workers. A worker risks nothing until it accepts, so it fetches the job's data first. */
 import { toBigInt } from '../../kernel/integers.ts';
 import type { Unsigned } from '../../kernel/integers.ts';
-import { isLess, minus, shareOf } from '../ledger/amounts.ts';
+import { isLess, minus } from '../ledger/amounts.ts';
 import { digestOf } from '../ledger/blocks.ts';
 import { reputationKey } from '../ledger/entries.ts';
 import { decayed, reputationMax } from '../ledger/reputation.ts';
@@ -13,7 +13,7 @@ import { drawWeighted } from './draws.ts';
 import { beaconKey, pricesKey, queueKey, rosterKey } from './entries.ts';
 import type { MarketJob, Offer } from './entries.ts';
 import { closeJob, enqueue, fundedMax, passedOver } from './jobs.ts';
-import { payOf, stakeFor, stepsFor, unitsOf } from './prices.ts';
+import { payOf, priceOf, stakeFor, stepsFor } from './prices.ts';
 
 /** A sponsor declares its steps' gas, so it can make a friend look fast. Speed therefore weighs this many times a newcomer's at most. */
 const speedWeightMax = 4;
@@ -46,7 +46,7 @@ function offerTo({ parameters }: Books, job: MarketJob, { account: worker, speed
 }
 
 function suits({ parameters }: Books, job: MarketJob): (worker: Omit<Supplier, 'weight'>) => boolean {
-  const price = shareOf(job.reward, 1, unitsOf(job.steps, job.terms.stepGas, parameters));
+  const price = priceOf(job, parameters);
   const stepStake = stakeFor(payOf(job, { first: job.done, steps: 1 }), parameters);
   return ({ account, speed, priceMin, free }) =>
     speed >= job.speedMin && !isLess(price, priceMin) && account !== job.sponsor && stepStake !== undefined && !isLess(free, stepStake);

@@ -3,11 +3,16 @@ import { checkedAdd, checkedScale, fromBigInt, toBigInt } from '../../kernel/int
 import type { Unsigned } from '../../kernel/integers.ts';
 import { isLess, minus, shareOf, wholeBps } from '../ledger/amounts.ts';
 import type { Span } from '../work-proof/terms.ts';
+import type { MarketJob } from './entries.ts';
 import type { MarketParameters } from './parameters.ts';
 
 /** Steps and gas are bounded so that their product is a safe integer. */
 export const unitsOf = (steps: number, stepGas: number, { gasPerUnit }: MarketParameters): number =>
   Number((BigInt(steps * stepGas) + BigInt(gasPerUnit - 1)) / BigInt(gasPerUnit));
+
+/** The reward for one unit. */
+export const priceOf = ({ reward, steps, terms }: MarketJob, parameters: MarketParameters): Unsigned =>
+  shareOf(reward, 1, unitsOf(steps, terms.stepGas, parameters));
 
 /** The reward, and the pay of a panel for every lease. Undefined beyond the largest amount. */
 export function escrowOf(reward: Unsigned, { auditPayBps, panel }: MarketParameters): Unsigned | undefined {

@@ -43,7 +43,7 @@ type Sums = {
   readonly transferred: number;
   /** By how much its free balances have changed. */
   readonly gained: number;
-  /** The leases that it falsified, what they paid it, and all that it was slashed. */
+  /** The leases that it falsified, what they paid it, and what it was slashed for fraud, less the bounties that its ring won back. */
   readonly cheats: number;
   readonly spoils: number;
   readonly slashed: number;
@@ -61,9 +61,11 @@ export type Profits = {
   owners: { [account: string]: NodeId };
   accounts: { [name: NodeId]: Account };
   jobs: { [job: Digest]: OpenJob };
+  /** The account of the latest charge, from which a bounty comes. */
+  charged: string;
 };
 
-export const noProfits = (): Profits => ({ height: 0, booked: {}, owners: {}, accounts: {}, jobs: {} });
+export const noProfits = (): Profits => ({ height: 0, booked: {}, owners: {}, accounts: {}, jobs: {}, charged: '' });
 
 const noSums: Sums = {
   earned: 0, charged: 0, fees: 0, effort: 0, received: 0, held: 0, heldSince: 0, transferred: 0, gained: 0,
@@ -118,10 +120,13 @@ const bookings: Bookings = {
   'market-paid'(profits, { account, amount, job, for: earning }) {
     const isFalse = (earning === 'work' || earning === 'audit') && profits.jobs[job ?? '']?.cheaters.includes(account) === true;
     add(profits, account, { earned: tokensOf(amount), spoils: isFalse ? tokensOf(amount) : 0 });
+    const isInRing = [account, profits.charged].every((one) => ownerOf(profits, one)?.strategy === 'colluding');
+    if (earning === 'bounty' && isInRing) add(profits, profits.charged, { slashed: -tokensOf(amount) });
   },
   'market-charged'(profits, { account, amount, for: charge, height }) {
-    const slashed = charge === 'baseFee' || charge === 'deposit' ? 0 : tokensOf(amount);
-    add(profits, account, { charged: tokensOf(amount), slashed, ...holding(-slashed, height) });
+    const ofStake = charge === 'baseFee' || charge === 'deposit' ? 0 : tokensOf(amount);
+    profits.charged = account;
+    add(profits, account, { charged: tokensOf(amount), slashed: charge === 'silence' ? 0 : ofStake, ...holding(-ofStake, height) });
   },
   'lease-ended'(profits, { job, lease, outcome, pay }) {
     const before = profits.jobs[job] ?? noJob;

@@ -67,7 +67,7 @@ describe('a marketplace', () => {
     const { broken, outcomes, last } = await trade({ workers: { griefing: 1 } });
     expect(broken).toEqual([]);
     expect(outcomes).toContain('silent');
-    expect(last('worker').slashed).toBe(160 * outcomes.filter((outcome) => outcome === 'silent').length);
+    expect(last('worker').charged).toBe(160 * outcomes.filter((outcome) => outcome === 'silent').length);
   });
 
   it('lets the leases of a hoarder lapse, and convicts it once it cashes its reputation', async () => {

@@ -156,7 +156,7 @@ describe('profit accounts', () => {
 
   it('give a sponsor nothing for a model that a false lease has spoilt', () => {
     expect(accountsOf(oneJob.toSpliced(3, 0, ['work-falsified', { account: 'w2', job: 'j', lease: 1 }])))
-      .toMatchObject([{ received: 0 }, { cheats: 1, spoils: 100, slashed: 40 }]);
+      .toMatchObject([{ received: 0 }, { cheats: 1, spoils: 100, slashed: 0 }]);
   });
 
   it('notice tokens that no event explains', () => {
@@ -178,7 +178,11 @@ describe('the properties of the economy', () => {
     expect(judged(name, lease(...block(2, paid('w', 99), ended('paid'))))).toEqual([expect.stringContaining('got 99 of 100 tokens')]);
     expect(judged(name, lease(...block(2, ended('void'))))).toEqual([expect.stringContaining('ended as void')]);
     expect(judged(name, lease(['world-killed', {}, 'provider-00'], ...block(2, ended('unrevealed'))))).toEqual([]);
-    expect(judged(name, [['world-killed', {}, 'provider-00'], ...lease(...block(2, ended('unrevealed')))])).toHaveLength(1);
+    const blink: Told[] = [['world-killed', {}, 'provider-00'], ['world-restored', {}, 'provider-00']];
+    const [opened, refuted]: [Told, Told] = [['dispute-opened', { job: 'j' }], ['step-refereed', { job: 'j', defender: 'w', found: null }]];
+    expect(judged(name, lease(...block(2, opened), ...blink, ...block(3, ended('refuted'))))).toEqual([]);
+    expect(judged(name, lease(...blink, ...block(2, opened, ended('refuted'))))).toHaveLength(1);
+    expect(judged(name, lease(...block(2, opened), ...blink, ...block(3, refuted, ended('refuted'))))).toHaveLength(1);
   });
 
   it('weigh the pay for false work against the slashes', () => {
@@ -188,6 +192,12 @@ describe('the properties of the economy', () => {
     ];
     expect(judged('no cheater profits', cheat(100))).toEqual([]);
     expect(judged('no cheater profits', cheat(99))).toEqual(['w was paid 100 tokens for false work, and was slashed 99']);
+    const ring: Told[] = [
+      declared('w', 'worker', 'colluding'), declared('a', 'auditor', 'colluding'), ...cheat(100).slice(1),
+      ...block(2, ['market-paid', { account: 'a', amount: 25, for: 'bounty' }]),
+      ...block(3, ['market-charged', { account: 'w', amount: 9, for: 'silence' }]),
+    ];
+    expect(judged('no cheater profits', ring)).toEqual(['the ring was paid 100 tokens for false work, and was slashed 75']);
   });
 
   it('name a job that is still open', () => {

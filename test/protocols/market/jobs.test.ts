@@ -105,23 +105,36 @@ test('an offer needs auditors, a free slot and the worker\'s price; declining co
   expect(offers().filter(Boolean)).toHaveLength(2);
 });
 
-test('jobs that no worker fits cannot keep a full market closed', () => {
+function fullMarket(changes: object): TestMarket {
   const sponsors = ['stranger', 'wil', 'cat', 'dan'];
-  const market = new TestMarket({ draftBlocks: 20 });
+  const market = new TestMarket({ draftBlocks: 20, offerBlocks: 100 });
   const { terms: { data } } = market.draftOf();
   market.calls(sponsors.map((name) =>
     [name, { type: 'grant-consent', manifest: manifestOf(name), data, sponsor: digest(name), until: 99 }]));
   for (const name of sponsors) {
     const calls = Array.from({ length: 64 }, (_, number): Call[] => [
-      market.draftOf({ number, consent: manifestOf(name).hash, speedMin: 1e15 }),
+      market.draftOf({ number, consent: manifestOf(name).hash, ...changes }),
       { type: 'fund', job: jobIdOf(digest(name), number), baseFeeMax: 8 },
     ]).flat();
     for (const part of [calls.slice(0, 64), calls.slice(64)]) {
       market.block(part.map((call, ahead) => market.transaction(name, { type: 'market', call }, ahead)));
     }
   }
+  return market;
+}
+
+test('jobs that no worker fits cannot keep a full market closed', () => {
+  const market = fullMarket({ speedMin: 1e15 });
   expect(market.events('job-closed')).toMatchObject([{ reason: 'crowdedOut', refund: 1_760 }]);
   expect(market.job(market.assigned()).status).toBe('assigned');
+});
+
+test('a better price takes the place of the cheapest waiting job in a full market', () => {
+  const market = fullMarket({});
+  expect(market.refuses('sponsor', { type: 'fund', job: market.drafted(), baseFeeMax: 8 })).toBe('marketFull');
+  market.funded({ reward: 1_616 });
+  expect([market.events('job-closed'), market.entry(pricesKey).funded, market.violations()])
+    .toMatchObject([[{ reason: 'crowdedOut', refund: 1_760 }], 256, []]);
 });
 
 test('no lease begins without a consent for this sponsor, data and purpose', () => {

@@ -1,0 +1,30 @@
+/** What a chain with a market and `orrery vm` left (stored/market): blocks with a dispute and a delivery, and the files of a contract. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { decode } from '../../src/kernel/codec.ts';
+import type { Block } from '../../src/protocols/ledger/blocks.ts';
+import { executeBlock } from '../../src/protocols/ledger/execution.ts';
+import { TestChain } from '../protocols/ledger/test-chain.ts';
+import { orreryHere } from '../support/orrery-here.ts';
+
+const folder = join(import.meta.dirname, 'stored', 'market');
+
+test('the stored blocks of a market lead to the states that their headers name', () => {
+  const stored = decode(new Uint8Array(readFileSync(join(folder, 'blocks.cbor')))) as { ledger: object; blocks: Block[] };
+  let { ledger } = new TestChain(stored.ledger);
+  const outcomes = stored.blocks.flatMap((block) => {
+    const executed = executeBlock(ledger, block);
+    if ('refusal' in executed) throw new Error(`block ${block.header.height} is refused: ${executed.refusal}`);
+    ledger = executed;
+    return executed.events.filter(({ kind }) => kind === 'lease-ended').map(({ data }) => data['outcome']);
+  });
+  expect(outcomes).toEqual(['refuted', 'paid', 'silent']);
+});
+
+test.each([
+  ['step.ovm --input @state.ovt --input i8:[[3,1],[1,4]] --input [[0],[1]] --input 1', 'i16:[[2,-2],[-3,3]]\nvm=halted gas=4236 '],
+  ['fit.ovc', 'i32:[[515],[250]]\nvm=halted gas=1317403 '],
+])('orrery vm run %s gives the same outputs for the same gas', async (words, start) => {
+  expect((await orreryHere(['vm', 'run', ...words.split(' ')], { folder })).stdout).toContain(start);
+});
