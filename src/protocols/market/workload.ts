@@ -134,6 +134,10 @@ export function populationOf({ strategies }: Workload, side: Side, count: number
   return [...Array.from({ length: count - others.length }, (): Strategy => 'honest'), ...others];
 }
 
+/** How many participants of a side the strategies name. Shares are rounded down, since `populationOf` cuts what rounding adds. */
+export const leastDeviantsOf = ({ strategies }: Workload, side: Side, count: number): number => Object.values(strategies[`${side}s`])
+  .reduce((sum: number, heads) => sum + (typeof heads === 'number' ? heads : Math.floor(shareIn(heads) * count)), 0);
+
 export const jobCountOf = ({ jobs, surge }: Workload): number => jobs + surge.jobs;
 
 /** The heights from which one of `sponsors` sponsors drafts its jobs, ascending. */
@@ -152,6 +156,12 @@ export function stakeOf(workload: Workload, side: 'worker' | 'auditor', stepGas:
   if (side === 'auditor') return workload.auditorStake ?? Math.min(Number.MAX_SAFE_INTEGER, 2 * parameters.auditorStakeMin);
   const locked = Number(toBigInt(stakeFor(rewardOf(workload, stepGas, parameters), parameters) ?? 0)) * workload.slots;
   return workload.workerStake ?? Math.min(Number.MAX_SAFE_INTEGER, Math.max(parameters.workerStakeMin, locked));
+}
+
+/** A provider does not know the gas of a real job before an offer, so the default may be far too high. Half of its balance bounds that. */
+export function providerStakeOf(workload: Workload, parameters: MarketParameters, balance: number): number {
+  const stake = stakeOf(workload, 'worker', workload.stepGas, parameters);
+  return workload.workerStake ?? Math.max(parameters.workerStakeMin, Math.min(stake, Math.floor(balance / 2)));
 }
 
 /** In tokens, with fractions. */
