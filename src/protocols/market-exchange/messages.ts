@@ -8,6 +8,8 @@ import { witnessBytesMax } from '../work-proof/referee.ts';
 
 /** The contract and all batches of a job. */
 export const bundleBytesMax = 64 * 1024 * 1024;
+/** Each batch costs memory and a hash, even an empty one. */
+export const bundleBatchesMax = 65_536;
 
 export type BundleWanted = { readonly kind: 'BundleWanted'; readonly job: Digest };
 export type BundleGiven = { readonly kind: 'BundleGiven'; readonly job: Digest; readonly bundle: BlobRef };

@@ -9,16 +9,15 @@ import { between, SectionRefused } from '../define.ts';
 import type { PrepareInput, SectionDefinition } from '../define.ts';
 import { ledgerOptionsOf } from '../ledger/options.ts';
 import { jobsPerSponsorMax } from '../market/jobs.ts';
-import type { MarketParameters } from '../market/parameters.ts';
-import { unitsOf } from '../market/prices.ts';
-import { workloadOf } from '../market/workload.ts';
+import { checkTrade, roleOfSide, tradeAdvice } from '../market/trade.ts';
+import { providerStakeOf, workloadOf } from '../market/workload.ts';
 import type { Workload } from '../market/workload.ts';
 import { Name } from '../personal-data/documents.ts';
 import { described, DurationUs, withDefault } from '../quantities.ts';
 import { simplexOptionsOf, simplexSection } from '../simplex/options.ts';
 import { networkLimits } from '../work-proof/contracts.ts';
 import { jobDefaults, JobRefused } from '../work-proof/kinds.ts';
-import { bundleBytesMax } from './messages.ts';
+import { bundleBatchesMax, bundleBytesMax } from './messages.ts';
 import { jobFrom } from './tasks.ts';
 
 const option = <S extends Schema.Top>(schema: S, usual: S['Encoded'], about: string) => described(withDefault(schema, usual), about);
@@ -54,32 +53,55 @@ function refuse(message: string): never {
   throw new SectionRefused(message, []);
 }
 
-/** Makes one job, since all have the same size, and refuses what the ledger or a provider would. */
-function checkJob(words: Words, workload: Workload, parameters: MarketParameters, train: Dataset | undefined): void {
+/** Makes one job, since all have the same size, and refuses what a provider would. Returns the gas of a step. */
+function checkJob(words: Words, workload: Workload, train: Dataset | undefined): number {
   let work;
   try {
     ({ work } = jobFrom({ ...workload, ...words }, train));
   } catch (error) {
     throw error instanceof JobRefused ? new SectionRefused(error.message, []) : error;
   }
-  const [{ stepGasMax, unitsTarget }, { stepGas, code, batches }] = [parameters, work];
-  const units = unitsOf(workload.steps, stepGas, parameters);
+  const { stepGas, code, batches } = work;
   // The encoding adds at most five bytes to a part.
   const bytes = [code, ...batches].reduce((sum, part) => sum + part.length + 5, 5);
-  if (stepGas > stepGasMax) refuse(`a step takes ${stepGas} gas, and ledger.market.stepGasMax is ${stepGasMax}: raise that`);
-  if (units > 2 * unitsTarget) refuse(`a job has ${units} units, and a block funds ${2 * unitsTarget}: raise ledger.market.unitsTarget`);
+  if (batches.length > bundleBatchesMax) {
+    refuse(`a job has ${batches.length} batches, and a provider takes ${bundleBatchesMax}: lower market.steps`);
+  }
   if (bytes > bundleBytesMax) refuse(`a job has ${bytes} bytes of data, and a provider takes ${bundleBytesMax}: lower market.steps`);
+  return stepGas;
 }
 
+function checkMarketOf(words: Words, beside: ValueMap, counts: PrepareInput['counts'], train: Dataset | undefined): void {
+  const [workload, ledger] = [workloadOf(beside), ledgerOptionsOf(beside)];
+  const parameters = ledger.market ?? refuse('the ledger has no market for them: write `market: {}` under `ledger`');
+  checkTrade({
+    workload, ledger, parameters, stepGas: checkJob(words, workload, train),
+    heads: (side) => ({ count: counts[roleOfSide[side]] ?? 0, key: `nodes.${roleOfSide[side]}` }),
+    workerStake: (balance) => providerStakeOf(workload, parameters, balance),
+  });
+}
+
+/** The data from which the jobs draw their rows. Throws `SectionRefused`. */
+export const requesterDataOf = (section: ValueMap, input: Pick<PrepareInput, 'files' | 'gunzip'>) => loadParts(wordsOf(section), input);
+
 function prepare(section: ValueMap, input: PrepareInput): RequesterOptions {
-  const [words, { beside }] = [wordsOf(section), input];
-  const [workload, market] = beside === undefined ? [] : [workloadOf(beside), ledgerOptionsOf(beside).market];
-  if (beside !== undefined && market === undefined) refuse('the ledger has no market for them: write `market: {}` under `ledger`');
-  const parts = workload?.kind === 'surrogate' ? undefined : loadParts(words, input);
-  if (workload !== undefined && market !== undefined) checkJob(words, workload, market, parts?.train);
+  const [words, { beside, counts }] = [wordsOf(section), input];
+  const parts = beside !== undefined && workloadOf(beside).kind === 'surrogate' ? undefined : requesterDataOf(section, input);
+  if (beside !== undefined) checkMarketOf(words, beside, counts, parts?.train);
   const { seed, batch, hidden, rate, inFlight, purpose, retention, revokeAt } = words;
   const blobOf = (data: Dataset | undefined): BlobRef | null => (data === undefined ? null : input.write(encodeDataset(data)));
   return { seed, batch, hidden, rate, inFlight, purpose, retention, revokeAt, train: blobOf(parts?.train), test: blobOf(parts?.test) };
+}
+
+function advise(_: ValueMap, counts: PrepareInput['counts'], beside?: ValueMap): string[] {
+  if (beside === undefined) return [];
+  const { market } = ledgerOptionsOf(beside);
+  const isSteady = beside[simplexSection.key] === undefined || simplexOptionsOf(beside).steadyBlocks === true;
+  return [
+    ...(isSteady ? []
+      : ['The market\'s deadlines count blocks, and any sender can make blocks come faster: write simplex.steadyBlocks: true.']),
+    ...(market === undefined ? [] : tradeAdvice(workloadOf(beside), market, counts['provider'] ?? 0)),
+  ];
 }
 
 export const requestersSection: SectionDefinition = {
@@ -89,8 +111,7 @@ export const requestersSection: SectionDefinition = {
   files: (section) => dataFiles(wordsOf(section)),
   notesOnFiles: (section, input) => notesOnData(wordsOf(section), input),
   prepare,
-  advise: (_, __, beside) => (beside?.[simplexSection.key] === undefined || simplexOptionsOf(beside).steadyBlocks === true ? []
-    : ['The market\'s deadlines count blocks, and any sender can make blocks come faster: write simplex.steadyBlocks: true.']),
+  advise,
 };
 
 export const requesterOptionsOf = (config: ValueMap): RequesterOptions => config[requestersSection.key] as RequesterOptions;

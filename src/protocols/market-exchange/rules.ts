@@ -9,9 +9,12 @@ import type { Wanted } from './messages.ts';
 /** `offeredNode` is that of the worker which has the job's offer, if a proof has shown it. */
 export function mayHave(job: MarketJob, offeredNode: NodeId | undefined, node: NodeId, wanted: Wanted): boolean {
   const { lease } = job;
-  const seat = lease?.seats.find((one) => one.node === node);
-  if (wanted.kind === 'OpeningWanted') return seat?.finding === null && lease?.number === wanted.lease && wanted.place < lease.ends.length;
-  const isParty = seat !== undefined || node === job.node || node === lease?.node || node === offeredNode;
+  // Members declare their own nodes, so several seats may name the same one.
+  const seats = lease?.seats.filter((seat) => seat.node === node) ?? [];
+  if (wanted.kind === 'OpeningWanted') {
+    return seats.some(({ finding }) => finding === null) && lease?.number === wanted.lease && wanted.place < lease.ends.length;
+  }
+  const isParty = seats.length > 0 || node === job.node || node === lease?.node || node === offeredNode;
   if (wanted.kind === 'BundleWanted' || wanted.state === job.artifact) return isParty;
   return node === job.node && wanted.state === lease?.result;
 }

@@ -20,6 +20,8 @@ import type { Job, JobKind } from '../work-proof/kinds.ts';
 import { fitsWitness, witnessOf } from '../work-proof/referee.ts';
 import { termsOf } from '../work-proof/terms.ts';
 import type { Span, Terms, Work } from '../work-proof/terms.ts';
+import { leastStepGas, stepGasFloor } from '../work-proof/training.ts';
+import { bundleBatchesMax } from './messages.ts';
 
 /** A role makes each input from values that a schema or a proof has passed. The blobs may be hostile. */
 export interface MarketTask<Input extends ValueMap, Result extends Value> extends TaskDefinition {
@@ -37,11 +39,33 @@ function defineTask<Input extends ValueMap, Result extends Value>(
   return { name: `market/${verb}`, version: 1, work, small: (input) => work(input) <= smallGas, run, perform };
 }
 
+const [bytesType, listType] = [2, 4];
+
+/** The length that the CBOR head at `at` states, and the head's end. Undefined for a head of another major type. */
+function headAt(bytes: Uint8Array, at: number, type: number): { readonly length: number; readonly end: number } | undefined {
+  const short = (bytes[at] ?? 0) - 32 * type;
+  if (short < 0 || short > 26) return undefined;
+  if (short < 24) return { length: short, end: at + 1 };
+  const end = at + 1 + (1 << (short - 24));
+  return { length: bytes.subarray(at + 1, end).reduce((sum, byte) => 256 * sum + byte, 0), end };
+}
+
+/** Reads only heads. Decoding makes an object of each item, nested ones too, and an item may take one byte. */
+function batchesIn(bytes: Uint8Array): number | undefined {
+  const list = headAt(bytes, 0, listType);
+  if (list === undefined || list.length < 2 || list.length > 1 + bundleBatchesMax) return undefined;
+  for (let [part, at] = [0, list.end]; part < list.length; part += 1) {
+    const head = headAt(bytes, at, bytesType);
+    if (head === undefined) return undefined;
+    at = head.end + head.length;
+  }
+  return list.length - 1;
+}
+
 /** A bundle's blob is a list of byte strings: the code, and then the batches. */
 function workIn(bytes: Uint8Array, stepGas: number): Work | undefined {
-  const parts = decode(bytes);
-  if (!Array.isArray(parts) || parts.length < 2 || !parts.every((part) => part instanceof Uint8Array)) return undefined;
-  return { code: parts[0]!, batches: parts.slice(1), stepGas };
+  const parts = batchesIn(bytes) === undefined ? undefined : decode(bytes);
+  return Array.isArray(parts) ? { code: parts[0]!, batches: parts.slice(1), stepGas } : undefined;
 }
 
 type OfBundle = { readonly bundle: BlobRef };
@@ -56,6 +80,10 @@ function workOf({ bundle, stepGas = 0 }: OfBundle & Partial<OfWork>, { read }: T
 
 /** Hashing or copying a byte costs about one gas. */
 const bundleGas = ({ bundle }: OfBundle): number => bundle.bytes;
+
+/** An input shows only the sizes of its blobs. The rest of the floor is within `stepGas`, or `checkFitTask` has refused the job. */
+const stepsGas = (steps: number, { stepGas, state }: OfWork & Partial<OfState>): number =>
+  steps * Math.max(stepGas, leastStepGas(state?.bytes ?? 0));
 
 /** `train` is null for a surrogate. */
 export type JobRecipe = {
@@ -82,20 +110,28 @@ export const makeJobTask = defineTask('make-job', recipeGas, (recipe, { read, wr
 export const checkBundleTask = defineTask(
   'check-bundle', bundleGas,
   ({ bundle, terms }: OfBundle & { readonly terms: Terms }, { read, sha256 }): boolean => {
-    const work = workIn(read(bundle), terms.stepGas);
-    const found = work?.batches.length === terms.batches ? termsOf(work, sha256) : undefined;
+    const bytes = read(bundle);
+    const work = batchesIn(bytes) === terms.batches ? workIn(bytes, terms.stepGas) : undefined;
+    const found = work && termsOf(work, sha256);
     return found?.contract === terms.contract && found.data === terms.data;
   },
 );
 
-export const checkFitTask = defineTask('check-fit', bundleGas, (input: OfBundle & OfState, context): boolean =>
-  fitsWitness(workOf(input, context), context.read(input.state)));
+export type Fit = 'fits' | 'stepGasTooLow' | 'witnessTooLarge';
+
+function fitOf(work: Work, state: Uint8Array): Fit {
+  if (work.stepGas < stepGasFloor(work, state)) return 'stepGasTooLow';
+  return fitsWitness(work, state) ? 'fits' : 'witnessTooLarge';
+}
+
+export const checkFitTask = defineTask('check-fit', bundleGas, (input: OfBundle & OfState & { readonly stepGas: number }, context): Fit =>
+  fitOf(workOf(input, context), context.read(input.state)));
 
 export type Trained = { readonly checkpoints: readonly BlobRef[]; readonly falseSegment: number | null };
 
 /** An honest party has `trained` equal to the steps of the span. */
 export const trainTask = defineTask(
-  'train', ({ trained, stepGas }: OfWork & OfState & { readonly segments: number; readonly trained: number }) => trained * stepGas,
+  'train', (input: OfWork & OfState & { readonly segments: number; readonly trained: number }) => stepsGas(input.trained, input),
   (input, context): Trained => {
     const claim = { work: workOf(input, context), state: context.read(input.state), span: input.span, trained: input.trained };
     const checkpoints = claimedCheckpoints(claim, input.segments).map((state) => context.write(state));
@@ -103,7 +139,7 @@ export const trainTask = defineTask(
   },
 );
 
-export const openTask = defineTask('open', ({ span, stepGas }: OfWork & OfState) => span.steps * stepGas, (input, context): BlobRef =>
+export const openTask = defineTask('open', (input: OfWork & OfState) => stepsGas(input.span.steps, input), (input, context): BlobRef =>
   context.write(openSegment(workOf(input, context), context.read(input.state), input.span)));
 
 /** `share` is what a check costs beside training the steps. */
@@ -114,14 +150,14 @@ type Check = OfWork & {
 /** `state` is the one before the segment, which the auditor needs in a dispute. */
 export type Checked = { readonly finding: Finding; readonly state: BlobRef | null };
 
-/** An auditor has to defend what it confirms, so a state that no witness can hold is unreadable. */
+/** An auditor has to defend what it confirms, so a state that does not fit is unreadable. */
 export const checkTask = defineTask(
-  'check', ({ span, stepGas, share }: Check) => Math.ceil(span.steps * stepGas * share),
+  'check', (input: Check) => Math.ceil(stepsGas(input.span.steps, input) * input.share),
   (input, context): Checked => {
     const [{ span, before, after }, { read, write, sha256 }, work] = [input, context, workOf(input, context)];
     const [opening, seed] = [read(input.opening), read(input.seed)];
     const state = stateIn(opening);
-    const finding = state && fitsWitness(work, state) ? checkSegment(work, opening, span, before, after, seed, sha256) : 'unreadable';
+    const finding = state && fitOf(work, state) === 'fits' ? checkSegment(work, opening, span, before, after, seed, sha256) : 'unreadable';
     return { finding, state: finding === 'unreadable' ? null : write(state!.slice()) };
   },
 );

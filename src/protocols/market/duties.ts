@@ -6,6 +6,7 @@ import { chunkBytes, partBytes } from './calls.ts';
 import type { CallOf, Opened } from './calls.ts';
 import { hasEnded } from './entries.ts';
 import type { Beacon, Dispute, Lease, MarketJob } from './entries.ts';
+import type { MarketParameters } from './parameters.ts';
 
 export type Turn = 'split' | 'choose' | 'witness' | 'referee';
 
@@ -21,6 +22,11 @@ export function turnOf({ subject, range, middle, isUploaded }: Dispute): Turn {
   if (isUploaded) return 'referee';
   if (subject === 'delivery' || range.steps === 1) return 'witness';
   return middle === null ? 'split' : 'choose';
+}
+
+/** A reviewer that gets no opening has to repeat the lease. A worker that skipped it took no time, so a newcomer's time counts too. */
+export function repetitionBlocks({ steps, commitment }: Lease, stepGas: number, { leaseBlocks, newcomerSpeed }: MarketParameters): number {
+  return Math.max(commitment!.blocks, Math.min(leaseBlocks, Number(BigInt(steps * stepGas) / BigInt(newcomerSpeed))));
 }
 
 /** Whether the block of this height takes a claim. */

@@ -4,6 +4,7 @@ import { isCheckpoint } from '../work-proof/commitments.ts';
 import { segmentCount } from '../work-proof/terms.ts';
 import type { Books, Handler } from './books.ts';
 import type { Opened } from './calls.ts';
+import { repetitionBlocks } from './duties.ts';
 import { beaconKey, undrawnKey } from './entries.ts';
 import type { Finding, JobStatus, Lease } from './entries.ts';
 import { dropLease, payLease } from './settlement.ts';
@@ -32,12 +33,8 @@ export const commit: Handler<'commit'> = (books, from, call) => {
   return undefined;
 };
 
-/** A reviewer that gets no opening has to repeat the lease. A worker that skipped it took no time, so a newcomer's time counts too. */
-export function reviewDeadline({ parameters, height }: Books, { lease, terms }: Leased): number {
-  const { reviewBlocks, leaseBlocks, newcomerSpeed } = parameters;
-  const newcomerBlocks = Math.min(leaseBlocks, Number(BigInt(lease.steps * terms.stepGas) / BigInt(newcomerSpeed)));
-  return height + reviewBlocks + Math.max(lease.commitment!.blocks, newcomerBlocks);
-}
+export const reviewDeadline = ({ parameters, height }: Books, { lease, terms }: Leased): number =>
+  height + parameters.reviewBlocks + repetitionBlocks(lease, terms.stepGas, parameters);
 
 /** Seats the next panel of the drawn auditors. One that has withdrawn its stake since the draw would risk nothing. */
 function withNextPanel(books: Books, job: Leased): Leased {

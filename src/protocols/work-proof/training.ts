@@ -1,11 +1,11 @@
 /** The training steps of a job, as workers, auditors and the referee all take them. */
 import { execute } from '../vm/machine.ts';
 import type { ProductHook } from '../vm/machine.ts';
-import { decodeTensors, encodeTensors } from '../vm/tensor-bytes.ts';
+import { decodeTensors, encodeTensors, isTensorFile } from '../vm/tensor-bytes.ts';
 import { scalar } from '../vm/tensors.ts';
 import type { Tensor } from '../vm/tensors.ts';
 import { segmentCount, segmentOf } from './terms.ts';
-import type { Span, Work } from './terms.ts';
+import type { Bundle, Span, Work } from './terms.ts';
 
 /** The machine's integers have 32 bits, so a contract sees the step number modulo 2^31. */
 const stepPeriod = 0x8000_0000;
@@ -33,6 +33,19 @@ export function takeStep({ code, stepGas, state, batch, step }: Step, product?: 
   const next = bytesIn(outcome.outputs) > state.length ? undefined : encodeTensors(outcome.outputs);
   return next?.length === state.length ? { state: next, gas } : { state, gas, problem: 'otherSize' };
 }
+
+/** The machine charges at least this much for an input: 256 gas for a tensor, and one for an element of up to four bytes. */
+const inputGas = (tensors: number, bytes: number): number => 256 * tensors + Math.floor(bytes / 4);
+
+/** The count of tensors follows the four bytes of the header. */
+const readingGas = (bytes: Uint8Array): number => inputGas(isTensorFile(bytes) ? (bytes[4] ?? 0) + 256 * (bytes[5] ?? 0) : 0, bytes.length);
+
+/** What any step on a state of this size costs. The one tensor is the step number. */
+export const leastStepGas = (stateBytes: number): number => inputGas(1, stateBytes);
+
+/** A step reads its state and batch before the machine counts gas, so it costs this much under any `stepGas`. */
+export const stepGasFloor = ({ batches }: Bundle, state: Uint8Array): number =>
+  leastStepGas(0) + readingGas(state) + batches.reduce((most, batch) => Math.max(most, readingGas(batch)), 0);
 
 /** `product` sees or replaces each matrix product. Work without batches leaves the state as it was. */
 export function stateAfter({ code, batches, stepGas }: Work, first: Uint8Array, span: Span, product?: ProductHook): Uint8Array {

@@ -32,6 +32,17 @@ test('auditors that get no opening repeat the lease', async () => {
   expect(fields('lease-ended', 'outcome'), seed).toEqual(['paid']);
 });
 
+test('auditors repeat in time a lease that its worker skipped', async () => {
+  const set = {
+    'market.steps': 32, 'market.tactics.patient': false, 'market.tactics.skip': '100%', 'market.strategies': { workers: { lazy: 1 } },
+    'ledger.market.newcomerSpeed': 80_000, 'ledger.market.leaseBlocks': 80, 'simplex.emptyBlockAfter': '100ms',
+  };
+  const faults = [cut('provider', 'auditor', 'lease-committed')];
+  const { fields, seed } = await story({ faults, device: { speed: '1 MFLOP/s', spread: 0 }, limits: { virtualTime: '7s' } }, { set });
+  expect(fields('lease-checked', 'isSound'), seed).toContain(false);
+  expect(fields('dispute-opened', 'lease'), seed).toContain(1);
+});
+
 test('auditors that get nothing say so in time', async () => {
   const faults = [cut('provider', 'auditor', 'lease-committed'), cut('requester', 'auditor', 'lease-committed')];
   const { fields, seed } = await story({ faults });

@@ -21,6 +21,16 @@ test('only the parties that the ledger names get a job\'s blobs', () => {
   expect([opening, { ...opening, lease: 2 }, { ...opening, place: 4 }].map((one) => entitled(one))).toEqual([['auditor-00'], [], []]);
 });
 
+test('a seat that names the node of another takes nothing from it', () => {
+  const market = new TestMarket({ auditRateBps: 10_000 });
+  const id = market.funded();
+  market.committed(truth, market.assigned(id));
+  const job = market.job(market.revealed(truth, id));
+  const seats = [{ account: digest('eve'), node: 'auditor-00', finding: 'sound' } as const, ...job.lease!.seats];
+  const wanted = { kind: 'OpeningWanted', job: id, lease: 1, place: 0 } as const;
+  expect(mayHave({ ...job, lease: { ...job.lease!, seats } }, undefined, 'auditor-00', wanted)).toBe(true);
+});
+
 test('a call is awaited exactly as long as the ledger would take it', () => {
   const market = new TestMarket({ auditRateBps: 10_000 });
   const job = market.drafted();

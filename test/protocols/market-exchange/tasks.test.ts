@@ -4,13 +4,17 @@ import { BlobStore } from '../../../src/kernel/blobs.ts';
 import type { BlobRef } from '../../../src/kernel/blobs.ts';
 import { encode } from '../../../src/kernel/codec.ts';
 import type { Value, ValueMap } from '../../../src/kernel/codec.ts';
-import { encodeDataset } from '../../../src/ml/data/dataset.ts';
+import { decodeDataset, encodeDataset } from '../../../src/ml/data/dataset.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
+import { bundleBatchesMax } from '../../../src/protocols/market-exchange/messages.ts';
 import {
   accuracyTask, appendTask, checkBundleTask, checkFitTask, checkTask, makeJobTask, openTask, trainTask, witnessTask,
 } from '../../../src/protocols/market-exchange/tasks.ts';
 import type { MarketTask } from '../../../src/protocols/market-exchange/tasks.ts';
+import { encodeTensors } from '../../../src/protocols/vm/tensor-bytes.ts';
+import { makeJob } from '../../../src/protocols/work-proof/kinds.ts';
 import { refereeStep, witnessBytesMax } from '../../../src/protocols/work-proof/referee.ts';
+import { stepGasFloor } from '../../../src/protocols/work-proof/training.ts';
 
 const blobs = new BlobStore(sha256Node);
 const context = { read: (ref: BlobRef) => blobs.get(ref), write: (bytes: Uint8Array) => blobs.put(bytes) };
@@ -38,7 +42,29 @@ test('a bundle passes only under its own terms', () => {
   expect(run(checkBundleTask, { bundle, terms })).toBe(true);
   expect(run(checkBundleTask, { bundle, terms: { ...terms, data: terms.contract } })).toBe(false);
   for (const bytes of others) expect(run(checkBundleTask, { bundle: blobs.put(bytes), terms })).toBe(false);
-  expect(() => run(checkFitTask, { bundle: state, state })).toThrow('malformedBundle');
+  expect(() => run(checkFitTask, { bundle: state, state, stepGas })).toThrow('malformedBundle');
+});
+
+test('a bundle is refused by its heads if it has too many batches, or a list among them', () => {
+  const fitOf = (parts: Value) => () => run(checkFitTask, { bundle: blobs.put(encode(parts)), state, stepGas });
+  const empty = (batches: number): Uint8Array[] => Array.from({ length: 1 + batches }, () => new Uint8Array(0));
+  expect(fitOf(empty(bundleBatchesMax))()).toBe('fits');
+  for (const parts of [empty(bundleBatchesMax + 1), [new Uint8Array(1), empty(3)]]) expect(fitOf(parts)).toThrow('malformedBundle');
+});
+
+test('a job whose gas does not pay for reading its tensors does not fit, and its steps are not small', () => {
+  const many = encodeTensors(Array.from({ length: 1024 }, () => ({ shape: [1], values: new Int8Array(1) })));
+  const inputs = [{ bundle, state: blobs.put(many) }, { bundle: blobs.put(encode([new Uint8Array(1), new Uint8Array(1), many])), state }];
+  for (const input of inputs) {
+    expect([256_000, 300_000].map((gas) => run(checkFitTask, { ...input, stepGas: gas }))).toEqual(['stepGasTooLow', 'fits']);
+  }
+  const cheap = { bundle, state, stepGas: 1, span: { first: 0, steps: 1 << 20 }, segments: 1, trained: 1 << 20, share: 1 };
+  expect([trainTask, openTask, checkTask].map((task) => task.small!(cheap))).toEqual([false, false, false]);
+});
+
+test.each(['softmax', 'mlp', 'surrogate'] as const)('the gas that a %s uses is above its floor', (kind) => {
+  const job = makeJob(kind, { seed: 1, batch: 64, data: decodeDataset(blobs.get(data), 'the rows') });
+  expect(job.work.stepGas).toBeGreaterThan(stepGasFloor(job.work, job.state));
 });
 
 function findingOf(before: BlobRef, after: BlobRef, opened = before) {
@@ -58,7 +84,7 @@ test('a check tells true, false and foreign openings apart, and keeps the state 
 test('a true segment is not confirmed if no witness could defend it', () => {
   const [small, large] = [100, witnessBytesMax].map((length) => blobs.put(new Uint8Array(length).fill(0xff))) as [BlobRef, BlobRef];
   expect([findingOf(small, small).finding, findingOf(large, large).finding]).toEqual(['sound', 'unreadable']);
-  expect([small, large].map((one) => run(checkFitTask, { bundle, state: one }))).toEqual([true, false]);
+  expect([small, large].map((one) => run(checkFitTask, { bundle, state: one, stepGas: 1e6 }))).toEqual(['fits', 'witnessTooLarge']);
 });
 
 test('the referee takes a witness, also one that was joined from parts', () => {

@@ -1,8 +1,10 @@
 /** An auditor's finding: by the worker's openings, or by repeating the lease where it gets none that it can read. */
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import { drawCheckSeed } from '../../../protocols/market-exchange/acts.ts';
+import { bundleBatchesMax } from '../../../protocols/market-exchange/messages.ts';
 import { checkFitTask, checkTask } from '../../../protocols/market-exchange/tasks.ts';
 import type { Checked } from '../../../protocols/market-exchange/tasks.ts';
+import { repetitionBlocks } from '../../../protocols/market/duties.ts';
 import type { Lease } from '../../../protocols/market/entries.ts';
 import { auditResponseOf, exposureOf, falseSegmentOf, trainedSteps } from '../../../protocols/market/strategies.ts';
 import type { Exposure } from '../../../protocols/market/strategies.ts';
@@ -41,9 +43,11 @@ function checked(at: At, bundle: BlobRef | undefined, place: number): Checked | 
 /** It prefers to dispute a segment, because those that confirmed it are then slashed too. */
 function byRepetition(at: At, bundle: BlobRef | undefined): Verdict | undefined {
   const [{ challenge, ends, result }, state] = [at.job.lease!, artifactOf(at)];
-  const checkpoints = bundle && state && repeatedLease(at, bundle, state);
-  const fits = bundle && state && made(at, 'fits', checkFitTask, { bundle, state });
-  if (checkpoints === undefined || fits === undefined) return undefined;
+  const fit = bundle && state && made(at, 'fit', checkFitTask, { bundle, state, stepGas: at.job.terms.stepGas });
+  // The gas of such a lease does not bound the time that a repetition takes.
+  if (fit === 'stepGasTooLow') return 'unavailable';
+  const checkpoints = fit && repeatedLease(at, bundle!, state!);
+  if (checkpoints === undefined) return undefined;
   const sampled = challenge!.segments.map((index, place) => {
     putState(at, checkpoints[index]!);
     return { starts: checkpoints[index]!.blob === ends[place]!.before, ends: checkpoints[index + 1]!.blob === ends[place]!.after };
@@ -52,13 +56,14 @@ function byRepetition(at: At, bundle: BlobRef | undefined): Verdict | undefined 
   if (wrong >= 0) return wrong;
   if (checkpoints.at(-1)!.blob !== result) return 'lease';
   // It confirms only what it can defend.
-  return fits && sampled.every(({ starts }) => starts) ? 'sound' : 'unavailable';
+  return fit === 'fits' && sampled.every(({ starts }) => starts) ? 'sound' : 'unavailable';
 }
 
 /** Of the blocks for a review, a third is for the openings and a third is kept for the call. The lease's own time is for repeating it. */
 function judged(at: At): Verdict | undefined {
-  const { step, job: { id, deadline, lease }, own: { state: { parameters: { reviewBlocks } } } } = at;
-  const [bundle, left] = [bundleOf(at), deadline - step.height];
+  const { step, job: { id, deadline, lease, terms }, own: { state: { parameters } } } = at;
+  if (terms.batches > bundleBatchesMax) return 'unavailable';
+  const [bundle, left, { reviewBlocks }] = [bundleOf(at), deadline - step.height, parameters];
   const findings = lease!.ends.map((_, place) => checked(at, bundle, place)?.finding);
   const told = (by: string, verdict: Verdict | undefined): Verdict | undefined => {
     if (verdict !== undefined) step.observe('lease-checked', { job: id, lease: lease!.number, by, isSound: verdict === 'sound' });
@@ -66,7 +71,8 @@ function judged(at: At): Verdict | undefined {
   };
   if (findings.includes('wrong')) return told('openings', findings.indexOf('wrong'));
   if (findings.every((finding) => finding === 'sound')) return told('openings', 'sound');
-  const isLate = 3 * (left - lease!.commitment!.blocks) <= 2 * reviewBlocks && lease!.ends.some((_, place) => !fetchedOpening(at, place));
+  const spare = left - repetitionBlocks(lease!, terms.stepGas, parameters);
+  const isLate = 3 * spare <= 2 * reviewBlocks && lease!.ends.some((_, place) => !fetchedOpening(at, place));
   const verdict = isLate || findings.includes('unreadable') ? told('repetition', byRepetition(at, bundle)) : undefined;
   const lacks = bundle === undefined || stateOf(at, lease!.artifact) === undefined;
   return verdict ?? (lacks && 3 * left <= reviewBlocks && hasAskedInVain(at) ? 'unavailable' : undefined);

@@ -14,7 +14,7 @@ import { read } from '../../chain/client/reader.ts';
 import type { Step } from '../../chain/client/step.ts';
 import { changeFolder, eraOf, itemOf, made, putItem, stateLabel, stateOf } from './folders.ts';
 import { folderOf } from './state.ts';
-import type { Case, Party } from './state.ts';
+import type { Case, Folder, Party } from './state.ts';
 
 /** Status periods after which a party asks again, and for which it remembers a request. */
 const askTicks = 2;
@@ -89,12 +89,26 @@ export function takeGiven(step: Step, own: Own<Party>, from: NodeId, given: Give
   putItem(own, given.job, label === bundleLabel ? offeredLabel(from) : label, eraOf(folder.job!), blob);
 }
 
+const offeredNodeOf = ({ job, offered }: Folder): NodeId | undefined =>
+  (offered !== null && offered.worker === job?.offer?.worker ? offered.node : undefined);
+
+const isRightful = (folder: Folder, from: NodeId, wanted: Wanted): boolean =>
+  folder.job !== null && mayHave(folder.job, offeredNodeOf(folder), from, wanted);
+
+function readOffered(step: Step, folder: Folder): void {
+  const worker = folder.job?.offer?.worker;
+  if (worker !== undefined && offeredNodeOf(folder) === undefined) read(step, memberKey(worker));
+}
+
+/** The limits are for requests without a right. The ledger bounds the others: it names few nodes, and each may have few blobs. */
 export function takeWanted(step: Step, own: Own<Party>, from: NodeId, wanted: Wanted): void {
   const { folders, requests } = own.state;
   if (!(wanted.job in folders)) return step.reject('unknownJob', { from });
   const others = requests.filter((one) => one.from === from);
   if (others.some((one) => one.wanted.job === wanted.job && labelOf(one.wanted) === labelOf(wanted))) return;
-  if (requests.length >= requestsMax || others.filter(({ isServed }) => !isServed).length >= requestsOfNodeMax) {
+  const isFull = requests.length >= requestsMax || others.filter(({ isServed }) => !isServed).length >= requestsOfNodeMax;
+  if (isFull && !isRightful(folders[wanted.job]!, from, wanted)) {
+    changeFolder(own, wanted.job, { isCrowded: true });
     return step.reject('rateLimited', { from });
   }
   own.set({ requests: [...requests, { from, wanted, at: step.context.ticks, isServed: false }] });
@@ -115,6 +129,8 @@ function answerTo(at: Case, wanted: Wanted, opener: Opener | undefined): Given |
 
 /** A request may come before the proof that allows it, so it waits. */
 export function serve(step: Step, own: Own<Party>, opener: Opener | undefined): void {
+  const { folders } = own.state;
+  for (const id of Object.keys(folders).sort()) if (folders[id]!.isCrowded) readOffered(step, folders[id]!);
   if (own.state.requests.length === 0) return;
   const requests = own.state.requests.flatMap((request) => {
     const { from, wanted, at: since, isServed } = request;
@@ -123,11 +139,10 @@ export function serve(step: Step, own: Own<Party>, opener: Opener | undefined): 
       if (!isServed) step.reject('notServed', { from });
       return [];
     }
-    const { job, offered } = folder;
+    const { job } = folder;
     if (isServed || job === null) return request;
-    const offeredNode = offered !== null && offered.worker === job.offer?.worker ? offered.node : undefined;
-    if (!mayHave(job, offeredNode, from, wanted)) {
-      if (job.offer !== null && offeredNode === undefined) read(step, memberKey(job.offer.worker));
+    if (!isRightful(folder, from, wanted)) {
+      readOffered(step, folder);
       return request;
     }
     const given = answerTo({ step, own, job }, wanted, opener);

@@ -20,7 +20,7 @@ const recordPrefix = 'market/item/';
 
 type Stored = { readonly job: Digest; readonly label: string; readonly era: number; readonly value: Value };
 
-const emptyFolder: Folder = { job: null, shownAt: 0, items: {}, asking: {}, offered: null };
+const emptyFolder: Folder = { job: null, shownAt: 0, items: {}, asking: {}, offered: null, isCrowded: false };
 
 export const eraOf = ({ lease, leases }: MarketJob): number => lease?.number ?? leases + 1;
 export const stateLabel = (digest: Digest): string => `state ${digest}`;

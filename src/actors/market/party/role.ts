@@ -12,7 +12,7 @@ import type { Call } from '../../../protocols/market/calls.ts';
 import { dutyOf } from '../../../protocols/market/duties.ts';
 import type { Duty } from '../../../protocols/market/duties.ts';
 import { economyProtocol } from '../../../protocols/market/economy.ts';
-import { marketJobKey, memberKey } from '../../../protocols/market/entries.ts';
+import { marketJobKey, memberKey, uploadsKey } from '../../../protocols/market/entries.ts';
 import type { MarketJob, Member } from '../../../protocols/market/entries.ts';
 import { marketRoles } from '../../../protocols/market/options.ts';
 import { marketProtocol } from '../../../protocols/market/protocol.ts';
@@ -83,7 +83,7 @@ function firstState<State extends Party>({ side, initial }: Conduct<State>, star
   const player = { strategy: populationOf(workload, side, nodes.length)[nodes.indexOf(start.self)] ?? 'honest', tactics: workload.tactics };
   return initial(start, {
     parameters, workload, player, account: '', folders: {}, making: {}, requests: [], ordered: '', endedAt: 0, refused: {}, pollAt: 0,
-    polledIn: -1, failedIn: -1,
+    polledIn: -1, failedIn: -1, uploads: 0, uploadsAt: 0,
   });
 }
 
@@ -93,8 +93,8 @@ function poll<State extends Party>(conduct: Conduct<State>, step: Step, own: Own
   if (step.now < pollAt) return;
   conduct.poll(step, own);
   for (const id of Object.keys(folders).sort()) {
-    const { job } = folders[id]!;
-    const isAsked = requests.some(({ wanted, isServed }) => wanted.job === id && !isServed);
+    const { job, isCrowded } = folders[id]!;
+    const isAsked = isCrowded || requests.some(({ wanted, isServed }) => wanted.job === id && !isServed);
     if (polledIn !== ticks || isAsked || (job !== null && conduct.moves(own.state, job))) read(step, marketJobKey(id));
   }
   const pause = Math.ceil(((step.context.reads.length - reads.length) * step.profile.statusEvery) / proofsPerPeriod);
@@ -103,6 +103,7 @@ function poll<State extends Party>(conduct: Conduct<State>, step: Step, own: Own
 
 function proved(step: Step, own: Own<Party>, key: string, value: Value): void {
   const { folders } = own.state;
+  if (key === uploadsKey) return own.set({ uploads: Array.isArray(value) ? value.length : 0, uploadsAt: step.height });
   if (value === null) return;
   if (key.startsWith(jobPrefix)) return key.slice(jobPrefix.length) in folders ? takeJob(step, own, value as MarketJob) : undefined;
   for (const id of Object.keys(folders)) {

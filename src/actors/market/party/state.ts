@@ -39,6 +39,8 @@ export type Folder = {
   readonly asking: { readonly [label: string]: Asking };
   /** The worker that has the offer, and its node. It is read only when an unknown node asks. */
   readonly offered: { readonly worker: string; readonly node: NodeId } | null;
+  /** Whether a request for it has found no room. The party then keeps its proofs fresh, so that it knows a rightful repetition. */
+  readonly isCrowded: boolean;
 };
 
 /** It stays for some status periods from `at` on: until a proof allows it, and then so that a repetition gets nothing. */
@@ -67,6 +69,9 @@ export type Party = {
   /** The earliest time of the next poll, and the status period of the last one. */
   readonly pollAt: Micros;
   readonly polledIn: number;
+  /** How many jobs were uploading a witness at the height `uploadsAt`. It is read only before an upload of several parts. */
+  readonly uploads: number;
+  readonly uploadsAt: number;
 };
 
 /** One job, as a role sees it during a step. */

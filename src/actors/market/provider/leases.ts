@@ -10,14 +10,13 @@ import { rootOfCheckpoints } from '../../../protocols/work-proof/commitments.ts'
 import { segmentOf } from '../../../protocols/work-proof/terms.ts';
 import type { Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
+import { trainedLabel } from '../party/disputing.ts';
 import { bundleLabel, fetchedBundle, fetchedState } from '../party/exchange.ts';
 import { decided, itemOf, keeps, made, putState, stateLabel } from '../party/folders.ts';
 import type { CaseOf } from '../party/role.ts';
 import { signing, wishIn } from '../party/state.ts';
 import type { Case, Wish } from '../party/state.ts';
 import type { State } from './state.ts';
-
-const trainedLabel = 'trained';
 
 const digestsOf = ({ checkpoints }: Trained): Digest[] => checkpoints.map(({ blob }) => blob);
 

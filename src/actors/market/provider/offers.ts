@@ -1,4 +1,5 @@
 /** A provider's answer to an offer. It risks nothing before it accepts, so it has all that the lease needs on its disk by then. */
+import { bundleBatchesMax } from '../../../protocols/market-exchange/messages.ts';
 import { checkFitTask } from '../../../protocols/market-exchange/tasks.ts';
 import { consentKey } from '../../../protocols/market/entries.ts';
 import type { ConsentEntry, MarketJob } from '../../../protocols/market/entries.ts';
@@ -36,14 +37,14 @@ function objectionTo(at: CaseOf<State>): string | null | undefined {
   // The pay of a span is rounded down.
   if (tokensOf(pay) + 1 < costOf(workload, steps * job.terms.stepGas, parameters)) return 'priceTooLow';
   if (!acceptsOffer(player, training.length < workload.slots)) return 'busy';
+  if (job.terms.batches > bundleBatchesMax) return 'tooManyBatches';
   const consent = itemOf<ConsentEntry | false>(at, consentLabel(job));
   if (consent === undefined) return void read(step, consentKey(job.consent));
   const fault = consentFault(at, consent);
   if (fault !== undefined) return fault;
   const [bundle, state] = [fetchedBundle(at, [job.node]), fetchedState(at, job.artifact, [job.holder, job.node])];
-  const fits = bundle && state && made(at, 'fits', checkFitTask, { bundle, state });
-  if (fits === undefined) return undefined;
-  if (!fits) return 'witnessTooLarge';
+  const fit = bundle && state && made(at, 'fit', checkFitTask, { bundle, state, stepGas: job.terms.stepGas });
+  if (fit !== 'fits') return fit;
   return keeps(at, bundleLabel, stateLabel(job.artifact)) ? null : undefined;
 }
 
