@@ -101,6 +101,10 @@ const auditSeesLocks = always('the audit of the state examines every lock', () =
 const isListed = (_: unknown, { catalogue }: { catalogue: string[] }, kind: string): Judgement =>
   catalogue.includes(kind) || `the ledger reported the event ${kind}, which its catalogue lacks`;
 
+/**
+ * It watches the kinds of the sound catalogue, so it finds only a catalogue that has lost one of them, and cannot fail for the sound
+ * system. There the compiler keeps the catalogue whole: `eventWords` needs each key of `Events`, and a draft emits no other.
+ */
 const catalogueIsTrue = always('the catalogue lists every event that the ledger reports', () => ({ catalogue: [] as string[] }), {
   ...Object.fromEntries(Object.keys(eventWords).map((kind) => [kind, isListed])),
   'chain-described': ({ catalogue }, memory) => void Object.assign(memory, { catalogue }),
