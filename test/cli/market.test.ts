@@ -33,6 +33,23 @@ test('the estimate of any contract, in words', async () => {
   expect(stdout).toContain('pays 5,000 and locks a stake of 30,000');
 });
 
+const estimated = async (...words: string[]) => (await orreryHere(['market', 'estimate', ...words], { folder: temporaryFolder() })).stdout;
+
+test('the estimate is of the scenario\'s own job, and a flag replaces one of its values', async () => {
+  const { stepGas } = makeJob('softmax', { seed: 1, data: drawDigits(1, 32, 1).train, batch: 32 }).work;
+  expect(JSON.parse(await estimated('lazy-workers', '--json'))).toMatchObject({
+    kind: 'softmax', layers: [784, 10], batch: 32, steps: 128, stepGas, reward: 100 * Math.ceil((128 * stepGas) / 100_000), warnings: [],
+  });
+  expect(await estimated('lazy-workers', '--kind', 'mlp')).toMatch(/^An mlp of 784-64-10 with batches of 32\.\n128 steps/u);
+  expect(JSON.parse(await estimated('marketplace', '--steps', '8', '--json')))
+    .toMatchObject({ kind: 'surrogate', stepGas: 10_000_000, reward: 8 * 400 });
+});
+
+test.each([[30_000, 0], [29_999, 1], [5_000, 2]])('a balance of %i brings %i warnings', async (balance, count) => {
+  const { stdout } = await market(`estimate --step-gas 250000 --steps 100 --reward 5000 --set ledger.balance=${balance}`);
+  expect(stdout.match(/exceeds ledger\.balance/gu) ?? []).toHaveLength(count);
+});
+
 test('large amounts stay exact in JSON', async () => {
   const { stdout } = await market('estimate --kind surrogate --steps 1 --reward 100000000000000000001 --json');
   expect(JSON.parse(stdout).lease.stake).toBe('600000000000000000006');

@@ -1,5 +1,4 @@
 /** The role `provider`: a worker of the market. It joins with a ticket, and trains the leases whose offers it has checked. */
-import type { Unsigned } from '../../kernel/integers.ts';
 import { reputationKey } from '../../protocols/ledger/entries.ts';
 import type { ReputationEntry } from '../../protocols/ledger/entries.ts';
 import { genesisPlanOf } from '../../protocols/ledger/genesis.ts';
@@ -7,30 +6,24 @@ import { admissionKey, consentKey, hasEnded, memberKey } from '../../protocols/m
 import type { Admission, MarketJob } from '../../protocols/market/entries.ts';
 import { tokensOf } from '../../protocols/market/profits.ts';
 import { identityStakesOf } from '../../protocols/market/strategies.ts';
-import { stakeOf } from '../../protocols/market/workload.ts';
+import { providerStakeOf } from '../../protocols/market/workload.ts';
 import { read } from '../chain/client/reader.ts';
 import { dropItems, eraOf, putItem, stateLabel } from './party/folders.ts';
 import { mayJoin, memberProved, takesPart, withdrawalOf } from './party/membership.ts';
 import { folderAt, partyRole, playersOf } from './party/role.ts';
-import type { Party } from './party/state.ts';
 import { isWeak, joiningOf, returnOf, ticketEnded } from './provider/joining.ts';
 import { commitOf, openingOf, prepareLeases, revealFor } from './provider/leases.ts';
 import { answerOf, consentLabel } from './provider/offers.ts';
 import type { State } from './provider/state.ts';
 
-/** It does not know the gas of a real job before an offer, so the default may be far too high. Half of its first balance bounds that. */
-function wantedStake({ workload, parameters }: Party, balance: Unsigned | undefined): number {
-  const stake = stakeOf(workload, 'worker', workload.stepGas, parameters);
-  if (workload.workerStake !== undefined || balance === undefined) return stake;
-  return Math.max(parameters.workerStakeMin, Math.min(stake, Math.floor(tokensOf(balance) / 2)));
-}
-
 export const provider = partyRole<State>('Stakes, trains the leases that the market offers it, and proves its work.', {
   side: 'worker',
   initial({ config, self }, party) {
-    const { player, parameters } = party;
+    const { player, workload, parameters } = party;
     const plan = genesisPlanOf(config);
-    const stakes = identityStakesOf(player, wantedStake(party, plan.accounts.find(({ name }) => name === self)?.balance), parameters);
+    const balance = plan.accounts.find(({ name }) => name === self)?.balance;
+    const wanted = providerStakeOf(workload, parameters, balance === undefined ? Infinity : tokensOf(balance));
+    const stakes = identityStakesOf(player, wanted, parameters);
     // Each node is one identity, so consecutive nodes make up a Sybil.
     const sybils = playersOf(config, 'worker', 'sybil');
     const owner = sybils[sybils.indexOf(self) - (sybils.indexOf(self) % stakes.length)] ?? self;

@@ -7,25 +7,28 @@ import { book, bookedKinds, noProfits, ownerOf, perHead, statementsOf } from '..
 import type { Profits } from '../../protocols/market/profits.ts';
 import { sides } from '../../protocols/market/strategies.ts';
 import type { ReportDefinition, ReportReader } from '../system.ts';
+import { OpenJobs, openJobKinds } from './open-jobs.ts';
 
 const readKinds: ReadonlySet<string> = new Set([...bookedKinds, 'job-drafted']);
 const participantsShownMax = 200;
 const sums = ['earned', 'received', 'charged', 'fees', 'effort', 'interest', 'profit'];
+const costs: ReadonlySet<string> = new Set(['charged', 'fees', 'effort', 'interest']);
 
-const rounded = (record: Readonly<Record<string, Cell>>): Record<string, Cell> =>
-  Object.fromEntries(Object.entries(record).map(([name, cell]) => [name, typeof cell === 'number' ? Math.round(cell) || 0 : cell]));
+/** Costs are negative, so that a row adds up to its profit. */
+const signed = (record: Readonly<Record<string, Cell>>): Record<string, Cell> => Object.fromEntries(Object.entries(record)
+  .map(([name, cell]) => [name, typeof cell === 'number' ? (costs.has(name) ? -1 : 1) * Math.round(cell) || 0 : cell]));
 
 /** Counts rows, which are equal if all their cells are. */
 class Tally {
   readonly #rows = new Map<string, { readonly cells: readonly string[]; count: number }>();
 
-  add(cells: readonly string[], count = 1): void {
+  add(cells: readonly string[]): void {
     const key = cells.join('\n');
-    this.#rows.set(key, { cells, count: (this.#rows.get(key)?.count ?? 0) + count });
+    this.#rows.set(key, { cells, count: (this.#rows.get(key)?.count ?? 0) + 1 });
   }
 
   table(columns: readonly string[]): Table {
-    const rows = [...this.#rows].sort(([a], [b]) => compareText(a, b)).filter(([, { count }]) => count > 0);
+    const rows = [...this.#rows].sort(([a], [b]) => compareText(a, b));
     return { columns, rows: rows.map(([, { cells, count }]) => [...cells, count]) };
   }
 }
@@ -37,18 +40,19 @@ function leaseRow(profits: Profits, { job, lease, worker, outcome }: ValueMap): 
 }
 
 function read(): ReportReader {
-  const [profits, jobs, leases] = [noProfits(), new Tally(), new Tally()];
+  const [profits, open, ended, leases] = [noProfits(), new OpenJobs(), new Tally(), new Tally()];
   let isReadable = true;
   const take = (kind: string, data: ValueMap): void => {
+    if (openJobKinds.has(kind)) open.take(kind, data);
+    if (!readKinds.has(kind)) return;
     const lease = kind === 'lease-ended' ? leaseRow(profits, data) : undefined;
     if (!book(profits, kind, data)) return;
     if (lease !== undefined) leases.add(lease);
-    if (kind === 'job-drafted' || kind === 'job-closed') jobs.add(['open', ''], kind === 'job-drafted' ? 1 : -1);
-    if (kind === 'job-closed') jobs.add([String(data['status']), String(data['reason'])]);
+    if (kind === 'job-closed') ended.add([String(data['status']), String(data['reason'])]);
   };
   return {
     observation({ kind, data }) {
-      if (!isReadable || !readKinds.has(kind)) return;
+      if (!isReadable) return;
       try {
         take(kind, data);
       } catch {
@@ -59,11 +63,13 @@ function read(): ReportReader {
       const statements = statementsOf(profits).filter(({ side }) => isReadable && sides.includes(side));
       if (statements.length === 0) return {};
       const bySide = statements.toSorted((a, b) => sides.indexOf(a.side) - sides.indexOf(b.side));
+      const [waiting, columns] = [new Tally(), ['end', 'reason', 'jobs']];
+      for (const reason of open.reasons()) waiting.add(['open', reason]);
       return {
-        'strategies': tableOf(['side', 'strategy', 'heads', ...sums], perHead(bySide).map(rounded)),
-        'jobs': jobs.table(['end', 'reason', 'jobs']),
+        'strategies': tableOf(['side', 'strategy', 'heads', ...sums], perHead(bySide).map(signed)),
+        'jobs': { columns, rows: [ended, waiting].flatMap((tally) => tally.table(columns).rows) },
         'leases': leases.table(['worker', 'work', 'outcome', 'leases']),
-        'accounts': tableOf(['name', 'strategy', 'cheats', ...sums], bySide.slice(0, participantsShownMax).map(rounded)),
+        'accounts': tableOf(['name', 'strategy', 'cheats', ...sums], bySide.slice(0, participantsShownMax).map(signed)),
       };
     },
     spans: () => [],
@@ -76,11 +82,11 @@ export const marketReport: ReportDefinition = {
   read,
   listings: [
     {
-      title: 'Profit per head', data: 'strategies', isInSummary: true,
-      lead: 'Means in tokens. Profit is what was earned, and the worth of the true work received, less charges, transaction fees, '
+      title: 'Mean profit per head, in tokens', data: 'strategies', isInSummary: true,
+      lead: 'Profit is what was earned, and the worth of the true work received, less charges, transaction fees, '
         + 'the cost of computing, and interest on locked tokens.',
     },
-    { title: 'Jobs', data: 'jobs', isInSummary: true, lead: 'How the jobs ended.' },
+    { title: 'Jobs', data: 'jobs', isInSummary: true, lead: 'How the jobs ended, and what the open ones wait for.' },
     { title: 'Leases', data: 'leases', lead: 'How the leases ended, by the strategy of the worker, and by whether it falsified the work.' },
     { title: 'Profit accounts', data: 'accounts', lead: `Of the first ${participantsShownMax} participants, in tokens.` },
   ],

@@ -19,19 +19,21 @@ const deterrenceExample = ['whether cheating is a loss', 'orrery market deterren
 
 function addEstimate(market: Command, surroundings: Surroundings, end: End): void {
   ofScenario(market.command('estimate').description('show the gas, fees, escrow and stake of a job'))
-    .addOption(new Option('--kind <kind>', 'the built-in contract').choices(['surrogate', 'softmax', 'mlp']).default('mlp'))
+    .addOption(new Option('--kind <kind>', "the built-in contract (default: the scenario's, or mlp)")
+      .choices(['surrogate', 'softmax', 'mlp']))
     .addOption(new Option('--step-gas <n>', 'the gas of a step of any other contract, as `orrery vm run` shows it')
       .conflicts(['kind', 'features', 'classes', 'hidden', 'batch']))
-    .option('--steps <n>', 'the number of training steps', '1000')
-    .option('--features <n>', 'the features of a sample', '784')
-    .option('--classes <n>', 'the number of classes', '10')
-    .option('--hidden <n>', 'the hidden units of an mlp (default: 64)')
-    .option('--batch <n>', 'the samples of a step (default: 128)')
-    .option('--reward <amount>', 'the pay for the whole job (default: the least, one token a step)')
+    .option('--steps <n>', "the number of training steps (default: the scenario's, or 1000)")
+    .option('--features <n>', "the features of a sample (default: the scenario's, or 784)")
+    .option('--classes <n>', "the number of classes (default: the scenario's, or 10)")
+    .option('--hidden <n>', "the hidden units of an mlp (default: the scenario's, or 64)")
+    .option('--batch <n>', "the samples of a step (default: the scenario's, or 128)")
+    .option('--reward <amount>', 'the pay for the whole job (default: by market.price, or one token a step)')
     .option('--base-fee <amount>', "the ledger's current base fee (default: the first and least one)")
     .option('--wait <blocks>', 'the number of full blocks after which the worst fee is shown', '10')
     .option('--speed <gas>', "the worker's gas per block (default: newcomerSpeed)")
     .addHelpText('after', examples(
+      ["what the scenario's own job costs", 'orrery market estimate lazy-workers'],
       estimateExample, ['the same for your own contract', 'orrery market estimate lazy-workers --step-gas 250000 --reward 5000'],
     ))
     .action(async (scenario: string, flags: EstimateFlags) => {

@@ -34,7 +34,7 @@ function linesOf(parameters: MarketParameters, figures: Deterrence, refusal: str
 }
 
 export async function deterrence(scenario: string, flags: MarketFlags, surroundings: Surroundings): Promise<number> {
-  const parameters = await loadMarket(scenario, flags, surroundings);
+  const { parameters } = await loadMarket(scenario, flags, surroundings);
   const [figures, refusal] = [deterrenceOf(parameters), deterrenceRefusal(parameters)];
   const exitCode = figures.deters ? exitCodes.pass : exitCodes.fail;
   const shown = { json: { ...figures, refusal: refusal ?? null }, lines: linesOf(parameters, figures, refusal), exitCode };

@@ -3,11 +3,14 @@ import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { Unsigned } from '../../kernel/integers.ts';
 import { counted, grouped } from '../../kernel/plain-words.ts';
 import { classesMax } from '../../ml/data/dataset.ts';
+import { isLess } from '../../protocols/ledger/amounts.ts';
+import { ledgerOptionsOf } from '../../protocols/ledger/options.ts';
 import { stepsMax } from '../../protocols/market/calls.ts';
 import { estimateOf } from '../../protocols/market/estimates.ts';
 import type { Estimate, EstimateRefusal, JobPlan } from '../../protocols/market/estimates.ts';
 import { gasMax } from '../../protocols/market/parameters.ts';
 import type { MarketParameters } from '../../protocols/market/parameters.ts';
+import { rewardOf } from '../../protocols/market/workload.ts';
 import { networkLimits } from '../../protocols/work-proof/contracts.ts';
 import { jobDefaults, JobRefused, makeJob } from '../../protocols/work-proof/kinds.ts';
 import type { JobKind } from '../../protocols/work-proof/kinds.ts';
@@ -15,15 +18,15 @@ import { amountOf, countOf, decimal } from '../chain/flags.ts';
 import { show, tableLines } from '../chain/outcomes.ts';
 import { CommandRefused } from '../command-refused.ts';
 import type { Surroundings } from '../surroundings.ts';
-import { loadMarket } from './market-scenario.ts';
-import type { MarketFlags } from './market-scenario.ts';
+import { jobOfScenario, loadMarket } from './market-scenario.ts';
+import type { MarketFlags, ScenarioJob } from './market-scenario.ts';
 
 export interface EstimateFlags extends MarketFlags {
-  readonly kind: JobKind;
+  readonly kind?: JobKind;
   readonly stepGas?: string;
-  readonly steps: string;
-  readonly features: string;
-  readonly classes: string;
+  readonly steps?: string;
+  readonly features?: string;
+  readonly classes?: string;
   readonly hidden?: string;
   readonly batch?: string;
   readonly reward?: string;
@@ -32,27 +35,47 @@ export interface EstimateFlags extends MarketFlags {
   readonly speed?: string;
 }
 
+/** For a scenario that posts no job. */
+const usual = { kind: 'mlp', steps: 1_000, features: 784, classes: 10 } as const;
+
+type Contract = { readonly words: string; readonly figures: ValueMap; readonly stepGas: number };
+
+const countOr = (text: string | undefined, flag: string, otherwise: number, least: number, most: number): number =>
+  (text === undefined ? otherwise : countOf(text, flag, least, most));
+
 /** Gas depends on shapes alone, so one step on zeros measures it. */
-function stepGasOf(flags: EstimateFlags): number {
-  if (flags.stepGas !== undefined) return countOf(flags.stepGas, '--step-gas', 1, gasMax);
-  const width = countOf(flags.features, '--features', 1, networkLimits.features);
-  const classes = countOf(flags.classes, '--classes', 2, classesMax);
-  const hidden = countOf(flags.hidden ?? String(jobDefaults.hidden), '--hidden', 1, networkLimits.hidden);
-  const batch = countOf(flags.batch ?? String(jobDefaults.batch), '--batch', 1, networkLimits.batch);
-  const data = { channels: 1, height: 1, width, classes, labels: new Uint8Array(batch), values: new Float32Array(batch * width) };
+function contractOf(flags: EstimateFlags, job: ScenarioJob | undefined): Contract {
+  if (flags.stepGas !== undefined) {
+    return { words: 'A contract of your own', figures: { kind: 'own' }, stepGas: countOf(flags.stepGas, '--step-gas', 1, gasMax) };
+  }
+  const kind = flags.kind ?? job?.workload.kind ?? usual.kind;
+  const [shape, known] = [job?.shape ?? jobDefaults, job?.data ?? { ...usual, rows: Infinity }];
+  const features = countOr(flags.features, '--features', known.features, 1, networkLimits.features);
+  const classes = countOr(flags.classes, '--classes', known.classes, 2, classesMax);
+  const hidden = countOr(flags.hidden, '--hidden', shape.hidden, 1, networkLimits.hidden);
+  const batch = countOr(flags.batch, '--batch', Math.min(shape.batch, known.rows), 1, networkLimits.batch);
+  const [labels, values] = [new Uint8Array(batch), new Float32Array(batch * features)];
+  const data = { channels: 1, height: 1, width: features, classes, labels, values };
   try {
-    return makeJob(flags.kind, { seed: 0, data, batch, hidden }).work.stepGas;
+    const declared = kind === 'surrogate' ? job?.workload.stepGas : undefined;
+    const { stepGas } = makeJob(kind, { seed: 0, data, batch, hidden, stepGas: declared }).work;
+    if (kind === 'surrogate') return { words: 'A surrogate', figures: { kind }, stepGas };
+    const layers = kind === 'mlp' ? [features, hidden, classes] : [features, classes];
+    const words = `${kind === 'mlp' ? 'An' : 'A'} ${kind} of ${layers.join('-')} with batches of ${batch}`;
+    return { words, figures: { kind, layers, batch }, stepGas };
   } catch (error) {
     throw error instanceof JobRefused ? new CommandRefused(error.message) : error;
   }
 }
 
-function planOf(flags: EstimateFlags, { baseFee, newcomerSpeed }: MarketParameters): JobPlan {
-  const steps = countOf(flags.steps, '--steps', 1, stepsMax);
+function planOf(flags: EstimateFlags, stepGas: number, job: ScenarioJob | undefined, parameters: MarketParameters): JobPlan {
+  const { baseFee, newcomerSpeed } = parameters;
+  const steps = countOr(flags.steps, '--steps', job?.workload.steps ?? usual.steps, 1, stepsMax);
+  const reward = job === undefined ? steps : rewardOf({ ...job.workload, steps }, stepGas, parameters);
   return {
     steps,
-    stepGas: stepGasOf(flags),
-    reward: flags.reward === undefined ? steps : amountOf(flags.reward, '--reward'),
+    stepGas,
+    reward: flags.reward === undefined ? reward : amountOf(flags.reward, '--reward'),
     baseFee: flags.baseFee === undefined ? baseFee : amountOf(flags.baseFee, '--base-fee'),
     waitBlocks: countOf(flags.wait, '--wait'),
     speed: flags.speed === undefined ? newcomerSpeed : countOf(flags.speed, '--speed', 1),
@@ -89,6 +112,15 @@ function linesOf(plan: JobPlan, { gas, units, auditBudget, now, atWorst, lease, 
   ];
 }
 
+/** `balance` is `ledger.balance`. */
+function warningsOf({ now, lease }: Estimate, balance: Unsigned): string[] {
+  const beyond = `exceeds ledger.balance, which is ${tokens(balance)}`;
+  return [
+    ...(isLess(balance, now.total) ? [`The total ${beyond}: a sponsor with that balance cannot fund the job.`] : []),
+    ...(isLess(balance, lease.stake) ? [`The stake ${beyond}: such a worker gets shorter leases, or none.`] : []),
+  ];
+}
+
 /** An amount beyond 2^53 becomes decimal text. */
 const jsonOf = (figures: ValueMap): ValueMap => Object.fromEntries(Object.entries(figures).map(([name, value]): [string, Value] => {
   if (value instanceof Uint8Array) return [name, decimal(value)];
@@ -96,11 +128,15 @@ const jsonOf = (figures: ValueMap): ValueMap => Object.fromEntries(Object.entrie
 }));
 
 export async function estimate(scenario: string, flags: EstimateFlags, surroundings: Surroundings): Promise<number> {
-  const parameters = await loadMarket(scenario, flags, surroundings);
-  const plan = planOf(flags, parameters);
+  const market = await loadMarket(scenario, flags, surroundings);
+  const [{ parameters, loaded }, job] = [market, await jobOfScenario(market, surroundings)];
+  const contract = contractOf(flags, job);
+  const plan = planOf(flags, contract.stepGas, job, parameters);
   const found = estimateOf(plan, parameters);
   if (typeof found === 'string') throw new CommandRefused(`the ledger would refuse this job: ${refusalWords(found, plan, parameters)}`);
   const { steps, stepGas, reward, waitBlocks, speed } = plan;
-  const json = jsonOf({ steps, stepGas, reward, waitBlocks, speed, ...found });
-  return show(() => ({ json, lines: linesOf(plan, found) }), flags.json === true, surroundings.terminal);
+  const warnings = warningsOf(found, amountOf(String(ledgerOptionsOf(loaded.scenario.sections).balance), 'ledger.balance'));
+  const json = { ...contract.figures, ...jsonOf({ steps, stepGas, reward, waitBlocks, speed, ...found }), warnings };
+  const lines = [`${contract.words}.`, ...linesOf(plan, found), ...warnings];
+  return show(() => ({ json, lines }), flags.json === true, surroundings.terminal);
 }

@@ -106,11 +106,20 @@ function undeployable(section: ValueMap, counts: PrepareInput['counts']): string
   return `\`keys\` lacks the public keys of ${names}, and keys derived from names are not secret: run \`orrery chain init\``;
 }
 
+/** The rules of the market speak of workers and sponsors, and roles of other systems have those names. */
+function advise({ market }: ValueMap, counts: PrepareInput['counts']): string[] {
+  const has = (role: string): boolean => (counts[role] ?? 0) > 0;
+  return Object.entries({ worker: 'provider', sponsor: 'requester' })
+    .filter(([other, role]) => market !== undefined && has(other) && !has(role))
+    .map(([other, role]) => `The role \`${other}\` has no part in the market: for its ${other}s, write \`${role}\` under \`nodes\`.`);
+}
+
 export const ledgerSection: SectionDefinition = {
   key: 'ledger',
   about: 'The genesis of the chain: validators, accounts, council and parameters.',
   schema: LedgerSchema as unknown as SectionDefinition['schema'],
   prepare,
+  advise,
   undeployable,
 };
 

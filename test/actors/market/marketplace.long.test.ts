@@ -36,7 +36,7 @@ it('shows the accounts on the terminal and in the report, and replays', async ()
   const folder = temporaryFolder();
   const { exitCode, stderr } = await orreryHere(['run', scenario, '--out', 'run'], { folder });
   expect(exitCode).toBe(0);
-  expect(stderr).toMatch(/Profit per head:\n +side +strategy +heads .* profit\n +sponsor +honest +2 /u);
+  expect(stderr).toMatch(/Mean profit per head, in tokens:\n +side +strategy +heads .* profit\n +sponsor +honest +2 /u);
   expect(stderr).toMatch(/Jobs:\n.*\n +settled +done +80\n/u);
   expect(readFileSync(join(folder, 'run', 'report.html'), 'utf8')).toMatch(/Leases[^]*Profit accounts[^]*provider-15/u);
   expect((await orreryHere(['replay', 'run'], { folder })).exitCode).toBe(0);

@@ -6,7 +6,7 @@ import type { PrepareInput, SectionDefinition } from '../../../protocols/define.
 import { ledgerOptionsOf } from '../../../protocols/ledger/options.ts';
 import { rosterMax } from '../../../protocols/market/members.ts';
 import { gasMax } from '../../../protocols/market/parameters.ts';
-import { unitsOf } from '../../../protocols/market/prices.ts';
+import { checkTrade } from '../../../protocols/market/trade.ts';
 import { stakeOf, workloadOf } from '../../../protocols/market/workload.ts';
 import { described, Share, withDefault } from '../../../protocols/quantities.ts';
 
@@ -38,31 +38,26 @@ const MarketplaceSchema = Schema.Struct({
   control: option(Schema.Boolean, false, 'All play honestly, and keep the names of their strategies: the baseline of a study.'),
 });
 
-function refuse(message: string, ...path: string[]): never {
-  throw new SectionRefused(message, path);
+function refuse(message: string): never {
+  throw new SectionRefused(message, []);
 }
 
-/** Refuses a market in which no job could be done. */
-function checkTrade({ auditors }: MarketplaceOptions, beside: ValueMap): void {
-  const [workload, { market, balance, minimumFee }] = [workloadOf(beside), ledgerOptionsOf(beside)];
-  if (market === undefined) return;
-  const [{ steps, stepGas }, { stepGasMax, unitsTarget, panel, assumedWithholders }] = [workload, market];
-  const [units, needed] = [unitsOf(steps, stepGas, market), Math.max(panel, assumedWithholders + 1)];
-  if (stepGas > stepGasMax) refuse(`market.stepGas is ${stepGas}, and ledger.market.stepGasMax is ${stepGasMax}: raise that`);
-  if (units > 2 * unitsTarget) refuse(`a job has ${units} units, and a block funds ${2 * unitsTarget}: raise ledger.market.unitsTarget`);
-  if (auditors < needed) refuse(`is ${auditors}, and the panel and the beacon need ${needed}: raise it`, 'auditors');
-  for (const side of ['worker', 'auditor'] as const) {
-    const [stake, least] = [stakeOf(workload, side, stepGas, market), market[`${side}StakeMin`]];
-    if (stake < least) refuse(`market.${side}Stake is ${stake}, and ledger.market.${side}StakeMin is ${least}: raise the stake`);
-    if (stake + Number(minimumFee) >= Number(balance)) refuse(`each ${side} stakes ${stake}, and ledger.balance is ${balance}: raise that`);
-  }
+function checkMarketplace(options: MarketplaceOptions, beside: ValueMap): void {
+  const [workload, ledger] = [workloadOf(beside), ledgerOptionsOf(beside)];
+  const [{ stepGas }, { market: parameters }] = [workload, ledger];
+  if (parameters === undefined) return;
+  checkTrade({
+    workload, ledger, parameters, stepGas,
+    heads: (side) => ({ count: options[`${side}s`], key: `marketplace.${side}s` }),
+    workerStake: () => stakeOf(workload, 'worker', stepGas, parameters),
+  });
 }
 
 function prepare(section: ValueMap, { counts, beside }: PrepareInput): ValueMap {
   const other = ['validator', 'requester', 'provider', 'auditor'].find((role) => (counts[role] ?? 0) > 0);
   if (other !== undefined) refuse(`has its own ledger and participants: remove \`${other}\` from \`nodes\``);
   if (counts['marketplace'] !== 1) refuse('is one node: write `marketplace: 1` under `nodes`');
-  if (beside !== undefined) checkTrade(section as unknown as MarketplaceOptions, beside);
+  if (beside !== undefined) checkMarketplace(section as unknown as MarketplaceOptions, beside);
   return section;
 }
 
