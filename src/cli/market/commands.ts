@@ -14,7 +14,7 @@ const ofScenario = (command: Command): Command => command
     .argParser((value: string, values: readonly string[]) => [...values, value]).default([], 'none'))
   .option('--json', 'print the result as JSON');
 
-const estimateExample = ['what 1,000 steps of an MLP cost', 'orrery market estimate lazy-workers --kind mlp --steps 1000'] as const;
+const estimateExample = ["what the scenario's own job costs", 'orrery market estimate lazy-workers'] as const;
 const deterrenceExample = ['whether cheating is a loss', 'orrery market deterrence lazy-workers'] as const;
 
 function addEstimate(market: Command, surroundings: Surroundings, end: End): void {
@@ -33,7 +33,6 @@ function addEstimate(market: Command, surroundings: Surroundings, end: End): voi
     .option('--wait <blocks>', 'the number of full blocks after which the worst fee is shown', '10')
     .option('--speed <gas>', "the worker's gas per block (default: newcomerSpeed)")
     .addHelpText('after', examples(
-      ["what the scenario's own job costs", 'orrery market estimate lazy-workers'],
       estimateExample, ['the same for your own contract', 'orrery market estimate lazy-workers --step-gas 250000 --reward 5000'],
     ))
     .action(async (scenario: string, flags: EstimateFlags) => {
