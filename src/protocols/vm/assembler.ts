@@ -99,6 +99,9 @@ class Assembler {
 
   instructionOf({ head, operands }: Statement): Instruction | undefined {
     const kind = kindsByName.get(head.text);
+    if (kind === undefined && /^(?:#|\/\/)/u.test(head.text)) {
+      return this.refuse(head, () => `${quoted(head.text)} is not an instruction; comments begin with ";"`);
+    }
     if (kind === undefined) {
       return this.refuse(head, () => `${quoted(head.text)} is not an instruction; ${nearestOr(head.text, kindsByName.keys(), listAdvice)}`);
     }
