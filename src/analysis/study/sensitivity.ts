@@ -9,7 +9,7 @@ import { meanOf } from './paired.ts';
 
 export interface Index {
   readonly mean: number;
-  /** Null with one seed. */
+  /** Null with fewer than `intervalSeedsMin` seeds. */
   readonly low: number | null;
   readonly high: number | null;
 }
@@ -20,6 +20,8 @@ export interface Indices {
 }
 
 const resamples = 400;
+/** Fewer seeds have too few different resamples, and their intervals would be far too narrow. */
+export const intervalSeedsMin = 5;
 
 /** The variance of the means of `count` groups of equal size. `values` have the mean 0. */
 function varianceBetween(values: readonly number[], count: number, groupOf: (index: number) => number): number {
@@ -60,6 +62,7 @@ export function indicesOf(cells: readonly (readonly number[])[], axisLevels: rea
   const indexAt = (place: number): Index => {
     if (seeds === 1) return { mean: asShare(plain[place]!), low: null, high: null };
     const mirrored = resampled.map((indices) => 2 * plain[place]! - indices[place]!).sort((a, b) => a - b);
+    if (seeds < intervalSeedsMin) return { mean: asShare(meanOf(mirrored)), low: null, high: null };
     const tail = 0.025 * resamples;
     return { mean: asShare(meanOf(mirrored)), low: asShare(mirrored[tail - 1]!), high: asShare(mirrored[resamples - tail]!) };
   };

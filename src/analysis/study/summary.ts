@@ -36,7 +36,7 @@ export interface FailedRun {
 
 export interface Sensitivity {
   readonly column: string;
-  /** Of each axis, and then of the seed; none if a run has no value. */
+  /** Of each axis, and then of the seed, if it has several values; none if a run has no value. */
   readonly factors: readonly (Indices & { readonly factor: string })[];
 }
 
@@ -74,11 +74,12 @@ export function summarize(plan: StudyPlan, entries: readonly LedgerEntry[]): Stu
   return { plan, entries, estimates, failures, verdicts, unread: unreadAxes(plan, entries), sensitivities };
 }
 
-function sensitivityOf({ axes, cells }: StudyPlan, figures: Figures, column: string): Sensitivity {
+function sensitivityOf({ axes, cells, seeds }: StudyPlan, figures: Figures, column: string): Sensitivity {
   const values = cells.map((cell) => figures.valuesOf(cell, column));
   if (!values.every((one) => one !== undefined)) return { column, factors: [] };
-  const indices = indicesOf(values, axes.map((axis) => axis.values.length));
-  return { column, factors: indices.map((one, index) => ({ factor: axes[index]?.name ?? 'seed', ...one })) };
+  const levels = axes.map((axis) => axis.values.length);
+  const factors = indicesOf(values, levels).map((one, index) => ({ factor: axes[index]?.name ?? 'seed', ...one }));
+  return { column, factors: factors.filter((_, index) => (levels[index] ?? seeds.length) > 1) };
 }
 
 function estimateCell(cell: Cell, measure: ChosenMeasure, entries: readonly LedgerEntry[]): CellEstimate {

@@ -14,6 +14,8 @@ import type { ReaderTable } from './tables.ts';
 /** Maximum number of failed runs that are listed. */
 const toldFailuresMax = 20;
 
+const smallGridNote = 'This is the small grid, a quick trial of the study. Run it without --grid small for its findings.';
+
 /** The page as HTML. `command` repeats the study. */
 export function studyPage(summary: StudySummary, charts: readonly PageChart[], command: string): Promise<string> {
   const { plan } = summary;
@@ -21,9 +23,11 @@ export function studyPage(summary: StudySummary, charts: readonly PageChart[], c
   const lead = plan.seeds.length > 1 ? 'Mean over seeds ± half of its 95 % interval.' : 'One seed.';
   const tables = readerTables(summary).map((table): PageSection =>
     ({ title: table.title, lead: table.lead ?? lead, body: tableNode(table) }));
+  const title = plan.grid === 'small' ? `${plan.name} (small grid)` : plan.name;
+  const about = plan.grid === 'small' ? `${smallGridNote} ${plan.about}` : plan.about;
   return pageOf({
-    title: plan.name,
-    head: html`<header class="head"><h1>${plan.name}</h1><p class="lead">${plan.about}</p></header>` as VNode,
+    title,
+    head: html`<header class="head"><h1>${title}</h1><p class="lead">${about}</p></header>` as VNode,
     sections: [...figures, ...notes(summary), ...tables, howTo(summary, command)],
   });
 }

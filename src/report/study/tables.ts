@@ -9,6 +9,7 @@ import { columnsOf, contrastText } from '../../analysis/study/contrasts.ts';
 import { figureName } from '../../analysis/study/measures/define.ts';
 import type { ChosenMeasure } from '../../analysis/study/measures/define.ts';
 import type { Axis, Label } from '../../analysis/study/grid.ts';
+import { intervalSeedsMin } from '../../analysis/study/sensitivity.ts';
 import type { Index } from '../../analysis/study/sensitivity.ts';
 import type { CellEstimate, Sensitivity, StudySummary } from '../../analysis/study/summary.ts';
 import type { Cell as TableCell, Table } from '../../kernel/table.ts';
@@ -137,15 +138,18 @@ export interface ReaderTable {
  * measure.
  */
 export function readerTables(summary: StudySummary): ReaderTable[] {
-  return [...summary.sensitivities.map(indicesTable), ...figureTables(summary)];
+  return [...summary.sensitivities.map((one) => indicesTable(summary, one)), ...figureTables(summary)];
 }
 
 const indexText = ({ mean, low, high }: Index): string =>
   `${mean.toFixed(2)}${low === null || high === null ? '' : ` (${low.toFixed(2)}–${high.toFixed(2)})`}`;
 
-function indicesTable({ column, factors }: Sensitivity): ReaderTable {
-  const lead = factors.length === 0 ? 'Some runs have no value, so its variance cannot be divided.'
-    : 'The share of its variance that each factor explains, with the 95 % interval of a bootstrap over the seeds.';
+function indicesTable({ plan }: StudySummary, { column, factors }: Sensitivity): ReaderTable {
+  const intervals = plan.seeds.length < intervalSeedsMin ? `. An interval needs at least ${intervalSeedsMin} seeds.`
+    : ', with the 95 % interval of a bootstrap over the seeds.';
+  const lack = plan.runs.length === 1 ? 'The study has one run' : 'Some runs have no value';
+  const lead = factors.length === 0 ? `${lack}, so its variance cannot be divided.`
+    : `The share of its variance that each factor explains${intervals}`;
   const rows = factors.map(({ factor, first, total }) => [factor, indexText(first), indexText(total)] as const);
   return { title: `Sensitivity of ${column}`, lead, corner: 'factor', across: ['alone (first order)', 'with interactions (total)'], rows };
 }

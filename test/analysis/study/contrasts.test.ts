@@ -8,6 +8,7 @@ import { summarize } from '../../../src/analysis/study/summary.ts';
 import { inverseNormal } from '../../../src/kernel/arithmetic.ts';
 import { drawUniform, seedKey } from '../../../src/kernel/draws.ts';
 import { studyCharts } from '../../../src/report/study/charts.ts';
+import { studyPage } from '../../../src/report/study/page.ts';
 import { studyFiles } from '../../../src/report/study/results.ts';
 import { cellLines } from '../../../src/report/study/text.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
@@ -114,6 +115,20 @@ describe('sensitivity', () => {
 });
 
 describe('the page of a study', () => {
+  it.each([[1, ['ticks']], [4, ['ticks', 'seed']], [5, ['ticks', 'seed']]])('with %i seeds has the factors %j', async (count, factors) => {
+    const axes = { ...study.axes, tone: { ...study.axes.tone, values: ['low'] } };
+    const summary = await summaryOf({ axes, seeds: `1..${count}`, sensitivity: ['a'] }, ({ ticks, seed }) => [ticks * seed]);
+    expect(summary.sensitivities[0]!.factors.map(({ factor, first, total }) => [factor, first.low !== null, total.high !== null]))
+      .toEqual(factors.map((factor) => [factor, count >= 5, count >= 5]));
+    expect((await studyPage(summary, [], '-')).includes('An interval needs at least 5 seeds.')).toBe(count < 5);
+  });
+
+  it('says at its top that the grid is the small one', async () => {
+    const summary = await summaryOf({}, () => [1, 1, 1]);
+    expect(await studyPage({ ...summary, plan: { ...summary.plan, grid: 'small' } }, [], '-')).toContain('(small grid)</h1>');
+    expect(await studyPage(summary, [], '-')).not.toContain('small grid');
+  });
+
   it('marks the regions that the intervals decide, and those that they do not', async () => {
     const regions = [{ label: 'gains', of: 'gap', above: 0 }, { label: 'loses', of: 'c', below: 1 }];
     const marks = [{ label: 'big', of: 'a', above: 11 }];
