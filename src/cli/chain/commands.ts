@@ -51,6 +51,7 @@ const offline = (): Option[] => [new Option('--checkpoint <file>', 'the checkpoi
 const of = <Name extends string>(load: () => Promise<Record<NoInfer<Name>, Implementation>>, name: Name) =>
   async (): Promise<Implementation> => (await load())[name];
 const reads = () => import('./reading.ts');
+const markets = () => import('./market.ts');
 const actions = () => import('./actions.ts');
 const trusting = () => import('./trusting.ts');
 const wallets = () => import('./wallets.ts');
@@ -65,6 +66,7 @@ const verbs = (): readonly Verb[] => [
   ['validators', 'show the validator set and the candidates', '', reading, of(reads, 'validators')],
   ['parameters', 'show the parameters of the ledger', '', reading, of(reads, 'parameters')],
   ['model <job>', 'show the current model of a training job, and who earned it', 'JOB', withRound, of(reads, 'model')],
+  ['market [name]', 'show the market for training, or one member, sponsor or job of it', '', reading, of(markets, 'market')],
   ['transfer <to> <amount>', 'send tokens to an account', 'bob 100 --from alice', sending, of(actions, 'transfer')],
   ['stake <amount>', 'bond tokens as stake', '5000 --from alice', sending, of(actions, 'stake')],
   ['unstake <amount>', 'begin to unbond stake', '5000 --from alice', sending, of(actions, 'unstake')],

@@ -23,6 +23,7 @@ import { ledgerOptionsOf, withMarketAccounts } from '../../protocols/ledger/opti
 import { checkGenesis, namesIn, planOf } from '../../protocols/ledger/plan.ts';
 import type { GenesisPlan, NamedKeys } from '../../protocols/ledger/plan.ts';
 import { checkMarket } from '../../protocols/market/options.ts';
+import { simplexOptionsOf } from '../../protocols/simplex/options.ts';
 import { schemeOf } from '../../protocols/simplex/signatures.ts';
 import type { SchemeName } from '../../protocols/simplex/signatures.ts';
 import { validatorsMax } from '../../protocols/simplex/votes.ts';
@@ -120,7 +121,21 @@ function keysOf(plan: GenesisPlan, call: Call): NamedKeys {
 
 const written = (amount: Unsigned): number | string => (typeof amount === 'number' ? amount : decimal(amount));
 
-function scenarioText({ scenario, words }: LoadedScenario, file: string, folder: string, plan: GenesisPlan): string {
+/** A market's deadlines count blocks, so it gets steady blocks unless its scenario decides. */
+function steadinessOf({ scenario: { sections } }: LoadedScenario): 'added' | 'refused' | undefined {
+  const { steadyBlocks } = simplexOptionsOf(sections);
+  if (ledgerOptionsOf(sections).market === undefined || steadyBlocks === true) return undefined;
+  return steadyBlocks === undefined ? 'added' : 'refused';
+}
+
+const steadinessNotes = {
+  added: 'The scenario now has `simplex.steadyBlocks: true`, so that no sender can shorten the deadlines of the market.',
+  refused: 'The scenario has `simplex.steadyBlocks: false`, so any sender can shorten the deadlines of the market.',
+};
+
+function scenarioText(loaded: LoadedScenario, file: string, folder: string, plan: GenesisPlan): string {
+  const { scenario, words } = loaded;
+  const steady = steadinessOf(loaded) === 'added' ? { simplex: { ...words['simplex'] as ValueMap | undefined, steadyBlocks: true } } : {};
   const ledger = {
     ...words['ledger'] as ValueMap | undefined,
     validators: plan.validators.map(({ node }) => node),
@@ -131,7 +146,7 @@ function scenarioText({ scenario, words }: LoadedScenario, file: string, folder:
   const { roles } = withRolesSeenFrom(scenario, file, folder, new Map());
   const own = words['roles'] === undefined ? {} : { roles };
   const heading = '# Written by orrery chain init. `ledger` is the genesis: any change of it makes another chain.\n';
-  return heading + yamlText({ ...words, ...own, ledger });
+  return heading + yamlText({ ...words, ...own, ...steady, ledger });
 }
 
 export async function init(call: Call, given: string | undefined): Promise<Shown> {
@@ -153,6 +168,8 @@ export async function init(call: Call, given: string | undefined): Promise<Shown
   // The owner may have edited the scenario of a chain that exists.
   if (before === undefined || !existsSync(scenarioPath)) {
     orRefuse('write', scenarioPath, () => writeFileSync(scenarioPath, scenarioText(loaded, file, folder, plan)));
+    const steadiness = steadinessOf(loaded);
+    if (steadiness !== undefined) call.terminal.words(steadinessNotes[steadiness]);
   }
   const { signatures, parameters: { unbondingBlocks } } = plan;
   const genesis = { chain, height: 0, digest: chain, signatures, unbondingBlocks, written: timeNow(), set };

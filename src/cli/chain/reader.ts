@@ -7,7 +7,7 @@ import type { Block, Header } from '../../protocols/ledger/blocks.ts';
 import { parametersKey } from '../../protocols/ledger/entries.ts';
 import type { Key } from '../../protocols/ledger/entries.ts';
 import type { Certificate } from '../../protocols/simplex/votes.ts';
-import { entrySchemas } from './entry-schemas.ts';
+import { entrySchemaOf } from './entry-schemas.ts';
 import { readFile } from './files.ts';
 import type { Call } from './flags.ts';
 import { furthestOf, validatorsOf } from './nodes.ts';
@@ -91,7 +91,7 @@ export class Reader {
   /** `entry` is null if it is proved to be absent. */
   async read<Entry extends Value>(key: Key<Entry>): Promise<{ readonly entry: Entry | null; readonly header: Header }> {
     const { value, header } = await this.proved(key);
-    if (value === null || Schema.is(entrySchemas[key.split('/')[0]!]!)(value)) return { entry: value as Entry | null, header };
+    if (value === null || Schema.is(entrySchemaOf(key))(value)) return { entry: value as Entry | null, header };
     throw notVerified('malformedEntry', `the entry ${key} does not have the form that this Orrery knows`);
   }
 

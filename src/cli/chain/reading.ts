@@ -9,6 +9,7 @@ import { parameterNames, parameterRules } from '../../protocols/ledger/parameter
 import { decayed } from '../../protocols/ledger/reputation.ts';
 import { transactionId } from '../../protocols/ledger/transactions.ts';
 import type { Transaction } from '../../protocols/ledger/transactions.ts';
+import { memberKey } from '../../protocols/market/entries.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { changeWords, countOf, decimal, idOf } from './flags.ts';
 import type { Call } from './flags.ts';
@@ -17,7 +18,7 @@ import type { Standing } from './nodes.ts';
 import { ChainFailed, tableLines } from './outcomes.ts';
 import type { Shown } from './outcomes.ts';
 import { readerOf } from './reader.ts';
-import { accountOf } from './wallets.ts';
+import { accountToRead } from './wallets.ts';
 
 /** A node whose identity is not the one from which the genesis was made follows the chain without a complaint. */
 async function keyProblems(standing: Standing): Promise<string[]> {
@@ -89,7 +90,7 @@ function sanctionOf({ isTombstoned, jailedUntil }: ValidatorEntry): string | und
 }
 
 export async function account(call: Call, name: string): Promise<Shown> {
-  const id = accountOf(name, call);
+  const id = accountToRead(name, call);
   const reader = await readerOf(call);
   const { entry, header } = await reader.read(accountKey(id));
   const [stake, registered, earned] = [
@@ -101,13 +102,21 @@ export async function account(call: Call, name: string): Promise<Shown> {
   const validator = registered
     && { node: registered.node, key: registered.key, jailedUntil: registered.jailedUntil, isTombstoned: registered.isTombstoned };
   const last = nonce === 0 ? null : entry!.last;
-  const json = { account: id, exists: entry !== null, balance, nonce, last, bonded, unbonding, validator, reputation };
+  const member = await reader.entry(memberKey(id));
+  const inMarket = member && { role: member.role, standing: member.standing, stake: decimal(member.stake), locked: decimal(member.locked) };
+  const json = {
+    account: id, exists: entry !== null, balance, nonce, last, bonded, unbonding, validator, reputation,
+    ...(inMarket && { market: inMarket }),
+  };
   return reader.shown(json, tableLines([
     ['account', id], ['balance', entry === null ? '0 (the chain has no such account)' : balance], ['next nonce', nonce],
     ...(stake === null ? [] : [['bonded', bonded]]),
     ...unbonding.map(({ amount, until }) =>
       ['unbonding', `${amount} ${until === null ? 'from the next election on' : `until block ${until}`}`]),
     ...(registered === null ? [] : [['validator', [registered.node, sanctionOf(registered)].filter(Boolean).join(', ')]]),
+    ...(inMarket === null ? [] : [
+      ['market stake', `${inMarket.stake}, of which ${inMarket.locked} is locked; ${inMarket.role}, ${inMarket.standing}`],
+    ]),
     ...(reputation === null ? [] : [['reputation', reputation]]),
   ]));
 }

@@ -18,7 +18,7 @@ import { ownVerifier, readerOf } from './reader.ts';
 import type { Reader } from './reader.ts';
 import { notVerified, trustOf } from './verifier.ts';
 import type { Proved } from './verifier.ts';
-import { accountOf } from './wallets.ts';
+import { accountToRead } from './wallets.ts';
 
 export const timeNow = (): string => new Date().toISOString().replace(/\.\d+/u, '');
 
@@ -79,8 +79,8 @@ const entryLines = ({ key, value, header }: Proved): string[] => tableLines([
 ]);
 
 export async function prove(call: Call, written: string, file: string): Promise<Shown> {
-  const [, kind, name] = /^(account|stake|validator|reputation|contributions)\/(.+)$/u.exec(written) ?? [];
-  const key = kind === undefined ? written : `${kind}/${accountOf(name!, call)}`;
+  const [, kind, name] = /^(account|stake|validator|reputation|contributions|market\/member|market\/sponsor)\/(.+)$/u.exec(written) ?? [];
+  const key = kind === undefined ? written : `${kind}/${accountToRead(name!, call)}`;
   if (!keyKinds.includes(key.split('/')[0]!)) throw new CommandRefused(`${written} is no key: one begins with ${keyKinds.join(', ')}`);
   if (key.length > keyLengthMax) throw new CommandRefused(`a key of the state has ${keyLengthMax} characters at most`);
   const reader = await readerOf(call);

@@ -1,14 +1,17 @@
 /** Wallets: the Ed25519 key of one account, in a file that only its owner may read. */
 import { randomBytes } from 'node:crypto';
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { fromHex, toHex } from '../../kernel/bytes.ts';
 import { printable } from '../../kernel/plain-words.ts';
 import { ed25519Node } from '../../platform/ed25519.ts';
+import { orRefuse } from '../../platform/refused.ts';
 import { problemText } from '../../scenario/problems.ts';
+import { nodeAt, parseSource, plainValue } from '../../scenario/source.ts';
 import { readSecret } from '../../service/secret-file.ts';
 import { CommandRefused } from '../command-refused.ts';
 import { parseFile, writeNewFile } from './files.ts';
-import { isDigest, isName, walletFileOf } from './flags.ts';
+import { folderOf, isDigest, isName, walletFileOf } from './flags.ts';
 import type { Call } from './flags.ts';
 import type { Shown } from './outcomes.ts';
 
@@ -40,6 +43,18 @@ export function accountOf(text: string, call: Call): string {
   const file = walletFileOf(text, call);
   if (existsSync(file)) return readWallet(file).account;
   throw new CommandRefused(`${printable(text)} is not an account of 64 hex digits, and the wallet ${printable(file)} does not exist`);
+}
+
+/** A verb that only reads also takes a name of `ledger.keys` in the network's scenario, such as that of a node without a wallet. */
+export function accountToRead(text: string, call: Call): string {
+  const [file, wallet] = [join(folderOf(call), 'chain.yaml'), walletFileOf(text, call)];
+  if (!isName(text) || existsSync(wallet) || !existsSync(file)) return accountOf(text, call);
+  const parsed = parseSource(orRefuse('read', file, () => readFileSync(file, 'utf8')), file);
+  if (parsed.kind === 'broken') throw new CommandRefused(problemText(parsed.problem));
+  const given = nodeAt(parsed.root, ['ledger', 'keys', text, 'account']);
+  const account = given && plainValue(given);
+  if (typeof account === 'string' && isDigest(account)) return account.toLowerCase();
+  throw new CommandRefused(`${text} is not a name of \`ledger.keys\` in ${file}, and the wallet ${wallet} does not exist`);
 }
 
 export function newKey(call: Call, wallet: string): Shown {

@@ -35,6 +35,8 @@ test('deployed parties sign with their own keys, and a provider defends its leas
     await network.kill('provider-00');
     network.start('provider-00');
     await until('requester-00', 'job-concluded');
+    expect((await network.chain('market', 'requester-00')).json).toMatchObject({ jobs: [{ status: 'settled', done: 4 }] });
+    expect((await network.chain('account', 'provider-00')).json).toMatchObject({ market: { role: 'worker', locked: '0' } });
   } finally {
     await network.kill(...nodes);
   }

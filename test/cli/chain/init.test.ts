@@ -99,3 +99,14 @@ it('gives the parties of a market their keys and balances, and refuses a market 
     expect(json['accounts']).toHaveProperty(node, keys[node].account);
   }
 });
+
+it.each([
+  [['ledger.market={}'], true, /now has `simplex.steadyBlocks: true`/u],
+  [['ledger.market={}', 'simplex.steadyBlocks=false'], false, /so any sender can shorten/u],
+  [[], undefined, /^$/u],
+])('with %j, steadyBlocks is %s', async (changes, steadyBlocks, note) => {
+  const { chain, file } = network();
+  const { words } = await chain('init', '--validators', '1', ...changes.flatMap((change) => ['--set', change]));
+  expect(parse(readFileSync(file('chain.yaml'), 'utf8')).simplex).toEqual({ delta: '1s', emptyBlockAfter: '500ms', steadyBlocks });
+  expect(words).toMatch(note);
+});
