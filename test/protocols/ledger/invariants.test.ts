@@ -10,6 +10,7 @@ import {
 } from '../../../src/protocols/ledger/invariants.ts';
 import { ledgerProtocol } from '../../../src/protocols/ledger/protocol.ts';
 import { withChanges } from '../../../src/protocols/ledger/state-tree.ts';
+import { marketEventWords } from '../../../src/protocols/market/events.ts';
 import { observed } from '../../support/observations.ts';
 import { digest, doubleVote, register, stake, TestChain, transfer, unstake, v0, v1, v2, v3, v4, violationsOf } from './test-chain.ts';
 
@@ -42,11 +43,12 @@ function story(): TestChain {
 const chain = story();
 const history = chain.observations;
 
-test('the story fulfils every phrase, and makes every kind of event of a block', () => {
+test('the story fulfils every phrase, and makes every kind of event of a block without a market', () => {
   const isFulfilled = (phrase: Property): boolean =>
     history.some((one) => phrase.watches.includes(one.kind) && phrase.observe(null, one).applies);
   expect(ledgerProtocol.phrases.filter((phrase) => !isFulfilled(phrase)).map(({ name }) => name)).toEqual([]);
-  expect(new Set(['genesis-account', ...history.map(({ kind }) => kind)])).toEqual(new Set(Object.keys(ledgerProtocol.records)));
+  const kinds = Object.keys(ledgerProtocol.records).filter((kind) => !(kind in marketEventWords));
+  expect(new Set(['genesis-account', ...history.map(({ kind }) => kind)])).toEqual(new Set(kinds));
 });
 
 test('validators may stop within a block, skip heights, and repeat them in any order', () => {
