@@ -16,7 +16,7 @@ import { wishOf } from '../party/state.ts';
 import type { Wish } from '../party/state.ts';
 import type { State } from './state.ts';
 
-/** The item is false if the ledger has no such consent. Each offer reads it anew. */
+/** The item is false if the ledger has no such consent. Each offer reads it again. */
 export const consentLabel = ({ offers }: MarketJob): string => `consent ${offers}`;
 
 /** The ledger has no clock, so only the worker checks the retention. */
