@@ -45,7 +45,7 @@ test('the rules see the project: its folders, its tests, its launcher', () => {
 });
 
 test('imports keep to the folders, and libraries to theirs', () => {
-  const dependencies = new Set(Object.keys({ ...manifest.dependencies, ...manifest.peerDependencies }));
+  const dependencies = new Set(Object.keys({ ...manifest.dependencies, ...manifest.optionalDependencies, ...manifest.peerDependencies }));
   expectNone(checkAll((source) => checkImports(source, dependencies)));
 });
 

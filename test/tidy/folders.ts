@@ -12,7 +12,8 @@ const worlds = ['src/simulator', 'src/checker', 'src/node'];
 const upToScenario = [...hosts, 'src/platform', ...worlds, 'src/judge', 'src/scenario'];
 const upToRun = [...upToScenario, 'src/compute', 'src/service', 'src/run'];
 const upToAnalysis = [...upToRun, 'src/analysis'];
-const everySource = [...upToAnalysis, 'src/peer', 'src/report', 'src/server', 'src/deploy', 'src/browser', 'src/testing', 'src/cli'];
+const liveSides = ['src/peer', 'src/capture', 'src/tunnel'];
+const everySource = [...upToAnalysis, ...liveSides, 'src/report', 'src/server', 'src/deploy', 'src/browser', 'src/testing', 'src/cli'];
 
 /** Each folder with the folders that it may import; a folder may always import itself. No import points up in this list. */
 export const folders: ReadonlyMap<string, readonly string[]> = new Map([
@@ -35,6 +36,10 @@ export const folders: ReadonlyMap<string, readonly string[]> = new Map([
   ['src/service', [...upToScenario, 'src/compute']],
   // The live side of the system `peers`: a node for strangers, and how its owner operates it.
   ['src/peer', [...upToScenario, 'src/compute', 'src/service']],
+  // Reads captured traffic: files, packets, client hellos and their fingerprints.
+  ['src/capture', ['src/kernel', 'src/crypto', 'src/platform']],
+  // The live side of the system `tunnels`: carriers, and the two ends of a tunnel.
+  ['src/tunnel', [...upToScenario, 'src/compute', 'src/service', 'src/capture']],
   ['src/run', upToRun],
   ['src/analysis', upToRun],
   ['src/report', upToAnalysis],
@@ -42,7 +47,7 @@ export const folders: ReadonlyMap<string, readonly string[]> = new Map([
   ['src/deploy', upToAnalysis],
   ['src/browser', upToAnalysis],
   ['src/testing', upToAnalysis],
-  ['src/cli', [...upToAnalysis, 'src/peer', 'src/report', 'src/server', 'src/deploy']],
+  ['src/cli', [...upToAnalysis, ...liveSides, 'src/report', 'src/server', 'src/deploy']],
   ['page', ['src/kernel', 'src/judge', 'src/report', 'src/server', 'page/simulator']],
   ['page/simulator', [...upToAnalysis, 'src/browser', 'src/report', 'src/server']],
   ['page/peer', ['src/kernel', 'src/peer', 'page']],
@@ -139,7 +144,7 @@ export const libraryRules: readonly LibraryRule[] = [
   { pattern: /^commander$/u, allowedIn: ['src/cli/'], instead: 'parse arguments in src/cli' },
   {
     pattern: /^yaml$/u,
-    allowedIn: ['src/scenario/', 'src/service/control-addresses.ts', 'src/analysis/shrink/tell.ts', 'src/deploy/'],
+    allowedIn: ['src/scenario/', 'src/service/control-addresses.ts', 'src/analysis/shrink/tell.ts', 'src/deploy/', 'src/tunnel/'],
     instead: 'read scenario files through src/scenario',
   },
   {
@@ -152,7 +157,13 @@ export const libraryRules: readonly LibraryRule[] = [
     allowedIn: ['src/analysis/queue/'],
     instead: 'go through src/analysis/queue, which knows the tables and keeps passwords to itself',
   },
-  { pattern: /^ws$/u, allowedIn: ['src/server/', 'src/node/'], instead: 'go through src/server/explorer or a transport of src/node' },
+  { pattern: /^ws$/u, allowedIn: ['src/server/', 'src/node/', 'src/tunnel/'], instead: 'go through the explorer, a transport or a carrier' },
+  {
+    pattern: /^(?:dns-packet|eventsource-parser|impit|selfsigned|@matrixai\/quic)$/u,
+    allowedIn: ['src/tunnel/'],
+    instead: 'go through a carrier of src/tunnel',
+  },
+  { pattern: /^sodium-native$/u, allowedIn: ['src/platform/sodium.ts'], instead: 'load it there, because it may be absent' },
   { pattern: /^socks$/u, allowedIn: ['src/node/'], instead: 'dial through src/node/proxy' },
   { pattern: /^vega(?:-lite)?$/u, allowedIn: ['src/report/'], instead: 'draw in src/report' },
   {
