@@ -1,0 +1,22 @@
+/** Makes a server's own certificate, which clients pin with `trust`. */
+import { isIP } from 'node:net';
+import type { Certificate } from './carrier.ts';
+
+const dayMs = 86_400_000;
+
+/** A self-signed P-256 certificate for these host names and IP addresses, valid from yesterday for `days`. */
+export async function makeCertificate(hosts: readonly string[], days = 825): Promise<Certificate> {
+  const { generate } = await import('selfsigned');
+  const made = await generate([{ name: 'commonName', value: hosts[0] ?? 'localhost' }], {
+    keyType: 'ec',
+    algorithm: 'sha256',
+    notBeforeDate: new Date(Date.now() - dayMs),
+    notAfterDate: new Date(Date.now() + days * dayMs),
+    extensions: [
+      { name: 'basicConstraints', cA: false },
+      { name: 'extKeyUsage', serverAuth: true },
+      { name: 'subjectAltName', altNames: hosts.map((host) => (isIP(host) === 0 ? { type: 2, value: host } : { type: 7, ip: host })) },
+    ],
+  });
+  return { cert: made.cert, key: made.private };
+}
