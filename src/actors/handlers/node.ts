@@ -78,6 +78,8 @@ export interface RoleNode<T extends RoleTypes> extends Speaker<T['messages'], T[
   random(): number;
   /** The node's wall clock, with its skew and jumps. */
   now(): Micros;
+  /** The time since this start. Timers count it, and it never jumps. */
+  mono(): Micros;
   /** Ends the node's work: no handler runs again, but saves under way complete. The role has to say `concludes: true`. */
   finish(): void;
 }
@@ -174,6 +176,7 @@ export function nodeOf(role: RoleFacts, draft: Draft, event: Stamp & Origin): Ro
     },
     random: () => uniform(event.dice, `random ${draws += 1}`),
     now: () => event.at,
+    mono: () => event.mono,
     finish() {
       if (!role.concludes) throw new Error(`${role.owner} calls finish(): add \`concludes: true\` to it`);
       context.finished = true;
