@@ -83,7 +83,7 @@ function conversation(takesTurns: boolean): Work {
   };
 }
 
-function microseconds(work: Work): number {
+export function microseconds(work: Work): number {
   const batch = 50;
   const before = process.threadCpuUsage();
   for (let calls = batch; ; calls += batch) {

@@ -21,7 +21,7 @@ export interface Aead {
   readonly open: Transform;
 }
 
-export interface Engine extends Pick<Primitives, 'hash' | 'mac' | 'keystream' | 'publicKey'> {
+export interface Engine extends Pick<Primitives, 'hash' | 'mac' | 'keystream' | 'counterStream' | 'publicKey'> {
   readonly chaChaPoly: Aead;
   readonly aesGcm: Aead;
   /** Throws for a public key of low order. */
@@ -92,6 +92,10 @@ export function primitivesOf(engine: Engine): Primitives {
     keystream(key, length) {
       assert(key.length === keyBytes, 'the key of a stream has 32 bytes');
       return engine.keystream(key, length);
+    },
+    counterStream(key, counter, length) {
+      assert(key.length === keyBytes && counter.length === 16, 'a stream in counter mode has a key of 32 bytes and a counter of 16');
+      return engine.counterStream(key, counter, length);
     },
     publicKey(secret) {
       assert(secret.length === keyBytes, 'an X25519 secret has 32 bytes');

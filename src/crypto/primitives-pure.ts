@@ -1,5 +1,5 @@
 /** Real primitives in JavaScript alone, by noble. platform/primitives is faster, and gives the same bytes and verdicts. */
-import { gcm } from '@noble/ciphers/aes.js';
+import { ctr, gcm } from '@noble/ciphers/aes.js';
 import { chacha20, chacha20poly1305 } from '@noble/ciphers/chacha.js';
 import { x25519 } from '@noble/curves/ed25519.js';
 import { blake2s } from '@noble/hashes/blake2.js';
@@ -33,6 +33,7 @@ export const primitivesPure: Primitives = primitivesOf({
     const stream = new Uint8Array(length);
     return chacha20(key, new Uint8Array(12), stream, stream);
   },
+  counterStream: (key, counter, length) => ctr(key, counter).encrypt(new Uint8Array(length)),
   publicKey: (secret) => x25519.getPublicKey(secret),
   agree: (secret, publicKey) => x25519.getSharedSecret(secret, publicKey),
   signatures: ed25519Pure,

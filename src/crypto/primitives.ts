@@ -35,6 +35,8 @@ export interface Primitives {
   open(cipher: CipherName, key: Uint8Array, nonce: Uint8Array, bound: Uint8Array, sealed: Uint8Array): Uint8Array | undefined;
   /** The ChaCha20 stream (RFC 8439) of a key that has no other use, under the nonce 0. The result shares its buffer with nothing. */
   keystream(key: Uint8Array, length: number): Uint8Array;
+  /** The AES-256 stream in counter mode (SP 800-38A §6.5), from a block of 16 bytes. The result shares its buffer with nothing. */
+  counterStream(key: Uint8Array, counter: Uint8Array, length: number): Uint8Array;
   /** The X25519 public key (RFC 7748) of 32 random bytes. */
   publicKey(secret: Uint8Array): Uint8Array;
   /** X25519. Undefined for a public key of wrong length or low order. */

@@ -185,6 +185,7 @@ export const standInPrimitives: Primitives = {
     return plaintext;
   },
   keystream,
+  counterStream: (key, counter, length) => keystream(digest(keyBytes, 'AESGCM', 1, key, counter), length),
   publicKey: (secret) => publicOf('X25519', secret),
   agree(secret, publicKey) {
     if (publicKey.length !== keyBytes) return undefined;

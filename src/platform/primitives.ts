@@ -6,10 +6,10 @@ import {
   checkPrimeSync, constants, createCipheriv, createDecipheriv, createHmac, createPrivateKey, createPublicKey, createSecretKey,
   diffieHellman, hash, privateDecrypt, publicEncrypt,
 } from 'node:crypto';
-import type { CipherGCMTypes, KeyObject } from 'node:crypto';
+import type { CipherGCMTypes, Cipheriv, KeyObject } from 'node:crypto';
 import { joinCiphertext } from '../crypto/ciphertext.ts';
 import { primitivesOf } from '../crypto/primitives-engine.ts';
-import type { Aead } from '../crypto/primitives-engine.ts';
+import type { Aead, Engine } from '../crypto/primitives-engine.ts';
 import { chaChaPolyPure } from '../crypto/primitives-pure.ts';
 import { keyBytes, tagBytes } from '../crypto/primitives.ts';
 import type { HashName, Primitives } from '../crypto/primitives.ts';
@@ -166,10 +166,21 @@ function chaChaPoly(use: keyof Aead): Aead['seal'] {
 let zeros = new Uint8Array(0);
 const counterAndNonce = new Uint8Array(16);
 
-function keystream(key: Uint8Array, length: number): Uint8Array {
+function streamOf(cipher: Cipheriv, length: number): Uint8Array {
   if (zeros.length < length) zeros = new Uint8Array(length);
-  const stream = createCipheriv('chacha20', symmetricKeyOf(key), counterAndNonce).update(zeros.subarray(0, length));
+  const stream = cipher.update(zeros.subarray(0, length));
   return new Uint8Array(stream.buffer, stream.byteOffset, stream.length);
+}
+
+const [keySpace, counterSpace] = [scratch.subarray(0, keyBytes), scratch.subarray(keyBytes, keyBytes + 16)];
+
+/** Its keys are used once, so they are not imported. */
+function counterStream(key: Uint8Array, counter: Uint8Array, length: number): Uint8Array {
+  keySpace.set(key);
+  counterSpace.set(counter);
+  const cipher = withoutStackTraces(() => createCipheriv('aes-256-ctr', keySpace, counterSpace));
+  keySpace.fill(0);
+  return streamOf(cipher, length);
 }
 
 function jwkNumber(number: bigint): string {
@@ -192,14 +203,17 @@ const rsa: RsaEngine = {
     new Uint8Array(privateDecrypt({ key: rsaKeyOf(secret), padding: constants.RSA_PKCS1_OAEP_PADDING, oaepHash: 'sha256' }, wrapped)),
 };
 
-export const primitivesNode: Primitives = primitivesOf({
+export const engineNode: Engine = {
   hash: digestOf,
   mac: macOf,
   chaChaPoly: { seal: chaChaPoly('seal'), open: chaChaPoly('open') },
   aesGcm: aeadOf('aes-256-gcm'),
-  keystream,
+  keystream: (key, length) => streamOf(createCipheriv('chacha20', symmetricKeyOf(key), counterAndNonce), length),
+  counterStream,
   publicKey: (secret) => keyBytesOf(secretKeyOf(secret).export({ format: 'jwk' }).x ?? ''),
   agree: (secret, publicKey) => new Uint8Array(diffieHellman({ privateKey: secretKeyOf(secret), publicKey: publicKeyOf(publicKey) })),
   signatures: { signerOf: importedOnce(ed25519Node.signerOf), verify: ed25519Node.verify },
   rsa,
-});
+};
+
+export const primitivesNode: Primitives = primitivesOf(engineNode);

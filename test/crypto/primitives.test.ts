@@ -1,4 +1,4 @@
-/** Both implementations of the primitives, against each other and against independent code. */
+/** The real implementations of the primitives, against each other and against independent code. */
 import { createHmac, createPublicKey, hkdfSync, publicEncrypt } from 'node:crypto';
 import { xchacha20poly1305 } from '@noble/ciphers/chacha.js';
 import { describe, expect, test } from 'vitest';
@@ -7,16 +7,19 @@ import { nonceBytes } from '../../src/crypto/primitives.ts';
 import type { Primitives } from '../../src/crypto/primitives.ts';
 import { standInPrimitives } from '../../src/crypto/stand-in-primitives.ts';
 import { primitivesNode as node } from '../../src/platform/primitives.ts';
+import { primitivesSodium } from '../../src/platform/sodium.ts';
 import { lowOrderKeys } from '../support/low-order-keys.ts';
 
 /** Not aligned in its buffer, like a field of a frame. */
 const bytes = (length: number, salt = 0) => Uint8Array.from({ length: length + 1 }, (_, index) => index * 37 + salt).subarray(1);
 const flipped = (original: Uint8Array, at = 0) => original.map((byte, index) => (index === at ? byte ^ 1 : byte));
 const key = bytes(32);
+const sodium = primitivesSodium()!;
 
 function both<Result>(use: (primitives: Primitives) => Result): Result {
   const result = use(node);
   expect(use(pure)).toStrictEqual(result);
+  expect(use(sodium)).toStrictEqual(result);
   return result;
 }
 

@@ -61,6 +61,10 @@ export class SymbolicPrimitives implements Primitives {
     throw new NotSymbolic('a key stream serves only to compute with its bytes');
   }
 
+  counterStream(): never {
+    return this.keystream();
+  }
+
   publicKey(secret: Uint8Array): Uint8Array {
     return shown(this.terms.apply('publicKey', keyBytes, this.terms.read(secret)));
   }

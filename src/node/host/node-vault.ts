@@ -14,6 +14,7 @@ import type { InputEvent } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
 import { primitivesNode } from '../../platform/primitives.ts';
+import { primitivesSodium } from '../../platform/sodium.ts';
 import { readVaultFile, writeVaultFile } from '../storage/vault-file.ts';
 
 /**
@@ -25,7 +26,7 @@ export function openLiveVault(
   signatures?: NodeSignatures,
 ): Vault {
   const vault = new Vault(code, {
-    primitives: { ...primitivesNode, isDeployed },
+    primitives: { ...(primitivesSodium() ?? primitivesNode), isDeployed },
     blobs: blobsForActs(blobs),
     signatures,
     random: (bytes) => randomFillSync(new Uint8Array(bytes)),
