@@ -25,10 +25,14 @@ export interface Certificate {
 export interface Emission {
   readonly delayMs: number;
   readonly bytes: number;
+  /** The plan is dropped, and the shaper asked again, if data is written before its time. */
+  readonly yieldsToData?: true;
 }
 
 /** Decides the sizes and times of what one end of one pipe sends. */
 export interface Shaper {
+  /** A cookie pads the head of a WebSocket's opening request to this size, unless it is larger already. */
+  readonly openingBytes?: number | undefined;
   /**
    * Plans the next emission, or none. The pipe asks at its start, after each emission and, while nothing is planned, whenever it
    * has written or received something. It keeps to a plan: when the time comes, it takes the data that waits and pads the rest.
@@ -60,7 +64,7 @@ export interface ListenOptions {
   /** The folder of the site that visitors see. Without it they see one small page. */
   readonly decoyFolder?: string | undefined;
   /** Makes the shaper of each pipe. */
-  readonly shaper?: (() => Shaper) | undefined;
+  readonly shaper?: ((ticket: Uint8Array) => Shaper | undefined) | undefined;
   readonly limits?: Partial<CarrierLimits> | undefined;
 }
 
@@ -85,9 +89,9 @@ export interface CarrierLimits {
   readonly attemptsOfNetwork: Rate;
   readonly connectionsMax: number;
   readonly connectionsOfNetworkMax: number;
-  /** Time for a dial, a TLS handshake, a request's head, and a body that holds a ticket. */
+  /** Time for a dial, and for a new connection to send the head of its first request. */
   readonly openMs: number;
-  /** A pipe fails after so long a silence. Each end sends a keep-alive within a third of its own value. */
+  /** A pipe fails, and a visitor's connection is closed, after so long a silence. */
   readonly idleMs: number;
 }
 
@@ -100,6 +104,12 @@ export const defaultCarrierLimits: CarrierLimits = {
   openMs: 10_000,
   idleMs: 60_000,
 };
+
+/** Options with every limit filled in. */
+export type Limited<Options> = Omit<Options, 'limits'> & { readonly limits: CarrierLimits };
+
+/** What one carrier's client gets. `signal` aborts when the dial has failed for any reason, and must release its sockets. */
+export type Dialing = Limited<DialOptions> & { readonly signal: AbortSignal };
 
 export type FailureReason =
   | 'bad-options' | 'unreachable' | 'wrong-certificate' | 'captive-portal' | 'refused' | 'timed-out' | 'aborted'
@@ -146,8 +156,11 @@ export const authorityOf = ({ host, port }: CarrierAddress): string => `${host.i
 export const formatAddress = (address: CarrierAddress): string => `${address.carrier}://${authorityOf(address)}${address.path}`;
 
 /** Throws if the carrier cannot do what the options ask for. */
-export function checkDialOptions({ carrier }: CarrierAddress, options: Pick<DialOptions, 'looksLike' | 'ticketPlace'>): void {
-  const { looksLike = 'node', ticketPlace } = options;
+export function checkDialOptions({ carrier }: CarrierAddress, options: Partial<DialOptions>): void {
+  const { looksLike = 'node', ticketPlace, ticket } = options;
+  if (ticket !== undefined && (ticket.length === 0 || ticket.length > ticketBytesMax)) {
+    throw new CarrierFailure('bad-options', `A ticket has 1 to ${ticketBytesMax} bytes, not ${ticket.length}.`);
+  }
   if (looksLike !== 'node' && !['http1', 'h2', 'sse'].includes(carrier)) {
     throw new CarrierFailure('bad-options', `The carrier ${carrier} cannot look like ${looksLike}. Use http1, h2 or sse for that.`);
   }

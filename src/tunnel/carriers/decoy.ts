@@ -1,0 +1,69 @@
+/** The site that every request without a valid ticket sees. It is read once, so no request ever names a file of the machine. */
+import { readdir, readFile, stat } from 'node:fs/promises';
+import { extname, join } from 'node:path';
+import { CarrierFailure } from './carrier.ts';
+
+const filesMax = 2_000;
+const mebibytesMax = 32;
+
+export interface Page {
+  readonly status: number;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body: Buffer;
+}
+
+export type Decoy = (method: string, path: string) => Page;
+
+const types: Readonly<Record<string, string>> = {
+  '.html': 'text/html; charset=utf-8', '.css': 'text/css', '.js': 'text/javascript', '.json': 'application/json',
+  '.txt': 'text/plain; charset=utf-8', '.xml': 'application/xml', '.svg': 'image/svg+xml', '.png': 'image/png', '.jpg': 'image/jpeg',
+  '.jpeg': 'image/jpeg', '.gif': 'image/gif', '.webp': 'image/webp', '.ico': 'image/x-icon', '.woff2': 'font/woff2',
+};
+
+function pageOf(status: number, extension: string, body: Buffer): Page {
+  return { status, headers: { 'content-type': types[extension] ?? 'application/octet-stream', 'content-length': `${body.length}` }, body };
+}
+
+const notice = (status: number, title: string): Page =>
+  pageOf(status, '.html', Buffer.from(`<!doctype html>\n<html><head><title>${title}</title></head><body><h1>${title}</h1></body></html>\n`));
+
+/** Regular files by their paths in URLs. Links and names that begin with a dot are left out. */
+async function readSite(folder: string): Promise<Map<string, Page>> {
+  const pages = new Map<string, Page>();
+  const directories = ['/'];
+  let bytes = 0;
+  for (const directory of directories) {
+    for (const entry of await readdir(join(folder, directory), { withFileTypes: true })) {
+      if (entry.name.startsWith('.')) continue;
+      if (entry.isDirectory()) directories.push(`${directory}${entry.name}/`);
+      if (!entry.isFile()) continue;
+      const file = join(folder, directory, entry.name);
+      bytes += (await stat(file)).size;
+      if (pages.size >= filesMax || bytes > mebibytesMax << 20) throw new Error(`it has more than ${filesMax} files or ${mebibytesMax} MiB`);
+      pages.set(directory + entry.name, pageOf(200, extname(file).toLowerCase(), await readFile(file)));
+    }
+  }
+  return pages;
+}
+
+function decoded(path: string): string {
+  try {
+    return decodeURIComponent(path);
+  } catch {
+    return path; // A stray percent sign stands for itself.
+  }
+}
+
+export async function loadDecoy(folder: string | undefined): Promise<Decoy> {
+  const pages = folder === undefined ? new Map([['/index.html', notice(200, 'It works!')]]) : await readSite(folder).catch((error: Error) => {
+    throw new CarrierFailure('bad-options', `The decoy site ${folder} cannot be served: ${error.message}. Name a folder with a small site.`);
+  });
+  const missing = { ...pages.get('/404.html') ?? notice(404, 'Not Found'), status: 404 };
+  const refusal = notice(405, 'Method Not Allowed');
+  const notAllowed = { ...refusal, headers: { ...refusal.headers, allow: 'GET, HEAD' } };
+  return (method, path) => {
+    if (method !== 'GET' && method !== 'HEAD') return notAllowed;
+    const page = pages.get(decoded(path.endsWith('/') ? `${path}index.html` : path)) ?? missing;
+    return method === 'HEAD' ? { ...page, body: Buffer.alloc(0) } : page;
+  };
+}

@@ -1,0 +1,63 @@
+/** Opens the client's end of any carrier. Libraries are loaded when a carrier first needs them. */
+import type { Duplex } from 'node:stream';
+import { CarrierFailure, checkDialOptions, defaultCarrierLimits, parseAddress } from './carrier.ts';
+import type { CarrierAddress, Dialing, DialOptions } from './carrier.ts';
+import { browserClient } from './browser-client.ts';
+import { http1Client, http2Client } from './http-clients.ts';
+import type { HttpClient } from './http-clients.ts';
+import { dialOverHttp } from './http-dial.ts';
+
+async function httpClientOf(address: CarrierAddress, dialing: Dialing): Promise<HttpClient> {
+  const { looksLike = 'node' } = dialing;
+  if (looksLike !== 'node') return browserClient(address, looksLike, dialing.trust);
+  return address.carrier === 'h2' ? http2Client(address, dialing) : http1Client(address, dialing);
+}
+
+async function open(address: CarrierAddress, dialing: Dialing): Promise<Duplex> {
+  if (address.carrier !== 'websocket') return dialOverHttp(address, dialing, await httpClientOf(address, dialing));
+  const { dialWebSocket } = await import('./websocket.ts');
+  dialing.signal.throwIfAborted();
+  return dialWebSocket(address, dialing);
+}
+
+/** Names an error of Node, OpenSSL or impit. */
+function failureOf(address: string, error: unknown): CarrierFailure {
+  if (error instanceof CarrierFailure) return error;
+  const { code = '', message = '' } = error as NodeJS.ErrnoException;
+  if (/CERT|UNABLE_TO_VERIFY|InvalidCertificate/u.test(`${code} ${message}`)) {
+    const advice = 'A captive portal or a censor may be in the way; if the server has a new certificate, trust that one.';
+    return new CarrierFailure('wrong-certificate', `${address} showed a certificate that is not trusted. ${advice}`);
+  }
+  if (/wrong.version.number|packet.length.too.long|InvalidContentType/iu.test(`${code} ${message}`)) {
+    return new CarrierFailure('captive-portal', `${address} answered without TLS. A captive portal may be in the way: sign in to the network.`);
+  }
+  // impit's messages quote the URL, which may hold the ticket.
+  const cause = message.replace(/bn1=[\w-]*/gu, 'bn1=…').replace(/\s+/gu, ' ').slice(0, 200) || code;
+  return new CarrierFailure('unreachable', `${address} cannot be reached: ${cause}. Check the address and that the server runs.`);
+}
+
+/** Resolves when the server has admitted the ticket; rejects with a `CarrierFailure`. */
+export async function dial(address: string, options: DialOptions): Promise<Duplex> {
+  const parsed = parseAddress(address);
+  checkDialOptions(parsed, options);
+  const limits = { ...defaultCarrierLimits, ...options.limits };
+  const aborted = (): CarrierFailure => new CarrierFailure('aborted', `The dial of ${address} was aborted.`);
+  if (options.signal?.aborted === true) throw aborted();
+  const failed = new AbortController();
+  const { promise, resolve, reject } = Promise.withResolvers<Duplex>();
+  const abort = (): void => reject(aborted());
+  const timer = setTimeout(() => reject(new CarrierFailure('timed-out', `${address} did not answer in ${limits.openMs} ms.`)), limits.openMs);
+  options.signal?.addEventListener('abort', abort);
+  const opening = open(parsed, { ...options, limits, signal: failed.signal });
+  opening.then(resolve, reject);
+  try {
+    return await promise;
+  } catch (error) {
+    failed.abort();
+    opening.then((pipe) => pipe.destroy(), () => undefined);
+    throw failureOf(address, error);
+  } finally {
+    clearTimeout(timer);
+    options.signal?.removeEventListener('abort', abort);
+  }
+}

@@ -1,0 +1,33 @@
+/** Opens the server of any carrier. */
+import { CarrierFailure, defaultCarrierLimits, formatAddress, parseAddress } from './carrier.ts';
+import type { CarrierAddress, Listener, ListenOptions } from './carrier.ts';
+import { loadDecoy } from './decoy.ts';
+import { Gate } from './gate.ts';
+import { HttpSite } from './http-site.ts';
+import { listenOverTls } from './tls-server.ts';
+import type { Bound } from './tls-server.ts';
+
+async function bind(address: CarrierAddress, gate: Gate): Promise<Bound> {
+  const { certificate, decoyFolder } = gate.options;
+  if (certificate === undefined) throw new CarrierFailure('bad-options', `The carrier ${address.carrier} needs a certificate and its key.`);
+  const site = new HttpSite(address, gate, await loadDecoy(decoyFolder));
+  return listenOverTls(address, certificate, gate, site);
+}
+
+/** Port 0 takes any free port. Rejects with a `CarrierFailure`. */
+export async function listen(address: string, options: ListenOptions): Promise<Listener> {
+  const parsed = parseAddress(address);
+  const gate = new Gate({ ...options, limits: { ...defaultCarrierLimits, ...options.limits } });
+  const bound = await bind(parsed, gate).catch((error: Error) => {
+    if (error instanceof CarrierFailure) throw error;
+    throw new CarrierFailure('bad-options', `Cannot listen at ${address}: ${error.message}. Check the host, the port and the certificate.`);
+  });
+  let closing: Promise<void> | undefined;
+  return {
+    address: formatAddress({ ...parsed, port: bound.port }),
+    close: () => {
+      gate.close();
+      return (closing ??= bound.close());
+    },
+  };
+}

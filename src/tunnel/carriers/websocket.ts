@@ -1,0 +1,105 @@
+/** The carrier `websocket` (RFC 6455): the greeting and each record are one binary message. */
+import { randomBytes } from 'node:crypto';
+import { ServerResponse } from 'node:http';
+import type { ClientRequest, IncomingMessage } from 'node:http';
+import { WebSocket, WebSocketServer } from 'ws';
+import { authorityOf, CarrierFailure } from './carrier.ts';
+import type { CarrierAddress, Dialing } from './carrier.ts';
+import type { Connection, Gate } from './gate.ts';
+import { tlsOptionsOf } from './http-clients.ts';
+import { ticketOf } from './http-site.ts';
+import type { HttpSite } from './http-site.ts';
+import { failureOfAnswer, makeGreeting, openingRequest, readGreeting } from './opening.ts';
+import { messageBytesMax, Pipe } from './pipe.ts';
+import type { Wire } from './pipe.ts';
+import { exchangeOf } from './tls-server.ts';
+
+const socketOptions = { perMessageDeflate: false, maxPayload: messageBytesMax, autoPong: false } as const;
+
+function wireOf(socket: WebSocket): Wire {
+  return {
+    mergesWrites: false,
+    send: (message) => new Promise((resolve, reject) => { socket.send(message, (error) => (error ? reject(error) : resolve())); }),
+    close: (isClean) => (isClean ? socket.close(1_000) : socket.terminate()),
+  };
+}
+
+function feed(pipe: Pipe, socket: WebSocket): void {
+  // Messages that were read together still come after a pause, so they wait in a chain.
+  let receiving = Promise.resolve();
+  let waiting = 0;
+  socket.on('message', (message: Buffer) => {
+    waiting += 1;
+    socket.pause();
+    receiving = receiving.then(() => pipe.receive(message)).then(() => {
+      waiting -= 1;
+      if (waiting === 0) socket.resume();
+    });
+  });
+  // Proxies send pings. An end that sends them and reads nothing must not fill the memory with pongs.
+  socket.on('ping', (data) => {
+    if (socket.bufferedAmount <= 2 * messageBytesMax) socket.pong(data);
+  });
+  socket.on('error', (error: NodeJS.ErrnoException) => {
+    if (error.code?.startsWith('WS_ERR_') === true) pipe.destroy(new CarrierFailure('malformed', `${error.message}.`));
+  });
+  socket.once('close', () => void receiving.then(() => pipe.lose()));
+}
+
+/** Adds a cookie that makes the head of the request `bytes` long, if there is room for one. */
+function pad(request: ClientRequest, bytes: number): void {
+  const cookie = request.hasHeader('cookie') ? `${String(request.getHeader('cookie'))}; prefs=` : 'prefs=';
+  const lines = Object.entries({ ...request.getHeaders(), cookie }).map(([name, value]) => `${name}: ${String(value)}\r\n`);
+  const missing = bytes - `GET ${request.path} HTTP/1.1\r\n${lines.join('')}\r\n`.length;
+  if (missing >= 0) request.setHeader('cookie', cookie + randomBytes(missing).toString('base64url').slice(0, missing));
+}
+
+export function dialWebSocket(address: CarrierAddress, dialing: Dialing): Promise<Pipe> {
+  const opening = openingRequest(address, dialing);
+  const finishRequest = (request: ClientRequest): void => {
+    pad(request, dialing.shaper?.openingBytes ?? 0);
+    request.end();
+  };
+  const url = `wss://${authorityOf(address)}${opening.target}`;
+  const socket = new WebSocket(url, { ...socketOptions, ...tlsOptionsOf(address, dialing), headers: opening.headers, finishRequest });
+  dialing.signal.addEventListener('abort', () => socket.terminate());
+  return new Promise((resolve, reject) => {
+    socket.on('error', reject);
+    socket.once('close', () => reject(failureOfAnswer(address, 101)));
+    socket.once('unexpected-response', (_, response) => reject(failureOfAnswer(address, response.statusCode ?? 0)));
+    socket.once('message', (greeting: Buffer) => {
+      if (readGreeting(greeting, dialing.ticket) === undefined) return reject(failureOfAnswer(address, 101));
+      const pipe = new Pipe(wireOf(socket), dialing.limits.idleMs, dialing.shaper);
+      feed(pipe, socket);
+      return resolve(pipe);
+    });
+  });
+}
+
+type Upgrade = (connection: Connection, request: IncomingMessage, head: Buffer) => Promise<void>;
+
+/** Answers requests for an upgrade. Without a valid ticket they get the decoy site, as from a server that knows no WebSocket. */
+export function upgrader(address: CarrierAddress, gate: Gate, site: HttpSite): Upgrade {
+  const server = new WebSocketServer({ ...socketOptions, noServer: true, clientTracking: false });
+  return async (connection, request, head) => {
+    connection.asked();
+    const ticket = ticketOf({ target: request.url ?? '', cookies: request.headers.cookie ?? '' }, address);
+    const entry = await gate.judge(ticket, connection.remoteAddress);
+    if (ticket === undefined || entry === undefined) {
+      const response = new ServerResponse(request);
+      response.shouldKeepAlive = false;
+      response.assignSocket(request.socket);
+      response.once('finish', () => request.socket.destroySoon());
+      return site.showDecoy(exchangeOf(connection, request, response));
+    }
+    let pipe: Pipe | undefined;
+    server.handleUpgrade(request, request.socket, head, (socket) => {
+      socket.send(makeGreeting(ticket).greeting);
+      pipe = entry(wireOf(socket));
+      pipe.once('close', connection.hold());
+      feed(pipe, socket);
+    });
+    // The library calls back at once, or never if the handshake is wrong or the client has left.
+    if (pipe === undefined) entry({ mergesWrites: false, send: () => Promise.resolve(), close: () => undefined }).lose();
+  };
+}
