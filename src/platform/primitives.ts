@@ -174,11 +174,11 @@ function streamOf(cipher: Cipheriv, length: number): Uint8Array {
 
 const [keySpace, counterSpace] = [scratch.subarray(0, keyBytes), scratch.subarray(keyBytes, keyBytes + 16)];
 
-/** Its keys are used once, so they are not imported. */
+/** Its keys are used once, so the imported key is not kept. */
 function counterStream(key: Uint8Array, counter: Uint8Array, length: number): Uint8Array {
   keySpace.set(key);
   counterSpace.set(counter);
-  const cipher = withoutStackTraces(() => createCipheriv('aes-256-ctr', keySpace, counterSpace));
+  const cipher = createCipheriv('aes-256-ctr', createSecretKey(keySpace), counterSpace);
   keySpace.fill(0);
   return streamOf(cipher, length);
 }

@@ -28,6 +28,7 @@ export const replyIdBytes = 16;
 export const commandBytes: number = 1 + idBytes + macBytes + 1 + replyIdBytes;
 /** The zeros before a payload, which show the last hop that no bit of it was changed. */
 export const payloadCheckBytes = 32;
+/** A reply block has 64 bytes for a key, as Katzenpost's has. */
 export const payloadKeyBytes = 64;
 
 export const hopsMax = 16;

@@ -8,8 +8,10 @@ import { assert } from '../../kernel/assert.ts';
 import { concatBytes } from '../../kernel/bytes.ts';
 import { idBytes, payloadCheckBytes, payloadKeyBytes } from './geometry.ts';
 import type { Geometry } from './geometry.ts';
-import { keysOfPath, openHeader, writeHeader } from './header.ts';
-import type { Hop, Random } from './header.ts';
+import { openHeader, writeHeader } from './header.ts';
+import type { Hop } from './header.ts';
+import { keysOfSender } from './keys.ts';
+import type { Random } from './keys.ts';
 import { decryptBlock, encryptBlock } from './lioness.ts';
 
 export type { Hop };
@@ -28,7 +30,7 @@ function headerFor(
   primitives: Primitives, geometry: Geometry, path: readonly Hop[], random: Random,
 ): { readonly header: Uint8Array; readonly payloadKeys: readonly Uint8Array[] } {
   assert(path.length >= 1 && path.length <= geometry.hops, `a path of this geometry has 1 to ${geometry.hops} hops`);
-  const keys = keysOfPath(primitives, geometry, path, random);
+  const keys = keysOfSender(primitives, geometry, path.map(({ publicKey }) => publicKey), random);
   const padding = random((geometry.hops - path.length) * geometry.hopBytes);
   return { header: writeHeader(primitives, geometry, path, keys, padding), payloadKeys: keys.map(({ payload }) => payload) };
 }
@@ -55,9 +57,9 @@ export function wrap(primitives: Primitives, geometry: Geometry, path: readonly 
 export function unwrap(primitives: Primitives, geometry: Geometry, secret: Uint8Array, arrived: Uint8Array): Unwrapped {
   if (arrived.length !== geometry.packetBytes) throw new ActRefused('badLength');
   const packet = new Uint8Array(arrived);
-  const { keys, tag, commands: { next, replyId, ...others } } = openHeader(primitives, geometry, secret, packet);
+  const { keys: { payload: key, tag }, commands: { next, replyId, ...others } } = openHeader(primitives, geometry, secret, packet);
   const block = packet.subarray(geometry.headerBytes);
-  decryptBlock(primitives, keys.payload, block);
+  decryptBlock(primitives, key, block);
   if (next !== undefined) return { kind: 'forward', tag, next: next.slice(0, idBytes), packet, ...others };
   if (replyId !== undefined) return { kind: 'reply', tag, replyId, payload: block.slice(), ...others };
   return { kind: 'deliver', tag, payload: payloadOf(block), ...others };

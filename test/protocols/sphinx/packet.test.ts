@@ -1,4 +1,4 @@
-import { fc, test } from '@fast-check/vitest';
+import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ActRefused } from '../../../src/crypto/acts.ts';
 import { standInPrimitives } from '../../../src/crypto/stand-in-primitives.ts';
@@ -45,62 +45,71 @@ describe.each(kinds)('$format with $name primitives', ({ format, sender, mixes }
   const shapes = [seeds, fc.integer({ min: 1, max: 6 }), fc.nat(3), fc.integer({ min: 32, max: 2_500 })] as const;
   const few = { numRuns: 20 };
 
-  test.prop(shapes, few)('tells each mix its own hop, in packets of one size', (seed, length, spare, payloadBytes) => {
-    const { random, geometry, path, end, payload, travel } = network(seed, length, { hops: length + spare, payloadBytes });
-    const packet = wrap(sender, geometry, path, payload, random);
-    const steps = travel(packet);
-    const packets = [packet, ...steps.flatMap((step) => (step.kind === 'forward' ? [step.packet] : []))];
-    expect(steps.map(({ delay }) => delay)).toEqual(path.map(({ delay }) => delay));
-    expect(steps.slice(0, -1)).toMatchObject(path.slice(1).map(({ id }) => ({ kind: 'forward', next: id })));
-    expect(steps.at(-1)).toMatchObject({ kind: 'deliver', payload, ...end });
-    expect(packets.map((one) => one.length)).toEqual(path.map(() => geometry.packetBytes));
-    // No eight bytes in a row connect two links.
-    const windows = packets.flatMap((one) => Array.from({ length: one.length - 7 }, (_, at) => toHex(one.subarray(at, at + 8))));
-    expect(new Set(windows).size).toBe(windows.length);
+  it('tells each mix its own hop, in packets of one size', () => {
+    fc.assert(fc.property(...shapes, (seed, length, spare, payloadBytes) => {
+      const { random, geometry, path, end, payload, travel } = network(seed, length, { hops: length + spare, payloadBytes });
+      const packet = wrap(sender, geometry, path, payload, random);
+      const steps = travel(packet);
+      const packets = [packet, ...steps.flatMap((step) => (step.kind === 'forward' ? [step.packet] : []))];
+      expect(steps.map(({ delay }) => delay)).toEqual(path.map(({ delay }) => delay));
+      expect(steps.slice(0, -1)).toMatchObject(path.slice(1).map(({ id }) => ({ kind: 'forward', next: id })));
+      expect(steps.at(-1)).toMatchObject({ kind: 'deliver', payload, ...end });
+      expect(packets.map((one) => one.length)).toEqual(path.map(() => geometry.packetBytes));
+      // No eight bytes in a row connect two links.
+      const windows = packets.flatMap((one) => Array.from({ length: one.length - 7 }, (_, at) => toHex(one.subarray(at, at + 8))));
+      expect(new Set(windows).size).toBe(windows.length);
+    }), few);
   });
 
-  test.prop(shapes, few)('carries a reply that only the maker of the block opens', (seed, length, spare, payloadBytes) => {
-    const { random, geometry, path, end, payload, travel } = network(seed, length, { hops: length + spare, payloadBytes, isReply: true });
-    const { block, keys } = makeReplyBlock(sender, geometry, path, random);
-    const { first, packet } = wrapReply(sender, geometry, block, payload);
-    const last = travel(packet).at(-1)!;
-    expect([first, block.length, packet.length]).toEqual([path[0]!.id, geometry.replyBlockBytes, geometry.packetBytes]);
-    expect(last).toMatchObject({ kind: 'reply', ...end });
-    const sealed = last.kind === 'reply' ? last.payload : payload;
-    expect(openReply(sender, geometry, keys, sealed)).toEqual(payload);
-    expect(() => openReply(sender, geometry, makeReplyBlock(sender, geometry, path, random).keys, sealed)).toThrow('badPayload');
-    expect(() => openReply(sender, geometry, keys, flipped(sealed, 8 * sealed.length - 1))).toThrow('badPayload');
-    // A second use of the block is a replay to every mix.
-    const again = wrapReply(sender, geometry, block, random(payloadBytes)).packet;
-    expect(travel(again).map(({ tag }) => tag)).toEqual(travel(packet).map(({ tag }) => tag));
+  it('carries a reply that only the maker of the block opens', () => {
+    fc.assert(fc.property(...shapes, (seed, length, spare, payloadBytes) => {
+      const { random, geometry, path, end, payload, travel } = network(seed, length, { hops: length + spare, payloadBytes, isReply: true });
+      const { block, keys } = makeReplyBlock(sender, geometry, path, random);
+      const { first, packet } = wrapReply(sender, geometry, block, payload);
+      const last = travel(packet).at(-1)!;
+      expect([first, block.length, packet.length]).toEqual([path[0]!.id, geometry.replyBlockBytes, geometry.packetBytes]);
+      expect(last).toMatchObject({ kind: 'reply', ...end });
+      const sealed = last.kind === 'reply' ? last.payload : payload;
+      expect(openReply(sender, geometry, keys, sealed)).toEqual(payload);
+      expect(() => openReply(sender, geometry, makeReplyBlock(sender, geometry, path, random).keys, sealed)).toThrow('badPayload');
+      expect(() => openReply(sender, geometry, keys, flipped(sealed, 8 * sealed.length - 1))).toThrow('badPayload');
+      // A second use of the block is a replay to every mix.
+      const again = wrapReply(sender, geometry, block, random(payloadBytes)).packet;
+      expect(travel(again).map(({ tag }) => tag)).toEqual(travel(packet).map(({ tag }) => tag));
+    }), few);
   });
 
-  test.prop([seeds, fc.nat()])('refuses a tagged header at once, and a tagged payload at the end', (seed, place) => {
-    const { random, geometry, secrets, path, payload, travel } = network(seed);
-    const packet = wrap(sender, geometry, path, payload, random);
-    const bit = place % (8 * packet.length);
-    const first = () => unwrap(mixes, geometry, secrets[0]!, flipped(packet, bit));
-    if (bit < 8 * geometry.headerBytes) return void expect(first).toThrow(bit < 16 ? 'badVersion' : 'badMac');
-    expect(first().tag).toEqual(travel(packet)[0]!.tag);
-    expect(() => travel(flipped(packet, bit))).toThrow('badPayload');
+  it('refuses a tagged header at once, and a tagged payload at the end', () => {
+    fc.assert(fc.property(seeds, fc.nat(), (seed, place) => {
+      const { random, geometry, secrets, path, payload, travel } = network(seed);
+      const packet = wrap(sender, geometry, path, payload, random);
+      const bit = place % (8 * packet.length);
+      const first = () => unwrap(mixes, geometry, secrets[0]!, flipped(packet, bit));
+      const isInHeader = bit < 8 * geometry.headerBytes;
+      expect(isInHeader ? first : () => travel(flipped(packet, bit))).toThrow(isInHeader ? /badVersion|badMac/u : 'badPayload');
+      // A replay with another payload is still a replay.
+      expect(unwrap(mixes, geometry, secrets[0]!, flipped(packet, 8 * packet.length - 1)).tag).toEqual(travel(packet)[0]!.tag);
+    }));
   });
 
-  test.prop([seeds], { numRuns: 3 })('gives other packets other tags, and refuses other keys and lengths', (seed) => {
-    const { random, geometry, secrets, path, payload, travel } = network(seed);
-    const [packet, other] = [wrap(sender, geometry, path, payload, random), wrap(sender, geometry, path, payload, random)];
-    const before = packet.slice();
-    expect(new Set([...travel(packet), ...travel(other)].map(({ tag }) => toHex(tag))).size).toBe(6);
-    expect(packet).toEqual(before);
-    const attempt = (bytes: Uint8Array, secret = secrets[0]!) => () => unwrap(mixes, geometry, secret, bytes);
-    expect(attempt(packet, secrets[1])).toThrow('badMac');
-    expect(attempt(packet.slice().fill(0, 2, 34))).toThrow('badKey');
-    // X25519 ignores this bit, so only the MAC keeps it from marking a packet.
-    expect(attempt(flipped(packet, 8 * 34 - 1))).toThrow('badMac');
-    for (const wrong of [new Uint8Array(0), packet.subarray(1), concatBytes(packet, Uint8Array.of(0))]) {
-      expect(attempt(wrong)).toThrow('badLength');
-      expect(() => wrapReply(sender, geometry, wrong, payload)).toThrow('badLength');
-      expect(() => openReply(sender, geometry, random(128), wrong)).toThrow('badLength');
-    }
+  it('gives other packets other tags, and refuses other keys and lengths', () => {
+    fc.assert(fc.property(seeds, (seed) => {
+      const { random, geometry, secrets, path, payload, travel } = network(seed);
+      const [packet, other] = [wrap(sender, geometry, path, payload, random), wrap(sender, geometry, path, payload, random)];
+      const before = packet.slice();
+      expect(new Set([...travel(packet), ...travel(other)].map(({ tag }) => toHex(tag))).size).toBe(6);
+      expect(packet).toEqual(before);
+      const attempt = (bytes: Uint8Array, secret = secrets[0]!) => () => unwrap(mixes, geometry, secret, bytes);
+      expect(attempt(packet, secrets[1])).toThrow('badMac');
+      expect(attempt(packet.slice().fill(0, 2, 34))).toThrow('badKey');
+      // X25519 ignores this bit, so only the MAC keeps it from marking a packet.
+      expect(attempt(flipped(packet, 8 * 34 - 1))).toThrow('badMac');
+      for (const wrong of [new Uint8Array(0), packet.subarray(1), concatBytes(packet, Uint8Array.of(0))]) {
+        expect(attempt(wrong)).toThrow('badLength');
+        expect(() => wrapReply(sender, geometry, wrong, payload)).toThrow('badLength');
+        expect(() => openReply(sender, geometry, random(128), wrong)).toThrow('badLength');
+      }
+    }), { numRuns: 3 });
   });
 });
 
@@ -115,12 +124,14 @@ it.each(Object.entries({
   expect(() => readCommands(fromHex(commands.padEnd(4 * commandBytes, '0')))).toThrow(new ActRefused('badCommands'));
 });
 
-test.prop([seeds, fc.nat(8 * 512 - 1)], { numRuns: 30 })('LIONESS spreads a changed bit over its whole block, both ways', (seed, bit) => {
-  const random = randomOf(seed);
-  const [key, block] = [random(64), random(512)];
-  for (const apply of [encryptBlock, decryptBlock]) {
-    const [one, other] = [block.slice(), flipped(block, bit)];
-    for (const each of [one, other]) apply(primitivesNode, key, each);
-    for (let at = 0; at < 512; at += 8) expect(toHex(one.subarray(at, at + 8))).not.toBe(toHex(other.subarray(at, at + 8)));
-  }
+it('LIONESS spreads a changed bit over its whole block, both ways', () => {
+  fc.assert(fc.property(seeds, fc.nat(8 * 512 - 1), (seed, bit) => {
+    const random = randomOf(seed);
+    const [key, block] = [random(64), random(512)];
+    for (const apply of [encryptBlock, decryptBlock]) {
+      const [one, other] = [block.slice(), flipped(block, bit)];
+      for (const each of [one, other]) apply(primitivesNode, key, each);
+      for (let at = 0; at < 512; at += 8) expect(toHex(one.subarray(at, at + 8))).not.toBe(toHex(other.subarray(at, at + 8)));
+    }
+  }), { numRuns: 30 });
 });

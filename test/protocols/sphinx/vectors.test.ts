@@ -7,7 +7,6 @@ import { primitivesSodium } from '../../../src/platform/sodium.ts';
 import { readCommands, writeCommands } from '../../../src/protocols/sphinx/commands.ts';
 import { geometryOf } from '../../../src/protocols/sphinx/geometry.ts';
 import { openHeader, writeHeader } from '../../../src/protocols/sphinx/header.ts';
-import { xorInto } from '../../../src/protocols/sphinx/lioness.ts';
 import { readVectors } from '../../support/vectors.ts';
 
 type Vector = {
@@ -48,11 +47,10 @@ describe.skipIf(vectors.length === 0).each(implementations)('%s', (_, primitives
     for (const { Nodes, Path, Packets } of vectors) {
       const packet = fromHex(Packets[0]!);
       const keys = Nodes.map(({ PrivateKey }) => openHeader(primitives, geometry, fromHex(PrivateKey), packet).keys);
-      const { stream, counter } = keys.at(-1)!;
-      const routing = xorInto(primitives.counterStream(stream, counter, (6 - Path.length) * geometry.hopBytes), packet.subarray(34));
+      const padding = packet.subarray(34 + geometry.hopBytes, 34 + (6 - Path.length) * geometry.hopBytes);
       const path = Path.map(({ ID, PublicKey, Commands }) =>
         ({ id: fromHex(ID), publicKey: fromHex(PublicKey), ...readCommands(fromHex(padded(Commands))) }));
-      expect(toHex(writeHeader(primitives, geometry, path, keys, routing.subarray(geometry.hopBytes)))).toBe(headerOf(Packets[0]!));
+      expect(toHex(writeHeader(primitives, geometry, path, keys, padding))).toBe(headerOf(Packets[0]!));
     }
   });
 });
