@@ -1,0 +1,25 @@
+/** Shapers, which decide the sizes and times of what a carrier sends. */
+import { randomInt } from 'node:crypto';
+import type { CarrierName, Shaper } from '../carriers/carrier.ts';
+import { mimicShaper } from './mimic.ts';
+
+export const shapings = ['none', 'cover', 'mimic'] as const;
+export type Shaping = (typeof shapings)[number];
+
+/** Least and greatest values. Those of idle time and dummies are Betanet 1.1's. */
+export const cover = { idleMs: [200, 1_200], dummyBytes: [0, 3_072], paddingBytes: [0, 255], jitterMs: [0, 5] } as const;
+
+const within = ([least, most]: readonly [number, number]): number => randomInt(least, most + 1);
+
+/** Pads and delays data a little, and sends a dummy when the pipe has been idle. */
+const coverShaper: Shaper = {
+  next: (waitingBytes) => (waitingBytes === 0
+    ? { delayMs: within(cover.idleMs), bytes: within(cover.dummyBytes), yieldsToData: true }
+    : { delayMs: within(cover.jitterMs), bytes: waitingBytes + within(cover.paddingBytes) }),
+};
+
+/** The shaper of one end of the pipe that `ticket` opens. Both ends need the same shaping. */
+export function shaperOf(shaping: Shaping, carrier: CarrierName, side: 'client' | 'server', ticket: Uint8Array): Shaper | undefined {
+  if (shaping === 'none') return undefined;
+  return shaping === 'cover' ? coverShaper : mimicShaper(carrier, side, ticket);
+}
