@@ -5,5 +5,6 @@ import { learning } from './learning/system.ts';
 import { market } from './market/system.ts';
 import { peers } from './peers/system.ts';
 import type { SystemDefinition } from './system.ts';
+import { tunnels } from './tunnels/system.ts';
 
-export const systems: readonly SystemDefinition[] = [learning, gossip, peers, chain, market];
+export const systems: readonly SystemDefinition[] = [learning, gossip, peers, chain, market, tunnels];

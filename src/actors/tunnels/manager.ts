@@ -1,0 +1,339 @@
+/**
+ * A step of the client. It probes its links, ranks their routes, and moves its session. Only the client decides.
+ *
+ * A probe crosses a route in both directions, so it finds a silence in either, even while only the server has data. A link whose
+ * probe is overdue is avoided but stays open, so a false alarm costs no more than a few repeated pieces.
+ */
+import type { Value } from '../../kernel/codec.ts';
+import type { NodeId } from '../../kernel/ids.ts';
+import { microsPerSecond } from '../../kernel/time.ts';
+import type { Micros } from '../../kernel/time.ts';
+import { dialLink, digestOfTicket, installKeys, ticketForLink } from '../../protocols/tunnel/acts.ts';
+import { linksWanted, rank } from '../../protocols/tunnel/choice.ts';
+import type { Candidate, Situation } from '../../protocols/tunnel/choice.ts';
+import type { ClientStatus, RouteStatus } from '../../protocols/tunnel/operations.ts';
+import { defaultRoute } from '../../protocols/tunnel/options.ts';
+import type { Route, TunnelOptions } from '../../protocols/tunnel/options.ts';
+import { backOffUs, silenceAfterUs, unmeasured, withFailure, withRoundTrip } from '../../protocols/tunnel/quality.ts';
+import type { Quality } from '../../protocols/tunnel/quality.ts';
+import type { TunnelRecord } from '../../protocols/tunnel/records.ts';
+import { flowName, operateFlow, refusalOf } from './operations.ts';
+import type { InputOf, OperationEvent } from './operations.ts';
+import { newSession } from './session.ts';
+import type { Session } from './session.ts';
+import { endAtStart, linkNumber, Step } from './step.ts';
+import type { EndNode, EndState, Link } from './step.ts';
+
+/** A round trip during which the link carried more is one under load. */
+const quietBytesMax = 8_192;
+/** The measurements of a route count for this long after its last link. */
+const freshForUs = 60 * microsPerSecond;
+
+type ClientLink = Link & {
+  readonly route: number;
+  readonly phase: 'dialled' | 'opened' | 'ready' | 'silent';
+  readonly dialledAt: Micros;
+  /** When the last probe or greeting left, and the route's count of bytes then. */
+  readonly probedAt: Micros;
+  readonly bytesThen: number;
+  /** When the link is given up, or its probe is overdue; null while no answer is awaited. */
+  readonly deadline: Micros | null;
+  readonly hadGrace: boolean;
+};
+
+type RouteState = {
+  readonly route: Route & { readonly address: string };
+  readonly quality: Quality;
+  /** In a row. */
+  readonly failures: number;
+  /** The end of its back-off, or when its last link closed. */
+  readonly idleFrom: Micros;
+  /** When the last probe that it answered left. */
+  readonly provenAt: Micros;
+  readonly bytes: number;
+};
+
+export type ClientState = EndState<ClientLink> & {
+  routes: readonly RouteState[];
+  /** The key of the session, and the server's epoch for it. */
+  current: number | null;
+  epoch: string | null;
+  /** The route of the session's last move, and the time before which it stays there by choice. */
+  route: number | null;
+  staysUntil: Micros;
+  moves: number;
+  /** The energy used until `chargedAt`. */
+  joules: number;
+  chargedAt: Micros;
+  /** As a live owner has reported it. */
+  battery: number;
+};
+
+export const clientAtStart: ClientState =
+  { ...endAtStart, routes: [], current: null, epoch: null, route: null, staysUntil: 0, moves: 0, joules: 0, chargedAt: 0, battery: 1 };
+
+export function startOf(options: TunnelOptions, gateways: readonly NodeId[], joules: number): Partial<ClientState> {
+  const routes = options.routes.length > 0 ? options.routes : gateways.map((name): Route => ({ ...defaultRoute, name }));
+  const fresh = { quality: unmeasured, failures: 0, idleFrom: 0, provenAt: 0, bytes: 0 };
+  return { joules, routes: routes.map((route, index) => ({ route: { ...route, address: route.address ?? gateways[index]! }, ...fresh })) };
+}
+
+type Ranked = Candidate & { readonly index: number; readonly link: ClientLink | undefined };
+
+export class Manager extends Step<ClientLink, ClientState> {
+  readonly side = 'client';
+  /** Whether anything happened in this step that bears on links and routes. */
+  #isUnsettled = false;
+
+  constructor(node: EndNode, state: ClientState) {
+    super(node, state);
+    const watts = this.links.reduce((sum, { route }) => sum + state.routes[route]!.route.watts, this.options.battery?.idleWatts ?? 0);
+    this.state.joules += (watts * (this.now - state.chargedAt)) / microsPerSecond;
+    this.state.chargedAt = this.now;
+  }
+
+  opened(peer: NodeId, number: number): void {
+    const link = this.linkOf(peer, number);
+    if (link?.phase !== 'dialled') return;
+    this.putLink({ ...link, phase: 'opened' });
+    this.node.vault({ what: 'exchange', about: link.id }, dialLink.call({ link: link.id, htx: this.htx }));
+  }
+
+  operate(event: OperationEvent): void {
+    const { id, name, input } = event;
+    const refusal = refusalOf(this, event, 'tunnel-dial');
+    if (refusal !== undefined) return this.node.decline(id, refusal);
+    if (name === 'tunnel-dial') return this.node.vault({ what: 'keys', operation: id }, installKeys.call(input as InputOf<typeof name>));
+    if (name === 'tunnel-status') return this.answer(id, this.#status());
+    if (name === 'tunnel-battery') {
+      this.state.battery = (input as InputOf<typeof name>).level;
+      this.#isUnsettled = true;
+      return this.answer(id, null);
+    }
+    if (name !== 'tunnel-open') return operateFlow(this, event);
+    const flow = this.#session.open();
+    if (typeof flow === 'string') this.decline(id, flow);
+    else this.answer(id, { flow: flowName(this.#session.state.key, flow) });
+  }
+
+  woken(): void {
+    const grace = Math.ceil(this.options.silenceFloor / 4);
+    const isLate = this.now - (this.state.wakeAt ?? this.now) > grace;
+    this.state.wakeAt = null;
+    this.#isUnsettled = true;
+    for (const link of this.links) {
+      if (link.deadline === null || link.deadline > this.now) continue;
+      // If this node has stalled, the answer may be waiting in its own socket.
+      if (isLate && !link.hadGrace) this.putLink({ ...link, deadline: this.now + grace, hadGrace: true });
+      else if (link.phase === 'ready') this.#fellSilent(link);
+      else this.close(link.id, link.phase === 'silent' ? 'silence' : 'noAnswer');
+    }
+  }
+
+  observeAccount(): void {
+    const { joules, routes } = this.state;
+    this.#isUnsettled = true;
+    this.node.observe('tunnel-account', { battery: this.#battery, joules, cost: this.#cost, bytes: routes.map(({ bytes }) => bytes) });
+  }
+
+  /** A new session follows at once. Links that are opening may have greeted in the name of the former, so they close too. */
+  override endSession(key: number, reason: string): void {
+    if (key !== this.state.current) return;
+    super.endSession(key, reason);
+    for (const { id } of this.links) this.close(id, 'sessionEnded');
+    this.#beginSession();
+  }
+
+  override commit(): ClientState {
+    const state = super.commit();
+    const isEmpty = this.options.battery !== undefined && this.#battery === 0;
+    if (isEmpty) this.node.observe('tunnel-battery-empty', { policy: this.#situation.policy, seconds: this.now / microsPerSecond });
+    if (this.workload === undefined || !(isEmpty || state.workload.unfinished === 0 && state.current !== null)) return state;
+    this.observeAccount();
+    this.node.finish();
+    return state;
+  }
+
+  protected keysInstalled(): void {
+    const { policy, privacyFloor, lowBattery } = this.#situation;
+    const routes = this.state.routes.map(({ route }) => route);
+    this.node.observe('tunnel-client-started', { policy, routes, privacyFloor, lowBattery, dwellUs: this.options.dwell });
+    this.#beginSession();
+  }
+
+  protected ticketDone(link: ClientLink, result: Value): void {
+    const ticket = result as Uint8Array;
+    if (this.workload !== undefined) this.node.observe('tunnel-ticket-made', { ticket: digestOfTicket(ticket) });
+    this.node.send(link.peer, 'Open', { link: link.number, ticket });
+    this.carried(link, ticket.length);
+  }
+
+  protected handshakeDone(link: ClientLink): void {
+    this.putLink({ ...link, probedAt: this.now, bytesThen: this.state.routes[link.route]!.bytes });
+    this.tell(link.id, { type: 'hello', session: this.#session.state.name });
+  }
+
+  protected control(link: ClientLink, record: TunnelRecord): boolean {
+    const isAwaited = link.session === null ? record.type === 'welcome' : record.type === 'echo' && link.deadline !== null;
+    if (!isAwaited) return false;
+    if (record.type === 'welcome' && record.epoch !== (this.state.epoch ??= record.epoch)) {
+      this.endSession(this.state.current!, 'serverLostIt');
+      return true;
+    }
+    const { route, quality, failures, bytes } = this.state.routes[link.route]!;
+    this.#changeRoute(link.route, {
+      // The length of a silence says nothing of the next round trip, and must not blunt the time-out for long.
+      quality: withRoundTrip(quality, this.#sampleOf(link), link.phase !== 'silent' && bytes - link.bytesThen <= quietBytesMax),
+      failures: link.phase === 'ready' && this.now - link.dialledAt >= this.options.retryAfter ? 0 : failures,
+      provenAt: link.probedAt,
+    });
+    if (link.phase !== 'ready') this.node.observe('tunnel-link-ready', { route: route.name });
+    this.putLink({ ...link, session: this.state.current, phase: 'ready', deadline: null });
+    this.#isUnsettled = true;
+    return true;
+  }
+
+  protected linkClosed(link: ClientLink, reason: string): void {
+    const { route, quality, failures } = this.state.routes[link.route]!;
+    this.node.observe('tunnel-link-closed', { route: route.name, reason });
+    this.#isUnsettled = true;
+    if (reason === 'surplus' || reason === 'sessionEnded') return this.#changeRoute(link.route, { idleFrom: this.now });
+    const idleFrom = this.now + backOffUs(this.options.retryAfter, failures + 1, this.node.random());
+    this.#changeRoute(link.route, { quality: withFailure(quality), failures: failures + 1, idleFrom });
+  }
+
+  protected carried(link: ClientLink, count: number): void {
+    const { route, bytes } = this.state.routes[link.route]!;
+    this.state.joules += (route.joulesPerMb * count) / 1e6;
+    this.#changeRoute(link.route, { bytes: bytes + count });
+  }
+
+  protected settle(): void {
+    if (!this.#isUnsettled || this.state.current === null) return;
+    const ranked = rank(this.state.routes.map((_, index) => this.#candidate(index)), this.#situation);
+    const ready = ranked.filter(({ link }) => link?.phase === 'ready');
+    const wanted = linksWanted(this.#situation);
+    if (ready.length > 0) this.#prefer(ready[0]!.link!);
+    for (const { link } of ready.slice(wanted)) if (link!.id !== this.#session.state.link) this.close(link!.id, 'surplus');
+    this.#dialBest(ranked, wanted);
+    for (const link of this.links) this.#probe(link);
+  }
+
+  get #session(): Session {
+    return this.session(this.state.current)!;
+  }
+
+  get #battery(): number {
+    const { battery } = this.options;
+    return battery === undefined ? this.state.battery : Math.max(0, 1 - this.state.joules / battery.joules);
+  }
+
+  get #cost(): number {
+    return this.state.routes.reduce((sum, { route, bytes }) => sum + (route.costPerMb * bytes) / 1e6, 0);
+  }
+
+  get #situation(): Situation {
+    const { policy, policyOf, lowBattery, privacyFloor } = this.options;
+    return { policy: policyOf[this.node.self] ?? policy, battery: this.#battery, lowBattery, privacyFloor };
+  }
+
+  #beginSession(): void {
+    const key = (this.state.serial += 1);
+    this.state.sessions = { [key]: newSession(key, this.freshName()) };
+    Object.assign(this.state, { current: key, epoch: null, route: null });
+    this.workload?.begin(this.#session);
+    this.#isUnsettled = true;
+  }
+
+  #changeRoute(index: number, changes: Partial<RouteState>): void {
+    this.state.routes = this.state.routes.with(index, { ...this.state.routes[index]!, ...changes });
+  }
+
+  #sampleOf({ phase, probedAt, route }: ClientLink): Micros {
+    const most = phase === 'silent' ? 2 * silenceAfterUs(this.state.routes[route]!.quality, this.options.silenceFloor) : Infinity;
+    return Math.min(this.now - probedAt, most);
+  }
+
+  #candidate(index: number): Ranked {
+    const { route, quality, idleFrom } = this.state.routes[index]!;
+    const link = this.links.find((one) => one.route === index);
+    if (link === undefined) return { index, link, route, standing: 'cold', quality: this.now - idleFrom > freshForUs ? unmeasured : quality };
+    return { index, link, route, quality, standing: link.id === this.#session.state.link ? 'active' : 'warm' };
+  }
+
+  #fellSilent(link: ClientLink): void {
+    const { route, quality } = this.state.routes[link.route]!;
+    this.putLink({ ...link, phase: 'silent', deadline: this.now + this.options.giveUpAfter });
+    this.#changeRoute(link.route, { quality: withFailure(quality) });
+    this.node.observe('tunnel-link-silent', { route: route.name });
+  }
+
+  /** Moves the session to this link, unless it is there, or has just come to another that works. */
+  #prefer(link: ClientLink): void {
+    const { state: session } = this.#session;
+    const active = session.link === null ? undefined : this.state.links[session.link];
+    if (active === link || (active?.phase === 'ready' && this.now < this.state.staysUntil)) return;
+    const from = this.state.route === null ? undefined : this.state.routes[this.state.route];
+    const failure = active === undefined ? 'closed' : 'silence';
+    const why = from === undefined ? 'first' : (active?.phase === 'ready' ? 'better' : failure);
+    const silentUs = why === failure ? this.now - from!.provenAt : 0;
+    const to = this.state.routes[link.route]!.route.name;
+    this.node.observe('tunnel-moved', { from: from?.route.name ?? null, to, why, silentUs, battery: this.#battery });
+    if (why === failure) this.node.observe('tunnel-failed-over', { ms: silentUs / 1_000 });
+    // The first link to open is only the quickest, so a better one may take over at once.
+    this.state.staysUntil = why === 'first' ? this.now : this.now + this.options.dwell;
+    this.state.moves += why === 'first' ? 0 : 1;
+    this.state.route = link.route;
+    session.link = link.id;
+    this.tell(link.id, { type: 'ack', next: session.expected });
+    this.tell(link.id, { type: 'use', turn: (session.turn += 1) });
+  }
+
+  /** A route that has failed is tried beside the wanted ones, so that it never takes the place of one that may work. */
+  #dialBest(ranked: readonly Ranked[], wanted: number): void {
+    let count = 0;
+    for (const { index, link } of ranked) {
+      if (count === wanted) return;
+      const { route, failures, idleFrom } = this.state.routes[index]!;
+      if (link === undefined && this.now < idleFrom) {
+        this.wakeBy(idleFrom);
+        continue;
+      }
+      if (link?.phase === 'ready' || (failures === 0 && link?.phase !== 'silent')) count += 1;
+      if (link !== undefined) continue;
+      const id = (this.state.serial += 1);
+      this.putLink({
+        id, peer: route.address, number: linkNumber(this.node.incarnation, id), session: null, sent: 0, route: index, phase: 'dialled',
+        dialledAt: this.now, probedAt: this.now, bytesThen: 0, deadline: this.now + this.options.giveUpAfter, hadGrace: false,
+      });
+      if (this.now - idleFrom > freshForUs) this.#changeRoute(index, { quality: unmeasured });
+      this.node.observe('tunnel-link-dialled', { route: route.name });
+      this.node.vault({ what: 'ticket', about: id }, ticketForLink.call({ profile: this.options.profile, wallUs: this.node.now() }));
+    }
+  }
+
+  #probe(link: ClientLink): void {
+    if (link.deadline !== null) return this.wakeBy(link.deadline);
+    const { probeEvery, probeSpareEvery, silenceFloor } = this.options;
+    const dueAt = link.probedAt + (link.id === this.#session.state.link ? probeEvery : probeSpareEvery);
+    if (this.now < dueAt) return this.wakeBy(dueAt);
+    const { quality, bytes } = this.state.routes[link.route]!;
+    const deadline = this.now + silenceAfterUs(quality, silenceFloor);
+    this.putLink({ ...link, probedAt: this.now, bytesThen: bytes, deadline, hadGrace: false });
+    this.tell(link.id, { type: 'probe' });
+    this.wakeBy(deadline);
+  }
+
+  #status(): ClientStatus {
+    const routes = this.state.routes.map(({ route, quality, failures, idleFrom, bytes }, index): RouteStatus => {
+      const { link, standing } = this.#candidate(index);
+      const withLink = { dialled: 'opening', opened: 'opening', silent: 'silent', ready: standing === 'active' ? 'active' : 'warm' } as const;
+      const state = link === undefined ? (this.now < idleFrom ? 'waiting' : 'idle') : withLink[link.phase];
+      return { name: route.name, state, rttUs: quality.rttUs, failures, bytes };
+    });
+    return {
+      policy: this.#situation.policy, active: routes.find(({ state }) => state === 'active')?.name ?? null, routes, moves: this.state.moves,
+      flows: this.#session.flowCount, unacknowledgedBytes: this.#session.state.outbox.weight, battery: this.#battery, cost: this.#cost,
+    };
+  }
+}

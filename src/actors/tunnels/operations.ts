@@ -1,0 +1,35 @@
+/** The operations on flows, which both ends have. The owner names a flow by the key of its session and its number. */
+import type { ValueMap } from '../../kernel/codec.ts';
+import type { PrivateRef } from '../../kernel/vault.ts';
+import { acceptanceOf } from '../../protocols/acceptance.ts';
+import { tunnelInputs } from '../../protocols/tunnel/operations.ts';
+import type { Step } from './step.ts';
+
+export type OperationName = keyof typeof tunnelInputs;
+export type InputOf<Name extends OperationName> = (typeof tunnelInputs)[Name]['Type'];
+export type OperationEvent = { readonly id: string; readonly name: string; readonly input: ValueMap };
+
+const checks = new Map(Object.entries(tunnelInputs).map(([name, schema]) => [name, acceptanceOf(schema)]));
+
+export const flowName = (session: number, flow: number): string => `${session}.${flow}`;
+
+/** Why an operation cannot begin. `first` is the one that installs the keys. */
+export function refusalOf(step: Step, { name, input }: OperationEvent, first: OperationName): string | undefined {
+  if (step.workload !== undefined || !checks.has(name)) return 'unknownOperation';
+  if (!checks.get(name)!(input)) return 'badInput';
+  if (name === first) return step.state.hasKeys ? 'alreadyStarted' : undefined;
+  return step.state.hasKeys ? undefined : 'notStarted';
+}
+
+export function operateFlow(step: Step, { id, name, input }: OperationEvent): void {
+  if (typeof input['flow'] !== 'string') return step.decline(id, 'unknownOperation');
+  const [key = 0, flow = 0] = input['flow'].split('.').map(Number);
+  const session = step.session(key);
+  if (session === undefined) return step.decline(id, key <= step.state.serial ? 'sessionEnded' : 'unknownFlow');
+  if (!(flow in session.state.flows)) return step.decline(id, 'unknownFlow');
+  if (name === 'tunnel-write') return session.write(flow, { id, content: input['content'] as PrivateRef, bytes: input['bytes'] as number });
+  if (name === 'tunnel-read') return session.read(flow, id);
+  if (name === 'tunnel-end') return session.endFlow(flow, id);
+  session.reset(flow);
+  step.answer(id, null);
+}

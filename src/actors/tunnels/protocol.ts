@@ -1,0 +1,28 @@
+/** The protocol `tunnels`, put together from protocols/tunnel for roles that are written as handlers. */
+import { tunnelInvariants, tunnelPhrases } from '../../protocols/tunnel/invariants.ts';
+import { routeMessages } from '../../protocols/tunnel/messages.ts';
+import { tunnelMeasures, tunnelObservations } from '../../protocols/tunnel/observations.ts';
+import { adviceOn, checkedOptions, tunnelOptions } from '../../protocols/tunnel/options.ts';
+import { protocol } from '../handlers/protocol.ts';
+
+const bare = protocol('tunnels', {
+  about: 'A session between a client and a server that moves between routes.',
+  tolerates: { crash: 'any route; the crash of an end ends its sessions', byzantine: 'any route', liars: ['gateway'] },
+  messages: routeMessages,
+  keys: { Open: ['link'], Opened: ['link'], Refused: ['link'], Bytes: ['link'], Close: ['link'] },
+  observations: tunnelObservations,
+  options: tunnelOptions,
+  measures: tunnelMeasures,
+});
+
+export const tunnelProtocol: typeof bare = {
+  ...bare,
+  invariants: tunnelInvariants,
+  phrases: tunnelPhrases,
+  section: {
+    ...bare.section!,
+    about: 'The routes of tunnels, and how clients choose between them.',
+    prepare: checkedOptions,
+    advise: adviceOn,
+  },
+};

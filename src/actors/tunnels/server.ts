@@ -1,0 +1,220 @@
+/**
+ * The role `tunnel-server`. It admits links by their tickets, and keeps one session for each client key, so no client can name
+ * another's. It sends on the link that the client tells it to use.
+ */
+import type { Value } from '../../kernel/codec.ts';
+import type { NodeId } from '../../kernel/ids.ts';
+import type { Micros } from '../../kernel/time.ts';
+import { admitLink, installKeys, scenarioKeys, tunnelActs } from '../../protocols/tunnel/acts.ts';
+import type { Admission } from '../../protocols/tunnel/acts.ts';
+import type { ServerStatus } from '../../protocols/tunnel/operations.ts';
+import type { TunnelRecord } from '../../protocols/tunnel/records.ts';
+import { without } from '../handlers/node.ts';
+import { role } from '../handlers/role.ts';
+import type { RoleDefinition } from '../define.ts';
+import { flowName, operateFlow, refusalOf } from './operations.ts';
+import type { InputOf, OperationEvent } from './operations.ts';
+import { tunnelProtocol } from './protocol.ts';
+import { newSession } from './session.ts';
+import { endAtStart, Step } from './step.ts';
+import type { EndNode, EndState, Link, Ticket } from './step.ts';
+
+/** Links that have no session yet, and links of one session. Beyond each limit, the link that has been silent longest is closed. */
+const strangersMax = 64;
+const linksOfSessionMax = 16;
+
+type ServerLink = Link & {
+  /** The client's static key, once the handshake has proved it. */
+  readonly client: string | null;
+  /** When it opened, or last carried bytes of a session. */
+  readonly heardAt: Micros;
+};
+
+type Guest = {
+  readonly session: number;
+  readonly epoch: string;
+  /** The link on which the session began. */
+  readonly founder: number;
+  /** When one of its links was last closed. */
+  readonly leftAt: Micros;
+};
+
+type ServerState = EndState<ServerLink> & {
+  /** By client key. */
+  guests: Readonly<Record<string, Guest>>;
+  /** The `tunnel-accept` that waits. */
+  accepter: string | null;
+};
+
+class ServerStep extends Step<ServerLink, ServerState> {
+  readonly side = 'server';
+
+  opened(peer: NodeId, number: number, ticket: Uint8Array): void {
+    // A route that reuses a number has forgotten the former link.
+    this.closedByRoute(peer, number, 'replaced');
+    if (!this.state.hasKeys) return this.node.send(peer, 'Refused', { link: number });
+    const id = (this.state.serial += 1);
+    this.putLink({ id, peer, number, session: null, sent: 0, client: null, heardAt: this.now });
+    // A live caller is named SOURCE#NUMBER.
+    const caller = { link: id, ticket, source: peer.split('#')[0]!, rate: this.options.ticketRate, htx: this.htx };
+    this.node.vault({ what: 'admit', about: id }, admitLink.call({ ...caller, wallUs: this.node.now(), nowUs: this.now }));
+  }
+
+  operate(event: OperationEvent): void {
+    const { id, name, input } = event;
+    const refusal = refusalOf(this, event, 'tunnel-serve');
+    if (refusal !== undefined) return this.node.decline(id, refusal);
+    if (name === 'tunnel-serve') return this.node.vault({ what: 'keys', operation: id }, installKeys.call(input as InputOf<typeof name>));
+    if (name === 'tunnel-status') return this.answer(id, this.#status());
+    if (name !== 'tunnel-accept') return operateFlow(this, event);
+    if (this.state.accepter === null) this.state.accepter = id;
+    else this.decline(id, 'busy');
+  }
+
+  /** Closes what has been silent for too long. */
+  sweep(): void {
+    const { giveUpAfter, forgetAfter } = this.options;
+    this.state.wakeAt = null;
+    for (const { id, session, heardAt } of this.links) {
+      if (session === null && this.now - heardAt >= giveUpAfter) this.expel(id, 'slowHandshake');
+      else if (this.now - heardAt >= forgetAfter) this.close(id, 'silence');
+    }
+    for (const [, { session, leftAt }] of this.#guests) {
+      if (this.now - leftAt >= forgetAfter && !this.links.some((link) => link.session === session)) this.endSession(session, 'abandoned');
+    }
+  }
+
+  override endSession(key: number, reason: string): void {
+    for (const [client, { session }] of this.#guests) if (session === key) this.state.guests = without(this.state.guests, client);
+    super.endSession(key, reason);
+  }
+
+  protected keysInstalled(): void {
+    this.node.observe('tunnel-server-started');
+  }
+
+  protected carried(link: ServerLink): void {
+    if (link.session !== null) this.putLink({ ...link, heardAt: this.now });
+  }
+
+  protected ticketDone(link: ServerLink, result: Value): void {
+    const admission = result as Admission;
+    if ('refusal' in admission) return this.expel(link.id, admission.refusal, 'Refused');
+    if (this.workload !== undefined) this.node.observe('tunnel-ticket-admitted', admission);
+    this.node.send(link.peer, 'Opened', { link: link.number });
+    this.#trim(null, strangersMax);
+  }
+
+  protected handshakeDone(link: ServerLink, client: string): void {
+    this.putLink({ ...link, client });
+  }
+
+  protected control(link: ServerLink, record: TunnelRecord): boolean {
+    const session = this.session(link.session);
+    if (session === undefined) {
+      if (record.type === 'hello') this.#greet(link, record.session);
+      return record.type === 'hello';
+    }
+    if (record.type === 'use' && record.turn > session.state.turn) {
+      session.state.turn = record.turn;
+      session.state.link = link.id;
+      this.tell(link.id, { type: 'ack', next: session.state.expected });
+    }
+    return record.type === 'use';
+  }
+
+  protected linkClosed({ client, session }: ServerLink): void {
+    const guest = client === null ? undefined : this.state.guests[client];
+    if (guest?.session === session) this.state.guests = { ...this.state.guests, [client!]: { ...guest, leftAt: this.now } };
+  }
+
+  protected settle(): void {
+    const guests = this.#guests;
+    if (guests.length > 0 || this.links.length > 0) this.wakeBy(this.now + Math.min(this.options.giveUpAfter, this.options.forgetAfter));
+    for (const [client, { session: key }] of guests) {
+      while ((this.state.accepter !== null || this.workload !== undefined) && this.peek(key).unaccepted.length > 0) {
+        const session = this.session(key)!;
+        const [flow, ...others] = session.state.unaccepted;
+        session.state.unaccepted = others;
+        if (this.workload === undefined) this.answer(this.state.accepter!, { flow: flowName(key, flow!), client });
+        else this.workload.adopt(session, flow!);
+        this.state.accepter = null;
+      }
+    }
+  }
+
+  get #guests(): [string, Guest][] {
+    return Object.entries(this.state.guests).sort(([, a], [, b]) => a.session - b.session);
+  }
+
+  #greet(link: ServerLink, name: string): void {
+    const client = link.client!;
+    const former = this.state.guests[client];
+    if (former !== undefined && this.peek(former.session).name !== name) {
+      // A late greeting of a client's earlier start must not end the session of its latest.
+      if (link.id < former.founder) return this.expel(link.id, 'staleSession');
+      this.endSession(former.session, 'clientBeganAgain');
+    }
+    if (!(client in this.state.guests)) {
+      if (this.#guests.length >= this.options.sessionsMax) return this.expel(link.id, 'tooManySessions');
+      const session = (this.state.serial += 1);
+      this.state.sessions = { ...this.state.sessions, [session]: newSession(session, name) };
+      this.state.guests = { ...this.state.guests, [client]: { session, epoch: this.freshName(), founder: link.id, leftAt: this.now } };
+    }
+    const { session, epoch } = this.state.guests[client]!;
+    this.putLink({ ...link, session, heardAt: this.now });
+    this.tell(link.id, { type: 'welcome', epoch });
+    this.#trim(session, linksOfSessionMax);
+  }
+
+  #trim(session: number | null, most: number): void {
+    const links = this.links.filter((link) => link.session === session).sort((a, b) => a.heardAt - b.heardAt);
+    if (links.length <= most) return;
+    if (session === null) this.refuse('tooManyHandshakes');
+    this.close(links[0]!.id, 'tooManyLinks');
+  }
+
+  #status(): ServerStatus {
+    const sessions = this.#guests.map(([client, { session }]) => {
+      const { flows, outbox } = this.peek(session);
+      return { client, flows: Object.keys(flows).length, unacknowledgedBytes: outbox.weight };
+    });
+    return { links: this.links.length, sessions };
+  }
+}
+
+function stepOf(node: EndNode<ServerState>, work: (step: ServerStep) => void): void {
+  const step = new ServerStep(node, node.state);
+  work(step);
+  node.set(step.commit());
+}
+
+const atStart: ServerState = { ...endAtStart, guests: {}, accepter: null };
+
+export const tunnelServer: RoleDefinition = role('tunnel-server', {
+  about: 'The end of tunnels that admits clients, and follows their sessions from route to route.',
+  protocol: tunnelProtocol,
+  knows: ['tunnel-client'],
+  acts: tunnelActs,
+  ticks: true,
+  state: atStart,
+  start(node) {
+    if (node.options.owner !== 'workload') return;
+    node.vault({ what: 'keys', operation: null }, scenarioKeys.call({ self: node.self, server: node.self, clients: node.known['tunnel-client'] }));
+    node.every(node.options.workload.every, 'tick');
+  },
+  timers: {
+    wake: (node) => stepOf(node, (step) => step.sweep()),
+    tick: (node) => stepOf(node, (step) => step.workload?.tick()),
+  },
+  on: {
+    Open: ({ link, ticket }, node) => stepOf(node, (step) => step.opened(node.from, link, ticket)),
+    Bytes: ({ link, chunks }, node) => stepOf(node, (step) => step.received(node.from, link, chunks)),
+    Close: ({ link }, node) => stepOf(node, (step) => step.closedByRoute(node.from, link, 'closedByRoute')),
+    linkDown: ({ peer }, node) => stepOf(node, (step) => step.routeDown(peer, 'linkDown')),
+    sendRefused: ({ to }, node) => stepOf(node, (step) => step.routeDown(to, 'sendRefused')),
+    vaultDone: ({ ticket, results }, node) => stepOf(node, (step) => step.vaultDone(ticket as Ticket, results[0]!)),
+    vaultRefused: ({ ticket, reason }, node) => stepOf(node, (step) => step.vaultRefused(ticket as Ticket, reason)),
+    operation: (event, node) => stepOf(node, (step) => step.operate(event)),
+  },
+});

@@ -1,0 +1,267 @@
+/** One step of either end. It collects what the step sends and erases, and hands that to the vault when the step is over. */
+import { forgetEntries } from '../../crypto/acts.ts';
+import type { Value } from '../../kernel/codec.ts';
+import type { NodeId } from '../../kernel/ids.ts';
+import type { Micros } from '../../kernel/time.ts';
+import { dropLink, receiveBytes, sendRecords } from '../../protocols/tunnel/acts.ts';
+import type { Exchange, HtxChoice } from '../../protocols/tunnel/acts.ts';
+import { duePieces, outboxWeightMax } from '../../protocols/tunnel/delivery.ts';
+import type { routeMessages } from '../../protocols/tunnel/messages.ts';
+import type { tunnelObservations } from '../../protocols/tunnel/observations.ts';
+import type { TunnelOptions } from '../../protocols/tunnel/options.ts';
+import type { TunnelRecord } from '../../protocols/tunnel/records.ts';
+import { without } from '../handlers/node.ts';
+import type { RoleNode } from '../handlers/node.ts';
+import { Session } from './session.ts';
+import type { SessionState } from './session.ts';
+import { Workload } from './workload.ts';
+import type { WorkloadState } from './workload.ts';
+
+export type Link = {
+  /** Numbers it at this end, in the order of opening. */
+  readonly id: number;
+  readonly peer: NodeId;
+  /** Its number in messages. */
+  readonly number: number;
+  /** The key of its session, once the ends have greeted each other. */
+  readonly session: number | null;
+  /** The number after that of the last piece that it carried. */
+  readonly sent: number;
+};
+
+export type EndState<L extends Link> = {
+  hasKeys: boolean;
+  /** The last id of a link or key of a session. */
+  serial: number;
+  links: Readonly<Record<string, L>>;
+  sessions: Readonly<Record<string, SessionState>>;
+  /** When the timer `wake` fires; null if it is not armed. */
+  wakeAt: Micros | null;
+  workload: WorkloadState;
+};
+
+export const endAtStart = { hasKeys: false, serial: 0, links: {}, sessions: {}, wakeAt: null, workload: { flows: {}, unfinished: 0 } };
+
+/** Says what a vault command was for. `about` is a link or a session. */
+export type Ticket =
+  | { readonly what: 'ticket' | 'admit' | 'exchange' | 'keep' | 'erase'; readonly about: number }
+  | { readonly what: 'keys'; readonly operation: string | null }
+  | { readonly what: 'digests'; readonly session: string; readonly flow: number; readonly ended: boolean };
+
+type AnyEnd = RoleNode<{
+  messages: typeof routeMessages; observations: typeof tunnelObservations; options: TunnelOptions;
+  state: object; disk: object; known: never; timer: 'wake';
+}>;
+
+export type EndNode<State = unknown> = Omit<AnyEnd, 'state' | 'set' | 'save'> & { readonly state: State; set(state: State): void };
+
+/** The number of a link in messages. No restart repeats one. */
+export const linkNumber = (incarnation: number, serial: number): number => (incarnation % 0x10_0000) * 0x1_0000_0000 + serial;
+
+export abstract class Step<L extends Link = Link, State extends EndState<L> = EndState<L>> {
+  readonly node: EndNode;
+  readonly options: TunnelOptions;
+  readonly now: Micros;
+  readonly state: State;
+  readonly workload: Workload | undefined;
+  abstract readonly side: 'client' | 'server';
+  readonly #sessions = new Map<number, Session>();
+  readonly #records = new Map<number, TunnelRecord[]>();
+  readonly #erased: string[] = [];
+
+  constructor(node: EndNode, state: State) {
+    this.node = node;
+    this.options = node.options;
+    this.now = node.mono();
+    this.state = { ...state };
+    this.workload = node.options.owner === 'workload' ? new Workload(this) : undefined;
+  }
+
+  /** The vault has the keys, or a link's ticket was made or admitted. */
+  protected abstract keysInstalled(): void;
+  protected abstract ticketDone(link: L, result: Value): void;
+  protected abstract handshakeDone(link: L, peerKey: string): void;
+  /** Handles a record that is no piece and no acknowledgement. False if this side never gets such a record. */
+  protected abstract control(link: L, record: TunnelRecord): boolean;
+  protected abstract linkClosed(link: L, reason: string): void;
+  protected abstract carried(link: L, bytes: number): void;
+  /** Does what the state and the time call for. */
+  protected abstract settle(): void;
+
+  session(key: number | null): Session | undefined {
+    const state = key === null ? undefined : this.state.sessions[key];
+    if (state === undefined) return undefined;
+    if (!this.#sessions.has(state.key)) this.#sessions.set(state.key, new Session(this, state));
+    return this.#sessions.get(state.key);
+  }
+
+  /** A session's state, without the copy that a change needs. */
+  protected peek(key: number): Readonly<SessionState> {
+    return this.#sessions.get(key)?.state ?? this.state.sessions[key]!;
+  }
+
+  protected get htx(): HtxChoice {
+    const { profile, keyUpdate } = this.options;
+    return { profile, settings: { rekeyBytes: keyUpdate.bytes, rekeyFrames: keyUpdate.frames, rekeyAfterUs: keyUpdate.every } };
+  }
+
+  /** Differs from those of other starts. It need not be secret, because a session belongs to its client's key. */
+  protected freshName(): string {
+    return [this.node.now(), this.node.random() * 0x1000_0000_0000].map((part) => Math.floor(Math.abs(part)).toString(36)).join('-');
+  }
+
+  endSession(key: number, reason: string): void {
+    const session = this.session(key);
+    if (session === undefined) return;
+    session.end(reason);
+    this.#sessions.delete(key);
+    this.state.sessions = without(this.state.sessions, String(key));
+    for (const link of this.links) if (link.session === key) this.close(link.id, 'sessionEnded');
+  }
+
+  answer(id: string, result: Value): void {
+    if (this.workload === undefined) this.node.answer(id, result);
+    else this.workload.answered(id, result);
+  }
+
+  decline(id: string, reason: string): void {
+    if (this.workload === undefined) this.node.decline(id, reason);
+    else this.workload.declined(id);
+  }
+
+  refuse(reason: string): void {
+    this.node.reject(reason);
+    if (this.workload !== undefined) this.node.observe('tunnel-refused', { reason });
+  }
+
+  /** Erases the content of these records at the end of the step. */
+  forget(records: readonly TunnelRecord[]): void {
+    for (const record of records) if (record.type === 'data') this.#erased.push(record.handle);
+  }
+
+  protected get links(): L[] {
+    return Object.values(this.state.links);
+  }
+
+  linkOf(peer: NodeId, number: number): L | undefined {
+    return this.links.find((link) => link.number === number && link.peer === peer);
+  }
+
+  protected putLink(link: L): void {
+    this.state.links = { ...this.state.links, [link.id]: link };
+  }
+
+  protected tell(link: number, record: TunnelRecord): void {
+    if (!this.#records.has(link)) this.#records.set(link, []);
+    this.#records.get(link)!.push(record);
+  }
+
+  protected wakeBy(at: Micros): void {
+    if (this.state.wakeAt !== null && this.state.wakeAt <= at) return;
+    this.state.wakeAt = at;
+    this.node.after(Math.max(0, at - this.now), 'wake');
+  }
+
+  /** `farewell` is what the route is told; null if the route has closed the link itself. */
+  close(id: number, reason: string, farewell: 'Close' | 'Refused' | null = 'Close'): void {
+    const link = this.state.links[id];
+    if (link === undefined) return;
+    this.state.links = without(this.state.links, String(id));
+    if (farewell !== null) this.node.send(link.peer, farewell, { link: link.number });
+    this.node.vault({ what: 'erase', about: id }, dropLink.call({ link: id }));
+    const session = this.session(link.session);
+    if (session?.state.link === id) session.state.link = null;
+    this.linkClosed(link, reason);
+  }
+
+  /** Closes a link on which something was wrong, and counts it. */
+  protected expel(id: number, reason: string, farewell: 'Close' | 'Refused' = 'Close'): void {
+    this.refuse(reason);
+    this.close(id, reason, farewell);
+  }
+
+  closedByRoute(peer: NodeId, number: number, reason: string): void {
+    const link = this.linkOf(peer, number);
+    if (link !== undefined) this.close(link.id, reason, null);
+  }
+
+  routeDown(peer: NodeId, reason: string): void {
+    for (const link of this.links) if (link.peer === peer) this.close(link.id, reason, null);
+  }
+
+  /** Bytes for a link that is closed were under way when it closed, and are dropped. */
+  received(peer: NodeId, number: number, chunks: readonly Uint8Array[]): void {
+    const link = this.linkOf(peer, number);
+    if (link === undefined) return;
+    this.carried(link, chunks.reduce((sum, { length }) => sum + length, 0));
+    this.node.vault({ what: 'exchange', about: link.id }, receiveBytes.call({ link: link.id, nowUs: this.now, chunks }));
+  }
+
+  vaultDone(ticket: Ticket, result: Value): void {
+    if (ticket.what === 'keys') {
+      this.state.hasKeys = true;
+      if (ticket.operation !== null) this.node.answer(ticket.operation, null);
+      return this.keysInstalled();
+    }
+    if (ticket.what === 'digests') return this.workload?.digested(ticket, result as readonly string[]);
+    if (ticket.what === 'exchange') return this.#exchanged(ticket.about, result as Exchange);
+    const link = this.state.links[ticket.about];
+    if (link !== undefined && (ticket.what === 'ticket' || ticket.what === 'admit')) this.ticketDone(link, result);
+  }
+
+  vaultRefused(ticket: Ticket, reason: string): void {
+    if (ticket.what === 'keys' && ticket.operation !== null) return this.node.decline(ticket.operation, reason);
+    if (!('about' in ticket)) return this.refuse(reason);
+    if (ticket.what === 'keep') return this.endSession(ticket.about, reason);
+    if (ticket.about in this.state.links) this.expel(ticket.about, reason, ticket.what === 'admit' ? 'Refused' : 'Close');
+  }
+
+  #exchanged(id: number, { output, peerKey, records, failure }: Exchange): void {
+    const link = this.state.links[id];
+    if (link === undefined) return this.forget(records);
+    for (const chunks of output) this.node.send(link.peer, 'Bytes', { link: link.number, chunks });
+    this.carried(link, output.flat().reduce((sum, { length }) => sum + length, 0));
+    if (peerKey !== null) this.handshakeDone(this.state.links[id]!, peerKey);
+    const flows = new Set<number>();
+    for (const record of records) {
+      const breach = id in this.state.links ? this.#take(this.state.links[id]!, record) : this.forget([record]);
+      if (breach !== undefined) this.expel(id, breach);
+      if ('flow' in record) flows.add(record.flow);
+    }
+    const session = flows.size === 0 ? undefined : this.session(this.state.links[id]?.session ?? link.session);
+    session?.answerReads(flows);
+    if (session !== undefined) this.tell(id, { type: 'ack', next: session.state.expected });
+    if (failure === 'closedByPeer') this.close(id, failure);
+    else if (failure !== null && id in this.state.links) this.expel(id, failure);
+  }
+
+  /** Returns the rule that the peer has broken, if any. */
+  #take(link: L, record: TunnelRecord): string | undefined {
+    const session = this.session(link.session);
+    if (session !== undefined && 'seq' in record) return session.take(record, this.side === 'server');
+    if (session !== undefined && record.type === 'ack') return session.acknowledge(record.next);
+    this.forget([record]);
+    return this.control(link, record) ? undefined : 'unexpectedRecord';
+  }
+
+  /** Ends the step, and returns the new state. */
+  commit(): State {
+    for (const { state } of this.#sessions.values()) {
+      if (state.outbox.weight > outboxWeightMax(this.options)) this.endSession(state.key, 'bufferOverflow');
+    }
+    this.settle();
+    this.workload?.proceed();
+    for (const { state } of this.#sessions.values()) {
+      this.state.sessions = { ...this.state.sessions, [state.key]: state };
+      const link = state.link === null ? undefined : this.state.links[state.link];
+      const due = link === undefined ? [] : duePieces(state.outbox, link.sent);
+      for (const piece of due) this.tell(link!.id, piece);
+      if (due.length > 0) this.putLink({ ...link!, sent: due.at(-1)!.seq + 1 });
+    }
+    for (const [link, records] of this.#records) {
+      if (link in this.state.links) this.node.vault({ what: 'exchange', about: link }, sendRecords.call({ link, nowUs: this.now, records }));
+    }
+    if (this.#erased.length > 0) this.node.vault({ what: 'erase', about: 0 }, forgetEntries.call({ handles: this.#erased }));
+    return this.state;
+  }
+}

@@ -1,0 +1,50 @@
+/**
+ * Delivery of pieces exactly once and in order, over links that come and go.
+ *
+ * Each link keeps its own order, and the sender repeats on a new link everything that is unacknowledged. So the receiver may see a
+ * piece twice, but never a gap, and needs no buffer to reorder.
+ */
+import { writeBytesMax } from './operations.ts';
+import type { TunnelOptions } from './options.ts';
+import type { Piece } from './records.ts';
+
+/** What a piece counts in buffers and windows. The fixed part bounds the number of small pieces. */
+export const weightOf = (bytes: number): number => bytes + 256;
+const weightOfPiece = (piece: Piece): number => weightOf(piece.type === 'data' ? piece.bytes : 0);
+
+/** The weight that a flow may have unread. */
+export const flowWindow: number = 4 * weightOf(writeBytesMax);
+/** The weight that may be under way on a link. It bounds what a move has to repeat, and what HTX has to queue. */
+const flightMax = flowWindow;
+
+/** Data stops at `buffer`. Other pieces cannot wait and have a reserve; a session that exhausts it ends. */
+export const outboxWeightMax = ({ buffer, flowsMax }: Pick<TunnelOptions, 'buffer' | 'flowsMax'>): number =>
+  buffer + 16 * flowsMax * weightOf(0);
+
+/** The unacknowledged pieces. `next` is the number of the next new one. */
+export type Outbox = { readonly pieces: readonly Piece[]; readonly next: number; readonly weight: number };
+
+export const emptyOutbox: Outbox = { pieces: [], next: 0, weight: 0 };
+
+export const withPiece = ({ pieces, next, weight }: Outbox, piece: Piece): Outbox =>
+  ({ pieces: [...pieces, piece], next: next + 1, weight: weight + weightOfPiece(piece) });
+
+/** Drops the pieces before `next`. Undefined if the peer acknowledges what does not exist. */
+export function acknowledge(outbox: Outbox, next: number): { readonly outbox: Outbox; readonly done: readonly Piece[] } | undefined {
+  if (next > outbox.next) return undefined;
+  const done = outbox.pieces.slice(0, Math.max(0, outbox.pieces.length - (outbox.next - next)));
+  const weight = done.reduce((left, piece) => left - weightOfPiece(piece), outbox.weight);
+  return { outbox: { pieces: outbox.pieces.slice(done.length), next: outbox.next, weight }, done };
+}
+
+/** What to send on a link that has carried every unacknowledged piece before `sent`. */
+export function duePieces({ pieces }: Outbox, sent: number): Piece[] {
+  const due: Piece[] = [];
+  let flight = 0;
+  for (const piece of pieces) {
+    flight += weightOfPiece(piece);
+    if (flight > flightMax) break;
+    if (piece.seq >= sent) due.push(piece);
+  }
+  return due;
+}
