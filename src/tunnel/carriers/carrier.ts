@@ -9,7 +9,8 @@ export const carrierNames = ['http1', 'h2', 'websocket', 'sse', 'dns', 'h3'] as 
 export type CarrierName = (typeof carrierNames)[number];
 
 export const ticketPlaces = ['cookie', 'query', 'body'] as const;
-export type TicketPlace = (typeof ticketPlaces)[number];
+/** `header` is the `BN-Ticket` of HTX 1.2, and takes only that profile's tickets. */
+export type TicketPlace = (typeof ticketPlaces)[number] | 'header';
 export const ticketBytesMax = 256;
 
 export const looks = ['node', 'chrome', 'firefox'] as const;

@@ -1,23 +1,26 @@
-/** Opens the client's end of any carrier. Libraries are loaded when a carrier first needs them. */
+/** Opens the client's end of any carrier. The native libraries are loaded when a carrier first needs them. */
 import type { Duplex } from 'node:stream';
 import { CarrierFailure, checkDialOptions, defaultCarrierLimits, parseAddress } from './carrier.ts';
 import type { CarrierAddress, Dialing, DialOptions } from './carrier.ts';
 import { browserClient } from './browser-client.ts';
+import { dialDns } from './dns-dial.ts';
+import { http3Client } from './h3.ts';
 import { http1Client, http2Client } from './http-clients.ts';
 import type { HttpClient } from './http-clients.ts';
 import { dialOverHttp } from './http-dial.ts';
+import { dialWebSocket } from './websocket.ts';
 
 async function httpClientOf(address: CarrierAddress, dialing: Dialing): Promise<HttpClient> {
   const { looksLike = 'node' } = dialing;
   if (looksLike !== 'node') return browserClient(address, looksLike, dialing.trust);
+  if (address.carrier === 'h3') return http3Client(address, dialing);
   return address.carrier === 'h2' ? http2Client(address, dialing) : http1Client(address, dialing);
 }
 
 async function open(address: CarrierAddress, dialing: Dialing): Promise<Duplex> {
-  if (address.carrier !== 'websocket') return dialOverHttp(address, dialing, await httpClientOf(address, dialing));
-  const { dialWebSocket } = await import('./websocket.ts');
-  dialing.signal.throwIfAborted();
-  return dialWebSocket(address, dialing);
+  if (address.carrier === 'dns') return dialDns(address, dialing);
+  if (address.carrier === 'websocket') return dialWebSocket(address, dialing);
+  return dialOverHttp(address, dialing, await httpClientOf(address, dialing));
 }
 
 /** Names an error of Node, OpenSSL or impit. */

@@ -1,8 +1,7 @@
 /** What every listener admits: connections and sessions, within limits in all and for each network. */
-import { isIPv4 } from 'node:net';
 import { isLoopback } from '../../node/control/loopback.ts';
 import { TokenBuckets } from '../../node/transport/token-bucket.ts';
-import { networkOf } from '../../node/websocket/callers.ts';
+import { sourcePrefix } from '../../protocols/htx/admission.ts';
 import { CarrierFailure, ticketBytesMax } from './carrier.ts';
 import type { Limited, ListenOptions, Refusal } from './carrier.ts';
 import { Pipe } from './pipe.ts';
@@ -10,9 +9,7 @@ import type { Wire } from './pipe.ts';
 
 /** The /24 or /56 of an address; nothing for loopback, which all processes of a machine and its reverse proxy share. */
 function limitedNetworkOf(address: string): string | undefined {
-  const network = networkOf(address);
-  if (isLoopback(network)) return undefined;
-  return isIPv4(network) ? network.replace(/\d+$/u, '0') : network;
+  return isLoopback(address.replace(/^::ffff:/u, '')) ? undefined : sourcePrefix(address);
 }
 
 /** Places that are limited in all and for each network. */
@@ -41,6 +38,12 @@ class Places {
     if (left === 0) this.#ofNetworks.delete(network);
     else this.#ofNetworks.set(network, left);
   }
+}
+
+/** A bound socket of any carrier. */
+export interface Bound {
+  readonly port: number;
+  close(): Promise<void>;
 }
 
 /** A connection that is dropped when it neither asks for anything nor carries a pipe. */

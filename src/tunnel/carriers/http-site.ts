@@ -2,11 +2,12 @@
  * The server of the carriers over HTTP, for any version of it. The response to the request with the ticket stays open and carries the
  * server's bytes. The client's bytes come in POST requests, one at a time, each answered when the pipe has room for the next.
  */
+import { parseTicketHeader } from '../../protocols/htx/ticket-text.ts';
 import { CarrierFailure } from './carrier.ts';
 import type { CarrierAddress } from './carrier.ts';
 import type { Decoy } from './decoy.ts';
 import type { Connection, Entry, Gate } from './gate.ts';
-import { makeGreeting, sessionCookie, ticketCookie, ticketField } from './opening.ts';
+import { makeGreeting, sessionCookie, ticketCookie, ticketField, ticketHeaderName } from './opening.ts';
 import { messageBytesMax } from './pipe.ts';
 import type { Pipe } from './pipe.ts';
 
@@ -19,7 +20,8 @@ export interface Exchange {
   readonly connection: Connection;
   readonly method: string;
   readonly target: string;
-  readonly cookies: string;
+  /** Empty if the request has none of this lower-case name. */
+  header(name: string): string;
   readonly body: AsyncIterable<Uint8Array>;
   /** Resolves when the response can no longer be written. */
   readonly closed: Promise<unknown>;
@@ -34,18 +36,18 @@ interface Session {
   isReceiving: boolean;
 }
 
-type RequestHead = Pick<Exchange, 'target' | 'cookies'>;
+export type RequestHead = Pick<Exchange, 'target' | 'header'>;
 
 const pathOf = ({ target }: RequestHead): string => target.split('?', 1)[0]!;
 
-const cookieOf = ({ cookies }: RequestHead, name: string): string | undefined =>
-  cookies.split(';').map((cookie) => cookie.trim()).find((cookie) => cookie.startsWith(`${name}=`))?.slice(name.length + 1);
+const cookieOf = (request: RequestHead, name: string): string | undefined =>
+  new RegExp(`(?:^|; ?)${name}=([^;]*)`, 'u').exec(request.header('cookie'))?.[1];
 
 /** The ticket of a request for the carrier's path. */
-export function ticketOf(request: RequestHead, { path }: CarrierAddress, form = ''): Buffer | undefined {
+export function ticketOf(request: RequestHead, { path }: CarrierAddress, form = ''): Uint8Array | undefined {
   if (pathOf(request) !== path) return undefined;
   const text = cookieOf(request, ticketCookie) ?? new URLSearchParams(`${request.target.slice(path.length + 1)}&${form}`).get(ticketField);
-  return text === null ? undefined : Buffer.from(text, 'base64url');
+  return text === null ? parseTicketHeader(request.header(ticketHeaderName)) : Buffer.from(text, 'base64url');
 }
 
 export class HttpSite {

@@ -2,16 +2,19 @@
 import { CarrierFailure, defaultCarrierLimits, formatAddress, parseAddress } from './carrier.ts';
 import type { CarrierAddress, Listener, ListenOptions } from './carrier.ts';
 import { loadDecoy } from './decoy.ts';
+import { listenOverDns } from './dns-server.ts';
 import { Gate } from './gate.ts';
+import type { Bound } from './gate.ts';
+import { listenOverQuic } from './h3.ts';
 import { HttpSite } from './http-site.ts';
 import { listenOverTls } from './tls-server.ts';
-import type { Bound } from './tls-server.ts';
 
 async function bind(address: CarrierAddress, gate: Gate): Promise<Bound> {
+  if (address.carrier === 'dns') return listenOverDns(address, gate);
   const { certificate, decoyFolder } = gate.options;
   if (certificate === undefined) throw new CarrierFailure('bad-options', `The carrier ${address.carrier} needs a certificate and its key.`);
   const site = new HttpSite(address, gate, await loadDecoy(decoyFolder));
-  return listenOverTls(address, certificate, gate, site);
+  return (address.carrier === 'h3' ? listenOverQuic : listenOverTls)(address, certificate, gate, site);
 }
 
 /** Port 0 takes any free port. Rejects with a `CarrierFailure`. */

@@ -1,5 +1,6 @@
 /** How a pipe opens: where the ticket travels, and the greeting by which a client tells its server from anything else that answers. */
 import { createHash, randomBytes } from 'node:crypto';
+import { ticketHeader } from '../../protocols/htx/ticket-text.ts';
 import { authorityOf, CarrierFailure } from './carrier.ts';
 import type { CarrierAddress, DialOptions } from './carrier.ts';
 
@@ -8,6 +9,7 @@ export const sessionBytes = 16;
 export const greetingBytes = proofBytes + sessionBytes;
 
 export const ticketField = 'bn1';
+export const ticketHeaderName = 'bn-ticket';
 export const ticketCookie = '__Host-auth';
 export const sessionCookie = '__Host-sid';
 
@@ -36,6 +38,7 @@ export interface HttpRequest {
 export function openingRequest({ path }: CarrierAddress, { ticket, ticketPlace = 'cookie' }: DialOptions): HttpRequest {
   const text = Buffer.from(ticket).toString('base64url');
   if (ticketPlace === 'cookie') return { method: 'GET', target: path, headers: { cookie: `${ticketCookie}=${text}` } };
+  if (ticketPlace === 'header') return { method: 'GET', target: path, headers: { [ticketHeaderName]: ticketHeader(ticket) } };
   if (ticketPlace === 'query') return { method: 'GET', target: `${path}?${ticketField}=${text}`, headers: {} };
   const headers = { 'content-type': 'application/x-www-form-urlencoded' };
   return { method: 'POST', target: path, headers, body: Buffer.from(`${ticketField}=${text}`) };

@@ -8,10 +8,10 @@ import type { Shaper } from './carrier.ts';
 import { ShapedSender } from './shaped-sender.ts';
 
 const kinds = { data: 0, keepAlive: 1, end: 2 } as const;
-const headerBytes = 7;
+export const recordHeaderBytes = 7;
 const recordBytesMax = 262_144;
 const bufferBytes = 65_536;
-export const messageBytesMax = headerBytes + recordBytesMax;
+export const messageBytesMax = recordHeaderBytes + recordBytesMax;
 
 /** How a carrier sends. */
 export interface Wire {
@@ -24,11 +24,11 @@ export interface Wire {
 }
 
 function record(kind: number, data: Uint8Array = new Uint8Array(), paddingBytes = 0): Buffer {
-  const bytes = Buffer.allocUnsafe(headerBytes + data.length + paddingBytes).fill(0, headerBytes + data.length);
+  const bytes = Buffer.allocUnsafe(recordHeaderBytes + data.length + paddingBytes).fill(0, recordHeaderBytes + data.length);
   bytes.writeUInt8(kind);
   bytes.writeUIntBE(data.length, 1, 3);
   bytes.writeUIntBE(paddingBytes, 4, 3);
-  bytes.set(data, headerBytes);
+  bytes.set(data, recordHeaderBytes);
   return bytes;
 }
 
@@ -130,7 +130,7 @@ export class Pipe extends Duplex {
   }
 
   #takeHeaderByte(byte: number): void {
-    if (this.#header.push(byte) < headerBytes) return;
+    if (this.#header.push(byte) < recordHeaderBytes) return;
     const header = Buffer.from(this.#header);
     const [kind, dataBytes] = [header.readUInt8(), header.readUIntBE(1, 3)];
     const bytes = dataBytes + header.readUIntBE(4, 3);

@@ -1,42 +1,17 @@
 /** Listens for the carriers that use TLS over TCP: `http1`, `h2`, `sse` and `websocket`. */
 import { once } from 'node:events';
-import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { IncomingMessage } from 'node:http';
 import { createSecureServer } from 'node:http2';
-import type { Http2ServerRequest, Http2ServerResponse } from 'node:http2';
 import { createServer } from 'node:https';
 import type { AddressInfo, Socket } from 'node:net';
-import type { Writable } from 'node:stream';
 import type { CarrierAddress, Certificate } from './carrier.ts';
-import type { Connection, Gate } from './gate.ts';
-import type { Exchange, HttpSite } from './http-site.ts';
+import type { Bound, Connection, Gate } from './gate.ts';
+import type { HttpSite } from './http-site.ts';
+import { exchangeOf } from './node-exchange.ts';
+import type { Request, Response } from './node-exchange.ts';
+import { upgrader } from './websocket.ts';
 
 const streamsOfConnectionMax = 100;
-
-/** A bound socket of any carrier. */
-export interface Bound {
-  readonly port: number;
-  close(): Promise<void>;
-}
-
-type Request = IncomingMessage | Http2ServerRequest;
-type Response = ServerResponse | Http2ServerResponse;
-
-export function exchangeOf(connection: Connection, request: Request, response: Response): Exchange {
-  const output: Writable = response;
-  output.on('error', () => undefined);
-  return {
-    connection,
-    method: request.method ?? '',
-    target: request.url ?? '',
-    cookies: request.headers.cookie ?? '',
-    body: request,
-    closed: new Promise((resolve) => { output.once('close', resolve); }),
-    respond: (status, headers) => void response.writeHead(status, headers),
-    write: (bytes) => new Promise((resolve, reject) => { output.write(bytes, (error) => (error ? reject(error) : resolve())); }),
-    end: () => void output.end(),
-    abort: () => void output.destroy(),
-  };
-}
 
 /** A TLS socket and the TCP socket under it have this in common. */
 const keyOf = (socket: Socket): string => `${socket.localAddress} ${socket.remoteAddress} ${socket.remotePort}`;
@@ -76,7 +51,6 @@ export async function listenOverTls(address: CarrierAddress, certificate: Certif
     socket.end('HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n', () => socket.destroy());
   });
   if (address.carrier === 'websocket') {
-    const { upgrader } = await import('./websocket.ts');
     const upgrade = upgrader(address, gate, site);
     server.on('upgrade', (request: IncomingMessage, socket: Socket, head: Buffer) => {
       const connection = connections.get(keyOf(socket));

@@ -1,4 +1,4 @@
-/** The carrier `websocket` (RFC 6455): the greeting and each record are one binary message. */
+/** The carrier `websocket` (RFC 6455): each record is one binary message. The handshake takes the place of a greeting. */
 import { randomBytes } from 'node:crypto';
 import { ServerResponse } from 'node:http';
 import type { ClientRequest, IncomingMessage } from 'node:http';
@@ -9,10 +9,10 @@ import type { Connection, Gate } from './gate.ts';
 import { tlsOptionsOf } from './http-clients.ts';
 import { ticketOf } from './http-site.ts';
 import type { HttpSite } from './http-site.ts';
-import { failureOfAnswer, makeGreeting, openingRequest, readGreeting } from './opening.ts';
+import { exchangeOf, headOf } from './node-exchange.ts';
+import { failureOfAnswer, openingRequest } from './opening.ts';
 import { messageBytesMax, Pipe } from './pipe.ts';
 import type { Wire } from './pipe.ts';
-import { exchangeOf } from './tls-server.ts';
 
 const socketOptions = { perMessageDeflate: false, maxPayload: messageBytesMax, autoPong: false } as const;
 
@@ -65,13 +65,11 @@ export function dialWebSocket(address: CarrierAddress, dialing: Dialing): Promis
   dialing.signal.addEventListener('abort', () => socket.terminate());
   return new Promise((resolve, reject) => {
     socket.on('error', reject);
-    socket.once('close', () => reject(failureOfAnswer(address, 101)));
     socket.once('unexpected-response', (_, response) => reject(failureOfAnswer(address, response.statusCode ?? 0)));
-    socket.once('message', (greeting: Buffer) => {
-      if (readGreeting(greeting, dialing.ticket) === undefined) return reject(failureOfAnswer(address, 101));
+    socket.once('open', () => {
       const pipe = new Pipe(wireOf(socket), dialing.limits.idleMs, dialing.shaper);
       feed(pipe, socket);
-      return resolve(pipe);
+      resolve(pipe);
     });
   });
 }
@@ -83,9 +81,8 @@ export function upgrader(address: CarrierAddress, gate: Gate, site: HttpSite): U
   const server = new WebSocketServer({ ...socketOptions, noServer: true, clientTracking: false });
   return async (connection, request, head) => {
     connection.asked();
-    const ticket = ticketOf({ target: request.url ?? '', cookies: request.headers.cookie ?? '' }, address);
-    const entry = await gate.judge(ticket, connection.remoteAddress);
-    if (ticket === undefined || entry === undefined) {
+    const entry = await gate.judge(ticketOf(headOf(request), address), connection.remoteAddress);
+    if (entry === undefined) {
       const response = new ServerResponse(request);
       response.shouldKeepAlive = false;
       response.assignSocket(request.socket);
@@ -94,7 +91,6 @@ export function upgrader(address: CarrierAddress, gate: Gate, site: HttpSite): U
     }
     let pipe: Pipe | undefined;
     server.handleUpgrade(request, request.socket, head, (socket) => {
-      socket.send(makeGreeting(ticket).greeting);
       pipe = entry(wireOf(socket));
       pipe.once('close', connection.hold());
       feed(pipe, socket);
