@@ -5,11 +5,12 @@ import { addMarket } from './market/commands.ts';
 import { addChat, addPeer } from './peer/commands.ts';
 import { addPrivacy } from './privacy/commands.ts';
 import type { Surroundings } from './surroundings.ts';
+import { addTunnel } from './tunnel/commands.ts';
 import { addVm } from './vm/commands.ts';
 
 /** `inFull` is false if the command needs only the verb's name and description. */
 type AddVerb = (program: Command, surroundings: Surroundings, end: (exitCode: number) => void, inFull: boolean) => void;
 
 export const systemVerbs: Readonly<Record<string, AddVerb>> = {
-  peer: addPeer, chat: addChat, privacy: addPrivacy, chain: addChain, market: addMarket, vm: addVm,
+  peer: addPeer, chat: addChat, privacy: addPrivacy, chain: addChain, market: addMarket, vm: addVm, tunnel: addTunnel,
 };

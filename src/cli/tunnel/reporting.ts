@@ -1,0 +1,18 @@
+import { printableJson } from '../../kernel/plain-words.ts';
+import { NodeFolderRefused } from '../../node/storage/refused.ts';
+import { TunnelRefused } from '../../tunnel/refused.ts';
+import { exitCodes } from '../exit-codes.ts';
+import type { Terminal } from '../terminal.ts';
+import type { JsonFlags } from './commands.ts';
+
+/** Runs a verb, and turns a refusal into its lines and the exit code 2. */
+export async function reporting({ json }: JsonFlags, terminal: Terminal, verb: () => Promise<number | void>): Promise<number> {
+  try {
+    return (await verb()) ?? exitCodes.pass;
+  } catch (error) {
+    if (!(error instanceof TunnelRefused || error instanceof NodeFolderRefused)) throw error;
+    for (const line of error.message.split('\n')) terminal.words(`orrery: ${line}`);
+    if (json === true) terminal.result(printableJson({ error: 'invalid', message: error.message }));
+    return exitCodes.invalid;
+  }
+}

@@ -1,0 +1,44 @@
+/** `orrery tunnel serve` and `orrery tunnel connect`: each runs until the user interrupts, which is its normal end. */
+import { mkdirSync } from 'node:fs';
+import { printable, printableJson } from '../../kernel/plain-words.ts';
+import { lockFolder } from '../../node/storage/open-node-folder.ts';
+import { orRefuse } from '../../platform/refused.ts';
+import { connectTunnel } from '../../tunnel/client.ts';
+import { loadEnd, stateFolderOf } from '../../tunnel/configuration.ts';
+import type { TunnelConfiguration } from '../../tunnel/configuration.ts';
+import type { Log, RunningEnd } from '../../tunnel/live-end.ts';
+import { serveTunnel } from '../../tunnel/server.ts';
+import { interruption } from '../interruption.ts';
+import type { Terminal } from '../terminal.ts';
+import type { JsonFlags } from './commands.ts';
+import { reporting } from './reporting.ts';
+import { serveStatus } from './status.ts';
+import type { View } from './status.ts';
+
+export const serve = (path: string, flags: JsonFlags, terminal: Terminal): Promise<number> =>
+  reporting(flags, terminal, async () => run(await loadEnd(path, 'server'), serveTunnel, flags, terminal));
+
+export const connect = (path: string, flags: JsonFlags, terminal: Terminal): Promise<number> =>
+  reporting(flags, terminal, async () => run(await loadEnd(path, 'client'), connectTunnel, flags, terminal));
+
+async function run<Configuration extends TunnelConfiguration>(
+  configuration: Configuration, start: (configuration: Configuration, log: Log) => Promise<RunningEnd<View>>,
+  { json }: JsonFlags, terminal: Terminal,
+): Promise<void> {
+  const folder = stateFolderOf(configuration.file);
+  orRefuse('make', folder, () => mkdirSync(folder, { recursive: true, mode: 0o700 }));
+  const closers: (() => unknown)[] = [lockFolder(folder)];
+  try {
+    const end = await start(configuration, (line) => terminal.words(`${new Date().toISOString()} ${printable(line)}`));
+    closers.push(end.close);
+    closers.push(await serveStatus(folder, end.status));
+    const view = await end.status();
+    for (const { name, address, label } of view.routes) terminal.words(`Route ${name}: ${address}; ${label}.`);
+    terminal.words(`The ${view.end} is running; press Ctrl-C to stop.`);
+    if (json === true) terminal.result(printableJson(view));
+    else terminal.result(view.end === 'client' ? `listen=${view.listen}` : `target=${view.target}`);
+    await Promise.race([interruption(terminal.interrupted), end.failure]);
+  } finally {
+    for (const close of closers.toReversed()) await close();
+  }
+}

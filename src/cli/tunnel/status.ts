@@ -1,0 +1,70 @@
+/** `orrery tunnel status`, and the loopback server that answers it. Port and token lie in the end's state folder, as a peer's do. */
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { printableJson, shellWord } from '../../kernel/plain-words.ts';
+import { tokenRefusal } from '../../node/control/control-handler.ts';
+import { readControl, removeControl, writeControl } from '../../peer/folder.ts';
+import type { ClientView } from '../../tunnel/client.ts';
+import { fileAt, stateFolderOf } from '../../tunnel/configuration.ts';
+import type { ServerView } from '../../tunnel/server.ts';
+import { resultLines } from '../peer/result-lines.ts';
+import type { Terminal } from '../terminal.ts';
+import type { JsonFlags } from './commands.ts';
+
+export type View = ClientView | ServerView;
+
+const timeoutMs = 5_000;
+const connectionsMax = 16;
+/** As for `orrery peer`. */
+const unavailableExitCode = 4;
+
+/** Returns the function that stops the server. */
+export async function serveStatus(folder: string, view: () => Promise<View>): Promise<() => void> {
+  const token = randomBytes(32).toString('hex');
+  const server = createServer({ requestTimeout: timeoutMs, headersTimeout: timeoutMs }, ({ headers }, response) => {
+    response.setHeader('Connection', 'close');
+    if (tokenRefusal(token, headers.authorization?.replace(/^Bearer /u, '') ?? '') !== undefined) response.writeHead(401).end();
+    else view().then((told) => response.end(JSON.stringify(told)), () => response.writeHead(503).end());
+  });
+  server.maxConnections = connectionsMax;
+  await once(server.listen(0, '127.0.0.1').unref(), 'listening');
+  server.on('error', () => {}); // An error while accepting a connection loses only that connection.
+  writeControl(folder, { port: (server.address() as AddressInfo).port, token });
+  return () => {
+    server.close().closeAllConnections();
+    removeControl(folder);
+  };
+}
+
+/** Undefined if the end does not run. */
+export async function askStatus(path: string): Promise<View | undefined> {
+  const control = readControl(stateFolderOf(fileAt(path)));
+  if (control === undefined) return undefined;
+  const asking = { headers: { authorization: `Bearer ${control.token}` }, signal: AbortSignal.timeout(timeoutMs) };
+  return fetch(`http://127.0.0.1:${control.port}/`, asking).then((answer) => answer.json() as Promise<View>).catch(() => undefined);
+}
+
+/** Long texts follow the table, which they would make too wide. */
+function linesOf(view: View): string[] {
+  const notes = view.routes.flatMap((route) =>
+    [`${route.name}: ${route.label}`, ...('problem' in route && route.problem !== null ? [`${route.name}: ${route.problem}`] : [])]);
+  const routes = view.end === 'server'
+    ? view.routes.map(({ label: _label, ...route }) => route)
+    : view.routes.map(({ name, address, state, rttUs, failures, bytes, recognisable }) =>
+      ({ name, address, state, rttMs: rttUs === null ? null : rttUs / 1_000, failures, bytes, recognisable }));
+  return resultLines({ ...view, routes, notes });
+}
+
+export async function status(path: string, { json }: JsonFlags, terminal: Terminal): Promise<number> {
+  const view = await askStatus(path);
+  if (view === undefined) {
+    const message = `nothing is running in ${shellWord(path)}: start it with "orrery tunnel connect" or "orrery tunnel serve"`;
+    terminal.words(`orrery: ${message}`);
+    if (json === true) terminal.result(printableJson({ error: 'unavailable', message }));
+    return unavailableExitCode;
+  }
+  for (const line of json === true ? [printableJson(view)] : linesOf(view)) terminal.result(line);
+  return 0;
+}

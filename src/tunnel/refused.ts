@@ -1,0 +1,29 @@
+import { problemText } from '../scenario/problems.ts';
+import type { Problem } from '../scenario/problems.ts';
+
+/** A cause that the owner of a tunnel can fix. The message has a line for each problem. */
+export class TunnelRefused extends Error {
+  override readonly name = 'TunnelRefused';
+
+  constructor(...problems: readonly Problem[]) {
+    super(problems.map(problemText).join('\n'));
+  }
+}
+
+export const fileRefused = (file: string, message: string): TunnelRefused => new TunnelRefused({ at: { file }, path: '', message });
+
+const listenWords: Readonly<Record<string, string>> = {
+  EADDRINUSE: 'the port is in use',
+  EADDRNOTAVAIL: 'this machine has no such address',
+  ENOTFOUND: 'the host is unknown',
+  EAI_AGAIN: 'the host is unknown',
+  EAFNOSUPPORT: 'this machine has no IPv6',
+  EACCES: 'permission is denied',
+};
+
+/** Turns the error of a listener into a problem of the line that names its address. */
+export const refuseListening = (place: Pick<Problem, 'at' | 'path'>) => (error: NodeJS.ErrnoException): never => {
+  const words = listenWords[error.code ?? ''];
+  if (words !== undefined) throw new TunnelRefused({ ...place, message: `cannot listen there, because ${words}: choose another address` });
+  throw error.name === 'CarrierFailure' ? new TunnelRefused({ ...place, message: error.message.replace(/\.$/u, '') }) : error;
+};
