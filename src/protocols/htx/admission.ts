@@ -85,5 +85,6 @@ export function sourcePrefix(address: string): string {
   if (groups === undefined) return address;
   const [head = [], tail = []] = groups.split('::').map((part) => part.split(':').filter((group) => group !== ''));
   const all = [...head, ...Array.from({ length: 8 - head.length - tail.length }, () => '0'), ...tail];
-  return `${all.slice(0, 4).map((group, index) => (Number.parseInt(group, 16) & (index < 3 ? 0xffff : 0xff00)).toString(16)).join(':')}::/56`;
+  const kept = all.slice(0, 4).map((group, index) => Number.parseInt(group, 16) & (index < 3 ? 0xffff : 0xff00));
+  return `${kept.map((group) => group.toString(16)).join(':')}::/56`;
 }
