@@ -1,5 +1,6 @@
 /** The verbs that belong to a system. The command line works with any other list, the empty one included. */
 import type { Command } from 'commander';
+import { addFingerprint, addLintTransport } from './capture/commands.ts';
 import { addChain } from './chain/commands.ts';
 import { addMarket } from './market/commands.ts';
 import { addChat, addPeer } from './peer/commands.ts';
@@ -13,4 +14,5 @@ type AddVerb = (program: Command, surroundings: Surroundings, end: (exitCode: nu
 
 export const systemVerbs: Readonly<Record<string, AddVerb>> = {
   peer: addPeer, chat: addChat, privacy: addPrivacy, chain: addChain, market: addMarket, vm: addVm, tunnel: addTunnel,
+  fingerprint: addFingerprint, 'lint-transport': addLintTransport,
 };
