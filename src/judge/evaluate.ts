@@ -97,14 +97,14 @@ export class Evaluation {
   /** Takes the next observation of the run. */
   observe(observation: Observation): void {
     const { kind } = observation;
-    if (!observation.honest && !isWorldKind(kind)) return;
+    const isBelieved = observation.honest || isWorldKind(kind);
     if (kind === 'world-fault-hit') {
       const fault = String(observation.data['fault']);
       this.#faultHits.set(fault, (this.#faultHits.get(fault) ?? 0) + 1);
     }
     const watchers = this.#watchers.get(kind);
     if (watchers === undefined) return;
-    for (const slot of watchers) this.#fold(slot, observation);
+    for (const slot of watchers) if (isBelieved || slot.property.hearsAdversaries === true) this.#fold(slot, observation);
   }
 
   #fold(slot: Slot, observation: Observation): void {

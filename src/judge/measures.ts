@@ -6,8 +6,9 @@
  * defines where the measure comes from, the scenario which bound it must meet.
  */
 import { unreachable } from '../kernel/assert.ts';
-import type { Value } from '../kernel/codec.ts';
-import type { Fact, Observation, Outcome, Property, PropertyKind } from '../kernel/properties.ts';
+import type { Value, ValueMap } from '../kernel/codec.ts';
+import { limits } from '../kernel/limits.ts';
+import type { Fact, Observation, Outcome, Property, PropertyKind, Scorer } from '../kernel/properties.ts';
 import { factOf, irrelevant, satisfied, unmet, violated } from '../kernel/properties.ts';
 import type { Micros } from '../kernel/time.ts';
 import { toSecondsText } from '../kernel/time.ts';
@@ -20,6 +21,7 @@ export interface MeasureSource {
   readonly kind: string;
   readonly field: string;
   readonly roundField?: string;
+  readonly scorer?: Scorer;
 }
 
 /** The bounds on a measure; where both are given, both must hold. */
@@ -75,6 +77,34 @@ export function measureProperty(measure: MeasureSource, bound: MeasureBound): Pr
       observation.kind === runEndedKind
         ? atTheEnd(state, observation, bound)
         : observeValue(state, observation, measure, bound),
+  };
+}
+
+/** By the last observation of a run, so that all its bounds share one computation. */
+const scoresAtEnd = new WeakMap<Observation, Map<Scorer, ValueMap>>();
+
+type ScoredState = { readonly kept: (Observation & Value)[] };
+
+/** The property of a bound on a measure that has a scorer. It is judged once, when the run ends. */
+export function scoredProperty(measure: MeasureSource, scorer: Scorer, bound: MeasureBound): Property<ScoredState> {
+  return {
+    name: measureWords(measure.name, bound),
+    kind: bound.kind,
+    watches: [...scorer.watches, runEndedKind],
+    hearsAdversaries: true,
+    start: () => ({ kept: [] }),
+    observe({ kept }, observation) {
+      if (observation.kind !== runEndedKind) {
+        if (kept.length < limits.scoredObservationsMax) kept.push(observation as Observation & Value);
+        return irrelevant;
+      }
+      const scores = scoresAtEnd.get(observation) ?? new Map<Scorer, ValueMap>();
+      const data = scores.get(scorer) ?? scorer.score(kept);
+      scoresAtEnd.set(observation, scores.set(scorer, data));
+      const state: MeasureState = { last: null };
+      const outcome = observeValue(state, { ...observation, data }, measure, bound);
+      return outcome === unmet ? atTheEnd(state, observation, bound) : outcome;
+    },
   };
 }
 

@@ -60,6 +60,8 @@ export const limits = {
   nodesMax: 100_000,
   /** Inputs of one run. */
   eventsPerRunMax: 1_000_000_000,
+  /** Observations of one run that are kept for a scorer. */
+  scoredObservationsMax: 1_000_000,
   /** Virtual time of one run, in microseconds: 10 days, so that a timer that is off never fires (actors/delays). */
   virtualTimeUsMax: 10 * 24 * 3600 * 1_000_000,
   /** Faults of one scenario, after chaos has drawn its own. */

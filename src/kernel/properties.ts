@@ -55,10 +55,22 @@ export interface Property<State extends Value = Value> {
   readonly kind: PropertyKind;
   /** Observation kinds that it looks at. */
   readonly watches: readonly string[];
+  /** Whether it also gets the observations of adversaries, which may be false. */
+  readonly hearsAdversaries?: boolean;
   /** A fresh state for a run. */
   start(): State;
   /** Folds one observation; `state` is the property's own and may be changed in place. */
   observe(state: State, observation: Observation): Outcome;
+}
+
+/**
+ * Computes figures at the end of a run from what several nodes observed, adversaries included, such as an attack's success against
+ * the ground truth. It is given the first `limits.scoredObservationsMax` observations that it watches.
+ */
+export interface Scorer {
+  readonly watches: readonly string[];
+  /** A figure that the observations do not define is left out. */
+  score(observations: readonly Observation[]): Readonly<Record<string, number>>;
 }
 
 export const irrelevant: Outcome = { applies: false, holds: true };

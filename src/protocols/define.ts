@@ -11,7 +11,7 @@ import type { BlobRef } from '../kernel/blobs.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import { limits } from '../kernel/limits.ts';
 import type { OwnModule } from '../kernel/modules.ts';
-import type { Property } from '../kernel/properties.ts';
+import type { Property, Scorer } from '../kernel/properties.ts';
 import { acceptanceOf } from './acceptance.ts';
 import type { CheckpointDefinition } from './checkpoints.ts';
 import type { ProgramRequest } from '../kernel/programs.ts';
@@ -125,6 +125,8 @@ export interface Measure {
   readonly summary?: 'largest';
   /** Whether a run reports it once, at its end, and the tables of its system's report show it. It then has no curve and no progress. */
   readonly isFinal?: boolean;
+  /** Of a measure that no node can observe: `field` names one of this scorer's figures, and `kind` is `world-run-ended`. */
+  readonly scorer?: Scorer;
 }
 
 /** What a protocol or role lets a scenario set, under one key of the scenario file. */

@@ -2,8 +2,9 @@
 import type { ProgressDefinition } from '../actors/system.ts';
 import type { BlobStore } from '../kernel/blobs.ts';
 import type { ValueMap } from '../kernel/codec.ts';
+import { limits } from '../kernel/limits.ts';
 import { factOf } from '../kernel/properties.ts';
-import type { Fact, Observation } from '../kernel/properties.ts';
+import type { Fact, Observation, Scorer } from '../kernel/properties.ts';
 import type { CheckpointWatch } from '../protocols/checkpoints.ts';
 import type { ArtifactDefinition, Measure, ProtocolDefinition, RunArtifact, RunWithModel } from '../protocols/define.ts';
 import { vocabularyOf } from '../scenario/registry.ts';
@@ -43,6 +44,7 @@ export class OutcomeWatch {
   readonly #artifact: ArtifactDefinition | undefined;
   /** By node, the observations of the artifact's kind. */
   readonly #counts = new Map<string, number>();
+  readonly #scored: { readonly scorer: Scorer; readonly kept: Observation[] }[] = [];
   #opened: number | null = null;
   #finished: number | null = null;
   #model: string | null = null;
@@ -56,6 +58,8 @@ export class OutcomeWatch {
     this.#definitions = vocabulary.measures;
     for (const measure of vocabulary.measures.values()) {
       this.#measures.set(measure.kind, [...(this.#measures.get(measure.kind) ?? []), measure]);
+      const { scorer } = measure;
+      if (scorer !== undefined && !this.#scored.some((one) => one.scorer === scorer)) this.#scored.push({ scorer, kept: [] });
     }
     this.#roundsMax = vocabulary.recordBounds.get(vocabulary.progress?.opened ?? '')?.(scenario.sections)?.max ?? null;
     this.#progress = vocabulary.progress;
@@ -68,6 +72,9 @@ export class OutcomeWatch {
 
   observe(observation: Observation): void {
     const { kind, data, honest, node } = observation;
+    for (const { scorer, kept } of this.#scored) {
+      if (scorer.watches.includes(kind) && kept.length < limits.scoredObservationsMax) kept.push(observation);
+    }
     if (!honest || !this.#kinds.has(kind)) return;
     if (kind === this.#artifact?.kind) this.#counts.set(node, (this.#counts.get(node) ?? 0) + 1);
     for (const { name, field, summary } of this.#measures.get(kind) ?? []) {
@@ -107,7 +114,17 @@ export class OutcomeWatch {
     return { round: this.#opened, rounds: this.#roundsMax, measures: withoutFinal(this.#latest, this.#definitions) };
   }
 
+  #score(): void {
+    for (const { scorer, kept } of this.#scored) {
+      const figures = scorer.score(kept);
+      for (const { name, field, scorer: own } of this.#definitions.values()) {
+        if (own === scorer && figures[field] !== undefined) this.#latest[name] = figures[field];
+      }
+    }
+  }
+
   end(blobs: BlobStore): Outcome {
+    this.#score();
     const bytes = this.#model === null ? undefined : blobs.named(this.#model);
     const write = this.#protocol?.outcome?.modelFile;
     const [artifact, section] = [this.#artifact, this.#section];

@@ -4,7 +4,7 @@ import { placeOfThrown, wordsOfThrown } from '../host/thrown-words.ts';
 import type { EvaluationOptions, Expectation as JudgedExpectation } from '../judge/evaluate.ts';
 import type { DeclaredFault } from '../judge/tally.ts';
 import { builtInInvariants } from '../judge/built-in-invariants.ts';
-import { measureProperty } from '../judge/measures.ts';
+import { measureProperty, scoredProperty } from '../judge/measures.ts';
 import { present } from '../kernel/assert.ts';
 import type { Property } from '../kernel/properties.ts';
 import { propertyOfPhrase } from './expectations.ts';
@@ -58,5 +58,6 @@ function judged(expectation: Expectation, vocabulary: Registry): JudgedExpectati
     return { property, breaks: expectation.kind === 'breaks' };
   }
   const measure = present(vocabulary.measures.get(expectation.measure), `the measure "${expectation.measure}"`);
-  return { property: measureProperty(measure, expectation), breaks: false };
+  const { scorer } = measure;
+  return { property: scorer ? scoredProperty(measure, scorer, expectation) : measureProperty(measure, expectation), breaks: false };
 }

@@ -115,6 +115,7 @@ export class Network implements TransportPort {
       direction.delivered = Math.max(direction.delivered, event.order); // Channels overtake each other.
       world.proxying?.arrived(event);
     }
+    this.#taps.sight(frame, event.left);
     world.deliver(frame);
   }
 

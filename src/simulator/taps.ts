@@ -2,13 +2,15 @@
  * The frames that adversaries overhear: those that their declared tap covers, at the moment when they are sent.
  *
  * A tap also hears frames that are lost on the way, and delays nothing. What it heard is an input of the
- * adversary like any other, so that it is in the trace and a fold needs no tap.
+ * adversary like any other, so that it is in the trace and a fold needs no tap. The tap `traffic` differs: it sees a frame
+ * when it arrives, so it misses lost ones.
  */
-import type { Wrapping } from '../actors/adversaries/define.ts';
+import type { Sighting, Tap, Wrapping } from '../actors/adversaries/define.ts';
 import type { Frame } from '../host/frames.ts';
 import type { NodeSpecification } from '../host/node.ts';
 import { childKey } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
+import type { Micros } from '../kernel/time.ts';
 import type { Timeline } from './timeline.ts';
 
 interface Listener {
@@ -20,11 +22,26 @@ interface Listener {
 
 export class Taps {
   readonly #listeners: readonly Listener[];
+  readonly #ofTraffic: readonly Listener[];
   readonly #timeline: Timeline;
 
   constructor(nodes: readonly NodeSpecification[], timeline: Timeline) {
     this.#timeline = timeline;
-    this.#listeners = nodes.flatMap(({ id, wrapping }) => (wrapping === undefined ? [] : listenersOf(id, wrapping)));
+    const withTap = (...taps: readonly Tap[]): Listener[] => nodes.flatMap(({ id, wrapping }) =>
+      (wrapping !== undefined && taps.includes(wrapping.definition.tap) ? [listenerOf(id, wrapping)] : []));
+    this.#listeners = withTap('colluders', 'allHonest');
+    this.#ofTraffic = withTap('traffic');
+  }
+
+  /** Tells every observer of traffic that a frame has arrived. */
+  sight(frame: Frame, sentAt: Micros): void {
+    for (const { node, kinds } of this.#ofTraffic) {
+      if (!kinds.has(frame.kind)) continue;
+      const { now } = this.#timeline;
+      const sighting: Sighting = { from: frame.from, to: frame.to, sentAt, arrivedAt: now, bytes: frame.sizeBytes };
+      const key = childKey(frame.drawKey, `tap ${node}`);
+      this.#timeline.push(now, key, { kind: 'overheard', node, event: { type: 'overheard', ...sighting } });
+    }
   }
 
   /** Tells every adversary whose tap covers this frame. */
@@ -42,8 +59,7 @@ export class Taps {
   }
 }
 
-function listenersOf(node: NodeId, { definition, liars }: Wrapping): Listener[] {
-  if (definition.tap === 'own') return [];
+function listenerOf(node: NodeId, { definition, liars }: Wrapping): Listener {
   const kinds = new Set(definition.overhears);
-  return [{ node, kinds, senders: definition.tap === 'colluders' ? new Set(liars) : undefined }];
+  return { node, kinds, senders: definition.tap === 'colluders' ? new Set(liars) : undefined };
 }

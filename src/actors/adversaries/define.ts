@@ -18,9 +18,10 @@ import type { OptionName, OptionValues } from './options.ts';
 
 /**
  * The frames that an adversary reads besides those that are sent to it: none, those of colluding adversaries, or those
- * of all honest nodes (the omniscient adversary of the literature). No tap reads a node's private state.
+ * of all honest nodes (the omniscient adversary of the literature). `traffic` reads no frame: it gets a `Sighting` of each one
+ * on every link. No tap reads a node's private state.
  */
-export type Tap = 'own' | 'colluders' | 'allHonest';
+export type Tap = 'own' | 'colluders' | 'allHonest' | 'traffic';
 
 /** What an adversary may do by itself. `act` counts as a hit of the wrapping that made the node an adversary. */
 export type AdversaryCommand =
@@ -63,6 +64,15 @@ export interface Overheard {
   readonly to: NodeId;
   readonly message: Message;
 }
+
+/** What the tap `traffic` shows of a frame that has crossed a link, as the fields of an `overheard` event. Times are the world's. */
+export type Sighting = {
+  readonly from: NodeId;
+  readonly to: NodeId;
+  readonly sentAt: Micros;
+  readonly arrivedAt: Micros;
+  readonly bytes: number;
+};
 
 /** One entry of `wrap`: its options, how many nodes it wraps, and how many the role has. */
 export interface Wrapped {
