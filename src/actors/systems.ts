@@ -3,8 +3,10 @@ import { chain } from './chain/system.ts';
 import { gossip } from './gossip/system.ts';
 import { learning } from './learning/system.ts';
 import { market } from './market/system.ts';
+import { mesh } from './mesh/system.ts';
+import { mixnet } from './mixnet/system.ts';
 import { peers } from './peers/system.ts';
 import type { SystemDefinition } from './system.ts';
 import { tunnels } from './tunnels/system.ts';
 
-export const systems: readonly SystemDefinition[] = [learning, gossip, peers, chain, market, tunnels];
+export const systems: readonly SystemDefinition[] = [learning, gossip, peers, chain, market, tunnels, mixnet, mesh];

@@ -1,0 +1,239 @@
+/**
+ * A client of a mixnet. It sends at the times of a Poisson process: a queued message or reply if there is one, and otherwise drop
+ * cover to a random client. Loops are a second process. So its link looks the same whether or not it has anything to say.
+ *
+ * Each attempt of a message is a new packet on a new route, with a new reply block. The reply is also the acknowledgement.
+ */
+import { toHex } from '../../kernel/bytes.ts';
+import type { Value } from '../../kernel/codec.ts';
+import type { StartInput } from '../../kernel/contract.ts';
+import { choose } from '../../kernel/draws.ts';
+import type { NodeId } from '../../kernel/ids.ts';
+import { keyName, turnKeys, verifyKeys } from '../../protocols/mixnet/key-acts.ts';
+import type { Pieces } from '../../protocols/mixnet/messages.ts';
+import { workloadSection } from '../../protocols/mixnet/options.ts';
+import type { Workload } from '../../protocols/mixnet/options.ts';
+import { forgetReplies, unwrapPacket, wrapAnswer, wrapLetter } from '../../protocols/mixnet/packet-acts.ts';
+import type { Letter, Opened } from '../../protocols/mixnet/packet-acts.ts';
+import { mixnetProtocol } from '../../protocols/mixnet/protocol.ts';
+import { appendTag, emptyLog, keepKeys } from '../../protocols/mixnet/tag-log.ts';
+import type { TagLog } from '../../protocols/mixnet/tag-log.ts';
+import { defineRole, observe, reject, roleSetup } from '../define.ts';
+import { periodMs } from '../delays.ts';
+import { without } from '../handlers/node.ts';
+import {
+  ask, countRefusal, drawBytes, drawId, gapMs, hearDirectory, keepUp, memberOf, noText, openPacket, repeating, routeTo, sendLoop,
+  settleProbe, startProbe, stepOf, takeAnswer, turn,
+} from './member.ts';
+import type { EventOf, Member, MixnetEvent, Step, Ticket } from './member.ts';
+
+/** `born` is 0 before the first attempt. */
+type Unanswered = { readonly to: NodeId; readonly text: Uint8Array; readonly born: number; readonly attempts: number };
+
+/** The id of a message, or a reply with the block that it takes. */
+type Queued = string | { readonly letter: Letter; readonly block: Pieces };
+
+interface Client extends Member {
+  readonly workload: Workload;
+  readonly contacts: readonly NodeId[];
+  written: number;
+  outbox: Readonly<Record<string, Unanswered>>;
+  queue: readonly Queued[];
+  /** The tags of message packets by key, and the ids of messages by the epoch of their birth. Neither is saved. */
+  tags: TagLog;
+  received: TagLog;
+}
+
+const textBytes = 16;
+
+function clientOf(input: StartInput): Client {
+  const member = memberOf(input);
+  const workload = input.config[workloadSection.key] as Workload;
+  const others = member.clients.filter((client) => client !== input.self);
+  const contacts = Array.from({ length: Math.min(workload.contacts, others.length) }, (_, index) =>
+    others.splice(choose(input.dice, `contact ${index}`, others.length), 1)[0]!);
+  return { ...member, workload, contacts, written: 0, outbox: {}, queue: [], tags: emptyLog, received: emptyLog };
+}
+
+function enqueue(step: Step<Client>, item: Queued): void {
+  step.context.queue = [...step.context.queue, item];
+  if (step.context.options.sendEvery === null) sendNext(step);
+}
+
+function write(step: Step<Client>): void {
+  const { context, commands, dice } = step;
+  context.written += 1;
+  if (Object.keys(context.outbox).length >= context.options.queueMax) return void commands.push(reject('outboxFull'));
+  const [id, text] = [drawId(dice), drawBytes(dice, 'text', textBytes)];
+  const to = context.contacts[choose(dice, 'receiver', context.contacts.length)]!;
+  context.outbox = { ...context.outbox, [id]: { to, text, born: 0, attempts: 0 } };
+  commands.push(observe('mix-message-written', { id, to, text: toHex(text) }));
+  enqueue(step, id);
+}
+
+/** False if there is no route. The message then waits as if the attempt were lost, but no mix is blamed. */
+function attempt(step: Step<Client>, id: string): boolean {
+  const { context } = step;
+  const { self, geometry, epoch, options: { patience, sendEvery } } = context;
+  const before = context.outbox[id]!;
+  const [route, back] = [routeTo(step, before.to, `${id} out`), routeTo(step, self, `${id} back`)];
+  if (route === undefined || back === undefined) {
+    startProbe(step, id, [], 0);
+    return false;
+  }
+  const message = { ...before, born: before.born || epoch, attempts: before.attempts + 1 };
+  context.outbox = { ...context.outbox, [id]: message };
+  // The reply waits for its turn in the receiver's stream. Patience grows, so that a long queue there is not fed with copies.
+  startProbe(step, id, [route, back], (patience + 4 * (sendEvery ?? 0)) * Math.min(1 + before.attempts / 4, 4));
+  const letter: Letter = { kind: 'message', id, born: message.born, text: message.text };
+  ask(step, { for: 'sending', carries: 'message', attempt: message.attempts }, wrapLetter.call({ geometry, route, letter, back }));
+  return true;
+}
+
+/** Sends the first item of the queue that can be sent, and says whether there was one. */
+function sendNext(step: Step<Client>): boolean {
+  const { context } = step;
+  for (let [item] = context.queue; item !== undefined; [item] = context.queue) {
+    context.queue = context.queue.slice(1);
+    if (typeof item !== 'string') ask(step, { for: 'sending', carries: 'reply' }, wrapAnswer.call({ geometry: context.geometry, ...item }));
+    if (typeof item !== 'string' || attempt(step, item)) return true;
+  }
+  return false;
+}
+
+function takeTurn(step: Step<Client>): void {
+  if (sendNext(step)) return;
+  const { clients, published, geometry, epoch } = step.context;
+  const listed = clients.filter((client) => published[client] !== undefined);
+  const route = listed.length === 0 ? undefined : routeTo(step, listed[choose(step.dice, 'drop at', listed.length)]!, 'drop');
+  if (route === undefined) return;
+  const letter: Letter = { kind: 'drop', id: '', born: epoch, text: noText };
+  ask(step, { for: 'sending', carries: 'drop' }, wrapLetter.call({ geometry, route, letter }));
+}
+
+function close(step: Step<Client>, id: string): void {
+  const { context } = step;
+  context.outbox = without(context.outbox, id);
+  context.queue = context.queue.filter((item) => item !== id);
+  ask(step, { for: 'forgetting' }, forgetReplies.call({ id }));
+}
+
+function retransmit(step: Step<Client>): void {
+  const { context } = step;
+  for (const id of keepUp(step)) {
+    const message = context.outbox[id];
+    if (message === undefined) continue;
+    if (message.born === 0 || context.epoch <= message.born + context.options.lifetime) {
+      enqueue(step, id);
+    } else {
+      step.commands.push(observe('mix-message-abandoned', { id }));
+      close(step, id);
+    }
+  }
+}
+
+/** New keys may give a route to the messages that had none. */
+function resume(step: Step<Client>): void {
+  const { context } = step;
+  for (const id of Object.keys(context.probes).filter((one) => context.probes[one]!.mixes.length === 0).sort()) {
+    context.probes = without(context.probes, id);
+    enqueue(step, id);
+  }
+}
+
+/** The epochs whose messages are accepted. The sender may be one epoch ahead. */
+const birthsOf = ({ epoch, options: { lifetime } }: Client): string[] =>
+  (epoch === 0 ? [] : Array.from({ length: lifetime + 2 }, (_, age) => String(epoch + 1 - age)));
+
+/** Every new packet is answered, since the earlier reply may be lost. Only the first one of a message is delivered. */
+function receive(step: Step<Client>, { key, tag, name, letter, block }: Extract<Opened, { kind: 'letter' }>): void {
+  const { context, commands } = step;
+  const { tagsMax, queueMax } = context.options;
+  const refuse = (reason: string): void => void commands.push(reject(reason));
+  if (!birthsOf(context).includes(String(letter.born))) return refuse('messageExpired');
+  if (context.queue.length >= queueMax) return refuse('queueFull');
+  const tags = appendTag(context.tags, key, tag, tagsMax);
+  if (typeof tags === 'string') return refuse(tags);
+  const received = appendTag(context.received, String(letter.born), letter.id, tagsMax);
+  if (received === 'tagsFull') return refuse(received);
+  context.tags = { ...tags, changed: {} };
+  if (received !== 'replayed') {
+    context.received = { ...received, changed: {} };
+    commands.push(observe('mix-message-received', { id: letter.id, text: toHex(letter.text.subarray(0, textBytes)), packet: name }));
+  }
+  enqueue(step, { letter: { ...letter, kind: 'reply' }, block });
+}
+
+function read(step: Step<Client>, opened: Opened): void {
+  if (opened.kind === 'forward') return void step.commands.push(reject('badNextHop'));
+  const { kind, id, text } = opened.letter;
+  const isOwnMessage = Object.hasOwn(step.context.outbox, id);
+  if (kind === 'message') receive(step, opened);
+  if (kind === 'loop' && !isOwnMessage) settleProbe(step, id, 'returned');
+  if (kind !== 'reply') return;
+  step.commands.push(observe('mix-message-answered', { id, text: toHex(text.subarray(0, textBytes)) }));
+  // A reply to an earlier attempt says nothing about the mixes of the latest.
+  if (step.context.outbox[id]?.attempts === 1) settleProbe(step, id, 'returned');
+  else step.context.probes = without(step.context.probes, id);
+  close(step, id);
+}
+
+function answered(step: Step<Client>, { ticket, results: [result] }: EventOf<'vaultDone'>): void {
+  const { context } = step;
+  const asked = ticket as Ticket;
+  if (asked.for === 'opening') return read(step, result as Opened);
+  takeAnswer(step, asked, result as Value);
+  if (asked.for === 'verifying') resume(step);
+  if (asked.for !== 'keys') return;
+  context.tags = keepKeys(context.tags, context.own.map(keyName)).log;
+  context.received = keepKeys(context.received, birthsOf(context)).log;
+}
+
+const machine = roleSetup<Client, MixnetEvent>().extend({
+  delays: {
+    turn: ({ context, event }) => gapMs(context.options.sendEvery, event.dice, 'turn'),
+    loop: ({ context, event }) => gapMs(context.options.loopEvery, event.dice, 'loop'),
+    thought: ({ context: { written, workload, contacts }, event }) =>
+      gapMs(written < workload.messages && contacts.length > 0 ? workload.writeEvery : null, event.dice, 'thought'),
+    upkeep: ({ context }) => periodMs(context.options.announceEvery),
+  },
+  actions: {
+    restore: stepOf<Client>(turn), answered: stepOf(answered), write: stepOf(write), takeTurn: stepOf(takeTurn),
+    open: stepOf<Client, EventOf<'MixPacket'>>((step, { message }) => openPacket(step, message.packet)),
+    hearDirectory: stepOf<Client, EventOf<'MixKeysPublished'>>(hearDirectory),
+    countRefusal: stepOf<Client, EventOf<'vaultRefused'>>(countRefusal),
+    loop: stepOf<Client>((step) => sendLoop(step, step.context.layers)), retransmit: stepOf(retransmit),
+  },
+}).createMachine({
+  id: 'mix-client',
+  context: ({ input }) => clientOf(input),
+  initial: 'starting',
+  states: {
+    starting: { on: { restored: { target: 'running', actions: 'restore' } } },
+    running: {
+      type: 'parallel',
+      on: {
+        MixPacket: { actions: 'open' }, MixKeysPublished: { actions: 'hearDirectory' },
+        vaultDone: { actions: 'answered' }, vaultRefused: { actions: 'countRefusal' },
+      },
+      states: {
+        stream: repeating('turn', 'takeTurn'),
+        loops: repeating('loop', 'loop'),
+        author: repeating('thought', 'write'),
+        keys: repeating('upkeep', 'retransmit'),
+      },
+    },
+  },
+});
+
+export const mixClient = defineRole({
+  name: 'mix-client',
+  about: 'Sends messages among cover traffic through a mixnet until they are answered, and echoes those that it receives.',
+  machine,
+  protocols: [mixnetProtocol],
+  section: workloadSection,
+  knows: ['mix', 'mix-client', 'mix-directory'],
+  tasks: [],
+  acts: [turnKeys, verifyKeys, unwrapPacket, wrapLetter, wrapAnswer, forgetReplies],
+  ticks: true,
+});

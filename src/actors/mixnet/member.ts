@@ -1,0 +1,224 @@
+/** What mixes and clients share: keys that follow the directory's epochs, the keys of others, and loops that find dead mixes. */
+import { toHex } from '../../kernel/bytes.ts';
+import type { Value } from '../../kernel/codec.ts';
+import type { Stamp, StartInput } from '../../kernel/contract.ts';
+import { expand, exponential, uniform } from '../../kernel/draws.ts';
+import type { Dice } from '../../kernel/draws.ts';
+import { inIdOrder } from '../../kernel/ids.ts';
+import type { NodeId } from '../../kernel/ids.ts';
+import type { Micros } from '../../kernel/time.ts';
+import { keyName, turnKeys, verifyKeys } from '../../protocols/mixnet/key-acts.ts';
+import { revisionOf } from '../../protocols/mixnet/messages.ts';
+import type { Announcement, MixKeysPublished, MixnetMessage, Pieces } from '../../protocols/mixnet/messages.ts';
+import type { MixnetOptions } from '../../protocols/mixnet/options.ts';
+import { geometryFor, unwrapPacket, wrapLetter } from '../../protocols/mixnet/packet-acts.ts';
+import type { Letter, Outgoing } from '../../protocols/mixnet/packet-acts.ts';
+import { drawRoute, layersOf } from '../../protocols/mixnet/routes.ts';
+import type { Layers, Route } from '../../protocols/mixnet/routes.ts';
+import type { Geometry } from '../../protocols/sphinx/geometry.ts';
+import { act, observe, reject, send, vault } from '../define.ts';
+import type { IssuedCommand, RoleAction, RoleEvent } from '../define.ts';
+import { periodMs } from '../delays.ts';
+import { without } from '../handlers/node.ts';
+
+export type MixnetEvent = RoleEvent<MixnetMessage>;
+export type EventOf<Type extends MixnetEvent['type']> = Extract<MixnetEvent, { type: Type }>;
+
+/** A step under way. `context` is a shallow copy of the one before: a step replaces its fields, and changes nothing inside them. */
+export interface Step<Context> extends Stamp {
+  readonly context: Context;
+  readonly commands: IssuedCommand[];
+}
+
+/** An action for the events of one type, or for a timer. */
+export function stepOf<Context extends object, Event extends MixnetEvent = MixnetEvent>(
+  take: (step: Step<Context>, event: Event) => void,
+): RoleAction<Context, MixnetEvent> {
+  return act<Context, MixnetEvent>(({ context, event }) => {
+    const step: Step<Context> = { context: { ...context }, commands: [], at: event.at, mono: event.mono, dice: event.dice };
+    take(step, event as Event);
+    return { wholeContext: step.context, commands: step.commands };
+  });
+}
+
+/** A region of a chart that runs an action after each delay. */
+export function repeating<const Delay extends string, const Action extends string>(delay: Delay, action: Action) {
+  const again = { target: 'waiting', reenter: true, actions: action } as const;
+  return { initial: 'waiting', states: { waiting: { after: { [delay]: again } as Record<Delay, typeof again> } } };
+}
+
+export interface Member {
+  readonly self: NodeId;
+  readonly incarnation: number;
+  readonly options: MixnetOptions;
+  readonly geometry: Geometry;
+  readonly layers: Layers;
+  readonly clients: readonly NodeId[];
+  readonly directory: NodeId;
+  /** 0 until the directory has been heard. */
+  epoch: number;
+  overlapEndsAt: Micros;
+  /** The keys that accept packets. */
+  own: readonly Announcement[];
+  /** Whether the vault has yet to follow `epoch` and `retired`, because its disk failed. */
+  isBehind: boolean;
+  retired: readonly string[];
+  published: Readonly<Record<NodeId, Announcement>>;
+  /** The loops and messages under way, by id. */
+  probes: Readonly<Record<string, { readonly mixes: readonly NodeId[]; readonly dueAt: Micros }>>;
+  /** By mix, how many of them were lost in a row. */
+  losses: Readonly<Record<NodeId, number>>;
+}
+
+/** Why a member asked its vault. */
+export type Ticket =
+  | { readonly for: 'keys' | 'opening' | 'forgetting' }
+  | { readonly for: 'verifying'; readonly epoch: number; readonly count: number }
+  | { readonly for: 'sending'; readonly carries: Letter['kind']; readonly attempt?: number };
+
+export function ask(step: Step<Member>, ticket: Ticket, call: Parameters<typeof vault>[1]): void {
+  step.commands.push(vault(ticket, call));
+}
+
+export function memberOf({ self, incarnation, config }: StartInput): Member {
+  const options = config['mixnet'] as MixnetOptions;
+  const known = config['known'] as Readonly<Record<string, readonly NodeId[] | undefined>>;
+  return {
+    self, incarnation, options, geometry: geometryFor(options), layers: layersOf(known['mix']!, options.layers),
+    clients: known['mix-client'] ?? [], directory: known['mix-directory']![0]!,
+    epoch: 0, overlapEndsAt: 0, own: [], isBehind: false, retired: [], published: {}, probes: {}, losses: {},
+  };
+}
+
+/** The gap until the next event of a Poisson process. */
+export const gapMs = (mean: Micros | null, dice: Dice, purpose: string): number =>
+  periodMs(mean === null ? null : Math.ceil(exponential(uniform(dice, purpose), mean)));
+
+export function drawBytes(dice: Dice, purpose: string, length: number): Uint8Array {
+  const word = expand(dice, purpose);
+  return new Uint8Array(length).map((_, index) => word(index >> 2) >>> (8 * (index & 3)));
+}
+
+export const drawId = (dice: Dice): string => toHex(drawBytes(dice, 'id', 8));
+
+// Keys
+
+export function turn(step: Step<Member>): void {
+  const { self: node, incarnation: serial, epoch, overlapEndsAt, retired } = step.context;
+  step.context.isBehind = true;
+  ask(step, { for: 'keys' }, turnKeys.call({ node, serial, epoch, keepsPrevious: step.mono < overlapEndsAt, retired }));
+}
+
+function announce({ context: { directory, epoch, own, published }, commands }: Step<Member>): void {
+  const keys = own.filter((key) => key.epoch >= epoch).slice(0, 3);
+  commands.push(send(directory, { kind: 'MixKeysAnnounced', epoch, revision: revisionOf(Object.values(published)), keys }));
+}
+
+function takeOwnKeys(step: Step<Member>, own: readonly Announcement[]): void {
+  const { context, commands } = step;
+  const kept = own.map(keyName);
+  for (const key of [...context.own.map(keyName), ...context.retired]) {
+    if (!kept.includes(key)) commands.push(observe('mix-key-erased', { key, isRetired: context.retired.includes(key) }));
+  }
+  Object.assign(context, { own, retired: [], isBehind: false });
+  announce(step);
+}
+
+export function hearDirectory(step: Step<Member>, { from, message }: { from: NodeId; message: MixKeysPublished }): void {
+  const { directory, epoch, published, layers, clients } = step.context;
+  if (from !== directory) return void step.commands.push(reject('notTheDirectory'));
+  if (message.epoch < epoch || message.epoch === 0) return;
+  const isMember = (node: NodeId): boolean => clients.includes(node) || layers.some((layer) => layer.includes(node));
+  const isNew = ({ node, serial }: Announcement): boolean => message.epoch > epoch || serial > (published[node]?.serial ?? -1);
+  const keys = message.keys.filter((key) => key.epoch === message.epoch && isMember(key.node) && isNew(key));
+  ask(step, { for: 'verifying', epoch: message.epoch, count: keys.length }, verifyKeys.call({ keys }));
+}
+
+function takePublished(step: Step<Member>, epoch: number, keys: readonly Announcement[]): void {
+  const { context } = step;
+  const isNewEpoch = epoch > context.epoch;
+  context.published = { ...(isNewEpoch ? {} : context.published), ...Object.fromEntries(keys.map((key) => [key.node, key])) };
+  if (!isNewEpoch) return;
+  // Without loops, only this gives a suspected mix another chance.
+  if (context.options.loopEvery === null) context.losses = {};
+  context.epoch = epoch;
+  context.overlapEndsAt = step.mono + context.options.overlap;
+  turn(step);
+}
+
+/** Announces the node's keys, erases the previous one after its overlap, and returns the ids of the probes that are overdue. */
+export function keepUp(step: Step<Member>): readonly string[] {
+  const { own, epoch, overlapEndsAt, isBehind, probes } = step.context;
+  if (isBehind || (step.mono >= overlapEndsAt && own.some((key) => key.epoch < epoch))) turn(step);
+  else announce(step);
+  const overdue = Object.keys(probes).filter((id) => probes[id]!.dueAt <= step.mono).sort();
+  for (const id of overdue) settleProbe(step, id, 'lost');
+  return overdue;
+}
+
+// Packets
+
+export function openPacket(step: Step<Member>, packet: Pieces): void {
+  const { geometry, own } = step.context;
+  ask(step, { for: 'opening' }, unwrapPacket.call({ geometry, keys: own.map(keyName), packet }));
+}
+
+/** Handles the answers of the vault that mean the same to mixes and clients. */
+export function takeAnswer(step: Step<Member>, ticket: Ticket, result: Value): void {
+  if (ticket.for === 'keys') takeOwnKeys(step, result as readonly Announcement[]);
+  if (ticket.for === 'verifying') {
+    const keys = result as readonly Announcement[];
+    if (keys.length < ticket.count) step.commands.push(reject('badAnnouncement'));
+    takePublished(step, ticket.epoch, keys);
+  }
+  if (ticket.for === 'sending') {
+    const { to, name, packet } = result as Outgoing;
+    const { carries, attempt = 1 } = ticket;
+    // A reply block comes from outside, and may name any first hop.
+    if (carries === 'reply' && !step.context.layers[0]!.includes(to)) return void step.commands.push(reject('badReplyBlock'));
+    step.commands.push(send(to, { kind: 'MixPacket', packet }), observe('mix-packet-sent', { packet: name, to, carries, attempt }));
+  }
+}
+
+export const countRefusal = (step: Step<Member>, { reason }: EventOf<'vaultRefused'>): void => void step.commands.push(reject(reason));
+
+// Probes
+
+/** A route through all layers that avoids suspected mixes. */
+export function routeTo({ context, dice }: Step<Member>, to: NodeId, purpose: string): Route | undefined {
+  const { layers, published, losses, options } = context;
+  const avoided = Object.keys(losses).filter((mix) => losses[mix]! >= options.suspectAfter);
+  return drawRoute({ through: layers, to, keys: published, avoided, meanDelay: options.delay }, dice, purpose);
+}
+
+/** Expects something to come back over these routes, within their delays and `waitUs`. */
+export function startProbe({ context, mono }: Step<Member>, id: string, routes: readonly Route[], waitUs: Micros): void {
+  const mixes = inIdOrder(new Set(routes.flatMap((route) => route.slice(0, -1).map(({ node }) => node))));
+  const dueAt = routes.flat().reduce((sum, { delay }) => sum + delay, mono + waitUs);
+  context.probes = { ...context.probes, [id]: { mixes, dueAt } };
+}
+
+/** A loss counts against every mix of a probe, since any may have caused it. A return clears them all. */
+export function settleProbe({ context, commands }: Step<Member>, id: string, fate: 'lost' | 'returned'): void {
+  const { suspectAfter } = context.options;
+  for (const mix of context.probes[id]?.mixes ?? []) {
+    const before = context.losses[mix] ?? 0;
+    if (fate === 'lost') context.losses = { ...context.losses, [mix]: before + 1 };
+    else if (before > 0) context.losses = without(context.losses, mix);
+    if (fate === 'lost' && before + 1 === suspectAfter) commands.push(observe('mix-suspected', { mix }));
+    if (fate === 'returned' && before >= suspectAfter) commands.push(observe('mix-trusted-again', { mix }));
+  }
+  context.probes = without(context.probes, id);
+}
+
+export const noText = new Uint8Array(0);
+
+/** Sends a packet to the node itself. Loops avoid no mix, so they also find one that works again. */
+export function sendLoop(step: Step<Member>, through: Layers): void {
+  const { self, published, options, geometry, epoch } = step.context;
+  const route = drawRoute({ through, to: self, keys: published, avoided: [], meanDelay: options.delay }, step.dice, 'loop');
+  if (route === undefined || route.length === 1) return;
+  const letter: Letter = { kind: 'loop', id: drawId(step.dice), born: epoch, text: noText };
+  startProbe(step, letter.id, [route], options.patience);
+  ask(step, { for: 'sending', carries: 'loop' }, wrapLetter.call({ geometry, route, letter }));
+}

@@ -1,0 +1,25 @@
+/** A mixnet: clients exchange messages through layers of mixes, which hide from an observer of all links who writes to whom. */
+import { mixnetProtocol } from '../../protocols/mixnet/protocol.ts';
+import { defineRole, roleSetup } from '../define.ts';
+import type { SystemDefinition } from '../system.ts';
+import { mixnetAdversaries } from './adversaries.ts';
+import { mixClient } from './client.ts';
+import { mixDirectory } from './directory.ts';
+import type { MixnetEvent } from './member.ts';
+import { mix } from './mix.ts';
+
+const mixObserver = defineRole({
+  name: 'mix-observer',
+  about: 'Takes no part in a mixnet. It is the node that the adversary link-observer wraps.',
+  machine: roleSetup<object, MixnetEvent>().createMachine({ id: 'mix-observer', context: {}, initial: 'idle', states: { idle: {} } }),
+  protocols: [mixnetProtocol],
+  knows: [],
+  tasks: [],
+});
+
+export const mixnet: SystemDefinition = {
+  name: 'mixnet',
+  about: 'Clients exchange Sphinx packets through layers of mixes, with random delays and cover traffic.',
+  roles: [mix, mixClient, mixDirectory, mixObserver],
+  adversaries: mixnetAdversaries,
+};

@@ -1,0 +1,152 @@
+/** Scores a run: builds the adversary's view from what adversaries observed, runs the attacks on it, and compares with the ground truth. */
+import { inIdOrder, parseNodeId } from '../../../kernel/ids.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import type { Observation, Scorer } from '../../../kernel/properties.ts';
+import { microsPerSecond } from '../../../kernel/time.ts';
+import type { Measure } from '../../define.ts';
+import type { MixnetOptions } from '../options.ts';
+import { correlateFlows, discloseStatistically } from './contacts.ts';
+import type { Scores } from './contacts.ts';
+import { bitsOf, entropyOf, traceSenders } from './senders.ts';
+import type { Crossing, View } from './view.ts';
+
+type Figures = Record<string, number>;
+type Sighting = { readonly [Field in keyof Crossing]: Crossing[Field] } & { readonly bytes: number };
+
+const ofKind = (observations: readonly Observation[], wanted: string): Observation[] => observations.filter(({ kind }) => kind === wanted);
+const meanOf = (values: readonly number[]): number => values.reduce((sum, value) => sum + value, 0) / values.length;
+const hasRole = (role: string) => (node: NodeId): boolean => parseNodeId(node)?.role === role;
+
+/** The sightings of one observer: a second one sees the same. */
+function sightingsIn(observations: readonly Observation[]): Sighting[] {
+  const seen = ofKind(observations, 'mix-link-seen');
+  const isMember = (node: NodeId): boolean => hasRole('mix')(node) || hasRole('mix-client')(node);
+  return seen.filter(({ node }) => node === seen[0]!.node).map(({ data }) => data as Sighting)
+    .filter(({ from, to }) => isMember(from) && isMember(to)).sort((a, b) => a.arrivedAt - b.arrivedAt);
+}
+
+/**
+ * The crossing of each packet, by its name. Links keep their order, so from the end of the run backwards, each crossing belongs to the
+ * latest packet that had been sent on its link by then. This skips packets that were lost.
+ */
+function crossingsByName(crossings: readonly Crossing[], observations: readonly Observation[]): Map<string, number> {
+  const sends = observations.filter(({ kind }) => kind === 'mix-packet-sent' || kind === 'mix-forwarded');
+  const links = Map.groupBy(sends, ({ node, data }) => `${node} ${String(data['to'])}`);
+  const found = new Map<string, number>();
+  for (let index = crossings.length - 1; index >= 0; index -= 1) {
+    const { from, to, sentAt } = crossings[index]!;
+    const link = links.get(`${from} ${to}`) ?? [];
+    let sent = link.pop();
+    while (sent !== undefined && sent.at > sentAt) sent = link.pop();
+    if (sent !== undefined) found.set(String(sent.data['as'] ?? sent.data['packet']), index);
+  }
+  return found;
+}
+
+/** The view is made of sightings, public parameters and disclosures. `named` only finds the crossings that a corrupt mix speaks of. */
+function viewOf(observations: readonly Observation[], sightings: readonly Sighting[], named: ReadonlyMap<string, number>): View | undefined {
+  const parameters = observations.find(({ kind }) => kind === 'mix-epoch-began')?.data as Pick<MixnetOptions, PublicOption> | undefined;
+  const nodes = inIdOrder(new Set(sightings.flatMap(({ from, to }) => [from, to])));
+  const disclosures = ofKind(observations, 'mix-disclosed');
+  const crossingOf = (name: unknown): number => named.get(String(name)) ?? -1;
+  return parameters && {
+    clients: nodes.filter(hasRole('mix-client')), mixes: nodes.filter(hasRole('mix')),
+    layers: parameters.layers, meanDelay: parameters.delay, mixLoopEvery: parameters.mixLoopEvery,
+    crossings: sightings,
+    disclosed: new Map(disclosures.map(({ data }) => [crossingOf(data['as']), crossingOf(data['packet'])])),
+    corrupt: new Set(disclosures.map(({ node }) => node)),
+  };
+}
+
+type PublicOption = 'layers' | 'delay' | 'mixLoopEvery';
+
+/** The ground truth of a message that arrived. `packet` names the packet that brought it. */
+type Delivery = { readonly from: NodeId; readonly to: NodeId; readonly packet: string; readonly latency: number };
+
+function deliveriesIn(observations: readonly Observation[]): Delivery[] {
+  const written = new Map(ofKind(observations, 'mix-message-written').map((one) => [one.data['id'], one]));
+  return ofKind(observations, 'mix-message-received').flatMap(({ node, at, data }) => {
+    const source = written.get(data['id']);
+    return source === undefined ? [] : [{ from: source.node, to: node, packet: String(data['packet']), latency: at - source.at }];
+  });
+}
+
+/** A sender that the model rules out costs 20 bits, not infinitely many. */
+const leastChance = 1 / 1_048_576;
+
+/** The chance to be right with the highest score; a tie is broken at random. */
+function hitOf(scores: Float64Array, isRight: (index: number) => boolean): number {
+  const highest = scores.reduce((most, score) => Math.max(most, score));
+  return meanOf([...scores.keys()].filter((index) => scores[index] === highest).map((index) => Number(isRight(index))));
+}
+
+function senderFigures(view: View, deliveries: readonly Delivery[], named: ReadonlyMap<string, number>): Figures {
+  const senders = new Map(deliveries.map(({ from, packet }) => [named.get(packet), view.clients.indexOf(from)]));
+  const [entropies, surprisals, hits]: [number[], number[], number[]] = [[], [], []];
+  traceSenders(view, (crossing, chances) => {
+    const sender = senders.get(crossing);
+    if (sender === undefined) return;
+    entropies.push(entropyOf(chances));
+    surprisals.push(bitsOf(Math.max(chances[sender] ?? 0, leastChance)));
+    hits.push(hitOf(chances, (index) => index === sender));
+  });
+  const entropy = meanOf(entropies);
+  return {
+    'sender-entropy': entropy, 'sender-anonymity': entropy / bitsOf(1 / view.clients.length),
+    'sender-surprisal': meanOf(surprisals), 'sender-identified': meanOf(hits),
+  };
+}
+
+/** Replies flow backwards, so a client's contacts are those that it wrote to and those that wrote to it. */
+function contactFigures(view: View, deliveries: readonly Delivery[]): Figures {
+  const { clients } = view;
+  const pairs = new Set(deliveries.flatMap(({ from, to }) => [`${from} ${to}`, `${to} ${from}`]));
+  const targets = [...clients.keys()].filter((target) => clients.some((other) => pairs.has(`${clients[target]!} ${other}`)));
+  const success = (scores: Scores): number => meanOf(targets.map((target) =>
+    hitOf(scores[target]!.with(target, -Infinity), (guess) => pairs.has(`${clients[target]!} ${clients[guess]!}`))));
+  return {
+    'flow-correlation': success(correlateFlows(view)),
+    'statistical-disclosure': success(discloseStatistically(view)),
+    'contact-chance': success(clients.map(() => new Float64Array(clients.length))),
+  };
+}
+
+function clientBandwidth({ clients }: View, sightings: readonly Sighting[]): number {
+  const sent = sightings.filter(({ from }) => hasRole('mix-client')(from));
+  const seconds = (sightings.at(-1)!.arrivedAt - sightings[0]!.sentAt) / microsPerSecond;
+  return sent.reduce((sum, { bytes }) => sum + bytes, 0) / 1_000 / seconds / clients.length;
+}
+
+export const mixnetScorer: Scorer = {
+  watches: [
+    'mix-link-seen', 'mix-disclosed', 'mix-epoch-began', 'mix-packet-sent', 'mix-forwarded', 'mix-message-written', 'mix-message-received',
+  ],
+  score(observations) {
+    const [deliveries, sightings] = [deliveriesIn(observations), sightingsIn(observations)];
+    const named = crossingsByName(sightings, observations);
+    const view = sightings.length === 0 ? undefined : viewOf(observations, sightings, named);
+    const figures: Figures = {
+      'mix-latency': meanOf(deliveries.map(({ latency }) => latency)) / microsPerSecond,
+      ...(view && { 'mix-bandwidth': clientBandwidth(view, sightings) }),
+      ...(view && { ...senderFigures(view, deliveries, named), ...contactFigures(view, deliveries) }),
+    };
+    return Object.fromEntries(Object.entries(figures).filter(([, value]) => Number.isFinite(value)));
+  },
+};
+
+const measure = (name: string, unit: string | undefined, about: string): Measure => ({
+  name, about, kind: 'world-run-ended', field: name, scorer: mixnetScorer,
+  ...(unit === undefined ? { bounds: { min: 0, max: 1 } } : { unit, bounds: { min: 0 } }),
+});
+
+export const mixnetMeasures: readonly Measure[] = [
+  measure('mix-latency', 's', 'The mean time from writing a message to its arrival through a mixnet.'),
+  measure('mix-bandwidth', 'kB/s', 'What a client of a mixnet sends, cover included, as the observer sees it.'),
+  measure('sender-entropy', 'bit', 'The mean entropy of the observer\'s distribution over the senders of a message.'),
+  measure('sender-anonymity', undefined, 'sender-entropy as a share of its maximum, at which all clients are equally likely.'),
+  measure('sender-surprisal', 'bit', 'The mean of −log2 of the probability given to the true sender. If calibrated, it is sender-entropy.'),
+  measure('sender-identified', undefined, 'The share of messages whose likeliest sender is the true one.'),
+  measure('flow-correlation', undefined, 'The share of clients for which flow correlation names a true contact.'),
+  measure('statistical-disclosure', undefined, 'The share of clients for which statistical disclosure names a true contact.'),
+  measure('contact-chance', undefined, 'The share of clients for which a blind guess names a true contact.'),
+];

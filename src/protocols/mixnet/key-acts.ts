@@ -1,0 +1,58 @@
+/** The acts that make, erase and verify the Sphinx keys of mixes and clients. A key serves one epoch. */
+import { defineAct } from '../../crypto/acts.ts';
+import type { ActContext } from '../../crypto/acts.ts';
+import { keyBytes } from '../../crypto/primitives.ts';
+import { statementBytes } from '../../crypto/statements.ts';
+import type { NodeId } from '../../kernel/ids.ts';
+import { epochMax } from './messages.ts';
+import type { Announcement } from './messages.ts';
+
+type Entry = { readonly secret: Uint8Array; readonly announcement: Announcement };
+
+const prefix = 'mixnet/key/';
+
+/** No two keys of one node ever have the same name: `serial` is the incarnation that made the key, and in it epochs only rise. */
+export const keyName = ({ epoch, serial }: Pick<Announcement, 'epoch' | 'serial'>): string => `${epoch}.${serial}`;
+
+export const secretOf = (vault: ActContext, name: string): Uint8Array | undefined => (vault.get(prefix + name) as Entry | undefined)?.secret;
+
+const signedBytes = ({ node, epoch, serial, publicKey }: Omit<Announcement, 'signature'>): Uint8Array =>
+  statementBytes({ domain: 'mixnet/key', slot: epoch, value: [node, serial, publicKey] });
+
+type Turn = {
+  readonly node: NodeId;
+  readonly serial: number;
+  /** 0 while the node has not heard the directory: no key is made then, and none expires. */
+  readonly epoch: number;
+  readonly keepsPrevious: boolean;
+  /** Names of keys to erase in any case. */
+  readonly retired: readonly string[];
+};
+
+/** Leaves the vault with keys for this epoch, the next, and perhaps the previous one. Returns them, with the likeliest in use first. */
+export const turnKeys = defineAct('mixnet/turn-keys', ({ node, serial, epoch, keepsPrevious, retired }: Turn, vault): Announcement[] => {
+  const kept: Announcement[] = [];
+  const wanted = epoch === 0 ? [] : [epoch, Math.min(epoch + 1, epochMax)];
+  for (const handle of vault.list(prefix)) {
+    const { announcement } = vault.get(handle) as Entry;
+    const isLive = epoch === 0 || wanted.includes(announcement.epoch) || (keepsPrevious && announcement.epoch === epoch - 1);
+    if (isLive && !retired.includes(keyName(announcement))) kept.push(announcement);
+    else vault.forget(handle);
+  }
+  for (const one of wanted) {
+    if (kept.some((key) => key.epoch === one)) continue;
+    const secret = vault.random(keyBytes);
+    const key = { node, epoch: one, serial, publicKey: vault.primitives.publicKey(secret) };
+    const announcement = { ...key, signature: vault.signatures.sign(signedBytes(key)) };
+    vault.put(prefix + keyName(key), { secret, announcement }, 'disk');
+    kept.push(announcement);
+  }
+  return kept.sort((a, b) => Number(b.epoch === epoch) - Number(a.epoch === epoch) || a.epoch - b.epoch);
+});
+
+const anySecret = new Uint8Array(keyBytes).fill(1);
+
+/** Returns the announcements that their nodes have signed. A key of low order is left out too: no packet could be made for it. */
+export const verifyKeys = defineAct('mixnet/verify-keys', ({ keys }: { readonly keys: readonly Announcement[] }, vault): Announcement[] =>
+  keys.filter((key) =>
+    vault.signatures.verify(key.node, signedBytes(key), key.signature) && vault.primitives.agree(anySecret, key.publicKey) !== undefined));
