@@ -87,8 +87,7 @@ export class Manager extends Step<ClientLink, ClientState> {
 
   constructor(node: EndNode, state: ClientState) {
     super(node, state);
-    const watts = this.links.reduce((sum, { route }) => sum + state.routes[route]!.route.watts, this.options.battery?.idleWatts ?? 0);
-    this.state.joules += (watts * (this.now - state.chargedAt)) / microsPerSecond;
+    this.state.joules += (this.#watts * (this.now - state.chargedAt)) / microsPerSecond;
     this.state.chargedAt = this.now;
   }
 
@@ -217,10 +216,16 @@ export class Manager extends Step<ClientLink, ClientState> {
     for (const { link } of ready.slice(wanted)) if (link!.id !== this.#session.state.link) this.close(link!.id, 'surplus');
     this.#dialBest(ranked, wanted);
     for (const link of this.links) this.#probe(link);
+    const secondsLeft = ((this.options.battery?.joules ?? Infinity) - this.state.joules) / this.#watts;
+    if (secondsLeft < 1) this.wakeBy(this.now + Math.max(1, Math.ceil(secondsLeft * microsPerSecond)));
   }
 
   get #session(): Session {
     return this.session(this.state.current)!;
+  }
+
+  get #watts(): number {
+    return this.links.reduce((sum, { route }) => sum + this.state.routes[route]!.route.watts, this.options.battery?.idleWatts ?? 0);
   }
 
   get #battery(): number {
