@@ -58,7 +58,42 @@ export interface ClockEnvironment {
   readonly driftMaxPpm: number;
 }
 
+/** A short-range radio (simulator/radio). */
+export interface RadioEnvironment {
+  readonly widthMeters: number;
+  readonly heightMeters: number;
+  readonly rangeMeters: number;
+  /** Discs in which crowds gather, in metres. */
+  readonly places: readonly { readonly x: number; readonly y: number; readonly radius: number }[];
+  /** Share of the points that are drawn from the whole area although there are places. */
+  readonly strays: number;
+  /** Null if no device moves. */
+  readonly walk: {
+    readonly share: number;
+    readonly pauseUs: Micros;
+    readonly slowestMetersPerSecond: number;
+    readonly fastestMetersPerSecond: number;
+  } | null;
+  readonly linksMax: number;
+  /** How many of its links a device may have opened itself. */
+  readonly opensMax: number;
+  readonly scanOnUs: Micros;
+  readonly scanOffUs: Micros;
+  readonly stepUs: Micros;
+  /** Null for unlimited power. */
+  readonly battery: {
+    readonly leastJoules: number;
+    readonly mostJoules: number;
+    readonly idleWatts: number;
+    readonly scanWatts: number;
+    readonly sendJoulesPerByte: number;
+    readonly receiveJoulesPerByte: number;
+  } | null;
+}
+
 export interface Environment {
+  /** Left out where every node can reach every other. */
+  readonly radio?: RadioEnvironment;
   readonly network: NetworkEnvironment;
   readonly device: DeviceEnvironment;
   readonly disk: DiskEnvironment;

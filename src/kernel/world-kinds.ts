@@ -1,6 +1,7 @@
 /** The observation kinds that a world makes itself; properties watch them like those of nodes. */
 export const worldKinds: Readonly<Record<string, string>> = {
   'world-adversary-started': 'an adversary started an incarnation: `as` says which',
+  'world-battery-emptied': 'the battery of a device on the radio is empty, and its node stops',
   'world-fault-hit': 'a fault changed something: `fault` is its id, `what` what it did',
   'world-frame-fate': 'a frame was not delivered normally: what happened to it',
   'world-frame-routed': 'a frame from or to a client of a proxy arrived: `isDirect` says whether it went around the proxy',
@@ -11,6 +12,8 @@ export const worldKinds: Readonly<Record<string, string>> = {
   'world-killed': 'an incarnation ended: `incarnation` counts it, `how` says whether by a kill or a loss of power',
   'world-left': 'a node shut down gracefully',
   'world-proxy-failed': 'a dial failed at the proxy, for a `reason`',
+  'world-radio-linked': 'the radio opened a link between this node and `peer`',
+  'world-radio-unlinked': 'the radio link between this node and `peer` ended, for a `reason`',
   'world-rejected': 'a message was refused, and why',
   'world-restored': 'an incarnation started, with the records restored from its disk',
   'world-run-ended': 'the run is over: `complete` says whether it was cut short',

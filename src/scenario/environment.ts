@@ -47,7 +47,9 @@ const LatencyWords = Schema.Union([
 ]).annotate({ description: 'One-way latency: a duration, or one of constant, uniform, exponential, logNormal, regions.' });
 
 const NetworkWords = Schema.Struct({
-  profile: optional(Schema.Literals(['wan', 'lan']).annotate({ description: 'Supplies the defaults of the other keys; wan by default.' })),
+  profile: optional(Schema.Literals(['wan', 'lan', 'bluetooth']).annotate({
+    description: 'Supplies the defaults of the other keys; wan by default.',
+  })),
   latency: optional(LatencyWords),
   loss: described(optional(Share), 'Probability that a transmission is lost. Streams retransmit it; datagrams do not.'),
   bandwidth: described(optional(BitsPerSecond), 'Bandwidth into and out of each node, and between each pair.'),
@@ -104,8 +106,8 @@ const everyNetwork = {
   dialTimeoutUs: 5_000_000,
 } as const;
 
-/** A wide-area network has log-normal latency, a local one a short constant latency. */
-const profiles: Readonly<Record<'wan' | 'lan', NetworkEnvironment>> = {
+/** A wide-area network has log-normal latency, a local one a short constant latency. Bluetooth is one hop of a `radio`. */
+const profiles: Readonly<Record<'wan' | 'lan' | 'bluetooth', NetworkEnvironment>> = {
   wan: {
     ...everyNetwork,
     latency: { kind: 'logNormal', medianUs: 40_000, sigma: 0.4 },
@@ -115,6 +117,12 @@ const profiles: Readonly<Record<'wan' | 'lan', NetworkEnvironment>> = {
     ...everyNetwork,
     latency: { kind: 'constant', valueUs: 500 },
     bandwidthBitsPerSecond: 1_000_000_000,
+  },
+  bluetooth: {
+    ...everyNetwork,
+    latency: { kind: 'uniform', minUs: 19_000, maxUs: 33_000 },
+    bandwidthBitsPerSecond: 1_000_000,
+    mtuBytes: 640,
   },
 };
 

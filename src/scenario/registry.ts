@@ -87,7 +87,7 @@ export const builtInKeys: ReadonlySet<string> = new Set([
 ]);
 
 /** Keys of every scenario that are younger than `builtInKeys`, so that users' roles may have sections of these names. */
-export type YoungerKey = 'dataFolder' | 'programFolder' | 'draws' | 'warm' | 'cryptography';
+export type YoungerKey = 'dataFolder' | 'programFolder' | 'draws' | 'warm' | 'cryptography' | 'radio';
 
 /** How a scenario writes a younger key: a section of that name goes first, and the key is then `built-in-NAME`. */
 export const youngerKey = (name: YoungerKey, { sections }: Pick<Registry, 'sections'>): string =>

@@ -31,6 +31,8 @@ import type { SourceNode } from './source.ts';
 import { checkWarm, warmStartOf } from './warm.ts';
 import type { WarmWords } from './warm.ts';
 import { resolveWrap } from './wrap.ts';
+import { resolveRadio } from './radio.ts';
+import type { RadioWords } from './radio.ts';
 import { resolveEnvironment } from './environment.ts';
 import { scenarioSchema } from './words.ts';
 import type { ScenarioWords } from './words.ts';
@@ -118,7 +120,7 @@ class Resolver {
     const vocabulary = vocabularyOf(this.#registry, present);
     const sections = this.#sections(words, vocabulary);
     const virtualTimeMaxUs = this.#virtualTime(words);
-    const environment = resolveEnvironment(words, this.#report);
+    const environment = { ...resolveEnvironment(words, this.#report), ...this.#radio(words, vocabulary) };
     const warm = this.#warm(words, seed, virtualTimeMaxUs);
     const context: ResolveContext = {
       nodes: new Map(present.map((role) => [role, nodes[role]!.map((index) => makeNodeId(role, index))])),
@@ -161,6 +163,15 @@ class Resolver {
     }
     if (this.#problems.length > 0) return { kind: 'refused', problems: inOrderOfPlace(this.#problems) };
     return { kind: 'resolved', scenario, root: this.#root };
+  }
+
+  #radio(words: Readonly<Record<string, unknown>>, { protocols }: Registry): Pick<ResolvedScenario['weather'], 'radio'> {
+    const key = youngerKey('radio', this.#registry);
+    const given = words[key] as RadioWords | undefined;
+    if (given === undefined) return {};
+    const stream = [...protocols.values()].find(({ transport }) => transport === 'stream');
+    if (stream !== undefined) this.#report([key], `carries only datagrams, but the protocol ${stream.name} uses streams`);
+    return { radio: resolveRadio(given, (path, message) => this.#report([key, ...path], message)) };
   }
 
   /** The start that this seed shares with others. Live runs, and those that re-create one, are cold. */

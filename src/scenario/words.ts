@@ -18,6 +18,7 @@ import type { ExpectationWords } from './expectations.ts';
 import { faultWords, reseedWords } from './fault-words.ts';
 import type { FaultWords } from './fault-words.ts';
 import { environmentWords } from './environment.ts';
+import { radioWords } from './radio.ts';
 import { warmWords } from './warm.ts';
 import { wrapWords } from './wrap.ts';
 import type { WrapWords } from './wrap.ts';
@@ -145,6 +146,7 @@ function makeSchema(registry: Registry): LooseSchema {
     [youngerKey('draws', registry)]: drawsWord,
     [youngerKey('cryptography', registry)]: cryptographyWord,
     [youngerKey('warm', registry)]: optional(warmWords),
+    [youngerKey('radio', registry)]: optional(radioWords),
   };
   const lifted = [...registry.sections.values()].flatMap(({ topLevel = {} }) => Object.entries(topLevel));
   const ofSections = Object.fromEntries(lifted.map(([key, schema]) => [key, optional(schema)]));

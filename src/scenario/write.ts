@@ -22,6 +22,7 @@ import { shortFault } from './short-words.ts';
 import { nodeAt, parseSource } from './source.ts';
 import { triggerWordsOf } from './triggers.ts';
 import { environmentWordsOf } from './environment.ts';
+import { radioWordsOf } from './radio.ts';
 import { scenarioSchema } from './words.ts';
 import { wrapWordsOf } from './wrap.ts';
 
@@ -70,6 +71,7 @@ export function scenarioWordsOf(scenario: ResolvedScenario, registry: Registry):
     roles: scenario.roles,
     ...scenario.sections,
     ...environmentWordsOf(scenario.weather),
+    ...(scenario.weather.radio && { [youngerKey('radio', registry)]: radioWordsOf(scenario.weather.radio) }),
     wrap: wrapWordsOf(scenario.wrap),
     faults: scenario.faults.map((fault) => faultWordsOf(fault, registry)),
     ...(scenario.buggify === undefined ? {} : { buggify: scenario.buggify }),

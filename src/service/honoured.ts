@@ -9,7 +9,7 @@ import type { ResolvedScenario } from '../scenario/resolved.ts';
 
 /** The reasons why a scenario cannot run in its live world, one sentence each; none where it can. */
 export function liveRefusals(
-  { world, faults, reseed, wrap, nodes: cast }: ResolvedScenario,
+  { world, faults, reseed, wrap, nodes: cast, weather }: ResolvedScenario,
   adversaries: ReadonlyMap<string, AdversaryDefinition>,
   roles: ReadonlyMap<string, RoleDefinition> = new Map(),
 ): string[] {
@@ -19,6 +19,7 @@ export function liveRefusals(
     return why === undefined ? [] : [`faults.${fault.id} (${faultWords(fault)}): ${why}${advice}`];
   });
   if (reseed.length > 0) refusals.push('reseed: randomness comes from the operating system here, and has no salt');
+  if (weather.radio !== undefined) refusals.push('radio: live nodes have no positions, radio links or batteries');
   for (const { id, as, nodes } of wrap) {
     if (nodes.length === 0 || adversaries.get(as)?.tap === 'own') continue;
     refusals.push(`${id}: ${as} overhears what others send, and a live network encrypts every connection`);

@@ -35,6 +35,7 @@ export class Datagrams {
   send(frame: Frame): void {
     const { world, environment } = this.#parts;
     if (frame.sizeBytes > environment.mtuBytes) return refuse(this.#parts, frame, 'tooLargeForDatagram');
+    if (world.radio?.transmits(frame) === false) return refuse(this.#parts, frame, 'noLink');
     const judgement = judgeFrame(world.rules, world.named, frame);
     const { verdict, fault, named } = judgement;
     if (fault !== '') world.hit(fault, frame, verdict.kind);
@@ -108,12 +109,12 @@ export class Datagrams {
     return { lateUs: Math.ceil(latencyUs * 3 * (1 - u / reorder)), fault: byFault ? fault : '' };
   }
 
-  /** Whether a partition stops a datagram that is about to arrive. */
+  /** Whether a partition, or the end of its radio link, stops a datagram that is about to arrive. */
   isCut(frame: Frame): boolean {
     const { world } = this.#parts;
     const fault = world.cutBy(frame.from, frame.to);
-    if (fault === '') return false;
-    world.hit(fault, frame, 'cut');
+    if (fault !== '') world.hit(fault, frame, 'cut');
+    else if (world.radio?.receives(frame) !== false) return false;
     world.fate(frame, 'lost');
     return true;
   }

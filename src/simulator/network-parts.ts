@@ -18,6 +18,7 @@ import type { SimEvent, Timeline } from './timeline.ts';
 import type { Carriage, Links, Load } from './links.ts';
 import type { Arrival, Playback } from './playback.ts';
 import type { Proxying } from './proxying.ts';
+import type { Radio } from './radio.ts';
 import type { Recorder } from './recorder.ts';
 import type { Intake } from './intake.ts';
 import type { SimNode } from './sim-node.ts';
@@ -34,16 +35,19 @@ export interface AroundNetwork {
   readonly faults: FaultEngine;
   readonly playback: Playback | undefined;
   readonly proxying: Proxying | undefined;
+  readonly radio: Radio | undefined;
 }
 
 /** What the network asks of the loop. A class, so that the code which the engine compiled for one run serves the next. */
 export class NetworkWorld {
   readonly #parts: AroundNetwork;
   readonly proxying: Proxying | undefined;
+  readonly radio: Radio | undefined;
 
   constructor(parts: AroundNetwork) {
     this.#parts = parts;
     this.proxying = parts.proxying;
+    this.radio = parts.radio;
   }
 
   get now(): Micros {

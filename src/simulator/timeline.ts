@@ -162,6 +162,7 @@ export type SimEvent =
   | { readonly kind: 'faultBegin'; readonly fault: string }
   | { readonly kind: 'faultEnd'; readonly fault: string }
   | { readonly kind: 'attacker'; readonly fault: string }
+  | { readonly kind: 'radio' }
   | { readonly kind: 'reseed'; readonly salt: number }
   | { readonly kind: 'wake'; readonly node: number; readonly incarnation: number }
   /** What the node's own host told it in the recording of a live run. */

@@ -35,6 +35,7 @@ import { NetworkWorld } from './network-parts.ts';
 import { Playback } from './playback.ts';
 import type { Recreation } from './playback.ts';
 import { Proxying } from './proxying.ts';
+import { Radio } from './radio.ts';
 import { Recorder } from './recorder.ts';
 import type { Counters } from './recorder.ts';
 import { Intake } from './intake.ts';
@@ -70,6 +71,7 @@ export class SimWorld {
   readonly #intake: Intake;
   readonly #attackers: Attackers | undefined;
   readonly #proxying: Proxying | undefined;
+  readonly #radio: Radio | undefined;
   readonly #playback: Playback | undefined;
   readonly #told: RecordedEvents | undefined;
   readonly #standstill: Standstill | undefined;
@@ -103,7 +105,12 @@ export class SimWorld {
     });
     this.#faults = new FaultEngine(this.#faultWorld(), options.faults, seedKey((options.branch ?? options).seed, options.salt));
     this.#proxying = Proxying.of(specifications, { nodes, recorder, faults: this.#faults });
-    const around = new NetworkWorld({ timeline, nodes, recorder, intake, faults: this.#faults, playback, proxying: this.#proxying });
+    const radio = (this.#radio = options.environment.radio && new Radio(options.environment.radio, {
+      timeline, chance, byIndex, recorder, intake,
+      cutBy: (a, b) => this.#faults.cutBy(a, b),
+      powerOff: (node) => void this.#lifecycle.faultPorts().killNode(node, 'powerOff', undefined),
+    }));
+    const around = new NetworkWorld({ timeline, nodes, recorder, intake, faults: this.#faults, playback, proxying: this.#proxying, radio });
     this.#network = new Network(around, options.environment.network, chance, specifications.length, new Taps(specifications, timeline));
     this.#told = playback && new RecordedEvents({ playback, timeline, chance, nodes, network: this.#network, intake });
     this.#standstill = this.#makeStandstill(specifications);
@@ -173,6 +180,7 @@ export class SimWorld {
     }
     this.#faults.schedule(0, this.#branchAt);
     this.#attackers?.begin();
+    this.#radio?.begin();
   }
 
   #branch(): void {
@@ -301,6 +309,8 @@ export class SimWorld {
         return this.#faults.end(event.fault);
       case 'attacker':
         return this.#attackers?.of(event.fault)?.wake?.();
+      case 'radio':
+        return this.#radio!.step();
       case 'reseed':
         this.#chance.reseed(event.salt);
         this.#reseedNodes();
@@ -369,6 +379,7 @@ export class SimWorld {
     const rest = {
       ...own,
       ...(this.#proxying === undefined ? {} : { proxying: this.#proxying }),
+      ...(this.#radio === undefined ? {} : { radio: this.#radio }),
       ...(this.#attackers === undefined ? {} : { attackers: this.#attackers }),
       ...(this.#playback === undefined ? {} : { playback: this.#playback }),
       ...(this.#standstill === undefined ? {} : { standstill: this.#standstill }),
