@@ -19,13 +19,15 @@ const root = fileURLToPath(new URL('../..', import.meta.url));
 export const largeScenario = 'scenarios/ten-thousand-clients.yaml';
 /** The same; test/actors/market/scenarios.long.test.ts runs it. */
 export const largeMarket = 'scenarios/hundred-jobs.yaml';
+/** The same; test/protocols/mesh/festival.long.test.ts runs it. */
+export const largeMesh = 'scenarios/festival-without-internet.yaml';
 
 /**
  * Paths of the files that match, from the root of the project, in the order of their names. Failures that
  * were kept have a test of their own (test/scenarios/found.test.ts).
  */
 export function scenarioFiles(...patterns: readonly string[]): readonly string[] {
-  const isLarge = (file: string): boolean => file === largeScenario || file === largeMarket;
+  const isLarge = (file: string): boolean => file === largeScenario || file === largeMarket || file === largeMesh;
   return globSync(patterns, { cwd: root }).filter((file) => !file.startsWith('scenarios/found/') && !isLarge(file)).sort();
 }
 

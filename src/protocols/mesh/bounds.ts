@@ -1,0 +1,36 @@
+/** What a phone holds at most, and how much it takes from one link. */
+import type { Micros } from '../../kernel/time.ts';
+
+export const frameBytesMax = 512;
+export const textBytesMax = 16_384;
+
+/** Entries of each store; `assemblies` are those of one link. The option `carries` bounds the envelopes. */
+export const bounds = { seen: 1_000, relays: 256, posts: 1_000, outbox: 100, shown: 1_000, showing: 256, assemblies: 16 } as const;
+
+/** Posts of one sender that a phone keeps for sync. */
+export const postsPerSenderMax = 50;
+
+/** Frames in the answer to one request to sync; the next request gets the rest. */
+export const responseFramesMax = 512;
+
+/**
+ * Token buckets of a link. New unsigned floods have one of their own: honest phones pass a flooder's packets on, and those must not
+ * use up the frames that couriers and sync need.
+ */
+const rates = {
+  frames: { everyUs: 10_000, burst: 1_024 },
+  floods: { everyUs: 100_000, burst: 50 },
+  syncs: { everyUs: 1_000_000, burst: 4 },
+} as const;
+
+/** For each bucket, when it will be full again. */
+export type Buckets = Readonly<Record<keyof typeof rates, Micros>>;
+
+export const fullBuckets: Buckets = { frames: 0, floods: 0, syncs: 0 };
+
+/** Takes a token; undefined if there is none. */
+export function takeToken(buckets: Buckets, name: keyof Buckets, now: Micros): Buckets | undefined {
+  const { everyUs, burst } = rates[name];
+  const fullAt = Math.max(now, buckets[name]) + everyUs;
+  return fullAt - now > burst * everyUs ? undefined : { ...buckets, [name]: fullAt };
+}

@@ -1,0 +1,117 @@
+/** Properties of the mesh. */
+import type { NodeId } from '../../kernel/ids.ts';
+import { factOf, irrelevant, satisfied, violated } from '../../kernel/properties.ts';
+import type { Observation, Outcome, Property } from '../../kernel/properties.ts';
+import { toSecondsText } from '../../kernel/time.ts';
+import { sometimes } from '../sometimes.ts';
+import { bounds } from './bounds.ts';
+import { emptyHistory, fatesOf, historyKinds, note } from './reach.ts';
+import type { Fate, History } from './reach.ts';
+
+const broken = (observation: Observation, words: string): Outcome => violated(words, factOf(observation, words));
+
+const deliveredOnce: Property<Record<string, true>> = {
+  name: 'a phone shows a message at most once',
+  kind: 'always',
+  watches: ['mesh-delivered'],
+  start: () => ({}),
+  observe(shown, observation) {
+    const key = `${observation.node} showed the message ${observation.data['message'] as string}`;
+    if (key in shown) return broken(observation, `${key} again`);
+    shown[key] = true;
+    return satisfied;
+  },
+};
+
+/** Adversaries may write what they like under their own ids. */
+const deliveredAsSent: Property<{ honest: Record<string, NodeId>; recipients: Record<string, NodeId | null> }> = {
+  name: 'a phone shows only what its author sent to it',
+  kind: 'always',
+  watches: ['phone-started', 'mesh-sent', 'mesh-delivered'],
+  start: () => ({ honest: {}, recipients: {} }),
+  observe({ honest, recipients }, observation) {
+    const { kind, node, data } = observation;
+    const { id, author, message, to } = data as { id: string; author: string; message: string; to: NodeId | null };
+    if (kind === 'phone-started') honest[id] = node;
+    if (kind === 'mesh-sent') recipients[message] = to;
+    if (kind !== 'mesh-delivered' || !(author in honest)) return irrelevant;
+    const recipient = recipients[message];
+    if (recipient === undefined) return broken(observation, `${node} showed a message that ${honest[author]!} never sent`);
+    return (recipient ?? node) === node ? satisfied : broken(observation, `${node} showed a message for ${recipient!}`);
+  },
+};
+
+/** It counts the links itself, and does not read the packets' TTL. A post that came by sync sets out again from there. */
+const ttlRespected: Property<{ ttl: number; hops: Record<string, Record<NodeId, number>> }> = {
+  name: 'a flood crosses no more links than its TTL',
+  kind: 'always',
+  watches: ['phone-started', 'mesh-flood-taken'],
+  start: () => ({ ttl: 0, hops: {} }),
+  observe(state, observation) {
+    const { ttl, packet, from } = observation.data as { ttl: number; packet: string; from: NodeId | null };
+    if (observation.kind === 'phone-started') {
+      state.ttl = ttl;
+      return irrelevant;
+    }
+    const known = (state.hops[packet] ??= {});
+    const hops = from === null ? 0 : (known[from] ?? 0) + 1;
+    known[observation.node] = Math.min(hops, known[observation.node] ?? hops);
+    if (hops <= state.ttl) return satisfied;
+    return broken(observation, `a packet with the TTL ${state.ttl} reached ${observation.node} over ${hops} links`);
+  },
+};
+
+const storesBounded: Property<{ carries: number }> = {
+  name: 'the stores of a phone stay within their limits',
+  kind: 'always',
+  watches: ['phone-started', 'phone-stores-counted'],
+  start: () => ({ carries: 0 }),
+  observe(state, observation) {
+    const counts = observation.data as Readonly<Record<string, number>>;
+    if (observation.kind === 'phone-started') {
+      state.carries = counts['carries']!;
+      return irrelevant;
+    }
+    const [store, most] = Object.entries({ ...bounds, carried: state.carries }).find(([name, limit]) => counts[name]! > limit) ?? [];
+    if (store === undefined) return satisfied;
+    return broken(observation, `${observation.node} holds ${counts[store]!} in "${store}", above ${most!}`);
+  },
+};
+
+export const meshInvariants = [deliveredOnce, deliveredAsSent, ttlRespected, storesBounded];
+
+/** A property that is decided at the end of a complete run, from the fates of all messages. */
+function atTheEnd(name: string, kind: Property['kind'], decide: (fates: readonly Fate[], end: Observation) => Outcome): Property<History> {
+  return {
+    name, kind, watches: [...historyKinds, 'world-run-ended'], start: emptyHistory,
+    observe(history, observation) {
+      note(history, observation);
+      return observation.data['complete'] === true ? decide(fatesOf(history, observation.at), observation) : irrelevant;
+    },
+  };
+}
+
+function mostly(name: string, percent: number, counts: (fate: Fate) => boolean, withinUs = Infinity): Property<History> {
+  return atTheEnd(name, 'always', (fates, end) => {
+    const counted = fates.filter(counts);
+    const missed = counted.filter(({ delayUs }) => delayUs === null || delayUs > withinUs);
+    if (counted.length === 0) return irrelevant;
+    if (100 * missed.length <= (100 - percent) * counted.length) return satisfied;
+    const facts = missed.slice(0, 5)
+      .map(({ from, to, sentAt }) => factOf(end, `${to} missed what ${from} sent at ${toSecondsText(sentAt)} s`));
+    return violated(`${counted.length - missed.length} of ${counted.length} did, which is less than ${percent}%`, ...facts);
+  });
+}
+
+export const meshPhrases = [
+  mostly('99% of the reachable recipients get their private messages', 99, ({ kind, reach }) => kind === 'private' && reach !== 'none'),
+  mostly('99% of the reachable phones get the posts', 99, ({ kind, reach }) => kind === 'public' && reach !== 'none'),
+  mostly('90% of the recipients within the TTL get a message in 5s', 90, ({ reach }) => reach === 'path', 5_000_000),
+  atTheEnd('a recipient was unreachable', 'sometimes', (fates) => (fates.some(({ reach }) => reach === 'none') ? satisfied : irrelevant)),
+  sometimes('a private message crossed three links', 'mesh-delivered', ({ by, hops }) => by === 'direct' && (hops as number) >= 3),
+  sometimes('a courier delivered a message', 'mesh-delivered', ({ by }) => by === 'courier'),
+  sometimes('a post came by sync', 'mesh-delivered', ({ by }) => by === 'sync'),
+  sometimes('a message came in fragments', 'mesh-delivered', ({ isFragmented }) => isFragmented === true),
+  sometimes('a courier brought a receipt back', 'mesh-acknowledged', ({ by }) => by === 'courier'),
+  sometimes('the battery of a phone ran out', 'world-battery-emptied'),
+];
