@@ -58,7 +58,7 @@ function track(packet: Packet): Tracked {
 
 export class FlowTable {
   readonly #listener: FlowListener;
-  readonly #gaps = new Map<string, { count: number; readonly firstPacket: number }>();
+  readonly #gaps = new Map<string, { count: number; readonly noun: string; readonly firstPacket: number }>();
   #young = new Map<string, Tracked>();
   #old = new Map<string, Tracked>();
   #youngBytes = 0;
@@ -82,15 +82,15 @@ export class FlowTable {
       for (const hello of hellos) this.#listener.hello?.(flow, packet, hello.kind === 'client' ? { ...hello, over } : hello);
     } catch (error) {
       if (!(error instanceof Malformed)) throw error;
-      this.noteGap(`a malformed handshake: ${error.message}`, packet.number);
+      this.noteGap(`a handshake that cannot be read: ${error.message}`, packet.number);
     }
     this.#youngBytes += handshake.heldBytes;
     if (this.#young.size >= generationFlowsMax || this.#youngBytes >= generationBytesMax) this.#age();
   }
 
-  noteGap(what: string, packetNumber: number): void {
+  noteGap(what: string, packetNumber: number, noun = 'packet'): void {
     const kind = this.#gaps.has(what) || this.#gaps.size < gapKindsMax ? what : 'other defects';
-    const gap = this.#gaps.get(kind) ?? { count: 0, firstPacket: packetNumber };
+    const gap = this.#gaps.get(kind) ?? { count: 0, noun, firstPacket: packetNumber };
     gap.count += 1;
     this.#gaps.set(kind, gap);
   }
@@ -99,8 +99,8 @@ export class FlowTable {
   end(): string[] {
     this.#age();
     this.#age();
-    return Array.from(this.#gaps, ([what, { count, firstPacket }]) => {
-      return `${counted(count, 'packet')} with ${what} (${count === 1 ? 'packet' : 'such as packet'} ${firstPacket})`;
+    return Array.from(this.#gaps, ([what, { count, noun, firstPacket }]) => {
+      return `${counted(count, noun)} with ${what} (${count === 1 ? 'packet' : 'such as packet'} ${firstPacket})`;
     });
   }
 
@@ -125,7 +125,7 @@ export class FlowTable {
   }
 
   #forget({ handshakes, firstPacket }: Tracked): void {
-    if (handshakes.some(({ isIncomplete }) => isIncomplete)) this.noteGap('a flow whose hello was captured only in part', firstPacket);
+    if (handshakes.some(({ isIncomplete }) => isIncomplete)) this.noteGap('only a part of the hello', firstPacket, 'flow');
   }
 }
 
