@@ -1,5 +1,9 @@
 /** An HTTP client whose TLS and HTTP/2 look like a browser's, through the optional library impit. */
+import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { connect } from 'node:net';
+import type { AddressInfo, Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { isMainThread } from 'node:worker_threads';
@@ -8,58 +12,85 @@ import type { CarrierAddress } from './carrier.ts';
 import type { HttpClient } from './http-clients.ts';
 
 /** The newest browsers that impit has; its plain `chrome` and `firefox` are older. */
-export const browserVersions = { chrome: 'chrome151', firefox: 'firefox144' } as const;
+const browserVersions = { chrome: 'chrome151', firefox: 'firefox144' } as const;
 
 /** impit limits the time of a whole response, and a pipe is one response. */
 const responseMsMax = 0xff_ff_ff_ff;
-
-const proxyVariables = ['HTTPS_PROXY', 'https_proxy', 'HTTP_PROXY', 'http_proxy', 'ALL_PROXY', 'all_proxy'];
+const connectionsMax = 8;
 
 /**
- * impit has no option for a certificate or against proxies: it reads both from the environment when a client is made. So the
- * environment is changed for that moment, in which no other JavaScript of this thread runs.
+ * impit has no option for a certificate: it reads the machine's from the environment when a client is made. So the environment is
+ * changed for that moment, in which no other JavaScript of this thread runs.
  */
-export function withOwnEnvironment<Made>(trust: string | undefined, make: () => Made): Made {
-  if (!isMainThread) throw new CarrierFailure('bad-options', 'A carrier can look like a browser only in the main thread. Dial from there.');
-  const names = trust === undefined ? proxyVariables : [...proxyVariables, 'SSL_CERT_FILE', 'SSL_CERT_DIR'];
-  const before = names.map((name) => [name, process.env[name]] as const);
-  const folder = trust === undefined ? undefined : mkdtempSync(join(tmpdir(), 'orrery-trust-'));
+export function trusting<Made>(trust: string | undefined, make: () => Made): Made {
+  if (trust === undefined) return make();
+  if (!isMainThread) throw new CarrierFailure('bad-options', 'With a browser\'s look, only the main thread can trust a certificate.');
+  const before = ['SSL_CERT_FILE', 'SSL_CERT_DIR'].map((name) => [name, process.env[name]] as const);
+  const folder = mkdtempSync(join(tmpdir(), 'orrery-trust-'));
   try {
-    for (const name of names) delete process.env[name];
-    if (folder !== undefined && trust !== undefined) {
-      writeFileSync(join(folder, 'trust.pem'), trust);
-      process.env['SSL_CERT_FILE'] = join(folder, 'trust.pem');
-    }
+    writeFileSync(join(folder, 'trust.pem'), trust);
+    process.env['SSL_CERT_FILE'] = join(folder, 'trust.pem');
+    delete process.env['SSL_CERT_DIR'];
     return make();
   } finally {
     for (const [name, value] of before) {
       if (value === undefined) delete process.env[name];
       else process.env[name] = value;
     }
-    if (folder !== undefined) rmSync(folder, { recursive: true });
+    rmSync(folder, { recursive: true });
   }
+}
+
+/**
+ * A proxy on loopback that leads only to the server. impit cannot close its connections or cancel a request, so this side owns the
+ * sockets. Naming a proxy also keeps impit from using those of the environment.
+ */
+async function startProxy({ host, port }: CarrierAddress, failed: (error: Error) => void): Promise<{ url: string; close(): void }> {
+  const sockets = new Set<Socket>();
+  const keep = (socket: Socket): Socket => {
+    sockets.add(socket);
+    return socket.once('close', () => sockets.delete(socket));
+  };
+  const proxy = createServer((_, response) => response.destroy()).on('connection', keep).on('connect', (_, inner: Socket) => {
+    const outer = keep(connect({ host, port, noDelay: true }));
+    outer.once('connect', () => {
+      inner.write('HTTP/1.1 200 OK\r\n\r\n');
+      inner.pipe(outer).pipe(inner);
+    });
+    inner.on('error', () => outer.destroy());
+    outer.on('error', (error) => {
+      failed(error);
+      inner.destroy();
+    });
+  });
+  proxy.maxConnections = connectionsMax;
+  await once(proxy.listen(0, '127.0.0.1'), 'listening');
+  proxy.on('error', failed);
+  const close = (): void => {
+    proxy.close();
+    for (const socket of sockets) socket.destroy();
+  };
+  return { url: `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`, close };
 }
 
 export async function browserClient(address: CarrierAddress, look: keyof typeof browserVersions, trust?: string): Promise<HttpClient> {
   const { Impit } = await import('impit').catch(() => {
     throw new CarrierFailure('bad-options', `To look like ${look}, a carrier needs the optional package impit. Run: npm install impit`);
   });
-  const options = { browser: browserVersions[look], followRedirects: false, vanillaFallback: false, timeout: responseMsMax };
-  const impit = withOwnEnvironment(trust, () => new Impit(options));
-  const open = new Set<AbortController>();
-  return {
-    request: async ({ target, ...request }) => {
-      const stop = new AbortController();
-      open.add(stop);
-      const response = await impit.fetch(`https://${authorityOf(address)}${target}`, { ...request, signal: stop.signal });
-      async function* body(): AsyncGenerator<Uint8Array> {
-        yield* response.body;
-        open.delete(stop);
-      }
-      return { status: response.status, body: body() };
-    },
-    close: () => {
-      for (const stop of open) stop.abort();
-    },
-  };
+  let failure: Error | undefined;
+  const { url: proxyUrl, close } = await startProxy(address, (error) => { failure = error; });
+  try {
+    const options = { browser: browserVersions[look], proxyUrl, followRedirects: false, vanillaFallback: false, timeout: responseMsMax };
+    const impit = trusting(trust, () => new Impit(options));
+    const request: HttpClient['request'] = async ({ target, ...rest }) => {
+      const { status, body } = await impit.fetch(`https://${authorityOf(address)}${target}`, rest).catch((error: Error) => {
+        throw failure ?? error;
+      });
+      return { status, body };
+    };
+    return { request, close };
+  } catch (error) {
+    close();
+    throw error;
+  }
 }

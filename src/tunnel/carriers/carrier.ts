@@ -127,6 +127,8 @@ export class CarrierFailure extends Error {
   }
 }
 
+export const portalAdvice = 'A captive portal may be in the way: sign in to the network with a browser.';
+
 export interface CarrierAddress {
   readonly carrier: CarrierName;
   /** Without the brackets of IPv6. */
@@ -164,6 +166,9 @@ export function checkDialOptions({ carrier }: CarrierAddress, options: Partial<D
   }
   if (looksLike !== 'node' && !['http1', 'h2', 'sse'].includes(carrier)) {
     throw new CarrierFailure('bad-options', `The carrier ${carrier} cannot look like ${looksLike}. Use http1, h2 or sse for that.`);
+  }
+  if (ticketPlace === 'header' && ticket !== undefined && ticket.length !== 120) {
+    throw new CarrierFailure('bad-options', `The header BN-Ticket takes the 120 bytes of a ticket of HTX 1.2, not ${ticket.length}.`);
   }
   if (carrier === 'websocket' && ticketPlace === 'body') {
     throw new CarrierFailure('bad-options', 'A WebSocket handshake has no body. Put the ticket into the cookie or the query.');

@@ -24,8 +24,10 @@ function pageOf(status: number, extension: string, body: Buffer): Page {
   return { status, headers: { 'content-type': types[extension] ?? 'application/octet-stream', 'content-length': `${body.length}` }, body };
 }
 
-const notice = (status: number, title: string): Page =>
-  pageOf(status, '.html', Buffer.from(`<!doctype html>\n<html><head><title>${title}</title></head><body><h1>${title}</h1></body></html>\n`));
+function notice(status: number, title: string): Page {
+  const html = `<!doctype html>\n<html><head><title>${title}</title></head><body><h1>${title}</h1></body></html>\n`;
+  return pageOf(status, '.html', Buffer.from(html));
+}
 
 /** Regular files by their paths in URLs. Links and names that begin with a dot are left out. */
 async function readSite(folder: string): Promise<Map<string, Page>> {
@@ -39,7 +41,7 @@ async function readSite(folder: string): Promise<Map<string, Page>> {
       if (!entry.isFile()) continue;
       const file = join(folder, directory, entry.name);
       bytes += (await stat(file)).size;
-      if (pages.size >= filesMax || bytes > mebibytesMax << 20) throw new Error(`it has more than ${filesMax} files or ${mebibytesMax} MiB`);
+      if (pages.size >= filesMax || bytes > mebibytesMax << 20) throw new Error(`it exceeds ${filesMax} files or ${mebibytesMax} MiB`);
       pages.set(directory + entry.name, pageOf(200, extname(file).toLowerCase(), await readFile(file)));
     }
   }
@@ -55,8 +57,9 @@ function decoded(path: string): string {
 }
 
 export async function loadDecoy(folder: string | undefined): Promise<Decoy> {
-  const pages = folder === undefined ? new Map([['/index.html', notice(200, 'It works!')]]) : await readSite(folder).catch((error: Error) => {
-    throw new CarrierFailure('bad-options', `The decoy site ${folder} cannot be served: ${error.message}. Name a folder with a small site.`);
+  const plainSite = new Map([['/index.html', notice(200, 'It works!')]]);
+  const pages = folder === undefined ? plainSite : await readSite(folder).catch((error: Error) => {
+    throw new CarrierFailure('bad-options', `The decoy site ${folder} cannot be served: ${error.message}. Name a small site's folder.`);
   });
   const missing = { ...pages.get('/404.html') ?? notice(404, 'Not Found'), status: 404 };
   const refusal = notice(405, 'Method Not Allowed');

@@ -1,6 +1,6 @@
 /** Opens the client's end of any carrier. The native libraries are loaded when a carrier first needs them. */
 import type { Duplex } from 'node:stream';
-import { CarrierFailure, checkDialOptions, defaultCarrierLimits, parseAddress } from './carrier.ts';
+import { CarrierFailure, checkDialOptions, defaultCarrierLimits, parseAddress, portalAdvice } from './carrier.ts';
 import type { CarrierAddress, Dialing, DialOptions } from './carrier.ts';
 import { browserClient } from './browser-client.ts';
 import { dialDns } from './dns-dial.ts';
@@ -32,7 +32,7 @@ function failureOf(address: string, error: unknown): CarrierFailure {
     return new CarrierFailure('wrong-certificate', `${address} showed a certificate that is not trusted. ${advice}`);
   }
   if (/wrong.version.number|packet.length.too.long|InvalidContentType/iu.test(`${code} ${message}`)) {
-    return new CarrierFailure('captive-portal', `${address} answered without TLS. A captive portal may be in the way: sign in to the network.`);
+    return new CarrierFailure('captive-portal', `${address} answered without TLS. ${portalAdvice}`);
   }
   // impit's messages quote the URL, which may hold the ticket.
   const cause = message.replace(/bn1=[\w-]*/gu, 'bn1=…').replace(/\s+/gu, ' ').slice(0, 200) || code;
@@ -49,7 +49,8 @@ export async function dial(address: string, options: DialOptions): Promise<Duple
   const failed = new AbortController();
   const { promise, resolve, reject } = Promise.withResolvers<Duplex>();
   const abort = (): void => reject(aborted());
-  const timer = setTimeout(() => reject(new CarrierFailure('timed-out', `${address} did not answer in ${limits.openMs} ms.`)), limits.openMs);
+  const timeOut = (): void => reject(new CarrierFailure('timed-out', `${address} did not answer in ${limits.openMs} ms.`));
+  const timer = setTimeout(timeOut, limits.openMs);
   options.signal?.addEventListener('abort', abort);
   const opening = open(parsed, { ...options, limits, signal: failed.signal });
   opening.then(resolve, reject);

@@ -5,7 +5,7 @@ import type { Socket } from 'node:dgram';
 import { lookup } from 'node:dns/promises';
 import { once } from 'node:events';
 import { encode, RECURSION_DESIRED } from 'dns-packet';
-import { CarrierFailure } from './carrier.ts';
+import { CarrierFailure, portalAdvice } from './carrier.ts';
 import type { CarrierAddress, Dialing } from './carrier.ts';
 import { ednsRecord, nameOf, questionDataBytes, readPacket, replyOf, responseCodes, slicesOf, windowChunks } from './dns-messages.ts';
 import type { Question, Reply } from './dns-messages.ts';
@@ -17,8 +17,7 @@ const repeatMs = { min: 30, max: 1_000 } as const;
 const queriesOfQuestionMax = 8;
 const nothing = Buffer.alloc(0);
 
-const portal = (): CarrierFailure =>
-  new CarrierFailure('captive-portal', 'The resolver made up an answer. A captive portal may be in the way: sign in to the network.');
+const portal = (): CarrierFailure => new CarrierFailure('captive-portal', `The resolver made up an answer. ${portalAdvice}`);
 
 /** Asks questions until they are answered. */
 class Asker {
@@ -51,7 +50,8 @@ class Asker {
       this.#queries.set(key, (result) => {
         clearTimeout(timer);
         for (const each of keys) this.#queries.delete(each);
-        if (question.kind !== 'poll') this.#roundTripMs += (performance.now() - sentAt - this.#roundTripMs) / 4;
+        // The server may have held the query, so a long time says little: the estimate falls at once and rises slowly.
+        if (question.kind !== 'poll') this.#roundTripMs = Math.min(performance.now() - sentAt, this.#roundTripMs * 1.125 + 1);
         if (result instanceof Error) reject(result);
         else resolve(result);
       });
@@ -76,7 +76,8 @@ class Asker {
 
   #send(question: Question, sent?: () => void): string {
     const [id, name] = [randomInt(0x1_00_00), nameOf(question, this.zone)];
-    this.#socket.send(encode({ type: 'query', id, flags: RECURSION_DESIRED, questions: [{ type: 'TXT', name }], additionals: [ednsRecord] }), sent);
+    const query = encode({ type: 'query', id, flags: RECURSION_DESIRED, questions: [{ type: 'TXT', name }], additionals: [ednsRecord] });
+    this.#socket.send(query, sent);
     return `${id} ${name}`;
   }
 
@@ -99,9 +100,11 @@ class Asker {
 async function openSession(asker: Asker, ticket: Uint8Array): Promise<Buffer> {
   const parts = slicesOf(Buffer.from(ticket), questionDataBytes(asker.zone));
   const id = randomBytes(sessionBytes);
-  const replies = await Promise.all(parts.map((data, index) => asker.ask({ kind: 'open', session: id, number: index * 256 + parts.length, data })));
-  const reply = replies.find((each) => each !== undefined);
-  if (reply === undefined) throw new CarrierFailure('refused', `${asker.zone} opened no carrier. The ticket is wrong, or the server is full.`);
+  const asking = parts.map((data, index) => asker.ask({ kind: 'open', session: id, number: index * 256 + parts.length, data }));
+  const reply = (await Promise.all(asking)).find((each) => each !== undefined);
+  if (reply === undefined) {
+    throw new CarrierFailure('refused', `${asker.zone} opened no carrier. The ticket is wrong, or the server is full.`);
+  }
   const session = readGreeting(reply.data, ticket);
   if (session === undefined) throw portal();
   return session;

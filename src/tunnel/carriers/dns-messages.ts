@@ -3,8 +3,8 @@
  * the case of letters. Its answer travels in the TXT record, in base64.
  */
 import { randomBytes } from 'node:crypto';
-import { decode } from 'dns-packet';
-import type { DecodedPacket, OptAnswer, TxtData } from 'dns-packet';
+import { decode, encode, encodingLength } from 'dns-packet';
+import type { DecodedPacket, OptAnswer, Packet, TxtData } from 'dns-packet';
 import { sessionBytes } from './opening.ts';
 
 /** `open` brings a part of a ticket, `push` a numbered chunk of the client's; `poll` asks for one of the server's. */
@@ -79,20 +79,29 @@ export function questionOf(name: string, zone: string): Question | undefined {
   const bytes = Buffer.from(regroup(digits, 5, 8)).subarray(0, Math.floor((letters.length * 5) / 8));
   const kind = kinds[bytes[nonceBytes] ?? kinds.length];
   if (kind === undefined || bytes.length < questionHeaderBytes) return undefined;
-  return { kind, session: bytes.subarray(sessionAt, numberAt), number: bytes.readUInt32BE(numberAt), data: bytes.subarray(questionHeaderBytes) };
+  const session = bytes.subarray(sessionAt, numberAt);
+  return { kind, session, number: bytes.readUInt32BE(numberAt), data: bytes.subarray(questionHeaderBytes) };
 }
 
-/** The data that the answer to a poll can carry in a packet of this size. The name stands in it twice. */
+/** The data that the answer to a poll can carry in a packet of this size. */
 export function replyDataBytes(zone: string, packetBytes: number): number {
   const nameBytes = Math.ceil((questionHeaderBytes * 8) / 5) + zone.length + 3;
-  const room = packetBytes - (12 + nameBytes + 4) - (nameBytes + 10) - 11;
+  // The header and the question, the record's pointer and fixed fields, and the record of EDNS.
+  const room = packetBytes - (12 + nameBytes + 4) - (2 + 10) - 11;
   return Math.floor((room - Math.ceil(room / 256)) / 4) * 3 - replyHeaderBytes;
 }
 
-export function textOf({ isFinal, made, data }: Reply): Buffer[] {
+function textOf({ isFinal, made, data }: Reply): Buffer[] {
   const bytes = Buffer.concat([Buffer.of(isFinal ? 1 : 0), Buffer.alloc(4), data]);
   bytes.writeUInt32BE(made, 1);
   return slicesOf(Buffer.from(bytes.toString('base64')), 255);
+}
+
+/** The record's name points to the question's (RFC 1035, section 4.1.4); the library would write it out, and overflow 512 bytes. */
+export function encodeWithReply(response: Packet, reply: Reply): Buffer {
+  const nameAt = encodingLength({ questions: response.questions });
+  const bytes = encode({ ...response, answers: [{ type: 'TXT', name: '.', ttl: 0, data: textOf(reply) }] });
+  return Buffer.concat([bytes.subarray(0, nameAt), Buffer.of(0xc0, 12), bytes.subarray(nameAt + 1)]);
 }
 
 export function replyOf(strings: TxtData): Reply | undefined {
@@ -107,7 +116,7 @@ export const ednsRecord: OptAnswer = {
   type: 'OPT', name: '.', udpPayloadSize: packetBytesMax, extendedRcode: 0, ednsVersion: 0, flags: 0, flag_do: false, options: [],
 };
 
-export const responseCodes = { noError: 0, serverFailure: 2, noSuchName: 3, refused: 5 } as const;
+export const responseCodes = { noError: 0, serverFailure: 2, refused: 5 } as const;
 
 export function readPacket(bytes: Buffer): DecodedPacket | undefined {
   try {

@@ -4,10 +4,9 @@ import type { RemoteInfo } from 'node:dgram';
 import { lookup } from 'node:dns/promises';
 import { once } from 'node:events';
 import { AUTHORITATIVE_ANSWER, encode, RECURSION_DESIRED, TRUNCATED_RESPONSE } from 'dns-packet';
-import type { Answer } from 'dns-packet';
 import type { CarrierAddress } from './carrier.ts';
 import {
-  ednsRecord, packetBytesMax, questionOf, readPacket, replyDataBytes, responseCodes, slicesOf, textOf, windowChunks,
+  ednsRecord, encodeWithReply, packetBytesMax, questionOf, readPacket, replyDataBytes, responseCodes, slicesOf, windowChunks,
 } from './dns-messages.ts';
 import type { Question, Reply } from './dns-messages.ts';
 import type { Bound, Entry, Gate } from './gate.ts';
@@ -133,8 +132,7 @@ class Zone {
     const response = { type: 'response' as const, id: packet.id, flags, questions: [asked], additionals: edns ? [ednsRecord] : [] };
     // Never "no such name": a resolver that asks label by label would then give up on all names below (RFC 8020).
     const respond: Respond = (reply) => {
-      const answers: Answer[] = reply === undefined ? [] : [{ type: 'TXT', name: asked.name, ttl: 0, data: textOf(reply) }];
-      const whole = encode({ ...response, answers });
+      const whole = reply === undefined ? encode(response) : encodeWithReply(response, reply);
       send(whole.length <= packetBytes ? whole : encode({ ...response, flags: flags | TRUNCATED_RESPONSE }));
     };
     const question = isInZone && asked.type === 'TXT' ? questionOf(name, this.#name) : undefined;

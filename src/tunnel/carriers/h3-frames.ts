@@ -66,7 +66,7 @@ export class FrameReader {
     }
     if (!claimControl()) throw new Http3Error(errorCodes.streamCreation, 'There is a second control stream.');
     const first = await this.#next();
-    if (first?.type !== frameTypes.settings) throw new Http3Error(errorCodes.missingSettings, 'The control stream begins without SETTINGS.');
+    if (first?.type !== frameTypes.settings) throw new Http3Error(errorCodes.missingSettings, 'SETTINGS must come first.');
     checkSettings(await this.#whole(first.length));
     for (let next = await this.#nextKnown(); next !== undefined; next = await this.#nextKnown()) {
       if (!controlTypes.has(next.type)) throw unexpected(next.type);

@@ -43,7 +43,8 @@ function speakHttp3(connection: QUICConnection, serve: (stream: QUICStream) => P
   let controlStreams = 0;
   connection.addEventListener('EventQUICConnectionStream', (event: Event) => {
     const stream = (event as CustomEvent<QUICStream>).detail;
-    (stream.type === 'bidi' ? serve(stream) : new FrameReader(stream.readable).followUnidirectional(() => ++controlStreams === 1)).catch(failed);
+    if (stream.type === 'bidi') serve(stream).catch(failed);
+    else new FrameReader(stream.readable).followUnidirectional(() => ++controlStreams === 1).catch(failed);
   });
   connection.newStream('uni').writable.getWriter().write(controlPreface).catch(failed);
 }

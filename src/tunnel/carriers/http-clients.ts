@@ -41,7 +41,8 @@ export function http1Client(address: CarrierAddress, options: DialOptions): Http
 }
 
 export function http2Client(address: CarrierAddress, options: DialOptions): HttpClient {
-  const socket = connectTls({ ...tlsOptionsOf(address, options), host: address.host, port: address.port, ALPNProtocols: ['h2', 'http/1.1'] });
+  const { host, port } = address;
+  const socket = connectTls({ ...tlsOptionsOf(address, options), host, port, ALPNProtocols: ['h2', 'http/1.1'] });
   const session = connect(`https://${authorityOf(address)}`, { createConnection: () => socket, settings: { enablePush: false } });
   // The session's error names the cause; its streams are only cancelled.
   let failure: Error | undefined;

@@ -43,7 +43,8 @@ export async function dialOverHttp(address: CarrierAddress, dialing: Dialing, cl
   const session = readGreeting(first, dialing.ticket);
   if (session === undefined) throw failureOfAnswer(address, status);
 
-  const uploadHeaders = { accept: '*/*', 'content-type': 'application/octet-stream', cookie: `${sessionCookie}=${session.toString('base64url')}` };
+  const cookie = `${sessionCookie}=${session.toString('base64url')}`;
+  const uploadHeaders = { accept: '*/*', 'content-type': 'application/octet-stream', cookie };
   const send = async (message: Buffer): Promise<void> => {
     const answer = await client.request({ method: 'POST', target: address.path, headers: uploadHeaders, body: message });
     if (answer.status !== 204) throw failureOfAnswer(address, answer.status);

@@ -1,7 +1,7 @@
 /** How a pipe opens: where the ticket travels, and the greeting by which a client tells its server from anything else that answers. */
 import { createHash, randomBytes } from 'node:crypto';
 import { ticketHeader } from '../../protocols/htx/ticket-text.ts';
-import { authorityOf, CarrierFailure } from './carrier.ts';
+import { authorityOf, CarrierFailure, portalAdvice } from './carrier.ts';
 import type { CarrierAddress, DialOptions } from './carrier.ts';
 
 const proofBytes = 16;
@@ -52,5 +52,5 @@ export function failureOfAnswer(address: CarrierAddress, status: number): Carrie
     return new CarrierFailure('refused', `${answer} The ticket or the path is wrong, or the server is full.`);
   }
   if (status >= 500 && status !== 511) return new CarrierFailure('unreachable', `${answer} The server behind it may be down.`);
-  return new CarrierFailure('captive-portal', `${answer} A captive portal may be in the way: sign in to the network with a browser.`);
+  return new CarrierFailure('captive-portal', `${answer} ${portalAdvice}`);
 }

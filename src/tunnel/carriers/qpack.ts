@@ -85,7 +85,8 @@ function integer(pattern: number, bits: number, value: number): Buffer {
   return Buffer.of(...bytes, rest);
 }
 
-const literal = (pattern: number, bits: number, text: string): Buffer[] => [integer(pattern, bits, text.length), Buffer.from(text, 'latin1')];
+const literal = (pattern: number, bits: number, text: string): Buffer[] =>
+  [integer(pattern, bits, text.length), Buffer.from(text, 'latin1')];
 
 export function encodeFields(fields: readonly Field[]): Buffer {
   return Buffer.concat([Buffer.of(0, 0), ...fields.flatMap(([name, value]) => {
