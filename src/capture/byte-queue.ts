@@ -10,6 +10,10 @@ export class ByteQueue {
     return this.#end - this.#start;
   }
 
+  get heldBytes(): number {
+    return this.#buffer.length;
+  }
+
   /** Copies the bytes. Those that were taken earlier are never overwritten. */
   push(bytes: Uint8Array): void {
     if (this.#end + bytes.length > this.#buffer.length) {

@@ -27,7 +27,7 @@ export class HandshakeReader {
   }
 
   get heldBytes(): number {
-    return this.#messages.length + (this.#records?.length ?? 0);
+    return this.#messages.heldBytes + (this.#records?.heldBytes ?? 0);
   }
 
   /** Yields the hellos that these bytes complete; a second one follows a HelloRetryRequest. Throws `Malformed`. */

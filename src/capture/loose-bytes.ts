@@ -7,8 +7,8 @@ import { QuicHandshake, beginsQuic } from './quic-initial.ts';
 
 export const looseBytesMax = 1_048_576;
 
-/** Eight to sixteen bytes that follow an offset, as xxd, hexdump -C, tcpdump -X, od and Wireshark print them. */
-const dumpLine = /^(?:0x)?([\da-f]{4,8})(?::\s*|\s+|$)(.*)$/iu;
+/** An offset and up to sixteen bytes, as xxd, hexdump -C, tcpdump -X and Wireshark print them. */
+const dumpLine = /^(?:0x)?([\da-f]{4,8})(?::\s*|\s+|$)(.*)$/isu;
 
 /** The bytes of a dump's line end where its column of text begins. */
 function dumpedDigits(rest: string): string {
@@ -28,8 +28,10 @@ export function bytesOfHex(text: string): Buffer {
   const isDump = /^0+$/u.test(firstOffset) && firstBytes !== '';
   const parts = lines.map((line, index) => {
     if (!isContent(line)) return '';
-    const words = isDump ? [dumpLine.exec(line)?.[2]].map((rest) => (rest === undefined ? line : dumpedDigits(rest)))
-      : line.split('#')[0]!.replaceAll(/0x([\da-f])\b/giu, ' 0$1').split(/0x|\\x|[\s,:;"'-]/iu);
+    if (isDump && line === '*') throw new Malformed(`line ${index + 1} stands for repeated lines, which hexdump -Cv prints`);
+    const dumped = isDump ? dumpLine.exec(line)?.[2] : undefined;
+    if (dumped !== undefined) return dumpedDigits(dumped);
+    const words = line.split('#')[0]!.replaceAll(/0x([\da-f])\b/giu, ' 0$1').split(/0x|\\x|[\s,:;"'-]/iu);
     const wrong = words.find((word) => !/^[\da-f]*$/iu.test(word));
     if (wrong !== undefined) throw new Malformed(`line ${index + 1} has "${wrong.slice(0, 20)}", which is not hexadecimal`);
     return words.join('');

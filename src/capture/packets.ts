@@ -26,7 +26,7 @@ export interface Packet {
 /** Why a packet that may be TCP or UDP was not read. */
 export type Skipped = 'an IP fragment' | 'cut or malformed headers' | `the unknown link type ${number}`;
 
-export const endpointText = ({ address, port }: Endpoint): string => (address.includes(':') ? `[${address}]:${port}` : `${address}:${port}`);
+export const endpointText = ({ address, port }: Endpoint): string => `${address.includes(':') ? `[${address}]` : address}:${port}`;
 
 export const linkTypes = { null: 0, ethernet: 1, raw: 101, loop: 108, cooked: 113, ipv4: 228, ipv6: 229, cooked2: 276 } as const;
 

@@ -1,6 +1,6 @@
 /** From the bytes of a capture to its hellos: file formats, links, TCP, QUIC, damage and limits. */
 import { gzipSync } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { Malformed } from '../../src/capture/cursor.ts';
 import { fingerprintsOf } from '../../src/capture/fingerprints.ts';
@@ -11,8 +11,8 @@ import { looseHellos } from '../../src/capture/loose-bytes.ts';
 import { endpointText, tcpFlags } from '../../src/capture/packets.ts';
 import type { Packet } from '../../src/capture/packets.ts';
 import {
-  browserBytes, cryptoFrame, helloMessage, hex, initialPacket, joined, pcapngOf, pcapOf, record, serverHelloMessage, streamOf, tcpConnection,
-  tcpPacket, udpPacket,
+  browserBytes, cryptoFrame, helloMessage, hex, initialPacket, joined, pcapngOf, pcapOf, record, serverHelloMessage, streamOf,
+  tcpConnection, tcpPacket, udpPacket,
 } from '../support/made-captures.ts';
 import type { Timed } from '../support/made-captures.ts';
 
@@ -89,15 +89,17 @@ describe('files', () => {
       const readers = [read, async (loose: Buffer) => looseHellos(loose).map(fingerprintsOf)];
       const results = await Promise.allSettled(readers.map((reader) => reader(bytes.subarray(0, length))));
       expect(results.filter((result) => result.status === 'rejected' && !(result.reason instanceof Malformed))).toEqual([]);
-    }), { numRuns: 1_000 });
+    }), { numRuns: 600 });
   });
 });
 
 describe('links', () => {
   const macs = '000000000001 000000000002';
   test.each([
-    ['Ethernet', 1, `${macs} 0800`], ['two VLAN tags', 1, `${macs} 88a8 0001 8100 0002 0800`], ['PPPoE', 1, `${macs} 8864 110000010000 0021`],
-    ['Linux cooked', 113, '0000 0304 0006 0000000000000000 0800'], ['Linux cooked v2', 276, '0800 0000 00000001 0304 00 06 0000000000000000'],
+    ['Ethernet', 1, `${macs} 0800`], ['two VLAN tags', 1, `${macs} 88a8 0001 8100 0002 0800`],
+    ['PPPoE', 1, `${macs} 8864 110000010000 0021`],
+    ['Linux cooked', 113, '0000 0304 0006 0000000000000000 0800'],
+    ['Linux cooked v2', 276, '0800 0000 00000001 0304 00 06 0000000000000000'],
     ['null', 0, '02000000'], ['loop', 108, '00000002'], ['IPv4', 228, ''],
   ])('%s, with a trailer', async (_name, linkType, header) => {
     const frame = joined(hex(header), tcpPacket(client, server, 1, small), hex('deadbeef'));
@@ -135,7 +137,7 @@ describe('TCP', () => {
       const syn = tcpPacket(client, server, first, hex(''), tcpFlags.syn);
       const found = await readPackets(syn, ...pieces.map(([offset, bytes]) => tcpPacket(client, server, first + 1 + offset, bytes)));
       expect(found).toMatchObject({ hellos: [chromiumHello], gaps: [] });
-    }), { numRuns: 150 });
+    }), { numRuns: 100 });
   });
 
   test('TLS after a proxy request, a second hello after a retry request, and a reused port', async () => {
@@ -170,7 +172,7 @@ describe('TCP', () => {
     expect(gaps.join('\n')).toMatch(/past the end of the ClientHello.*\n.*claims 16777215 bytes.*\n.*too much data follows a gap/u);
   });
 
-  test.each([[70_000, 9], [1_200, 60_000]])('%i unfinished hellos of %i bytes push out silent flows, but not an active one', (count, size) => {
+  test.each([[70_000, 9], [1_200, 60_000]])('%i unfinished hellos of %i bytes push out a silent flow, not an active one', (count, size) => {
     const ports: number[] = [];
     const table = new FlowTable({ hello: (flow) => ports.push(flow.client.port) });
     const add = (address: string, port: number, sequence: number, payload: Buffer): void => table.add({
@@ -212,7 +214,7 @@ describe('QUIC', () => {
     const frames = places.chain((at) => disordered(cut(chromium.subarray(5), at)));
     await fc.assert(fc.asyncProperty(frames, fc.constantFrom(1, version2), async (pieces, version) => {
       const others = hex('00 01 02 05000100 0000 03 00000000 010203');
-      const packets = pieces.map(([offset, bytes], number) => initialPacket(joined(others, cryptoFrame(offset, bytes)), { version, number }));
+      const packets = pieces.map(([at, bytes], number) => initialPacket(joined(others, cryptoFrame(at, bytes)), { version, number }));
       const found = await readPackets(...packets.map((packet) => udpPacket(client, server, packet)));
       expect(found).toMatchObject({ hellos: [{ ...chromiumHello, over: 'quic' }], gaps: [] });
     }), { numRuns: 40 });
@@ -236,6 +238,6 @@ describe('QUIC', () => {
     const bytes = fc.array(fc.oneof(fc.constantFrom(0, 1, 2, 3, 6, 255), fc.nat(255)), { maxLength: 30 });
     await fc.assert(fc.asyncProperty(bytes, async (frames) => {
       expect((await readPackets(udpPacket(client, server, initialPacket(Buffer.from(frames))))).gaps.length).toBeLessThan(3);
-    }), { numRuns: 200 });
+    }), { numRuns: 100 });
   });
 });

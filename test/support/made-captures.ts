@@ -15,7 +15,8 @@ export const vector = (lengthBytes: number, ...parts: readonly Uint8Array[]): Bu
 export const streamOf = (...chunks: readonly Uint8Array[]): Readable => Readable.from(chunks);
 
 /** The first bytes that a real browser sent. */
-export const browserBytes = (file: string): Buffer => bytesOfHex(readFileSync(new URL(`../capture/hellos/${file}`, import.meta.url), 'utf8'));
+export const browserBytes = (file: string): Buffer =>
+  bytesOfHex(readFileSync(new URL(`../capture/hellos/${file}`, import.meta.url), 'utf8'));
 
 export interface HelloFields {
   readonly version?: number;

@@ -28,7 +28,8 @@ function linesOf(file: string, hello: ClientHello, packet: Packet | undefined, f
   const place = packet === undefined ? printable(file) : `${printable(file)}:${packet.number}  ${source} > ${destination}`;
   const line = `${prints.ja4}  ${prints.ja3}  ${place}  ${serverName || '-'}${knownAs === null ? '' : `  (like ${knownAs})`}`;
   if (flags.raw !== true) return [line];
-  return [line, `  JA4_r   ${prints.ja4Raw}`, `  JA4_o   ${prints.ja4Original}`, `  JA4_ro  ${prints.ja4RawOriginal}`, `  JA3     ${prints.ja3Raw}`];
+  const { ja4Raw, ja4Original, ja4RawOriginal, ja3Raw } = prints;
+  return [line, `  JA4_r   ${ja4Raw}`, `  JA4_o   ${ja4Original}`, `  JA4_ro  ${ja4RawOriginal}`, `  JA3     ${ja3Raw}`];
 }
 
 /** The exit code of one file. */

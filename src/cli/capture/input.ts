@@ -40,7 +40,9 @@ function textOf(bytes: Buffer): string | undefined {
 }
 
 /** Hands over each ClientHello of a file, with its packet if the file is a capture, and returns what could not be read. */
-export function readHellos(file: string, terminal: Terminal, found: (hello: ClientHello, packet?: Packet) => void): Promise<readonly string[]> {
+export function readHellos(
+  file: string, terminal: Terminal, found: (hello: ClientHello, packet?: Packet) => void,
+): Promise<readonly string[]> {
   return withInput(file, terminal, 'name a capture, or a whole hello as bytes or hexadecimal text', async (chunks) => {
     const { head, whole } = await peek(chunks);
     if (beginsCapture(head)) {

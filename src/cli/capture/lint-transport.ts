@@ -30,8 +30,9 @@ function dateOf({ date = new Date().toISOString().slice(0, 10) }: LintFlags): st
 
 function exceptedIds({ except = [] }: LintFlags): Set<string> {
   const ids = except.flatMap((list) => list.split(',')).map((id) => id.trim()).filter((id) => id !== '');
-  const unknown = ids.find((id) => !rules.some((rule) => rule.id === id));
-  if (unknown !== undefined) throw new CommandRefused(`there is no rule "${unknown}": name some of ${rules.map(({ id }) => id).join(', ')}`);
+  const known = rules.map(({ id }) => id);
+  const unknown = ids.find((id) => !known.includes(id));
+  if (unknown !== undefined) throw new CommandRefused(`there is no rule "${unknown}": name some of ${known.join(', ')}`);
   return new Set(ids);
 }
 
@@ -92,7 +93,8 @@ async function lintFiles(file: string, capture: string | undefined, flags: LintF
   const counts = outcomes.map((outcome) => `${results.filter((result) => result.outcome === outcome).length} ${outcome}`);
   const excepted = results.filter((result) => result.outcome === 'fail' && result.excepted).length;
   const basis = traffic === undefined ? 'no capture' : counted(traffic.packets, 'packet');
-  terminal.result(`${end} of profile ${profile}, ${basis}: ${counts.join(', ')}${excepted === 0 ? '' : `; ${counted(excepted, 'failure')} excepted`}`);
+  const exceptions = excepted === 0 ? '' : `; ${counted(excepted, 'failure')} excepted`;
+  terminal.result(`${end} of profile ${profile}, ${basis}: ${counts.join(', ')}${exceptions}`);
   return exitCodes[verdict];
 }
 

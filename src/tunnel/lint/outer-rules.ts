@@ -160,7 +160,8 @@ export const outerRules: readonly Rule[] = [
     }),
   },
   {
-    id: 'extension-order', sections: { '1.1': '5.1', '1.2': '8.5' }, demands: 'extension order and GREASE are those of the browser or reference',
+    id: 'extension-order', sections: { '1.1': '5.1', '1.2': '8.5' },
+    demands: 'extension order and GREASE are those of the browser or reference',
     check: againstTemplate(checkOrder),
   },
   {
@@ -179,7 +180,8 @@ export const outerRules: readonly Rule[] = [
     }),
   },
   {
-    id: 'origin-settings', sections: { '1.1': '5.5', '1.2': '8.5' }, demands: 'HTTP/2 SETTINGS and other parameters are near those of the origin',
+    id: 'origin-settings', sections: { '1.1': '5.5', '1.2': '8.5' },
+    demands: 'HTTP/2 SETTINGS and other parameters are near those of the origin',
     check: () => [unobserved('they are encrypted, and the values of the origin are not known')],
   },
   {

@@ -96,8 +96,8 @@ const noCover = 'Orrery opens none; use either h3 or TCP routes';
 /** HTX may begin up to 700 ms after the retry, so cover connections may precede its connection by as much. */
 function judgeCover({ retry }: Fallback, others: readonly Connection[]): Finding {
   const from = firstFrom(others, retry.startMs - 700 - slackMs);
-  const covers = others.slice(from, from + coversExaminedMax).filter(({ startMs, flow: { client, server } }) =>
-    startMs <= retry.startMs + 1_000 + slackMs && client.address === retry.flow.client.address && server.address !== retry.flow.server.address);
+  const covers = others.slice(from, from + coversExaminedMax).filter(({ startMs }) => startMs <= retry.startMs + 1_000 + slackMs)
+    .filter(({ flow: { client, server } }) => client.address === retry.flow.client.address && server.address !== retry.flow.server.address);
   const origins = new Set(covers.map(({ flow }) => flow.server.address)).size;
   const evidence = `TLS connections to ${counted(origins, 'other origin')} began around the retry`;
   return origins >= 2 ? pass(evidence, retry.firstPacket) : fail(evidence, noCover, retry.firstPacket);
@@ -122,7 +122,8 @@ export const timingRules: readonly Rule[] = [
       const keys = subject.routes.length > 1 ? (['probeEvery', 'probeSpareEvery'] as const) : (['probeEvery'] as const);
       const wrong = keys.filter((key) => millis(configuration[key]) < 10_000 || millis(configuration[key]) > minuteMs);
       if (wrong.length === 0) return eachRoute(checkPings)(subject);
-      return wrong.map((key) => fail(`${key} is ${timeText(millis(configuration[key]))}`, 'write 10s to 60s, which slows fail-over', [key]));
+      const advice = 'write 10s to 60s, which slows fail-over';
+      return wrong.map((key) => fail(`${key} is ${timeText(millis(configuration[key]))}`, advice, [key]));
     },
   },
   {
@@ -137,7 +138,8 @@ export const timingRules: readonly Rule[] = [
     }),
   },
   {
-    id: 'sizes-and-times', sections: { '1.1': '5.5', '1.2': '8.1' }, demands: "Orrery's classifier cannot tell the carrier from ordinary traffic",
+    id: 'sizes-and-times', sections: { '1.1': '5.5', '1.2': '8.1' },
+    demands: "Orrery's classifier cannot tell the carrier from ordinary traffic",
     check: eachRoute((route) => {
       const { isRecognisable, text } = labelOf(route.address.carrier, route.shaping);
       const [evidence, key] = [`${route.address.carrier} with shaping ${route.shaping}: ${text}`, keyOf(route, 'shaping')];
