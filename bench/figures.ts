@@ -31,6 +31,7 @@ export const figures: readonly FigureSource[] = [
   { name: 'cryptography', take: async (repeat) => (await import('./cryptography.ts')).cryptographyFigures(repeat) },
   { name: 'sphinx', take: async (repeat) => (await import('./sphinx.ts')).sphinxFigures(repeat) },
   { name: 'htx', take: async (repeat) => (await import('./htx.ts')).htxFigures(repeat) },
+  { name: 'capture', take: async (repeat) => (await import('./capture.ts')).captureFigures(repeat) },
   { name: 'accountant', take: async (repeat) => (await import('./accountant.ts')).accountantFigures(repeat) },
   { name: 'vm', take: async (repeat) => (await import('./vm.ts')).vmFigures(repeat) },
   { name: 'vm-gas', byNameOnly: true, take: async (repeat) => (await import('./vm.ts')).vmGasFigures(repeat) },
