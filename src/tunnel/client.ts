@@ -5,6 +5,8 @@ import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { tunnelClient } from '../actors/tunnels/client.ts';
 import type { ValueMap } from '../kernel/codec.ts';
+import { policyText } from '../protocols/htx/ticket-text.ts';
+import { ticketPadding } from '../protocols/htx/tickets.ts';
 import type { TunnelObserved } from '../protocols/tunnel/observations.ts';
 import type { ClientStatus, RouteStatus } from '../protocols/tunnel/operations.ts';
 import { batteryLevel } from './battery.ts';
@@ -24,22 +26,33 @@ import type { Dial } from './transport.ts';
 export type ClientView = Omit<ClientStatus, 'routes'> & {
   readonly end: 'client';
   readonly listen: string;
-  /** `problem` is why the last dial failed, until one succeeds. */
+  readonly profile: string;
+  /** Where tickets travel, in the words of the profile. */
+  readonly tickets: string;
+  /** `problem` is why the route last failed, until it works again. */
   readonly routes: readonly (RouteStatus & RouteDescription & { readonly problem: string | null })[];
   readonly refused: Readonly<Record<string, number>>;
 };
 
 const batteryEveryMs = 30_000;
 
-function drawPlace(weights: ClientConfiguration['ticketPlaces'], carrier: CarrierName): TicketPlace {
+function drawPlace({ profile, ticketPlaces: weights }: ClientConfiguration, carrier: CarrierName): TicketPlace {
+  if (profile === '1.2') return 'header';
   const places = ticketPlaces.filter((place) => weights[place] > 0 && (place !== 'body' || carrier !== 'websocket'));
   let left = (randomInt(1e9) / 1e9) * places.reduce((sum, place) => sum + weights[place], 0);
   return places.find((place) => (left -= weights[place]) < 0) ?? places[0]!;
 }
 
+const closeWords = {
+  admitted: 'The server took the ticket but gave no session. Check server.key, and that the server lists this client and has room',
+  ready: 'Its link has ended',
+};
+
 /** Dials routes, and remembers why each failed. A route that keeps failing in one way is logged once. */
 class Dialer {
   readonly problems = new Map<string, { readonly reason: string; readonly message: string }>();
+  /** How far the present link of each route has come. */
+  readonly #stages = new Map<string, 'failed' | 'admitted' | 'ready'>();
   readonly #configuration: ClientConfiguration;
   readonly #trust: string | undefined;
   readonly #log: Log;
@@ -53,28 +66,38 @@ class Dialer {
   readonly dial: Dial = async (address, ticket, signal) => {
     const { name, shaping, looksLike } = this.#configuration.routes.find((route) => route.address === address)!;
     const { carrier } = parseAddress(address);
-    const ticketPlace = drawPlace(this.#configuration.ticketPlaces, carrier);
+    const ticketPlace = drawPlace(this.#configuration, carrier);
     try {
       const shaper = shaperOf(shaping, carrier, 'client', ticket);
-      return await dial(address, { ticket, ticketPlace, trust: this.#trust, looksLike, shaper, signal });
+      const pipe = await dial(address, { ticket, ticketPlace, trust: this.#trust, looksLike, shaper, signal });
+      this.#stages.set(name, 'admitted');
+      return pipe;
     } catch (error) {
       if (!(error instanceof CarrierFailure)) throw error;
       if (error.reason === 'aborted') return undefined;
       const advice = error.reason === 'refused' ? ' Compare server.ticketKey, the profile and the clock with those of the server.' : '';
+      this.#stages.set(name, 'failed');
       this.#note(name, error.reason, error.message + advice);
       return error.reason === 'refused' ? 'refused' : undefined;
     }
   };
 
   observed(kind: string, data: ValueMap): void {
-    if (kind === 'tunnel-link-ready') this.problems.delete(data['route'] as string);
-    else if (kind === 'tunnel-link-closed') {
+    if (kind === 'tunnel-link-ready') {
+      const { route } = data as TunnelObserved<typeof kind>;
+      this.#stages.set(route, 'ready');
+      this.problems.delete(route);
+    } else if (kind === 'tunnel-link-closed') {
       const { route, reason } = data as TunnelObserved<typeof kind>;
-      if (!this.problems.has(route) && reason !== 'surplus') this.#note(route, reason, `its link has ended (${reason}).`);
+      const stage = this.#stages.get(route);
+      this.#stages.delete(route);
+      if (stage === 'failed' || reason === 'surplus' || reason === 'sessionEnded') return;
+      const words = reason === 'noAnswer' || stage === undefined ? 'It gave no answer within giveUpAfter' : closeWords[stage];
+      this.#note(route, `${stage} ${reason}`, `${words} (${reason}).`);
     } else if (kind === 'tunnel-moved') {
       const { from, to, why } = data as TunnelObserved<typeof kind>;
-      this.#log(from === null ? `The session uses ${to}.` : `The session has moved from ${from} to ${to} (${why}).`);
-    } else if (kind === 'tunnel-session-ended') this.#log(`The session has ended (${String(data['reason'])}), and its connections are reset.`);
+      this.#log((from ?? to) === to ? `The session uses ${to}.` : `The session has moved from ${from} to ${to} (${why}).`);
+    } else if (kind === 'tunnel-session-ended') this.#log(`The session has ended (${String(data['reason'])}); its connections are reset.`);
   }
 
   #note(route: string, reason: string, message: string): void {
@@ -113,11 +136,13 @@ export async function connectTunnel(configuration: ClientConfiguration, log: Log
   }
   listener.on('error', () => end.transport.turnAway('acceptFailed'));
   const { address: host, port } = listener.address() as AddressInfo;
+  const { profile, ticketPlaces: places } = configuration;
+  const tickets = profile === '1.2' ? 'header BN-Ticket' : policyText({ places, padding: ticketPadding[profile] });
   const status = async (): Promise<ClientView> => {
     const told = await operate<ClientStatus>('tunnel-status');
     const views = told.routes.map((route, place) =>
       ({ ...route, ...describeRoute(routes[place]!), problem: dialer.problems.get(route.name)?.message ?? null }));
-    return { end: 'client', listen: endpointText({ host, port }), ...told, routes: views, refused: end.refused() };
+    return { end: 'client', listen: endpointText({ host, port }), profile, tickets, ...told, routes: views, refused: end.refused() };
   };
   return { status, failure, close };
 }

@@ -69,7 +69,7 @@ const ClientFile = Schema.Struct({
   listen: EndpointWords,
   server: Schema.Struct({ key: PublicKey, ticketKey: PublicKey, certificateFile: Schema.optionalKey(Text) }),
   routes: listOf(ClientRoute, 16),
-  /** Each dial draws the place of its ticket by these weights, among the places that its carrier has. */
+  /** Each dial draws the place of its ticket by these weights, among those that its carrier has. The profile 1.2 has a header instead. */
   ticketPlaces: withDefault(Schema.Struct({ cookie: Weight, query: Weight, body: Weight }), { cookie: 0.5, query: 0.3, body: 0.2 }),
 });
 
@@ -92,6 +92,12 @@ const ServerFile = Schema.Struct({
     openWithin: withDefault(Span, '10s'),
   }), {}),
 });
+
+/** A route that mimics pauses for seconds, which the usual defaults would take for a failure. */
+const mimicDefaults = { probeEvery: 2_000_000, probeSpareEvery: 10_000_000, silenceFloor: 10_000_000, giveUpAfter: 30_000_000 };
+
+export const mimics = ({ routes }: { readonly routes: readonly { readonly shaping: string }[] }): boolean =>
+  routes.some(({ shaping }) => shaping === 'mimic');
 
 type Located = {
   readonly file: string;
@@ -145,7 +151,9 @@ export function parseTunnelConfiguration(text: string, file: string): TunnelConf
   const decoded = decodeSource(schema, parsed.root);
   if (decoded.kind === 'refused') return decoded;
   const located: Located = { file, folder: dirname(resolve(file)), placeOf: (path) => placeOf(decoded.root, path) };
-  const configuration = { ...(decoded.value as typeof ClientFile.Type | typeof ServerFile.Type), ...located };
+  const words = decoded.value as typeof ClientFile.Type | typeof ServerFile.Type;
+  const unwritten = mimics(words) ? Object.entries(mimicDefaults).filter(([key]) => nodeAt(decoded.root, [key]) === undefined) : [];
+  const configuration = { ...words, ...Object.fromEntries(unwritten), ...located };
   const problems: Problem[] = [];
   const report: ReportProblem = (path, message) => void problems.push({ message, ...located.placeOf(path) });
   checkRoutes(configuration, report);
@@ -177,7 +185,7 @@ function checkRoutes({ routes, end }: TunnelConfiguration, report: ReportProblem
     try {
       const address = parseAddress(route.address);
       if ('looksLike' in route) checkDialOptions(address, route);
-      if (address.port === 0 && end === 'client') report(['routes', place, 'address'], 'port 0 cannot be dialled: give the port of the server');
+      if (address.port === 0 && end === 'client') report(['routes', place, 'address'], 'port 0 cannot be dialled: name another');
       return address.port === 0 ? undefined : formatAddress(address);
     } catch (error) {
       if (!(error instanceof CarrierFailure)) throw error;
@@ -193,10 +201,10 @@ const endpointWords = 'expected HOST:PORT, such as 127.0.0.1:8000 or "[::1]:8000
 function checkClient({ listen, ticketPlaces, policy, privacyFloor, routes }: ClientConfiguration, report: ReportProblem): void {
   const endpoint = endpointOf(listen);
   if (endpoint === undefined) report(['listen'], endpointWords);
-  else if (!isLoopback(endpoint.host)) report(['listen'], `other machines could use the tunnel without a key: write 127.0.0.1:${endpoint.port}`);
+  else if (!isLoopback(endpoint.host)) report(['listen'], `other machines could use the tunnel: write 127.0.0.1:${endpoint.port}`);
   const hasWebSocket = routes.some(({ address }) => /^websocket:/iu.test(address));
   if (ticketPlaces.cookie + ticketPlaces.query + (hasWebSocket ? 0 : ticketPlaces.body) === 0) {
-    report(['ticketPlaces'], `leaves no place for the ticket${hasWebSocket ? ' of a WebSocket' : ''}: give cookie or query a weight above 0`);
+    report(['ticketPlaces'], `leaves no place for the ticket${hasWebSocket ? ' of a WebSocket' : ''}: give cookie or query a weight`);
   }
   if (policy === 'privacy-first' && routes.every(({ privacy }) => privacy < privacyFloor)) {
     report(['policy'], `privacy-first would open no route, because none has a privacy of ${privacyFloor} or more: lower privacyFloor`);

@@ -11,8 +11,9 @@ import { orRefuse } from '../platform/refused.ts';
 import { formatAddress, parseAddress } from './carriers/carrier.ts';
 import type { CarrierName } from './carriers/carrier.ts';
 import { makeCertificate } from './carriers/certificate.ts';
-import { clientsMax, configurationFile, configurationVersion, endpointText, loadEnd } from './configuration.ts';
+import { clientsMax, configurationFile, configurationVersion, endpointText, loadEnd, mimics } from './configuration.ts';
 import type { Endpoint } from './configuration.ts';
+import type { Shaping } from './disguise/shaping.ts';
 import { readChain, readKey } from './key-files.ts';
 import { fileRefused } from './refused.ts';
 
@@ -23,6 +24,7 @@ export interface InitOptions {
   /** Of the first route. Each further route takes the next port. */
   readonly port: number;
   readonly carriers: readonly CarrierName[];
+  readonly shaping?: Shaping;
   readonly listen: Endpoint;
 }
 
@@ -56,11 +58,12 @@ export async function initTunnel(folder: string, options: InitOptions): Promise<
   await addClient(join(folder, 'server'), join(folder, 'client'), { name: 'client', listen: options.listen, host: options.host });
 }
 
-function serverText({ target, host, port, carriers }: InitOptions): string {
+function serverText({ target, host, port, carriers, shaping = 'none' }: InitOptions): string {
   const everywhere = isIPv6(host) ? '::' : '0.0.0.0';
   const routes = carriers.map((carrier, place) => {
     const path = carrier === 'dns' ? '/t.example.org' : '/feed';
-    return { name: carrier, address: formatAddress({ carrier, host: isLoopback(host) ? host : everywhere, port: port + place, path }) };
+    const address = formatAddress({ carrier, host: isLoopback(host) ? host : everywhere, port: port + place, path });
+    return { name: carrier, address, shaping };
   });
   return `version: ${configurationVersion}
 end: server
@@ -77,6 +80,12 @@ ${routes.map((route) => `  - ${flowMap(route)}`).join('\n')}
 clients: []
 `;
 }
+
+const frequentProbes = `# Frequent probes find a silent route soon. Longer times save traffic and battery.
+probeEvery: 15ms
+probeSpareEvery: 100ms
+silenceFloor: 35ms
+`;
 
 export interface ClientOptions {
   readonly name: string;
@@ -95,8 +104,8 @@ export async function addClient(serverPath: string, folder: string, { name, list
   const { pem, first } = await readChain(server.folder, server.certificateFile);
   const reachedAt = host ?? /^(?:DNS|IP Address):([\w.:-]+)(?:,|$)/u.exec(first.subjectAltName ?? '')?.[1];
   if (reachedAt === undefined) throw fileRefused(file, 'its certificate names no single host: give the host of the server with --host');
-  const routes = server.routes.map(({ name: route, address, shaping }) =>
-    ({ name: route, address: formatAddress({ ...parseAddress(address), host: reachedAt }), ...(shaping === 'none' ? {} : { shaping }) }));
+  const routes = server.routes.map((route) =>
+    ({ ...route, address: new URL(formatAddress({ ...parseAddress(route.address), host: reachedAt })).href }));
   const secret = randomBytes(32);
   const text = `version: ${configurationVersion}
 end: client
@@ -111,11 +120,7 @@ ${first.verify(first.publicKey) ? '  certificateFile: certificate.pem\n' : ''}pr
 policy: adaptive
 routes:
 ${routes.map((route) => `  - ${flowMap(route)}`).join('\n')}
-# Frequent probes find a silent route soon. Longer times save traffic and battery.
-probeEvery: 15ms
-probeSpareEvery: 100ms
-silenceFloor: 35ms
-`;
+${mimics(server) ? '' : frequentProbes}`;
   writeFolder(folder, { [configurationFile]: text, 'client.key': `${toHex(secret)}\n`, 'certificate.pem': pem });
   try {
     orRefuse('write', file, () => listClient(file, name, publicKeyOf(secret)));

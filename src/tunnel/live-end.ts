@@ -87,6 +87,7 @@ export async function startEnd({ role, configuration, routes, observed, dial }: 
   const config = { tunnels: { ...options, routes, policyOf: {}, owner: 'operations' } };
   const { promise: failure, reject } = Promise.withResolvers<never>();
   failure.catch(() => {}); // The caller may begin to wait only later.
+  let crash: Error | undefined;
   const transport = Promise.withResolvers<CarrierTransport>();
   const node = new LiveNode({
     specification: { id: `${role.name}-00`, role, config, draws: 2 },
@@ -102,7 +103,7 @@ export async function startEnd({ role, configuration, routes, observed, dial }: 
     },
     report: (said) => {
       if (said.kind === 'observed') observed?.(said.record, said.data);
-      else if (said.kind === 'ended' && said.how === 'crashed') reject(new Error(`the ${configuration.end} crashed: ${said.words}`));
+      else if (said.kind === 'ended' && said.how === 'crashed') reject((crash = new Error(`the tunnel crashed: ${said.words}`)));
     },
   });
   await node.start();
@@ -111,7 +112,7 @@ export async function startEnd({ role, configuration, routes, observed, dial }: 
     operate: async <Result extends Value>(name: string, input: ValueMap = {}) => {
       const outcome = await node.operate(name, input, privateFields);
       if ('result' in outcome) return outcome.result as Result;
-      throw await Promise.race([failure, new Declined(outcome.declined)]); // A crash says more than `nodeStopped`.
+      throw crash ?? new Declined(outcome.declined);
     },
     refused: () => Object.fromEntries(node.counters.rejected),
     stop: () => node.stop(),

@@ -61,8 +61,7 @@ export class CarrierTransport implements Transport {
     return [...this.#links.keys()];
   }
 
-  send(frame: Frame): void {
-    const { to, message } = frame;
+  send({ to, message }: Pick<Frame, 'to' | 'message'>): void {
     if (this.#isOver) return;
     if (message.kind === 'Open') return void this.#dial(this.#add(to, message['link'] as number), message['ticket'] as Uint8Array);
     const link = this.#links.get(to);

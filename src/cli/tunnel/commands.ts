@@ -11,6 +11,7 @@ export interface InitFlags {
   readonly host: string;
   readonly port: string;
   readonly carriers: string;
+  readonly shaping: string;
 }
 
 export interface AddClientFlags {
@@ -40,6 +41,7 @@ export function addTunnel(program: Command, { terminal }: Surroundings, end: (ex
     .option('--host <host>', 'the name or address under which clients reach the server', '127.0.0.1')
     .option('--port <n>', 'the port of the first route; each further route takes the next', '8443')
     .option('--carriers <names>', 'a route for each of these: http1, h2, websocket, sse, dns, h3', 'websocket,h2')
+    .option('--shaping <kind>', 'how routes disguise sizes and times: none, cover or mimic', 'none')
     .addHelpText('after', examples(first, ['for SSH on another machine', 'orrery tunnel init --host example.org --target 22']))
     .action(async (folder: string, flags: InitFlags) => end(await (await import('./set-up.ts')).init(folder, flags, terminal)));
   tunnel.command('add-client').description('make the folder of another client, and list its key at the server')

@@ -1,7 +1,8 @@
 /** `orrery tunnel serve` and `orrery tunnel connect`: each runs until the user interrupts, which is its normal end. */
 import { mkdirSync } from 'node:fs';
-import { printable, printableJson } from '../../kernel/plain-words.ts';
+import { counted, printable, printableJson } from '../../kernel/plain-words.ts';
 import { lockFolder } from '../../node/storage/open-node-folder.ts';
+import { TokenBucket } from '../../node/transport/token-bucket.ts';
 import { orRefuse } from '../../platform/refused.ts';
 import { connectTunnel } from '../../tunnel/client.ts';
 import { loadEnd, stateFolderOf } from '../../tunnel/configuration.ts';
@@ -21,6 +22,18 @@ export const serve = (path: string, flags: JsonFlags, terminal: Terminal): Promi
 export const connect = (path: string, flags: JsonFlags, terminal: Terminal): Promise<number> =>
   reporting(flags, terminal, async () => run(await loadEnd(path, 'client'), connectTunnel, flags, terminal));
 
+/** A network that keeps failing must not fill the disk that holds the log. */
+function boundedLog(terminal: Terminal): Log {
+  const lines = new TokenBucket({ perSecond: 1 / 60, burst: 60 }, terminal.nowMs);
+  let leftOut = 0;
+  return (line) => {
+    if (!lines.take()) return void (leftOut += 1);
+    const gap = leftOut === 0 ? '' : ` (after ${counted(leftOut, 'line')} left out)`;
+    terminal.words(`${new Date().toISOString()} ${printable(line)}${gap}`);
+    leftOut = 0;
+  };
+}
+
 async function run<Configuration extends TunnelConfiguration>(
   configuration: Configuration, start: (configuration: Configuration, log: Log) => Promise<RunningEnd<View>>,
   { json }: JsonFlags, terminal: Terminal,
@@ -29,7 +42,7 @@ async function run<Configuration extends TunnelConfiguration>(
   orRefuse('make', folder, () => mkdirSync(folder, { recursive: true, mode: 0o700 }));
   const closers: (() => unknown)[] = [lockFolder(folder)];
   try {
-    const end = await start(configuration, (line) => terminal.words(`${new Date().toISOString()} ${printable(line)}`));
+    const end = await start(configuration, boundedLog(terminal));
     closers.push(end.close);
     closers.push(await serveStatus(folder, end.status));
     const view = await end.status();

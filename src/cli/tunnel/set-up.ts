@@ -7,6 +7,7 @@ import { carrierNames } from '../../tunnel/carriers/carrier.ts';
 import type { CarrierName } from '../../tunnel/carriers/carrier.ts';
 import { endpointOf, endpointText, fileAt, namePattern } from '../../tunnel/configuration.ts';
 import type { Endpoint } from '../../tunnel/configuration.ts';
+import { shapings } from '../../tunnel/disguise/shaping.ts';
 import { addClient, initTunnel } from '../../tunnel/init.ts';
 import { CommandRefused } from '../command-refused.ts';
 import type { Terminal } from '../terminal.ts';
@@ -34,11 +35,13 @@ function carriersOf(text: string): CarrierName[] {
 
 export function init(folder: string, flags: InitFlags, terminal: Terminal): Promise<number> {
   return reporting({}, terminal, async () => {
-    const [target, listen, carriers, port] = [endpointOf(flags.target), listenOf(flags.listen), carriersOf(flags.carriers), Number(flags.port)];
+    const [target, listen, carriers] = [endpointOf(flags.target), listenOf(flags.listen), carriersOf(flags.carriers)];
+    const shaping = shapings.find((kind) => kind === flags.shaping);
+    if (shaping === undefined) throw new CommandRefused(`--shaping: expected one of ${shapings.join(', ')}`);
     if (!target?.port) throw new CommandRefused('--target: expected PORT or HOST:PORT, such as 22 or 127.0.0.1:8000');
-    const portMax = 65_536 - carriers.length;
+    const [port, portMax] = [Number(flags.port), 65_536 - carriers.length];
     if (!Number.isInteger(port) || port < 1 || port > portMax) throw new CommandRefused(`--port: expected a number from 1 to ${portMax}`);
-    await initTunnel(folder, { target, listen, carriers, port, host: hostOf(flags.host) });
+    await initTunnel(folder, { target, listen, carriers, shaping, port, host: hostOf(flags.host) });
     terminal.words('Both folders hold secret keys. Move each to its machine, and run:');
     terminal.result(`orrery tunnel serve ${shellWord(join(folder, 'server'))}`);
     terminal.result(`orrery tunnel connect ${shellWord(join(folder, 'client'))}`);

@@ -1,10 +1,10 @@
 /** `orrery tunnel status`, and the loopback server that answers it. Port and token lie in the end's state folder, as a peer's do. */
-import { randomBytes } from 'node:crypto';
+import { hash, randomBytes, timingSafeEqual } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { printableJson, shellWord } from '../../kernel/plain-words.ts';
-import { tokenRefusal } from '../../node/control/control-handler.ts';
+import { livingOwner } from '../../node/storage/lock.ts';
 import { readControl, removeControl, writeControl } from '../../peer/folder.ts';
 import type { ClientView } from '../../tunnel/client.ts';
 import { fileAt, stateFolderOf } from '../../tunnel/configuration.ts';
@@ -20,12 +20,14 @@ const connectionsMax = 16;
 /** As for `orrery peer`. */
 const unavailableExitCode = 4;
 
+const digestOf = (text: string): Buffer => hash('sha256', text, 'buffer');
+
 /** Returns the function that stops the server. */
 export async function serveStatus(folder: string, view: () => Promise<View>): Promise<() => void> {
   const token = randomBytes(32).toString('hex');
   const server = createServer({ requestTimeout: timeoutMs, headersTimeout: timeoutMs }, ({ headers }, response) => {
     response.setHeader('Connection', 'close');
-    if (tokenRefusal(token, headers.authorization?.replace(/^Bearer /u, '') ?? '') !== undefined) response.writeHead(401).end();
+    if (!timingSafeEqual(digestOf(headers.authorization ?? ''), digestOf(`Bearer ${token}`))) response.writeHead(401).end();
     else view().then((told) => response.end(JSON.stringify(told)), () => response.writeHead(503).end());
   });
   server.maxConnections = connectionsMax;
@@ -40,7 +42,9 @@ export async function serveStatus(folder: string, view: () => Promise<View>): Pr
 
 /** Undefined if the end does not run. */
 export async function askStatus(path: string): Promise<View | undefined> {
-  const control = readControl(stateFolderOf(fileAt(path)));
+  const folder = stateFolderOf(fileAt(path));
+  // A killed end leaves its file behind, and another program may have its port by now.
+  const control = livingOwner(folder) && readControl(folder);
   if (control === undefined) return undefined;
   const asking = { headers: { authorization: `Bearer ${control.token}` }, signal: AbortSignal.timeout(timeoutMs) };
   return fetch(`http://127.0.0.1:${control.port}/`, asking).then((answer) => answer.json() as Promise<View>).catch(() => undefined);
