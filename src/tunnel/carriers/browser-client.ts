@@ -18,9 +18,12 @@ const browserVersions = { chrome: 'chrome151', firefox: 'firefox144' } as const;
 const responseMsMax = 0xff_ff_ff_ff;
 const connectionsMax = 8;
 
+/** impit keeps what each look first trusted until the process ends, and would verify later servers against that. */
+const firstTrusts = new Map<string, string | undefined>();
+
 /**
- * impit has no option for a certificate: it reads the machine's from the environment when a client is made. So the environment is
- * changed for that moment, in which no other JavaScript of this thread runs.
+ * impit has no option for a certificate: it reads the machine's from the environment when a look's first client is made. So the
+ * environment is changed for that moment, in which no other JavaScript of this thread runs.
  */
 export function trusting<Made>(trust: string | undefined, make: () => Made): Made {
   if (trust === undefined) return make();
@@ -80,8 +83,13 @@ export async function browserClient(address: CarrierAddress, look: keyof typeof 
   let failure: Error | undefined;
   const { url: proxyUrl, close } = await startProxy(address, (error) => { failure = error; });
   try {
+    if (firstTrusts.has(look) && firstTrusts.get(look) !== trust) {
+      const advice = 'Give every dial the same certificates, joined in one text, or start the process again.';
+      throw new CarrierFailure('bad-options', `A process can look like ${look} with only one set of trusted certificates. ${advice}`);
+    }
     const options = { browser: browserVersions[look], proxyUrl, followRedirects: false, vanillaFallback: false, timeout: responseMsMax };
     const impit = trusting(trust, () => new Impit(options));
+    firstTrusts.set(look, trust);
     const request: HttpClient['request'] = async ({ target, ...rest }) => {
       const { status, body } = await impit.fetch(`https://${authorityOf(address)}${target}`, rest).catch((error: Error) => {
         throw failure ?? error;

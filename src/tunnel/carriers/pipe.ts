@@ -2,6 +2,7 @@
  * One end of a carrier, as a Node stream. Every carrier moves the same records: a kind (1 byte), the lengths of data and of padding
  * (3 bytes each, big-endian), the data and the padding. A record ends each direction, so a cut connection never passes for a finished one.
  */
+import { randomFillSync } from 'node:crypto';
 import { Duplex } from 'node:stream';
 import { CarrierFailure } from './carrier.ts';
 import type { Shaper } from './carrier.ts';
@@ -24,7 +25,9 @@ export interface Wire {
 }
 
 function record(kind: number, data: Uint8Array = new Uint8Array(), paddingBytes = 0): Buffer {
-  const bytes = Buffer.allocUnsafe(recordHeaderBytes + data.length + paddingBytes).fill(0, recordHeaderBytes + data.length);
+  const bytes = Buffer.allocUnsafe(recordHeaderBytes + data.length + paddingBytes);
+  // Random, because DNS shows the padding to every observer.
+  if (paddingBytes > 0) randomFillSync(bytes, recordHeaderBytes + data.length);
   bytes.writeUInt8(kind);
   bytes.writeUIntBE(data.length, 1, 3);
   bytes.writeUIntBE(paddingBytes, 4, 3);

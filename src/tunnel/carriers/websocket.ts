@@ -30,10 +30,10 @@ function feed(pipe: Pipe, socket: WebSocket): void {
   let waiting = 0;
   socket.on('message', (message: Buffer) => {
     waiting += 1;
-    socket.pause();
+    if (waiting > 1 || pipe.readableLength + message.length >= pipe.readableHighWaterMark) socket.pause();
     receiving = receiving.then(() => pipe.receive(message)).then(() => {
       waiting -= 1;
-      if (waiting === 0) socket.resume();
+      if (waiting === 0 && socket.isPaused) socket.resume();
     });
   });
   // Proxies send pings. An end that sends them and reads nothing must not fill the memory with pongs.

@@ -69,7 +69,7 @@ function testBytes(carrier: CarrierName, start: Serve): void {
   });
 }
 
-function testFailures(carrier: CarrierName, start: Serve): void {
+function testFailures(carrier: CarrierName, start: Serve, { looksLike }: Partial<DialOptions>): void {
   test.each(ends)('when the %s aborts, the other end fails instead of ending', async (end) => {
     const pair = await (await start()).pair();
     pair[end].destroy();
@@ -126,14 +126,15 @@ function testFailures(carrier: CarrierName, start: Serve): void {
   test('a server with another certificate never sees the ticket', async () => {
     const served = await start({ certificate: otherCertificate, admit: () => expect.unreachable() });
     await expect(served.dial()).rejects.toMatchObject({ reason: 'wrong-certificate' });
-    await expect(served.dial({ trust: undefined })).rejects.toMatchObject({ reason: 'wrong-certificate' });
+    const reason = looksLike === undefined ? 'wrong-certificate' : 'bad-options';
+    await expect(served.dial({ trust: undefined })).rejects.toMatchObject({ reason });
   });
 }
 
 export function testContract(carrier: CarrierName, dialing: Partial<DialOptions> = {}): void {
   const start: Serve = (options) => serve(carrier, options, dialing);
   testBytes(carrier, start);
-  testFailures(carrier, start);
+  testFailures(carrier, start, dialing);
 }
 
 /** The part of the contract that moves megabytes or waits for timers. */

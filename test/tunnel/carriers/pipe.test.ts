@@ -33,8 +33,8 @@ test('any writes, shaped in any sizes and cut anywhere, arrive as written; a mis
     receiver.on('data', (chunk: Buffer) => chunks.push(chunk));
     for (let at = 0, index = 0; at < wire.length;) await receiver.receive(wire.subarray(at, (at += cuts[index++ % cuts.length]!)));
     receiver.lose();
-    const outcome = await closed(receiver) ?? Buffer.concat(chunks);
-    expect(outcome).toEqual(isCut ? expect.objectContaining({ reason: 'lost' }) : Buffer.concat(writes));
+    const outcome = (await closed(receiver))?.message ?? Buffer.concat(chunks).toString('hex');
+    expect(outcome).toMatch(isCut ? /connection was lost/u : new RegExp(`^${Buffer.concat(writes).toString('hex')}$`, 'u'));
   }));
 });
 

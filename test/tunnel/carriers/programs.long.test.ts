@@ -79,10 +79,13 @@ test('proxies of the environment are not used, and its certificates are left as 
 
 test('a trusted certificate for another host is refused by every client', async () => {
   const foreign = await makeCertificate(['elsewhere.test']);
-  for (const [carrier, looksLike] of [['h2', 'node'], ['h2', 'chrome'], ['websocket', 'node'], ['h3', 'node']] as const) {
+  for (const carrier of ['h2', 'websocket', 'h3'] as const) {
     const served = await serve(carrier, { certificate: foreign });
-    await expect(served.dial({ trust: foreign.cert, looksLike })).rejects.toMatchObject({ reason: 'wrong-certificate' });
+    await expect(served.dial({ trust: foreign.cert })).rejects.toMatchObject({ reason: 'wrong-certificate' });
   }
+  const served = await serve('h2', {}, { looksLike: 'chrome' });
+  await expect(served.dial({}, served.address.replace('127.0.0.1', 'localhost'))).rejects.toMatchObject({ reason: 'wrong-certificate' });
+  await expect(served.dial({ trust: foreign.cert })).rejects.toThrow(/only one set of trusted certificates/u);
 });
 
 test('the HTTP/3 client of impit sees the decoy site, with or without a forged ticket', async () => {

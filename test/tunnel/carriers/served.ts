@@ -9,8 +9,9 @@ import { makeCertificate } from '../../../src/tunnel/carriers/certificate.ts';
 import { dial } from '../../../src/tunnel/carriers/dial.ts';
 import { listen } from '../../../src/tunnel/carriers/listen.ts';
 
-export const certificate: Certificate = await makeCertificate(['localhost', '127.0.0.1']);
-export const otherCertificate: Certificate = await makeCertificate(['localhost', '127.0.0.1']);
+/** All tests of a process that look like a browser must trust this one: impit keeps the first that it is given. */
+export const certificate: Certificate = await makeCertificate(['127.0.0.1']);
+export const otherCertificate: Certificate = await makeCertificate(['127.0.0.1']);
 export const zone = 't.example.test';
 
 const validMark = 0xa5;
