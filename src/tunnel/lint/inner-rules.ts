@@ -15,7 +15,8 @@ export const innerRules: readonly Rule[] = [
       const key = keyOf(route, 'address');
       if (route.address.carrier === 'dns') return fail('dns carries the ticket in a name', 'use a carrier over HTTP', key);
       if (profile !== '1.2') return pass('a cookie, the query or a form', key);
-      return fail('the carriers use the places of 1.1, and one ticket for a link', 'use profile "1.1"', ['profile']);
+      if (route.address.carrier === 'websocket') return pass('the header of its only request', key);
+      return fail('only the request that opens the link has the header', 'use websocket, or profile "1.1"', key);
     }),
   },
   {

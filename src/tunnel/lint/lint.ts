@@ -3,7 +3,7 @@ import { parseAddress } from '../carriers/carrier.ts';
 import type { TunnelConfiguration } from '../configuration.ts';
 import { innerRules } from './inner-rules.ts';
 import { outerRules } from './outer-rules.ts';
-import { inapplicable, outcomes, textOf } from './rule.ts';
+import { inapplicable, strongest, textOf } from './rule.ts';
 import type { Finding, LintedRoute, Outcome, Rule, Subject } from './rule.ts';
 import { timingRules } from './timing-rules.ts';
 
@@ -28,7 +28,7 @@ export function lint(subject: Subject): RuleResult[] {
   return rules.map(({ id, sections, demands, check }) => {
     const section = sections[text];
     const findings = section === undefined ? [inapplicable(`not a rule of ${text}`)] : check(subject);
-    const outcome = outcomes.find((strongest) => findings.some((finding) => finding.outcome === strongest)) ?? 'not observable';
+    const outcome = strongest(findings)?.outcome ?? 'not observable';
     return { id, source: section === undefined ? null : `${text} §${section}`, demands, outcome, findings };
   });
 }

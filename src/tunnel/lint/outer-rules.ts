@@ -4,7 +4,7 @@ import { escapedName, extensionTypes, isGrease, offeredVersion, tls13, withoutGr
 import type { ClientHello } from '../../capture/hello.ts';
 import { ja4WithName, knownClientOf } from '../../capture/known-clients.ts';
 import { counted } from '../../kernel/plain-words.ts';
-import { eachRoute, fail, inapplicable, keyOf, noRemedy, pass, unobserved, unseen } from './rule.ts';
+import { eachRoute, fail, inapplicable, keyOf, noRemedy, pass, strongest, unobserved, unseen } from './rule.ts';
 import type { Finding, LintedRoute, Rule, Subject } from './rule.ts';
 import { connectionsOf } from './traffic.ts';
 
@@ -46,6 +46,8 @@ const orderOf = ({ extensions }: ClientHello): number[] =>
 /** Over TCP. Chrome shuffles its extensions for each connection, and so do both browsers over QUIC. */
 const firefoxOrder = '0017,ff01,000a,000b,0023,0010,0005,0022,0012,0033,002b,000d,002d,001c,001b,fe0d';
 
+const claimOf = ({ looksLike }: LintedRoute, hello: ClientHello) => looksLike ?? knownClientOf(hello)?.browser;
+
 function templateOf(route: LintedRoute, { references }: Subject, first: ClientHello): Template | undefined {
   const samples = references.filter((hello) => hello.over === first.over && !resumes(hello));
   const [sample] = samples;
@@ -59,7 +61,7 @@ function templateOf(route: LintedRoute, { references }: Subject, first: ClientHe
       hasGrease: hasGrease(sample), orders: shuffles ? undefined : [...orders],
     };
   }
-  const browser = route.looksLike ?? knownClientOf(first)?.browser;
+  const browser = claimOf(route, first);
   if (browser === undefined || browser === 'node') return undefined;
   const isTcp = first.over === 'tcp';
   return {
@@ -71,17 +73,19 @@ function templateOf(route: LintedRoute, { references }: Subject, first: ClientHe
 /** Resumed sessions are left out: their hellos have other extensions. */
 function againstTemplate(check: (hellos: readonly Sent[], template: Template) => Finding, isJa4 = false): Rule['check'] {
   return eachRoutesHellos((all, route, subject) => {
-    const hellos = all.filter(({ hello }) => !resumes(hello));
-    const [first] = hellos;
     if (isJa4 && route.looksLike === 'node' && subject.references.length === 0) {
       const advice = 'set looksLike to chrome or firefox on an h2, http1 or sse route; if the origin serves Node.js, give --reference';
       return fail('its hello imitates no browser', advice, keyOf(route, 'looksLike'));
     }
-    if (first === undefined) return unseen(subject, 'hello of a new session');
-    const template = templateOf(route, subject, first.hello);
-    if (template !== undefined) return check(hellos, template);
-    if (!isJa4 || route.looksLike === 'node') return unobserved(`needs --reference with a hello over ${first.hello.over.toUpperCase()}`);
-    return fail(`${ja4WithName(first.hello)} is of no known browser`, 'set looksLike on the client, or give --reference', first.packet);
+    // The clients of a server may claim different browsers.
+    const byClaim = Map.groupBy(all.filter(({ hello }) => !resumes(hello)), ({ hello }) => claimOf(route, hello));
+    return strongest(Array.from(byClaim.values(), (hellos) => {
+      const { hello, packet } = hellos[0]!;
+      const template = templateOf(route, subject, hello);
+      if (template !== undefined) return check(hellos, template);
+      if (!isJa4 || route.looksLike === 'node') return unobserved(`needs --reference with a hello over ${hello.over.toUpperCase()}`);
+      return fail(`${ja4WithName(hello)} is of no known browser`, 'set looksLike on the client, or give --reference', packet);
+    })) ?? unseen(subject, 'hello of a new session');
   });
 }
 
@@ -89,8 +93,8 @@ const hellosText = (hellos: readonly Sent[]): string => counted(hellos.length, '
 
 function checkOrder(hellos: readonly Sent[], { name, orders, hasGrease: isGreased }: Template): Finding {
   const advice = `the TLS library decides this; ${noRemedy}`;
-  const greased = hellos.find(({ hello }) => hasGrease(hello) !== isGreased);
-  if (greased !== undefined) return fail(`${name} sends ${isGreased ? '' : 'no '}GREASE, unlike this hello`, advice, greased.packet);
+  const odd = hellos.find(({ hello }) => hasGrease(hello) !== isGreased);
+  if (odd !== undefined) return fail(`${name} sends ${isGreased ? '' : 'no '}GREASE extensions, unlike this hello`, advice, odd.packet);
   if (orders !== undefined) {
     const wrong = hellos.find(({ hello }) => !orders.includes(hexList(orderOf(hello))));
     if (wrong === undefined) return pass(`${hellosText(hellos)} in the order of ${name}`);

@@ -58,6 +58,9 @@ export const fail = (evidence: string, advice: string, place?: Place): Finding =
 export const unobserved = (evidence: string): Finding => ({ outcome: 'not observable', evidence });
 export const inapplicable = (evidence: string): Finding => ({ outcome: 'not applicable', evidence });
 
+export const strongest = (findings: readonly Finding[]): Finding | undefined =>
+  findings.toSorted((a, b) => outcomes.indexOf(a.outcome) - outcomes.indexOf(b.outcome))[0];
+
 /** The advice for a rule that no configuration meets. */
 export const noRemedy = 'no setting changes this; accept it with --except';
 

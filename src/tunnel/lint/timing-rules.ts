@@ -2,7 +2,7 @@
 import { counted } from '../../kernel/plain-words.ts';
 import { labelOf } from '../disguise/labels.ts';
 import { resumes } from './outer-rules.ts';
-import { eachRoute, fail, inapplicable, keyOf, noRemedy, pass, unseen } from './rule.ts';
+import { eachRoute, fail, inapplicable, keyOf, noRemedy, pass, strongest, unseen } from './rule.ts';
 import type { Finding, LintedRoute, Rule, Subject } from './rule.ts';
 import { connectionsOf } from './traffic.ts';
 import type { Connection, Silence } from './traffic.ts';
@@ -56,12 +56,6 @@ function ofFallingBack(check: (subject: Subject, connections: readonly Connectio
     if (!subject.routes.some(isQuic) || !subject.routes.some(isOverTcp)) return [inapplicable('it needs an h3 route and one over TCP')];
     return [check(subject, subject.traffic?.connections ?? [])];
   };
-}
-
-/** The first failure among the fallbacks; `otherwise` if the capture has none. */
-function judgeFallbacks(connections: readonly Connection[], judge: (fallback: Fallback) => Finding, otherwise: Finding): Finding {
-  const findings = fallbacksIn(connections).map(judge);
-  return findings.find(({ outcome }) => outcome !== 'pass') ?? findings[0] ?? otherwise;
 }
 
 const oneTransport = 'Orrery opens its next route without that wait; use either h3 or TCP routes';
@@ -157,16 +151,18 @@ export const timingRules: readonly Rule[] = [
   },
   {
     id: 'fallback-back-off', sections: { '1.1': '5.6' }, demands: 'when QUIC fails, a new session over TCP follows after 200 to 1,200 ms',
-    check: ofFallingBack((subject, connections) => judgeFallbacks(
-      connections, (fallback) => judgeBackOff(fallback, millis(subject.configuration.giveUpAfter)), unseen(subject, 'failure of QUIC'),
-    )),
+    check: ofFallingBack((subject, connections) => {
+      const findings = fallbacksIn(connections).map((fallback) => judgeBackOff(fallback, millis(subject.configuration.giveUpAfter)));
+      return strongest(findings) ?? unseen(subject, 'failure of QUIC');
+    }),
   },
   {
     id: 'cover-connections', sections: { '1.1': '5.6' }, demands: 'connections to two unrelated origins accompany that retry',
     check: ofFallingBack((_subject, connections) => {
       const others = connections.filter(({ route, client }) => route === undefined && client !== undefined);
       others.sort((a, b) => a.startMs - b.startMs);
-      return judgeFallbacks(connections, (fallback) => judgeCover(fallback, others), fail('no cover connection was seen', noCover));
+      const findings = fallbacksIn(connections).map((fallback) => judgeCover(fallback, others));
+      return strongest(findings) ?? fail('no cover connection was seen', noCover);
     }),
   },
   {

@@ -104,11 +104,11 @@ const cases: readonly (readonly [id: string, outcome: Outcome, evidence: RegExp,
   ['no-0-rtt', 'fail', /early_data/u, seen(firefox, made({ extensions: [43, 42, 41] }))],
   ['ja4', 'pass', /1 hello with the JA4 of Firefox 153/u, seen(firefox, made({ extensions: [43, 41] }))],
   ['ja4', 'pass', /the reference/u, { ...asNode, ...seen(made({})), ...plain }],
-  ['ja4', 'pass', /Chromium 156/u, { isServer: true, ...seen(chromium) }],
+  ['ja4', 'pass', /Chromium 156/u, { isServer: true, ...seen(chromium, firefox) }],
   ['ja4', 'fail', /t13d1517h2_\w+ is not a JA4 of firefox/u, seen(firefox, chromium)],
   ['ja4', 'fail', /not a JA4 of the reference/u, { ...seen(firefox), ...plain }],
   ['ja4', 'fail', /imitates no browser/u, asNode],
-  ['ja4', 'fail', /no known browser/u, { isServer: true, ...seen(made({})) }],
+  ['ja4', 'fail', /no known browser/u, { isServer: true, ...seen(firefox, made({})) }],
   ['alpn', 'pass', /firefox/u, seen(firefox)],
   ['alpn', 'fail', /ALPN is h2,\\x1b,/u, seen(like(firefox, () => ({ alpn: ['h2', '\x1b'] })))],
   ['alpn', 'not observable', /--reference/u, { ...asNode, ...seen(made({})) }],
@@ -129,7 +129,8 @@ const cases: readonly (readonly [id: string, outcome: Outcome, evidence: RegExp,
   ['calibration', 'not applicable', /clients/u, { isServer: true }],
   ['ticket-place', 'pass', /cookie/u, {}],
   ['ticket-place', 'fail', /in a name/u, dns],
-  ['ticket-place', 'fail', /places of 1.1/u, { words: { profile: '1.2' } }],
+  ['ticket-place', 'pass', /only request/u, { words: { profile: '1.2', routes: [{ name: 'web', address: 'websocket://192.0.2.9/f' }] } }],
+  ['ticket-place', 'fail', /only the request that opens/u, { words: { profile: '1.2' } }],
   ['ticket-padding', 'pass', /24 to 64/u, {}],
   ['key-update', 'pass', /within/u, {}],
   ['key-update', 'fail', /bytes.*frames.*every/u, { words: { keyUpdate: { bytes: '9 GiB', frames: 65_537, every: '61m' } } }],
@@ -202,8 +203,8 @@ describe('a capture of the real carrier h2', () => {
     onTestFinished(() => listener.close());
     const relay = await capturingRelay(parseAddress(listener.address).port);
     const address = `h2://127.0.0.1:${relay.port}/feed`;
-    for (const ticketPlace of ['cookie', 'query', 'body'] as const) {
-      const pipe = await dial(address, { ticket: randomBytes(140), ticketPlace, trust: certificate.cert, looksLike });
+    for (const ticketPlace of ['cookie', 'header', 'body'] as const) {
+      const pipe = await dial(address, { ticket: randomBytes(120), ticketPlace, trust: certificate.cert, looksLike });
       pipe.write('an echo');
       await once(pipe, 'data');
       pipe.destroy();
