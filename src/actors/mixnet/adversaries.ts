@@ -6,9 +6,10 @@ import type { NodeId } from '../../kernel/ids.ts';
 import { inPieces } from '../../protocols/mixnet/messages.ts';
 import type { MixPacket, Pieces } from '../../protocols/mixnet/messages.ts';
 import { defineAdversary } from '../adversaries/define.ts';
-import type { AdversaryCommand, AdversaryDefinition, Sighting } from '../adversaries/define.ts';
+import type { AdversaryCommand, AdversaryDefinition } from '../adversaries/define.ts';
 import { observe, send } from '../define.ts';
 import type { IssuedCommand } from '../define.ts';
+import { without } from '../handlers/node.ts';
 import { drawBytes, memberOf } from './member.ts';
 
 const alone = { tap: 'own', overhears: [], copies: 1, reads: {} } as const;
@@ -34,8 +35,8 @@ const linkObserver = defineAdversary<boolean>({
   about: 'Sees the sender, receiver, times and size of each packet of a mixnet, on every link.',
   roles: ['mix-observer'], tap: 'traffic', overhears: ['MixPacket'], copies: 1, reads: {}, isCurious: true,
   start: () => false,
-  notice(hasSeen, { type: _, ...sighting }) {
-    const seen = observe('mix-link-seen', sighting as Sighting);
+  notice(hasSeen, event) {
+    const seen = observe('mix-link-seen', without(event, 'type'));
     return { memory: true, say: hasSeen ? [seen] : [seen, hit('watched the links')] };
   },
 });
@@ -71,10 +72,8 @@ const replayer = defineAdversary<Recorded>({
     if (!isTurn(dice, 4)) return { memory };
     return { memory, say: [command, ...adding(kept[choose(dice, 'replay', kept.length)]!), hit('replayed a packet')] };
   },
-  hear({ latest }, { event }) {
-    if (event.type === 'linkUp') return { say: latest.filter(({ to }) => to === event['peer']).flatMap(adding) };
-    return undefined;
-  },
+  hear: ({ latest }, { event }) =>
+    (event.type === 'linkUp' ? { say: latest.filter(({ to }) => to === event['peer']).flatMap(adding) } : undefined),
 });
 
 const tagger = defineAdversary<number>({

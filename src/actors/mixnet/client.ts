@@ -86,7 +86,8 @@ function attempt(step: Step<Client>, id: string): boolean {
   // The reply waits for its turn in the receiver's stream. Patience grows, so that a long queue there is not fed with copies.
   startProbe(step, id, [route, back], (patience + 4 * (sendEvery ?? 0)) * Math.min(1 + before.attempts / 4, 4));
   const letter: Letter = { kind: 'message', id, born: message.born, text: message.text };
-  ask(step, { for: 'sending', carries: 'message', attempt: message.attempts }, wrapLetter.call({ geometry, route, letter, back }));
+  const call = wrapLetter.call({ geometry, route, letter, back: { route: back, attempt: message.attempts } });
+  ask(step, { for: 'sending', carries: 'message', attempt: message.attempts }, call);
   return true;
 }
 
@@ -146,7 +147,7 @@ const birthsOf = ({ epoch, options: { lifetime } }: Client): string[] =>
   (epoch === 0 ? [] : Array.from({ length: lifetime + 2 }, (_, age) => String(epoch + 1 - age)));
 
 /** Every new packet is answered, since the earlier reply may be lost. Only the first one of a message is delivered. */
-function receive(step: Step<Client>, { key, tag, name, letter, block }: Extract<Opened, { kind: 'letter' }>): void {
+function receive(step: Step<Client>, { key, tag, letter, block }: Extract<Opened, { kind: 'letter' }>): void {
   const { context, commands } = step;
   const { tagsMax, queueMax } = context.options;
   const refuse = (reason: string): void => void commands.push(reject(reason));
@@ -159,7 +160,7 @@ function receive(step: Step<Client>, { key, tag, name, letter, block }: Extract<
   context.tags = { ...tags, changed: {} };
   if (received !== 'replayed') {
     context.received = { ...received, changed: {} };
-    commands.push(observe('mix-message-received', { id: letter.id, text: toHex(letter.text.subarray(0, textBytes)), packet: name }));
+    commands.push(observe('mix-message-received', { id: letter.id, text: toHex(letter.text.subarray(0, textBytes)) }));
   }
   enqueue(step, { letter: { ...letter, kind: 'reply' }, block });
 }

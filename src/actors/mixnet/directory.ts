@@ -76,7 +76,8 @@ function catchUp(step: Step<Directory>, mix: NodeId, epoch: number): void {
 
 function hear(step: Step<Directory>, { from, message }: EventOf<'MixKeysAnnounced'>): void {
   const { context, commands } = step;
-  if (!context.members.includes(from) || message.keys.some(({ node }) => node !== from)) return void commands.push(reject('badAnnouncement'));
+  const isOwn = context.members.includes(from) && message.keys.every(({ node }) => node === from);
+  if (!isOwn) return void commands.push(reject('badAnnouncement'));
   if (message.epoch > context.epoch && context.mixes.includes(from)) catchUp(step, from, message.epoch);
   if (context.epoch === 0) return;
   const isKnown = ({ epoch, serial }: Announcement): boolean =>

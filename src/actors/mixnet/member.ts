@@ -116,9 +116,9 @@ function announce({ context: { directory, epoch, own, published }, commands }: S
 
 function takeOwnKeys(step: Step<Member>, own: readonly Announcement[]): void {
   const { context, commands } = step;
-  const kept = own.map(keyName);
+  const kept = new Set(own.map(keyName));
   for (const key of [...context.own.map(keyName), ...context.retired]) {
-    if (!kept.includes(key)) commands.push(observe('mix-key-erased', { key, isRetired: context.retired.includes(key) }));
+    if (!kept.has(key)) commands.push(observe('mix-key-erased', { key, isRetired: context.retired.includes(key) }));
   }
   Object.assign(context, { own, retired: [], isBehind: false });
   announce(step);

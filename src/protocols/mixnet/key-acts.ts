@@ -14,7 +14,8 @@ const prefix = 'mixnet/key/';
 /** No two keys of one node ever have the same name: `serial` is the incarnation that made the key, and in it epochs only rise. */
 export const keyName = ({ epoch, serial }: Pick<Announcement, 'epoch' | 'serial'>): string => `${epoch}.${serial}`;
 
-export const secretOf = (vault: ActContext, name: string): Uint8Array | undefined => (vault.get(prefix + name) as Entry | undefined)?.secret;
+export const secretOf = (vault: ActContext, name: string): Uint8Array | undefined =>
+  (vault.get(prefix + name) as Entry | undefined)?.secret;
 
 const signedBytes = ({ node, epoch, serial, publicKey }: Omit<Announcement, 'signature'>): Uint8Array =>
   statementBytes({ domain: 'mixnet/key', slot: epoch, value: [node, serial, publicKey] });

@@ -1,7 +1,7 @@
 /** What a scenario may set under `mixnet` and `mix-client`. Durations decode to microseconds, sizes to bytes, `off` to null. */
 import * as Schema from 'effect/Schema';
 import { between, SectionRefused } from '../define.ts';
-import type { SectionDefinition } from '../define.ts';
+import type { PrepareInput, SectionDefinition } from '../define.ts';
 import { described, DurationUs, DurationUsOrOff, SizeBytes, withDefault } from '../quantities.ts';
 import { membersMax } from './messages.ts';
 import { tagsPerKeyMax } from './tag-log.ts';
@@ -16,7 +16,7 @@ const Options = Schema.Struct({
   format: key(Schema.Literals(['nike', 'kem']), 'nike', 'The Sphinx format. With kem, headers are larger and mixes faster.'),
   size: key(SizeBytes.check(Schema.isBetween({ minimum: 16, maximum: 16_384 })), '1 KiB', 'The room for a message in each packet.'),
   delay: key(DurationUs, '50ms', 'The mean of the exponential delay at each mix, up to 4m.'),
-  sendEvery: key(PeriodOrOff, '200ms', 'The mean gap in a client\'s stream of messages and drop cover; off: it sends at once, and no cover.'),
+  sendEvery: key(PeriodOrOff, '200ms', 'The mean gap between a client\'s messages and drop cover; off: messages alone, at once.'),
   loopEvery: key(PeriodOrOff, '1s', 'The mean gap between the loops of a client.'),
   mixLoopEvery: key(PeriodOrOff, '1s', 'The mean gap between the loops of a mix.'),
   patience: key(Period, '1500ms', 'How long a loop or a reply may take, besides its delays at mixes.'),
@@ -40,18 +40,18 @@ export type Workload = typeof Workload.Type;
 /** A header holds a delay in 32 bits of microseconds, and a delay is at most 16 times the mean. */
 const meanDelayUsMax = 240_000_000;
 
-function check({ layers, delay, epoch, overlap }: MixnetOptions, { mix, 'mix-client': clients, 'mix-directory': directories }: Counts): void {
+function check({ layers, delay, epoch, overlap }: MixnetOptions, counts: PrepareInput['counts']): void {
+  const { mix = 0, 'mix-client': clients = 0, 'mix-directory': directories = 0 } = counts;
   const refuse = (words: string, ...path: string[]): never => {
     throw new SectionRefused(words, path);
   };
   if (delay > meanDelayUsMax) refuse('the mean delay may be 4m at most: lower it', 'delay');
   if (overlap >= epoch) refuse('the overlap must be shorter than an epoch: lower it, or raise epoch', 'overlap');
-  if ((mix ?? 0) < layers) refuse(`${layers} layers need as many mixes, and there are ${mix ?? 0}: lower it, or add mixes`, 'layers');
+  if (mix + clients + directories === 0) return;
+  if (mix < layers) refuse(`${layers} layers need as many mixes, and there are ${mix}: lower it, or add mixes`, 'layers');
   if (directories !== 1) refuse('a mixnet has exactly one directory: write mix-directory: 1 under nodes');
-  if (mix! + (clients ?? 0) > membersMax) refuse(`a directory lists at most ${membersMax} mixes and clients: use fewer nodes`);
+  if (mix + clients > membersMax) refuse(`a directory lists at most ${membersMax} mixes and clients: use fewer nodes`);
 }
-
-type Counts = Readonly<Record<string, number | undefined>>;
 
 export const mixnetSection: SectionDefinition = {
   key: 'mixnet',

@@ -24,7 +24,7 @@ export type Letter = { readonly kind: (typeof letterKinds)[number]; readonly id:
 const letterHeadBytes = 15;
 
 /** The receiver is the last hop, so no mix reads a letter. */
-export function geometryFor({ format, layers, size }: MixnetOptions): Geometry {
+export function geometryFor({ format, layers, size }: Pick<MixnetOptions, 'format' | 'layers' | 'size'>): Geometry {
   const { replyBlockBytes } = geometryOf({ format, hops: layers + 1, payloadBytes: 32 });
   return geometryOf({ format, hops: layers + 1, payloadBytes: letterHeadBytes + replyBlockBytes + size });
 }
@@ -71,19 +71,32 @@ const outgoing = (geometry: Geometry, to: NodeId, packet: Uint8Array): Outgoing 
 
 const replyHandle = (replyId: Uint8Array): Handle => `mixnet/reply/${toHex(replyId)}`;
 
-type Wrapping = { readonly geometry: Geometry; readonly route: Route; readonly letter: Letter; readonly back?: Route };
+/** Only the maker of a reply block sees its id. */
+const replyIdOf = (id: string, attempt: number): Uint8Array => fromHex(id + attempt.toString(16).padStart(replyIdBytes, '0'));
+
+/** Of so many attempts of a message, a late reply can still be read. */
+const blocksKept = 4;
+
+type Wrapping = {
+  readonly geometry: Geometry;
+  readonly route: Route;
+  readonly letter: Letter;
+  readonly back?: { readonly route: Route; readonly attempt: number };
+};
 
 /** With `back`, the packet carries a new reply block for that route. */
 export const wrapLetter = defineAct('mixnet/wrap', ({ geometry, route, letter, back }: Wrapping, vault): Outgoing => {
   let block: Uint8Array | undefined;
   if (back !== undefined) {
-    const replyId = concatBytes(fromHex(letter.id), vault.random(replyIdBytes / 2));
-    const path = hopsOf(back);
-    const made = makeReplyBlock(vault.primitives, geometry, path.with(-1, { ...path.at(-1)!, replyId }), vault.random);
+    const replyId = replyIdOf(letter.id, back.attempt);
+    const path = hopsOf(back.route);
+    if (back.attempt > blocksKept) vault.forget(replyHandle(replyIdOf(letter.id, back.attempt - blocksKept)));
+    const made = makeReplyBlock(vault.primitives, geometry, [...path.slice(0, -1), { ...path.at(-1)!, replyId }], vault.random);
     vault.put(replyHandle(replyId), made.keys, 'memory');
     block = made.block;
   }
-  return outgoing(geometry, route[0]!.node, wrap(vault.primitives, geometry, hopsOf(route), payloadOf(geometry, letter, block), vault.random));
+  const packet = wrap(vault.primitives, geometry, hopsOf(route), payloadOf(geometry, letter, block), vault.random);
+  return outgoing(geometry, route[0]!.node, packet);
 });
 
 type Answering = { readonly geometry: Geometry; readonly block: Pieces; readonly letter: Letter };

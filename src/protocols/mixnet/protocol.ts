@@ -24,7 +24,7 @@ export const mixnetProtocol = defineProtocol({
     'mix-forwarded': 'a `packet` left a mix `as` another, `to` a node',
     'mix-disclosed': 'a corrupt mix told the observer that a `packet` left it `as` another',
     'mix-message-written': 'a client queued the message `id` with a `text`, `to` another client',
-    'mix-message-received': 'a client received the message `id` for the first time, with its `text`, in a `packet`',
+    'mix-message-received': 'a client received the message `id` for the first time, with its `text`',
     'mix-message-answered': 'a client received the reply to its message `id`, with its `text`',
     'mix-message-abandoned': 'the message `id` had no reply within its lifetime',
     'mix-suspected': 'a node lost too many loops or messages in a row through a `mix`',

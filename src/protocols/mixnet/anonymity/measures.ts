@@ -11,6 +11,7 @@ import { bitsOf, entropyOf, traceSenders } from './senders.ts';
 import type { Crossing, View } from './view.ts';
 
 type Figures = Record<string, number>;
+type Named = ReadonlyMap<string, number>;
 type Sighting = { readonly [Field in keyof Crossing]: Crossing[Field] } & { readonly bytes: number };
 
 const ofKind = (observations: readonly Observation[], wanted: string): Observation[] => observations.filter(({ kind }) => kind === wanted);
@@ -29,7 +30,7 @@ function sightingsIn(observations: readonly Observation[]): Sighting[] {
  * The crossing of each packet, by its name. Links keep their order, so from the end of the run backwards, each crossing belongs to the
  * latest packet that had been sent on its link by then. This skips packets that were lost.
  */
-function crossingsByName(crossings: readonly Crossing[], observations: readonly Observation[]): Map<string, number> {
+function crossingsByName(crossings: readonly Crossing[], observations: readonly Observation[]): Named {
   const sends = observations.filter(({ kind }) => kind === 'mix-packet-sent' || kind === 'mix-forwarded');
   const links = Map.groupBy(sends, ({ node, data }) => `${node} ${String(data['to'])}`);
   const found = new Map<string, number>();
@@ -44,7 +45,7 @@ function crossingsByName(crossings: readonly Crossing[], observations: readonly 
 }
 
 /** The view is made of sightings, public parameters and disclosures. `named` only finds the crossings that a corrupt mix speaks of. */
-function viewOf(observations: readonly Observation[], sightings: readonly Sighting[], named: ReadonlyMap<string, number>): View | undefined {
+function viewOf(observations: readonly Observation[], sightings: readonly Sighting[], named: Named): View | undefined {
   const parameters = observations.find(({ kind }) => kind === 'mix-epoch-began')?.data as Pick<MixnetOptions, PublicOption> | undefined;
   const nodes = inIdOrder(new Set(sightings.flatMap(({ from, to }) => [from, to])));
   const disclosures = ofKind(observations, 'mix-disclosed');
@@ -60,14 +61,14 @@ function viewOf(observations: readonly Observation[], sightings: readonly Sighti
 
 type PublicOption = 'layers' | 'delay' | 'mixLoopEvery';
 
-/** The ground truth of a message that arrived. `packet` names the packet that brought it. */
-type Delivery = { readonly from: NodeId; readonly to: NodeId; readonly packet: string; readonly latency: number };
+/** The ground truth of a message that arrived. */
+type Delivery = { readonly from: NodeId; readonly to: NodeId; readonly latency: number };
 
 function deliveriesIn(observations: readonly Observation[]): Delivery[] {
   const written = new Map(ofKind(observations, 'mix-message-written').map((one) => [one.data['id'], one]));
   return ofKind(observations, 'mix-message-received').flatMap(({ node, at, data }) => {
     const source = written.get(data['id']);
-    return source === undefined ? [] : [{ from: source.node, to: node, packet: String(data['packet']), latency: at - source.at }];
+    return source === undefined ? [] : [{ from: source.node, to: node, latency: at - source.at }];
   });
 }
 
@@ -80,14 +81,24 @@ function hitOf(scores: Float64Array, isRight: (index: number) => boolean): numbe
   return meanOf([...scores.keys()].filter((index) => scores[index] === highest).map((index) => Number(isRight(index))));
 }
 
-function senderFigures(view: View, deliveries: readonly Delivery[], named: ReadonlyMap<string, number>): Figures {
-  const senders = new Map(deliveries.map(({ from, packet }) => [named.get(packet), view.clients.indexOf(from)]));
+/** The ground truth: by crossing, the node that made the packet. */
+function originsOf(observations: readonly Observation[], named: Named): Map<number | undefined, NodeId | undefined> {
+  const origins = new Map<string, NodeId | undefined>();
+  for (const { node, kind, data } of observations) {
+    if (kind === 'mix-packet-sent') origins.set(String(data['packet']), node);
+    if (kind === 'mix-forwarded') origins.set(String(data['as']), origins.get(String(data['packet'])));
+  }
+  return new Map(Array.from(origins, ([name, origin]) => [named.get(name), origin]));
+}
+
+/** Over all packets that reach clients, since the observer cannot pick out the messages. */
+function senderFigures(view: View, origins: ReturnType<typeof originsOf>): Figures {
   const [entropies, surprisals, hits]: [number[], number[], number[]] = [[], [], []];
   traceSenders(view, (crossing, chances) => {
-    const sender = senders.get(crossing);
-    if (sender === undefined) return;
+    const sender = view.clients.indexOf(origins.get(crossing) ?? '');
+    if (sender < 0) return;
     entropies.push(entropyOf(chances));
-    surprisals.push(bitsOf(Math.max(chances[sender] ?? 0, leastChance)));
+    surprisals.push(bitsOf(Math.max(chances[sender]!, leastChance)));
     hits.push(hitOf(chances, (index) => index === sender));
   });
   const entropy = meanOf(entropies);
@@ -128,7 +139,7 @@ export const mixnetScorer: Scorer = {
     const figures: Figures = {
       'mix-latency': meanOf(deliveries.map(({ latency }) => latency)) / microsPerSecond,
       ...(view && { 'mix-bandwidth': clientBandwidth(view, sightings) }),
-      ...(view && { ...senderFigures(view, deliveries, named), ...contactFigures(view, deliveries) }),
+      ...(view && { ...senderFigures(view, originsOf(observations, named)), ...contactFigures(view, deliveries) }),
     };
     return Object.fromEntries(Object.entries(figures).filter(([, value]) => Number.isFinite(value)));
   },
@@ -142,10 +153,10 @@ const measure = (name: string, unit: string | undefined, about: string): Measure
 export const mixnetMeasures: readonly Measure[] = [
   measure('mix-latency', 's', 'The mean time from writing a message to its arrival through a mixnet.'),
   measure('mix-bandwidth', 'kB/s', 'What a client of a mixnet sends, cover included, as the observer sees it.'),
-  measure('sender-entropy', 'bit', 'The mean entropy of the observer\'s distribution over the senders of a message.'),
+  measure('sender-entropy', 'bit', 'The observer\'s mean entropy over the senders of a packet that reaches a client.'),
   measure('sender-anonymity', undefined, 'sender-entropy as a share of its maximum, at which all clients are equally likely.'),
   measure('sender-surprisal', 'bit', 'The mean of −log2 of the probability given to the true sender. If calibrated, it is sender-entropy.'),
-  measure('sender-identified', undefined, 'The share of messages whose likeliest sender is the true one.'),
+  measure('sender-identified', undefined, 'The share of those packets whose likeliest sender is the true one.'),
   measure('flow-correlation', undefined, 'The share of clients for which flow correlation names a true contact.'),
   measure('statistical-disclosure', undefined, 'The share of clients for which statistical disclosure names a true contact.'),
   measure('contact-chance', undefined, 'The share of clients for which a blind guess names a true contact.'),

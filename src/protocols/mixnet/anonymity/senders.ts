@@ -19,13 +19,11 @@ export const entropyOf = (chances: Float64Array): number => chances.reduce((sum,
 function depart(pool: Float64Array, own: number, { meanDelay, mixLoopEvery }: View): Float64Array {
   const held = sumOf(pool);
   const loopRate = mixLoopEvery === null ? 0 : meanDelay / mixLoopEvery;
-  const fromPool = held > 0 ? Math.min(held, held / (held + loopRate)) : 0;
-  const packet = new Float64Array(pool.length);
-  for (let origin = 0; origin < pool.length && fromPool > 0; origin += 1) {
-    packet[origin] = Math.min(pool[origin]!, (pool[origin]! * fromPool) / held);
-    pool[origin]! -= packet[origin]!;
-  }
-  packet[own] = 1 - fromPool;
+  // The chance of each held packet to be this one.
+  const chance = 1 / Math.max(1, held + loopRate);
+  const packet = pool.map((weight) => weight * chance);
+  for (let origin = 0; origin < pool.length; origin += 1) pool[origin]! -= packet[origin]!;
+  packet[own] = Math.max(0, 1 - held * chance);
   return packet;
 }
 
