@@ -41,6 +41,7 @@ export const figures: readonly FigureSource[] = [
   { name: 'market-jobs', byNameOnly: true, take: async (repeat) => (await import('./market.ts')).marketJobsFigures(repeat) },
   { name: 'market-study', byNameOnly: true, take: async () => (await import('./market.ts')).marketStudyFigures() },
   { name: 'chat', take: async (repeat) => (await import('./chat.ts')).chatFigures(repeat) },
+  { name: 'mixnet', take: async (repeat) => (await import('./mixnet.ts')).mixnetFigures(repeat) },
   { name: 'consensus', take: async () => (await import('./consensus.ts')).consensusFigures() },
   { name: 'large-chain', byNameOnly: true, take: async (repeat) => (await import('./consensus.ts')).largeChainFigures(repeat) },
   { name: 'simpy', byNameOnly: true, take: besideSimPy },
