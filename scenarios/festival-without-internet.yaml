@@ -33,7 +33,7 @@ limits: { virtualTime: 6m }
 expect:
   - always: 99% of the reachable recipients get their private messages
   - always: 99% of the reachable phones get the posts
-  - always: 90% of the recipients within the TTL get a message in 5s
+  - always: 90% of the recipients within the TTL get a private message in 2s
   - sometimes: a private message crossed three links
   - sometimes: a courier delivered a message
   - sometimes: a courier brought a receipt back

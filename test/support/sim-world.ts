@@ -55,6 +55,7 @@ export interface Setting {
   readonly disk?: Partial<DiskEnvironment>;
   readonly clock?: Partial<Environment['clock']>;
   readonly startStaggerUs?: number;
+  readonly radio?: NonNullable<Environment['radio']>;
   readonly faults?: readonly Fault[];
   readonly reseed?: readonly Reseed[];
   readonly virtualTimeMaxUs?: number;
@@ -131,7 +132,7 @@ export class SimulatedRun {
       environment: {
         network: { ...calmNetwork, ...setting.network }, device: { ...calmDevice, ...setting.device },
         disk: { ...calmDisk, ...setting.disk }, clock: { skewMaxUs: 0, driftMaxPpm: 0, ...setting.clock },
-        startStaggerUs: setting.startStaggerUs ?? 0,
+        startStaggerUs: setting.startStaggerUs ?? 0, ...(setting.radio && { radio: setting.radio }),
       },
       runner: setting.runnerFor?.(this.blobs) ?? new InlineRunner(this.blobs),
       watcher: { ...this.#watcher(), ...(setting.trace === undefined ? {} : { trace: setting.trace }) },

@@ -106,7 +106,8 @@ function takeAnnounce(turn: Turn, from: NodeId, tags: readonly string[]): void {
   const before = neighbourOf(turn, from)!;
   changeNeighbour(turn, from, { tags, tagsDay: dayOf(turn.nowMs) });
   if (before.tagsDay !== null) return;
-  for (const entry of turn.phone.carried) if (entry.receipt === null && tags.includes(entry.tag)) handOver(turn, entry, { ...before, tags });
+  const waiting = turn.phone.carried.filter(({ receipt, tag }) => receipt === null && tags.includes(tag));
+  for (const entry of waiting) handOver(turn, entry, { ...before, tags });
 }
 
 /** A message is shown only when the disk says that it was, so that no restart shows it again. */

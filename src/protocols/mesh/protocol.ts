@@ -3,6 +3,7 @@ import * as Schema from 'effect/Schema';
 import { defineMessage, defineProtocol } from '../define.ts';
 import { frameBytesMax } from './bounds.ts';
 import { meshInvariants, meshPhrases } from './invariants.ts';
+import { meshMeasures } from './measures.ts';
 import { meshSection } from './options.ts';
 
 /** The bytes of one packet or fragment (packet.ts). */
@@ -31,5 +32,5 @@ export const meshProtocol = defineProtocol({
   section: meshSection,
   invariants: meshInvariants,
   phrases: meshPhrases,
-  measures: [],
+  measures: meshMeasures,
 });

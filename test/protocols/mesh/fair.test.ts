@@ -1,0 +1,38 @@
+/** A small mesh keeps its promises. */
+import { fileURLToPath } from 'node:url';
+import { expect, it } from 'vitest';
+import { meshReport } from '../../../src/actors/mesh/report.ts';
+import { runScenario } from '../../../src/testing/run-scenario.ts';
+
+const file = fileURLToPath(new URL('fair.yaml', import.meta.url));
+
+it('delivers to all that are reachable, and reports it', async () => {
+  const { findings, observations, measures } = await runScenario(file);
+  expect([findings, measures['meshDeliveredOfReachable']]).toEqual([[], 1]);
+  const reader = meshReport.read();
+  for (const observation of observations) reader.observation(observation);
+  const { reach, 'mesh-delivery': curve } = reader.tables();
+  const all = reach!.rows.find(([kind, who]) => kind === 'private' && who === 'all')!;
+  expect(all.slice(2, 4)).toEqual([16, 16 * measures['meshDelivered']!]);
+  expect(curve!.rows.findLast(([kind]) => kind === 'private')![2]).toBeCloseTo(100 * measures['meshDelivered']!);
+});
+
+it('without couriers it fails, and says who missed a message', async () => {
+  const { findings: [first] } = await runScenario(file, { set: { 'mesh.copies': 'off' }, records: [] });
+  expect(first).toMatchObject({ class: 'fail', property: '99% of the reachable recipients get their private messages' });
+  expect(first!.facts[0]!.words).toMatch(/^phone-\d+ missed what phone-\d+ sent at/u);
+});
+
+it('spray and wait makes no more couriers than there are copies', async () => {
+  const { observations, sometimes } = await runScenario(file, { set: { 'mesh.copies': 8 }, records: ['mesh-envelope-taken'] });
+  const couriers = [...Map.groupBy(observations, ({ data }) => data['packet']).values()].map(({ length }) => length);
+  expect(Math.max(...couriers)).toBe(8);
+  expect(sometimes['a courier delivered a message']).toBeGreaterThan(0);
+});
+
+it.each([
+  ['lifetime', '25h', '24h at most'], ['retryAfter', '1ms', 'at least 100ms'], ['syncEvery', '1ms', 'at least 1s'],
+  ['sendUntil', '1s', 'before'],
+])('refuses %s: %s', async (key, value, words) => {
+  await expect(runScenario(file, { set: { [`mesh.${key}`]: value } })).rejects.toThrow(words);
+});
