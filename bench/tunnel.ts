@@ -133,8 +133,12 @@ export async function failOverFigures(): Promise<readonly Figure[]> {
 function megabytesPerSecond(carrier: CarrierName, repeat: number): Promise<number[]> {
   return throughTunnel({ carriers: [carrier] }, async ({ near, far }) => {
     const block = Buffer.alloc(262_144);
-    far.on('drain', () => far.write(block)).write(block);
-    near.resume();
+    const fill = (): void => {
+      while (far.write(block));
+    };
+    far.on('drain', fill);
+    fill();
+    await once(near.resume(), 'data');
     const rates: number[] = [];
     while (rates.length <= repeat) {
       const [bytes, fromMs] = [near.bytesRead, performance.now()];

@@ -26,8 +26,8 @@ const digestOf = (text: string): Buffer => hash('sha256', text, 'buffer');
 export async function serveStatus(folder: string, view: () => Promise<View>): Promise<() => void> {
   const token = randomBytes(32).toString('hex');
   const server = createServer({ requestTimeout: timeoutMs, headersTimeout: timeoutMs }, ({ headers }, response) => {
-    response.setHeader('Connection', 'close');
-    if (!timingSafeEqual(digestOf(headers.authorization ?? ''), digestOf(`Bearer ${token}`))) response.writeHead(401).end();
+    const hasToken = timingSafeEqual(digestOf(headers.authorization ?? ''), digestOf(`Bearer ${token}`));
+    if (!hasToken) response.writeHead(401, { connection: 'close' }).end();
     else view().then((told) => response.end(JSON.stringify(told)), () => response.writeHead(503).end());
   });
   server.maxConnections = connectionsMax;
