@@ -15,11 +15,11 @@ radio:
     - { x: 190, y: 50, radius: 25 }
     - { x: 60, y: 170, radius: 25 }
     - { x: 190, y: 170, radius: 25 }
-  strays: 5%
+  strays: 8%
   walk: { share: 30%, pause: 3m }
   links: 6
   opens: 2
-  battery: { least: 1, most: 800 }
+  battery: { least: 1, most: 400 }
 mesh:
   lifetime: 3m
   copies: unlimited

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import * as Schema from 'effect/Schema';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { send } from '../../src/actors/define.ts';
 import { phone } from '../../src/actors/mesh/phone.ts';

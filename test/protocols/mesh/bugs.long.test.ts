@@ -27,6 +27,8 @@ it.each([['mesh.syncEvery', 'off', posts], ['mesh.ttl', 1, promptly]])(
   async (path, value, property) => expect(await brokenBy({ set: { [path]: value } })).toContain(property),
 );
 
+const brief = { 'nodes.phone': 12, 'mesh.sendFrom': '15s', 'mesh.sendUntil': '20s', 'limits.virtualTime': '35s' };
+
 /** A world reports rejections only if a property watches them. */
 const listening = { ...phone, invariants: [{ ...sometimes('rejections are watched', 'world-rejected'), kind: 'always' } as const] };
 
@@ -35,9 +37,9 @@ it.each([
   ['mesh-flooder', 1, ['tooManyFrames', 'tooManyFloods', 'tooManySyncs', 'tooManyAssemblies']],
   ['dropping-courier', 3, []],
 ])('honest phones go on beside a %s', async (as, count, reasons) => {
-  const set = { wrap: { phone: { as, count } } };
+  const set = { wrap: { phone: { as, count } }, ...(as === 'mesh-flooder' && brief) };
   const { findings, observations, faultHits } = await runScenario(file, { set, roles: [listening], records: ['world-rejected'] });
-  expect(findings.filter((finding) => finding.class !== 'vacuous')).toEqual([]);
+  expect(findings.filter((finding) => finding.class !== 'vacuous' || finding.property === privately)).toEqual([]);
   expect(faultHits['wrap.phone']).toBeGreaterThan(0);
   expect([...new Set(observations.map(({ data }) => data['reason']))]).toEqual(expect.arrayContaining(reasons));
 });

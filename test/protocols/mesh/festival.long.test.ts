@@ -1,6 +1,6 @@
 /** The festival at its full size, and the small mesh under faults, over randomly drawn seeds. */
 import { fileURLToPath } from 'node:url';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { emptyHistory, fatesOf, historyKinds, note } from '../../../src/protocols/mesh/reach.ts';
 import { runScenario } from '../../../src/testing/run-scenario.ts';

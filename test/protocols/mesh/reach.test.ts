@@ -1,5 +1,5 @@
 /** Who counts as reachable. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
 import { emptyHistory, fatesOf, note } from '../../../src/protocols/mesh/reach.ts';
@@ -53,6 +53,7 @@ it('journeys reach the phones that an epidemic reaches second by second', () => 
       }
     }
     const reach = reachOf(links);
-    for (let node = 1; node < 10; node += 1) if (reach[node] !== 'path') expect(node in reach).toBe(since.has(node));
+    const beyondPaths = [1, 2, 3, 4, 5, 6, 7, 8, 9].filter((node) => reach[node] !== 'path');
+    expect(beyondPaths.filter((node) => node in reach)).toEqual(beyondPaths.filter((node) => since.has(node)));
   }));
 });

@@ -1,5 +1,5 @@
 /** The bytes of the mesh: packets, fragments and filters. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { fromHex, toHex } from '../../../src/kernel/bytes.ts';
 import { bounds, frameBytesMax } from '../../../src/protocols/mesh/bounds.ts';
