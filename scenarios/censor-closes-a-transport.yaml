@@ -20,9 +20,15 @@ wrap:
     - { ids: [gateway-01], as: active-prober }
     - { ids: [gateway-03], as: frame-garbler }
 faults:
-  - { id: websocket-up, at: 4s, gate: { from: { tunnel-client: all }, to: { ids: [gateway-01] } } }
-  - { id: websocket-down, at: 4s, gate: { from: { ids: [gateway-01] }, to: { tunnel-client: all } } }
-  - { id: http2-down, at: 7s, gate: { from: { ids: [gateway-02] }, to: { tunnel-client: all } } }
+  - id: websocket-up
+    at: { observe: tunnel-moved, where: { to: websocket }, after: 3s }
+    gate: { from: { tunnel-client: all }, to: { id: gateway-01 } }
+  - id: websocket-down
+    at: { observe: tunnel-moved, where: { to: websocket }, after: 2700ms }
+    gate: { from: { id: gateway-01 }, to: { tunnel-client: all } }
+  - id: http2-down
+    at: { observe: tunnel-moved, where: { from: websocket, to: http2 }, after: 2s }
+    gate: { from: { id: gateway-02 }, to: { tunnel-client: all } }
 expect:
   - eventually: every tunnel delivers all its messages
   - sometimes: a session left a silent route

@@ -37,7 +37,7 @@ export class TunnelRig {
   readonly held = new Set<string>();
   readonly observed: { readonly kind: string; readonly data: ValueMap }[] = [];
   readonly rejected: string[] = [];
-  readonly #sections: ValueMap;
+  readonly #sections: Readonly<Record<string, ValueMap>>;
   #queue: { readonly way: string; readonly to: ActorHarness; readonly from: string; readonly message: Message }[] = [];
   #seed = 1;
 

@@ -14,7 +14,7 @@ import type { Candidate, Situation } from '../../protocols/tunnel/choice.ts';
 import type { ClientStatus, RouteStatus } from '../../protocols/tunnel/operations.ts';
 import { defaultRoute } from '../../protocols/tunnel/options.ts';
 import type { Route, TunnelOptions } from '../../protocols/tunnel/options.ts';
-import { backOffUs, silenceAfterUs, unmeasured, withFailure, withRoundTrip } from '../../protocols/tunnel/quality.ts';
+import { backOffUs, patienceUs, silenceAfterUs, unmeasured, withFailure, withRoundTrip } from '../../protocols/tunnel/quality.ts';
 import type { Quality } from '../../protocols/tunnel/quality.ts';
 import type { TunnelRecord } from '../../protocols/tunnel/records.ts';
 import { flowName, operateFlow, refusalOf } from './operations.ts';
@@ -146,8 +146,9 @@ export class Manager extends Step<ClientLink, ClientState> {
   override commit(): ClientState {
     const state = super.commit();
     const isEmpty = this.options.battery !== undefined && this.#battery === 0;
+    const isDone = state.current !== null && state.workload.unfinished === 0;
     if (isEmpty) this.node.observe('tunnel-battery-empty', { policy: this.#situation.policy, seconds: this.now / microsPerSecond });
-    if (this.workload === undefined || !(isEmpty || state.workload.unfinished === 0 && state.current !== null)) return state;
+    if (this.workload === undefined || !(isEmpty || isDone)) return state;
     this.observeAccount();
     this.node.finish();
     return state;
@@ -180,9 +181,10 @@ export class Manager extends Step<ClientLink, ClientState> {
       return true;
     }
     const { route, quality, failures, bytes } = this.state.routes[link.route]!;
+    const isQuiet = link.phase !== 'silent' && bytes - link.bytesThen <= quietBytesMax;
+    const countsUpToUs = link.phase === 'silent' ? 2 * silenceAfterUs(quality, this.options.silenceFloor) : Infinity;
     this.#changeRoute(link.route, {
-      // The length of a silence says nothing of the next round trip, and must not blunt the time-out for long.
-      quality: withRoundTrip(quality, this.#sampleOf(link), link.phase !== 'silent' && bytes - link.bytesThen <= quietBytesMax),
+      quality: withRoundTrip(quality, this.now - link.probedAt, isQuiet, countsUpToUs),
       failures: link.phase === 'ready' && this.now - link.dialledAt >= this.options.retryAfter ? 0 : failures,
       provenAt: link.probedAt,
     });
@@ -254,21 +256,17 @@ export class Manager extends Step<ClientLink, ClientState> {
     this.state.routes = this.state.routes.with(index, { ...this.state.routes[index]!, ...changes });
   }
 
-  #sampleOf({ phase, probedAt, route }: ClientLink): Micros {
-    const most = phase === 'silent' ? 2 * silenceAfterUs(this.state.routes[route]!.quality, this.options.silenceFloor) : Infinity;
-    return Math.min(this.now - probedAt, most);
-  }
-
   #candidate(index: number): Ranked {
     const { route, quality, idleFrom } = this.state.routes[index]!;
     const link = this.links.find((one) => one.route === index);
-    if (link === undefined) return { index, link, route, standing: 'cold', quality: this.now - idleFrom > freshForUs ? unmeasured : quality };
+    const isStale = this.now - idleFrom > freshForUs;
+    if (link === undefined) return { index, link, route, standing: 'cold', quality: isStale ? unmeasured : quality };
     return { index, link, route, quality, standing: link.id === this.#session.state.link ? 'active' : 'warm' };
   }
 
   #fellSilent(link: ClientLink): void {
-    const { route, quality } = this.state.routes[link.route]!;
-    this.putLink({ ...link, phase: 'silent', deadline: this.now + this.options.giveUpAfter });
+    const { route, quality, failures } = this.state.routes[link.route]!;
+    this.putLink({ ...link, phase: 'silent', deadline: this.now + patienceUs(quality, this.options.giveUpAfter, failures) });
     this.#changeRoute(link.route, { quality: withFailure(quality) });
     this.node.observe('tunnel-link-silent', { route: route.name });
   }
@@ -332,7 +330,8 @@ export class Manager extends Step<ClientLink, ClientState> {
   #status(): ClientStatus {
     const routes = this.state.routes.map(({ route, quality, failures, idleFrom, bytes }, index): RouteStatus => {
       const { link, standing } = this.#candidate(index);
-      const withLink = { dialled: 'opening', opened: 'opening', silent: 'silent', ready: standing === 'active' ? 'active' : 'warm' } as const;
+      const ready = standing === 'active' ? 'active' : 'warm';
+      const withLink = { dialled: 'opening', opened: 'opening', silent: 'silent', ready } as const;
       const state = link === undefined ? (this.now < idleFrom ? 'waiting' : 'idle') : withLink[link.phase];
       return { name: route.name, state, rttUs: quality.rttUs, failures, bytes };
     });

@@ -30,6 +30,7 @@ export function operateFlow(step: Step, { id, name, input }: OperationEvent): vo
   if (name === 'tunnel-write') return session.write(flow, { id, content: input['content'] as PrivateRef, bytes: input['bytes'] as number });
   if (name === 'tunnel-read') return session.read(flow, id);
   if (name === 'tunnel-end') return session.endFlow(flow, id);
+  if (name !== 'tunnel-reset') return step.decline(id, 'unknownOperation');
   session.reset(flow);
   step.answer(id, null);
 }

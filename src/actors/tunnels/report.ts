@@ -47,6 +47,6 @@ export const tunnelReport: ReportDefinition = {
   read,
   listings: [
     { title: 'Tunnels', lead: 'What each client has used, and the bytes of each route.', data: 'tunnels', isInSummary: true },
-    { title: 'Moves of sessions', lead: `Which route carried each session from when, for the first ${movesShownMax} moves.`, data: 'moves' },
+    { title: 'Moves of sessions', lead: `When each session came to which route; up to ${movesShownMax} moves.`, data: 'moves' },
   ],
 };

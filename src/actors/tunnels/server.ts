@@ -200,7 +200,8 @@ export const tunnelServer: RoleDefinition = role('tunnel-server', {
   state: atStart,
   start(node) {
     if (node.options.owner !== 'workload') return;
-    node.vault({ what: 'keys', operation: null }, scenarioKeys.call({ self: node.self, server: node.self, clients: node.known['tunnel-client'] }));
+    const cast = { self: node.self, server: node.self, clients: node.known['tunnel-client'] };
+    node.vault({ what: 'keys', operation: null }, scenarioKeys.call(cast));
     node.every(node.options.workload.every, 'tick');
   },
   timers: {

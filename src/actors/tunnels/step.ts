@@ -77,8 +77,8 @@ export abstract class Step<L extends Link = Link, State extends EndState<L> = En
     this.workload = node.options.owner === 'workload' ? new Workload(this) : undefined;
   }
 
-  /** The vault has the keys, or a link's ticket was made or admitted. */
   protected abstract keysInstalled(): void;
+  /** The vault has made or judged the link's ticket. */
   protected abstract ticketDone(link: L, result: Value): void;
   protected abstract handshakeDone(link: L, peerKey: string): void;
   /** Handles a record that is no piece and no acknowledgement. False if this side never gets such a record. */
@@ -259,7 +259,8 @@ export abstract class Step<L extends Link = Link, State extends EndState<L> = En
       if (due.length > 0) this.putLink({ ...link!, sent: due.at(-1)!.seq + 1 });
     }
     for (const [link, records] of this.#records) {
-      if (link in this.state.links) this.node.vault({ what: 'exchange', about: link }, sendRecords.call({ link, nowUs: this.now, records }));
+      if (!(link in this.state.links)) continue;
+      this.node.vault({ what: 'exchange', about: link }, sendRecords.call({ link, nowUs: this.now, records }));
     }
     if (this.#erased.length > 0) this.node.vault({ what: 'erase', about: 0 }, forgetEntries.call({ handles: this.#erased }));
     return this.state;

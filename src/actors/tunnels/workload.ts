@@ -39,7 +39,8 @@ export class Workload {
 
   /** Opens the flows of a client's new session. */
   begin(session: Session): void {
-    const flows = Array.from({ length: this.#step.options.workload.flows }, () => session.open()).filter((flow) => typeof flow === 'number');
+    const opened = Array.from({ length: this.#step.options.workload.flows }, () => session.open());
+    const flows = opened.filter((flow) => typeof flow === 'number');
     for (const flow of flows) this.adopt(session, flow);
     this.#step.state.workload = { ...this.#step.state.workload, unfinished: flows.length };
   }
@@ -114,7 +115,8 @@ export class Workload {
   #observeHeld({ state: { outbox, flows } }: Session): void {
     const unread = Object.values(flows).map((flow) => flow.unread.reduce((sum, { bytes }) => sum + weightOf(bytes), 0));
     const unacknowledged = outbox.pieces.reduce((sum, piece) => sum + (piece.type === 'data' ? piece.bytes : 0), 0);
-    this.#step.node.observe('tunnel-held', { unacknowledged, unacknowledgedMax: this.#step.options.buffer, mostUnread: Math.max(0, ...unread) });
+    const { node, options } = this.#step;
+    node.observe('tunnel-held', { unacknowledged, unacknowledgedMax: options.buffer, mostUnread: Math.max(0, ...unread) });
   }
 
   #put(job: Job): void {

@@ -69,7 +69,8 @@ type OwnersKeys = { readonly secret: PrivateRef } & (
 export const installKeys = defineAct('tunnel/keys', (given: OwnersKeys, vault): null => {
   const own = pairOf(vault, bytesIn(vault, given.secret));
   if ('clients' in given) {
-    vault.put(keysHandle, { own, ticket: pairOf(vault, bytesIn(vault, given.ticketSecret)), clients: given.clients.map(fromHex) }, 'memory');
+    const ticket = pairOf(vault, bytesIn(vault, given.ticketSecret));
+    vault.put(keysHandle, { own, ticket, clients: given.clients.map(fromHex) }, 'memory');
     return null;
   }
   const [serverKey, ticketKey] = [fromHex(given.serverKey), fromHex(given.ticketKey)];

@@ -63,8 +63,9 @@ function comesBefore({ policy, lowBattery }: Client, battery: number, one: Route
   if (policy === 'offline-first') return other.needsInternet && !one.needsInternet;
   if (policy === 'privacy-first') return one.privacy > other.privacy;
   if (policy === 'cost-aware') return one.costPerMb < other.costPerMb;
-  const drawsLess = one.watts <= other.watts && one.joulesPerMb <= other.joulesPerMb;
-  return policy === 'battery-aware' && battery < lowBattery && drawsLess && (one.watts < other.watts || one.joulesPerMb < other.joulesPerMb);
+  const drawsNoMore = one.watts <= other.watts && one.joulesPerMb <= other.joulesPerMb;
+  const drawsAlike = one.watts === other.watts && one.joulesPerMb === other.joulesPerMb;
+  return policy === 'battery-aware' && battery < lowBattery && drawsNoMore && !drawsAlike;
 }
 
 function betterThanActive(client: Client, battery: number): Route[] {
@@ -89,7 +90,8 @@ function judgeChoice(client: Client, observation: Observation): Outcome {
   switch (observation.kind) {
     case 'tunnel-link-dialled': {
       client.links[route] = 'opening';
-      const isExposed = client.policy === 'privacy-first' && client.routes.find(({ name }) => name === route)!.privacy < client.privacyFloor;
+      const { privacy } = client.routes.find(({ name }) => name === route)!;
+      const isExposed = client.policy === 'privacy-first' && privacy < client.privacyFloor;
       return isExposed ? broken(observation, `opened ${route}, which is below its privacy floor`) : irrelevant;
     }
     case 'tunnel-moved': {

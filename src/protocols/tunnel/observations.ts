@@ -48,5 +48,5 @@ export const tunnelMeasures: readonly Measure[] = [
     about: 'The time from the last answered probe of a route that failed to the move of its session.',
   },
   { name: 'tunnel-cost', kind: 'tunnel-account', field: 'cost', summary: 'largest', about: 'What a client has paid for its routes.' },
-  { name: 'tunnel-energy', kind: 'tunnel-account', field: 'joules', unit: 'J', summary: 'largest', about: 'The energy that a client has used.' },
+  { name: 'tunnel-energy', kind: 'tunnel-account', field: 'joules', unit: 'J', summary: 'largest', about: 'The energy used by a client.' },
 ];

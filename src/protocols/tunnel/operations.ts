@@ -2,8 +2,8 @@
  * What the owner of a live end may ask. A flow is a pipe of private bytes in both directions, used like a socket.
  *
  * An operation that has to wait is answered later: that is the back-pressure. A flow may have one `write` and one `read` under way.
- * Reasons for a decline: `notStarted`, `alreadyStarted`, `badKey`, `badInput`, `busy`, `tooManyFlows`, `unknownFlow`, `flowEnded`,
- * `flowReset` and `sessionEnded`. After one of the last two, the flow is gone.
+ * Reasons for a decline: `unknownOperation`, `badInput`, `notStarted`, `alreadyStarted`, `badKey`, `busy`, `tooManyFlows`, `unknownFlow`,
+ * `flowEnded`, `flowReset` and `sessionEnded`. After one of the last two, the flow is gone.
  */
 import * as Schema from 'effect/Schema';
 import { between, DigestSchema, listOf, PrivateRefSchema } from '../define.ts';

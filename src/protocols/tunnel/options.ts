@@ -80,7 +80,7 @@ export function checkedOptions(section: ValueMap, { counts }: Pick<PrepareInput,
       throw new SectionRefused(`two routes are named "${name}": rename one`, ['routes']);
     }
     if (address === undefined && index >= gateways) {
-      throw new SectionRefused(`the route "${name}" has no gateway: set nodes.gateway to ${routes.length}, or give it an address`, ['routes']);
+      throw new SectionRefused(`the route "${name}" has no gateway: raise nodes.gateway, or give it an address`, ['routes']);
     }
   });
   return section;

@@ -6,13 +6,15 @@ tunnels:
   policy: cost-aware
   policyOf: { tunnel-client-01: privacy-first }
   routes:
-    - { name: open, privacy: 1, costPerMb: 0 }
-    - { name: proxied, privacy: 2, costPerMb: 2 }
+    - { name: open, privacy: 1, costPerMb: 0, watts: 2 }
+    - { name: proxied, privacy: 2, costPerMb: 2, watts: 1, needsInternet: false }
     - { name: mixed, privacy: 3, costPerMb: 1 }
-  keyUpdate: { frames: 20 }
+  keyUpdate: { frames: 50 }
   buffer: 32 KiB
   forgetAfter: 5s
   dwell: 500ms
+  battery: { joules: 1000 }
+  lowBattery: 99%
   workload: { flows: 3, messages: 20, every: 250ms, bytes: 5000 }
 chaos:
   until: 6s

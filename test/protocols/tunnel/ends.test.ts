@@ -47,7 +47,8 @@ describe('flows', () => {
     expect(resultOf(rig.ask(client, 'tunnel-read', { flow: near }))).toEqual({ contents: [text('an answer')], ended: true });
     rig.ask(client, 'tunnel-end', { flow: near });
     expect(resultOf(rig.ask(server, 'tunnel-read', { flow: far }))).toEqual({ contents: [], ended: true });
-    expect(resultOf<ServerStatus>(rig.ask(server, 'tunnel-status')).sessions).toEqual([{ client: keyOf(1), flows: 0, unacknowledgedBytes: 0 }]);
+    const { sessions } = resultOf<ServerStatus>(rig.ask(server, 'tunnel-status'));
+    expect(sessions).toEqual([{ client: keyOf(1), flows: 0, unacknowledgedBytes: 0 }]);
     expect([contentsOf(client), contentsOf(server), rig.rejected]).toEqual([[], [], []]);
   });
 
@@ -89,7 +90,8 @@ describe('flows', () => {
     const keys = { secret: secretOf(1), serverKey: keyOf(100), ticketKey: keyOf(101) };
     const asked = [
       rig.ask(idle, 'tunnel-open'), rig.ask(idle, 'tunnel-fly'), rig.ask(idle, 'tunnel-dial'),
-      rig.ask(idle, 'tunnel-dial', { ...keys, secret: text('short') }), rig.ask(idle, 'tunnel-dial', { ...keys, serverKey: '0'.repeat(64) }),
+      rig.ask(idle, 'tunnel-dial', { ...keys, secret: text('short') }),
+      rig.ask(idle, 'tunnel-dial', { ...keys, serverKey: '0'.repeat(64) }),
       rig.ask(rig.server, 'tunnel-serve', { secret: secretOf(1), ticketSecret: secretOf(2), clients: [] }),
     ];
     const reasons = ['notStarted', 'unknownOperation', 'badInput', 'badKey', 'badKey', 'alreadyStarted'];
@@ -102,7 +104,10 @@ describe('a session', () => {
     const { rig, client, server, near, far } = connected();
     expect(statesOf(rig, client)).toEqual(['active', 'warm', 'idle']);
     for (const way of ways) rig.silenced.add(way);
-    for (const word of ['one ', 'two ']) for (const [end, flow] of [[client, near], [server, far]] as const) rig.write(end, flow, text(word));
+    for (const word of ['one ', 'two ']) {
+      rig.write(client, near, text(word));
+      rig.write(server, far, text(word));
+    }
     rig.pass(450);
     expect(statesOf(rig, client)).toEqual(['silent', 'active', 'warm']);
     expect([readText(rig, server, far), readText(rig, client, near)]).toEqual(['one two ', 'one two ']);
@@ -167,7 +172,8 @@ describe('a session', () => {
 function hostile(bytes: Uint8Array, name = 'hostile'): RoleDefinition {
   const send = defineAct(sendRecords.name, ({ link, nowUs, records }: Parameters<typeof sendRecords.run>[0], vault): Exchange => {
     const all = concatBytes(writeRecords([{ type: 'hello', session: name }]), bytes);
-    const written = records[0]?.type === 'hello' ? driveHtx(vault, `tunnel/link/${link}`, nowUs, { type: 'write', stream: 1, bytes: all }) : null;
+    const write = { type: 'write', stream: 1, bytes: all } as const;
+    const written = records[0]?.type === 'hello' ? driveHtx(vault, `tunnel/link/${link}`, nowUs, write) : null;
     return { output: written === null ? [] : chunksOf(written.bytes), peerKey: null, records: [], failure: null };
   });
   const deaf = defineAct(receiveBytes.name, (input: Parameters<typeof receiveBytes.run>[0], vault): Exchange =>
@@ -178,7 +184,7 @@ function hostile(bytes: Uint8Array, name = 'hostile'): RoleDefinition {
 describe('a server', () => {
   const oneRoute = { routes: [{ name: 'a', address: 'a' }] };
   const open: WireRecord = { type: 'open', seq: 0, flow: 1 };
-  const data = (seq: number, content = full): WireRecord => ({ type: 'data', seq, flow: 1, content });
+  const data = (seq: number, content: Uint8Array = full): WireRecord => ({ type: 'data', seq, flow: 1, content });
 
   test.each<[string, Uint8Array]>([
     ['malformedRecord', Uint8Array.of(0, 1, 0xff)],
@@ -229,6 +235,7 @@ describe('a server', () => {
     rig.pass(400);
     expect(rig.rejected).toEqual(['slowHandshake']);
     const keyless = actorHarness(tunnelServer, { sections: { tunnels: { owner: 'operations' } } });
-    expect(keyless.hear('a#0', { kind: 'Open', link: 0, ticket: full.slice(0, 120) }).sent).toMatchObject([{ message: { kind: 'Refused' } }]);
+    keyless.hear('a#0', { kind: 'Open', link: 0, ticket: full.slice(0, 120) });
+    expect(keyless.sent).toMatchObject([{ message: { kind: 'Refused' } }]);
   });
 });

@@ -66,6 +66,16 @@ test('an empty battery ends its node, at the time that its account gives', async
   expect(observations.findLast(({ node }) => node === 'tunnel-client-00')!.at).toBeLessThan(2_000_000);
 });
 
+test('a route so narrow that probes wait behind data still delivers', async () => {
+  const set = {
+    'tunnels.routes': [{ name: 'narrow', privacy: 2 }], 'wrap': {}, 'limits.virtualTime': '100s',
+    'tunnels.workload': { flows: 1, messages: 1, bytes: 16_000 },
+    'faults': [{ id: 'narrow', at: '0s', link: { from: { 'tunnel-client': 'all' }, to: 'all', bandwidth: '24 kbit/s' } }],
+    'expect': [{ eventually: 'every tunnel delivers all its messages' }, { sometimes: 'tunnel-link-silent' }],
+  };
+  expect(await findingsOf({ set })).toBe('[]');
+});
+
 describe('a planted bug is found:', () => {
   test('a receiver that takes repeated pieces', async () => {
     vi.spyOn(Session.prototype, 'take').mockImplementation(function (this: Session, piece, mayOpen) {
@@ -125,8 +135,9 @@ describe('a planted bug is found:', () => {
 });
 
 test('routes that cannot work are explained', async () => {
-  await expect(runScenario(scenario, { set: { 'tunnels.routes': [{ name: 'a' }, { name: 'a' }] } })).rejects.toThrow(/two routes are named "a"/u);
-  await expect(runScenario(scenario, { set: { 'tunnels.routes': [...'abcd'].map((name) => ({ name })) } })).rejects.toThrow(/"d" has no gateway/u);
+  const withRoutes = (names: string) => runScenario(scenario, { set: { 'tunnels.routes': [...names].map((name) => ({ name })) } });
+  await expect(withRoutes('aa')).rejects.toThrow(/two routes are named "a"/u);
+  await expect(withRoutes('abcd')).rejects.toThrow(/"d" has no gateway/u);
   const section = { routes: [defaultRoute], policy: 'adaptive', policyOf: { 'tunnel-client-00': 'privacy-first' } };
   expect([adviceOn({ ...section, privacyFloor: 2 }).length, adviceOn({ ...section, privacyFloor: 1 }).length]).toEqual([1, 0]);
 });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import { fc } from '@fast-check/vitest';
 import { describe, expect, test } from 'vitest';
 import { concatBytes } from '../../../src/kernel/bytes.ts';
 import { linksWanted, rank } from '../../../src/protocols/tunnel/choice.ts';
@@ -72,7 +72,7 @@ describe('time-outs', () => {
 
 describe('records', () => {
   const record = fc.oneof(
-    fc.record({ type: fc.constant('data' as const), seq: fc.nat(), flow: fc.nat(), content: fc.uint8Array({ minLength: 1, maxLength: 600 }) }),
+    fc.record({ type: fc.constant('data' as const), seq: fc.nat(), flow: fc.nat(), content: fc.uint8Array({ minLength: 1 }) }),
     fc.record({ type: fc.constant('ack' as const), next: fc.maxSafeNat() }),
   ).map((one): WireRecord => ({ ...one }));
 
