@@ -28,6 +28,7 @@ it('all attacks that are known have an adversary that makes them, and the plan h
   const expected = [...attacks.map(({ name }) => name), 'stale-replay', 'equivocation', 'silence', 'twins', 'split-view', 'curious'];
   expected.push('identity-flood', 'slow-handshakes', 'bad-keys', 'other-version', 'handshake-replay', 'handshake-reflection');
   expected.push('conflicter', 'equivocator', 'forger', 'forker', 'impersonator', 'nullifier', 'outdated', 'validator-twins');
+  expected.push('mesh-flooder', 'mesh-forger', 'dropping-courier');
   expect([...builtinAdversaries.keys()]).toEqual([...expected].sort());
   for (const [name, adversary] of builtinAdversaries) expect(adversary.name).toBe(name);
 });
