@@ -110,9 +110,9 @@ export class Manager extends Step<ClientLink, ClientState> {
       return this.answer(id, null);
     }
     if (name !== 'tunnel-open') return operateFlow(this, event);
-    const flow = this.#session.open();
+    const flow = this.#current.open();
     if (typeof flow === 'string') this.decline(id, flow);
-    else this.answer(id, { flow: flowName(this.#session.state.key, flow) });
+    else this.answer(id, { flow: flowName(this.#current.state.key, flow) });
   }
 
   woken(): void {
@@ -170,7 +170,7 @@ export class Manager extends Step<ClientLink, ClientState> {
 
   protected handshakeDone(link: ClientLink): void {
     this.putLink({ ...link, probedAt: this.now, bytesThen: this.state.routes[link.route]!.bytes });
-    this.tell(link.id, { type: 'hello', session: this.#session.state.name });
+    this.tell(link.id, { type: 'hello', session: this.#current.state.name });
   }
 
   protected control(link: ClientLink, record: TunnelRecord): boolean {
@@ -215,14 +215,14 @@ export class Manager extends Step<ClientLink, ClientState> {
     const ready = ranked.filter(({ link }) => link?.phase === 'ready');
     const wanted = linksWanted(this.#situation);
     if (ready.length > 0) this.#prefer(ready[0]!.link!);
-    for (const { link } of ready.slice(wanted)) if (link!.id !== this.#session.state.link) this.close(link!.id, 'surplus');
+    for (const { link } of ready.slice(wanted)) if (link!.id !== this.#current.state.link) this.close(link!.id, 'surplus');
     this.#dialBest(ranked, wanted);
     for (const link of this.links) this.#probe(link);
     const secondsLeft = ((this.options.battery?.joules ?? Infinity) - this.state.joules) / this.#watts;
     if (secondsLeft < 1) this.wakeBy(this.now + Math.max(1, Math.ceil(secondsLeft * microsPerSecond)));
   }
 
-  get #session(): Session {
+  get #current(): Session {
     return this.session(this.state.current)!;
   }
 
@@ -248,7 +248,7 @@ export class Manager extends Step<ClientLink, ClientState> {
     const key = (this.state.serial += 1);
     this.state.sessions = { [key]: newSession(key, this.freshName()) };
     Object.assign(this.state, { current: key, epoch: null, route: null });
-    this.workload?.begin(this.#session);
+    this.workload?.begin(this.#current);
     this.#isUnsettled = true;
   }
 
@@ -261,7 +261,7 @@ export class Manager extends Step<ClientLink, ClientState> {
     const link = this.links.find((one) => one.route === index);
     const isStale = this.now - idleFrom > freshForUs;
     if (link === undefined) return { index, link, route, standing: 'cold', quality: isStale ? unmeasured : quality };
-    return { index, link, route, quality, standing: link.id === this.#session.state.link ? 'active' : 'warm' };
+    return { index, link, route, quality, standing: link.id === this.#current.state.link ? 'active' : 'warm' };
   }
 
   #fellSilent(link: ClientLink): void {
@@ -273,7 +273,7 @@ export class Manager extends Step<ClientLink, ClientState> {
 
   /** Moves the session to this link, unless it is there, or has just come to another that works. */
   #prefer(link: ClientLink): void {
-    const { state: session } = this.#session;
+    const { state: session } = this.#current;
     const active = session.link === null ? undefined : this.state.links[session.link];
     if (active === link || (active?.phase === 'ready' && this.now < this.state.staysUntil)) return;
     const from = this.state.route === null ? undefined : this.state.routes[this.state.route];
@@ -318,7 +318,7 @@ export class Manager extends Step<ClientLink, ClientState> {
   #probe(link: ClientLink): void {
     if (link.deadline !== null) return this.wakeBy(link.deadline);
     const { probeEvery, probeSpareEvery, silenceFloor } = this.options;
-    const dueAt = link.probedAt + (link.id === this.#session.state.link ? probeEvery : probeSpareEvery);
+    const dueAt = link.probedAt + (link.id === this.#current.state.link ? probeEvery : probeSpareEvery);
     if (this.now < dueAt) return this.wakeBy(dueAt);
     const { quality, bytes } = this.state.routes[link.route]!;
     const deadline = this.now + silenceAfterUs(quality, silenceFloor);
@@ -337,7 +337,7 @@ export class Manager extends Step<ClientLink, ClientState> {
     });
     return {
       policy: this.#situation.policy, active: routes.find(({ state }) => state === 'active')?.name ?? null, routes, moves: this.state.moves,
-      flows: this.#session.flowCount, unacknowledgedBytes: this.#session.state.outbox.weight, battery: this.#battery, cost: this.#cost,
+      flows: this.#current.flowCount, unacknowledgedBytes: this.#current.state.outbox.weight, battery: this.#battery, cost: this.#cost,
     };
   }
 }

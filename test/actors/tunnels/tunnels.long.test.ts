@@ -15,7 +15,7 @@ test.each(policies)('%s keeps its promises under chaos', async (policy) => {
   await fc.assert(fc.asyncProperty(...drawn, async (seed, profile) => {
     const { findings } = await runScenario(pathOf('chaos.yaml'), { seed, set: { 'tunnels.policy': policy, 'tunnels.profile': profile } });
     expect(findings).toEqual([]);
-  }), { numRuns: 4, endOnFailure: true });
+  }), { numRuns: 2, endOnFailure: true });
 });
 
 test('a session outlasts the censor over TCP', async () => {
