@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { Evaluation } from '../../src/judge/evaluate.ts';
-import { compares, measureProperty, measureWords } from '../../src/judge/measures.ts';
+import { compares, measureProperty, measureWords, scoredProperty } from '../../src/judge/measures.ts';
 import type { MeasureBound, MeasureComparison } from '../../src/judge/measures.ts';
 import type { Finding } from '../../src/judge/verdict.ts';
 import { observed } from '../support/observations.ts';
@@ -18,6 +18,25 @@ function findingsOf(bound: MeasureBound, values: readonly (readonly [number, num
 }
 
 const classesOf = (findings: readonly Finding[]) => findings.map((finding) => finding.class);
+
+describe('a bound on a scored measure', () => {
+  it('is judged at the end, on the observations of adversaries too, with one computation for all bounds', () => {
+    let computations = 0;
+    const score = (observations: readonly unknown[]) => {
+      computations += 1;
+      return { guesses: observations.length };
+    };
+    const scorer = { watches: ['guessed'], score };
+    const source = { name: 'guesses', kind: 'world-run-ended', field: 'guesses' };
+    const expectations = ([['always', 2], ['eventually', 2], ['always', 3], ['eventually', 3]] as const)
+      .map(([kind, bound]) => ({ property: scoredProperty(source, scorer, { kind, comparison: '>=', bound }), breaks: false }));
+    const evaluation = new Evaluation({ invariants: [], expectations, faults: [] });
+    for (const honest of [true, false]) evaluation.observe({ ...observed(1, 'spy-00', 'guessed', {}), honest });
+    const { findings } = evaluation.finish({ sequence: 9, at: 9_000, complete: true });
+    expect(findings.map(({ property }) => property).sort()).toEqual(['always guesses >= 3', 'eventually guesses >= 3']);
+    expect(computations).toBe(1);
+  });
+});
 
 describe('a comparison', () => {
   it.each([

@@ -60,6 +60,17 @@ describe('a tap', () => {
     for (const node of [a, b, c]) expect(overheardBy(run, node)).toEqual([]);
   });
 
+  it('traffic shows the ends, times and size of each frame that arrives, and nothing of its content', () => {
+    const run = simulated(withTap('traffic'));
+    const seen = run.of('noticed').filter(({ node }) => node === liar).map(({ data }) => data);
+    const arrived = [a, b, c, fellow].flatMap((to) => run.inputsOf(to, 'Said').map(({ atUs }) => `${to} ${atUs}`));
+    expect(seen.map(({ to, arrivedAt }) => `${String(to)} ${String(arrivedAt)}`).sort()).toEqual(arrived.sort());
+    for (const sighting of seen) {
+      expect(Object.keys(sighting).sort()).toEqual(['arrivedAt', 'bytes', 'from', 'sentAt', 'to', 'type']);
+      expect(sighting['sentAt']).toBeLessThan(Number(sighting['arrivedAt']));
+    }
+  });
+
   it('hears the kinds that its adversary names, and no others', () => {
     const run = simulated(withTap('allHonest', {}, ['Sang', 'Posted']));
     expect(heardBy(run, liar)).toEqual(sentBy(run, [a, b, c, fellow], ['Sang']));

@@ -1,0 +1,12 @@
+/** A planted bug: a packet leaves while its tag is still on the way to the disk. */
+import { mixSteps, mixWith } from '../../../../src/actors/mixnet/mix.ts';
+
+export const mix = mixWith({
+  ...mixSteps,
+  written(step, event) {
+    const { context } = step;
+    context.saving = [...context.saving, ...context.unsaved];
+    context.unsaved = [];
+    mixSteps.written(step, event);
+  },
+});
