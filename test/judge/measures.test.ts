@@ -32,7 +32,7 @@ describe('a bound on a scored measure', () => {
       .map(([kind, bound]) => ({ property: scoredProperty(source, scorer, { kind, comparison: '>=', bound }), breaks: false }));
     const evaluation = new Evaluation({ invariants: [], expectations, faults: [] });
     for (const honest of [true, false]) evaluation.observe({ ...observed(1, 'spy-00', 'guessed', {}), honest });
-    const { findings } = evaluation.finish({ sequence: 9, at: 9_000, complete: true });
+    const { findings } = evaluation.finish({ sequence: 9, at: 9_000, complete: true, because: 'over' });
     expect(findings.map(({ property }) => property).sort()).toEqual(['always guesses >= 3', 'eventually guesses >= 3']);
     expect(computations).toBe(1);
   });

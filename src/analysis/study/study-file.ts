@@ -160,7 +160,7 @@ function checkCharts(words: StudyWords, report: ReportProblem): void {
 function wantedBy({ chart }: ChartWords): readonly (readonly ['x' | 'y' | 'colour', 'axis' | 'measure'])[] {
   if (chart === 'study-heat') return [['x', 'axis'], ['y', 'axis'], ['colour', 'measure']];
   if (chart === 'study-regions') return [['x', 'axis'], ['y', 'axis']];
-  return [['x', 'axis'], ['y', 'measure'], ['colour', 'axis']];
+  return [['x', chart === 'study-trade-off' ? 'measure' : 'axis'], ['y', 'measure'], ['colour', 'axis']];
 }
 
 function checkSize(axes: readonly Axis[], seeds: readonly number[], report: ReportProblem): void {

@@ -75,13 +75,13 @@ const Claim = Schema.Struct({
 });
 
 /** The charts that a study can have: reports/charts/NAME.json each. */
-export const chartNames = ['study-lines', 'study-bars', 'study-heat', 'study-regions'] as const;
+export const chartNames = ['study-lines', 'study-bars', 'study-heat', 'study-regions', 'study-trade-off'] as const;
 export type ChartName = (typeof chartNames)[number];
 
 const Chart = Schema.Struct({
   chart: Schema.Literals(chartNames).annotate({ title: 'chart' }),
   title: optional(Schema.String),
-  x: Schema.String.annotate(about('The axis of the study that runs along the chart.')),
+  x: Schema.String.annotate(about('The axis of the study that runs along the chart; for study-trade-off a measure.')),
   y: Schema.String.annotate(about('A measure of the study; for study-heat and study-regions an axis.')),
   colour: optional(Schema.String.annotate(about('The axis that is told apart by colour; for study-heat the measure.'))),
   regions: optional(Schema.Array(Claim).check(Schema.isMaxLength(4)).annotate(about('Of study-regions: the claims that colour a cell.'))),

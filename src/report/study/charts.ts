@@ -13,7 +13,7 @@ import { readChart } from '../chart.ts';
 import type { ChartSpecification } from '../chart.ts';
 import type { PageChart } from '../figure.ts';
 import { regionsCaption, regionScale, regionsTable } from './regions.ts';
-import { heatTable, measureTitle, missingTable, seriesTable } from './tables.ts';
+import { heatTable, measureTitle, missingTable, seriesTable, tradeOffTable } from './tables.ts';
 
 type Words = Readonly<Record<string, unknown>>;
 
@@ -28,8 +28,20 @@ async function studyChart(summary: StudySummary, words: ChartWords, index: numbe
   const specification = await readChart(words.chart);
   const { plan } = summary;
   const axis = (name: string): Axis => present(plan.axes.find((one) => one.name === name), `the axis "${name}"`);
-  const x = axis(words.x);
   const seeds = plan.seeds.length === 1 ? 'one seed' : `${plan.seeds.length} seeds`;
+  const colour = words.colour === undefined || words.chart === 'study-heat' ? undefined : axis(words.colour);
+  if (words.chart === 'study-trade-off') {
+    const [x, y] = [titleOf(summary, words.x), titleOf(summary, words.y)];
+    return {
+      name: `${index + 1}-${words.y}`,
+      title: words.title ?? `${words.y} against ${words.x}`,
+      caption: `${y} against ${x}: a point for each cell, the mean over ${seeds}${plan.seeds.length > 1 ? ' with 95 % intervals' : ''}. ` +
+        'A cell in which runs failed or lack a figure has no point.',
+      specification: withWords(specification, { x, y, colour: colour?.title ?? 'series', legend: colour ? legendOf(colour) : null }),
+      tables: { table: tradeOffTable(summary, words.x, words.y, colour) },
+    };
+  }
+  const x = axis(words.x);
   if (words.chart === 'study-regions') {
     const y = axis(words.y);
     const [xOrder, yOrder] = [x.values.map(({ label }) => String(label)), y.values.map(({ label }) => `${y.title}: ${label}`)];
@@ -51,7 +63,6 @@ async function studyChart(summary: StudySummary, words: ChartWords, index: numbe
       tables: { table: heatTable(summary, x, y, column) },
     };
   }
-  const colour = words.colour === undefined ? undefined : axis(words.colour);
   const fields = { x, colour, column: words.y };
   const table = seriesTable(summary, fields);
   const isNumeric = x.values.every(({ label }) => typeof label === 'number');

@@ -123,6 +123,20 @@ export function heatTable(summary: StudySummary, x: Axis, y: Axis, column: strin
   return { columns, rows };
 }
 
+/** The data of a chart of two measures: a row for each cell that has both in all its runs. `cell` names its values of the other axes. */
+export function tradeOffTable(summary: StudySummary, x: string, y: string, colour: Axis | undefined): Table {
+  const others = summary.plan.axes.filter((axis) => axis !== colour && axis.values.length > 1);
+  const ofY = new Map(estimatesOf(summary, y).map((one) => [one.cell, one]));
+  const rows = estimatesOf(summary, x).flatMap((across): TableCell[][] => {
+    const { labels } = across.cell;
+    const both = [across, ofY.get(across.cell)!];
+    if (both.some((one) => lacksOf(one) !== '' || one.estimate.n === 0)) return [];
+    const figures = both.flatMap(({ estimate: { mean, low, high } }) => [mean, low, high].map(tableNumber));
+    return [[...figures, colour === undefined ? '' : String(labels[colour.name]), others.map(({ name }) => labels[name]).join(' · ')]];
+  });
+  return { columns: ['x', 'xLow', 'xHigh', 'y', 'low', 'high', 'colour', 'cell'], rows };
+}
+
 /** A table for readers: names in the first column and row, figures with their intervals as text. */
 export interface ReaderTable {
   readonly title: string;

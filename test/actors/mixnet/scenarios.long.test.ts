@@ -64,7 +64,9 @@ describe('a mixnet', () => {
 });
 
 describe('mix-dies finds the planted bug', () => {
-  it.each([['tags-in-memory', []], ['tags-expire-early', ['faults=[]']], ['leaves-too-soon', ['disk.save=250ms']]])('%s', async (bug, set) => {
+  it.each([
+    ['tags-in-memory', []], ['tags-expire-early', ['faults=[]']], ['leaves-too-soon', ['disk.save=250ms']],
+  ])('%s', async (bug, set) => {
     let seed = 1;
     while (seed <= 8 && !(await mixnetRun(dies, seed, [planted(bug), 'limits.virtualTime=16s', ...set])).broken.includes(once)) seed += 1;
     expect(seed).toBeLessThanOrEqual(8);

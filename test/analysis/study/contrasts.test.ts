@@ -144,6 +144,15 @@ describe('the page of a study', () => {
     expect(files.get('sensitivity.csv')).toMatch(/gap,ticks,first,0\.9\d+,/u);
     expect(files.get('charts/1-regions.svg')).toContain('undecided');
   });
+
+  it('draws one measure against another, with a point for each cell', async () => {
+    const charts = [{ chart: 'study-trade-off', x: 'a', y: 'b', colour: 'tone' }];
+    const summary = await summaryOf({ charts }, (run) => [run.ticks, 10 * run.ticks + (run.isHigh ? 1 : 0), 0]);
+    const [chart] = await studyCharts(summary);
+    expect(chart!.tables['table']!.rows.map((row) => [row[0], row[3]]).sort())
+      .toEqual([[1, 10], [1, 11], [2, 20], [2, 21], [3, 30], [3, 31]]);
+    expect((await studyFiles({ summary, command: '-' })).get('charts/1-b.svg')).toContain('tone');
+  });
 });
 
 it.each([
@@ -156,6 +165,7 @@ it.each([
   [{ contrasts: [{ as: 'x', of: 'a', over: 'c' }], sensitivity: ['x'] }, 'is a ratio of means'],
   [{ charts: [{ chart: 'study-regions', x: 'ticks', y: 'tone' }] }, 'needs "regions"'],
   [{ charts: [{ chart: 'study-regions', x: 'ticks', y: 'tone', regions: [{ label: 'l', of: 'a' }] }] }, 'exactly one of above and below'],
+  [{ charts: [{ chart: 'study-trade-off', x: 'ticks', y: 'a' }] }, '"ticks" is not a measure of this study'],
   [{ charts: [{ chart: 'study-lines', x: 'ticks', y: 'a', otherwise: 'l' }] }, 'belongs to the chart study-regions'],
 ])('a study refuses %j', async (changes, message) => {
   expect(await plannedStudy(writeStudy(temporaryFolder(), { ...study, ...changes })))

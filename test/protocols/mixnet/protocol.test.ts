@@ -37,7 +37,7 @@ describe('the properties', () => {
     const expectations = [{ property: mixnetPhrases[0]!, breaks: false }];
     const evaluation = new Evaluation({ invariants: mixnetInvariants, expectations, faults: [] });
     for (const [at, line] of lines.entries()) evaluation.observe(observed(at, ...line));
-    return evaluation.finish({ sequence: 99, at: 99, complete: true }).findings.map(({ message }) => message).join('\n');
+    return evaluation.finish({ sequence: 99, at: 99, complete: true, because: 'over' }).findings.map(({ message }) => message).join('\n');
   }
   const message = { id: '1', text: 'aa' };
   const written: Line = ['a-00', 'mix-message-written', { ...message, to: 'b-00' }];

@@ -64,6 +64,7 @@ function convolve(view: View, edges: Edges, density: (transit: number) => number
 
 /** The share of a contact's packets that the attacker expects to come from the sender. */
 const assumedShare = 0.25;
+const rootOfTwoPi = 2.506_628_274_631;
 
 /**
  * G. Danezis, "The Traffic Analysis of Continuous-Time Mixes", PET 2004: the log-likelihood that a receiver's packets contain the
@@ -74,7 +75,7 @@ export function correlateFlows(view: View): Scores {
   const { mean, deviation } = edges;
   const shape = (mean * mean) / (deviation * deviation);
   // The density at the mean, by Stirling's formula.
-  const peak = exp(-1 / (12 * shape)) / (Math.sqrt(2 * Math.PI) * deviation);
+  const peak = exp(-1 / (12 * shape)) / (rootOfTwoPi * deviation);
   const density = (transit: number): number => peak * exp((shape - 1) * log(transit / mean) - shape * (transit / mean - 1));
   return convolve(view, edges, density, (ratio) => log(1 - assumedShare + assumedShare * ratio));
 }

@@ -11,7 +11,8 @@ import type { View } from './view.ts';
 
 const sumOf = (values: Float64Array): number => values.reduce((sum, value) => sum + value, 0);
 
-export const bitsOf = (probability: number): number => -log(probability) / Math.LN2;
+const logOfTwo = log(2);
+export const bitsOf = (probability: number): number => -log(probability) / logOfTwo;
 
 export const entropyOf = (chances: Float64Array): number => chances.reduce((sum, p) => (p > 0 ? sum + p * bitsOf(p) : sum), 0);
 
