@@ -44,6 +44,7 @@ export const figures: readonly FigureSource[] = [
   { name: 'mixnet', take: async (repeat) => (await import('./mixnet.ts')).mixnetFigures(repeat) },
   { name: 'consensus', take: async () => (await import('./consensus.ts')).consensusFigures() },
   { name: 'large-chain', byNameOnly: true, take: async (repeat) => (await import('./consensus.ts')).largeChainFigures(repeat) },
+  { name: 'shaping', byNameOnly: true, take: async (repeat) => (await import('./shaping.ts')).shapingFigures(repeat) },
   { name: 'simpy', byNameOnly: true, take: besideSimPy },
   { name: 'trainer', byNameOnly: true, take: async (repeat) => (await import('./trainer.ts')).trainerFigures(repeat) },
   { name: 'secure-sum', byNameOnly: true, take: async (repeat) => (await import('./secure-sum.ts')).secureSumFigures(repeat) },

@@ -61,3 +61,9 @@ export function classify(ordinary: readonly SeenSession[], suspect: readonly See
 export function describeRecognition({ balancedAccuracy, low, high, learner }: Recognition): string {
   return `${balancedAccuracy.toFixed(2)} (${low.toFixed(2)}–${high.toFixed(2)}, ${learner})`;
 }
+
+/** Traffic blends in only if the whole interval lies within the bound. `undecided` calls for more sessions. */
+export function verdictOf({ balancedAccuracy, high }: Recognition): 'recognisable' | 'undecided' | 'blends' {
+  if (balancedAccuracy > accuracyMax) return 'recognisable';
+  return high > accuracyMax ? 'undecided' : 'blends';
+}

@@ -6,6 +6,7 @@ import type { Shaping } from './shaping.ts';
 export const ordinaryKinds = {
   'pages-http1': 'page loads of Chromium over HTTP/1.1',
   'pages-h2': 'page loads of Chromium over HTTP/2',
+  'pages-h3': 'page loads of Chromium over HTTP/3',
   'editor-browser': 'a WebSocket editor in Chromium',
   'editor-node': 'a WebSocket editor in Node.js',
   'feed': 'an event feed in Chromium',
@@ -20,11 +21,12 @@ export interface Label {
   readonly text: string;
 }
 
+/** A row needs recordings in which the whole confidence interval lies within the bound. No carrier has earned one. */
 const resemblances: readonly (readonly [CarrierName, Shaping, OrdinaryKind])[] = [];
 
 export function labelOf(carrier: CarrierName, shaping: Shaping): Label {
   const resembles = resemblances.find((row) => row[0] === carrier && row[1] === shaping)?.[2];
   if (resembles === undefined) return { isRecognisable: true, text: 'recognisable by the sizes and times of its packets' };
-  const text = `resembles ${ordinaryKinds[resembles]} in sizes and times; recognisable among a browser's traffic`;
+  const text = `resembles ${ordinaryKinds[resembles]} in the sizes and times of its first seconds; recognisable among other traffic`;
   return { isRecognisable: false, resembles, text };
 }

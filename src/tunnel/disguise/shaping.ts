@@ -2,6 +2,7 @@
 import { randomInt } from 'node:crypto';
 import type { CarrierName, Shaper } from '../carriers/carrier.ts';
 import { mimicShaper } from './mimic.ts';
+import type { Side } from './mimic.ts';
 
 export const shapings = ['none', 'cover', 'mimic'] as const;
 export type Shaping = (typeof shapings)[number];
@@ -19,7 +20,7 @@ const coverShaper: Shaper = {
 };
 
 /** The shaper of one end of the pipe that `ticket` opens. Both ends need the same shaping. */
-export function shaperOf(shaping: Shaping, carrier: CarrierName, side: 'client' | 'server', ticket: Uint8Array): Shaper | undefined {
+export function shaperOf(shaping: Shaping, carrier: CarrierName, side: Side, ticket: Uint8Array): Shaper | undefined {
   if (shaping === 'none') return undefined;
   return shaping === 'cover' ? coverShaper : mimicShaper(carrier, side, ticket);
 }
