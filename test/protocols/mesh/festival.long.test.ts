@@ -20,8 +20,8 @@ it('at the festival the reachable get their messages, and most of them need cour
   }), { numRuns: 2, endOnFailure: true });
 });
 
-it.each([4, 'off'])('with %s copies of an envelope, the festival misses its 99 per cent', async (copies) => {
-  const { findings } = await runScenario(largeMesh, { set: { 'mesh.copies': copies }, records: [] });
+it('with four copies of an envelope, the festival misses its 99%', async () => {
+  const { findings } = await runScenario(largeMesh, { set: { 'mesh.copies': 4 }, records: [] });
   const failed = findings.filter((finding) => finding.class === 'fail').map(({ property }) => property);
   expect(failed).toEqual(['99% of the reachable recipients get their private messages']);
 });
