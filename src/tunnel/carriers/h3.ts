@@ -4,7 +4,7 @@ import { lookup } from 'node:dns/promises';
 import { createRequire } from 'node:module';
 import { isIP } from 'node:net';
 import { rootCertificates } from 'node:tls';
-import type { QUICClient, QUICConnection, QUICServer, QUICStream, TLSVerifyCallback } from '@matrixai/quic';
+import type { QUICClient, QUICConnection, QUICServer, QUICSocket, QUICStream, TLSVerifyCallback } from '@matrixai/quic';
 import { authorityOf, CarrierFailure } from './carrier.ts';
 import type { CarrierAddress, CarrierLimits, Certificate, Dialing } from './carrier.ts';
 import type { Bound, Connection, Gate } from './gate.ts';
@@ -35,7 +35,19 @@ async function loadQuic({ idleMs }: CarrierLimits) {
     initialMaxData: 4 * windowBytes, maxConnectionWindow: 4 * windowBytes, maxStreamWindow: windowBytes,
     initialMaxStreamDataBidiLocal: windowBytes, initialMaxStreamDataBidiRemote: windowBytes,
   };
-  return { quic, common, config };
+  /** The library's own socket ends the process for some packets, such as one of 0-RTT, or a stream of a connection that is closing. */
+  async function bind(host: string, port: number, packetFailed: () => void): Promise<QUICSocket> {
+    const socket = new class extends quic.QUICSocket {
+      constructor() {
+        super({ logger: common.logger });
+        const handle = this.handleSocketMessage;
+        this.handleSocketMessage = (bytes, from) => handle(bytes, from).catch(packetFailed);
+      }
+    }();
+    await socket.start({ host, port });
+    return socket;
+  }
+  return { quic, common, config, bind };
 }
 
 /** Opens the control stream and follows the other end's streams. `failed` gets every error of theirs. */
@@ -65,19 +77,21 @@ function isTrusted(shown: Uint8Array | undefined, trusted: readonly Uint8Array[]
 }
 
 export async function http3Client(address: CarrierAddress, { trust, signal, limits }: Dialing): Promise<HttpClient> {
-  const { quic, common, config } = await loadQuic(limits);
+  const { quic, common, config, bind } = await loadQuic(limits);
   const server = await lookup(address.host);
   const verifyCallback: TLSVerifyCallback = async ([shown], trusted) =>
     (isTrusted(shown, trusted, address.host) ? undefined : quic.native.CryptoError.BadCertificate);
+  const socket = await bind(server.family === 6 ? '::' : '0.0.0.0', 0, ignore);
+  const release = (): Promise<void> => socket.stop({ force: true }).catch(ignore);
   const client: QUICClient = await quic.QUICClient.createQUICClient({
-    ...common, host: address.host, port: address.port, localHost: server.family === 6 ? '::' : '0.0.0.0',
-    resolveHostname: () => server.address,
+    ...common, socket, host: address.host, port: address.port, resolveHostname: () => server.address,
     config: { ...config, verifyPeer: true, ...trust === undefined ? { ca: [...rootCertificates] } : { ca: trust, verifyCallback } },
     crypto: { ops: { randomBytes: async (data) => void randomFillSync(new Uint8Array(data)) } },
-  }, { signal }).catch((error: Error) => {
+  }, { signal }).catch(async (error: Error) => {
+    await release();
     throw error instanceof quic.errors.ErrorQUICConnectionLocalTLS ? new Error('InvalidCertificate') : error;
   });
-  const close = (errorCode: number = errorCodes.none): void => void client.destroy({ errorCode }).catch(ignore);
+  const close = (errorCode: number = errorCodes.none): void => void client.destroy({ errorCode }).then(release, release);
   const failed = (error: unknown): void => (error instanceof Http3Error ? close(error.code) : undefined);
   speakHttp3(client.connection, async (stream) => stream.cancel(), failed);
   return {
@@ -134,12 +148,14 @@ function accept(quicConnection: QUICConnection, gate: Gate, site: HttpSite): voi
 }
 
 export async function listenOverQuic(address: CarrierAddress, certificate: Certificate, gate: Gate, site: HttpSite): Promise<Bound> {
-  const { quic, common, config } = await loadQuic(gate.options.limits);
+  const { quic, common, config, bind } = await loadQuic(gate.options.limits);
+  const socket = await bind(address.host, address.port, () => gate.refuse('malformed'));
   // Signs the tokens of Retry packets, by which a client shows that its address is its own.
   const mac = (key: ArrayBuffer, data: ArrayBuffer): Uint8Array<ArrayBuffer> =>
     Uint8Array.from(createHmac('sha256', new Uint8Array(key)).update(new Uint8Array(data)).digest());
   const server = new quic.QUICServer({
     ...common,
+    socket,
     minIdleTimeout: gate.options.limits.openMs,
     config: { ...config, ...certificate },
     crypto: {
@@ -151,6 +167,6 @@ export async function listenOverQuic(address: CarrierAddress, certificate: Certi
     },
   });
   server.addEventListener('EventQUICServerConnection', (event: Event) => accept((event as CustomEvent<QUICConnection>).detail, gate, site));
-  await server.start({ host: address.host, port: address.port });
-  return { port: server.port, close: () => server.stop({ errorCode: errorCodes.none }) };
+  await server.start();
+  return { port: socket.port, close: () => server.stop({ errorCode: errorCodes.none }).finally(() => socket.stop({ force: true })) };
 }

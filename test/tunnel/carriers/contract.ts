@@ -113,12 +113,16 @@ function testFailures(carrier: CarrierName, start: Serve, { looksLike }: Partial
       for (let bytes = 1; bytes < 1_400; bytes += 37) {
         await new Promise((sent) => { socket.send(randomBytes(bytes), served.port, '127.0.0.1', sent); });
       }
+      // The long header of each type of QUIC packet, with two empty connection ids.
+      for (const first of [0xc0, 0xd0, 0xe0, 0xf0]) {
+        const packet = Buffer.concat([Buffer.of(first, 0, 0, 0, 1, 0, 0), Buffer.alloc(1_200)]);
+        await new Promise((sent) => { socket.send(packet, served.port, '127.0.0.1', sent); });
+      }
       socket.close();
     } else {
       connect(served.port, '127.0.0.1').on('error', () => undefined).end(Buffer.concat([Buffer.of(1), randomBytes(999)])).resume();
     }
-    // The QUIC library drops them unseen.
-    if (carrier !== 'h3') await served.refusal('malformed');
+    await served.refusal('malformed');
     expect(await carries(honest)).toBe(true);
   });
 
