@@ -6,7 +6,6 @@ import { clientHelloOf } from '../../../src/capture/handshake.ts';
 import type { ClientHello } from '../../../src/capture/hello.ts';
 import { ticketPadding } from '../../../src/protocols/htx/tickets.ts';
 import { carrierNames, parseAddress } from '../../../src/tunnel/carriers/carrier.ts';
-import { makeCertificate } from '../../../src/tunnel/carriers/certificate.ts';
 import { dial } from '../../../src/tunnel/carriers/dial.ts';
 import { listen } from '../../../src/tunnel/carriers/listen.ts';
 import { parseTunnelConfiguration } from '../../../src/tunnel/configuration.ts';
@@ -21,6 +20,7 @@ import {
   browserBytes, cryptoFrame, helloMessage, hex, initialPacket, pcapOf, record, serverHelloMessage, streamOf, tcpConnection, udpPacket,
 } from '../../support/made-captures.ts';
 import type { HelloFields, Timed } from '../../support/made-captures.ts';
+import { certificate } from '../carriers/served.ts';
 
 const key = 'a'.repeat(64);
 const web = { name: 'web', address: 'h2://192.0.2.9/feed', looksLike: 'firefox', shaping: 'cover' };
@@ -198,7 +198,6 @@ const hasImpit = await import('impit').then(() => true, () => false);
 
 describe('a capture of the real carrier h2', () => {
   async function outcomesOf(looksLike: 'node' | 'chrome' | 'firefox', claim: string = looksLike): Promise<Record<string, Outcome>> {
-    const certificate = await makeCertificate(['127.0.0.1']);
     const listener = await listen('h2://127.0.0.1:0/feed', { certificate, admit: async () => (pipe) => void pipe.pipe(pipe) });
     onTestFinished(() => listener.close());
     const relay = await capturingRelay(parseAddress(listener.address).port);
