@@ -58,7 +58,11 @@ function speakHttp3(connection: QUICConnection, serve: (stream: QUICStream) => P
     if (stream.type === 'bidi') serve(stream).catch(failed);
     else new FrameReader(stream.readable).followUnidirectional(() => ++controlStreams === 1).catch(failed);
   });
-  connection.newStream('uni').writable.getWriter().write(controlPreface).catch(failed);
+  try {
+    connection.newStream('uni').writable.getWriter().write(controlPreface).catch(failed);
+  } catch {
+    failed(new Http3Error(errorCodes.streamCreation, 'The other end allows no control stream.'));
+  }
 }
 
 const valuesOf = (fields: readonly Field[], name: string): string[] => fields.filter((field) => field[0] === name).map((field) => field[1]);

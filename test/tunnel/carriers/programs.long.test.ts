@@ -8,6 +8,7 @@ import type { AddressInfo, Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { QUICClient } from '@matrixai/quic';
 import { Impit } from 'impit';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { clientHelloOf } from '../../../src/capture/handshake.ts';
@@ -110,6 +111,18 @@ test('over h3, a page in place of a greeting is a portal, and large requests are
   await expect(client.request({ method: 'POST', target: '/', headers: {}, body: Buffer.alloc(messageBytesMax + 1) })).rejects.toBeDefined();
   await expect(client.request({ method: 'GET', target: '/', headers: { cookie: 'a'.repeat(20_000) } })).rejects.toBeDefined();
   expect(served.refusals).toEqual(['bad-ticket', 'too-large', 'too-large']);
+  expect(await carries(honest)).toBe(true);
+});
+
+test('a client of h3 that allows no control stream is refused, and a pipe goes on', async () => {
+  const served = await serve('h3');
+  const honest = await served.pair();
+  const create = QUICClient.createQUICClient.bind(QUICClient);
+  const spy = vi.spyOn(QUICClient, 'createQUICClient')
+    .mockImplementation((options) => create({ ...options, config: { ...options.config, initialMaxStreamsUni: 0 } }));
+  onTestFinished(() => spy.mockRestore());
+  await expect(served.dial()).rejects.toMatchObject({ reason: 'unreachable' });
+  expect(served.refusals).toEqual(['malformed']);
   expect(await carries(honest)).toBe(true);
 });
 
