@@ -40,7 +40,7 @@ function grow(examples: readonly Example[], random: () => number): Tree {
   const width = examples[0]!.features.length;
   let best = { impurity: Infinity, threshold: 0, feature: 0 };
   // Twice the usual √width: a session often differs in a single feature, which the usual number of tries seldom finds.
-  for (let tried = 0; tried < 2 * Math.sqrt(width); tried++) {
+  for (let tried = 0; tried < 2 * Math.sqrt(width) && best.impurity > 0; tried++) {
     const feature = Math.floor(random() * width);
     const cut = bestCut(examples, feature, ones);
     if (cut.impurity < best.impurity) best = { ...cut, feature };
