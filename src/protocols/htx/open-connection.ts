@@ -5,7 +5,7 @@ import type { Micros } from '../../kernel/time.ts';
 import { joined, pushed } from './byte-queue.ts';
 import type { ByteQueue } from './byte-queue.ts';
 import { unsigned, unsignedAt } from './fields.ts';
-import { dataPrefixBytes, hasFrame, pingBytes, signalBytesMax } from './frames.ts';
+import { dataPrefixBytes, pingBytes, signalBytesMax } from './frames.ts';
 import type { Frame } from './frames.ts';
 import { takeFrame } from './framing.ts';
 import type { Limits } from './handshake.ts';
@@ -30,18 +30,13 @@ export type OpenConnection = {
   readonly streams: Streams;
 };
 
-export type Signal =
-  /** `token` is a whole number below 2⁵³, and comes back in `pong`. */
-  | { readonly type: 'ping'; readonly token: number }
-  | { readonly type: 'pause'; readonly stream: number; readonly isPaused: boolean }
-  | Extract<Frame, { readonly type: 'padding' | 'priority' }>
-  | { readonly type: 'ticket' | 'control'; readonly bytes: Uint8Array };
-
 export type Input =
   | { readonly type: 'receive'; readonly bytes: Uint8Array }
   | ({ readonly type: 'write' } & Write)
   | { readonly type: 'close'; readonly reason: CloseReason }
-  | Signal;
+  /** `token` is a whole number below 2⁵³, and comes back in `pong`. */
+  | { readonly type: 'ping'; readonly token: number }
+  | { readonly type: 'pause'; readonly stream: number; readonly isPaused: boolean };
 
 /** `reason` is `closedByPeer` if the peer sent `code`. */
 type Closed = { readonly type: 'closed'; readonly reason: CloseReason | 'closedByPeer'; readonly code: number };
@@ -52,11 +47,10 @@ export type ConnectionEvent =
   | { readonly type: 'end'; readonly stream: number }
   | { readonly type: 'pong'; readonly token: number }
   | { readonly type: 'keyUpdate'; readonly direction: 'sent' | 'received' }
-  | { readonly type: 'ticket' | 'control'; readonly bytes: Uint8Array }
   | { readonly type: 'writable' }
   | Closed;
 
-export type Refusal = WriteRefusal | 'notOpen' | 'notInProfile' | 'tooLarge';
+export type Refusal = WriteRefusal | 'notOpen';
 
 export const closedBy = (reason: CloseReason): Closed => ({ type: 'closed', reason, code: closeCodes[reason] });
 
@@ -95,6 +89,7 @@ class Turn {
     this.#isClosed = true;
   }
 
+  /** Padding, tickets and the application's control frames are dropped. */
   #handle(frame: Frame): void {
     if ('stream' in frame) this.#multiplexer.receive(frame);
     if (frame.type === 'data') {
@@ -106,8 +101,6 @@ class Turn {
       else this.#send(frame);
     } else if (frame.type === 'keyUpdate') {
       this.#events.push({ type: 'keyUpdate', direction: 'received' });
-    } else if (frame.type === 'ticket' || frame.type === 'control') {
-      this.#events.push({ type: frame.type, bytes: frame.bytes });
     } else if (frame.type === 'close') {
       this.#events.push({ type: 'closed', reason: 'closedByPeer', code: frame.code });
       this.#isClosed = true;
@@ -128,29 +121,17 @@ class Turn {
     }
   }
 
-  #signal(signal: Signal): Refusal | null {
-    const { profile, isClient, peer } = this.#connection;
-    if (signal.type === 'pause') {
-      this.#multiplexer.pause(signal.stream, signal.isPaused);
-    } else if (signal.type === 'ping') {
-      assert(Number.isSafeInteger(signal.token) && signal.token >= 0, 'the token of a ping is a whole number below 2⁵³');
-      this.#send({ type: 'ping', bytes: new Uint8Array([askerOf(isClient), ...unsigned(signal.token, pingBytes - 1)]) });
-    } else {
-      if (!hasFrame(profile, signal.type)) return 'notInProfile';
-      if (signal.type === 'padding' && signal.length > peer.frameDataBytesMax) return 'tooLarge';
-      if ('bytes' in signal && signal.bytes.length >= signalBytesMax) return 'tooLarge';
-      if (signal.type === 'priority' && signal.weight > 0xff) return 'tooLarge';
-      if (signal.type === 'priority' && !this.#multiplexer.prioritise(signal.stream, signal.weight)) return 'streamClosed';
-      this.#send(signal);
-    }
-    return null;
+  #ping(token: number): void {
+    assert(Number.isSafeInteger(token) && token >= 0, 'the token of a ping is a whole number below 2⁵³');
+    this.#send({ type: 'ping', bytes: new Uint8Array([askerOf(this.#connection.isClient), ...unsigned(token, pingBytes - 1)]) });
   }
 
   take(input: Input): Refusal | null {
     if (input.type === 'write') return this.#multiplexer.write(input);
-    if (input.type !== 'receive' && input.type !== 'close') return this.#signal(input);
     try {
       if (input.type === 'receive') this.#receive(input.bytes);
+      else if (input.type === 'ping') this.#ping(input.token);
+      else if (input.type === 'pause') this.#multiplexer.pause(input.stream, input.isPaused);
       else this.#close(input.reason);
     } catch (error) {
       if (!(error instanceof Violation)) throw error;

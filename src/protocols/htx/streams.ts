@@ -122,18 +122,11 @@ export class Multiplexer {
     if (flow !== undefined) flow.isPaused = isPaused;
   }
 
-  /** False if the stream is not open. */
-  prioritise(id: number, weight: number): boolean {
-    const stream = this.#find(id);
-    if (stream !== undefined) stream.weight = weight;
-    return stream !== undefined;
-  }
-
   /** Throws `Violation`. */
   receive(frame: Extract<Frame, { readonly stream: number }>): void {
     const stream = frame.stream === 0 ? undefined : this.#named(frame.stream);
     if (frame.type === 'priority') {
-      this.prioritise(frame.stream, frame.weight);
+      if (stream !== undefined) stream.weight = frame.weight;
     } else if (frame.type === 'window') {
       const flow = frame.stream === 0 ? this.#state : stream;
       if (flow !== undefined && (flow.credit += frame.credit) > windowBytesMax) throw new Violation('windowOverflow');

@@ -6,7 +6,6 @@ import { noBytes } from '../../crypto/noise-cipher.ts';
 import type { KeyPair } from '../../crypto/noise.ts';
 import { keyBytes } from '../../crypto/primitives.ts';
 import type { Primitives } from '../../crypto/primitives.ts';
-import { assert } from '../../kernel/assert.ts';
 import { concatBytes, equalBytes } from '../../kernel/bytes.ts';
 import { microsPerSecond } from '../../kernel/time.ts';
 import type { Micros } from '../../kernel/time.ts';
@@ -45,16 +44,14 @@ export interface TicketOrder {
   readonly ticketKey: Uint8Array;
   /** Since 1970, or another epoch that the server shares. */
   readonly wallUs: Micros;
-  /** A part of the profile's range. */
-  readonly padding?: Padding | undefined;
 }
 
 /** Undefined if `ticketKey` is not a usable X25519 key. */
 export function makeTicket(
   { primitives, random }: { readonly primitives: Primitives; readonly random: (bytes: number) => Uint8Array },
-  { profile, ticketKey, wallUs, padding: { min, max } = ticketPadding[profile] }: TicketOrder,
+  { profile, ticketKey, wallUs }: TicketOrder,
 ): Uint8Array | undefined {
-  assert(min >= 0 && min <= max, () => `the padding of tickets is ${min}..${max}, which is not a range`);
+  const { min, max } = ticketPadding[profile];
   const secret = random(keyBytes);
   const shared = primitives.agree(secret, ticketKey);
   if (shared === undefined) return undefined;

@@ -107,7 +107,7 @@ type Caller = {
 /** Returns the digest of the ticket, or why it is refused. */
 export const admitLink = defineAct('tunnel/admit', ({ link, htx, ...presented }: Caller, vault): Admission => {
   const { own, ticket, clients } = vault.get(keysHandle) as ServerKeys;
-  const refusal = admitTicket(vault, ticket, { ...presented, profile: htx.profile, keep: 'memory' });
+  const refusal = admitTicket(vault, ticket, { ...presented, profile: htx.profile });
   if (refusal !== null) return { refusal };
   acceptHtx(vault, connectionHandle(link), { ...htx, own }, clients);
   return { ticket: digestOfTicket(presented.ticket) };

@@ -6,6 +6,7 @@ import { standInPrimitives } from '../../../src/crypto/stand-in-primitives.ts';
 import { concatBytes, equalBytes, toHex } from '../../../src/kernel/bytes.ts';
 import { encode } from '../../../src/kernel/codec.ts';
 import { primitivesNode } from '../../../src/platform/primitives.ts';
+import type { Frame } from '../../../src/protocols/htx/frames.ts';
 import { profileNames, settingsOf } from '../../../src/protocols/htx/profiles.ts';
 import type { HtxSettings, ProfileName } from '../../../src/protocols/htx/profiles.ts';
 import { entropy, keyPair, Pair, utf8 } from './pair.ts';
@@ -88,32 +89,27 @@ test('eight-types defers an update until 30 s have passed', () => {
   expect(updates(pair.client, 'sent')).toBe(2);
 });
 
-test('eight-types carries tickets, control, padding and priority', () => {
+test('eight-types obeys the priority that its peer gives a stream', () => {
   const pair = new Pair('eight-types', { server: { connectionWindowBytes: 4, frameDataBytesMax: 2 } }).settle();
   const { client, server } = pair;
-  const signals = [{ type: 'ticket', bytes: utf8('t') }, { type: 'control', bytes: utf8('c') }, { type: 'padding', length: 2 }] as const;
-  for (const signal of signals) client.take(signal);
   write(client, 1, 12);
   write(client, 3, 8);
   server.hear(client.drain());
-  const credit = server.drain();
-  expect(server.take({ type: 'priority', stream: 1, weight: 9 }).refusal).toBe(null);
-  client.hear(credit, server.drain());
+  client.hear(server.drain());
+  server.inject([{ type: 'priority', stream: 1, weight: 9 }]);
+  client.hear(server.drain());
   pair.settle();
-  expect(server.events.slice(1, 3)).toEqual(signals.slice(0, 2));
   expect(server.events.flatMap((event) => (event.type === 'data' ? [event.stream] : []))).toEqual([1, 1, 1, 3, 1, 1, 1, 3, 3, 3]);
-  const refused = [
-    { type: 'padding', length: 3 }, { type: 'ticket', bytes: new Uint8Array(512) },
-    { type: 'priority', stream: 1, weight: 256 }, { type: 'priority', stream: 9, weight: 1 },
-  ] as const;
-  expect(refused.map((signal) => client.take(signal).refusal)).toEqual(['tooLarge', 'tooLarge', 'tooLarge', 'streamClosed']);
 });
 
-test('1.1 pads unseen, and 1.2 cannot pad', () => {
-  const pair = new Pair('1.1').settle();
-  expect(pair.client.take({ type: 'padding', length: 3_072 }).bytes.length).toBe(3_072 + 21);
-  expect(pair.settle().server.events.map(({ type }) => type)).toEqual(['open']);
-  expect(new Pair('1.2').settle().client.take({ type: 'padding', length: 1 }).refusal).toBe('notInProfile');
+test.each<[ProfileName, Frame[]]>([
+  ['1.1', [{ type: 'padding', length: 3_072 }]],
+  ['eight-types', [{ type: 'padding', length: 2 }, { type: 'ticket', bytes: utf8('t') }, { type: 'control', bytes: utf8('c') }]],
+])('%s drops the frames that it has no use for, and goes on', (profile, frames) => {
+  const pair = new Pair(profile).settle();
+  pair.client.inject(frames);
+  write(pair.client, 1, 1);
+  expect(pair.settle().server.events.map(({ type }) => type)).toEqual(['open', 'data']);
 });
 
 test('a setting out of range is named', () => {

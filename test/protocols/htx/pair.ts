@@ -80,6 +80,13 @@ export class Side {
     });
     return { frames: sealed, sender };
   }
+
+  /** Sends frames for which a connection has no input. */
+  inject(frames: readonly Frame[]): void {
+    const forged = this.forge(frames);
+    this.connection = { ...this.open, sender: forged.sender };
+    this.pipe = concatBytes(this.pipe, ...forged.frames);
+  }
 }
 
 export interface PairOptions {

@@ -2,7 +2,7 @@
 import { createHash, hkdfSync } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
 import { defineAct } from '../../../src/crypto/acts.ts';
-import type { ActContext, Keep } from '../../../src/crypto/acts.ts';
+import type { ActContext } from '../../../src/crypto/acts.ts';
 import type { Primitives } from '../../../src/crypto/primitives.ts';
 import { standInPrimitives } from '../../../src/crypto/stand-in-primitives.ts';
 import { Vault } from '../../../src/crypto/vault.ts';
@@ -15,7 +15,7 @@ import type { Presented } from '../../../src/protocols/htx/admission.ts';
 import { acceptHtx, dialHtx, driveHtx } from '../../../src/protocols/htx/in-vault.ts';
 import { profileNames } from '../../../src/protocols/htx/profiles.ts';
 import type { ProfileName } from '../../../src/protocols/htx/profiles.ts';
-import { parsePolicy, parseTicketHeader, policyText, ticketHeader } from '../../../src/protocols/htx/ticket-text.ts';
+import { parseTicketHeader, policyText, ticketHeader } from '../../../src/protocols/htx/ticket-text.ts';
 import { makeTicket, ticketBytes } from '../../../src/protocols/htx/tickets.ts';
 import { lowOrderKeys } from '../../support/low-order-keys.ts';
 import { entropy, keyPair, utf8 } from './pair.ts';
@@ -27,7 +27,7 @@ function unused(): never {
   throw new Error('HTX uses no blobs');
 }
 
-function server(primitives: Primitives = primitivesNode, profile: ProfileName = '1.1', keep: Keep = 'memory', pure = true) {
+function server(primitives: Primitives = primitivesNode, profile: ProfileName = '1.1', pure = true) {
   const [own, random] = [keyPair(primitives, 'ticket key'), entropy('tickets')];
   let work: (context: ActContext) => Value = unused;
   const act = defineAct('test/work', (_, context) => work(context));
@@ -42,7 +42,7 @@ function server(primitives: Primitives = primitivesNode, profile: ProfileName = 
     own, vault, run,
     make: (hour = noon, ticketKey = own.publicKey) => makeTicket({ primitives, random }, { profile, ticketKey, wallUs: hour * hourUs })!,
     admit: (ticket: Uint8Array, hour = noon, more: Partial<Presented> = {}) =>
-      run((context) => admitTicket(context, own, { profile, ticket, source: 'a', wallUs: hour * hourUs, nowUs: 0, keep, ...more })),
+      run((context) => admitTicket(context, own, { profile, ticket, source: 'a', wallUs: hour * hourUs, nowUs: 0, ...more })),
   };
 }
 
@@ -91,16 +91,8 @@ test('forgeries are refused by reason, and are not remembered', () => {
   expect(admit(ticket)).toBe(null);
 });
 
-test.each([['disk', 'replayedTicket'], ['memory', null]] as const)('after a restart, a window in %s answers %s', (keep, answer) => {
-  const { make, admit, vault } = server(standInPrimitives, '1.1', keep);
-  const ticket = make();
-  admit(ticket);
-  vault.crash();
-  expect(admit(ticket)).toBe(answer);
-});
-
 test('a source that floods is limited, others are not, and the buckets are bounded', () => {
-  const { make, admit, vault } = server(standInPrimitives, '1.1', 'memory', false);
+  const { make, admit, vault } = server(standInPrimitives, '1.1', false);
   const rate = { perSecond: 2, burst: 3 };
   const flood = (nowUs: number) => [1, 2, 3, 4].map(() => admit(utf8('junk'), noon, { rate, nowUs }) === 'tooManyTickets');
   expect([flood(0), flood(500_000)]).toEqual([[false, false, false, true], [false, true, true, true]]);
@@ -109,16 +101,18 @@ test('a source that floods is limited, others are not, and the buckets are bound
   expect(vault.entries().length).toBeLessThanOrEqual(admissionLimits.rateBuckets + 1);
 });
 
-test('a full shard refuses new tickets and forgets none, until its hour is over', () => {
+test('one source fills only half of a shard; a full one refuses new tickets and forgets none, until its hour is over', () => {
   // All marks fall into one shard.
   const mac: Primitives['mac'] = (hash, key, bytes) => standInPrimitives.mac(hash, key, bytes).fill(0, 12);
-  const { make, admit, vault } = server({ ...standInPrimitives, mac }, '1.1', 'memory', false);
+  const { make, admit, vault } = server({ ...standInPrimitives, mac }, '1.1', false);
   const more = { rate: { perSecond: 1, burst: 1_000 } };
   const tickets = Array.from({ length: admissionLimits.ticketsPerShard }, () => make());
-  expect(tickets.filter((ticket) => admit(ticket, noon, more) !== null)).toEqual([]);
-  expect([admit(make(), noon, more), admit(tickets[0]!, noon, more)]).toEqual(['replayWindowFull', 'replayedTicket']);
+  const admitted = (sourceOf: (index: number) => string): number =>
+    tickets.filter((ticket, index) => admit(ticket, noon, { ...more, source: sourceOf(index) }) === null).length;
+  expect([admitted(() => 'a'), admitted(() => 'b'), admitted(String)]).toEqual([128, 4, 124]);
+  expect([admit(make(), noon, { source: 'c' }), admit(tickets[0]!, noon, more)]).toEqual(['replayWindowFull', 'replayedTicket']);
   expect(admit(make(noon + 3), noon + 3, more)).toBe(null);
-  expect(vault.entries().length).toBe(2);
+  expect(vault.entries().filter(({ handle }) => handle.startsWith('htx/spent'))).toHaveLength(1);
   // The clock goes back.
   expect(admit(tickets[0]!, noon, more)).toBe('replayedTicket');
 });
@@ -136,11 +130,8 @@ test.each([
 
 describe('BN-Ticket', () => {
   test('the policy of 1.1', () => {
-    const text = 'v1; carriers=cookie:0.5,query:0.3,body:0.2; len=24..64';
-    expect(parsePolicy(text)).toEqual({ places: { cookie: 0.5, query: 0.3, body: 0.2 }, padding: { min: 24, max: 64 } });
-    expect(policyText({ places: { cookie: 5, query: 3, body: 2 }, padding: { min: 24, max: 64 } })).toBe(text);
-    const edits = [['v1', 'v2'], ['0.5', '0.6'], ['query', 'cookie'], ['body', 'path'], ['24', '23'], ['64', '65']] as const;
-    for (const [from, to] of edits) expect(parsePolicy(text.replace(from, to))).toBeUndefined();
+    expect(policyText({ places: { cookie: 5, query: 3, body: 2 }, padding: { min: 24, max: 64 } }))
+      .toBe('v1; carriers=cookie:0.5,query:0.3,body:0.2; len=24..64');
   });
 
   test('the token of 1.2', () => {
