@@ -19,6 +19,7 @@ tunnels:
 faults:
   - { id: bluetooth-is-slow, at: 0s, link: { from: { ids: [gateway-01] }, to: all, delay: 60ms } }
 expect:
+  - always: no session of a tunnel ends
   - eventually: battery-aware outlives performance-first by half
   - sometimes: a session moved to a better route
 limits: { virtualTime: 60s }

@@ -30,6 +30,7 @@ faults:
     at: { observe: tunnel-moved, where: { from: websocket, to: http2 }, after: 2s }
     gate: { from: { id: gateway-02 }, to: { tunnel-client: all } }
 expect:
+  - always: no session of a tunnel ends
   - eventually: every tunnel delivers all its messages
   - sometimes: a session left a silent route
   - sometimes: a forged ticket was refused

@@ -61,6 +61,8 @@ export type ClientState = EndState<ClientLink> & {
   /** The route of the session's last move, and the time before which it stays there by choice. */
   route: number | null;
   staysUntil: Micros;
+  /** `provenAt` of the link that the session last had. A new link of the same route does not change it. */
+  provenAt: Micros;
   moves: number;
   /** The energy used until `chargedAt`. */
   joules: number;
@@ -69,8 +71,10 @@ export type ClientState = EndState<ClientLink> & {
   battery: number;
 };
 
-export const clientAtStart: ClientState =
-  { ...endAtStart, routes: [], current: null, epoch: null, route: null, staysUntil: 0, moves: 0, joules: 0, chargedAt: 0, battery: 1 };
+export const clientAtStart: ClientState = {
+  ...endAtStart, routes: [], current: null, epoch: null, route: null, staysUntil: 0, provenAt: 0, moves: 0,
+  joules: 0, chargedAt: 0, battery: 1,
+};
 
 export function startOf(options: TunnelOptions, gateways: readonly NodeId[], joules: number): Partial<ClientState> {
   const routes = options.routes.length > 0 ? options.routes : gateways.map((name): Route => ({ ...defaultRoute, name }));
@@ -188,6 +192,7 @@ export class Manager extends Step<ClientLink, ClientState> {
       failures: link.phase === 'ready' && this.now - link.dialledAt >= this.options.retryAfter ? 0 : failures,
       provenAt: link.probedAt,
     });
+    if (link.id === this.#current.state.link) this.state.provenAt = link.probedAt;
     if (link.phase !== 'ready') this.node.observe('tunnel-link-ready', { route: route.name });
     this.putLink({ ...link, session: this.state.current, phase: 'ready', deadline: null });
     this.#isUnsettled = true;
@@ -279,7 +284,7 @@ export class Manager extends Step<ClientLink, ClientState> {
     const from = this.state.route === null ? undefined : this.state.routes[this.state.route];
     const failure = active === undefined ? 'closed' : 'silence';
     const why = from === undefined ? 'first' : (active?.phase === 'ready' ? 'better' : failure);
-    const silentUs = why === failure ? this.now - from!.provenAt : 0;
+    const silentUs = why === failure ? this.now - this.state.provenAt : 0;
     const to = this.state.routes[link.route]!.route.name;
     this.node.observe('tunnel-moved', { from: from?.route.name ?? null, to, why, silentUs, battery: this.#battery });
     if (why === failure) this.node.observe('tunnel-failed-over', { ms: silentUs / 1_000 });
@@ -287,6 +292,7 @@ export class Manager extends Step<ClientLink, ClientState> {
     this.state.staysUntil = why === 'first' ? this.now : this.now + this.options.dwell;
     this.state.moves += why === 'first' ? 0 : 1;
     this.state.route = link.route;
+    this.state.provenAt = this.state.routes[link.route]!.provenAt;
     session.link = link.id;
     this.tell(link.id, { type: 'ack', next: session.expected });
     this.tell(link.id, { type: 'use', turn: (session.turn += 1) });

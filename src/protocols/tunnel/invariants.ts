@@ -129,6 +129,14 @@ const allDelivered = property('eventually', 'every tunnel delivers all its messa
     return Object.values(isDone).every(Boolean) ? satisfied : unmet;
   });
 
+/** A session that ends takes its unread messages with it, and the workload begins again: no other property sees that. */
+const sessionsLast = property('always', 'no session of a tunnel ends', ['tunnel-read', 'tunnel-session-ended'], () => null,
+  (_, observation) => {
+    if (observation.kind === 'tunnel-read') return satisfied;
+    const { session, reason } = observation.data as TunnelObserved<'tunnel-session-ended'>;
+    return broken(observation, `ended the session ${session} (${reason})`);
+  });
+
 const outlives = property('eventually', 'battery-aware outlives performance-first by half', ['tunnel-battery-empty'],
   (): Record<string, number> => ({}),
   (lifetimes, { data }) => {
@@ -142,6 +150,7 @@ const refused = (name: string, ...reasons: readonly string[]): Property =>
 
 export const tunnelPhrases: readonly Property[] = [
   allDelivered,
+  sessionsLast,
   outlives,
   sometimes('a session left a silent route', 'tunnel-moved', ({ why }) => why === 'silence'),
   sometimes('a session moved to a better route', 'tunnel-moved', ({ why }) => why === 'better'),

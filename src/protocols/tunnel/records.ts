@@ -56,7 +56,8 @@ export function readRecords(bytes: Uint8Array): { readonly records: WireRecord[]
     if (at + 2 + length > bytes.length) break;
     const value = decode(bytes, at + 2, at + 2 + length);
     if (!isRecord(value)) return undefined;
-    records.push(value);
+    // As a view, one unread byte would keep all of `bytes` in memory, and no limit would count them.
+    records.push(value.type === 'data' ? { ...value, content: value.content.slice() } : value);
     at += 2 + length;
   }
   return { records, rest: bytes.slice(at) };

@@ -127,6 +127,15 @@ describe('a session', () => {
     expect(contentsOf(server)).toEqual([]);
   });
 
+  test('counts the whole outage when it comes back to the same route', () => {
+    const { rig } = connected({ routes: [{ name: 'a', address: 'a' }], giveUpAfter: '500ms' });
+    rig.silenced.add('a down');
+    rig.pass(1_500);
+    rig.silenced.clear();
+    rig.pass(1_500);
+    expect(rig.dataOf('tunnel-failed-over').map(({ ms }) => Number(ms) > 1_500)).toEqual([true]);
+  });
+
   test('tries a dead route less and less often', () => {
     const rig = new TunnelRig({ routes: [{ name: 'a', address: 'a' }], giveUpAfter: '100ms' });
     rig.silenced.add('a up');

@@ -26,6 +26,7 @@ tunnels:
 wrap: { gateway: { ids: [gateway-01], as: active-prober } }
 faults: [{ id: silence, at: 700ms, for: 1s, gate: { from: { id: gateway-02 }, to: { tunnel-client: all } } }]
 expect:
+  - always: no session of a tunnel ends
   - eventually: every tunnel delivers all its messages
   - sometimes: a session left a silent route
   - sometimes: a replayed ticket was refused
@@ -94,6 +95,14 @@ describe('a planted bug is found:', () => {
       return take.call(this, piece.seq === 3 ? { ...piece, flow: 99 } : piece, mayOpen);
     });
     expect(await findingsOf()).toContain('a tunnel loses, doubles and reorders nothing');
+  });
+
+  test('a client that begins a new session instead of moving its own', async () => {
+    vi.spyOn(Manager.prototype, 'commit').mockImplementation(function (this: Manager) {
+      if (Object.values(this.state.links).some(({ phase }) => phase === 'silent')) this.endSession(this.state.current!, 'planted');
+      return commit.call(this);
+    });
+    expect(await findingsOf()).toContain('no session of a tunnel ends');
   });
 
   test('a sender that does not count its buffer', async () => {

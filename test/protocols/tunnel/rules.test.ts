@@ -85,6 +85,14 @@ describe('records', () => {
     }));
   });
 
+  test('keep no more memory than their own bytes', () => {
+    fc.assert(fc.property(fc.array(record), (records) => {
+      const read = readRecords(concatBytes(writeRecords(records), Uint8Array.of(0)))!;
+      const kept = [read.rest, ...read.records.flatMap((one) => (one.type === 'data' ? [one.content] : []))];
+      return kept.every(({ buffer, length }) => buffer.byteLength === length);
+    }));
+  });
+
   test('are refused if they are too long, or have a wrong field', () => {
     const wrong = [Uint8Array.of(0xff, 0xff), writeRecords([{ type: 'ack', next: -1 }]), writeRecords([{ type: 'hello', session: '' }])];
     expect(wrong.map(readRecords)).toEqual([undefined, undefined, undefined]);
