@@ -24,30 +24,33 @@ const kinds = (['nike', 'kem'] as const).flatMap((format) => [
   { format, name: 'stand-in', sender: standInPrimitives, mixes: standInPrimitives },
 ]);
 
-describe.each(kinds)('$format with $name primitives', ({ format, sender, mixes }) => {
-  function network(seed: Uint8Array, length = 3, { hops = length, payloadBytes = 64, isReply = false } = {}) {
-    const random = randomOf(seed);
-    const geometry = geometryOf({ format, hops, payloadBytes });
-    const secrets = Array.from({ length }, () => random(32));
-    const end = { recipient: random(32), ...(isReply ? { replyId: random(16) } : {}) };
-    const path: Hop[] = secrets.map((secret, index) =>
-      ({ id: random(32), publicKey: sender.publicKey(secret), delay: 2 ** 32 - 1 - index, ...(index === length - 1 ? end : {}) }));
-    function travel(first: Uint8Array) {
-      const steps: Unwrapped[] = [];
-      for (const secret of secrets) {
-        const last = steps.at(-1);
-        steps.push(unwrap(mixes, geometry, secret, last?.kind === 'forward' ? last.packet : first));
-      }
-      return steps;
+function network(kind: (typeof kinds)[number], seed: Uint8Array, length = 3, { hops = length, payloadBytes = 64, isReply = false } = {}) {
+  const { format, sender, mixes } = kind;
+  const random = randomOf(seed);
+  const geometry = geometryOf({ format, hops, payloadBytes });
+  const secrets = Array.from({ length }, () => random(32));
+  const end = { recipient: random(32), ...(isReply ? { replyId: random(16) } : {}) };
+  const path: Hop[] = secrets.map((secret, index) =>
+    ({ id: random(32), publicKey: sender.publicKey(secret), delay: 2 ** 32 - 1 - index, ...(index === length - 1 ? end : {}) }));
+  function travel(first: Uint8Array) {
+    const steps: Unwrapped[] = [];
+    for (const secret of secrets) {
+      const last = steps.at(-1);
+      steps.push(unwrap(mixes, geometry, secret, last?.kind === 'forward' ? last.packet : first));
     }
-    return { random, geometry, secrets, path, end, payload: random(payloadBytes), travel };
+    return steps;
   }
-  const shapes = [seeds, fc.integer({ min: 1, max: 6 }), fc.nat(3), fc.integer({ min: 32, max: 2_500 })] as const;
-  const few = { numRuns: 20 };
+  return { random, geometry, secrets, path, end, payload: random(payloadBytes), travel };
+}
 
+const shapes = [seeds, fc.integer({ min: 1, max: 6 }), fc.nat(3), fc.integer({ min: 32, max: 2_500 })] as const;
+const few = { numRuns: 20 };
+
+describe.each(kinds)('$format with $name primitives', (kind) => {
+  const { sender, mixes } = kind;
   it('tells each mix its own hop, in packets of one size', () => {
     fc.assert(fc.property(...shapes, (seed, length, spare, payloadBytes) => {
-      const { random, geometry, path, end, payload, travel } = network(seed, length, { hops: length + spare, payloadBytes });
+      const { random, geometry, path, end, payload, travel } = network(kind, seed, length, { hops: length + spare, payloadBytes });
       const packet = wrap(sender, geometry, path, payload, random);
       const steps = travel(packet);
       const packets = [packet, ...steps.flatMap((step) => (step.kind === 'forward' ? [step.packet] : []))];
@@ -63,7 +66,8 @@ describe.each(kinds)('$format with $name primitives', ({ format, sender, mixes }
 
   it('carries a reply that only the maker of the block opens', () => {
     fc.assert(fc.property(...shapes, (seed, length, spare, payloadBytes) => {
-      const { random, geometry, path, end, payload, travel } = network(seed, length, { hops: length + spare, payloadBytes, isReply: true });
+      const { random, geometry, path, end, payload, travel } =
+        network(kind, seed, length, { hops: length + spare, payloadBytes, isReply: true });
       const { block, keys } = makeReplyBlock(sender, geometry, path, random);
       const { first, packet } = wrapReply(sender, geometry, block, payload);
       const last = travel(packet).at(-1)!;
@@ -81,7 +85,7 @@ describe.each(kinds)('$format with $name primitives', ({ format, sender, mixes }
 
   it('refuses a tagged header at once, and a tagged payload at the end', () => {
     fc.assert(fc.property(seeds, fc.nat(), (seed, place) => {
-      const { random, geometry, secrets, path, payload, travel } = network(seed);
+      const { random, geometry, secrets, path, payload, travel } = network(kind, seed);
       const packet = wrap(sender, geometry, path, payload, random);
       const bit = place % (8 * packet.length);
       const first = () => unwrap(mixes, geometry, secrets[0]!, flipped(packet, bit));
@@ -94,7 +98,7 @@ describe.each(kinds)('$format with $name primitives', ({ format, sender, mixes }
 
   it('gives other packets other tags, and refuses other keys and lengths', () => {
     fc.assert(fc.property(seeds, (seed) => {
-      const { random, geometry, secrets, path, payload, travel } = network(seed);
+      const { random, geometry, secrets, path, payload, travel } = network(kind, seed);
       const [packet, other] = [wrap(sender, geometry, path, payload, random), wrap(sender, geometry, path, payload, random)];
       const before = packet.slice();
       expect(new Set([...travel(packet), ...travel(other)].map(({ tag }) => toHex(tag))).size).toBe(6);
