@@ -98,7 +98,7 @@ export class LiveTunnel {
     return {
       child, first, output: () => output,
       until: async (isWanted) => {
-        for (; child.exitCode === null && child.signalCode === null; await sleep(10)) {
+        for (; child.exitCode === null && child.signalCode === null; await sleep(25)) {
           const view = await askStatus(folder) as View | undefined;
           if (view !== undefined && isWanted(view)) return view;
         }

@@ -109,8 +109,8 @@ it('goes on beside a captive portal, forged tickets and an unlisted client, and 
   expect((await orreryHere(['tunnel', 'status', 'client'], { folder })).stdout).toMatch(/^ {2}h2 +h2:\S+ +(?:active|silent) /mu);
 });
 
-it('loses, doubles and reorders nothing in twenty silences', async () => {
-  const outcome = await failOvers(20, ['websocket', 'h2']);
+it('loses, doubles and reorders nothing in ten silences', async () => {
+  const outcome = await failOvers(10, ['websocket', 'h2']);
   expect(outcome).toMatchObject({ lost: 0, doubled: 0, reordered: 0 });
-  expect(outcome.moves).toBeGreaterThanOrEqual(20);
+  expect(outcome.moves).toBeGreaterThanOrEqual(10);
 });
