@@ -8,7 +8,7 @@ export const shapings = ['none', 'cover', 'mimic'] as const;
 export type Shaping = (typeof shapings)[number];
 
 /** Least and greatest values. Those of idle time and dummies are Betanet 1.1's. */
-export const cover = { idleMs: [200, 1_200], dummyBytes: [0, 3_072], paddingBytes: [0, 255], jitterMs: [0, 5] } as const;
+const cover = { idleMs: [200, 1_200], dummyBytes: [0, 3_072], paddingBytes: [0, 255], jitterMs: [0, 5] } as const;
 
 const within = ([least, most]: readonly [number, number]): number => randomInt(least, most + 1);
 
