@@ -13,6 +13,7 @@ import { hushable } from '../node/transport/transport.ts';
 import type { HushedEvents, Transport, TransportEvents } from '../node/transport/transport.ts';
 import { sourcePrefix } from '../protocols/htx/admission.ts';
 import { bytesOf, chunksOf } from '../protocols/tunnel/messages.ts';
+import { CarrierFailure } from './carriers/carrier.ts';
 import type { Admission } from './carriers/carrier.ts';
 
 /** Resolves to undefined if the dial has failed for another reason than its ticket. */
@@ -40,6 +41,9 @@ interface Link {
 
 /** How long a closed link may take to send its last bytes. On a silent route it would never finish. */
 const lingerMs = 1_000;
+
+/** Without an error, the carrier would close in good order, and wait for an answer that may never come. */
+const cut = (pipe: Duplex): void => void pipe.destroy(new CarrierFailure('aborted', 'The link was closed.'));
 
 export class CarrierTransport implements Transport {
   readonly addresses: readonly string[] = [];
@@ -141,7 +145,7 @@ export class CarrierTransport implements Transport {
     gone.abort();
     judged?.(false);
     if (pipe === undefined || pipe.destroyed) return;
-    const linger = setTimeout(() => pipe.destroy(), lingerMs);
+    const linger = setTimeout(() => cut(pipe), lingerMs);
     this.#closing.set(pipe, new Promise((closed) => pipe.once('close', () => {
       clearTimeout(linger);
       this.#closing.delete(pipe);
@@ -179,7 +183,7 @@ export class CarrierTransport implements Transport {
 
   abort(): Promise<void> {
     const closed = this.close();
-    for (const pipe of this.#closing.keys()) pipe.destroy();
+    for (const pipe of this.#closing.keys()) cut(pipe);
     return closed;
   }
 }

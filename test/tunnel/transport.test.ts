@@ -23,7 +23,7 @@ function stuckClient(handled: Promise<void> = Promise.resolve()) {
   onTestFinished(() => transport.abort());
   const send = (message: Message): void => transport.send({ to: 'route', message });
   send({ kind: 'Open', link: 7, ticket: new Uint8Array(1) });
-  return { heard, pipe, send };
+  return { heard, pipe, send, transport };
 }
 
 it('ends a link whose queue is full, counts it, and tells the actor once', async () => {
@@ -43,6 +43,14 @@ it('reads no more while the actor is busy', async () => {
   }
   expect(heard).toEqual(['Opened 7', 'Bytes 7']);
   expect(pipe.readableLength).toBe(200);
+});
+
+it('cuts a pipe that cannot finish, so that its carrier does not wait for a farewell', async () => {
+  const { pipe, send, transport } = stuckClient();
+  await turn();
+  send({ kind: 'Bytes', link: 7, chunks: [new Uint8Array(1)] });
+  await transport.close();
+  expect(pipe.errored).toMatchObject({ reason: 'aborted' });
 });
 
 it('drops a pipe that opens after the actor has closed its link', async () => {
