@@ -12,6 +12,7 @@ import type { LiveNodeOptions } from '../node/host/live-node.ts';
 import { unconducted } from '../node/host/orders.ts';
 import { isOnion } from '../node/proxy/proxy.ts';
 import type { Proxy } from '../node/proxy/proxy.ts';
+import { withoutJournal } from '../node/storage/node-folder.ts';
 import type { NodeFolder } from '../node/storage/node-folder.ts';
 import type { TransportEvents } from '../node/transport/transport.ts';
 import type { WebSocketTransport } from '../node/websocket/transport.ts';
@@ -52,22 +53,6 @@ const forwarded = (target: () => TransportEvents | undefined): TransportEvents =
   refused: (...event) => target()?.refused(...event),
   turnedAway: (...event) => target()?.turnedAway(...event),
 });
-
-/** A journal would show who talked to whom after a chat is closed. An empty one is still made, because the files count the lives. */
-function withoutJournal(folder: NodeFolder): NodeFolder {
-  const { path, secret, records } = folder;
-  return {
-    path, secret, records,
-    get lives() {
-      return folder.lives;
-    },
-    beginLife: () => {
-      folder.beginLife().flush();
-      return { append: () => {}, flush: () => {}, close: () => {} };
-    },
-    close: () => folder.close(),
-  };
-}
 
 type Configured = Pick<LiveNodeOptions, 'specification' | 'tasks' | 'environment'>;
 

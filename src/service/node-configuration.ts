@@ -44,7 +44,7 @@ export interface NodeConfiguration {
   readonly proxyFile?: string;
   /** The file with the pre-shared key of a private network. */
   readonly networkKey: string | undefined;
-  readonly journal: 'write' | 'fsync';
+  readonly journal: 'write' | 'fsync' | 'off';
   /** Maximum size of all journals of the node, in bytes. */
   readonly journalMax: number;
   /**

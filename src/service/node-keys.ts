@@ -32,7 +32,10 @@ export const nodeKeys = {
   proxy: { form: 'text', about: 'the SOCKS5 proxy for all connections to peers, such as socks5://127.0.0.1:9050', default: 'none' },
   proxyFile: { form: 'path', about: 'the file with the address of a proxy that needs a password', default: 'none' },
   networkKey: { form: 'path', about: 'the file with the key that all nodes of a private network share', default: 'none' },
-  journal: { form: 'text', about: '"write" passes each step to the operating system; "fsync" also waits for the disk', default: 'write' },
+  journal: {
+    form: 'text', about: '"write" passes each step to the operating system; "fsync" also waits for the disk; "off" keeps none',
+    default: 'write',
+  },
   journalMax: { form: 'text', about: 'the disk space for all journals of the node, at least 64 KiB', default: '4 GiB' },
   start: { form: 'text', about: '"now", "stay" (keep running after finishing) or "demand" (a client awaits a request)', default: 'now' },
   control: { form: 'text', about: 'the HTTP address for status, health and metrics, or "off"', default: '127.0.0.1:7070' },

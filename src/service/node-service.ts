@@ -158,7 +158,7 @@ export class NodeService {
         specification: purpose === 'stopWork' ? stopping(specification, work.asker) : specification,
         folder: data,
         isDeployed: true,
-        keeping: { publicKey: self.publicKey, fsync: journal === 'fsync' },
+        keeping: { publicKey: self.publicKey, fsync: journal === 'fsync', keepsJournal: journal !== 'off' },
         runnerFor: this.#runnerFor,
         standing: { ...unconducted, showsStates: true },
         transportOptions: {

@@ -47,7 +47,7 @@ const fields = {
   proxy: optional(FilledText),
   proxyFile: optional(FilledText),
   networkKey: optional(FilledText),
-  journal: optional(Schema.Literals(['write', 'fsync'])),
+  journal: optional(Schema.Literals(['write', 'fsync', 'off'])),
   journalMax: optional(SizeBytes.check(Schema.isGreaterThanOrEqualTo(65_536, { expected: 'at least 64 KiB' }))),
   start: optional(Schema.Literals(['now', 'stay', 'demand'])),
   control: optional(

@@ -19,7 +19,7 @@ import type { OptionName, OptionValues } from './options.ts';
 /**
  * The frames that an adversary reads besides those that are sent to it: none, those of colluding adversaries, or those
  * of all honest nodes (the omniscient adversary of the literature). `traffic` reads no frame: it gets a `Sighting` of each one
- * on every link. No tap reads a node's private state.
+ * of the kinds in `overhears`, on every link, so list all kinds that look alike there. No tap reads a node's private state.
  */
 export type Tap = 'own' | 'colluders' | 'allHonest' | 'traffic';
 

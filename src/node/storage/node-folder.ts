@@ -50,3 +50,19 @@ export interface JournalWriter {
   flush(): void;
   close(): void;
 }
+
+/** For a node whose journal would show who talked to whom. An empty one is still made, because the files count the lives. */
+export function withoutJournal(folder: NodeFolder): NodeFolder {
+  const { path, secret, records } = folder;
+  return {
+    path, secret, records,
+    get lives() {
+      return folder.lives;
+    },
+    beginLife: () => {
+      folder.beginLife().flush();
+      return { append: () => {}, flush: () => {}, close: () => {} };
+    },
+    close: () => folder.close(),
+  };
+}

@@ -11,6 +11,7 @@ import { openIdentity } from './identity.ts';
 import type { IdentityOptions } from './identity.ts';
 import { beginJournal, countLives } from './journals.ts';
 import { livingOwner, lockFileName, writeLock } from './lock.ts';
+import { withoutJournal } from './node-folder.ts';
 import type { JournalWriter, NodeFolder } from './node-folder.ts';
 import { SqliteRecords } from './records.ts';
 import { NodeFolderInUse, NodeFolderRefused } from './refused.ts';
@@ -24,6 +25,8 @@ export interface NodeFolderOptions extends IdentityOptions {
    * of the process.
    */
   readonly fsync?: boolean;
+  /** False leaves the journals empty. */
+  readonly keepsJournal?: boolean;
   /** Maximum size of the file of records; past it saves fail with `diskFull`. */
   readonly diskBytesMax?: number;
 }
@@ -38,7 +41,8 @@ export function openNodeFolder(path: string, options: NodeFolderOptions = {}): N
   if (made !== undefined) orRefuseAs(NodeFolderRefused, 'sync', folder, () => syncFolder(dirname(made)));
   const unlock = lockFolder(folder);
   try {
-    return new OpenNodeFolder(folder, options, unlock);
+    const opened = new OpenNodeFolder(folder, options, unlock);
+    return options.keepsJournal === false ? withoutJournal(opened) : opened;
   } catch (error) {
     unlock();
     throw error;

@@ -36,6 +36,14 @@ describe('the folder of a node', () => {
     expect([...readJournal(journalPath(path, 0))]).toEqual(['first life']);
   });
 
+  it('without a journal keeps no entry, and still counts its lives', () => {
+    const path = temporaryFolder();
+    const folder = open(path, { keepsJournal: false });
+    folder.beginLife().append('a secret');
+    folder.close();
+    expect([[...readJournal(journalPath(path, 0))], open(path).lives]).toEqual([[], 1]);
+  });
+
   it('begins each life once, also within one process and where old journals were removed', () => {
     const path = temporaryFolder();
     const folder = open(path);
