@@ -8,8 +8,8 @@
  * touches stays the very same object.
  */
 import type { RoleDefinition } from '../actors/define.ts';
-import type { Property } from '../kernel/properties.ts';
-import type { ProtocolDefinition, RunOutcome, SectionDefinition } from '../protocols/define.ts';
+import type { Observation, Property, Scorer } from '../kernel/properties.ts';
+import type { Measure, ProtocolDefinition, RunOutcome, SectionDefinition } from '../protocols/define.ts';
 
 type Kind = 'role' | 'protocol' | 'section' | 'observation' | 'task' | 'property' | 'measure';
 
@@ -66,6 +66,7 @@ class Renaming {
   readonly #names: OwnNames;
   /** Observation kinds of built-in roles that have another name beside these own ones. */
   readonly #kinds: ReadonlyMap<string, string>;
+  readonly #formerKinds: ReadonlyMap<string, string>;
   /** What several roles share (a protocol, a task) stays one thing. */
   readonly #changed = new Map<object, object>();
 
@@ -73,6 +74,7 @@ class Renaming {
     this.#names = names;
     const parts: readonly Contribution[] = builtin.flatMap((role) => [role, ...role.protocols]);
     this.#kinds = this.#taken('observation', parts.flatMap(({ records }) => Object.entries(records ?? {})));
+    this.#formerKinds = new Map([...this.#kinds].map(([kind, now]) => [now, kind]));
   }
 
   #each<Thing extends object>(things: readonly Thing[], change: (thing: Thing) => Thing): readonly Thing[] {
@@ -116,7 +118,7 @@ class Renaming {
       ...(records === undefined ? {} : { records: this.#records(records) }),
       ...(invariants === undefined ? {} : { invariants: this.#each(invariants, (property) => this.#property(property)) }),
       ...(phrases === undefined ? {} : { phrases: this.#each(phrases, (property) => this.#property(property)) }),
-      ...(measures === undefined ? {} : { measures: this.#each(measures, (measure) => this.#reading(this.#named('measure', measure))) }),
+      ...(measures === undefined ? {} : { measures: this.#each(measures, (measure) => this.#measure(measure)) }),
     };
   }
 
@@ -133,14 +135,30 @@ class Renaming {
   /** The same property about the same observations, which it sees under the names that it knows. */
   #property(property: Property): Property {
     if (!property.watches.some((kind) => this.#kinds.has(kind))) return this.#named('property', property);
-    const formerly = new Map([...this.#kinds].map(([kind, now]) => [now, kind]));
     // This is another property than the original, which an own role may use too.
     return this.#named<Property>('property', {
       ...property,
       watches: property.watches.map((kind) => this.#kinds.get(kind) ?? kind),
-      observe: (state, observation) =>
-        property.observe(state, { ...observation, kind: formerly.get(observation.kind) ?? observation.kind }),
+      observe: (state, observation) => property.observe(state, this.#asFormerly(observation)),
     });
+  }
+
+  #measure(measure: Measure): Measure {
+    const { scorer } = measure;
+    const named = this.#reading(this.#named('measure', measure));
+    return scorer === undefined ? named : changedIn(named, { scorer: this.#once(scorer, (one) => this.#scorer(one)) });
+  }
+
+  #scorer(scorer: Scorer): Scorer {
+    if (!scorer.watches.some((kind) => this.#kinds.has(kind))) return scorer;
+    return {
+      watches: scorer.watches.map((kind) => this.#kinds.get(kind) ?? kind),
+      score: (observations) => scorer.score(observations.map((observation) => this.#asFormerly(observation))),
+    };
+  }
+
+  #asFormerly(observation: Observation): Observation {
+    return { ...observation, kind: this.#formerKinds.get(observation.kind) ?? observation.kind };
   }
 
   /** What reads observations of a kind. */

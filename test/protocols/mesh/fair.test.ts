@@ -1,5 +1,6 @@
 /** A small mesh keeps its promises. */
 import { fileURLToPath } from 'node:url';
+import { protocol, role } from 'orrery';
 import { expect, it } from 'vitest';
 import { meshReport } from '../../../src/actors/mesh/report.ts';
 import { runScenario } from '../../../src/testing/run-scenario.ts';
@@ -15,6 +16,15 @@ it('delivers to all that are reachable, and reports it', async () => {
   const all = reach!.rows.find(([kind, who]) => kind === 'private' && who === 'all')!;
   expect(all.slice(2, 4)).toEqual([16, 16 * measures['meshDelivered']!]);
   expect(curve!.rows.findLast(([kind]) => kind === 'private')![2]).toBeCloseTo(100 * measures['meshDelivered']!);
+});
+
+it('is scored beside a role of the user that has the names of its observations', async () => {
+  const own = protocol('counts', { messages: {}, transport: 'datagram', observations: { 'mesh-delivered': {} } });
+  const roles = [role('counter', { protocol: own, start: (node) => node.observe('mesh-delivered', {}) })];
+  const wanted = [{ sometimes: 'mesh-delivered' }, { eventually: { meshDelivered: '> 0' } }];
+  const set = { nodes: { phone: 8, counter: 1 }, 'limits.virtualTime': '30s', expect: wanted };
+  const { findings, measures } = await runScenario(file, { roles, set, records: [] });
+  expect([findings, measures['meshDelivered']! > 0]).toEqual([[], true]);
 });
 
 it('without couriers it fails, and says who missed a message', async () => {
