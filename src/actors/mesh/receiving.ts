@@ -5,7 +5,7 @@ import { checkAnnounce, read, receiptBytes } from '../../protocols/mesh/acts.ts'
 import type { Read } from '../../protocols/mesh/acts.ts';
 import { bounds, postsPerSenderMax } from '../../protocols/mesh/bounds.ts';
 import { filterKey } from '../../protocols/mesh/filter.ts';
-import { assemble } from '../../protocols/mesh/fragments.ts';
+import { assemble, framesOf } from '../../protocols/mesh/fragments.ts';
 import { decodePacket, packetId, packetTypes, ttlMax } from '../../protocols/mesh/packet.ts';
 import type { Packet } from '../../protocols/mesh/packet.ts';
 import { ageRefusal, dayOf, findSeen, withShown } from '../../protocols/mesh/rules.ts';
@@ -63,6 +63,10 @@ function checkIfTimely(turn: Turn, arrival: Arrival): void {
   else refuse(turn, refusal);
 }
 
+/** An unsigned flood pays for each frame that its relay takes. */
+const admitsFlood = (turn: Turn, { from, packet, isFragmented }: Arrival): boolean =>
+  admits(turn, from, 'floods', isFragmented ? framesOf(packet).length : 1);
+
 /** A copy with a higher TTL is passed on again, so that one whose TTL was lowered, or that took a detour, cannot end the flood. */
 function receiveFlood(turn: Turn, arrival: Arrival): void {
   const { id, packet, from } = arrival;
@@ -71,12 +75,12 @@ function receiveFlood(turn: Turn, arrival: Arrival): void {
   const seen = findSeen(turn.phone.seen, id);
   if (seen !== undefined) {
     const goesFurther = !isOwn && onwardTtl(turn, packet) > seen.ttl && onwardTtl(turn, packet) < turn.phone.options.ttl;
-    if (goesFurther) return takeFlood(turn, arrival, true);
+    if (goesFurther && (isPost || admitsFlood(turn, arrival))) return takeFlood(turn, arrival, true);
     if (isPost && packet.isResponse) keepPost(turn, id, packet);
     return noteDuplicate(turn, id, from);
   }
   if (isPost) return findStored(turn.phone.posts, id) === undefined ? checkIfTimely(turn, arrival) : undefined;
-  if (!admits(turn, from, 'floods')) return;
+  if (!admitsFlood(turn, arrival)) return;
   takeFlood(turn, arrival, !isOwn);
   if (isOwn && packet.type === packetTypes.receipt) takeReceipt(turn, packet.payload, 'flood');
   else if (isOwn) check(turn, arrival, read.call({ packet }));

@@ -3,7 +3,7 @@ import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { VaultCall } from '../../kernel/vault.ts';
 import type { Read } from '../../protocols/mesh/acts.ts';
-import { takeToken } from '../../protocols/mesh/bounds.ts';
+import { takeTokens } from '../../protocols/mesh/bounds.ts';
 import type { Buckets } from '../../protocols/mesh/bounds.ts';
 import { filterKey } from '../../protocols/mesh/filter.ts';
 import { framesOf } from '../../protocols/mesh/fragments.ts';
@@ -100,9 +100,9 @@ export function changeNeighbour({ phone }: Turn, node: NodeId, changes: Partial<
   phone.neighbours = phone.neighbours.map((one) => (one.node === node ? { ...one, ...changes } : one));
 }
 
-/** Whether the rate of a link allows one more; if not, that is counted. */
-export function admits(turn: Turn, from: NodeId, bucket: keyof Buckets): boolean {
-  const buckets = takeToken(neighbourOf(turn, from)!.buckets, bucket, turn.now);
+/** Whether the rate of a link allows `count` more; if not, that is counted. */
+export function admits(turn: Turn, from: NodeId, bucket: keyof Buckets, count = 1): boolean {
+  const buckets = takeTokens(neighbourOf(turn, from)!.buckets, bucket, turn.now, count);
   if (buckets === undefined) refuse(turn, { frames: 'tooManyFrames', floods: 'tooManyFloods', syncs: 'tooManySyncs' }[bucket]);
   else changeNeighbour(turn, from, { buckets });
   return buckets !== undefined;

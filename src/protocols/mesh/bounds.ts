@@ -14,8 +14,8 @@ export const postsPerSenderMax = 50;
 export const responseFramesMax = 512;
 
 /**
- * Token buckets of a link. New unsigned floods have one of their own: honest phones pass a flooder's packets on, and those must not
- * use up the frames that couriers and sync need.
+ * Token buckets of a link. The frames of unsigned floods have one of their own: honest phones pass a flooder's packets on, and those
+ * must not use up the frames that couriers and sync need.
  */
 const rates = {
   frames: { everyUs: 10_000, burst: 1_024 },
@@ -28,9 +28,9 @@ export type Buckets = Readonly<Record<keyof typeof rates, Micros>>;
 
 export const fullBuckets: Buckets = { frames: 0, floods: 0, syncs: 0 };
 
-/** Takes a token; undefined if there is none. */
-export function takeToken(buckets: Buckets, name: keyof Buckets, now: Micros): Buckets | undefined {
+/** Takes `count` tokens; undefined if there are fewer. */
+export function takeTokens(buckets: Buckets, name: keyof Buckets, now: Micros, count: number): Buckets | undefined {
   const { everyUs, burst } = rates[name];
-  const fullAt = Math.max(now, buckets[name]) + everyUs;
+  const fullAt = Math.max(now, buckets[name]) + count * everyUs;
   return fullAt - now > burst * everyUs ? undefined : { ...buckets, [name]: fullAt };
 }

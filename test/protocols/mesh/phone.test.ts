@@ -1,8 +1,10 @@
 /** One phone at a time, with real cryptography. */
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { phone } from '../../../src/actors/mesh/phone.ts';
 import { bounds } from '../../../src/protocols/mesh/bounds.ts';
 import { buildFilter } from '../../../src/protocols/mesh/filter.ts';
+import { framesOf } from '../../../src/protocols/mesh/fragments.ts';
 import { decodePacket, encodePacket, packetOf, packetTypes } from '../../../src/protocols/mesh/packet.ts';
 import type { Packet } from '../../../src/protocols/mesh/packet.ts';
 import { fanOut, findSeen, nothingShown, withSeen, withShown } from '../../../src/protocols/mesh/rules.ts';
@@ -73,6 +75,14 @@ describe('flooding', () => {
     expect(Array.from({ length: 52 }, (_, number) => flood(left, number)).flat()).toEqual(['tooManyFloods', 'tooManyFloods']);
     expect([flood(right, 99), flood(third, 100)]).toEqual([[], ['notANeighbour']]);
   });
+
+  it.each([['another long packet', { timestampMs: 1 }], ['the same with a higher TTL', { ttl: 7 }]])(
+    'counts each fragment of a flood against that limit, and so refuses %s', (_, change) => {
+      const relay = linked('phone-02');
+      const long = packetOf(packetTypes.direct, stranger, 0, new Uint8Array(16_000), { ttl: 2 });
+      const flood = (packet: Packet) => framesOf(packet).flatMap((bytes) => relay.hear(left, { kind: 'MeshFrame', bytes }).rejected);
+      expect([flood(long), flood({ ...long, ...change })]).toEqual([[], ['tooManyFloods']]);
+    });
 
   it('chooses about log₂ of many neighbours, by the packet', () => {
     const many = Array.from({ length: 16 }, (_, index) => `phone-${index}`);
@@ -171,4 +181,17 @@ it('sync sends what a filter lacks, and nothing else', () => {
   expect(hear(other, left, response!).saved().observed).toMatchObject([{ data: { by: 'sync' } }]);
   expect(exchange()).toEqual([]);
   expect(hear(holder, right, { ...emptySync(), payload: Uint8Array.of(0, 9, 9) }).rejected).toEqual(['badFilter']);
+});
+
+it('a packet of any type and content, for the phone itself or not, is never shown and crashes nothing', () => {
+  const target = linked('phone-01');
+  const { sender: own } = sentBy(hear(target, left, emptySync(1)), packetTypes.announce)[0]!;
+  const packets = fc.record({
+    type: fc.constantFrom(...Object.values(packetTypes)), ttl: fc.nat(7), recipient: fc.constantFrom(own, stranger, null),
+    payload: fc.oneof(fc.uint8Array({ maxLength: 200, size: 'max' }), fc.nat(200).map((length) => new Uint8Array(length))),
+    signature: fc.constantFrom(null, post.signature), isResponse: fc.boolean(), timestampMs: fc.oneof(fc.nat(999), fc.maxSafeNat()),
+  });
+  fc.assert(fc.property(packets, (fields) => {
+    expect(hear(target.pass(100), left, { ...post, ...fields }).waiting.saves).toEqual([]);
+  }), { numRuns: 300 });
 });
