@@ -157,7 +157,7 @@ export const libraryRules: readonly LibraryRule[] = [
     allowedIn: ['src/analysis/queue/'],
     instead: 'go through src/analysis/queue, which knows the tables and keeps passwords to itself',
   },
-  { pattern: /^ws$/u, allowedIn: ['src/server/', 'src/node/', 'src/tunnel/'], instead: 'go through the explorer, a transport or a carrier' },
+  { pattern: /^ws$/u, allowedIn: ['src/server/', 'src/node/', 'src/tunnel/'], instead: 'go through a transport or a carrier' },
   {
     pattern: /^(?:dns-packet|eventsource-parser|impit|selfsigned|@matrixai\/quic)$/u,
     allowedIn: ['src/tunnel/'],
