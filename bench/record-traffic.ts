@@ -7,12 +7,11 @@ import { gzipSync } from 'node:zlib';
 import { carrierNames } from '../src/tunnel/carriers/carrier.ts';
 import type { CarrierName } from '../src/tunnel/carriers/carrier.ts';
 import { classify, describeRecognition } from '../src/tunnel/disguise/classify.ts';
-import type { OrdinaryKind } from '../src/tunnel/disguise/labels.ts';
 import { applications } from '../test/support/traffic/applications.ts';
 import type { Application, Surroundings } from '../test/support/traffic/applications.ts';
 import { interleave, recordSession, withSurroundings } from '../test/support/traffic/recording.ts';
 import { mimicDigest, mimicDigestFile, ordinaryFor, recordingFile, variantsOf } from '../test/support/traffic/recordings.ts';
-import type { Recording } from '../test/support/traffic/recordings.ts';
+import type { OrdinaryKind, Recording } from '../test/support/traffic/recordings.ts';
 import type { Path } from '../test/support/traffic/tap.ts';
 import { tunnelOver } from '../test/support/traffic/tunnel-use.ts';
 

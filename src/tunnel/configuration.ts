@@ -206,6 +206,10 @@ function checkClient({ listen, ticketPlaces, policy, privacyFloor, routes }: Cli
   if (ticketPlaces.cookie + ticketPlaces.query + (hasWebSocket ? 0 : ticketPlaces.body) === 0) {
     report(['ticketPlaces'], `leaves no place for the ticket${hasWebSocket ? ' of a WebSocket' : ''}: give cookie or query a weight`);
   }
+  // impit keeps the order of HTTP/2's pseudo-headers once for a process, so a second browser would have the wrong one.
+  const browser = routes.find(({ looksLike }) => looksLike !== 'node')?.looksLike;
+  const other = routes.findIndex(({ looksLike }) => looksLike !== 'node' && looksLike !== browser);
+  if (other >= 0) report(['routes', other, 'looksLike'], `a client can look like only one browser: write ${browser}`);
   if (policy === 'privacy-first' && routes.every(({ privacy }) => privacy < privacyFloor)) {
     report(['policy'], `privacy-first would open no route, because none has a privacy of ${privacyFloor} or more: lower privacyFloor`);
   }

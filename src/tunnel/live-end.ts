@@ -12,10 +12,9 @@ import type { NodeFolder } from '../node/storage/node-folder.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import { resolveEnvironment } from '../scenario/environment.ts';
 import { wallClock } from '../service/live-network.ts';
-import { parseAddress } from './carriers/carrier.ts';
 import { actorKeys, stateFolderOf } from './configuration.ts';
 import type { TunnelConfiguration } from './configuration.ts';
-import { labelOf } from './disguise/labels.ts';
+import { carrierLabel } from './disguise/labels.ts';
 import type { Shaping } from './disguise/shaping.ts';
 import { Declined } from './forward.ts';
 import type { Operate } from './forward.ts';
@@ -49,13 +48,11 @@ export type RouteDescription = {
   readonly name: string;
   readonly address: string;
   readonly shaping: Shaping;
-  readonly recognisable: boolean;
   readonly label: string;
 };
 
 export function describeRoute({ name, address, shaping }: TunnelConfiguration['routes'][number]): RouteDescription {
-  const { isRecognisable, text } = labelOf(parseAddress(address).carrier, shaping);
-  return { name, address, shaping, recognisable: isRecognisable, label: text };
+  return { name, address, shaping, label: carrierLabel };
 }
 
 export type Log = (line: string) => void;

@@ -47,6 +47,10 @@ it.each([
   [client.replace('8443', '0'), /^a.yaml:7:\d+: .*port 0 cannot be dialled/u],
   [client.replace('name: web', 'name: web, looksLike: chrome'), /^a.yaml:7:\d+: .*cannot look like chrome/u],
   [`${client}  - { name: other, address: "websocket://127.0.0.1:8443/feed" }`, /^a.yaml:8:\d+: .*an earlier entry has this address/u],
+  [
+    client + ['chrome', 'firefox'].map((look) => `  - { name: ${look}, address: "h2://127.0.0.1/${look}", looksLike: ${look} }\n`).join(''),
+    /^a.yaml:9:\d+: .*only one browser: write chrome/u,
+  ],
   [`${client}ticketPlaces: { body: 1 }`, /^a.yaml:8:\d+: .*no place for the ticket of a WebSocket/u],
   [`${client}policy: privacy-first`, /^a.yaml:8:\d+: .*would open no route/u],
   [server.replace(':22', ':99999'), /^a.yaml:3:\d+: target: expected HOST:PORT/u],

@@ -1,5 +1,6 @@
 import { printableJson } from '../../kernel/plain-words.ts';
 import { NodeFolderRefused } from '../../node/storage/refused.ts';
+import type { CarrierName } from '../../tunnel/carriers/carrier.ts';
 import { TunnelRefused } from '../../tunnel/refused.ts';
 import { exitCodes } from '../exit-codes.ts';
 import type { Terminal } from '../terminal.ts';
@@ -15,4 +16,10 @@ export async function reporting({ json }: JsonFlags, terminal: Terminal, verb: (
     if (json === true) terminal.result(printableJson({ error: 'invalid', message: error.message }));
     return exitCodes.invalid;
   }
+}
+
+export function warnOfCarriers(carriers: readonly CarrierName[], terminal: Terminal): void {
+  if (!carriers.includes('h3')) return;
+  const danger = 'an error of its QUIC library can end the process with all its routes';
+  terminal.words(`orrery: warning: the carrier h3 is only for tests: ${danger}. Use h2 or websocket where others can reach the port.`);
 }

@@ -4,6 +4,7 @@ import { counted, printable, printableJson } from '../../kernel/plain-words.ts';
 import { lockFolder } from '../../node/storage/open-node-folder.ts';
 import { TokenBucket } from '../../node/transport/token-bucket.ts';
 import { orRefuse } from '../../platform/refused.ts';
+import { parseAddress } from '../../tunnel/carriers/carrier.ts';
 import { connectTunnel } from '../../tunnel/client.ts';
 import { loadEnd, stateFolderOf } from '../../tunnel/configuration.ts';
 import type { TunnelConfiguration } from '../../tunnel/configuration.ts';
@@ -12,7 +13,7 @@ import { serveTunnel } from '../../tunnel/server.ts';
 import { interruption } from '../interruption.ts';
 import type { Terminal } from '../terminal.ts';
 import type { JsonFlags } from './commands.ts';
-import { reporting } from './reporting.ts';
+import { reporting, warnOfCarriers } from './reporting.ts';
 import { serveStatus } from './status.ts';
 import type { View } from './status.ts';
 
@@ -38,6 +39,7 @@ async function run<Configuration extends TunnelConfiguration>(
   configuration: Configuration, start: (configuration: Configuration, log: Log) => Promise<RunningEnd<View>>,
   { json }: JsonFlags, terminal: Terminal,
 ): Promise<void> {
+  warnOfCarriers(configuration.routes.map(({ address }) => parseAddress(address).carrier), terminal);
   const folder = stateFolderOf(configuration.file);
   orRefuse('make', folder, () => mkdirSync(folder, { recursive: true, mode: 0o700 }));
   const closers: (() => unknown)[] = [lockFolder(folder)];

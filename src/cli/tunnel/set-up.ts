@@ -12,7 +12,7 @@ import { addClient, initTunnel } from '../../tunnel/init.ts';
 import { CommandRefused } from '../command-refused.ts';
 import type { Terminal } from '../terminal.ts';
 import type { AddClientFlags, InitFlags } from './commands.ts';
-import { reporting } from './reporting.ts';
+import { reporting, warnOfCarriers } from './reporting.ts';
 
 function listenOf(text: string): Endpoint {
   const endpoint = endpointOf(text);
@@ -42,6 +42,7 @@ export function init(folder: string, flags: InitFlags, terminal: Terminal): Prom
     const [port, portMax] = [Number(flags.port), 65_536 - carriers.length];
     if (!Number.isInteger(port) || port < 1 || port > portMax) throw new CommandRefused(`--port: expected a number from 1 to ${portMax}`);
     await initTunnel(folder, { target, listen, carriers, shaping, port, host: hostOf(flags.host) });
+    warnOfCarriers(carriers, terminal);
     terminal.words('Both folders hold secret keys. Move each to its machine, and run:');
     terminal.result(`orrery tunnel serve ${shellWord(join(folder, 'server'))}`);
     terminal.result(`orrery tunnel connect ${shellWord(join(folder, 'client'))}`);

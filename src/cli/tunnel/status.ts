@@ -56,8 +56,8 @@ function linesOf(view: View): string[] {
     [`${route.name}: ${route.label}`, ...('problem' in route && route.problem !== null ? [`${route.name}: ${route.problem}`] : [])]);
   const routes = view.end === 'server'
     ? view.routes.map(({ label: _label, ...route }) => route)
-    : view.routes.map(({ name, address, state, rttUs, failures, bytes, recognisable }) =>
-      ({ name, address, state, rttMs: rttUs === null ? null : rttUs / 1_000, failures, bytes, recognisable }));
+    : view.routes.map(({ name, address, state, rttUs, failures, bytes }) =>
+      ({ name, address, state, rttMs: rttUs === null ? null : rttUs / 1_000, failures, bytes }));
   return resultLines({ ...view, routes, notes });
 }
 

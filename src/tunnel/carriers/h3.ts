@@ -82,13 +82,13 @@ function isTrusted(shown: Uint8Array | undefined, trusted: readonly Uint8Array[]
 
 export async function http3Client(address: CarrierAddress, { trust, signal, limits }: Dialing): Promise<HttpClient> {
   const { quic, common, config, bind } = await loadQuic(limits);
-  const server = await lookup(address.host);
+  const { family } = await lookup(address.host);
   const verifyCallback: TLSVerifyCallback = async ([shown], trusted) =>
     (isTrusted(shown, trusted, address.host) ? undefined : quic.native.CryptoError.BadCertificate);
-  const socket = await bind(server.family === 6 ? '::' : '0.0.0.0', 0, ignore);
+  const socket = await bind(family === 6 ? '::' : '0.0.0.0', 0, ignore);
   const release = (): Promise<void> => socket.stop({ force: true }).catch(ignore);
   const client: QUICClient = await quic.QUICClient.createQUICClient({
-    ...common, socket, host: address.host, port: address.port, resolveHostname: () => server.address,
+    ...common, socket, host: address.host, port: address.port,
     config: { ...config, verifyPeer: true, ...trust === undefined ? { ca: [...rootCertificates] } : { ca: trust, verifyCallback } },
     crypto: { ops: { randomBytes: async (data) => void randomFillSync(new Uint8Array(data)) } },
   }, { signal }).catch(async (error: Error) => {

@@ -1,6 +1,6 @@
 /** The rules on when an end sends: pings, padding, and what a client does when QUIC fails. */
 import { counted } from '../../kernel/plain-words.ts';
-import { labelOf } from '../disguise/labels.ts';
+import { carrierLabel } from '../disguise/labels.ts';
 import { resumes } from './outer-rules.ts';
 import { eachRoute, fail, inapplicable, keyOf, noRemedy, pass, strongest, unseen } from './rule.ts';
 import type { Finding, LintedRoute, Rule, Subject } from './rule.ts';
@@ -134,11 +134,7 @@ export const timingRules: readonly Rule[] = [
   {
     id: 'sizes-and-times', sections: { '1.1': '5.5', '1.2': '8.1' },
     demands: "Orrery's classifier cannot tell the carrier from ordinary traffic",
-    check: eachRoute((route) => {
-      const { isRecognisable, text } = labelOf(route.address.carrier, route.shaping);
-      const [evidence, key] = [`${route.address.carrier} with shaping ${route.shaping}: ${text}`, keyOf(route, 'shaping')];
-      return isRecognisable ? fail(evidence, 'choose a carrier and a shaping from docs/recognising-carriers.md', key) : pass(evidence, key);
-    }),
+    check: () => [fail(`every carrier is ${carrierLabel}`, noRemedy)],
   },
   {
     id: 'switch-time', sections: { '1.1': '4.3' }, demands: 'a client leaves a dead path within 300 ms',

@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { chmodSync, copyFileSync, readFileSync, readdirSync, statSync, writeFileSync } from 'node:fs';
+import { chmodSync, copyFileSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
@@ -48,6 +48,16 @@ it.each([['--listen', '0.0.0.0:80'], ['--target', 'web'], ['--carriers', 'h2,ftp
     expect(readdirSync(folder)).toEqual([]);
   },
 );
+
+it.each([['h2,h3', true], ['h2', false]])('init, serve and connect with %s warn of h3: %s', async (carriers, warns) => {
+  const folder = temporaryFolder();
+  const tunnel = (...words: string[]) => orreryHere(['tunnel', ...words], { folder });
+  const init = await tunnel('init', '--carriers', carriers);
+  // Without its key, an end stops before it opens a port.
+  for (const end of ['server', 'client']) rmSync(join(folder, 'tunnel', end, `${end}.key`));
+  const said = [init, await tunnel('serve'), await tunnel('connect')].map(({ stderr }) => stderr.includes('h3 is only for tests'));
+  expect(said).toEqual([warns, warns, warns]);
+});
 
 it('says what keeps an end from starting', async () => {
   const taken = createServer();

@@ -18,7 +18,7 @@ import { WebSocket as NodeWebSocket, WebSocketServer } from 'ws';
 import { parseAddress } from '../../../src/tunnel/carriers/carrier.ts';
 import type { Certificate } from '../../../src/tunnel/carriers/carrier.ts';
 import { listen } from '../../../src/tunnel/carriers/listen.ts';
-import type { OrdinaryKind } from '../../../src/tunnel/disguise/labels.ts';
+import type { OrdinaryKind } from './recordings.ts';
 import { host, serve } from './tap.ts';
 import type { Served } from './tap.ts';
 

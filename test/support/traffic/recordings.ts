@@ -4,9 +4,11 @@ import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import type { CarrierName } from '../../../src/tunnel/carriers/carrier.ts';
 import type { SeenSession } from '../../../src/tunnel/disguise/features.ts';
-import type { OrdinaryKind } from '../../../src/tunnel/disguise/labels.ts';
 import { shaperOf, shapings } from '../../../src/tunnel/disguise/shaping.ts';
 import type { ShapedCarrier } from './tunnel-use.ts';
+
+/** The kinds of ordinary traffic. The client is Chromium, except in `editor-node` and in the `look-ups` of c-ares. */
+export type OrdinaryKind = 'pages-http1' | 'pages-h2' | 'pages-h3' | 'editor-browser' | 'editor-node' | 'feed' | 'look-ups';
 
 /** Each carrier's sessions are recorded interleaved with the ordinary traffic among which it would hide. */
 export const ordinaryFor: Readonly<Record<CarrierName, readonly OrdinaryKind[]>> = {

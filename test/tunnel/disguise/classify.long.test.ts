@@ -1,6 +1,6 @@
 /** The measurements that need hundreds of sessions. */
 import { expect, test } from 'vitest';
-import { classify, describeRecognition } from '../../../src/tunnel/disguise/classify.ts';
+import { classify, describeRecognition, verdictOf } from '../../../src/tunnel/disguise/classify.ts';
 import { readRecording } from '../../support/traffic/recordings.ts';
 
 const recording = readRecording('websocket');
@@ -19,7 +19,8 @@ test('ordinary traffic is not told from ordinary traffic', () => {
   expect(high).toBeGreaterThan(0.5);
 });
 
-test.each(['', ' without path'])('mimic hides much of what cover shows, among sessions of editor-node%s', (path) => {
+test.each(['', ' without path'])('mimic hides much of what cover shows among sessions of editor-node%s, but does not blend in', (path) => {
   const mimic = measure(`websocket with mimic against editor-node${path}`, recording[`editor-node${path}`]!, recording[`mimic${path}`]!);
   expect(mimic.high).toBeLessThan(classify(recording['editor-node']!.slice(0, 30), recording['cover']!).low);
+  expect(verdictOf(mimic)).not.toBe('blends');
 });

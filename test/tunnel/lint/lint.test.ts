@@ -5,12 +5,10 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { clientHelloOf } from '../../../src/capture/handshake.ts';
 import type { ClientHello } from '../../../src/capture/hello.ts';
 import { ticketPadding } from '../../../src/protocols/htx/tickets.ts';
-import { carrierNames, parseAddress } from '../../../src/tunnel/carriers/carrier.ts';
+import { parseAddress } from '../../../src/tunnel/carriers/carrier.ts';
 import { dial } from '../../../src/tunnel/carriers/dial.ts';
 import { listen } from '../../../src/tunnel/carriers/listen.ts';
 import { parseTunnelConfiguration } from '../../../src/tunnel/configuration.ts';
-import { labelOf } from '../../../src/tunnel/disguise/labels.ts';
-import { shapings } from '../../../src/tunnel/disguise/shaping.ts';
 import { lint, lintedRoutes, rules } from '../../../src/tunnel/lint/lint.ts';
 import type { RuleResult } from '../../../src/tunnel/lint/lint.ts';
 import type { Outcome } from '../../../src/tunnel/lint/rule.ts';
@@ -145,6 +143,7 @@ const cases: readonly (readonly [id: string, outcome: Outcome, evidence: RegExp,
   ['idle-padding', 'pass', /no longer/u, { capture: [...session(firefox, { silencesMs: [1_190] }), ...session(firefox, { atMs: 9e3 })] }],
   ['idle-padding', 'fail', /silence of 3.0 s/u, { capture: session(firefox, { silencesMs: [300, 3_000] }) }],
   ['idle-padding', 'fail', /shaping is none/u, route({ shaping: 'none' })],
+  ['sizes-and-times', 'fail', /recognisable/u, {}],
   ['switch-time', 'pass', /300 ms/u, { words: { routes: [web, quic], probeEvery: '100ms' } }],
   ['switch-time', 'fail', /450 ms/u, { words: { routes: [web, quic] } }],
   ['fallback-back-off', 'pass', /900 ms after/u, fallback(900)],
@@ -171,7 +170,7 @@ test.each(cases)('%s ends as %s: %s', async (id, outcome, evidence, given) => {
 test('every rule has both cases, except those with tests below and those whose outcome nothing can change', () => {
   const without = (outcome: Outcome) => rules.map(({ id }) => id).filter((id) => !cases.some((row) => row[0] === id && row[1] === outcome));
   expect(without('pass')).toEqual(['origin-settings', 'calibration', 'keys-from-tls', 'sizes-and-times']);
-  expect(without('fail')).toEqual(['origin-settings', 'ticket-padding', 'sizes-and-times']);
+  expect(without('fail')).toEqual(['origin-settings', 'ticket-padding']);
 });
 
 test('ticket-padding finds a profile whose padding was changed', async () => {
@@ -179,13 +178,6 @@ test('ticket-padding finds a profile whose padding was changed', async () => {
   onTestFinished(() => void Object.assign(ticketPadding['1.1'], before));
   Object.assign(ticketPadding['1.1'], { max: 24 });
   expect((await resultsOf({}))['ticket-padding']!.outcome).toBe('fail');
-});
-
-test("sizes-and-times follows the classifier's label of each carrier and shaping", async () => {
-  for (const [carrier, shaping] of carrierNames.flatMap((name) => shapings.map((kind) => [name, kind] as const))) {
-    const results = await resultsOf(route({ address: `${carrier}://192.0.2.9/feed`, looksLike: 'node', shaping }));
-    expect(results['sizes-and-times']!.outcome).toBe(labelOf(carrier, shaping).isRecognisable ? 'fail' : 'pass');
-  }
 });
 
 test('without a capture, no rule on the wire passes', async () => {
