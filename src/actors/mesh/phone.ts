@@ -9,13 +9,12 @@ import { meshOptionsOf } from '../../protocols/mesh/options.ts';
 import type { Packet } from '../../protocols/mesh/packet.ts';
 import { meshProtocol } from '../../protocols/mesh/protocol.ts';
 import type { MeshFrame } from '../../protocols/mesh/protocol.ts';
-import { jitterUs, nothingShown } from '../../protocols/mesh/rules.ts';
-import type { Shown } from '../../protocols/mesh/rules.ts';
+import { jitterUs, nothingShown, restoreShown } from '../../protocols/mesh/rules.ts';
 import { act, defineRole, observe, roleSetup, vault } from '../define.ts';
 import type { RoleEvent } from '../define.ts';
 import { retry } from './couriers.ts';
 import { sendRelays } from './flooding.ts';
-import { finishShowing, receiveFrame, shownRecord, takeChecked } from './receiving.ts';
+import { finishShowing, receiveFrame, takeChecked } from './receiving.ts';
 import { forgetExpired, requestSync } from './sync.ts';
 import { refuse, transmit } from './turn.ts';
 import type { Phone, Turn } from './turn.ts';
@@ -37,9 +36,7 @@ function step(take: (turn: Turn, event: PhoneEvent) => void) {
 
 function restore({ phone, commands, nowMs }: Turn, event: PhoneEvent): void {
   if (event.type !== 'restored') return;
-  // Without its record, a phone cannot tell which earlier messages it has shown.
-  const lost = { ...nothingShown, floorMs: nowMs };
-  phone.shown = event.damaged.includes(shownRecord) ? lost : ((event.records[shownRecord] as Shown | undefined) ?? nothingShown);
+  phone.shown = restoreShown(event.records, event.damaged, nowMs);
   commands.push(vault('begin', begin.call({ self: phone.self, nowMs })));
 }
 

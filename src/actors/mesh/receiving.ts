@@ -8,7 +8,7 @@ import { filterKey } from '../../protocols/mesh/filter.ts';
 import { assemble, framesOf } from '../../protocols/mesh/fragments.ts';
 import { decodePacket, packetId, packetTypes, ttlMax } from '../../protocols/mesh/packet.ts';
 import type { Packet } from '../../protocols/mesh/packet.ts';
-import { ageRefusal, dayOf, findSeen, withShown } from '../../protocols/mesh/rules.ts';
+import { ageRefusal, dayOf, findSeen, lastShownRecord, withShown } from '../../protocols/mesh/rules.ts';
 import { rememberedByIdentity } from '../../protocols/remembered.ts';
 import { observe, save } from '../define.ts';
 import { carry, handOver, receiptPacket, store, takeReceipt } from './couriers.ts';
@@ -16,8 +16,6 @@ import { flood, noteDuplicate, onwardTtl, takeFlood } from './flooding.ts';
 import { answerSync } from './sync.ts';
 import { admits, changeNeighbour, check, findStored, neighbourOf, ownId, refuse, transmit } from './turn.ts';
 import type { Arrival, Turn } from './turn.ts';
-
-export const shownRecord = 'shown';
 
 /** All receivers of one frame share its packet and id. */
 const decoded = rememberedByIdentity(decodePacket);
@@ -125,7 +123,7 @@ function show(turn: Turn, opened: Read, arrival: Arrival): void {
   if (phone.showing.length >= bounds.showing) return refuse(turn, 'diskTooSlow');
   phone.shown = withShown(phone.shown, message, sentAtMs);
   phone.showing = [...phone.showing, { read: opened, arrival }];
-  commands.push(save(shownRecord, phone.shown, message));
+  commands.push(save(...lastShownRecord(phone.shown), message));
 }
 
 /** The disk has answered. After a failure a later copy of the message may be shown. */

@@ -1,4 +1,5 @@
 /** The rules of flooding and of couriers, over plain values. */
+import type { ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { hashOfText } from '../../kernel/short-hash.ts';
 import type { Micros } from '../../kernel/time.ts';
@@ -57,14 +58,46 @@ export function spray(copies: number): { readonly given: number; readonly kept: 
 
 export const dayOf = (timeMs: number): number => Math.floor(timeMs / 86_400_000);
 
+/** Each slot is a record of its own, because a record is small. */
+type Slot = { readonly slot: number; readonly message: string; readonly sentAtMs: number };
+
 /** The messages that a phone has shown. It shows none that was sent at or before `floorMs`, so it may forget those. */
-export type Shown = { readonly floorMs: number; readonly messages: readonly { readonly message: string; readonly sentAtMs: number }[] };
+export type Shown = { readonly floorMs: number; readonly messages: readonly Slot[] };
 
 export const nothingShown: Shown = { floorMs: -1, messages: [] };
 
-export function withShown(shown: Shown, message: string, sentAtMs: number): Shown {
-  const messages = [...shown.messages, { message, sentAtMs }];
-  if (messages.length <= bounds.shown) return { ...shown, messages };
-  const floorMs = Math.min(...messages.map((one) => one.sentAtMs));
-  return { floorMs, messages: messages.filter((one) => one.sentAtMs > floorMs) };
+/** Adds a message as the last one. It takes a free slot, or else that of the oldest. */
+export function withShown({ floorMs, messages }: Shown, message: string, sentAtMs: number): Shown {
+  if (messages.length < bounds.shown) {
+    const taken = new Set(messages.map(({ slot }) => slot));
+    let slot = 0;
+    while (taken.has(slot)) slot += 1;
+    return { floorMs, messages: [...messages, { slot, message, sentAtMs }] };
+  }
+  const oldest = messages.reduce((least, one) => (one.sentAtMs < least.sentAtMs ? one : least));
+  return {
+    floorMs: Math.max(floorMs, oldest.sentAtMs),
+    messages: [...messages.filter((one) => one !== oldest), { slot: oldest.slot, message, sentAtMs }],
+  };
+}
+
+type ShownRecord = Slot & { readonly floorMs: number };
+
+/** The 1 is the version of this format. */
+const shownPrefix = 'mesh-shown/1/';
+
+/** The record of the last message. It has the floor too, so the write that forgets a message also bars it. */
+export function lastShownRecord({ floorMs, messages }: Shown): readonly [key: string, value: ShownRecord] {
+  const last = messages.at(-1)!;
+  return [shownPrefix + last.slot, { ...last, floorMs }];
+}
+
+/** With a damaged record, a phone cannot tell which earlier messages it has shown. */
+export function restoreShown(records: ValueMap, damaged: readonly string[], nowMs: number): Shown {
+  const isShown = (key: string): boolean => key.startsWith(shownPrefix);
+  const saved = Object.keys(records).filter(isShown).sort().map((key) => records[key] as ShownRecord);
+  return {
+    floorMs: Math.max(damaged.some(isShown) ? nowMs : nothingShown.floorMs, ...saved.map(({ floorMs }) => floorMs)),
+    messages: saved.map(({ slot, message, sentAtMs }) => ({ slot, message, sentAtMs })),
+  };
 }

@@ -6,7 +6,6 @@ import { phone } from '../../../src/actors/mesh/phone.ts';
 import type { Phone } from '../../../src/actors/mesh/turn.ts';
 import { read } from '../../../src/protocols/mesh/acts.ts';
 import { packetTypes } from '../../../src/protocols/mesh/packet.ts';
-import { nothingShown } from '../../../src/protocols/mesh/rules.ts';
 import { sometimes } from '../../../src/protocols/sometimes.ts';
 import { runScenario } from '../../../src/testing/run-scenario.ts';
 import type { RunOptions } from '../../../src/testing/run-scenario.ts';
@@ -81,7 +80,7 @@ describe('a planted bug is found:', () => {
   it('what was shown is not read back after a restart', async () => {
     const faults = [{ id: 'crash', at: '50s', kill: { phone: '0..9' }, restart: '1s' }];
     expect(await brokenBy({ faults })).not.toContain('a phone shows a message at most once');
-    const roles = misled('restore', ({ context, event }) => ({ context, event: { ...event, records: { shown: nothingShown } } }));
+    const roles = misled('restore', ({ context, event }) => ({ context, event: { ...event, records: {} } }));
     expect(await brokenBy({ roles, faults })).toContain('a phone shows a message at most once');
   });
 

@@ -27,6 +27,14 @@ it('is scored beside a role of the user that has the names of its observations',
   expect([findings, measures['meshDelivered']! > 0]).toEqual([[], true]);
 });
 
+it.each([
+  ['many messages', { messages: 0, posts: 80, long: '0%' }], ['the longest texts', { messages: 1, posts: 1, size: '16 KiB', long: '0%' }],
+])('two phones exchange %s', async (_, mesh) => {
+  const set = { 'nodes.phone': 2, radio: { width: 1, height: 1, places: [] }, mesh, expect: [{ sometimes: 'mesh-delivered' }] };
+  const { findings, observations } = await runScenario(file, { set, records: ['mesh-delivered'] });
+  expect([findings, observations.length]).toEqual([[], mesh.messages + mesh.posts]);
+});
+
 it('without couriers it fails, and says who missed a message', async () => {
   const { findings: [first] } = await runScenario(file, { set: { 'mesh.copies': 'off' }, records: [] });
   expect(first).toMatchObject({ class: 'fail', property: '99% of the reachable recipients get their private messages' });

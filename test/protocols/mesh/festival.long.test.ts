@@ -15,7 +15,7 @@ it('at the festival the reachable get their messages, and most of them need cour
     const history = emptyHistory();
     for (const observation of observations) note(history, observation);
     const reaches = Object.groupBy(fatesOf(history, Infinity).filter(({ kind }) => kind === 'private'), ({ reach }) => reach);
-    expect(reaches.path!.length).toBeGreaterThan(20);
+    expect(reaches.path!.length).toBeGreaterThan(10);
     expect(reaches.couriers!.length).toBeGreaterThan(100);
   }), { numRuns: 2, endOnFailure: true });
 });

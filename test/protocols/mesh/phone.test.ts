@@ -2,12 +2,15 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { phone } from '../../../src/actors/mesh/phone.ts';
+import { encode } from '../../../src/kernel/codec.ts';
+import type { Value } from '../../../src/kernel/codec.ts';
+import { limits } from '../../../src/kernel/limits.ts';
 import { bounds } from '../../../src/protocols/mesh/bounds.ts';
 import { buildFilter } from '../../../src/protocols/mesh/filter.ts';
 import { framesOf } from '../../../src/protocols/mesh/fragments.ts';
 import { decodePacket, encodePacket, packetOf, packetTypes } from '../../../src/protocols/mesh/packet.ts';
 import type { Packet } from '../../../src/protocols/mesh/packet.ts';
-import { fanOut, findSeen, nothingShown, withSeen, withShown } from '../../../src/protocols/mesh/rules.ts';
+import { fanOut, findSeen, lastShownRecord, nothingShown, restoreShown, withSeen, withShown } from '../../../src/protocols/mesh/rules.ts';
 import type { Seen } from '../../../src/protocols/mesh/rules.ts';
 import { actorHarness } from '../../../src/testing/actor-harness.ts';
 import type { ActorHarness } from '../../../src/testing/actor-harness.ts';
@@ -131,10 +134,19 @@ describe('a private message', () => {
     expect([recipient.waiting.saves, sentBy(recipient, packetTypes.receipt).length]).toEqual([[], 1]);
   });
 
-  it('is forgotten only together with all that are as old', () => {
+  it('is forgotten only together with all that are as old, on the disk too, in records that fit', () => {
     let shown = nothingShown;
-    for (let time = 0; time <= bounds.shown; time += 1) shown = withShown(shown, `${time}`, time);
-    expect([shown.floorMs, shown.messages.length]).toEqual([0, bounds.shown]);
+    const disk: Record<string, Value> = {};
+    for (let time = 0; time < bounds.shown + 5; time += 1) {
+      shown = withShown(shown, `${time}`.padStart(32), time);
+      const [key, record] = lastShownRecord(shown);
+      disk[key] = record;
+    }
+    expect(Math.max(...Object.values(disk).map((record) => encode(record).length))).toBeLessThan(limits.inlineValueBytesMax);
+    for (const { floorMs, messages } of [shown, restoreShown(disk, [], 9_000)]) {
+      expect([floorMs, messages.length, Math.min(...messages.map(({ sentAtMs }) => sentAtMs))]).toEqual([4, bounds.shown, 5]);
+    }
+    expect(restoreShown({}, Object.keys(disk).slice(0, 1), 9_000).floorMs).toBe(9_000);
   });
 });
 
