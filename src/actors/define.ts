@@ -41,6 +41,8 @@ export interface RoleDefinition {
   readonly ciphers?: readonly SessionCipher[];
   /** Whether a node of this configuration calls any of those; by default it does. */
   readonly needsVault?: (config: ValueMap) => boolean;
+  /** Whether its steps show who talks to whom. A deployed node then keeps no journal, and logs observations only at the level `debug`. */
+  readonly confidential?: boolean;
   /** What the owner of a deployed node may ask of it, as `POST /v1/operations/NAME`. Each arrives as the event `operation`. */
   readonly operations?: OperationDefinitions;
   /** Makes its node a proxy in the simulator: all connections of the clients lead through it (simulator/proxying). */

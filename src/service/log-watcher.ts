@@ -17,6 +17,7 @@ const warningsMax = 1_000;
 export class LogWatcher implements NodeWatcher {
   readonly #log: Pick<NodeLog, 'takes' | 'say'>;
   readonly #node: NodeId;
+  readonly #isConfidential: boolean;
   #incarnation = 0;
   /** The input of the current step. */
   #input: InputTaken | undefined;
@@ -25,8 +26,9 @@ export class LogWatcher implements NodeWatcher {
   /** The number of times that each warning occurred. */
   readonly #warnings = new Map<string, number>();
 
-  constructor(log: Pick<NodeLog, 'takes' | 'say'>, node: NodeId) {
+  constructor(log: Pick<NodeLog, 'takes' | 'say'>, node: NodeId, isConfidential: boolean = false) {
     this.#log = log;
+    this.#isConfidential = isConfidential;
     this.#node = node;
   }
 
@@ -76,13 +78,13 @@ export class LogWatcher implements NodeWatcher {
     this.#log.say('debug', `sent ${kind}`, { frame: frameIdentityText(frame) });
   }
 
-  /** The host's own observations, and repeated ones of an actor, are logged at level `debug`. */
+  /** The host's own observations, repeated ones of an actor, and all of a confidential role are logged at level `debug`. */
   #tellObserved({ kind, data }: Extract<JournalEntry, { entry: 'observed' }>): void {
     if (!this.#log.takes('info')) return;
     const words = valueToJson(data);
     const isNews = this.#noted.get(kind) !== words;
     this.#noted.set(kind, words);
-    const level = kind.startsWith('world-') || !isNews ? 'debug' : 'info';
+    const level = kind.startsWith('world-') || !isNews || this.#isConfidential ? 'debug' : 'info';
     if (!this.#log.takes(level)) return;
     const frame = this.#input === undefined ? undefined : frameOfInput(this.#node, this.#input);
     this.#log.say(level, kind, { data, ...(frame === undefined ? {} : { frame }) });

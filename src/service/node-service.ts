@@ -152,13 +152,14 @@ export class NodeService {
   async #begin(purpose: Purpose, report: (said: NodeReport) => void): Promise<Life> {
     const { configuration: { data, journal }, loaded, work, log, watcher, clock, reach } = this.#parts;
     const { network, specification, self, transportOptions } = loaded;
+    const isConfidential = specification.role.confidential === true;
     try {
       return await beginLife(network, {
         report, watcher,
         specification: purpose === 'stopWork' ? stopping(specification, work.asker) : specification,
         folder: data,
         isDeployed: true,
-        keeping: { publicKey: self.publicKey, fsync: journal === 'fsync', keepsJournal: journal !== 'off' },
+        keeping: { publicKey: self.publicKey, fsync: journal === 'fsync', keepsJournal: journal !== 'off' && !isConfidential },
         runnerFor: this.#runnerFor,
         standing: { ...unconducted, showsStates: true },
         transportOptions: {

@@ -1,10 +1,11 @@
 /** `orrery node` where it cannot begin: one sentence for each thing that a person can mend, and exit code 2. */
-import { copyFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, globSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { mixnet } from '../../src/actors/mixnet/system.ts';
 import { writeCountingNode, writeLiveNetwork } from '../support/live-network-folder.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { orrery } from './console.ts';
@@ -90,4 +91,19 @@ describe('a node says what is wrong, where, and what to do', () => {
     });
     expect(words).toMatch(/roster\.json: nodes: lacks worker-01 of the scenario$/u);
   });
+});
+
+it.each([false, true])('a node logs and journals what its role observes, unless the role is confidential (%s)', async (confidential) => {
+  const folder = temporaryFolder();
+  writeCountingNode(folder, '`planted-${context.said}`');
+  const role = join(folder, 'counting.ts');
+  writeFileSync(role, readFileSync(role, 'utf8').replace('concludes: true,', `concludes: true, confidential: ${confidential},`));
+  const { exitCode, results, words } = await orrery(['node', '--config', join(folder, 'counting-00.yaml'), '--log-level', 'info']);
+  const journals = globSync(join(folder, 'nodes', '*', 'journal', '*')).map((file) => readFileSync(file, 'latin1'));
+  expect({ exitCode, journals: journals.length }).toEqual({ exitCode: 0, journals: 1 });
+  expect([[...results, ...words].join('\n'), ...journals].map((text) => text.includes('planted-'))).toEqual([!confidential, !confidential]);
+});
+
+it('mixes and their clients are confidential', () => {
+  expect(mixnet.roles.filter(({ confidential }) => confidential).map(({ name }) => name).toSorted()).toEqual(['mix', 'mix-client']);
 });

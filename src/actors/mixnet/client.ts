@@ -237,4 +237,5 @@ export const mixClient = defineRole({
   tasks: [],
   acts: [turnKeys, verifyKeys, unwrapPacket, wrapLetter, wrapAnswer, forgetReplies],
   ticks: true,
+  confidential: true,
 });

@@ -178,6 +178,7 @@ export const mixWith = (steps: typeof mixSteps): RoleDefinition => defineRole({
   tasks: [],
   acts: [turnKeys, verifyKeys, unwrapPacket, wrapLetter],
   ticks: true,
+  confidential: true,
 });
 
 export const mix = mixWith(mixSteps);
