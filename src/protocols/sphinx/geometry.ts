@@ -35,6 +35,7 @@ export const hopsMax = 16;
 export const payloadBytesMax = 61_440;
 
 export function geometryOf({ format, hops, payloadBytes }: Pick<Geometry, 'format' | 'hops' | 'payloadBytes'>): Geometry {
+  assert(format === 'nike' || format === 'kem', 'the format of Sphinx packets is nike or kem');
   assert(Number.isInteger(hops) && hops >= 1 && hops <= hopsMax, `a Sphinx path has 1 to ${hopsMax} hops`);
   // The payload's cipher needs two halves of at least 32 bytes.
   const isPayload = Number.isInteger(payloadBytes) && payloadBytes >= 32 && payloadBytes <= payloadBytesMax;

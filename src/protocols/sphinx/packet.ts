@@ -30,6 +30,8 @@ function headerFor(
   primitives: Primitives, geometry: Geometry, path: readonly Hop[], random: Random,
 ): { readonly header: Uint8Array; readonly payloadKeys: readonly Uint8Array[] } {
   assert(path.length >= 1 && path.length <= geometry.hops, `a path of this geometry has 1 to ${geometry.hops} hops`);
+  const isHop = ({ id, publicKey }: Hop): boolean => id?.length === idBytes && publicKey instanceof Uint8Array;
+  assert(path.every(isHop), `a hop has an id of ${idBytes} bytes and a publicKey`);
   const keys = keysOfSender(primitives, geometry, path.map(({ publicKey }) => publicKey), random);
   const padding = random((geometry.hops - path.length) * geometry.hopBytes);
   return { header: writeHeader(primitives, geometry, path, keys, padding), payloadKeys: keys.map(({ payload }) => payload) };

@@ -139,3 +139,12 @@ it('LIONESS spreads a changed bit over its whole block, both ways', () => {
     }
   }), { numRuns: 30 });
 });
+
+it('says what is wrong with a geometry or a hop', () => {
+  const words = { format: 'kem', hops: 1, payloadBytes: 32 } as const;
+  expect(() => geometryOf({ ...words, format: 'nkie' as 'nike' })).toThrow('nike or kem');
+  expect(() => geometryOf({ ...words, hops: 17 })).toThrow('1 to 16 hops');
+  expect(() => geometryOf({ ...words, payloadBytes: 31 })).toThrow('32 to 61440 bytes');
+  const bytes = new Uint8Array(32);
+  expect(() => wrap(standInPrimitives, geometryOf(words), [{ publicKey: bytes } as Hop], bytes, randomOf(bytes))).toThrow('has an id');
+});

@@ -1,0 +1,13 @@
+/** The scripts in the manual's pages on Sphinx and HTX print what their last comment says. */
+import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { expect, it } from 'vitest';
+import { repositoryRoot } from '../tidy/sources.ts';
+
+it.each(['sphinx', 'htx'])('docs/%s.md', (page) => {
+  const [, script, said] = /```js\n(.*?); \/\/ ([^\n]*)\n```/su.exec(readFileSync(join(repositoryRoot, 'docs', `${page}.md`), 'utf8'))!;
+  const input = script!.replaceAll(/'orrery\/(.*?)'/gu, `'${pathToFileURL(repositoryRoot).href}/src/$1.ts'`);
+  expect(execFileSync(process.execPath, ['--input-type=module'], { input, encoding: 'utf8' }).trim()).toBe(said);
+});
