@@ -40,7 +40,7 @@ describe('bad input is named with file, line, key and the nearest right word', (
       'a wrong word',
       'profile: wan',
       'profile: wam',
-      'network.profile: unknown word "wam": expected wan, lan; did you mean "wan"?',
+      'network.profile: unknown word "wam": expected wan, lan, bluetooth; did you mean "wan"?',
     ],
     [
       'more kills than nodes',

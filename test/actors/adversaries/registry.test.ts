@@ -15,7 +15,10 @@ import { blobNamed } from '../../support/stepped-actor.ts';
 import { SteppedLiar, trained, training } from '../../support/stepped-liar.ts';
 
 const adversaries = [...builtinAdversaries.values()];
-const config = { sessions: { handshake: 'hardened', pattern: 'XX' }, known: { validator: [] } };
+const config = {
+  sessions: { handshake: 'hardened', pattern: 'XX' }, mixnet: { format: 'nike', layers: 3, size: 64 },
+  known: { validator: [], mix: [], 'mix-directory': [] },
+};
 const schemaOf = (name: string) => optionSchemas[name as OptionName] as unknown as Schema.Codec<unknown, unknown>;
 /** A value of each option, as a scenario file would say it. */
 const words: Readonly<Record<OptionName, unknown>> = {
@@ -28,7 +31,8 @@ it('all attacks that are known have an adversary that makes them, and the plan h
   const expected = [...attacks.map(({ name }) => name), 'stale-replay', 'equivocation', 'silence', 'twins', 'split-view', 'curious'];
   expected.push('identity-flood', 'slow-handshakes', 'bad-keys', 'other-version', 'handshake-replay', 'handshake-reflection');
   expected.push('conflicter', 'equivocator', 'forger', 'forker', 'impersonator', 'nullifier', 'outdated', 'validator-twins');
-  expected.push('mesh-flooder', 'mesh-forger', 'dropping-courier');
+  expected.push('mesh-flooder', 'mesh-forger', 'dropping-courier', 'active-prober', 'captive-portal', 'frame-garbler');
+  expected.push('link-observer', 'curious-mix', 'packet-replayer', 'packet-tagger', 'garbage-sender');
   expect([...builtinAdversaries.keys()]).toEqual([...expected].sort());
   for (const [name, adversary] of builtinAdversaries) expect(adversary.name).toBe(name);
 });
