@@ -11,7 +11,7 @@ import type { AdversaryDefinition } from './adversaries/define.ts';
 import type { ValueMap } from '../kernel/codec.ts';
 import type { Message } from '../kernel/contract.ts';
 import type { NodeId } from '../kernel/ids.ts';
-import type { Observation } from '../kernel/properties.ts';
+import type { SeenObservation } from '../kernel/properties.ts';
 import type { Table } from '../kernel/table.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { RoleDefinition } from './define.ts';
@@ -84,8 +84,7 @@ export interface ReportReader {
   spans(endUs: Micros): readonly TimelineSpan[];
 }
 
-/** An observation as a stored run has it. */
-export type SeenObservation = Pick<Observation, 'at' | 'node' | 'kind' | 'data'>;
+export type { SeenObservation };
 
 export interface RoundValue {
   readonly round: number;

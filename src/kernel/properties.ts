@@ -63,6 +63,9 @@ export interface Property<State extends Value = Value> {
   observe(state: State, observation: Observation): Outcome;
 }
 
+/** An observation as a stored run has it. */
+export type SeenObservation = Pick<Observation, 'at' | 'node' | 'kind' | 'data'>;
+
 /**
  * Computes figures at the end of a run from what several nodes observed, adversaries included, such as an attack's success against
  * the ground truth. It is given the first `limits.scoredObservationsMax` observations that it watches.
@@ -70,7 +73,7 @@ export interface Property<State extends Value = Value> {
 export interface Scorer {
   readonly watches: readonly string[];
   /** A figure that the observations do not define is left out. */
-  score(observations: readonly Observation[]): Readonly<Record<string, number>>;
+  score(observations: readonly SeenObservation[]): Readonly<Record<string, number>>;
 }
 
 export const irrelevant: Outcome = { applies: false, holds: true };

@@ -96,6 +96,7 @@ function sectionsOf({ verdict, scenario, scenarioText, tables, artifact }: RunMa
     ...(artifact === undefined ? [] : [artifactSection(artifact)]),
     { title: 'Timeline', charts: charts.timeline, ...(bounded === undefined ? {} : { lead: bounded }) },
     ...(scenario.expect.length === 0 ? [] : [{ title: 'Promises', body: promisesOf(scenario, verdict) }]),
+    ...(tables.scores.rows.length === 0 ? [] : [{ title: 'Measures of the whole run', body: listingOf(tables.scores) }]),
     ...(Object.keys(verdict.faultHits).length + tables.faults.length === 0 ? [] : [{ title: 'Faults', body: faultsOf(tables, verdict) }]),
     ...tables.listings.map(({ title, lead, table }) => ({ title, lead, body: listingOf(table) })),
     { title: charts.rounds.every(({ name }) => name.endsWith('-by-time')) ? 'Measures' : 'Rounds', charts: charts.rounds },

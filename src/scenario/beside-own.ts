@@ -8,7 +8,7 @@
  * touches stays the very same object.
  */
 import type { RoleDefinition } from '../actors/define.ts';
-import type { Observation, Property, Scorer } from '../kernel/properties.ts';
+import type { Property, Scorer, SeenObservation } from '../kernel/properties.ts';
 import type { Measure, ProtocolDefinition, RunOutcome, SectionDefinition } from '../protocols/define.ts';
 
 type Kind = 'role' | 'protocol' | 'section' | 'observation' | 'task' | 'property' | 'measure';
@@ -157,7 +157,7 @@ class Renaming {
     };
   }
 
-  #asFormerly(observation: Observation): Observation {
+  #asFormerly<Seen extends SeenObservation>(observation: Seen): Seen {
     return { ...observation, kind: this.#formerKinds.get(observation.kind) ?? observation.kind };
   }
 

@@ -114,6 +114,17 @@ expect: [{ sometimes: a token was repeated }, { eventually: every token came hom
     expect(wordsOf(page)).toContain('a member sent a token again because no acknowledgement came');
   });
 
+  it('with scored measures show them, and a curious adversary until the end', async () => {
+    const text = readFileSync(join(repositoryRoot, 'scenarios/global-observer.yaml'), 'utf8');
+    const { folder, result } = await record(text, ['nodes.mix-client=3', 'limits.virtualTime=4s']);
+    const words = wordsOf(reportOf(folder));
+    const measures = Object.entries(result.measures ?? {});
+    expect(measures).toHaveLength(9);
+    for (const [name, value] of measures) expect(words).toContain(`>${name}</td><td class="number">${Number(value.toFixed(3))}</td>`);
+    expect(words).toMatch(/link-observer by [^<]*<\/td><td[^<]*<\/td><td class="number">4\.0+ s/u);
+    expect(words).not.toContain('>at once<');
+  });
+
   it('that were interrupted have one that says so', async () => {
     const interruption = new AbortController();
     const { folder, result } = await record(storm, [], {

@@ -94,13 +94,13 @@ export class FaultTimes implements RunReader {
     if (faultKindNamed(what)?.nodeState !== undefined) this.lastingHits.push({ fault, what, node, at });
   }
 
-  /** Faults in the order of their beginnings, adversaries first. */
-  inOrder(): FaultTime[] {
+  /** Faults in the order of their beginnings, adversaries first. An adversary ends with its last act; a curious one watches to the end. */
+  inOrder(isCurious: (adversary: string) => boolean = () => false): FaultTime[] {
     const faults = this.#scenario.faults.flatMap((fault) => this.#timeOf(fault) ?? []);
     const wraps = this.#scenario.wrap.flatMap(({ id, as, nodes }): FaultTime[] => {
       const hits = this.#hits.get(id);
       if (nodes.length === 0) return [];
-      const times = { beginUs: hits?.firstUs ?? 0, endUs: hits?.lastUs ?? 0 };
+      const times = { beginUs: hits?.firstUs ?? 0, endUs: isCurious(as) ? this.#endUs : hits?.lastUs ?? 0 };
       return [{ id, words: `${as} by ${nodes.join(', ')}`, fault: undefined, ...times, hits: hits?.count ?? 0, nodes }];
     });
     return [...wraps, ...faults.sort((a, b) => a.beginUs - b.beginUs || compareText(a.id, b.id))];

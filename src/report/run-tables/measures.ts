@@ -1,5 +1,7 @@
 /** Tables of measures: the recorded values of every number for which scenarios can set bounds. */
 import type { Measure } from '../../protocols/define.ts';
+import { limits } from '../../kernel/limits.ts';
+import type { Scorer } from '../../kernel/properties.ts';
 import { tableOf } from '../../kernel/table.ts';
 import type { Cell, Table } from '../../kernel/table.ts';
 import { numberIn, seconds } from './reading.ts';
@@ -17,17 +19,23 @@ export class Measures implements RunReader {
   readonly #byzantine: ReadonlySet<string>;
   readonly #rows = new Map<Measure, Record<string, Cell>[]>();
   readonly #byKind = new Map<string, Measure[]>();
+  readonly #kept = new Map<Scorer, SeenObservation[]>();
 
-  /** Observations of Byzantine nodes are ignored. */
+  /** Observations of Byzantine nodes go only to scorers. */
   constructor(measures: Iterable<Measure>, byzantine: ReadonlySet<string>) {
     this.#byzantine = byzantine;
     for (const measure of measures) {
       this.#rows.set(measure, []);
+      if (measure.scorer !== undefined && measure.isFinal !== true) this.#kept.set(measure.scorer, []);
       this.#byKind.set(measure.kind, [...(this.#byKind.get(measure.kind) ?? []), measure]);
     }
   }
 
-  observation({ at, node, kind, data }: SeenObservation): void {
+  observation(observation: SeenObservation): void {
+    const { at, node, kind, data } = observation;
+    for (const [{ watches }, kept] of this.#kept) {
+      if (watches.includes(kind) && kept.length < limits.scoredObservationsMax) kept.push(observation);
+    }
     if (this.#byzantine.has(node)) return;
     for (const measure of this.#byKind.get(kind) ?? []) {
       const value = numberIn(data, measure.field);
@@ -35,6 +43,16 @@ export class Measures implements RunReader {
       const round = measure.roundField === undefined ? undefined : numberIn(data, measure.roundField);
       this.#rows.get(measure)!.push({ round: round ?? null, time_s: seconds(at), node, value });
     }
+  }
+
+  /** Columns: measure, value, unit, meaning. Final measures are left to the tables of their systems. */
+  scores(): Table {
+    const rows = [...this.#kept].flatMap(([scorer, kept]) => {
+      const figures = scorer.score(kept);
+      return [...this.#rows.keys()].filter((measure) => measure.scorer === scorer && measure.field in figures)
+        .map(({ name, field, unit = '', about }) => ({ measure: name, value: Number(figures[field]!.toFixed(3)), unit, meaning: about }));
+    });
+    return tableOf(['measure', 'value', 'unit', 'meaning'], rows);
   }
 
   /** Measures with at least one value, by name. */

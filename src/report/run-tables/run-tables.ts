@@ -27,6 +27,8 @@ export interface RunTables {
   readonly endUs: Micros;
   readonly timeline: Table;
   readonly measures: readonly MeasuredTable[];
+  /** The measures that are computed when the run ends. */
+  readonly scores: Table;
   /** Facts from the sections of the known systems, for the head of the report. */
   readonly facts: readonly { readonly name: string; readonly value: string; readonly form: 'long' }[];
   /** The name of the quality figure in the verdict. */
@@ -83,13 +85,14 @@ export function runTablesOf({ verdict, scenario, trace, observations }: RunSourc
   const nodeMetrics = nodeMetricsReaders(systems, byzantine);
   const readers = [ledger, faultTimes, lives, ...reports.map(({ reader }) => reader), measures, counts, ...nodeMetrics];
   const { traceReadUntilUs } = readRun({ trace, observations }, readers);
-  const faults = faultTimes.inOrder();
+  const faults = faultTimes.inOrder((adversary) => registry.adversaries.get(adversary)?.isCurious === true);
   const spans = lives.spans(faults, faultTimes.lastingHits);
   const read = reports.map((report) => ({ ...report, tables: report.reader.tables() }));
   return {
     endUs,
     timeline: timelineTable(faults, spans, reports.map(({ reader }) => reader.spans(endUs)), verdict.findings),
     measures: measures.tables(),
+    scores: measures.scores(),
     quality: systems.find(({ progress }) => progress?.quality !== undefined)?.progress?.quality ?? 'quality',
     facts: systems.flatMap(({ report }) => factsIn(scenario, report?.facts)),
     ofSystems: read.flatMap(({ charts, tables }) =>

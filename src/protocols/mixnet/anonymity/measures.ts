@@ -1,7 +1,7 @@
 /** Scores a run: builds the adversary's view from what adversaries observed, runs the attacks on it, and compares with the ground truth. */
 import { inIdOrder, parseNodeId } from '../../../kernel/ids.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import type { Observation, Scorer } from '../../../kernel/properties.ts';
+import type { Scorer, SeenObservation } from '../../../kernel/properties.ts';
 import { microsPerSecond } from '../../../kernel/time.ts';
 import type { Measure } from '../../define.ts';
 import type { MixnetOptions } from '../options.ts';
@@ -14,12 +14,13 @@ type Figures = Record<string, number>;
 type Named = ReadonlyMap<string, number>;
 type Sighting = { readonly [Field in keyof Crossing]: Crossing[Field] } & { readonly bytes: number };
 
-const ofKind = (observations: readonly Observation[], wanted: string): Observation[] => observations.filter(({ kind }) => kind === wanted);
+const ofKind = (observations: readonly SeenObservation[], wanted: string): SeenObservation[] =>
+  observations.filter(({ kind }) => kind === wanted);
 const meanOf = (values: readonly number[]): number => values.reduce((sum, value) => sum + value, 0) / values.length;
 const hasRole = (role: string) => (node: NodeId): boolean => parseNodeId(node)?.role === role;
 
 /** The sightings of one observer: a second one sees the same. */
-function sightingsIn(observations: readonly Observation[]): Sighting[] {
+function sightingsIn(observations: readonly SeenObservation[]): Sighting[] {
   const seen = ofKind(observations, 'mix-link-seen');
   const isMember = (node: NodeId): boolean => hasRole('mix')(node) || hasRole('mix-client')(node);
   return seen.filter(({ node }) => node === seen[0]!.node).map(({ data }) => data as Sighting)
@@ -30,7 +31,7 @@ function sightingsIn(observations: readonly Observation[]): Sighting[] {
  * The crossing of each packet, by its name. Links keep their order, so from the end of the run backwards, each crossing belongs to the
  * latest packet that had been sent on its link by then. This skips packets that were lost.
  */
-function crossingsByName(crossings: readonly Crossing[], observations: readonly Observation[]): Named {
+function crossingsByName(crossings: readonly Crossing[], observations: readonly SeenObservation[]): Named {
   const sends = observations.filter(({ kind }) => kind === 'mix-packet-sent' || kind === 'mix-forwarded');
   const links = Map.groupBy(sends, ({ node, data }) => `${node} ${String(data['to'])}`);
   const found = new Map<string, number>();
@@ -45,7 +46,7 @@ function crossingsByName(crossings: readonly Crossing[], observations: readonly 
 }
 
 /** The view is made of sightings, public parameters and disclosures. `named` only finds the crossings that a corrupt mix speaks of. */
-function viewOf(observations: readonly Observation[], sightings: readonly Sighting[], named: Named): View | undefined {
+function viewOf(observations: readonly SeenObservation[], sightings: readonly Sighting[], named: Named): View | undefined {
   const parameters = observations.find(({ kind }) => kind === 'mix-epoch-began')?.data as Pick<MixnetOptions, PublicOption> | undefined;
   const nodes = inIdOrder(new Set(sightings.flatMap(({ from, to }) => [from, to])));
   const disclosures = ofKind(observations, 'mix-disclosed');
@@ -64,7 +65,7 @@ type PublicOption = 'layers' | 'delay' | 'mixLoopEvery';
 /** The ground truth of a message that arrived. */
 type Delivery = { readonly from: NodeId; readonly to: NodeId; readonly latency: number };
 
-function deliveriesIn(observations: readonly Observation[]): Delivery[] {
+function deliveriesIn(observations: readonly SeenObservation[]): Delivery[] {
   const written = new Map(ofKind(observations, 'mix-message-written').map((one) => [one.data['id'], one]));
   return ofKind(observations, 'mix-message-received').flatMap(({ node, at, data }) => {
     const source = written.get(data['id']);
@@ -82,7 +83,7 @@ function hitOf(scores: Float64Array, isRight: (index: number) => boolean): numbe
 }
 
 /** The ground truth: by crossing, the node that made the packet. */
-function originsOf(observations: readonly Observation[], named: Named): Map<number | undefined, NodeId | undefined> {
+function originsOf(observations: readonly SeenObservation[], named: Named): Map<number | undefined, NodeId | undefined> {
   const origins = new Map<string, NodeId | undefined>();
   for (const { node, kind, data } of observations) {
     if (kind === 'mix-packet-sent') origins.set(String(data['packet']), node);
