@@ -5,6 +5,7 @@ import { tunnelServer } from '../actors/tunnels/server.ts';
 import type { ServerStatus } from '../protocols/tunnel/operations.ts';
 import { parseAddress } from './carriers/carrier.ts';
 import type { Certificate, Listener } from './carriers/carrier.ts';
+import { DecoyFailure } from './carriers/decoy.ts';
 import { listen } from './carriers/listen.ts';
 import { endpointOf, endpointText } from './configuration.ts';
 import type { Endpoint, ServerConfiguration } from './configuration.ts';
@@ -45,7 +46,8 @@ async function openRoute(configuration: ServerConfiguration, place: number, cert
       sessionsMax: limits.links, sessionsOfNetworkMax: limits.linksOfNetwork, openMs: limits.openWithin / 1_000,
       connectionsMax: limits.connections, connectionsOfNetworkMax: limits.connectionsOfNetwork,
     },
-  }).catch(refuseListening(configuration.placeOf(['routes', place, 'address'])));
+  }).catch((error: Error) =>
+    refuseListening(configuration.placeOf(error instanceof DecoyFailure ? ['decoyFolder'] : ['routes', place, 'address']))(error));
   return { ...describeRoute({ ...route, address }), refused, close };
 }
 

@@ -1,8 +1,10 @@
 /** `orrery tunnel status`, and the loopback server that answers it. Port and token lie in the end's state folder, as a peer's do. */
 import { hash, randomBytes, timingSafeEqual } from 'node:crypto';
 import { once } from 'node:events';
+import { existsSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { join } from 'node:path';
 import { printableJson, shellWord } from '../../kernel/plain-words.ts';
 import { livingOwner } from '../../node/storage/lock.ts';
 import { readControl, removeControl, writeControl } from '../../peer/folder.ts';
@@ -61,10 +63,17 @@ function linesOf(view: View): string[] {
   return resultLines({ ...view, routes, notes });
 }
 
+function absenceWords(path: string): string {
+  const isEnd = (folder: string): boolean => existsSync(fileAt(folder));
+  const ends = isEnd(path) ? [] : ['client', 'server'].map((end) => join(path, end)).filter(isEnd);
+  if (ends.length === 0) return `nothing is running in ${shellWord(path)}: start it with "orrery tunnel connect" or "orrery tunnel serve"`;
+  return `${shellWord(path)} is not one end of a tunnel: name ${ends.map((end) => shellWord(end)).join(' or ')}`;
+}
+
 export async function status(path: string, { json }: JsonFlags, terminal: Terminal): Promise<number> {
   const view = await askStatus(path);
   if (view === undefined) {
-    const message = `nothing is running in ${shellWord(path)}: start it with "orrery tunnel connect" or "orrery tunnel serve"`;
+    const message = absenceWords(path);
     terminal.words(`orrery: ${message}`);
     if (json === true) terminal.result(printableJson({ error: 'unavailable', message }));
     return unavailableExitCode;

@@ -12,6 +12,9 @@ export interface Page {
   readonly body: Buffer;
 }
 
+/** The fault lies with the folder, not with the address of a listener. */
+export class DecoyFailure extends CarrierFailure {}
+
 export type Decoy = (method: string, path: string) => Page;
 
 const types: Readonly<Record<string, string>> = {
@@ -59,7 +62,7 @@ function decoded(path: string): string {
 export async function loadDecoy(folder: string | undefined): Promise<Decoy> {
   const plainSite = new Map([['/index.html', notice(200, 'It works!')]]);
   const pages = folder === undefined ? plainSite : await readSite(folder).catch((error: Error) => {
-    throw new CarrierFailure('bad-options', `The decoy site ${folder} cannot be served: ${error.message}. Name a small site's folder.`);
+    throw new DecoyFailure('bad-options', `The decoy site ${folder} cannot be served: ${error.message}. Name a small site's folder.`);
   });
   const missing = { ...pages.get('/404.html') ?? notice(404, 'Not Found'), status: 404 };
   const refusal = notice(405, 'Method Not Allowed');

@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { chmodSync, copyFileSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { appendFileSync, chmodSync, copyFileSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
@@ -68,6 +68,10 @@ it('says what keeps an end from starting', async () => {
   expect(await tunnel('serve')).toMatchObject(refused(/tunnel.yaml:\d+:\d+: routes.*in use/u));
   expect(await tunnel('connect')).toMatchObject(refused(/tunnel.yaml:4:\d+: listen: .*in use/u));
   expect(await tunnel('status', '--json')).toMatchObject({ exitCode: 4, stdout: expect.stringContaining('"unavailable"') });
+  expect(await tunnel('status', 'tunnel'))
+    .toMatchObject({ exitCode: 4, stderr: expect.stringContaining('name tunnel/client or tunnel/server') });
+  appendFileSync(at('server/tunnel.yaml'), 'decoyFolder: nope\n');
+  expect(await tunnel('serve')).toMatchObject(refused(/tunnel.yaml:\d+:\d+: decoyFolder: .*nope/u));
   expect(await tunnel('serve', 'tunnel/client')).toMatchObject(refused(/configures a client/u));
   copyFileSync(at('server/server.key'), at('server/certificate.key'));
   expect(await tunnel('serve')).toMatchObject(refused(/certificate.key: does not hold the private key/u));
