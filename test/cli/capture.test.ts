@@ -104,6 +104,12 @@ describe('lint-transport', () => {
 
   test('does not pass with a capture that has nothing of the tunnel', async () => {
     expect(await lint('empty.pcap', ...except)).toMatchObject({ exitCode: 23, stderr: expect.stringContaining('no packet belongs') });
+    expect(await lint('empty.pcap')).toMatchObject({ exitCode: 23, stdout: expect.stringMatching(/^fail /mu) });
+  });
+
+  test('says the order of swapped arguments', async () => {
+    expect(await orrery(files, 'lint-transport', 'a.pcap', 'tunnel.yaml'))
+      .toMatchObject({ exitCode: 2, stderr: expect.stringContaining('a.pcap: is not text; name the configuration first') });
   });
 
   test.each([

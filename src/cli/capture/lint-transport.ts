@@ -70,7 +70,11 @@ function* linesOf({ id, source, demands, outcome, excepted, findings }: Located)
 async function lintFiles(file: string, capture: string | undefined, flags: LintFlags, terminal: Terminal): Promise<number> {
   const [date, except] = [dateOf(flags), exceptedIds(flags)];
   const read = await readTunnelConfiguration(file);
-  if (read.kind === 'refused') throw new CommandRefused(read.problems.map(problemText).join('\n'));
+  if (read.kind === 'refused') {
+    const isUnreadable = read.problems.every(({ at }) => at.line === undefined);
+    const order = isUnreadable ? '; name the configuration first, then the capture' : '';
+    throw new CommandRefused(read.problems.map(problemText).join('\n') + order);
+  }
   const { configuration } = read;
   const routes = lintedRoutes(configuration);
   const references = await readReferences(flags.reference, terminal);
@@ -82,7 +86,7 @@ async function lintFiles(file: string, capture: string | undefined, flags: LintF
   }));
   const isVacuous = traffic?.connections.every(({ route }) => route === undefined) ?? false;
   const gaps = [...traffic?.gaps ?? [], ...(isVacuous ? ['no packet belongs to a route: compare its hosts and ports with theirs'] : [])];
-  const verdict = results.some(({ outcome, excepted }) => outcome === 'fail' && !excepted) ? 'fail' : isVacuous ? 'vacuous' : 'pass';
+  const verdict = isVacuous ? 'vacuous' : results.some(({ outcome, excepted }) => outcome === 'fail' && !excepted) ? 'fail' : 'pass';
   for (const gap of gaps) terminal.words(printable(`orrery: ${capture}: ${gap}`));
   const { profile, end } = configuration;
   if (flags.json === true) {
