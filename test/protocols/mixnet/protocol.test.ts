@@ -68,7 +68,8 @@ it.each([
   ['mixnet.delay=5m', 'the mean delay may be 4m at most'],
   ['mixnet.sendEvery=0s', 'at least 1ms'],
   ['nodes.mix-directory=2', 'exactly one directory'],
+  ['nodes.mix-client=1', 'a single client has no contact'],
   ['nodes.mix-client=251', 'at most 256 mixes and clients'],
 ])('a scenario with %s is refused', async (setting, words) => {
-  await expect(mixnetRun('scenarios/mix-dies.yaml', 1, [setting])).rejects.toThrow(words);
+  await expect(mixnetRun('scenarios/mix-dies.yaml', 1, [setting, 'faults=[]', 'wrap={}'])).rejects.toThrow(words);
 });
