@@ -1,6 +1,6 @@
 /** What the report of a run shows of the mesh. */
 import { tableOf } from '../../kernel/table.ts';
-import { emptyHistory, fatesOf, note } from '../../protocols/mesh/reach.ts';
+import { crossingUs, emptyHistory, fatesOf, note } from '../../protocols/mesh/reach.ts';
 import type { Fate } from '../../protocols/mesh/reach.ts';
 import type { ReportDefinition, ReportReader } from '../system.ts';
 
@@ -54,6 +54,7 @@ export const meshReport: ReportDefinition = {
   read,
   listings: [{
     title: 'Messages of the mesh', data: 'reach', isInSummary: true,
-    lead: 'Recipients by how the radio links could have reached them, and how many got their message.',
+    lead: 'Recipients by how the radio links could have reached them, and how many got their message. '
+      + `A link counts only if it stands for ${seconds(crossingUs)} s. Messages often cross faster, so some "unreachable" ones get theirs.`,
   }],
 };

@@ -10,7 +10,7 @@ import type { Micros } from '../../kernel/time.ts';
 import { ttlMax } from './packet.ts';
 
 /** How long a link has to stand for a message to cross it. */
-const crossingUs = 2_000_000;
+export const crossingUs = 2_000_000;
 
 /** One end's view of a link; `until` is null while it stands. */
 type Contact = { readonly peer: NodeId; readonly from: Micros; until: Micros | null };
