@@ -45,8 +45,11 @@ export type TunnelObserved<Kind extends keyof typeof tunnelObservations> = Schem
 export const tunnelMeasures: readonly Measure[] = [
   {
     name: 'fail-over-time', kind: 'tunnel-failed-over', field: 'ms', unit: 'ms', bounds: { min: 0 }, summary: 'largest',
-    about: 'The time from the last answered probe of a route that failed to the move of its session.',
+    about: 'The milliseconds from the last answered probe of a route that failed to the move of its session.',
   },
-  { name: 'tunnel-cost', kind: 'tunnel-account', field: 'cost', summary: 'largest', about: 'What a client has paid for its routes.' },
-  { name: 'tunnel-energy', kind: 'tunnel-account', field: 'joules', unit: 'J', summary: 'largest', about: 'The energy used by a client.' },
+  {
+    name: 'tunnel-cost', kind: 'tunnel-account', field: 'cost', summary: 'largest',
+    about: 'What a client has paid for its routes, in the currency of costPerMb.',
+  },
+  { name: 'tunnel-energy', kind: 'tunnel-account', field: 'joules', unit: 'J', summary: 'largest', about: 'The joules used by a client.' },
 ];

@@ -19,7 +19,7 @@ const coverShaper: Shaper = {
     : { delayMs: within(cover.jitterMs), bytes: waitingBytes + within(cover.paddingBytes) }),
 };
 
-/** The shaper of one end of the pipe that `ticket` opens. Both ends need the same shaping. */
+/** The shaper of one end of the pipe that `ticket` opens. It shapes only what that end sends. */
 export function shaperOf(shaping: Shaping, carrier: CarrierName, side: Side, ticket: Uint8Array): Shaper | undefined {
   if (shaping === 'none') return undefined;
   return shaping === 'cover' ? coverShaper : mimicShaper(carrier, side, ticket);
