@@ -4,6 +4,7 @@ import { InvalidProxy, parseProxy } from '../node/proxy/proxy.ts';
 import type { Proxy } from '../node/proxy/proxy.ts';
 import { openNodeFolder } from '../node/storage/open-node-folder.ts';
 import { NodeFolderRefused } from '../node/storage/refused.ts';
+import { listenWords } from '../platform/system-words.ts';
 import { serveApi } from './api-server.ts';
 import type { ApiOptions } from './api-server.ts';
 import { Changes } from './changes.ts';
@@ -33,15 +34,6 @@ export interface ServedPeer extends PeerClient {
   readonly failure: Promise<never>;
   readonly close: () => Promise<void>;
 }
-
-const listenWords: Readonly<Record<string, string>> = {
-  EADDRINUSE: 'the port is in use',
-  EADDRNOTAVAIL: 'this machine has no such address',
-  ENOTFOUND: 'the host is unknown',
-  EAI_AGAIN: 'the host is unknown',
-  EAFNOSUPPORT: 'this machine has no IPv6',
-  EACCES: 'permission is denied',
-};
 
 const refuseListening = ({ host, port }: Listen, flag: string) => (error: NodeJS.ErrnoException): never => {
   const words = listenWords[error.code ?? ''];

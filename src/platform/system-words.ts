@@ -16,6 +16,16 @@ const wordsByCode: Readonly<Record<string, string>> = {
   EMFILE: 'too many files are open',
 };
 
+/** Why a server cannot listen. */
+export const listenWords: Readonly<Record<string, string>> = {
+  EADDRINUSE: 'the port is in use',
+  EADDRNOTAVAIL: 'this machine has no such address',
+  ENOTFOUND: 'the host is unknown',
+  EAI_AGAIN: 'the host is unknown',
+  EAFNOSUPPORT: 'this machine has no IPv6',
+  EACCES: 'permission is denied',
+};
+
 /** An error whose message describes the failure, with the path concerned. */
 type Refusal = new (message: string, path: string, cause?: unknown) => Error;
 

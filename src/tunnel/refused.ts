@@ -1,3 +1,4 @@
+import { listenWords } from '../platform/system-words.ts';
 import { problemText } from '../scenario/problems.ts';
 import type { Problem } from '../scenario/problems.ts';
 
@@ -11,15 +12,6 @@ export class TunnelRefused extends Error {
 }
 
 export const fileRefused = (file: string, message: string): TunnelRefused => new TunnelRefused({ at: { file }, path: '', message });
-
-const listenWords: Readonly<Record<string, string>> = {
-  EADDRINUSE: 'the port is in use',
-  EADDRNOTAVAIL: 'this machine has no such address',
-  ENOTFOUND: 'the host is unknown',
-  EAI_AGAIN: 'the host is unknown',
-  EAFNOSUPPORT: 'this machine has no IPv6',
-  EACCES: 'permission is denied',
-};
 
 /** Turns the error of a listener into a problem of the line that names its address. */
 export const refuseListening = (place: Pick<Problem, 'at' | 'path'>) => (error: NodeJS.ErrnoException): never => {
