@@ -18,7 +18,7 @@ export interface DenseLayer {
 }
 
 /** The kernels take this many columns at once; the last ones of a batch may be padding. */
-const columnsAtOnce = 8;
+export const columnsAtOnce = 8;
 export const columnsFor = (samples: number): number => Math.ceil(samples / columnsAtOnce) * columnsAtOnce;
 /** The number of samples that `multiplyRows` transposes at once. */
 export const panelColumns = 16;

@@ -82,7 +82,7 @@ function dense(site: Site): Stage {
 }
 
 /** Height and width, where a sequence is an image of one row. */
-const planar = (sides: Shape, height: number): readonly [number, number] => [sides.at(-2) ?? height, sides.at(-1)!];
+export const planar = (sides: Shape, height: number): readonly [number, number] => [sides.at(-2) ?? height, sides.at(-1)!];
 
 /** Builds the table of input rows in each output position's window. Returns a function that gives the kernel arguments for it. */
 function windowsOf({ memory, layer }: Site): (line: number) => Windows {
@@ -130,7 +130,7 @@ function pooling(site: Site): Stage {
 }
 
 /** How far running statistics move towards those of a batch: PyTorch's default. */
-const statisticsMomentum = 0.1;
+export const statisticsMomentum = 0.1;
 
 /** Batch (Ioffe and Szegedy, ICML 2015), layer (Ba et al., 2016) and group normalisation (Wu and He, ECCV 2018). */
 function normalisation(site: Site): Stage {
