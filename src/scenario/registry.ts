@@ -187,7 +187,9 @@ function registryOf(
       contribute(protocol, `protocol ${protocol.name}`);
     }
   }
-  const progress = systems.find((system) => system.progress !== undefined && records.has(system.progress.opened))?.progress;
+  // Systems may open their rounds alike, and close them differently.
+  const counting = systems.flatMap((system) => system.progress ?? []).filter(({ opened }) => records.has(opened));
+  const progress = counting.find(({ closed }) => records.has(closed)) ?? counting[0];
   return {
     systems,
     adversaries: new Map([...adversariesOf(systems), ...adversaries.inNameOrder()]),

@@ -5,10 +5,11 @@
  */
 import type { BlobRef } from '../../kernel/blobs.ts';
 import { childKey, seedKey } from '../../kernel/draws.ts';
+import { limits } from '../../kernel/limits.ts';
 import { TaskRefused } from '../../kernel/tasks.ts';
 import type { TaskContext } from '../../kernel/tasks.ts';
 import { flipLabels } from '../attacks/flipped-labels.ts';
-import { encodeDataset, selectSamples } from '../data/dataset.ts';
+import { encodeDataset, featuresPerSample, selectSamples } from '../data/dataset.ts';
 import type { Dataset } from '../data/dataset.ts';
 import { bytesOfFloats, floatsOfBytes } from '../floats.ts';
 import { coordinateMax } from '../merging/merge.ts';
@@ -20,7 +21,9 @@ import type { Hyperparameters } from '../strategies/schedules.ts';
 import { clearTensors, definitionOf, exemptTensorsOf, namedState, personalTensorsOf, strategyTensorsOf } from '../strategies/strategy.ts';
 import type { Strategy } from '../strategies/strategy.ts';
 import { permutation, streamOf } from '../streams.ts';
-import { limitStatistics } from '../training/training.ts';
+import { momentsOf } from '../training/optimizer.ts';
+import type { OptimizerOptions } from '../training/optimizer.ts';
+import { limitStatistics, samplesOfSteps } from '../training/training.ts';
 import type { TrainingResult } from '../training/training.ts';
 import { readDataset, readVector } from './task-blobs.ts';
 import type { TrainInput } from './task-inputs.ts';
@@ -37,7 +40,7 @@ export interface BegunTraining {
   readonly heldOut: Dataset | null;
   /** The update's weight in a merge: the size of the whole shard, including held-out samples. */
   readonly samples: number;
-  readonly options: Hyperparameters & Objective & Pick<Input, 'seed' | 'worker' | 'round'>;
+  readonly options: Hyperparameters & Objective & Pick<OptimizerOptions, 'carried'> & Pick<Input, 'seed' | 'worker' | 'round'>;
 }
 
 /** What a worker carries from one of its rounds to the next: the vectors of its strategy, and the values of its personal tensors. */
@@ -49,6 +52,8 @@ export type TrainResult = {
   readonly samples: number;
   readonly loss: number;
   readonly kept?: Kept;
+  /** Where the input has it; null from a trainer that cannot carry it. */
+  readonly optimizerState?: NonNullable<Input['optimizerState']> | null;
   /** Where the input has `measure`. */
   readonly metrics?: { readonly steps: number; readonly lossRms: number; readonly accuracy: number };
   /** With `measure: 'models'`: the worker's own model, and the data to evaluate it on. */
@@ -64,8 +69,35 @@ export function beginTraining(input: Input, context: TaskContext): BegunTraining
     ...(optimizer && { optimizer }),
     ...(weightDecay !== undefined && { weightDecay }),
     ...(strategy && objectiveOf(strategy, input, weights, context)),
+    ...carriedOf(input, context),
   };
-  return { weights, options, ...dataOf(input, context) };
+  const begun = { weights, options, ...dataOf(input, context) };
+  return input.steps === undefined ? begun : inSteps(begun, input.steps);
+}
+
+function carriedOf(input: Input, context: TaskContext): Pick<OptimizerOptions, 'carried'> {
+  const { model, optimizerState: state } = input;
+  if (state === undefined) return {};
+  const moments = readVectors(model, state?.moments ?? null, momentsOf(input), 'state of the optimiser', context);
+  return { carried: { moments, steps: state?.steps ?? 0 } };
+}
+
+/** Why the samples of a round do not fit into memory; undefined if they do. */
+export function faultOfSteps(data: Dataset, steps: number, batch: number): string | undefined {
+  const samplesMax = Math.floor(limits.blobBytesMax / (featuresPerSample(data) * ('values' in data ? 4 : 1) + 4));
+  if (steps * batch <= samplesMax) return undefined;
+  return `${steps} steps of ${batch} samples are more than the ${samplesMax} samples that a round can hold: take fewer local steps`;
+}
+
+/** The steps become one epoch over exactly their samples, which every kind of trainer can run. */
+function inSteps(begun: BegunTraining, steps: number): BegunTraining {
+  const { data, options } = begun;
+  if (data === null) return { ...begun, options: { ...options, epochs: steps } };
+  const batch = Math.min(options.batch, data.labels.length);
+  const fault = faultOfSteps(data, steps, batch);
+  if (fault !== undefined) throw new TaskRefused(fault);
+  const samples = samplesOfSteps(data.labels.length, batch, steps, options);
+  return { ...begun, data: selectSamples(data, samples), options: { ...options, epochs: 1, batch } };
 }
 
 function dataOf(input: Input, context: TaskContext): Pick<BegunTraining, 'data' | 'heldOut' | 'samples'> {
@@ -130,11 +162,12 @@ function objectiveOf(strategy: Strategy, input: Input, weights: Float32Array, co
 
 export function finishTraining(input: Input, begun: BegunTraining, trained: TrainingResult, context: TaskContext): TrainResult {
   const { strategy, measure } = input;
-  const { loss, steps, accuracy, lossRms } = trained;
+  const { loss, steps, accuracy, lossRms, carried } = trained;
   const sent = strategy === undefined
     ? { update: context.write(bytesOfFloats(changeSince(begun.weights, trained.weights))) }
     : updateByStrategy(strategy, input, begun, trained, context);
-  const result = { samples: begun.samples, loss, ...sent };
+  const optimizerState = carried === undefined ? null : { moments: writeVectors(carried.moments, context), steps: carried.steps };
+  const result = { samples: begun.samples, loss, ...sent, ...(input.optimizerState !== undefined && { optimizerState }) };
   if (measure === undefined) return result;
   const metrics = { steps, lossRms, accuracy };
   // A shard of one sample has none to hold out, and training data must not be reported as test data.

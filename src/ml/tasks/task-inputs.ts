@@ -33,6 +33,8 @@ export const FirstWeightsInput = Schema.Struct({
   start: Schema.NullOr(Blob).pipe(Schema.withDecodingDefaultKey(Exit.succeed(null))),
 });
 
+export const localStepsMax = 100_000;
+
 /** `learning/train`: gives a `TrainResult` (local-training.ts). */
 export const TrainInput = Schema.Struct({
   model: Model,
@@ -43,6 +45,10 @@ export const TrainInput = Schema.Struct({
   worker: Schema.String,
   round: Round,
   epochs: integer(1, 1_000),
+  /** Replaces `epochs`: so many full batches, which follow those of the worker's earlier rounds in its passes over the shard. */
+  steps: Schema.optionalKey(integer(1, localStepsMax)),
+  /** Asks for the optimiser's state after the training. It is that of the previous result, or null at first. */
+  optimizerState: Schema.optionalKey(Schema.NullOr(Schema.Struct({ moments: Blob, steps: Round }))),
   batch: integer(1, 65_536),
   rate: number(0, 1_000),
   momentum: number(0, 1),

@@ -45,12 +45,17 @@ export const trainTask = defineLearningTask({
   version: 1,
   input: TrainInput,
   // The backward pass has two multiplications per forward one: for the weight gradient and for the input gradient.
-  work: ({ model, shard, epochs }) => 3 * forwardOperations(model) * samplesOf(model, shard) * epochs,
+  work({ model, shard, epochs, steps, batch }) {
+    const samples = samplesOf(model, shard);
+    return 3 * forwardOperations(model) * (steps === undefined ? samples : Math.min(batch, samples)) * (steps ?? epochs);
+  },
   run(input, context) {
     const { model } = input;
     // Plain SGD on the quadratic model has a closed form, on which the speed of hunts rests.
-    if (model.name === 'bowl' && (input.strategy ?? input.measure) === undefined && input.labels !== 'flipped' && isPlainSgd(input)) {
-      const { update, loss } = trainQuadratic(readVector(model, input.weights, 'weights', context), input);
+    const givesOnlyUpdate = (input.strategy ?? input.measure) === undefined && input.optimizerState === undefined;
+    if (model.name === 'bowl' && givesOnlyUpdate && input.labels !== 'flipped' && isPlainSgd(input)) {
+      const training = input.steps === undefined ? input : { ...input, epochs: input.steps };
+      const { update, loss } = trainQuadratic(readVector(model, input.weights, 'weights', context), training);
       return { update: context.write(bytesOfFloats(update)), samples: quadraticSamplesPerWorker, loss };
     }
     const begun = beginTraining(input, context);

@@ -58,7 +58,7 @@ function optimizeQuadratic(start: Float32Array, options: TrainingOptions): Train
       move();
     }
     const { accuracy } = evaluateQuadratic(position, options.seed);
-    return { weights: position.slice(), loss, lossRms: loss, accuracy, steps: options.epochs };
+    return { weights: position.slice(), loss, lossRms: loss, accuracy, steps: options.epochs, ...move.carried() };
   } finally {
     memory.free();
   }

@@ -1,6 +1,6 @@
 /**
  * Local optimisers, as torch.optim has them: SGD with momentum, Adam (Kingma and Ba, ICLR 2015) and AdamW (Loshchilov and
- * Hutter, ICLR 2019). Their state starts at 0 with every local training.
+ * Hutter, ICLR 2019). Their state starts at 0, unless it is carried over from an earlier training.
  *
  * They follow gradient + weightDecay · w + proximal · (w − w at the start) + correction. The third term is that of FedProx
  * (Li et al., MLSys 2020), and the fourth that of SCAFFOLD (Karimireddy et al., ICML 2020).
@@ -10,6 +10,12 @@ import type { PlacedTensor } from '../models/models.ts';
 import type { LoadedModel } from './objective.ts';
 
 export const optimizerNames = ['sgd', 'adam', 'adamw'] as const;
+
+export interface OptimizerState {
+  /** SGD's velocities, or Adam's means and squares. */
+  readonly moments: readonly Float32Array[];
+  readonly steps: number;
+}
 
 export interface OptimizerOptions {
   readonly rate: number;
@@ -21,20 +27,33 @@ export interface OptimizerOptions {
   readonly proximal?: number | undefined;
   /** Added to every gradient; one number for each parameter. */
   readonly correction?: Float32Array | undefined;
+  /** The state to continue from. With it, the result of a training has the state too. */
+  readonly carried?: OptimizerState | undefined;
 }
 
 const [beta1, beta2, epsilon] = [0.9, 0.999, 1e-8];
 
-export function isPlainSgd({ optimizer = 'sgd', weightDecay = 0, proximal = 0, correction }: OptimizerOptions): boolean {
-  return optimizer === 'sgd' && weightDecay === 0 && proximal === 0 && correction === undefined;
+/** From this step on, both of Adam's bias corrections are exactly 1 in float64. */
+const correctedStepsMax = 40_000;
+
+export const momentsOf = ({ optimizer = 'sgd' }: Pick<OptimizerOptions, 'optimizer'>): number => (optimizer === 'sgd' ? 1 : 2);
+
+export function isPlainSgd({ optimizer = 'sgd', weightDecay = 0, proximal = 0, correction, carried }: OptimizerOptions): boolean {
+  return optimizer === 'sgd' && weightDecay === 0 && proximal === 0 && correction === undefined && carried === undefined;
 }
 
-/** Returns the function that updates the trainable parameters from the gradients that the model has just written. */
+export interface Optimizer {
+  /** Updates the trainable parameters from the gradients that the model has just written. */
+  (): void;
+  /** The field of a training's result: a copy of the state, where one was carried in. */
+  carried(): { readonly carried?: OptimizerState };
+}
+
 export function optimizerOf(
   loaded: Omit<LoadedModel, 'gradient'>, tensors: readonly PlacedTensor[], start: Float32Array, options: OptimizerOptions,
-): () => void {
+): Optimizer {
   const { memory, memory: { kernels }, parameters, gradients } = loaded;
-  const { optimizer = 'sgd', rate, momentum, weightDecay = 0, proximal = 0, correction } = options;
+  const { optimizer = 'sgd', rate, momentum, weightDecay = 0, proximal = 0, correction, carried } = options;
   assert(correction === undefined || correction.length === start.length, 'a correction has one number for each parameter');
   const bytes = start.byteLength;
   const means = memory.allocate(bytes);
@@ -42,8 +61,12 @@ export function optimizerOf(
   const origin = proximal === 0 ? 0 : memory.copyOf(start);
   const corrections = correction === undefined ? 0 : memory.copyOf(correction);
   const fixed = tensors.filter(({ trainable }) => trainable === false);
-  let [power1, power2] = [1, 1];
-  return () => {
+  const moments = (): Float32Array[] => [means, squares].slice(0, momentsOf(options)).map((at) => memory.floatsAt(at, start.length));
+  if (carried !== undefined) for (const [place, moment] of moments().entries()) moment.set(carried.moments[place]!);
+  let [steps, power1, power2] = [carried?.steps ?? 0, 1, 1];
+  for (let step = Math.min(steps, correctedStepsMax); step > 0; step -= 1) [power1, power2] = [power1 * beta1, power2 * beta2];
+  const move = (): void => {
+    steps += 1;
     const weights = memory.floatsAt(parameters, start.length);
     const kept = fixed.map(({ offset, length }) => weights.slice(offset, offset + length));
     if (origin !== 0) kernels.addDistance(gradients, parameters, origin, bytes, proximal);
@@ -59,4 +82,5 @@ export function optimizerOf(
     }
     for (const [index, { offset }] of fixed.entries()) weights.set(kept[index]!, offset);
   };
+  return Object.assign(move, { carried: () => (carried ? { carried: { moments: moments().map((moment) => moment.slice()), steps } } : {}) });
 }

@@ -19,7 +19,7 @@ import { passOver } from './evaluation.ts';
 import type { PassResult } from './evaluation.ts';
 import type { BatchLoss, LoadedModel } from './objective.ts';
 import { isPlainSgd, optimizerOf } from './optimizer.ts';
-import type { OptimizerOptions } from './optimizer.ts';
+import type { OptimizerOptions, OptimizerState } from './optimizer.ts';
 import { permutation, streamOf } from '../streams.ts';
 
 export interface TrainingOptions extends DescentOptions, OptimizerOptions {
@@ -35,6 +35,8 @@ export interface TrainingResult extends PassResult {
   readonly weights: Float32Array;
   /** Steps of the optimiser in all epochs. */
   readonly steps: number;
+  /** Where the options have it too. A trainer process gives none. */
+  readonly carried?: OptimizerState;
 }
 
 /** Trains from `weights`, which are not modified. The shard must not be empty. */
@@ -69,7 +71,7 @@ export function trainLoaded(
     });
     const weights = loaded.memory.floatsAt(loaded.parameters, start.length).slice();
     limitStatistics(tensors, start, weights);
-    return { ...result, weights };
+    return { ...result, weights, ...move.carried() };
   } finally {
     loaded.memory.free();
   }
@@ -85,15 +87,36 @@ export function limitStatistics(tensors: readonly PlacedTensor[], start: Float32
   }
 }
 
-function runEpochs(shard: Dataset, options: TrainingOptions, step: (samples: Uint32Array) => BatchLoss): Omit<TrainingResult, 'weights'> {
+/** Calls `step` with each batch of a training. */
+export function runEpochs(
+  shard: Dataset, options: TrainingOptions, step: (samples: Uint32Array) => BatchLoss,
+): Omit<TrainingResult, 'weights'> {
   const samples = assertInteger(shard.labels.length, 'samples of a shard', 1, 0xffff_ffff);
   let last: PassResult = { accuracy: 0, loss: 0, lossRms: 0 };
   for (let epoch = 0; epoch < options.epochs; epoch += 1) last = passOver(shard, sampleOrder(samples, options, epoch), options.batch, step);
   return { ...last, steps: options.epochs * Math.ceil(samples / options.batch) };
 }
 
+type OrderKey = Pick<TrainingOptions, 'seed' | 'worker' | 'round'>;
+
+/**
+ * The samples of a round (from 1) of `steps` full batches. A worker goes through its shard pass after pass, and each round continues
+ * where the one before it ended. So 500 rounds of one step see the same samples as one round of 500 steps.
+ */
+export function samplesOfSteps(samples: number, batch: number, steps: number, key: OrderKey): Uint32Array {
+  const chosen = new Uint32Array(steps * batch);
+  const first = Math.max(0, key.round - 1) * chosen.length;
+  for (let filled = 0; filled < chosen.length;) {
+    const [pass, from] = [Math.floor((first + filled) / samples), (first + filled) % samples];
+    const part = sampleOrder(samples, { ...key, round: pass }, 0).subarray(from, from + chosen.length - filled);
+    chosen.set(part, filled);
+    filled += part.length;
+  }
+  return chosen;
+}
+
 /** The order in which one epoch visits the samples. */
-export function sampleOrder(samples: number, options: TrainingOptions, epoch: number): Uint32Array {
+export function sampleOrder(samples: number, options: OrderKey, epoch: number): Uint32Array {
   const worker = childKey(childKey(seedKey(options.seed, 0), 'shuffle'), options.worker);
   return permutation(samples, streamOf(numberedKey(worker, options.round, epoch)));
 }

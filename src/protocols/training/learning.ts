@@ -7,6 +7,7 @@
 import * as Schema from 'effect/Schema';
 import { present } from '../../kernel/assert.ts';
 import type { BlobRef } from '../../kernel/blobs.ts';
+import type { Dataset } from '../../ml/data/dataset.ts';
 import { bytesOfFloats } from '../../ml/floats.ts';
 import { mergedSamplesMax } from '../../ml/merging/merge.ts';
 import { parametersOfFile } from '../../ml/models/model-file.ts';
@@ -87,8 +88,9 @@ export function learningAdvice(words: RateWords): readonly string[] {
 }
 
 /** Loads the data and initial weights as blobs. Throws `SectionRefused`. */
-export function prepareLearning(words: LearningWords, input: PrepareInput): LearningOptions {
+export function prepareLearning(words: LearningWords, input: PrepareInput, checkData?: (train: Dataset) => void): LearningOptions {
   const { options, train } = prepareData(words, input, input.counts['worker'] ?? 1);
+  if (train !== undefined) checkData?.(train);
   if (train !== undefined && 'trainer' in words) {
     const { model, weights } = modelOfTrainer(input, train);
     return { ...options, model, rate: rateOf(words), start: startOf(words, model, input) ?? input.write(bytesOfFloats(weights)) };

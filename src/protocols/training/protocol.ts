@@ -2,6 +2,7 @@
 import { modelFileOf } from '../../ml/models/model-file.ts';
 import type { Model } from '../../ml/models/models.ts';
 import { defineProtocol } from '../define.ts';
+import { commonRecords, learnerMeasures } from '../learner/observations.ts';
 import { trainingArtifact } from '../private-training/artifact.ts';
 import { trainingCheckpoints } from './checkpoints.ts';
 import {
@@ -42,13 +43,11 @@ export const trainingProtocol = defineProtocol({
     'worker-left': 'a worker left gracefully',
     'worker-resumed': 'a worker continued with the shard on its disk',
     'shard-stored': 'a worker has its shard on disk',
-    'round-opened': 'an aggregator sent a model out to be trained',
+    ...commonRecords,
     'client-trained': 'with clientMetrics: samples, loss and accuracy of a worker on its own data in a round',
     'worker-state-kept': 'what a worker keeps for its next round, such as personal layers',
     'update-sent': 'a worker sent its update of a round for the first time',
     'round-closed': 'a member learned the one model of a round: attendance of so many admitted',
-    'round-evaluated': 'accuracy and loss of the model of a round on the test set',
-    'task-failed': 'a task of the training was refused, and why',
     'client-started': 'a client was told that the training runs',
     'client-finished': 'a client learned of the end of the training',
   },
@@ -64,14 +63,7 @@ export const trainingProtocol = defineProtocol({
     workerResumed,
     ],
   measures: [
-    {
-      name: 'accuracy', about: 'Share of right answers on the test set.', unit: 'share', bounds: { min: 0, max: 1 },
-      kind: 'round-evaluated', field: 'accuracy', roundField: 'round',
-    },
-    {
-      name: 'loss', about: 'Mean loss on the test set.', unit: 'nats', bounds: { min: 0 },
-      kind: 'round-evaluated', field: 'loss', roundField: 'round',
-    },
+    ...learnerMeasures,
     {
       name: 'attendance', about: 'Updates in a closed round.', unit: 'updates', bounds: { min: 0 },
       kind: 'round-closed', field: 'attendance', roundField: 'round',
