@@ -25,6 +25,7 @@ export const assemblyModules: readonly AssemblyModule[] = [
   { source: 'words.ts', file: pathOf('src/protocols/secure-sum/word-kernels.ts'), constant: 'wordKernels' },
   { source: 'residues.ts', file: pathOf('src/protocols/work-proof/residue-kernels.ts'), constant: 'residueKernels' },
   { source: 'integers.ts', file: pathOf('src/ml/integer/integer-kernels.ts'), constant: 'integerKernels' },
+  { source: 'compression.ts', file: pathOf('src/ml/compression/compression-kernels.ts'), constant: 'compressionKernels' },
 ];
 
 const flags = ['--optimizeLevel', '3', '--noAssert', '--runtime', 'stub', '--enable', 'simd', '--importMemory'];

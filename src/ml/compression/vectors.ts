@@ -1,0 +1,52 @@
+/** What all methods of compression share: their interface, the limit on values, and the noise of stochastic rounding. */
+
+/** A vector cannot be compressed, or bytes are no compressed vector. */
+export class CompressionRefused extends Error {
+  static override readonly name = 'CompressionRefused';
+  override readonly name = 'CompressionRefused';
+}
+
+export interface Codec {
+  /** The size of every encoded vector of this length. */
+  bytesOf(length: number): number;
+  /** `into` has that size, and is zero. `counter` is that of the first coordinate, for `roundingNoise`. */
+  encode(vector: Float32Array, counter: number, into: Uint8Array): void;
+  /** Adds `factor` times the vector that `bytes` of that size stand for. */
+  addDecoded(bytes: Uint8Array, factor: 1 | -1, into: Float32Array): void;
+}
+
+/** 2^64, which no value may reach. Below it, no norm and no decoded value overflows. */
+export const magnitudeMax = 18_446_744_073_709_551_616;
+/** The same as the bits of a float32. */
+export const magnitudeBitsMax = 0x5f80_0000;
+
+export const unfit = (index: number, value: number): CompressionRefused =>
+  new CompressionRefused(`coordinate ${index} is ${value}; expected a finite number of a magnitude below 2^64`);
+
+/** Throws for the first value that is NaN or too large. */
+export function refuseUnfit(vector: Float32Array): void {
+  for (let index = 0; index < vector.length; index += 1) {
+    if (!(Math.abs(vector[index]!) < magnitudeMax)) throw unfit(index, vector[index]!);
+  }
+}
+
+export const viewOf = (bytes: Uint8Array): DataView => new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+
+/** The scale at the start of a block. A norm of 1,024 values stays below 32 times their limit. */
+export function scaleAt(view: DataView, offset: number): number {
+  const scale = view.getFloat32(offset, true);
+  if (scale >= 0 && scale <= 32 * magnitudeMax) return scale;
+  throw new CompressionRefused(`the scale at byte ${offset} is ${scale}; expected a number from 0 to 2^69`);
+}
+
+/** Two rounds of Wellons's integer hash lowbias32. */
+function scrambled(word: number): number {
+  const half = Math.imul(word ^ (word >>> 16), 0x7feb_352d);
+  return Math.imul(half ^ (half >>> 15), 0x846c_a68b);
+}
+
+/** The counter of the first coordinate. Neighbouring seeds get distant counters. */
+export const counterOf = (seed: number): number => scrambled(scrambled(Math.floor(seed / 0x1_0000_0000) + 1) ^ seed);
+
+/** A uniform number in [0, 1) with 16 bits, for the coordinate with this counter. */
+export const roundingNoise = (counter: number): number => (scrambled(counter) >>> 16) / 65_536;

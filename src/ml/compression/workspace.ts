@@ -1,0 +1,54 @@
+/** The kernels of assembly/compression.ts. A vector of any length passes through their memory in blocks, which stay in the cache. */
+import { compressionKernels } from './compression-kernels.ts';
+
+export const blockLength = 1_024;
+
+/** Addresses count bytes. */
+type Kernels = {
+  greatestMagnitudeBits(values: number, count: number): number;
+  quantise(values: number, count: number, factor: number, counter: number, into: number): void;
+  dequantise(levels: number, count: number, scale: number, into: number): void;
+  listFrom(values: number, count: number, least: number, first: number, indices: number, words: number): number;
+  add(values: number, others: number, count: number): void;
+};
+
+/** Each array has room for one block, and `values` lies at address 0. */
+interface Workspace {
+  readonly kernels: Kernels;
+  readonly values: Float32Array;
+  readonly others: Float32Array;
+  readonly indices: Int32Array;
+  readonly words: Int32Array;
+  readonly levels: Uint8Array;
+}
+
+let kept: Workspace | undefined;
+
+export function workspace(): Workspace {
+  if (kept !== undefined) return kept;
+  const memory = new WebAssembly.Memory({ initial: 1, maximum: 1 });
+  const module = new WebAssembly.Module(Uint8Array.from(atob(compressionKernels), (letter) => letter.charCodeAt(0)));
+  const [{ buffer }, blockBytes] = [memory, 4 * blockLength];
+  kept = {
+    kernels: new WebAssembly.Instance(module, { env: { memory } }).exports as Kernels,
+    values: new Float32Array(buffer, 0, blockLength),
+    others: new Float32Array(buffer, blockBytes, blockLength),
+    indices: new Int32Array(buffer, 2 * blockBytes, blockLength),
+    words: new Int32Array(buffer, 3 * blockBytes, blockLength),
+    levels: new Uint8Array(buffer, 4 * blockBytes, blockLength),
+  };
+  return kept;
+}
+
+/** a + b, as a new vector. */
+export function sumOf(a: Float32Array, b: Float32Array): Float32Array {
+  const { kernels, values, others } = workspace();
+  const sum = new Float32Array(a.length);
+  for (let first = 0; first < a.length; first += blockLength) {
+    values.set(a.subarray(first, first + blockLength));
+    others.set(b.subarray(first, first + blockLength));
+    kernels.add(0, others.byteOffset, blockLength);
+    sum.set(values.subarray(0, a.length - first), first);
+  }
+  return sum;
+}
