@@ -1,0 +1,66 @@
+/** Properties of shared checkpoints. */
+import type { NodeId } from '../../kernel/ids.ts';
+import { factOf, irrelevant, satisfied, violated } from '../../kernel/properties.ts';
+import type { Property } from '../../kernel/properties.ts';
+import { sometimes } from '../sometimes.ts';
+import { compareCheckpoints, quorumOf } from './rules.ts';
+import type { CheckpointName } from './rules.ts';
+
+type Saves = Record<string, { step: number; id: string; quorum: number; savers: NodeId[] }>;
+
+/** Judges an honest peer's observation of one kind by who has saved what. An adversary's share counts: it is one of the third. */
+function bySaves(name: string, kind: string, judge: Property<Saves>['observe']): Property<Saves> {
+  return {
+    name, kind: 'always', watches: ['checkpoint-share-saved', kind], hearsAdversaries: true,
+    start: () => ({}),
+    observe(saves, observation) {
+      if (observation.kind === kind) return observation.honest ? judge(saves, observation) : irrelevant;
+      const { step, id, holders } = observation.data as CheckpointName & { holders: number };
+      const { savers } = (saves[id] ??= { step, id, quorum: quorumOf(holders), savers: [] });
+      if (!savers.includes(observation.node)) savers.push(observation.node);
+      return irrelevant;
+    },
+  };
+}
+
+const completeIsSaved = bySaves('a complete checkpoint survives any third of its holders', 'checkpoint-complete', (saves, observation) => {
+  const { step, id, holders } = observation.data as CheckpointName & { holders: number };
+  const saved = saves[id]?.savers.length ?? 0;
+  if (saved >= quorumOf(holders)) return satisfied;
+  const words = `${observation.node} took the checkpoint of step ${step} as complete`;
+  return violated(`${words} when ${saved} of its ${holders} holders had saved, not ${quorumOf(holders)}`, factOf(observation, words));
+});
+
+const dropIsSafe = bySaves('a share is dropped only for a newer complete checkpoint', 'checkpoint-share-dropped', (saves, observation) => {
+  const dropped = observation.data as CheckpointName & { reason: string };
+  if (dropped.reason !== 'replaced') return irrelevant;
+  const replaces = (one: Saves[string]): boolean => one.savers.length >= one.quorum && compareCheckpoints(one, dropped) > 0;
+  if (Object.values(saves).findLast(replaces) !== undefined) return satisfied;
+  const words = `${observation.node} dropped its share of step ${dropped.step}`;
+  return violated(`${words} before a newer checkpoint survived any third`, factOf(observation, words));
+});
+
+const takenWasCut: Property<Record<string, boolean>> = {
+  name: 'a state from shares is one that an honest peer held',
+  kind: 'always',
+  watches: ['checkpoint-share-cut', 'checkpoint-taken'],
+  start: () => ({}),
+  observe(cut, observation) {
+    const { step, digest } = observation.data as { step: number; digest: string };
+    if (observation.kind === 'checkpoint-share-cut') {
+      cut[`${step} ${digest}`] = true;
+      return irrelevant;
+    }
+    const words = `${observation.node} took a state of step ${step}`;
+    return cut[`${step} ${digest}`] === true ? satisfied : violated(`${words} that no honest peer had`, factOf(observation, words));
+  },
+};
+
+export const checkpointInvariants: readonly Property[] = [completeIsSaved, dropIsSafe, takenWasCut];
+
+const falsehoods: readonly unknown[] = ['forgedShare', 'wrongShareLength', 'forgedManifest', 'notAHolder'];
+
+export const checkpointPhrases: readonly Property[] = [
+  sometimes('a peer took the state from shares', 'checkpoint-taken'),
+  sometimes('a false share was refused', 'world-rejected', ({ reason }) => falsehoods.includes(reason)),
+];
