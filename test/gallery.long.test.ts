@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { smallTable } from './support/small-study.ts';
 
 const root = new URL('..', import.meta.url);
-const studies = readdirSync(new URL('sims', root)).map((name) => name.replace(/\.yaml$/u, ''));
+const studies = readdirSync(new URL('sims', root)).flatMap((name) => /^(.*)\.yaml$/u.exec(name)?.[1] ?? []);
 
 it.each(studies)('%s', async (study) => {
   expect(await smallTable(study)).toBe(readFileSync(new URL(`docs/gallery/${study}/small.csv`, root), 'utf8'));

@@ -7,7 +7,7 @@ import { describe, expect, it } from 'vitest';
 import { smallTable } from './support/small-study.ts';
 
 const root = new URL('..', import.meta.url);
-const studies = readdirSync(new URL('sims', root)).map((name) => name.replace(/\.yaml$/u, ''));
+const studies = readdirSync(new URL('sims', root)).flatMap((name) => /^(.*)\.yaml$/u.exec(name)?.[1] ?? []);
 
 describe('the gallery', () => {
   it('has a page for each study, with its charts', () => {

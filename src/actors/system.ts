@@ -42,6 +42,8 @@ export interface ProgressDefinition {
   readonly count: string;
   /** The measure that says how good the result is so far. */
   readonly quality?: string;
+  /** Every report shows that measure beside the bytes sent. For which sections of a scenario the terminal does too. */
+  readonly isTrafficInSummary?: (sections: Readonly<Record<string, ValueMap>>) => boolean;
 }
 
 /** The observation kinds with which a node begins and ceases to lead the others; `term` is a field of the first one, new each time. */

@@ -63,12 +63,17 @@ function timelinePlan({ timeline }: RunTables): Plan {
   };
 }
 
-function roundPlans(scenario: StoredScenario, { measures, ofSystems }: RunTables, clock: Clock): Plan[] {
+function roundPlans(scenario: StoredScenario, { measures, ofSystems, quality, qualityByTraffic }: RunTables, clock: Clock): Plan[] {
   const shown = new Set(ofSystems.flatMap(({ chart, table }) => (table.rows.length === 0 ? [] : [chart.measure])));
   const others = measures.filter(({ measure }) => !shown.has(measure.name) && measure.isFinal !== true);
   return [
     ...others.filter(countsRounds).map((measured) => measurePlan(scenario, measured, 'round', 'round')),
     ...others.map((measured) => measurePlan(scenario, measured, 'time', clock)),
+    {
+      name: `${slugOf(quality)}-by-traffic`, file: 'quality-by-traffic', title: `${capitalized(quality)} by bytes sent`, span: 'half',
+      tables: { cost: qualityByTraffic },
+      caption: 'A point for each round that was evaluated; the mean where several nodes evaluated it.',
+    },
     ...ofSystems.map(({ chart: { name, title, caption, data }, table }): Plan => (
       { name, title, caption, span: 'half', tables: { [data]: table } }
     )),

@@ -8,5 +8,5 @@ import { roleTasks } from './tasks.ts';
 export const learnerTasks: readonly TaskDefinition[] = [...roleTasks, sumVectorsTask.checkedBy(acceptanceOf)];
 
 export const learnerProgress: ProgressDefinition = {
-  opened: 'round-opened', closed: 'round-finished', field: 'round', count: 'rounds', quality: 'accuracy',
+  opened: 'round-opened', closed: 'round-finished', field: 'round', count: 'rounds', quality: 'accuracy', isTrafficInSummary: () => true,
 };

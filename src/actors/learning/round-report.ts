@@ -55,7 +55,7 @@ class Rounds implements ReportReader {
     if (number === undefined) return;
     if (kind === 'round-opened') this.#of(number).openedUs ??= at;
     else if (kind === 'round-overdue') this.#of(number).overdueUs ??= at;
-    else if (kind === 'round-closed') this.#closed(this.#of(number), at, data);
+    else if (kind === 'round-closed' || kind === 'round-finished') this.#closed(this.#of(number), at, data);
     else if (kind === 'update-counted') {
       const round = this.#of(number);
       if (round.closedUs === undefined) round.lastUpdateUs = at;
@@ -134,7 +134,8 @@ class Rounds implements ReportReader {
     const opened = this.#inOrder().filter(({ openedUs }) => openedUs !== undefined);
     const every = Math.max(1, Math.ceil(opened.length / labelsMax));
     return opened.map(({ round, openedUs, closedUs, overdueUs, attendance, admitted }, index) => {
-      const state = closedUs === undefined ? 'never closed' : `${attendance ?? '?'} of ${admitted ?? '?'} workers counted`;
+      const counted = attendance === undefined ? 'finished' : `${attendance} of ${admitted ?? '?'} workers counted`;
+      const state = closedUs === undefined ? 'never closed' : counted;
       return {
         lane: 'rounds', what: overdueUs !== undefined ? 'overdue round' : index % 2 === 0 ? 'round' : 'next round',
         beginUs: openedUs!, endUs: closedUs ?? endUs, label: round % every === 0 ? String(round) : '',
@@ -165,7 +166,7 @@ function numberIn(data: ValueMap, field: string): number | undefined {
 }
 
 export const roundReport: ReportDefinition = {
-  facts: { section: 'training', keys: ['dataset', 'model', 'rounds', 'strategy', 'preAggregate', 'aggregate'] },
+  facts: { section: 'training', keys: ['dataset', 'model', 'rounds', 'strategy', 'preAggregate', 'aggregate', 'compression'] },
   charts: [
     {
       name: 'attendance', title: 'Attendance', data: 'attendance', measure: 'attendance',

@@ -11,6 +11,7 @@ import { withWeakenedAttacks } from './adversaries/weakened.ts';
 import { aggregator } from './aggregator.ts';
 import { bootstrap } from './bootstrap.ts';
 import { client } from './client.ts';
+import { withCompression } from './compression-report.ts';
 import { roundReport } from './round-report.ts';
 import { trainingWork } from './training-work.ts';
 import { worker } from './worker.ts';
@@ -20,9 +21,12 @@ export const learning: SystemDefinition = {
   about: 'Workers train, a committee of aggregators agrees on one model a round, and clients follow it.',
   roles: [aggregator, bootstrap, client, worker],
   adversaries: [...forgeries, staleReplay, labelFlip, equivocation, silence, splitView, curious],
-  progress: { opened: 'round-opened', closed: 'round-closed', field: 'round', count: 'rounds', quality: 'accuracy' },
+  progress: {
+    opened: 'round-opened', closed: 'round-closed', field: 'round', count: 'rounds', quality: 'accuracy',
+    isTrafficInSummary: ({ training }) => (training?.['compression'] ?? null) !== null,
+  },
   leadership: { begun: 'leader-elected', ended: 'leader-stepped-down', term: 'term' },
-  report: withWeakenedAttacks(roundReport),
+  report: withCompression(withWeakenedAttacks(roundReport)),
   work: trainingWork,
   duties: { entrance: 'bootstrap', committee: 'aggregator', front: 'client' },
 };

@@ -10,6 +10,8 @@ export type Label = string | number;
 
 export interface AxisValue {
   readonly label: Label;
+  /** What `$section` stands for in the paths of its cells. */
+  readonly section?: string;
   readonly changes: readonly Change[];
 }
 
@@ -26,6 +28,7 @@ export interface Cell {
   readonly index: number;
   /** The label of each axis, by its name. */
   readonly labels: Readonly<Record<string, Label>>;
+  readonly section?: string;
   readonly changes: readonly Change[];
 }
 
@@ -38,9 +41,8 @@ export function cellCount(axes: readonly Axis[]): number {
 export function cellsOf(axes: readonly Axis[]): Cell[] {
   let cells: Omit<Cell, 'index'>[] = [{ labels: {}, changes: [] }];
   for (const { name, values } of axes) {
-    cells = cells.flatMap(({ labels, changes }) =>
-      values.map((value) => ({ labels: { ...labels, [name]: value.label }, changes: [...changes, ...value.changes] })),
-    );
+    cells = cells.flatMap((cell) => values.map(({ label, changes, ...section }) =>
+      ({ ...cell, ...section, labels: { ...cell.labels, [name]: label }, changes: [...cell.changes, ...changes] })));
   }
   return cells.map((cell, index) => ({ index, ...cell }));
 }

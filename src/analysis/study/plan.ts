@@ -11,7 +11,7 @@ import { cellText, cellsOf } from './grid.ts';
 import type { Axis, Cell } from './grid.ts';
 import type { ChosenMeasure } from './measures/define.ts';
 import { passedMeasure, studyMeasures } from './measures/registry.ts';
-import { changesOf, plainChange } from './settings.ts';
+import { changesOf, inSection, plainChange, sectionWord } from './settings.ts';
 import { columnOf } from './study-file.ts';
 import type { StudyFile } from './study-file.ts';
 import type { ChartWords, ContrastWords, MeasureChoiceWords } from './words.ts';
@@ -149,7 +149,12 @@ class Planner {
     const at = nodeAt(this.#study.root, ['seeds'])!.at;
     const seeded = ['seed', ...(this.#study.words.alsoSeeded ?? [])].map((path) => plainChange(path, seed, at));
     const { systems, variables } = this.#request;
-    const changes = [...this.#changes, ...cell.changes, ...seeded];
+    const changes = [...this.#changes, ...cell.changes, ...seeded].map((change) => inSection(change, cell.section));
+    const unplaced = changes.find(({ path }) => path[0] === sectionWord);
+    if (unplaced !== undefined) {
+      const message = `${sectionWord} stands for no section: give each value of one axis a "section", as in section: training`;
+      return this.#refuse([{ at: unplaced.value.at, path: unplaced.path.join('.'), message }], cell);
+    }
     const loaded = await loadScenario({ file: this.#scenarioFile, overrides: [], changes, systems, variables });
     if (loaded.kind === 'refused') return this.#refuse(loaded.problems, cell);
     const { data, digests } = await this.#dataOf(loaded);

@@ -24,7 +24,7 @@ export function resolvedStudyText(plan: StudyPlan): string {
     axes: Object.fromEntries(
       plan.axes.map(({ name, title, values }) => [
         name,
-        { title, values: values.map(({ label, changes }) => ({ label, set: settingsOf(changes) })) },
+        { title, values: values.map(({ changes, ...value }) => ({ ...value, set: settingsOf(changes) })) },
       ]),
     ),
     seeds: seedsText(plan.seeds),

@@ -18,3 +18,9 @@ export function changesOf(node: SourceNode | undefined, path: readonly string[] 
 export function plainChange(path: string, value: SourceScalar, at: SourceNode['at']): Change {
   return { path: path.split('.'), value: { kind: 'scalar', at, value } };
 }
+
+/** Begins a path into the section that a value of an axis names, so that cells with different roles can share their settings. */
+export const sectionWord = '$section';
+
+export const inSection = (change: Change, section: string | undefined): Change =>
+  (section !== undefined && change.path[0] === sectionWord ? { ...change, path: [section, ...change.path.slice(1)] } : change);

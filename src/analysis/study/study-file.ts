@@ -235,7 +235,7 @@ function valueOf(
   if (typeof words === 'object') {
     const changes = changesOf(nodeAt(node, ['set']));
     if (changes.length === 0) wrong('sets nothing: expected paths with values under "set"');
-    return { label: words.label, changes };
+    return { label: words.label, ...(words.section !== undefined && { section: words.section }), changes };
   }
   const label = typeof words === 'boolean' ? String(words) : words;
   if (path === undefined) {

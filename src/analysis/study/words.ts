@@ -31,6 +31,7 @@ const AxisValue = Schema.Union([
   Scalar,
   Schema.Struct({
     label: Label.annotate(about('The label in tables and charts.')),
+    section: optional(Schema.String.annotate(about('The section that $section stands for in the paths of this value\'s cells.'))),
     set: Settings.annotate(about('What this value sets, by path.')),
   }),
 ]).annotate({ expected: 'a plain value, or { label, set }' });
@@ -75,7 +76,7 @@ const Claim = Schema.Struct({
 });
 
 /** The charts that a study can have: reports/charts/NAME.json each. */
-export const chartNames = ['study-lines', 'study-bars', 'study-heat', 'study-regions', 'study-trade-off'] as const;
+export const chartNames = ['study-lines', 'study-bars', 'study-heat', 'study-regions', 'study-trade-off', 'study-magnitudes'] as const;
 export type ChartName = (typeof chartNames)[number];
 
 const Chart = Schema.Struct({

@@ -18,6 +18,7 @@ import { NodeLives, shownNodes } from './node-lives.ts';
 import { nodeMetricsReaders } from './node-metrics.ts';
 import type { NodeMetrics } from './node-metrics.ts';
 import { ObservationCounts } from './observation-counts.ts';
+import { qualityCostOf } from './quality-cost.ts';
 import { isMap, readRun } from './reading.ts';
 import type { StoredScenario } from './stored-scenario.ts';
 import { timelineTable } from './timeline.ts';
@@ -33,6 +34,8 @@ export interface RunTables {
   readonly facts: readonly { readonly name: string; readonly value: string; readonly form: 'long' }[];
   /** The name of the quality figure in the verdict. */
   readonly quality: string;
+  /** That figure against the bytes sent; see quality-cost.ts. */
+  readonly qualityByTraffic: Table;
   /** The charts of the known systems. */
   readonly ofSystems: readonly SystemChart[];
   /** The tables of the known systems that are shown as text, where they have rows. */
@@ -88,18 +91,27 @@ export function runTablesOf({ verdict, scenario, trace, observations }: RunSourc
   const faults = faultTimes.inOrder((adversary) => registry.adversaries.get(adversary)?.isCurious === true);
   const spans = lives.spans(faults, faultTimes.lastingHits);
   const read = reports.map((report) => ({ ...report, tables: report.reader.tables() }));
+  const measured = measures.tables();
+  const quality = measured.find(({ measure }) => measure.name === vocabulary.progress?.quality);
+  const cost = quality && qualityCostOf(quality, traffic, endUs, traceReadUntilUs);
+  const costListing = cost && {
+    title: `Traffic and ${quality.measure.name}`, table: cost.totals,
+    lead: 'What all nodes together had sent: messages, the blobs that they name, envelopes and signatures.',
+    isInSummary: vocabulary.progress?.isTrafficInSummary?.(scenario.sections) === true,
+  };
+  const listings = read.flatMap(({ listings: own = [], tables }) =>
+    own.map(({ data, ...words }) => ({ ...words, table: tables[data] ?? tableOf([], []) })));
   return {
     endUs,
     timeline: timelineTable(faults, spans, reports.map(({ reader }) => reader.spans(endUs)), verdict.findings),
-    measures: measures.tables(),
+    measures: measured,
     scores: measures.scores(),
     quality: systems.find(({ progress }) => progress?.quality !== undefined)?.progress?.quality ?? 'quality',
+    qualityByTraffic: cost?.curve ?? tableOf([], []),
     facts: systems.flatMap(({ report }) => factsIn(scenario, report?.facts)),
     ofSystems: read.flatMap(({ charts, tables }) =>
       charts.map((chart) => ({ chart, table: present(tables[chart.name], `the table of the chart ${chart.name}`) }))),
-    listings: read.flatMap(({ listings = [], tables }) =>
-      listings.map(({ data, ...words }) => ({ ...words, table: tables[data] ?? tableOf([], []) }))
-        .filter(({ table }) => table.rows.length > 0)),
+    listings: [...listings, ...(costListing === undefined ? [] : [costListing])].filter(({ table }) => table.rows.length > 0),
     nodeMetrics: nodeMetrics.filter(({ fields }) => fields.length > 0),
     trafficByTime: traffic.byTime(),
     trafficByKind: traffic.byKind(),

@@ -36,6 +36,9 @@ interface KindTotals {
 export class Traffic implements FrameListener {
   readonly #widthUs: Micros;
   readonly #kinds = new Map<string, KindTotals>();
+  /** When each frame was sent, in order, and the bytes of all frames up to it. */
+  readonly #sentUs: Micros[] = [];
+  readonly #bytesSoFar: number[] = [];
 
   /** `endUs` is the end of the run. */
   constructor(endUs: Micros) {
@@ -58,6 +61,19 @@ export class Traffic implements FrameListener {
     totals.frames += 1;
     totals.bytes += bytes;
     totals.bytesByBucket.set(bucket, (totals.bytesByBucket.get(bucket) ?? 0) + bytes);
+    this.#sentUs.push(at);
+    this.#bytesSoFar.push((this.#bytesSoFar.at(-1) ?? 0) + bytes);
+  }
+
+  /** The bytes of all frames that were sent up to a moment. */
+  bytesUntil(atUs: Micros): number {
+    let [low, high] = [0, this.#sentUs.length];
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if (this.#sentUs[middle]! <= atUs) low = middle + 1;
+      else high = middle;
+    }
+    return this.#bytesSoFar[low - 1] ?? 0;
   }
 
   arrived(kind: string, delayUs: Micros): void {

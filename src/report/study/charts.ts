@@ -76,6 +76,7 @@ async function studyChart(summary: StudySummary, words: ChartWords, index: numbe
       x: x.title,
       y: titleOf(summary, words.y),
       colour: colour?.title ?? 'series',
+      xOrder: x.values.map(({ label }) => label),
       xType: isNumeric ? 'quantitative' : 'ordinal',
       xScale: isNumeric ? { zero: false, nice: false } : {},
       legend: series.size > 1 ? legendOf(colour) : null,

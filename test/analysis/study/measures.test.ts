@@ -62,6 +62,16 @@ describe('measures', () => {
     expect(studyMeasures(registry).get('accuracy')).toMatchObject({ unit: 'share', isShare: false });
   });
 
+  it('of traffic count to the first round at a level, from the start or the first opening, and are missing if there is none', () => {
+    const moments = [...story.slice(0, 4), { ...evaluated(8.5, 2, 0.91), bytes: 12_000 }, { ...evaluated(9, 3, 0.95), bytes: 20_000 }];
+    const level = { of: 'accuracy', atLeast: 0.9 };
+    expect(measured('bytes-to', level, moments)).toBe(12_000);
+    expect(measured('bytes-to', { ...level, from: 'first-round' }, moments)).toBe(11_000);
+    expect(measured('seconds-to', { ...level, from: 'first-round' }, moments)).toBe(6.5);
+    expect(measured('bytes-to', { ...level, atLeast: 0.96 }, moments)).toBeNull();
+    expect([measured('bytes-of-rounds'), measured('seconds-of-rounds')]).toEqual([30_000, 10]);
+  });
+
   it('of rounds begin with the first opening and count each closed round once, when it is first known', () => {
     expect(measured('rounds')).toBe(3);
     expect(measured('seconds-a-round')).toBeCloseTo(10 / 3, 12);

@@ -23,18 +23,21 @@ interface Spent {
   readonly messages: number;
 }
 
-const bytesSent = ({ bytesByKind }: Readonly<Counters>): number => [...bytesByKind.values()].reduce((sum, bytes) => sum + bytes, 0);
+export const bytesSent = ({ bytesByKind }: Readonly<Counters>): number =>
+  [...bytesByKind.values()].reduce((sum, bytes) => sum + bytes, 0);
 
-/** Watches from the first opened round to the last closed one, and gives what was spent in between per round. */
+/** Watches from the first opened round to the last closed one, and gives what was spent in between. */
 class RoundsSpan implements MeasureWatch {
   readonly #progress: ProgressDefinition | undefined;
   readonly #take: (spent: Spent) => number;
+  readonly #per: 'round' | 'run';
   #from: Spent | undefined;
   #to: Spent | undefined;
   readonly #closed = new Set<number>();
 
-  constructor(progress: ProgressDefinition | undefined, take: (spent: Spent) => number) {
+  constructor(progress: ProgressDefinition | undefined, take: (spent: Spent) => number, per: 'round' | 'run') {
     this.#progress = progress;
+    this.#per = per;
     this.#take = take;
   }
 
@@ -54,14 +57,20 @@ class RoundsSpan implements MeasureWatch {
 
   end(): number | null {
     if (this.#from === undefined || this.#to === undefined) return null;
-    return (this.#take(this.#to) - this.#take(this.#from)) / this.#closed.size;
+    return (this.#take(this.#to) - this.#take(this.#from)) / (this.#per === 'round' ? this.#closed.size : 1);
   }
 }
 
 const aRound = (name: string, about: string, unit: string, take: (spent: Spent) => number): StudyMeasure => ({
   name, unit, isShare: false, parameters: noParameters,
   about: `${about} from the first opened round to the last closed one, by closed rounds.`,
-  start: (_, { progress }) => new RoundsSpan(progress, take),
+  start: (_, { progress }) => new RoundsSpan(progress, take, 'round'),
+});
+
+const allRounds = (name: string, about: string, unit: string, take: (spent: Spent) => number): StudyMeasure => ({
+  name, unit, isShare: false, parameters: noParameters,
+  about: `${about} from the first opened round to the last closed one.`,
+  start: (_, { progress }) => new RoundsSpan(progress, take, 'run'),
 });
 
 export const roundMeasures: readonly StudyMeasure[] = [
@@ -76,4 +85,6 @@ export const roundMeasures: readonly StudyMeasure[] = [
   aRound('seconds-a-round', 'Virtual time', 's', ({ us }) => us / microsPerSecond),
   aRound('bytes-a-round', 'Bytes that links were charged', 'B', ({ bytes }) => bytes),
   aRound('messages-a-round', 'Messages that were delivered', 'messages', ({ messages }) => messages),
+  allRounds('seconds-of-rounds', 'Virtual time', 's', ({ us }) => us / microsPerSecond),
+  allRounds('bytes-of-rounds', 'Bytes that links were charged', 'B', ({ bytes }) => bytes),
 ];
