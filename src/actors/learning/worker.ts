@@ -27,6 +27,7 @@ import {
   noteReceipt, recordFailure, refuseStale, sayGoodbye, saveShard, seek, submit, takeRecords, takeRound, takeServer, takeShare, takeUpdate,
   train, trainTask, tryAnew, turnTo,
 } from './worker/actions.ts';
+import { compress, hasUpdateToCompress, isCompression, restoreResidual, takeCompressed } from './worker/compressing.ts';
 import { firstContext, holdingOf, shardKey, storedShardOf, workerSection } from './worker/context.ts';
 import type { WorkerContext, WorkerEvent } from './worker/context.ts';
 import {
@@ -43,7 +44,7 @@ const raiseLeaving = raise<WorkerContext, WorkerEvent>(() => ({ type: 'Leaving' 
 
 /** Transitions on RoundOpened; a round older than the last one is rejected. */
 const openings = [
-  { guard: 'opensNewRound', target: 'training', actions: 'takeRound' },
+  { guard: 'opensNewRound', target: 'training', actions: ['restoreResidual', 'takeRound'] },
   { guard: 'repeatsAnswered', target: 'submitting', reenter: true, actions: 'takeServer' },
   // Its training task was refused and a retry would be too, but another aggregator may serve this worker by now.
   { guard: 'repeatsRound', actions: 'takeServer' },
@@ -124,7 +125,7 @@ const whileSubmitting = {
   RoundOpened: openings,
   UpdateReceived: [
     { guard: 'mayLeave', target: 'left', actions: ['sayGoodbye', raiseLeaving] },
-    { guard: 'isReceiptOfRound', target: 'resting', actions: 'noteReceipt' },
+    { guard: 'isReceiptOfRound', target: 'resting', actions: ['restoreResidual', 'noteReceipt'] },
   ],
   JoinAccepted: acceptedAgain,
   // A redirect to its current aggregator only confirms it, so the update is not resent.
@@ -174,6 +175,7 @@ const working = {
   trained: {
     always: [
       { guard: 'hasModelToEvaluate', target: 'evaluating' },
+      { guard: 'hasUpdateToCompress', target: 'compressing' },
       { guard: 'hasStateToSave', target: 'saving' },
       { guard: 'sumsSecurely', target: 'masking' },
       { target: 'submitting', actions: 'releaseUpdate' },
@@ -187,6 +189,18 @@ const working = {
       computeFailed: { guard: 'isEvaluation', target: 'trained', actions: ['recordFailure', 'takeEvaluation'] },
     },
   },
+  compressing: {
+    entry: 'compress',
+    on: {
+      ...whileInRound,
+      computed: { guard: 'isCompression', target: 'trained', actions: 'takeCompressed' },
+      computeFailed: [
+        { guard: 'mayCompressAgain', target: 'compressingDelayed', actions: 'recordFailure' },
+        { guard: 'isCompression', target: 'resting', actions: ['recordFailure', 'giveUpRound'] },
+      ],
+    },
+  },
+  compressingDelayed: { on: whileInRound, after: { tryAgain: { target: 'compressing' } } },
   saving: {
     entry: 'saveTrained',
     on: {
@@ -249,6 +263,11 @@ const privacyGuards = {
   isSaveOfSum: (step: Step): boolean => sumsSecurely(step) && isSaveOfRound(step),
 };
 
+const compressionGuards = {
+  hasUpdateToCompress, isCompression,
+  mayCompressAgain: (step: Step): boolean => isCompression(step) && step.event.type === 'computeFailed' && step.event.reason === deviceFailed,
+};
+
 function workerSetup() {
   return roleSetup<WorkerContext, WorkerEvent>().extend({
     guards: {
@@ -273,7 +292,7 @@ function workerSetup() {
       isShard: ({ event }) => (event.type === 'saved' || event.type === 'saveFailed') && event.key === shardKey,
       // After a restart only its disk knows which rounds it has trained in.
       opensNewRound: (step) => roundOpenedBy(step) > Math.max(step.context.round, step.context.trained?.round ?? 0),
-      reopensSavedRound, repeatsRound, ...privacyGuards,
+      reopensSavedRound, repeatsRound, ...privacyGuards, ...compressionGuards,
       // Do not resend while the update is in flight: the aggregator may just not have received it yet.
       repeatsAnswered: ({ context, event }) =>
         repeatsRound({ context, event }) && context.update !== null && !isOnItsWay({ context, event }),
@@ -303,6 +322,7 @@ function workerSetup() {
       askWhoServes, askAnother, beat, takeRound, takeServer, train, takeUpdate, recordFailure, giveUpRound, submit, noteLostUpdate,
       noteReceipt, sayGoodbye, refuseStale, restoreTrained, takeTrained, evaluate, takeEvaluation, saveTrained, releaseUpdate,
       restoreEnrolled, saveSealed, openRows, trainOnOpened, noteRefusal, mask, takeMasked, askVaultForAnswer, answerSum,
+      compress, takeCompressed, restoreResidual,
     },
   });
 }

@@ -15,10 +15,13 @@ import { forgeUpdate } from '../attacks/forge.ts';
 import type { Forged } from '../attacks/forge.ts';
 import { smallFactors } from '../attacks/optimised.ts';
 import type { Rehearsal } from '../attacks/optimised.ts';
+import { Compression } from '../compression/compression.ts';
 import { Model, parameterCount } from '../models/models.ts';
 import { AggregationRule, refusalOf } from '../rules/aggregation-rule.ts';
 import type { RobustRule } from '../rules/aggregation-rule.ts';
 import { excessOf } from '../rules/rule-work.ts';
+import { Strategy } from '../strategies/strategy.ts';
+import { readUpdate } from './compressed-updates.ts';
 import { aggregateReports, ruleOfRound } from './rule-merging.ts';
 import { defineLearningTask } from './task-definition.ts';
 import { Blob, integer, Round, Seed } from './task-inputs.ts';
@@ -35,6 +38,9 @@ const ForgeInput = Schema.Struct({
   own: Schema.NullOr(Blob),
   /** Updates of honest workers, in id order. */
   honest: Schema.Array(Blob).check(Schema.isMaxLength(limits.nodesMax)),
+  /** Given where those are compressed. `own` and the forgery are not: the worker compresses what it is handed. */
+  compression: Schema.optionalKey(Compression),
+  strategy: Schema.optionalKey(Strategy),
   /** All workers of the round, Byzantine ones included. */
   workers: integer(1, limits.nodesMax),
   /** How many of them are Byzantine. */
@@ -80,9 +86,14 @@ export const forgeTask = defineLearningTask({
     const { model, own, honest } = input;
     const dimensions = parameterCount(model);
     // Under a strategy such as SCAFFOLD an update has a second vector, which is forged in the same way.
-    const vectors = (own ?? honest[0])?.bytes === 8 * dimensions ? 2 : 1;
+    const plainVectors = (own ?? honest[0])?.bytes === 8 * dimensions ? 2 : 1;
+    const vectors = input.compression === undefined ? plainVectors : (input.strategy?.updateVectors ?? 1);
     const ownParts = own === null ? [] : readVectors(model, own, vectors, 'own update', context);
-    const honestParts = honest.map((update, place) => readVectors(model, update, vectors, `honest update ${place + 1}`, context));
+    const honestParts = honest.map((update, place) => {
+      if (input.compression === undefined) return readVectors(model, update, vectors, `honest update ${place + 1}`, context);
+      const joined = readUpdate(input, update, `honest update ${place + 1}`, context);
+      return [joined.subarray(0, dimensions), joined.subarray(dimensions)];
+    });
     const parts: Forged[] = [];
     for (let part = 0; part < vectors; part += 1) {
       const seen = honestParts.map((update) => update[part]!);

@@ -3,10 +3,14 @@ import * as Schema from 'effect/Schema';
 import type { BlobRef } from '../../kernel/blobs.ts';
 import { TaskRefused } from '../../kernel/tasks.ts';
 import type { TaskContext } from '../../kernel/tasks.ts';
+import { Compression } from '../compression/compression.ts';
 import { floatsOfBytes } from '../floats.ts';
 import { measureLeakage } from '../leakage/leakage.ts';
 import { MlpModel, SoftmaxModel } from '../models/models.ts';
 import { networkOf } from '../models/network.ts';
+import { Strategy } from '../strategies/strategy.ts';
+import { updateOrFault } from './compressed-updates.ts';
+import type { UpdateForm } from './compressed-updates.ts';
 import { readDataset, readVector } from './task-blobs.ts';
 import { defineLearningTask } from './task-definition.ts';
 import type { LearningTaskDefinition } from './task-definition.ts';
@@ -21,6 +25,9 @@ const ViewInput = Schema.Struct({ weights: Blob, update: Blob, isTotal: Schema.B
 
 const LeakageInput = Schema.Struct({
   model: Schema.Union([MlpModel, SoftmaxModel]),
+  /** Given where workers' updates are compressed. */
+  compression: Schema.optionalKey(Compression),
+  strategy: Schema.optionalKey(Strategy),
   test: Blob,
   victims: Schema.Array(
     Schema.Struct({ shard: Blob, views: Schema.Array(ViewInput).check(Schema.isMinLength(1), Schema.isMaxLength(viewsMax)) }),
@@ -28,7 +35,11 @@ const LeakageInput = Schema.Struct({
 });
 
 /** The change of the model comes first; a strategy's report or a count may follow it. */
-function readUpdate({ update, isTotal }: typeof ViewInput.Type, parameters: number, context: TaskContext): Float64Array {
+function readUpdate(form: UpdateForm, { update, isTotal }: typeof ViewInput.Type, parameters: number, context: TaskContext): Float64Array {
+  if (form.compression !== undefined) {
+    const read = updateOrFault(form, update, 'update', context);
+    return typeof read === 'string' ? new Float64Array(parameters) : new Float64Array(read.subarray(0, parameters));
+  }
   const expected = parameters * (isTotal ? 8 : 4);
   if (update.bytes < expected) throw new TaskRefused(`an update has ${update.bytes} bytes, but one of this model has ${expected}`);
   const bytes = new Uint8Array(context.read(update).subarray(0, expected));
@@ -49,13 +60,14 @@ export const leakageTask: LearningTaskDefinition = defineLearningTask({
   input: LeakageInput,
   // An attacker can compute this at leisure, and a run must not end before it.
   work: () => 0,
-  run({ model, test, victims }, context) {
+  run(input, context) {
+    const { model, test, victims } = input;
     const [network, known] = [networkOf(model), new Map<string, Float64Array>()];
     const read = victims.map(({ shard, views }) => ({
       shard: readDataset(model, shard, 'shard', context),
       views: views.map((view) => ({
         weights: once(known, view.weights, () => new Float64Array(readVector(model, view.weights, 'weights', context))),
-        update: once(known, view.update, () => readUpdate(view, network.parameterCount, context)),
+        update: once(known, view.update, () => readUpdate(input, view, network.parameterCount, context)),
       })),
     }));
     const leakage = measureLeakage(network, read, readDataset(model, test, 'test set', context));

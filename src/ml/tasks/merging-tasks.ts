@@ -18,13 +18,14 @@ import { parameterCount } from '../models/models.ts';
 import type { Model } from '../models/models.ts';
 import { refusalOf } from '../rules/aggregation-rule.ts';
 import type { RobustRule } from '../rules/aggregation-rule.ts';
+import { operationsOfCoding, readUpdate, updateOrFault } from './compressed-updates.ts';
+import type { UpdateForm } from './compressed-updates.ts';
 import { aggregateByRule, aggregateReports, workOfRule } from './rule-merging.ts';
 import { lastAggregateOf, stepServer } from './server-step.ts';
 import type { NextModel, StepInput } from './server-step.ts';
 import { readSum, readVector, writeSum } from './task-blobs.ts';
 import { defineLearningTask } from './task-definition.ts';
 import { ApplySumInput, MergeInput, MergeSumsInput, UpdatesInput } from './task-inputs.ts';
-import { readJoined } from './vector-blobs.ts';
 
 /** An update as it is in an input. */
 interface NamedUpdate {
@@ -60,15 +61,26 @@ const flat = (shape: Shape): Model => ({ name: 'bowl', dimensions: lengthOf(shap
 const workOfStep = ({ model, strategy }: Shape): number =>
   parameterCount(model) * (operations.apply + operations.state * (strategy?.stateVectors ?? 0));
 
-/** Reads the updates of an input, in id order. */
-function readUpdates({ model, strategy, updates }: Shape & { updates: readonly NamedUpdate[] }, context: TaskContext): WeightedUpdate[] {
-  const ordered = [...updates].sort((a, b) => compareNodeIds(a.worker, b.worker));
-  return ordered.map(({ update, samples, worker }) => {
-    return { worker, samples, delta: readJoined(model, update, strategy?.updateVectors ?? 1, `update of ${worker}`, context) };
-  });
-}
+type WithUpdates = UpdateForm & { readonly updates: readonly NamedUpdate[] };
 
-type RefusedUpdate = { readonly worker: string; readonly reason: DeltaFault };
+const workOfReading = (input: WithUpdates): number =>
+  (input.compression === undefined ? 0 : operationsOfCoding.decompress * lengthOf(input) * input.updates.length);
+
+const byWorker = ({ updates }: WithUpdates): NamedUpdate[] => [...updates].sort((a, b) => compareNodeIds(a.worker, b.worker));
+
+type RefusedUpdate = { readonly worker: string; readonly reason: DeltaFault | 'unreadableUpdate'; readonly detail?: string };
+
+/** Reads the updates of an input in id order, but for compressed ones whose bytes stand for no update. */
+function readSome(input: WithUpdates, context: TaskContext): { read: WeightedUpdate[]; unreadable: RefusedUpdate[] } {
+  const read: WeightedUpdate[] = [];
+  const unreadable: RefusedUpdate[] = [];
+  for (const { update, samples, worker } of byWorker(input)) {
+    const delta = updateOrFault(input, update, `update of ${worker}`, context);
+    if (typeof delta === 'string') unreadable.push({ worker, reason: 'unreadableUpdate', detail: delta });
+    else read.push({ worker, samples, delta });
+  }
+  return { read, unreadable };
+}
 
 /** Which updates may be merged and which may not, each in the order given. */
 function inspectUpdates(updates: readonly WeightedUpdate[]): { fit: WeightedUpdate[]; refused: RefusedUpdate[] } {
@@ -126,13 +138,15 @@ export const mergeTask = defineLearningTask({
   input: MergeInput,
   work(input) {
     const { rule, updates: { length: count } } = input;
-    return workOfStep(input) + (rule.name === 'mean' ? lengthOf(input) * operations.add * count : workOfRule(rule, input, count));
+    const merging = rule.name === 'mean' ? lengthOf(input) * operations.add * count : workOfRule(rule, input, count);
+    return workOfStep(input) + merging + workOfReading(input);
   },
   run(input, context) {
     const { rule } = input;
     const refusal = refusalOf(rule, input.updates.length);
     if (refusal !== undefined) throw new TaskRefused(refusal);
-    const updates = readUpdates(input, context);
+    const updates = byWorker(input)
+      .map(({ update, samples, worker }) => ({ worker, samples, delta: readUpdate(input, update, `update of ${worker}`, context) }));
     if (rule.name === 'mean') return applyMean(input, sumUpdates(updates, lengthOf(input)), context);
     return applyRule(rule, input, updates, context);
   },
@@ -144,10 +158,12 @@ export const sumUpdatesTask = defineLearningTask({
   input: UpdatesInput,
   work(input) {
     const eachUpdate = operations.inspect + operations.add;
-    return lengthOf(input) * (eachUpdate * input.updates.length + operations.pack + operations.fingerprint);
+    return lengthOf(input) * (eachUpdate * input.updates.length + operations.pack + operations.fingerprint) + workOfReading(input);
   },
   run(input, context) {
-    const { fit, refused, sum } = sumOfFit(readUpdates(input, context), lengthOf(input));
+    const { read, unreadable } = readSome(input, context);
+    const { fit, refused: unfit, sum } = sumOfFit(read, lengthOf(input));
+    const refused = [...unreadable, ...unfit];
     const counted = fit.map(({ worker }) => worker);
     if (fit.length === 0) return { sum: null, samples: 0, fingerprint: 0, counted, refused };
     const fingerprint = fingerprintOf(sum.sums, input.seed, input.round);
@@ -159,10 +175,11 @@ export const inspectUpdatesTask = defineLearningTask({
   name: 'inspect-updates',
   version: 1,
   input: UpdatesInput,
-  work: (input) => operations.inspect * lengthOf(input) * input.updates.length,
+  work: (input) => operations.inspect * lengthOf(input) * input.updates.length + workOfReading(input),
   run(input, context) {
-    const { fit, refused } = inspectUpdates(readUpdates(input, context));
-    return { counted: fit.map(({ worker }) => worker), refused };
+    const { read, unreadable } = readSome(input, context);
+    const { fit, refused } = inspectUpdates(read);
+    return { counted: fit.map(({ worker }) => worker), refused: [...unreadable, ...refused] };
   },
 });
 

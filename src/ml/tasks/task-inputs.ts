@@ -8,6 +8,7 @@
 import * as Exit from 'effect/Exit';
 import * as Schema from 'effect/Schema';
 import { limits } from '../../kernel/limits.ts';
+import { Compression } from '../compression/compression.ts';
 import { mergedSamplesMax } from '../merging/merge.ts';
 import { Model } from '../models/models.ts';
 import { AggregationRule } from '../rules/aggregation-rule.ts';
@@ -88,6 +89,7 @@ export const MergeInput = Schema.Struct({
   /** The model before `weights`, from which centered clipping derives the previous aggregate; null in the first round. */
   before: Schema.NullOr(Blob),
   updates: Updates,
+  compression: Schema.optionalKey(Compression),
   /** Only the mean weights updates by their samples. */
   rule: AggregationRule,
   round: Schema.optionalKey(Round),
@@ -98,7 +100,9 @@ export const MergeInput = Schema.Struct({
  * sum (see packed-sums.ts) of the counted updates, or null if there are none.
  * `learning/inspect-updates`: gives `{ counted, refused }`.
  */
-export const UpdatesInput = Schema.Struct({ model: Model, seed: Seed, round: Round, updates: Updates, strategy: serverFields.strategy });
+export const UpdatesInput = Schema.Struct({
+  model: Model, seed: Seed, round: Round, updates: Updates, strategy: serverFields.strategy, compression: MergeInput.fields.compression,
+});
 
 /** `learning/merge-sums`: gives `{ weights, total, samples, fingerprint }`. The order of the parts cannot matter. */
 export const MergeSumsInput = Schema.Struct({

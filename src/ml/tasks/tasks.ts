@@ -3,6 +3,7 @@
  *
  * This is the list only. Every error in an input or a blob becomes `TaskRefused`.
  */
+import { compressUpdateTask } from './compressed-updates.ts';
 import { forgeTask } from './forging-tasks.ts';
 import { applySumTask, inspectUpdatesTask, mergeSumsTask, mergeTask, sumUpdatesTask } from './merging-tasks.ts';
 import { cutShardsTask, cutShardTask } from './shard-tasks.ts';
@@ -15,6 +16,7 @@ export const learningTasks: readonly LearningTaskDefinition[] = [
   cutShardTask,
   cutShardsTask,
   trainTask,
+  compressUpdateTask,
   mergeTask,
   sumUpdatesTask,
   inspectUpdatesTask,

@@ -8,11 +8,12 @@ import type { LargestBlob } from '../define.ts';
 import type { PrivateOptions } from '../private-training/options.ts';
 import { largestBodyOf, tablesBytesMax } from '../secure-sum/options.ts';
 import { wordBytes } from '../secure-sum/words.ts';
+import type { CompressionOptions } from './compression.ts';
 import type { LearningOptions } from './learning.ts';
 import { vectorsOfUpdate } from './strategy.ts';
 import type { StrategyOptions } from './strategy.ts';
 
-type Learned = Pick<LearningOptions, 'model' | 'train'> & StrategyOptions & Pick<PrivateOptions, 'secureAggregation'>;
+type Learned = Pick<LearningOptions, 'model' | 'train'> & StrategyOptions & CompressionOptions & Pick<PrivateOptions, 'secureAggregation'>;
 
 /** Falls back to the global limit: a role may use these messages without a `training` section. */
 const boundBy = (bytesOf: (learned: Learned) => number): LargestBlob => (config: ValueMap) => {
@@ -27,9 +28,10 @@ export const maskedLengthOf = (learned: Learned): number => contributionLength(n
 
 export const maskedBytesOf = (learned: Learned): number => wordBytes * maskedLengthOf(learned);
 
-/** A model, or an update of one. A checkpoint of a secure sum also names its transcript. */
-export const largestModel = boundBy((learned) =>
-  (learned.secureAggregation === undefined ? 4 * numbersOfUpdate(learned) : Math.max(maskedBytesOf(learned), tablesBytesMax)));
+/** A model, or an update of one, which top-k of 100% makes longer. A checkpoint of a secure sum also names its transcript. */
+export const largestModel = boundBy((learned) => (learned.secureAggregation === undefined
+  ? Math.max(4 * numbersOfUpdate(learned), learned.compressedBytes ?? 0)
+  : Math.max(maskedBytesOf(learned), tablesBytesMax)));
 
 /** A request or answer of a secure sum. */
 export const largestOfSecureSum = boundBy((learned) =>

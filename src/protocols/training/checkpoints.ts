@@ -27,6 +27,8 @@ class TrainingCheckpoints implements CheckpointWatch {
   readonly #workers = new Map<NodeId, Held>();
   /** States of workers from a round that is not closed yet. */
   readonly #ahead = new Map<NodeId, Held>();
+  /** The last round in which an aggregator took each worker's update. */
+  readonly #taken = new Map<NodeId, number>();
   #closed: ClosedRound | undefined;
   #before: ClosedRound | undefined;
 
@@ -59,17 +61,30 @@ class TrainingCheckpoints implements CheckpointWatch {
     return { round: 0, value: {}, weights, blobs: [[weights, bytes]] };
   }
 
+  /** Keeps a worker's state of a closed round. If its update missed that round, the worker returns to its residual before. */
+  #settle(worker: NodeId, held: Held): void {
+    const { residual, ...rest } = held.value;
+    if (residual === undefined || this.#taken.get(worker) === held.round) return void this.#workers.set(worker, held);
+    const earlier = this.#workers.get(worker);
+    const value = { ...rest, ...(earlier?.value['residual'] !== undefined && { residual: earlier.value['residual'] }) };
+    const names = new Set(blobsIn(value).map(({ blob }) => blob));
+    const blobs = [...new Map([...held.blobs, ...(earlier?.blobs ?? [])])].filter(([name]) => names.has(name));
+    this.#workers.set(worker, { round: held.round, value, blobs });
+  }
+
   observe({ kind, node, data, honest }: Observation): boolean {
+    if (kind === 'update-counted') this.#taken.set(String(data['worker']), Number(data['round']));
     if (kind !== 'worker-state-kept' && kind !== 'round-closed') return false;
     const { round, weights } = data;
     if (typeof round !== 'number') return false;
     const isAhead = round > (this.#closed?.round ?? 0);
-    if (kind === 'worker-state-kept') (isAhead ? this.#ahead : this.#workers).set(node, this.#hold(round, data['kept']));
+    if (kind === 'worker-state-kept' && isAhead) this.#ahead.set(node, this.#hold(round, data['kept']));
+    if (kind === 'worker-state-kept' && !isAhead) this.#settle(node, this.#hold(round, data['kept']));
     if (kind !== 'round-closed' || !honest || !isAhead || typeof weights !== 'string') return false;
     this.#before = this.#closed?.round === round - 1 ? this.#closed : undefined;
     this.#closed = this.#holdRound(round, data['carried'], weights);
     for (const [worker, held] of this.#ahead) {
-      if (held.round <= round && this.#ahead.delete(worker)) this.#workers.set(worker, held);
+      if (held.round <= round && this.#ahead.delete(worker)) this.#settle(worker, held);
     }
     const { saveEvery } = this.#options;
     return saveEvery !== undefined && round % saveEvery === 0;

@@ -104,4 +104,5 @@ export const finishedEarly: Property<null> = {
 export const workerSuspected = sometimes('a worker was suspected', 'worker-suspected');
 export const workerReturned = sometimes('a worker returned', 'worker-returned');
 export const workerResumed = sometimes('a worker resumed from disk', 'worker-resumed');
+export const updateMissedRound = sometimes('an update with error feedback missed its round', 'residual-restored');
 export const trainingStopped = sometimes('training was stopped', 'training-stopped');

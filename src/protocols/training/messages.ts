@@ -57,8 +57,8 @@ export type UpdateMetrics = { lossRms: number };
 export type UpdateSubmitted = { kind: 'UpdateSubmitted'; round: number; update: BlobRef; samples: number; metrics?: UpdateMetrics };
 /** Worker to its witness, signed: the update that I sent to my aggregator has this digest. */
 export type UpdateClaimed = { kind: 'UpdateClaimed'; round: number; digest: string; samples: number };
-/** Aggregator to worker: this round needs nothing more from you. */
-export type UpdateReceived = { kind: 'UpdateReceived'; round: number };
+/** Aggregator to worker: this round needs nothing more from you. With error feedback, `late` says that it closed without the update. */
+export type UpdateReceived = { kind: 'UpdateReceived'; round: number; late?: true };
 /** Worker to aggregator: announces a graceful departure. */
 export type WorkerLeft = { kind: 'WorkerLeft'; round: number };
 
@@ -129,6 +129,6 @@ export const trainingMessages = [
     { signed: true, largestBlob: largestModel },
   ),
   defineMessage('UpdateClaimed', { round: CountSchema, digest: BlobNameSchema, samples: CountSchema }, ['round'], { signed: true }),
-  defineMessage('UpdateReceived', { round: CountSchema }, ['round']),
+  defineMessage('UpdateReceived', { round: CountSchema, late: Schema.optionalKey(Schema.Literal(true)) }, ['round']),
   defineMessage('WorkerLeft', { round: CountSchema }, ['round']),
 ];

@@ -10,6 +10,7 @@ import type { ValueMap } from '../../kernel/codec.ts';
 import { decodeDataset } from '../../ml/data/dataset.ts';
 import { quadraticSamplesPerWorker } from '../../ml/models/quadratic.ts';
 import type { AggregationRule } from '../../ml/rules/aggregation-rule.ts';
+import { compressionWords } from '../compression-options.ts';
 import { SectionRefused } from '../define.ts';
 import type { PrepareInput, SectionDefinition } from '../define.ts';
 import { isPrivate, preparePrivate, privateAdvice, privateWords, sumsSecurely, whyUndeployable } from '../private-training/options.ts';
@@ -17,6 +18,8 @@ import type { PrivateOptions } from '../private-training/options.ts';
 import { DurationUs, DurationUsOrOff, Off, Share, withDefault } from '../quantities.ts';
 import { workersMax } from '../round-commit/sizes.ts';
 import { aggregationAdvice, aggregationModules, aggregationWords, prepareAggregation, refuseUnservable, ruleOf } from './aggregation.ts';
+import { prepareCompression } from './compression.ts';
+import type { CompressionOptions } from './compression.ts';
 import { earlyStoppingWords, refuseEndless } from './early-stopping.ts';
 import { learningAdvice, learningFiles, learningWords, notesOnData, prepareLearning, tableAdvice } from './learning.ts';
 import type { LearningOptions } from './learning.ts';
@@ -53,6 +56,7 @@ const TrainingWords = Schema.Struct({
   batch: withDefault(integer(1, 65_536), 32).annotateKey(about('Samples of one step.')),
   momentum: withDefault(number(0, 1), 0.9).annotateKey(about('Momentum, reset each round.')),
   ...strategyWords,
+  ...compressionWords,
   ...privateWords,
   heartbeatEvery: withDefault(DurationUsOrOff, '1s').annotateKey(about('How often a worker says that it lives.')),
   suspectAt: withDefault(Schema.Union([number(0.1, 1_000), Off]), 8)
@@ -67,8 +71,10 @@ const TrainingWords = Schema.Struct({
 type Words = typeof TrainingWords.Type;
 
 /** `config.training` of every role that speaks the protocol. */
-export type TrainingOptions = Omit<Words, keyof LearningOptions | keyof PrivateOptions | 'aggregate' | 'strategy' | 'selection'>
-  & LearningOptions & StrategyOptions & ParticipationOptions & ResumeOptions & PrivateOptions & { readonly aggregate: AggregationRule };
+export type TrainingOptions =
+  Omit<Words, keyof LearningOptions | keyof PrivateOptions | 'aggregate' | 'strategy' | 'selection' | 'compression'>
+  & LearningOptions & StrategyOptions & ParticipationOptions & ResumeOptions & PrivateOptions & CompressionOptions
+  & { readonly aggregate: AggregationRule };
 
 /** Whether workers send `metrics` with their updates. */
 export const selectionNeedsMetrics = ({ selection }: TrainingOptions): boolean => selection?.by === 'oort';
@@ -123,12 +129,14 @@ function prepareTraining(section: ValueMap, input: PrepareInput): ValueMap {
   // Aggregators do not know how many rows a worker's owner enrolled, so all such workers weigh the same.
   if (words.consent?.rows === 'enrolled') learning.samplesEach = 1;
   const strategy = prepareStrategy(words, learning, input, samplesIn);
+  const compressed = prepareCompression(words, { model: learning.model, ...strategy });
   const secrecy = isPrivate({ training: section }) && preparePrivate(words, {
     ...learning, workers, vectors: vectorsOfUpdate(strategy), keepsState: keepsWorkerState(strategy),
     rowsPerWorker: learning.train === null ? quadraticSamplesPerWorker : samplesIn(learning.train) / workers,
   });
   learning.aggregate = prepareAggregation(words, { ...words, ...learning }, updatesPerRound(words, workers), { ...input, read });
-  return { ...section, ...learning, ...strategy, ...prepareParticipation(words, input), ...secrecy };
+  const { compression: _, ...rest } = section;
+  return { ...rest, ...learning, ...strategy, ...prepareParticipation(words, input), ...secrecy, ...compressed };
 }
 
 /** How many updates the rule gets. Behind masks, each is the mean of a group. */
@@ -154,5 +162,7 @@ export const trainingSection: SectionDefinition = {
     return [...learningAdvice(words), ...tableAdvice(words), ...strategyAdvice(words), ...ofRule, ...privateAdvice(words)];
   },
   switches: { MOCK_DP: ['privacy', 'mock'] },
+  whyNotAccelerated: ({ privacy }) =>
+    ((privacy as ValueMap | undefined)?.['mechanism'] === 'dp-sgd' ? 'DP-SGD runs only on the WebAssembly kernels' : undefined),
   undeployable: (section) => whyUndeployable(section as unknown as Words),
 };

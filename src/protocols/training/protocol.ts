@@ -13,6 +13,7 @@ import {
   stoppedWords,
   trainingFinished,
   trainingStopped,
+  updateMissedRound,
   workerResumed,
   workerReturned,
   workerSuspected,
@@ -46,6 +47,8 @@ export const trainingProtocol = defineProtocol({
     ...commonRecords,
     'client-trained': 'with clientMetrics: samples, loss and accuracy of a worker on its own data in a round',
     'worker-state-kept': 'what a worker keeps for its next round, such as personal layers',
+    'update-compressed': 'a worker compressed its update of a round: the method, its bytes, and those of float32',
+    'residual-restored': 'an update missed its round, and its worker returned to the residual that it had before',
     'update-sent': 'a worker sent its update of a round for the first time',
     'round-closed': 'a member learned the one model of a round: attendance of so many admitted',
     'client-started': 'a client was told that the training runs',
@@ -61,7 +64,8 @@ export const trainingProtocol = defineProtocol({
     workerSuspected,
     workerReturned,
     workerResumed,
-    ],
+    updateMissedRound,
+  ],
   measures: [
     ...learnerMeasures,
     {

@@ -72,7 +72,8 @@ function fromCheckpoint(folder: string, options: TrainingOptions, input: Prepare
   const instead = 'training.start takes the model.safetensors of that run alone';
   const read = readCheckpoint(input.files.get(name)!);
   if (typeof read === 'string') refuse(`${name} ${read}; ${instead}`);
-  const { round, weights, modelBefore, carried, workers, strategy } = read.checkpoint;
+  const { round, weights, modelBefore, carried, strategy } = read.checkpoint;
+  const workers = options.compression?.errorFeedback ? read.checkpoint.workers : withoutResiduals(read.checkpoint.workers);
   const start = weightsOf(name, read.modelFile, options, input);
   // Copies, because floats are read in place and must be aligned.
   if (start.blob !== weights || read.blobs.some((blob) => input.write(new Uint8Array(blob.bytes)).blob !== blob.name)) {
@@ -87,6 +88,12 @@ function fromCheckpoint(folder: string, options: TrainingOptions, input: Prepare
   const { history: _, ...withoutHistory } = carried;
   const resumed = { round, modelBefore, carried: options.selection?.by === 'oort' ? carried : withoutHistory };
   return { start, resumed, ...(hasWorkers ? { resumedWorkers: workers } : {}) };
+}
+
+/** A training without error feedback has no use for them. */
+function withoutResiduals(workers: Checkpoint['workers']): Checkpoint['workers'] {
+  const states = Object.entries(workers).map(([worker, { residual: _, ...kept }]) => [worker, kept] as const);
+  return Object.fromEntries(states.filter(([, kept]) => Object.keys(kept).length > 0));
 }
 
 function fromModel(folder: string, options: TrainingOptions, input: PrepareInput): Continuation {

@@ -5,7 +5,7 @@
  * It also keeps the shards that it dealt, which a real aggregator would not know. They give only the candidates and the truth for scoring.
  */
 import type { BlobRef } from '../../../kernel/blobs.ts';
-import type { Value, ValueMap } from '../../../kernel/codec.ts';
+import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { leakageTask, victimsMax, viewsMax } from '../../../ml/tasks/leakage-task.ts';
 import type { Progress } from '../../../protocols/private-training/leader-acts.ts';
@@ -15,12 +15,14 @@ import type { TrainingOptions } from '../../../protocols/training/options.ts';
 import { defineAdversary, ownPrefix } from '../../adversaries/define.ts';
 import type { AdversaryDefinition, Turn, Wrapped } from '../../adversaries/define.ts';
 import { compute, observe } from '../../define.ts';
+import { compressedFormOf } from './lying.ts';
 
 type View = { readonly weights: BlobRef; readonly update: BlobRef; readonly isTotal: boolean };
 type Victim = { readonly worker: NodeId; readonly shard: BlobRef; readonly lastRound: number; readonly views: readonly View[] };
 
 type Memory = {
-  readonly training: { readonly model: Value; readonly test: Value };
+  /** The model, the test set, and the form of updates. */
+  readonly training: ValueMap;
   readonly isMasked: boolean;
   /** Emptied once all victims are known. */
   readonly shards: readonly { readonly worker: NodeId; readonly shard: BlobRef }[];
@@ -78,7 +80,8 @@ export const curious: AdversaryDefinition = defineAdversary<Memory>({
   start({ config }) {
     const training = (config['training'] ?? {}) as ValueMap;
     const { model = null, test = null } = training;
-    return { training: { model, test }, isMasked: sumsSecurely(training), shards: [], open: null, victims: [] };
+    const isMasked = sumsSecurely(training);
+    return { training: { model, test, ...compressedFormOf(config) }, isMasked, shards: [], open: null, victims: [] };
   },
   hear(memory, { event }) {
     if (event.type === 'UpdateSubmitted' && !memory.isMasked) {

@@ -1,4 +1,5 @@
 /** Workers that forge their updates. The arithmetic of each attack is src/ml/attacks. */
+import type { CompressionWords } from '../../../protocols/compression-options.ts';
 import type { AdversaryDefinition, Wrapped } from '../../adversaries/define.ts';
 import { forging } from './forging.ts';
 
@@ -8,6 +9,11 @@ function lacking(needed: number, wrapped: Wrapped | undefined, reason: string): 
   if (wrapped === undefined || wrapped.liars === 0 || wrapped.nodes - wrapped.liars >= needed) return undefined;
   const { nodes, liars } = wrapped;
   return `${reason}, so ${needed} must stay honest, and ${nodes} workers − ${liars} Byzantine = ${nodes - liars}`;
+}
+
+function whyNotEncodable({ compression = 'off' }: CompressionWords): string | undefined {
+  if ((typeof compression === 'string' ? compression : compression.name) === 'off') return undefined;
+  return 'no method of compression encodes NaN or infinity, so the forgery would never leave its worker: use scaling, or compression: off';
 }
 
 const withoutSpread: AdversaryDefinition['refuses'] = (_, wrapped) => lacking(2, wrapped, 'the attack compares honest updates');
@@ -46,6 +52,7 @@ export const forgeries: readonly AdversaryDefinition[] = [
     about: 'Puts NaN and infinities into its update.',
     readsHonest: false,
     reads: { share: 0.01 },
+    refuses: ({ training = {} }) => whyNotEncodable(training),
     attack: ({ share }) => ({ name: 'non-finite', share: share! }),
   }),
   forging({

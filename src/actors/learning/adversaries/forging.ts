@@ -20,7 +20,7 @@ import { workersPerRound } from '../../../protocols/training/participation.ts';
 import { defineAdversary, ownPrefix } from '../../adversaries/define.ts';
 import type { AdversaryCommand, AdversaryDefinition, AdversaryStart, Turn } from '../../adversaries/define.ts';
 import { record } from '../../define.ts';
-import { isTrained, trainingOf, updateOf, withUpdate } from './lying.ts';
+import { compressedFormOf, isTrained, trainingOf, updateOf, withUpdate } from './lying.ts';
 import type { Training } from './lying.ts';
 import { weakenedKind } from './weakened.ts';
 
@@ -41,6 +41,8 @@ export interface Forgery {
 
 type Memory = {
   readonly attack: ValueMap;
+  /** How overheard updates are compressed; absent where they are plain. */
+  readonly form?: ValueMap;
   readonly patienceUs: Micros;
   readonly honest: readonly NodeId[];
   readonly liars: readonly NodeId[];
@@ -101,9 +103,10 @@ export function forging(forgery: Forgery): AdversaryDefinition {
 
 function firstMemory(forgery: Forgery, { options, honest, liars, config }: AdversaryStart): Memory {
   const { aggregate: rule = { name: 'mean' }, selection } = (config['training'] ?? {}) as Partial<TrainingOptions>;
-  const attack = forgery.attack(options, rule);
+  const [attack, form] = [forgery.attack(options, rule), compressedFormOf(config)];
   return {
     attack,
+    ...(form && { form }),
     patienceUs: options.patience ?? 0,
     honest: forgery.readsHonest ? honest : [],
     liars,
@@ -170,7 +173,7 @@ function forge(memory: Memory): Turn<Memory> {
   const honest = sources.map((node) => honestOfRound(memory).find((one) => one.worker === node)!.update);
   const counts = countsOf(memory, sources.length);
   const input = {
-    model, seed, round, honest, ...counts,
+    model, seed, round, honest, ...counts, ...memory.form,
     attack: attackOn(memory, sources),
     ...(isShared(memory.attack) ? { worker: memory.liars[0], own: null } : { worker, own: updateOf(memory.trained!) }),
     ...(memory.defence && { defence: { ...memory.defence, senders: [...sources, ...memory.liars.slice(0, counts.liars)] } }),

@@ -3,6 +3,8 @@ import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { InputEvent } from '../../../kernel/contract.ts';
 import { trainPrivatelyTask } from '../../../protocols/private-training/tasks.ts';
+import type { TrainingOptions } from '../../../protocols/training/options.ts';
+import { updateFields } from '../../../protocols/training/strategy.ts';
 import type { IssuedCommand } from '../../define.ts';
 import { changedResult } from '../../adversaries/define.ts';
 
@@ -30,6 +32,12 @@ export function trainingOf(command: IssuedCommand): Training | undefined {
 /** Whether the event is the result of the worker's latest training task. The worker ignores older results. */
 export function isTrained(event: InputEvent, training: Training | null): boolean {
   return event.type === 'computed' && isTraining(event['task']) && event['key'] === training?.key;
+}
+
+/** The input fields with which a task reads overheard updates; undefined where those are plain. */
+export function compressedFormOf({ training = {} }: ValueMap): ValueMap | undefined {
+  const options = training as Partial<TrainingOptions>;
+  return options.compression && { compression: options.compression, ...updateFields(options) };
 }
 
 /** The update of such an event. */

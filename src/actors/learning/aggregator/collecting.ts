@@ -12,6 +12,7 @@ import { deviceFailed } from '../../../kernel/tasks.ts';
 import { addMaskedTask } from '../../../protocols/private-training/tasks.ts';
 import type { CountedUpdate } from '../../../protocols/round-commit/messages.ts';
 import { countedLists } from '../../../protocols/round-commit/worker-lists.ts';
+import { compressionField, wrongLengthWords } from '../../../protocols/training/compression.ts';
 import type { UpdateSubmitted } from '../../../protocols/training/messages.ts';
 import { selectionNeedsMetrics } from '../../../protocols/training/options.ts';
 import { weightOf } from '../../../protocols/training/rules.ts';
@@ -44,9 +45,14 @@ export const takeUpdate = step((draft, event) => {
   const { from, message } = event;
   const row = rowOf(draft.context.workers, from);
   const fault = faultOfUpdate(message, row, awaitedRound(draft.context), updateBytesOf(draft.context));
-  if (fault !== undefined) draft.commands.push(reject(fault, { from, round: message.round }));
+  const { options } = draft.context;
+  // Its sender compresses in another way and would only repeat it, so the round does not wait.
+  const isForeign = options.compression !== undefined && (fault === 'oversizedUpdate' || fault === 'misshapenUpdate');
+  if (isForeign) refuse(draft, from, fault, { detail: wrongLengthWords(options, message.update.bytes) });
+  else if (fault !== undefined) draft.commands.push(reject(fault, { from, round: message.round }));
   if (row === undefined) redirect(draft, from);
-  if (isAcknowledged(fault)) draft.commands.push(send(from, { kind: 'UpdateReceived', round: message.round }));
+  const late = fault === 'lateUpdate' && options.compression?.errorFeedback === true && { late: true as const };
+  if (isForeign || isAcknowledged(fault)) draft.commands.push(send(from, { kind: 'UpdateReceived', round: message.round, ...late }));
   const frame = present(event.signed, 'the signed frame of an update');
   if (row !== undefined && isTaken(fault)) {
     takeInto(draft, knowing(row, message.round, draft.nowUs), message, frame);
@@ -123,7 +129,8 @@ export const makePart = step((draft) => {
     return void draft.commands.push(compute(addMaskedTask.name, making.key, { options: options.secureAggregation, transcript, updates }));
   }
   const task = options.aggregate.name === 'mean' ? sumTask : inspectTask;
-  draft.commands.push(compute(task, making.key, { model: options.model, seed: options.seed, round, updates, ...updateFields(options) }));
+  const form = { model: options.model, ...updateFields(options), ...compressionField(options) };
+  draft.commands.push(compute(task, making.key, { ...form, seed: options.seed, round, updates }));
 });
 
 export const isPart = ({ context, event }: Step): boolean =>
@@ -181,7 +188,7 @@ function offer(draft: Draft, { sum = null, samples = 0, fingerprint = 0, counted
   const { agreement, openRound } = draft.context;
   const { term, bulletin } = agreement;
   if (making.term !== term || making.version !== bulletin.version || making.round !== openRound) return;
-  for (const { worker, reason } of refused) refuse(draft, worker, reason);
+  for (const { worker, reason, detail } of refused) refuse(draft, worker, reason, { detail });
   // The sum still contains the update of a worker that was refused meanwhile, so another sum is made without it.
   const taken = updatesOf(draft.context, counted);
   if (taken.length < counted.length) return;

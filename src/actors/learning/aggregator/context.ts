@@ -57,7 +57,7 @@ export type Summed = {
   readonly samples?: number;
   readonly fingerprint?: number;
   readonly counted: readonly NodeId[];
-  readonly refused: readonly { readonly worker: NodeId; readonly reason: string }[];
+  readonly refused: readonly { readonly worker: NodeId; readonly reason: string; readonly detail?: string }[];
 };
 /** The results of the leader's tasks for a round: the merge, and those of assessing.ts. */
 export type Merged = ServerState & {
@@ -261,6 +261,7 @@ export const hasAllRounds = ({ ledger, options }: AggregatorContext): boolean =>
   ledger.round >= options.rounds || ledger.earlyEnd !== undefined;
 /** The length of a well-formed update; 0 before the training has begun. */
 export const updateBytesOf = ({ ledger, options }: AggregatorContext): number =>
+  options.compressedBytes ??
   (options.secureAggregation === undefined ? (ledger.model?.bytes ?? 0) * vectorsOfUpdate(options) : maskedBytesOf(options));
 /** Whether members exchange single updates, because the rule compares them. */
 export const needsEachUpdate = ({ options }: AggregatorContext): boolean =>

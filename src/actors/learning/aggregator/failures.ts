@@ -4,6 +4,7 @@
  */
 import type { NodeId } from '../../../kernel/ids.ts';
 import { refusalOf } from '../../../ml/rules/aggregation-rule.ts';
+import { defined } from '../../../protocols/round-commit/carried.ts';
 import { countTakingPart } from '../../../protocols/round-commit/ledger.ts';
 import { whyNoQuorum } from '../../../protocols/work-sharing/rules.ts';
 import type { ServedWorker } from '../../../protocols/work-sharing/rules.ts';
@@ -21,17 +22,19 @@ const wordsOfFaults: Readonly<Record<string, string>> = {
   uncountableUpdate: 'their updates could not be added up',
 };
 
-export function refuse(draft: Draft, worker: NodeId, reason: string, failure = wordsOfFaults[reason] ?? reason): void {
+/** `detail` says what is wrong with the bytes of a compressed update. */
+export function refuse(draft: Draft, worker: NodeId, reason: string, said: { failure?: string; detail?: string | undefined } = {}): void {
+  const { detail, failure = detail ?? wordsOfFaults[reason] ?? reason } = said;
   const row = rowOf(draft.context.workers, worker);
   if (row !== undefined) patch(draft, { workers: withWorker(draft.context.workers, { ...row, update: 'refused', failure }) });
   const round = draft.context.openRound;
-  draft.commands.push(reject(reason, { from: worker, round }), record('update-refused', { round, worker, reason }));
+  draft.commands.push(reject(reason, { from: worker, round }), record('update-refused', { round, worker, reason, ...defined({ detail }) }));
 }
 
 /** A worker says that it has no update of the open round and never will: the round does not wait for one. */
 export function takeFailure(draft: Draft, row: ServedWorker, round: number, failure: string): void {
   if (round !== draft.context.openRound || row.update !== null || row.resting === true) return;
-  refuse(draft, row.node, 'failedTraining', failure);
+  refuse(draft, row.node, 'failedTraining', { failure });
 }
 
 /** Stops the training where so many workers cannot deliver that no round closes any more. */

@@ -14,6 +14,7 @@ import { mergeTotalsTask } from '../../../protocols/private-training/tasks.ts';
 import { defined } from '../../../protocols/round-commit/carried.ts';
 import { countTakingPart, quorumBaseOf } from '../../../protocols/round-commit/ledger.ts';
 import type { Continuation, Evidence, WeightedUpdate } from '../../../protocols/round-commit/messages.ts';
+import { compressionField } from '../../../protocols/training/compression.ts';
 import { mergeFields } from '../../../protocols/training/strategy.ts';
 import { hasQuorum, partsNow } from '../../../protocols/work-sharing/rules.ts';
 import { compute, record, reject, send } from '../../define.ts';
@@ -183,7 +184,8 @@ export const merge = step((draft) => {
     draft.commands.push(compute(mergeSumsTask, key, { ...common, seed: options.seed, round, parts: sums }));
   } else {
     const updates = present(updatesOf(context, parts), 'the updates of a merge');
-    draft.commands.push(compute(mergeTask, key, { ...common, before: ledger.modelBefore, rule: options.aggregate, updates }));
+    const input = { ...common, before: ledger.modelBefore, rule: options.aggregate, updates, ...compressionField(options) };
+    draft.commands.push(compute(mergeTask, key, input));
   }
 });
 

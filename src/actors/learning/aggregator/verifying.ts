@@ -19,6 +19,7 @@ import type { HeldEntry } from '../../../protocols/round-commit/committee.ts';
 import { dispute, offerEvidence, toVerify, verify } from '../../../protocols/round-commit/committee.ts';
 import { takingPart } from '../../../protocols/round-commit/ledger.ts';
 import { countedLists } from '../../../protocols/round-commit/worker-lists.ts';
+import { compressionField } from '../../../protocols/training/compression.ts';
 import { mergeFields } from '../../../protocols/training/strategy.ts';
 import { membersFor } from '../../../protocols/work-sharing/rules.ts';
 import { compute, record } from '../../define.ts';
@@ -82,7 +83,7 @@ export const beginVerifying = step((draft) => {
   compareClaims(draft, decree.round, evidence);
   if (evidence.kind === 'updates') {
     const updates = present(heldUpdates(context, evidence.updates), 'the updates of an entry that is recomputed');
-    const input = { model, weights, before, updates, rule: context.options.aggregate, ...ofStrategy };
+    const input = { model, weights, before, updates, rule: context.options.aggregate, ...ofStrategy, ...compressionField(context.options) };
     return void draft.commands.push(compute(mergeTask, key, input));
   }
   if (evidence.kind === 'totals') {

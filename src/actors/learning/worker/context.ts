@@ -33,13 +33,18 @@ export type StoredShard = {
 /** The digest of the shard that a worker need not be sent. */
 export const holdingOf = (held: StoredShard | null): string | null => held?.sealed?.of ?? held?.shard?.blob ?? null;
 
+/** What a worker carries from round to round: what its training keeps, and the residual of error feedback. */
+export type WorkerState = Kept & { readonly residual?: BlobRef };
+
 /** The second record, of a worker that has state of its own: the result of the last round that it trained in. */
 export const trainedKey = 'trained';
 export type TrainedRound = {
   readonly round: number;
   readonly update: BlobRef;
   readonly samples: number;
-  readonly kept: Kept | null;
+  readonly kept: WorkerState | null;
+  /** Once the update is compressed: the residual that went into it. */
+  readonly compressed?: { readonly residualBefore: BlobRef | null };
   /** With secure sums: what it trained on. After a restart the round may be opened with another model. */
   readonly basis?: Basis;
   /** The metrics for the `client-trained` observation. */
@@ -68,8 +73,8 @@ export interface WorkerContext extends WithPresence {
   readonly weights: BlobRef | null;
   /** What the strategy's server sent with that model. */
   readonly broadcast?: BlobRef;
-  /** Its strategy's state and its personal layers, on which the next training builds. */
-  readonly kept?: Kept | null;
+  /** Its strategy's state, its personal layers and its residual, on which the next round builds. */
+  readonly kept?: WorkerState | null;
   /** Its last training, where that gave more than an update. */
   readonly trained?: TrainedRound;
   /** The sealed rows that its owner enrolled. */
@@ -100,7 +105,7 @@ export type ShardHeld = { readonly type: 'ShardHeld' };
 export function firstContext(input: StartInput): WorkerContext {
   const { leaveAfterRound } = input.config[workerSection.key] as { leaveAfterRound: number | null };
   const presence = firstPresence(input);
-  const kept = resumedStateOf(input.config, presence.self) as Kept | undefined;
+  const kept = resumedStateOf(input.config, presence.self) as WorkerState | undefined;
   return {
     presence,
     options: trainingOptionsOf(input.config),

@@ -1,6 +1,6 @@
 /**
- * Optional steps between training and sending the update: a worker evaluates models on its own data, and saves its own
- * state.
+ * Optional steps between training and sending the update: a worker evaluates models on its own data, compresses the
+ * update (compressing.ts), and saves its own state.
  *
  * The state is saved together with the update, before the update is sent. A worker that restarts in that round sends
  * the same update again and does not train, so a round advances its state once.
@@ -24,11 +24,12 @@ const evaluateTask = 'learning/evaluate';
 export function trainingInput({ options, weights, round, held, presence, kept, broadcast }: WorkerContext): ValueMap {
   const { model, seed, strategy, clientTest } = options;
   const shard = present(held, 'the shard of a worker that trains').shard;
+  const { residual: _, ...ofTraining } = kept ?? {};
   const measure = options.clientMetrics === true ? 'models' : selectionNeedsMetrics(options) && 'training';
   return {
     model, weights, shard, seed, worker: presence.self, round,
     ...hyperparametersOf(options, round),
-    ...(strategy && { strategy, ...(kept && { kept }), ...(broadcast && { broadcast }) }),
+    ...(strategy && { strategy, ...(kept && { kept: ofTraining }), ...(broadcast && { broadcast }) }),
     ...(clientTest !== undefined && { heldOut: clientTest }),
     ...(measure && { measure }),
   };
@@ -36,7 +37,7 @@ export function trainingInput({ options, weights, round, held, presence, kept, b
 
 /** Whether a training gave more than an update. */
 export function givesMore({ context, event }: Step): boolean {
-  if (isPrivate(context)) return true;
+  if (isPrivate(context) || context.options.compression !== undefined) return true;
   const { kept, metrics } = (event.type === 'computed' ? event.result : {}) as Partial<TrainResult>;
   return kept !== undefined || metrics !== undefined;
 }

@@ -1,0 +1,51 @@
+/** What the report of a compressed training says of it: the bytes of its updates, and the accuracy that they reached. */
+import { tableOf } from '../../kernel/table.ts';
+import type { ReportDefinition, ReportReader, SeenObservation } from '../system.ts';
+
+const rounded = (value: number, places: 10 | 10_000): number => Math.round(value * places) / places;
+
+function readAlso(reader: ReportReader): ReportReader {
+  const total = { method: '', updates: 0, bytes: 0, 'uncompressed bytes': 0, accuracy: null as number | null };
+  const refused = new Map<string, { worker: string; updates: number; 'last round': number; 'last reason': string }>();
+  const count = ({ kind, data }: SeenObservation): void => {
+    if (kind === 'round-evaluated') total.accuracy = rounded(Number(data['accuracy']), 10_000);
+    if (kind === 'update-compressed') {
+      total.method = String(data['method']);
+      total.updates += 1;
+      total.bytes += Number(data['bytes']);
+      total['uncompressed bytes'] += Number(data['plainBytes']);
+    }
+    if (kind === 'update-refused' && typeof data['detail'] === 'string') {
+      const worker = String(data['worker']);
+      const updates = (refused.get(worker)?.updates ?? 0) + 1;
+      refused.set(worker, { worker, updates, 'last round': Number(data['round']), 'last reason': data['detail'] });
+    }
+  };
+  const rows = () => (total.bytes === 0 ? [] : [{ ...total, 'times fewer': rounded(total['uncompressed bytes'] / total.bytes, 10) }]);
+  return {
+    observation(observation) {
+      count(observation);
+      reader.observation(observation);
+    },
+    tables: () => ({
+      ...reader.tables(),
+      'compressed-updates': tableOf(['method', 'updates', 'bytes', 'uncompressed bytes', 'times fewer', 'accuracy'], rows()),
+      'unreadable-updates': tableOf(['worker', 'updates', 'last round', 'last reason'], [...refused.values()]),
+    }),
+    spans: (endUs) => reader.spans(endUs),
+  };
+}
+
+/** The same report with sections on compression. */
+export function withCompression(report: ReportDefinition): ReportDefinition {
+  const lead = 'The updates that workers compressed, what they would be as float32, and the accuracy of the last model.';
+  return {
+    ...report,
+    listings: [
+      { title: 'Compression', lead, data: 'compressed-updates', isInSummary: true },
+      { title: 'Unreadable updates', lead: 'Compressed updates that their rounds went on without.', data: 'unreadable-updates' },
+      ...(report.listings ?? []),
+    ],
+    read: () => readAlso(report.read()),
+  };
+}

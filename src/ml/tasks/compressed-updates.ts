@@ -1,0 +1,145 @@
+/**
+ * Compressed updates: which coordinates travel in which form, the task that compresses one, and how its receiver reads it.
+ *
+ * Each vector of an update is its trainable tensors, compressed as one vector, and then its running statistics as float32: a
+ * quantised variance could turn negative. Personal tensors that are not averaged are left out, so that they stay 0 under every method.
+ */
+import * as Schema from 'effect/Schema';
+import type { BlobRef } from '../../kernel/blobs.ts';
+import { concatBytes } from '../../kernel/bytes.ts';
+import { childKey, numberedKey, seedKey } from '../../kernel/draws.ts';
+import { TaskRefused } from '../../kernel/tasks.ts';
+import type { TaskContext } from '../../kernel/tasks.ts';
+import { compress, compressedBytes, Compression, CompressionRefused, compressWithFeedback, decompress } from '../compression/compression.ts';
+import { Model, parameterCount } from '../models/models.ts';
+import { Strategy, strategyTensorsOf } from '../strategies/strategy.ts';
+import { streamOf } from '../streams.ts';
+import { defineLearningTask } from './task-definition.ts';
+import { Blob, Round, Seed } from './task-inputs.ts';
+import { readJoined, readVectors, writeVectors } from './vector-blobs.ts';
+
+/** What decides the bytes of an update. */
+export interface UpdateForm {
+  readonly model: Model;
+  readonly strategy?: Strategy;
+  readonly compression?: Compression;
+}
+
+/** Estimated floating-point operations for each coordinate. */
+export const operationsOfCoding = { compress: 12, decompress: 3 } as const;
+
+/** Some tensors of a vector, which travel together. */
+interface Piece {
+  readonly method: Compression | null;
+  readonly tensors: readonly { readonly offset: number; readonly length: number }[];
+  readonly length: number;
+  readonly bytes: number;
+}
+
+const vectorsOf = ({ strategy }: UpdateForm): number => strategy?.updateVectors ?? 1;
+
+function piecesOf({ model, strategy }: UpdateForm, compression: Compression): [trainable: Piece, statistics: Piece] {
+  const withheld = strategy === undefined || strategy.averagePersonal ? [] : strategy.personal;
+  const sent = strategyTensorsOf(model).filter(({ name }) => !withheld.includes(name));
+  const piece = (method: Compression | null): Piece => {
+    const tensors = sent.filter(({ trainable }) => trainable === (method !== null));
+    const length = tensors.reduce((sum, tensor) => sum + tensor.length, 0);
+    return { method, tensors, length, bytes: compressedBytes(method, length) };
+  };
+  return [piece(compression), piece(null)];
+}
+
+function gather({ tensors, length }: Piece, vector: Float32Array): Float32Array {
+  const values = new Float32Array(length);
+  let at = 0;
+  for (const tensor of tensors) {
+    values.set(vector.subarray(tensor.offset, tensor.offset + tensor.length), at);
+    at += tensor.length;
+  }
+  return values;
+}
+
+function scatter({ tensors }: Piece, values: Float32Array, into: Float32Array): Float32Array {
+  let at = 0;
+  for (const { offset, length } of tensors) into.set(values.subarray(at, (at += length)), offset);
+  return into;
+}
+
+/** The length of every well-formed update. */
+export function updateBytes(form: UpdateForm): number {
+  if (form.compression === undefined) return 4 * vectorsOf(form) * parameterCount(form.model);
+  const [trainable, statistics] = piecesOf(form, form.compression);
+  return vectorsOf(form) * (trainable.bytes + statistics.bytes);
+}
+
+/** The vectors of an update as one, which must not be changed; or what is wrong with the bytes of a compressed one. */
+export function updateOrFault(form: UpdateForm, ref: BlobRef, what: string, context: TaskContext): Float32Array | string {
+  const { model, compression } = form;
+  if (compression === undefined) return readJoined(model, ref, vectorsOf(form), what, context);
+  if (ref.bytes !== updateBytes(form)) return `${ref.bytes} bytes, but a compressed update has ${updateBytes(form)}`;
+  const [bytes, length, pieces] = [context.read(ref), parameterCount(model), piecesOf(form, compression)];
+  const joined = new Float32Array(vectorsOf(form) * length);
+  try {
+    for (let first = 0, at = 0; first < joined.length; first += length) {
+      for (const piece of pieces) {
+        scatter(piece, decompress(piece.method, bytes.subarray(at, (at += piece.bytes)), piece.length), joined.subarray(first));
+      }
+    }
+  } catch (error) {
+    if (error instanceof CompressionRefused) return error.message;
+    throw error;
+  }
+  return joined;
+}
+
+/** The vectors of an update as one, which must not be changed. Throws `TaskRefused`. */
+export function readUpdate(form: UpdateForm, ref: BlobRef, what: string, context: TaskContext): Float32Array {
+  const update = updateOrFault(form, ref, what, context);
+  if (typeof update === 'string') throw new TaskRefused(`${what}: ${update}`);
+  return update;
+}
+
+const CompressInput = Schema.Struct({
+  model: Model,
+  strategy: Schema.optionalKey(Strategy),
+  compression: Compression,
+  seed: Seed,
+  worker: Schema.String,
+  round: Round,
+  update: Blob,
+  /** What this task gave for the worker's previous update; null before the first. */
+  residual: Schema.NullOr(Blob),
+});
+
+/** The result of `learning/compress-update`. With error feedback, `residual` has as many float32 as the plain update. */
+export type CompressedUpdate = { readonly update: BlobRef; readonly residual?: BlobRef };
+
+function compressUpdate(input: typeof CompressInput.Type, context: TaskContext): CompressedUpdate {
+  const { model, compression } = input;
+  const [trainable, statistics] = piecesOf(input, compression);
+  const before = readVectors(model, input.residual, vectorsOf(input), 'residual', context);
+  const stream = streamOf(numberedKey(childKey(childKey(seedKey(input.seed, 0), 'compression'), input.worker), input.round));
+  const parts: Uint8Array[] = [];
+  const residuals: Float32Array[] = [];
+  for (const [place, vector] of readVectors(model, input.update, vectorsOf(input), 'update', context).entries()) {
+    const seed = Math.floor(stream() * 0x1_0000_0000);
+    const { bytes, residual } = compressWithFeedback(compression, gather(trainable, vector), gather(trainable, before[place]!), seed);
+    parts.push(bytes, compress(null, gather(statistics, vector), seed));
+    if (residual !== null) residuals.push(scatter(trainable, residual, new Float32Array(vector.length)));
+  }
+  return { update: context.write(concatBytes(...parts)), ...(residuals.length > 0 && { residual: writeVectors(residuals, context) }) };
+}
+
+export const compressUpdateTask = defineLearningTask({
+  name: 'compress-update',
+  version: 1,
+  input: CompressInput,
+  work: (input) => operationsOfCoding.compress * vectorsOf(input) * parameterCount(input.model),
+  run(input, context) {
+    try {
+      return compressUpdate(input, context);
+    } catch (error) {
+      throw error instanceof CompressionRefused ? new TaskRefused(`the update cannot be compressed: ${error.message}`) : error;
+    }
+  },
+});
