@@ -113,7 +113,9 @@ function rolesOf({ roles = [], counts }: Simulation): RoleDefinition[] {
   // Peers need no committee, whose section would be refused without aggregators.
   if ('peer' in counts) return [[...roles, ...builtinRoles].find(({ name }) => name === 'peer')!];
   // The section of a ledger would be refused without validators.
-  return builtinRoles.filter((role) => ![...chain.roles, ...market.roles].includes(role))
+  // So would those of the other ways of training without their nodes.
+  const learnsOtherwise = ({ protocols }: RoleDefinition): boolean => protocols.some(({ records }) => 'round-finished' in records);
+  return builtinRoles.filter((role) => ![...chain.roles, ...market.roles].includes(role) && (role.name in counts || !learnsOtherwise(role)))
     .map((role) => roles.find(({ name }) => name === role.name) ?? role);
 }
 
