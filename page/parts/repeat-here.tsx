@@ -4,6 +4,7 @@
  */
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { JSX } from 'preact';
+import { accelerationLines } from '../../src/judge/acceleration.ts';
 import { durationWords } from '../diagram/time-scale.ts';
 import type { PageSimulator } from '../simulator/simulator.ts';
 import type { Explorer } from '../state/explorer.ts';
@@ -16,6 +17,7 @@ type Repetition = { readonly kind: 'running'; readonly words: string } | (Simula
 
 export function RepeatHere({ explorer, run }: { readonly explorer: Explorer; readonly run: RunOnPage }): JSX.Element {
   const [repetition, setRepetition] = useState<Repetition>();
+  const [usesWebGpu, setUsesWebGpu] = useState(false);
   const ending = useRef<AbortController>(undefined);
   useEffect(() => () => ending.current?.abort(), []);
   const begin = async (): Promise<void> => {
@@ -24,7 +26,7 @@ export function RepeatHere({ explorer, run }: { readonly explorer: Explorer; rea
     const { text, trace } = await run.source.scenario(run.summary.run);
     const reason = await explorer.simulator.prepare(text);
     if (reason !== null) return setRepetition({ kind: 'refused', messages: [reason], expected: trace });
-    const end = await explorer.simulator.repeat(text, {
+    const end = await explorer.simulator.repeat(text, usesWebGpu ? 'webgpu' : undefined, {
       signal,
       onProgress: ({ events, virtualUs }) => {
         if (signal.aborted) return;
@@ -46,7 +48,11 @@ export function RepeatHere({ explorer, run }: { readonly explorer: Explorer; rea
   }
   return (
     <div class="simulation">
-      <button type="button" onClick={() => void attempt()}>Repeat it in this browser</button>
+      <button type="button" onClick={() => void attempt()}>Repeat it in this browser</button>{' '}
+      <label>
+        <input type="checkbox" checked={usesWebGpu} onChange={({ currentTarget }) => setUsesWebGpu(currentTarget.checked)} />
+        {' '}Train through WebGPU
+      </label>
       {repetition === undefined ? null : <Outcome end={repetition} expected={repetition.expected} />}
     </div>
   );
@@ -55,11 +61,13 @@ export function RepeatHere({ explorer, run }: { readonly explorer: Explorer; rea
 function Outcome({ end, expected }: { readonly end: SimulationEnd; readonly expected: string | null }): JSX.Element {
   if (end.kind === 'refused') return <p role="status">A browser cannot run it: {end.messages.join('; ')}.</p>;
   const { trace, verdict, events, findings: [finding] } = end.verdict;
+  const ofDevice = accelerationLines(end.verdict);
   const comparison = trace === expected ? <b class="good">the same trace</b> : <b class="bad">a different trace</b>;
   return (
     <p role="status">
       <Verdict verdict={verdict} /> after {events.toLocaleString('en')} events
-      {expected === null ? null : <>, and {comparison} <code>{trace}</code></>}
+      {ofDevice.length === 0 ? null : <>; {ofDevice.join('; ')}</>}
+      {expected === null || ofDevice.length > 0 ? null : <>, and {comparison} <code>{trace}</code></>}
       {finding === undefined ? null : <>: {[finding.property, finding.message].filter(Boolean).join(': ')}</>}
     </p>
   );

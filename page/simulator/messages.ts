@@ -15,7 +15,7 @@ export type Wanted =
   /** Answered with why the scenario cannot be run here, or null; from then on nothing has to be fetched for it. */
   | { readonly kind: 'prepare'; readonly text: string }
   /** Answered with a `SimulationEnd`. */
-  | { readonly kind: 'repeat'; readonly text: string }
+  | { readonly kind: 'repeat'; readonly text: string; readonly accelerator: 'webgpu' | undefined }
   /** Answered with the name of the branch, for later requests. */
   | { readonly kind: 'branch'; readonly of: KnownRun; readonly request: BranchRequest }
   /** A request about a locally simulated run: a path of src/server/explorer/api.ts. */

@@ -46,8 +46,8 @@ export class SimulatedRuns implements NamedRuns {
   }
 
   /** Runs a scenario and keeps only its result. */
-  repeat(text: string, signal: AbortSignal, tell: Tell): Promise<SimulationEnd> {
-    return this.#simulation.run(this.#request(text), signal, (message) => {
+  repeat(text: string, signal: AbortSignal, tell: Tell, accelerator?: 'webgpu'): Promise<SimulationEnd> {
+    return this.#simulation.run({ ...this.#request(text), accelerator }, signal, (message) => {
       if (message.kind === 'progress') tell({ ...message.progress, isOriginal: true });
     });
   }

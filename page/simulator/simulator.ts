@@ -19,8 +19,8 @@ export class PageSimulator {
   }
 
   /** Runs a scenario that was prepared. */
-  repeat(text: string, asking: Asking): Promise<SimulationEnd> {
-    return this.#ask({ kind: 'repeat', text }, asking);
+  repeat(text: string, accelerator: 'webgpu' | undefined, asking: Asking): Promise<SimulationEnd> {
+    return this.#ask({ kind: 'repeat', text, accelerator }, asking);
   }
 
   /** Makes a branch of a run whose scenario was prepared, and returns its name. */

@@ -14,7 +14,7 @@ function answerTo(wanted: Exclude<ToWorker, { kind: 'cancel' }>, signal: AbortSi
     case 'ask':
       return runs.answer(wanted.path);
     case 'repeat':
-      return afterOthers(() => runs.repeat(wanted.text, signal, tell));
+      return afterOthers(() => runs.repeat(wanted.text, signal, tell, wanted.accelerator));
     case 'branch':
       return afterOthers(() => runs.branch(wanted.of, wanted.request, signal, tell));
   }

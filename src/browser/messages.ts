@@ -11,6 +11,8 @@ export type ToSimulator =
       readonly binary?: string;
       /** The command that repeats this run on the command line. */
       readonly replayLine: string;
+      /** Trains on the browser's graphics device. The run is then not bit-exact, and its verdict has a numerics tag. */
+      readonly accelerator?: 'webgpu' | undefined;
     }
   /** Ends the run as `interrupted`, with its results so far. */
   | { readonly kind: 'interrupt' };

@@ -10,13 +10,17 @@ import { systems } from '../actors/systems.ts';
 import { sha256Pure } from '../crypto/digest.ts';
 import { useStepper } from '../host/step.ts';
 import type { TaskRunner } from '../host/task-runner.ts';
-import type { BlobStore } from '../kernel/blobs.ts';
-import { BackendUnavailable, numerics, startBackend } from '../ml/backend.ts';
+import { PlacementTally } from '../judge/acceleration.ts';
+import { BlobStore } from '../kernel/blobs.ts';
+import { BackendUnavailable, numerics, startBackend, webGpuNumerics } from '../ml/backend.ts';
+import { DeviceFailure } from '../ml/webgpu/device.ts';
 import { SectionRefused } from '../protocols/define.ts';
+import { Accelerator } from '../compute/accelerator.ts';
 import { InlineRunner } from '../compute/inline-runner.ts';
 import { TaskCache } from '../compute/task-cache.ts';
 import { execute } from '../run/execute.ts';
 import type { RunRecorder } from '../run/recorder.ts';
+import { prepareSections } from '../scenario/prepare.ts';
 import { createRegistry } from '../scenario/registry.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { problemText } from '../scenario/problems.ts';
@@ -70,11 +74,15 @@ export class Simulation {
   ): Promise<SimulationEnd> {
     const opened = this.open(request.scenario);
     if (opened.kind === 'refused') return opened;
+    const accelerator = request.accelerator && new Accelerator(gpuOfBrowser);
     try {
-      return await this.#execute(opened.scenario, request, signal, tell, recorder);
+      await accelerator?.open(prepareSections(opened.scenario, this.registry, withoutFiles, new BlobStore(sha256Pure)), this.registry);
+      return await this.#execute(opened.scenario, request, signal, tell, recorder, accelerator);
     } catch (error) {
       if (error instanceof SectionRefused || error instanceof BackendUnavailable) return { kind: 'refused', messages: [error.message] };
       throw error;
+    } finally {
+      await accelerator?.close();
     }
   }
 
@@ -89,12 +97,15 @@ export class Simulation {
     signal: AbortSignal,
     tell: (message: FromSimulator) => void,
     recorder: RunRecorder | undefined,
+    accelerator: Accelerator | undefined,
   ): Promise<SimulationEnd> {
     await this.warmUp();
     useStepper('compiled');
-    const execution = await execute(scenario, this.registry, {
+    const placements = new PlacementTally(webGpuNumerics);
+    const executed = await execute(scenario, this.registry, {
       ...withoutFiles,
-      runnerFor: (blobs) => this.#runner(blobs),
+      runnerFor: (blobs) =>
+        accelerator?.beside(this.#runner(blobs), blobs, (placement) => placements.add('browser', placement)) ?? this.#runner(blobs),
       wallSeconds: () => performance.now() / 1_000,
       yieldTurn,
       signal,
@@ -103,6 +114,7 @@ export class Simulation {
       pure: false,
       ...(recorder === undefined ? {} : { recorder }),
     });
+    const execution = accelerator === undefined ? executed : { ...executed, acceleration: placements.acceleration };
     const verdict = verdictFileOf(scenario, execution, { id: '-', replayLine });
     recorder?.finish(verdict, execution.hashes);
     return { kind: 'done', verdict, report: reportOf(scenario, execution, verdict, null) };
@@ -121,6 +133,11 @@ export class Simulation {
     if (recording !== undefined || files.length > 0) return 'it reads files, which a browser does not have';
     return undefined;
   }
+}
+
+function gpuOfBrowser(): GPU {
+  if ('gpu' in navigator) return navigator.gpu;
+  throw new DeviceFailure('this browser does not offer it here: it needs a recent browser, and a page from https or localhost');
 }
 
 function namesRoleFiles(root: SourceNode): boolean {

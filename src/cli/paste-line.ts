@@ -12,6 +12,7 @@ export interface PastedRun {
   readonly fromJournal?: string;
   /** The run that it continues. */
   readonly resume?: string | undefined;
+  readonly webgpu?: string | undefined;
 }
 
 /** The arguments of a study on the command line. */
@@ -23,9 +24,9 @@ export interface PastedStudy {
 }
 
 /** `npx orrery run scenarios/a.yaml --seed 7 --set network.loss=1%` */
-export function pasteLine({ verb, scenario, seed, overrides, world, fromJournal, resume }: PastedRun): string {
+export function pasteLine({ verb, scenario, seed, overrides, world, fromJournal, resume, webgpu }: PastedRun): string {
   const sets = overrides.flatMap((override) => ['--set', override]);
-  const worlds = world === 'sim' ? [] : ['--world', world];
+  const worlds = world === 'sim' ? [] : ['--world', world, ...(webgpu === undefined ? [] : ['--webgpu', webgpu])];
   const journal = fromJournal === undefined ? [] : ['--from-journal', fromJournal];
   const earlier = resume === undefined ? [] : ['--resume', resume];
   return ['npx', 'orrery', verb, scenario, '--seed', String(seed), ...worlds, ...sets, ...journal, ...earlier].map(shellWord).join(' ');

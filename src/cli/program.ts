@@ -137,6 +137,7 @@ function addRun(program: Command, surroundings: Surroundings, end: (exitCode: nu
     .addOption(new Option('--stepper <name>', 'how statecharts are executed (default: compiled)').choices(['compiled', 'reference']))
     .addOption(new Option('--threads <n>', 'compute threads (default: one per processor)').argParser(parseThreads))
     .addOption(new Option('--pack <n>', 'maximum nodes per process with --world tcp (default: 1)').argParser(parsePack))
+    .option('--webgpu <nodes>', 'live worlds: train through WebGPU on "all", or on these roles and nodes (worker-00,worker-01)')
     .option('--resume <run>', 'continue from the checkpoint in the folder of an earlier run, or "latest"')
     .option('--from-journal <run>', 're-create a live run in the simulator: its event order, clocks, random numbers and crashes')
     .option('--path <numbers>', 'models: the path to follow instead of a random one, such as 0/3/1')

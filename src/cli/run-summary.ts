@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { accelerationLines } from '../judge/acceleration.ts';
 import { counted, grouped, shellWord } from '../kernel/plain-words.ts';
 import { runFiles } from '../run/folder/place.ts';
 import type { ExpectationResult, RunResult } from '../run/result.ts';
@@ -65,7 +66,7 @@ function outcomeLines(result: RunResult, { twice }: RunFlags): string[] {
   const figures = [...(rounds === null ? [] : [counted(rounds, 'round')]), ...learningParts({ round: null, rounds: null, measures })];
   if (figures.length > 0) lines.push(figures.join(' · '));
   if (stopReason !== undefined) lines.push(stopReason);
-  lines.push(...artifactLines, ...reportLines);
+  lines.push(...artifactLines, ...reportLines, ...accelerationLines(verdict));
   if (!findings.some((finding) => finding.class === 'nondeterministic' || finding.class === 'interrupted')) {
     if (twice === true) lines.push('The two runs agreed: a fresh process gave the same trace, observations and results.');
     // Only a replay has no folder of its own.

@@ -39,6 +39,8 @@ export interface RunFlags {
   readonly stepper?: StepperName;
   readonly threads?: number;
   readonly pack?: number;
+  /** The nodes that train through WebGPU, as the user wrote them. */
+  readonly webgpu?: string;
   /** The folder of a live run to reproduce in the simulator. */
   readonly fromJournal?: string;
   /** The folder of a run to continue from. */

@@ -14,6 +14,7 @@ export function verdictLine(verdict: VerdictFile): string {
     ['events', verdict.events],
     ['virtual', verdict.virtualSeconds.toFixed(6)],
     ['wall', verdict.wallSeconds.toFixed(3)],
+    ...(verdict.numerics === undefined ? [] : [['numerics', verdict.numerics] as const]),
   ];
   return pairs.map(([key, value]) => `${key}=${value}`).join(' ');
 }

@@ -12,6 +12,9 @@ import { kernelsRunHere } from './training/kernel-memory.ts';
  */
 export const numerics = 'dense 1, convolution 2, wasm simd, one thread';
 
+/** The tag of training through WebGPU (webgpu/). Its bits depend on the device, so its results are never cached or compared. */
+export const webGpuNumerics = 'webgpu-f32-1';
+
 /** This machine or installation cannot run the kernels; the message says what to do. */
 export class BackendUnavailable extends Error {
   static override readonly name = 'BackendUnavailable';

@@ -160,6 +160,8 @@ export interface SectionDefinition {
   readonly switches?: Readonly<Record<string, readonly string[]>>;
   /** Why a valid section is unsafe outside of a test. `orrery node` and `orrery deploy` then refuse it. */
   readonly undeployable?: (section: ValueMap, counts: PrepareInput['counts']) => string | undefined;
+  /** Why WebGPU cannot do the training of a prepared section, although it could train its `model`. */
+  readonly whyNotAccelerated?: (prepared: ValueMap) => string | undefined;
   /** Warnings about a valid section, one sentence each. */
   readonly advise?: (section: ValueMap, counts: PrepareInput['counts'], beside?: PrepareInput['beside']) => readonly string[];
 }

@@ -17,6 +17,7 @@ import { comparisonCharts } from './comparison-charts.ts';
 import { pageOf } from './page.ts';
 import type { RunMaterial } from './run-report.ts';
 import { toneOf } from './run-words.ts';
+import { numericsWords } from '../judge/acceleration.ts';
 import { withTimerNames } from '../kernel/timer-names.ts';
 import { openRunFolder } from '../run/folder/open.ts';
 import type { VerdictFile } from '../run/folder/verdict-file.ts';
@@ -61,6 +62,7 @@ const rowsOf = (quality: string): readonly Row[] => [
   ['id', ({ id }) => id],
   ['trace', ({ trace }) => trace.slice(0, 16)],
   ['model', ({ modelHash }) => modelHash?.slice(0, 16) ?? '–'],
+  ['numerics', ({ numerics }) => numerics ?? 'bit-exact'],
   ['command', ({ replay }) => replay],
 ];
 
@@ -94,6 +96,8 @@ function scenarioWords(a: RunMaterial, b: RunMaterial): { readonly lead?: string
 }
 
 function traceWords(left: ComparedRun, right: ComparedRun): string {
+  const numerics = left.material.verdict.numerics ?? right.material.verdict.numerics;
+  if (numerics !== undefined) return `The traces are not compared, because a run has the ${numericsWords(numerics)}.`;
   const first = openRunFolder(left.folder, { sha256: sha256Node });
   try {
     const second = openRunFolder(right.folder, { sha256: sha256Node });

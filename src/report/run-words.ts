@@ -96,6 +96,7 @@ function factsOf(
   if (accuracy !== null) facts.push({ name: quality, value: accuracy.toFixed(4) });
   facts.push({ name: 'world', value: verdict.world }, { name: 'id', value: verdict.id, form: 'hash' });
   facts.push({ name: 'trace', value: verdict.trace, form: 'hash' });
+  if (verdict.numerics !== undefined) facts.push({ name: 'numerics', value: `${verdict.numerics}, not bit-exact` });
   if (verdict.modelHash !== null) facts.push({ name: 'model', value: verdict.modelHash, form: 'hash' });
   return facts;
 }

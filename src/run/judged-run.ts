@@ -4,6 +4,7 @@
  * It does not depend on the runtime. The simulator feeds it as things happen; for a live run, the journals of all nodes are fed to
  * it in order when the run is over.
  */
+import type { Acceleration } from '../judge/acceleration.ts';
 import { CauseRing } from '../judge/causes.ts';
 import type { Cause } from '../judge/causes.ts';
 import { Evaluation } from '../judge/evaluate.ts';
@@ -86,6 +87,8 @@ export interface FinishedRun extends Judged {
   readonly data: Prepared['data'];
   /** For a re-created live run, how much of it was reproduced. */
   readonly recreation?: Recreation;
+  /** For a run through WebGPU. */
+  readonly acceleration?: Acceleration;
 }
 
 export class JudgedRun {

@@ -7,6 +7,7 @@ import type { StepperName } from '../host/stepper/stepper.ts';
 import type { WireForm } from '../simulator/world-options.ts';
 import type { TaskCache } from '../compute/task-cache.ts';
 import type { Finding } from '../judge/verdict.ts';
+import type { NodeId } from '../kernel/ids.ts';
 import type { Observation } from '../kernel/properties.ts';
 import type { BreakPoint } from './break-point.ts';
 import type { Micros } from '../kernel/time.ts';
@@ -61,6 +62,8 @@ export interface RunOptions {
   readonly taskMemory?: TaskCache;
   /** Nodes in one process of the world `tcp`; one by default. */
   readonly pack?: number;
+  /** The nodes of a live run that train through WebGPU; none by default. */
+  readonly webGpu?: readonly NodeId[];
   /** The folder to write; undefined where none is wanted. */
   readonly folder?: string;
   /** The folder that reports name, if it differs from `folder`: a replay's own folder is gone when they are read. */

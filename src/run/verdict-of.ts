@@ -48,6 +48,7 @@ export function verdictFileOf(
     findings,
     replay: naming.replayLine,
     ...(recreation === undefined ? {} : { recreation }),
+    ...execution.acceleration,
     ...(findings.some((finding) => finding.class === 'interrupted') ? { partial: true as const } : {}),
   };
 }

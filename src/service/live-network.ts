@@ -22,6 +22,8 @@ export interface LiveNetwork {
   /** All nodes with their public keys, in id order. */
   readonly peers: readonly Peer[];
   readonly medium: Medium;
+  /** In a run, the nodes that train through WebGPU. */
+  readonly webGpu?: readonly NodeId[];
   /** µs since the run began. */
   readonly now: () => Micros;
   /** Names the version of the code in journals. */

@@ -24,13 +24,14 @@ interface NetworkInFile {
   /** The start of the run on the machine's monotonic clock, in ns. */
   readonly originNs: string;
   readonly code: string;
+  readonly webGpu: readonly NodeId[];
 }
 
 /** Writes a network of the world `tcp`, whose resolved scenario has a file already. */
 export function writeNetwork(file: string, network: LiveNetwork, scenario: string, originNs: bigint): void {
-  const { sections, shared, peers, code } = network;
+  const { sections, shared, peers, code, webGpu = [] } = network;
   const blobs = shared.save() as readonly Uint8Array[];
-  const content: NetworkInFile = { scenario, sections, blobs, peers, originNs: String(originNs), code };
+  const content: NetworkInFile = { scenario, sections, blobs, peers, originNs: String(originNs), code, webGpu };
   writeFileSync(file, encode(content as unknown as Value), { mode: 0o600 });
 }
 
@@ -48,7 +49,8 @@ export async function readNetwork(file: string, systems: readonly SystemDefiniti
   const { scenario, registry } = loaded;
   const shared = new BlobStore(sha256Node);
   for (const bytes of content.blobs) shared.put(new Uint8Array(bytes));
-  const { sections, peers, code, originNs } = content;
-  const network: LiveNetwork = { scenario, registry, sections, shared, peers, code, medium: 'tcp', now: runClock(BigInt(originNs)) };
+  const { sections, peers, code, originNs, webGpu } = content;
+  const now = runClock(BigInt(originNs));
+  const network: LiveNetwork = { scenario, registry, sections, shared, peers, code, webGpu, now, medium: 'tcp' };
   return { network, scenarioFile: content.scenario };
 }

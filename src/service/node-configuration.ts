@@ -47,6 +47,8 @@ export interface NodeConfiguration {
   readonly journal: 'write' | 'fsync' | 'off';
   /** Maximum size of all journals of the node, in bytes. */
   readonly journalMax: number;
+  /** Without it the node trains on the WebAssembly kernels. */
+  readonly accelerator?: 'webgpu';
   /**
    * With `now` the process ends when the actor has finished; with `stay` it goes on; with `demand` a client
    * waits for a request to begin.
@@ -133,6 +135,7 @@ function configurationOf(words: NodeWords, hostname: string, report: Report): No
     networkKey: words.networkKey,
     journal: words.journal ?? 'write',
     journalMax: words.journalMax ?? 4 * 1_073_741_824,
+    ...(words.accelerator === 'webgpu' && { accelerator: words.accelerator }),
     start: words.start ?? 'now',
     tokenFile: words.tokenFile,
     log: words.log ?? 'text',

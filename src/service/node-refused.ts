@@ -1,4 +1,5 @@
 /** The error for a live node that cannot start, where the person who runs it can fix the cause. */
+import { BackendUnavailable } from '../ml/backend.ts';
 import { NodeFolderRefused } from '../node/storage/refused.ts';
 import type { ControlAddress } from './node-words.ts';
 
@@ -20,7 +21,7 @@ const listenPattern = /\blisten (E[A-Z]+): .*? (\S+):(\d+)$/mu;
 
 /** Converts a startup error to a `NodeRefused`; undefined for an unexpected error, which is a bug. */
 export function refusalOf(error: unknown): NodeRefused | undefined {
-  if (error instanceof NodeFolderRefused) return new NodeRefused(error.message, { cause: error });
+  if (error instanceof NodeFolderRefused || error instanceof BackendUnavailable) return new NodeRefused(error.message, { cause: error });
   const [, code = '', host, port] = listenPattern.exec(error instanceof Error ? error.message : '') ?? [];
   const words = listenWords[code];
   return words === undefined ? undefined : new NodeRefused(`cannot listen on port ${port} of ${host}: ${words}`, { cause: error });

@@ -7,15 +7,20 @@
 import type { WorkDefinition } from '../actors/system.ts';
 import type { NodeSpecification } from '../host/node.ts';
 import type { OperationOutcome } from '../host/operations.ts';
+import type { BlobStore } from '../kernel/blobs.ts';
 import type { ValueMap } from '../kernel/codec.ts';
 import type { NodeId } from '../kernel/ids.ts';
+import type { Placement } from '../kernel/tasks.ts';
+import { webGpuNumerics } from '../ml/backend.ts';
 import type { NodeFolder } from '../node/storage/node-folder.ts';
 import { unconducted } from '../node/host/orders.ts';
 import type { NodeReport } from '../node/host/orders.ts';
 import type { NodeWatcher } from '../node/host/watcher.ts';
 import type { NodeStatus } from '../node/control/answers.ts';
+import { Accelerator } from '../compute/accelerator.ts';
 import { cachedRunners, computeThreads } from '../compute/task-runners.ts';
 import { installNodeTripwires } from '../platform/tripwires.ts';
+import { gpuOfNode } from '../platform/webgpu.ts';
 import type { ClockWatch } from './clock-watch.ts';
 import { beginLife } from './life.ts';
 import type { Life } from './life.ts';
@@ -45,6 +50,7 @@ export class NodeService {
   readonly #parts: NodeServiceParts;
   readonly #pool;
   readonly #program: ProgramRunner;
+  readonly #accelerator: Accelerator | undefined;
   readonly #runnerFor;
   #phase: NodeStatus['phase'] = 'starting';
   #states: readonly string[] = [];
@@ -60,7 +66,17 @@ export class NodeService {
     // One thread: nodes that share a machine share its processors.
     this.#pool = computeThreads(1, parts.loaded.ownRoles);
     this.#program = new ProgramRunner(parts.loaded.program);
-    this.#runnerFor = this.#program.beside(cachedRunners(this.#pool));
+    const exact = this.#program.beside(cachedRunners(this.#pool));
+    const data = { numerics: webGpuNumerics };
+    const logChange = (placement: Placement): void =>
+      parts.log.say('device' in placement ? 'info' : 'warn', `trains on ${placementWords(placement)}`, { data });
+    this.#accelerator = parts.configuration.accelerator && new Accelerator(gpuOfNode, logChange);
+    this.#runnerFor = (blobs: BlobStore) => this.#accelerator?.beside(exact(blobs), blobs) ?? exact(blobs);
+  }
+
+  /** The fields of the status of a node that uses WebGPU. */
+  get acceleration(): Pick<NodeStatus, 'numerics' | 'trainsOn'> {
+    return this.#accelerator === undefined ? {} : { numerics: webGpuNumerics, trainsOn: placementWords(this.#accelerator.placement) };
   }
 
   get phase(): NodeStatus['phase'] {
@@ -91,6 +107,8 @@ export class NodeService {
     const rests = start !== 'now';
     if (start !== 'demand') this.#next = 'takePart';
     try {
+      const { sections, registry } = this.#parts.loaded.network;
+      await this.#accelerator?.open(sections, registry).catch((error: unknown) => Promise.reject(refusalOf(error) ?? error));
       for (;;) {
         const purpose = await this.#asked(signal);
         if (purpose === undefined) return { how: 'stopped', words: '' };
@@ -215,10 +233,15 @@ export class NodeService {
     void this.#life?.node.stop();
   }
 
-  close(): Promise<void> {
-    return this.#program.close().then(() => this.#pool.close());
+  async close(): Promise<void> {
+    await this.#accelerator?.close();
+    await this.#program.close();
+    await this.#pool.close();
   }
 }
+
+const placementWords = (placement: Placement): string =>
+  ('device' in placement ? `WebGPU (${placement.device})` : `WebAssembly until a device is there, because ${placement.failure}`);
 
 /** A full disk ends a life, but it is not a failure of the actor. */
 function closeFolder(folder: NodeFolder): void {

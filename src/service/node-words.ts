@@ -49,6 +49,7 @@ const fields = {
   networkKey: optional(FilledText),
   journal: optional(Schema.Literals(['write', 'fsync', 'off'])),
   journalMax: optional(SizeBytes.check(Schema.isGreaterThanOrEqualTo(65_536, { expected: 'at least 64 KiB' }))),
+  accelerator: optional(Schema.Literals(['webgpu', 'off'])),
   start: optional(Schema.Literals(['now', 'stay', 'demand'])),
   control: optional(
     Schema.String.check(

@@ -88,7 +88,7 @@ class WatchedNode implements ControlledNode {
       phase: service.phase, life: view.life, states: service.states.filter((state) => this.#leaves.has(state)), round: progress.state.round,
       peersConnected: view.peers.length, mailbox: service.mailboxSize,
       lastStep: view.lastStepMs === null ? null : new Date(view.lastStepMs).toISOString(),
-      addresses: service.addresses, reachable: reach.isReached,
+      addresses: service.addresses, reachable: reach.isReached, ...service.acceleration,
     };
   }
 

@@ -164,6 +164,7 @@ export const libraryRules: readonly LibraryRule[] = [
     instead: 'go through a carrier of src/tunnel',
   },
   { pattern: /^sodium-native$/u, allowedIn: ['src/platform/sodium.ts'], instead: 'load it there, because it may be absent' },
+  { pattern: /^webgpu$/u, allowedIn: ['src/platform/webgpu.ts'], instead: 'load it there, because it may be absent' },
   { pattern: /^socks$/u, allowedIn: ['src/node/'], instead: 'dial through src/node/proxy' },
   { pattern: /^vega(?:-lite)?$/u, allowedIn: ['src/report/'], instead: 'draw in src/report' },
   {

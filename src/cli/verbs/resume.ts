@@ -5,6 +5,7 @@ import type { SystemDefinition } from '../../actors/system.ts';
 import { checkpointFile } from '../../protocols/checkpoints.ts';
 import { namedRun } from '../../run/folder/named-run.ts';
 import { runFiles } from '../../run/folder/place.ts';
+import { storedVerdict } from '../../run/folder/succession.ts';
 import { CommandRefused } from '../command-refused.ts';
 
 /** No path of the machine gets into the scenario, so the trace does not depend on where the folder is. */
@@ -18,8 +19,11 @@ export interface EarlierRun {
   readonly override: string;
 }
 
+/** The folder of the run that a checkpoint of one round belongs to. */
+const runOf = (folder: string): string => folder.replace(/[/\\]checkpoints[/\\]\d+$/u, '');
+
 /** Throws `CommandRefused`. */
-export function earlierRun(run: string, systems: readonly SystemDefinition[]): EarlierRun {
+export function earlierRun(run: string, systems: readonly SystemDefinition[], usesWebGpu: boolean = false): EarlierRun {
   const [key] = systems.flatMap(({ roles }) => roles).flatMap(({ protocols }) => protocols).flatMap(({ section, outcome }) =>
     (section === undefined || outcome?.checkpoints === undefined ? [] : [`${section.key}.${outcome.checkpoints.key}`]));
   if (key === undefined) throw new CommandRefused('--resume needs a protocol that writes checkpoints, and there is none');
@@ -28,12 +32,17 @@ export function earlierRun(run: string, systems: readonly SystemDefinition[]): E
     throw new CommandRefused(`${folder} has no ${checkpointFile} and no ${runFiles.model}: ` +
       '--resume takes the folder of a run that finished a round');
   }
+  const verdict = storedVerdict(runOf(realpathSync(folder)));
+  if (!usesWebGpu && typeof verdict === 'object' && verdict.numerics !== undefined) {
+    throw new CommandRefused(`${folder} was trained through WebGPU (${verdict.numerics}), so no bit-exact run continues it: ` +
+      'resume it in a live world with --webgpu');
+  }
   return { name, folder: relative('.', realpathSync(folder)) || '.', override: `${key}=${name}` };
 }
 
 /** How the name of the new run's folder ends: never as that of the earlier one, which it would displace. */
 export function resumedEnding(earlier: string | undefined): string {
   if (earlier === undefined) return '';
-  const found = /-resumed(?:-(\d+))?(?:-live-\d+)?$/u.exec(basename(earlier.replace(/[/\\]checkpoints[/\\]\d+$/u, '')));
+  const found = /-resumed(?:-(\d+))?(?:-live-\d+)?$/u.exec(basename(runOf(earlier)));
   return found === null ? '-resumed' : `-resumed-${Number(found[1] ?? 1) + 1}`;
 }

@@ -37,8 +37,9 @@ export async function runModel(file: string, flags: RunFlags, { terminal }: Surr
   return exitCodes[summary.verdict];
 }
 
-function refuseFlagsOfScenarios({ world, out, twice, pure, wire, stepper, threads, resume }: RunFlags): void {
-  const given = Object.entries({ world, out, twice, pure, wire, stepper, threads, resume }).find(([, value]) => value !== undefined);
+function refuseFlagsOfScenarios({ world, out, twice, pure, wire, stepper, threads, resume, webgpu }: RunFlags): void {
+  const flags = { world, out, twice, pure, wire, stepper, threads, resume, webgpu };
+  const given = Object.entries(flags).find(([, value]) => value !== undefined);
   if (given !== undefined) throw new CommandRefused(`--${given[0]} applies only to scenarios: a model runs without a world`);
 }
 

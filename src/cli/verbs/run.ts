@@ -1,6 +1,7 @@
 /** `orrery run SCENARIO`: loads and executes a scenario, and prints its verdict. */
 import { reasonForReference } from '../../host/step.ts';
 import { counted } from '../../kernel/plain-words.ts';
+import { BackendUnavailable } from '../../ml/backend.ts';
 import { SectionRefused } from '../../protocols/define.ts';
 import type { DataFiles } from '../../scenario/data/data-files.ts';
 import { readDataFiles } from '../../scenario/data/data-files.ts';
@@ -22,13 +23,14 @@ import type { LiveRun } from './from-journal.ts';
 import { endInvalid, endRun } from './end-run.ts';
 import type { RunRequest } from './end-run.ts';
 import { earlierRun, resumedEnding } from './resume.ts';
+import { webGpuNodes } from './webgpu-nodes.ts';
 
 /** Runs a scenario file and returns the exit code of its verdict. */
 export async function runScenario(file: string, flags: RunFlags, { terminal, engine, observer }: Surroundings): Promise<number> {
   const ofModel = flags.path === undefined ? flags.steps === undefined ? undefined : 'steps' : 'path';
   if (ofModel !== undefined) throw new CommandRefused(`--${ofModel} applies only to models (.ts): a scenario has no paths to choose from`);
   const { systems, ...rest } = await engine();
-  const earlier = flags.resume === undefined ? undefined : earlierRun(flags.resume, systems);
+  const earlier = flags.resume === undefined ? undefined : earlierRun(flags.resume, systems, flags.webgpu !== undefined);
   const request: RunRequest = { file, flags: earlier === undefined ? flags : { ...flags, resume: earlier.folder }, terminal };
   const live = await liveRunOf(request, systems);
   if (typeof live === 'string') return endInvalid(request, undefined, [live]);
@@ -95,6 +97,7 @@ function execute(
   { file, flags, terminal }: RunRequest,
   { executeScenario, writeReport }: Pick<Engine, 'executeScenario' | 'writeReport'>,
 ): Promise<RunResult> {
+  const webGpu = flags.webgpu === undefined ? [] : webGpuNodes(flags.webgpu, scenario);
   const count = Object.values(scenario.nodes).reduce((sum, indices) => sum + indices.length, 0);
   const byzantine = scenario.wrap.reduce((sum, { nodes }) => sum + nodes.length, 0);
   const size = [
@@ -108,7 +111,7 @@ function execute(
   const progress = new ProgressWriter(terminal, flags.quiet ?? false, title);
   const journal = flags.fromJournal === undefined ? {} : { fromJournal: flags.fromJournal };
   const running = executeScenario(scenario, registry, {
-    files,
+    files, webGpu,
     signal: terminal.interrupted,
     onProgress: progress.show,
     scenarioFile: file,
@@ -127,6 +130,7 @@ function execute(
     onReportFailed: (words) => progress.words(`The report could not be written: ${words}`),
     replayLine: pasteLine({
       verb: 'run', scenario: file, seed: scenario.seed, overrides: flags.set, world: scenario.world, ...journal, resume: flags.resume,
+      webgpu: flags.webgpu,
     }),
   });
   return running.finally(() => progress.end());
@@ -142,7 +146,7 @@ function notesOfCharts({ nodes }: LoadedScenario['scenario'], { roles }: LoadedS
 
 /** The message of an operating error of a run that could not begin; undefined for a bug. */
 function refusalText(error: unknown, { place }: LoadedScenario): string | undefined {
-  if (error instanceof FolderRefused) return `orrery: ${error.message}`;
+  if (error instanceof FolderRefused || error instanceof BackendUnavailable) return `orrery: ${error.message}`;
   if (!(error instanceof SectionRefused)) return undefined;
   const problem: Problem = { ...place(error.path), message: error.message };
   return problemText(problem);

@@ -85,9 +85,11 @@ function endLine({ node, role, phase, words }: EndedNode): string {
 }
 
 /** `worker-03  worker  living (training)  round 3  4 peers  0 inputs waiting  last step 0.3 s ago` */
-function statusLine({ node, role, phase, states, round, peersConnected, mailbox, lastStep }: NodeStatus): string {
+function statusLine({ node, role, phase, states, round, peersConnected, mailbox, lastStep, numerics, trainsOn }: NodeStatus): string {
   const ago = lastStep === null ? 'no step yet' : `last step ${((Date.now() - Date.parse(lastStep)) / 1_000).toFixed(1)} s ago`;
   const where = states.length === 0 ? phase : `${phase} (${states.join(' ')})`;
   const waiting = `${counted(mailbox, 'input')} waiting`;
-  return [node.padEnd(14), role.padEnd(10), where, `round ${round ?? '-'}`, counted(peersConnected, 'peer'), waiting, ago].join('  ');
+  const device = numerics === undefined ? [] : [printable(`numerics ${numerics} on ${trainsOn}`)];
+  return [node.padEnd(14), role.padEnd(10), where, `round ${round ?? '-'}`, counted(peersConnected, 'peer'), waiting, ago, ...device]
+    .join('  ');
 }

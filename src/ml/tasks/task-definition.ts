@@ -83,13 +83,16 @@ function definitionOf<Input extends { readonly model: Model }>(
       try {
         return task.run(decoded.success, context);
       } catch (error) {
-        if (error instanceof DatasetRefused || error instanceof UpdateRefused || error instanceof ModelRefused) {
-          throw new TaskRefused(error.message);
-        }
-        throw error;
+        throw asTaskRefusal(error);
       }
     },
   };
+}
+
+/** A refusal of src/ml as `TaskRefused`, and any other error as it is. */
+export function asTaskRefusal(error: unknown): unknown {
+  const isRefusal = error instanceof DatasetRefused || error instanceof UpdateRefused || error instanceof ModelRefused;
+  return isRefusal ? new TaskRefused(error.message) : error;
 }
 
 /** Memoises decoding, because `work` and then `run` receive the same input object. */

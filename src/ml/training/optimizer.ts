@@ -31,7 +31,8 @@ export interface OptimizerOptions {
   readonly carried?: OptimizerState | undefined;
 }
 
-const [beta1, beta2, epsilon] = [0.9, 0.999, 1e-8];
+export const [beta1, beta2] = [0.9, 0.999];
+const epsilon = 1e-8;
 
 /** From this step on, both of Adam's bias corrections are exactly 1 in float64. */
 const correctedStepsMax = 40_000;
@@ -40,6 +41,18 @@ export const momentsOf = ({ optimizer = 'sgd' }: Pick<OptimizerOptions, 'optimiz
 
 export function isPlainSgd({ optimizer = 'sgd', weightDecay = 0, proximal = 0, correction, carried }: OptimizerOptions): boolean {
   return optimizer === 'sgd' && weightDecay === 0 && proximal === 0 && correction === undefined && carried === undefined;
+}
+
+/** Each call gives the rate and ε of Adam's next step, with both bias corrections folded into them. */
+export function adamSchedule({ rate, carried }: OptimizerOptions): () => { readonly rate: number; readonly epsilon: number } {
+  let [power1, power2] = [1, 1];
+  const taken = Math.min(carried?.steps ?? 0, correctedStepsMax);
+  for (let step = taken; step > 0; step -= 1) [power1, power2] = [power1 * beta1, power2 * beta2];
+  return () => {
+    [power1, power2] = [power1 * beta1, power2 * beta2];
+    const root = Math.sqrt(1 - power2);
+    return { rate: (rate * root) / (1 - power1), epsilon: epsilon * root };
+  };
 }
 
 export interface Optimizer {
@@ -63,8 +76,8 @@ export function optimizerOf(
   const fixed = tensors.filter(({ trainable }) => trainable === false);
   const moments = (): Float32Array[] => [means, squares].slice(0, momentsOf(options)).map((at) => memory.floatsAt(at, start.length));
   if (carried !== undefined) for (const [place, moment] of moments().entries()) moment.set(carried.moments[place]!);
-  let [steps, power1, power2] = [carried?.steps ?? 0, 1, 1];
-  for (let step = Math.min(steps, correctedStepsMax); step > 0; step -= 1) [power1, power2] = [power1 * beta1, power2 * beta2];
+  const nextOfAdam = adamSchedule(options);
+  let steps = carried?.steps ?? 0;
   const move = (): void => {
     steps += 1;
     const weights = memory.floatsAt(parameters, start.length);
@@ -76,9 +89,8 @@ export function optimizerOf(
     if (optimizer === 'sgd') {
       kernels.stepSgd(parameters, gradients, means, bytes, rate, momentum);
     } else {
-      [power1, power2] = [power1 * beta1, power2 * beta2];
-      const root = Math.sqrt(1 - power2);
-      kernels.stepAdam(parameters, gradients, means, squares, bytes, (rate * root) / (1 - power1), 1 - beta1, 1 - beta2, epsilon * root);
+      const next = nextOfAdam();
+      kernels.stepAdam(parameters, gradients, means, squares, bytes, next.rate, 1 - beta1, 1 - beta2, next.epsilon);
     }
     for (const [index, { offset }] of fixed.entries()) weights.set(kept[index]!, offset);
   };

@@ -21,6 +21,7 @@ import type { BatchLoss, LoadedModel } from './objective.ts';
 import { isPlainSgd, optimizerOf } from './optimizer.ts';
 import type { OptimizerOptions, OptimizerState } from './optimizer.ts';
 import { permutation, streamOf } from '../streams.ts';
+import type { Stream } from '../streams.ts';
 
 export interface TrainingOptions extends DescentOptions, OptimizerOptions {
   readonly seed: number;
@@ -63,7 +64,7 @@ export function trainLoaded(
 ): TrainingResult {
   try {
     const move = optimizerOf(loaded, tensors, start, options);
-    const random = streamOf(numberedKey(childKey(childKey(seedKey(options.seed, 0), 'dropout'), options.worker), options.round, 0));
+    const random = dropoutDraws(options);
     const result = runEpochs(shard, options, (samples) => {
       const loss = loaded.gradient(samples, random);
       move();
@@ -87,10 +88,7 @@ export function limitStatistics(tensors: readonly PlacedTensor[], start: Float32
   }
 }
 
-/** Calls `step` with each batch of a training. */
-export function runEpochs(
-  shard: Dataset, options: TrainingOptions, step: (samples: Uint32Array) => BatchLoss,
-): Omit<TrainingResult, 'weights'> {
+function runEpochs(shard: Dataset, options: TrainingOptions, step: (samples: Uint32Array) => BatchLoss): Omit<TrainingResult, 'weights'> {
   const samples = assertInteger(shard.labels.length, 'samples of a shard', 1, 0xffff_ffff);
   let last: PassResult = { accuracy: 0, loss: 0, lossRms: 0 };
   for (let epoch = 0; epoch < options.epochs; epoch += 1) last = passOver(shard, sampleOrder(samples, options, epoch), options.batch, step);
@@ -114,6 +112,9 @@ export function samplesOfSteps(samples: number, batch: number, steps: number, ke
   }
   return chosen;
 }
+
+export const dropoutDraws = ({ seed, worker, round }: OrderKey): Stream =>
+  streamOf(numberedKey(childKey(childKey(seedKey(seed, 0), 'dropout'), worker), round, 0));
 
 /** The order in which one epoch visits the samples. */
 export function sampleOrder(samples: number, options: OrderKey, epoch: number): Uint32Array {

@@ -7,6 +7,7 @@ import type { ComputeFault, DiskFault } from '../../faults/faults.ts';
 import type { FrameRule, NamedFrame } from '../../faults/rules.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
+import type { Placement } from '../../kernel/tasks.ts';
 import type { Micros } from '../../kernel/time.ts';
 
 /** The current faults on frames, which apply at the sender's port. */
@@ -50,4 +51,6 @@ export type NodeReport =
   | { readonly kind: 'observed'; readonly at: Micros; readonly record: string; readonly data: ValueMap; readonly awaits: number | null }
   /** Keys and tags of the states in which its chart is. */
   | { readonly kind: 'states'; readonly states: readonly string[] }
+  /** Only of nodes that use WebGPU. */
+  | { readonly kind: 'trained'; readonly placement: Placement }
   | { readonly kind: 'ended'; readonly how: 'finished' | 'stopped' | 'crashed'; readonly words: string };

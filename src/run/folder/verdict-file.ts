@@ -59,6 +59,12 @@ export const VerdictFile = Schema.Struct({
    * events, which followed the simulator's model.
    */
   recreation: Schema.optionalKey(Schema.Struct({ recorded: Count, recreated: Count, unmatched: Count })),
+  /** Present when nodes were told to train through WebGPU: the numerics tag. Other runs are bit-exact. */
+  numerics: Schema.optionalKey(Schema.String.check(Schema.isPattern(/^[\w.-]{1,64}$/u))),
+  /** With `numerics`: where each node trained (judge/acceleration). */
+  devices: Schema.optionalKey(Schema.Record(Schema.String, Schema.Struct({
+    trainings: Count, fallbacks: Count, device: Schema.optionalKey(Schema.String), failure: Schema.optionalKey(Schema.String),
+  }))),
   /** Present when the run was cut short. */
   partial: Schema.optionalKey(Schema.Literal(true)),
 });

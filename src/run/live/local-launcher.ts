@@ -1,5 +1,6 @@
 /** Hosts live nodes in this process: all nodes in the world `memory`, a subset in the world `tcp`. */
 import { join } from 'node:path';
+import { Accelerator } from '../../compute/accelerator.ts';
 import type { NodeSpecification } from '../../host/node.ts';
 import type { TaskRunner } from '../../host/task-runner.ts';
 import { present } from '../../kernel/assert.ts';
@@ -8,6 +9,7 @@ import type { NodeId } from '../../kernel/ids.ts';
 import type { HearReport, Launcher } from './fault-injection/launcher.ts';
 import { NodeFolderRefused } from '../../node/storage/refused.ts';
 import type { NodeOrder, NodeReport, Standing } from '../../node/host/orders.ts';
+import { gpuOfNode } from '../../platform/webgpu.ts';
 import { beginLife } from '../../service/life.ts';
 import type { Life } from '../../service/life.ts';
 import { castOf } from '../../service/live-network.ts';
@@ -31,6 +33,7 @@ export class LocalLauncher implements Launcher {
   readonly #lives = new Map<NodeId, Life>();
   /** Node starts in progress, each until it succeeds or fails. */
   readonly #beginning = new Set<Promise<void>>();
+  readonly #accelerator = new Accelerator(gpuOfNode);
 
   constructor(options: LocalLauncherOptions) {
     this.#options = options;
@@ -44,7 +47,10 @@ export class LocalLauncher implements Launcher {
   }
 
   async #begin(id: NodeId, standing: Standing): Promise<void> {
-    const { network, folder, secrets, runnerFor, hear } = this.#options;
+    const { network, folder, secrets, runnerFor: exact, hear } = this.#options;
+    const runnerFor = network.webGpu?.includes(id) === true
+      ? (blobs: BlobStore) => this.#accelerator.beside(exact(blobs), blobs, (placement) => hear(id, { kind: 'trained', placement }))
+      : exact;
     let started: NodeReport | undefined;
     const life = await beginLife(network, {
       specification: present(this.#cast.get(id), `the node ${id}`),
@@ -105,6 +111,7 @@ export class LocalLauncher implements Launcher {
     // Wait for pending starts: a node that came up later would keep running, with nothing to stop it.
     await Promise.allSettled(this.#beginning);
     await Promise.all([...this.#lives.keys()].map((id) => this.stop(id)));
+    await this.#accelerator.close();
     await this.#options.closed?.();
   }
 }

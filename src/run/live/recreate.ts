@@ -39,6 +39,10 @@ export async function openLiveRun(
       const words = `${path} is not a live run: a simulated run is edited in its ${runFiles.scenario}, and run from there`;
       throw new FolderRefused(words, path);
     }
+    if (stored.verdict.numerics !== undefined) {
+      const reason = `it trained through WebGPU (${stored.verdict.numerics}), and the simulator would compute other models`;
+      throw new FolderRefused(`${path} cannot be re-created, because ${reason}: use \`orrery replay\``, path);
+    }
     const again = await loadAgain(stored, systems, dataFolder);
     const cast = await castAgain(stored, again);
     if ([...cast.values()].some(usesVault)) {

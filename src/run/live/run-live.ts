@@ -10,8 +10,10 @@ import { createServer } from 'node:net';
 import type { AddressInfo, Server } from 'node:net';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
+import { Accelerator } from '../../compute/accelerator.ts';
 import { cachedRunners, computeThreads } from '../../compute/task-runners.ts';
 import { secretBytes } from '../../crypto/identity.ts';
+import { PlacementTally } from '../../judge/acceleration.ts';
 import type { Finding } from '../../judge/verdict.ts';
 import { assert } from '../../kernel/assert.ts';
 import { BlobStore } from '../../kernel/blobs.ts';
@@ -19,6 +21,7 @@ import { toHex } from '../../kernel/bytes.ts';
 import { seedKey } from '../../kernel/draws.ts';
 import { parseNodeId } from '../../kernel/ids.ts';
 import type { NodeId } from '../../kernel/ids.ts';
+import { webGpuNumerics } from '../../ml/backend.ts';
 import type { NodeReport } from '../../node/host/orders.ts';
 import { mergedJournals } from '../../node/storage/merged-journals.ts';
 import { openNodeFolder } from '../../node/storage/open-node-folder.ts';
@@ -27,6 +30,7 @@ import { ed25519Node } from '../../platform/ed25519.ts';
 import { gunzipData } from '../../platform/gunzip.ts';
 import { sha256Node } from '../../platform/sha256.ts';
 import { installNodeTripwires } from '../../platform/tripwires.ts';
+import { gpuOfNode } from '../../platform/webgpu.ts';
 import { SectionRefused } from '../../protocols/define.ts';
 import { concludeRun, takeFolder } from '../conclude.ts';
 import type { RunFolder } from '../folder.ts';
@@ -58,7 +62,7 @@ import { ProgramRunner } from '../../compute/program-runner.ts';
 import { stopIdlePrograms } from '../../platform/programs/program-pool.ts';
 import { programOf } from '../../scenario/programs.ts';
 
-/** Executes a scenario live. Throws `FolderRefused` or `SectionRefused`, after which nothing is left. */
+/** Executes a scenario live. Throws `FolderRefused`, `SectionRefused` or `BackendUnavailable`, after which nothing is left. */
 export async function runLive(scenario: ResolvedScenario, registry: Registry, options: RunOptions): Promise<RunResult> {
   assert(options.folder !== undefined, 'a live run needs a folder for its journals');
   const [refusal] = liveRefusals(scenario, registry.adversaries, registry.roles);
@@ -88,6 +92,7 @@ class LiveRun {
   readonly #began = performance.now();
   /** What was done to nodes, in order of time. */
   readonly #events: InjectorEvent[] = [];
+  readonly #placements = new PlacementTally(webGpuNumerics);
 
   constructor(scenario: ResolvedScenario, registry: Registry, options: RunOptions, folder: RunFolder, ports: readonly number[]) {
     this.#options = options;
@@ -103,15 +108,20 @@ class LiveRun {
       const { publicKey } = ed25519Node.signerOf(secret);
       return { id, publicKey, addresses: [addressOf(id, index)] };
     });
-    this.#network = { scenario, registry, sections, shared, peers, medium, now: runClock(this.#originNs), code: codeId() };
+    const { webGpu = [] } = options;
+    this.#network = { scenario, registry, sections, shared, peers, medium, webGpu, now: runClock(this.#originNs), code: codeId() };
   }
 
   async run(): Promise<FinishedRun> {
+    const { webGpu = [], sections, registry } = this.#network;
+    const trial = webGpu.length === 0 ? undefined : new Accelerator(gpuOfNode);
+    await trial?.open(sections, registry).finally(() => trial.close());
     const place = join(this.#folder.writtenPath, nodesFolder);
     // The public keys suffice to rebuild the nodes' configuration; ports mean nothing after the run.
     this.#folder.writeRoster(rosterText(this.#network.peers.map((peer) => ({ ...peer, addresses: [] }))));
     const progress = new LiveProgress(this.#network, this.#options);
     const hear: HearReport = (node, report) => {
+      if (report.kind === 'trained') return this.#placements.add(node, report.placement);
       progress.hear(node, report, () => ({ nodesUp: injector.nodesUp(), activeFaults: injector.activeFaults() }));
       injector.hear(node, report);
     };
@@ -135,7 +145,7 @@ class LiveRun {
     for (const node of this.#secrets.keys()) rmSync(join(place, node, 'identity.pem'), { force: true });
     rmSync(join(place, 'network.cbor'), { force: true });
     rmSync(join(place, conductedFile), { force: true });
-    return finished;
+    return webGpu.length === 0 ? finished : { ...finished, acceleration: this.#placements.acceleration };
   }
 
   #injectorOf(launcher: Launcher): FaultInjector {

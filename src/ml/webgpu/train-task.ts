@@ -1,0 +1,40 @@
+/**
+ * The task `learning/train` with its gradient steps on a WebGPU device.
+ *
+ * No other task goes to a device. Nodes repeat merges, evaluations and the training of markets and peers to check each other, which
+ * needs the same bits everywhere; no node repeats this task.
+ */
+import * as Result from 'effect/Result';
+import * as Schema from 'effect/Schema';
+import { present } from '../../kernel/assert.ts';
+import type { Value } from '../../kernel/codec.ts';
+import type { TaskContext, TaskDefinition } from '../../kernel/tasks.ts';
+import { beginTraining, finishTraining } from '../tasks/local-training.ts';
+import { asTaskRefusal } from '../tasks/task-definition.ts';
+import { TrainInput } from '../tasks/task-inputs.ts';
+import { trainTask } from '../tasks/training-tasks.ts';
+import type { TrainingDevice } from './device.ts';
+import { runsOnDevice } from './step-plan.ts';
+import { trainOnDevice } from './training.ts';
+
+/** Rejects with `TaskRefused` or `DeviceFailure`. */
+export type DeviceTask = (device: TrainingDevice, context: TaskContext) => Promise<Value>;
+
+const decode = Schema.decodeUnknownResult(TrainInput);
+
+/** The form of a task that a device computes; undefined if there is none for this input. */
+export function deviceTaskOf(task: TaskDefinition, value: Value): DeviceTask | undefined {
+  const decoded = task.name === trainTask.name ? decode(value) : undefined;
+  if (decoded === undefined || Result.isFailure(decoded)) return undefined;
+  const { success: input, success: { model } } = decoded;
+  if (!runsOnDevice(model)) return undefined;
+  return async (device, context) => {
+    try {
+      const begun = beginTraining(input, context);
+      const trained = await trainOnDevice(device, model, begun.weights, present(begun.data, 'the shard'), begun.options);
+      return finishTraining(input, begun, trained, context);
+    } catch (error) {
+      throw asTaskRefusal(error);
+    }
+  };
+}

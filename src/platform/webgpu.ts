@@ -1,0 +1,16 @@
+/** WebGPU in Node, from the optional package webgpu (Dawn). It is loaded only where a node is told to train on a device. */
+import { createRequire } from 'node:module';
+import { DeviceFailure } from '../ml/webgpu/device.ts';
+
+/** It stays referenced: Node crashes when it is collected while one of its devices lives. */
+let gpu: GPU | undefined;
+
+/** Throws `DeviceFailure` if the package is absent, or has no build for this machine. */
+export function gpuOfNode(load: (name: string) => unknown = createRequire(import.meta.url)): GPU {
+  try {
+    return (gpu ??= (load('webgpu') as { create(options: string[]): GPU }).create([]));
+  } catch (error) {
+    const [reason] = (error as Error).message.split('\n');
+    throw new DeviceFailure(`the optional package webgpu cannot be loaded (${reason}): install it with "npm install webgpu"`);
+  }
+}
