@@ -1,4 +1,5 @@
 /** The systems that ship. The framework is handed this list, and works with any other, the empty one included. */
+import { asynchronous } from './asynchronous/system.ts';
 import { chain } from './chain/system.ts';
 import { gossip } from './gossip/system.ts';
 import { learning } from './learning/system.ts';
@@ -9,4 +10,4 @@ import { peers } from './peers/system.ts';
 import type { SystemDefinition } from './system.ts';
 import { tunnels } from './tunnels/system.ts';
 
-export const systems: readonly SystemDefinition[] = [learning, gossip, peers, chain, market, tunnels, mixnet, mesh];
+export const systems: readonly SystemDefinition[] = [learning, gossip, peers, chain, market, tunnels, mixnet, mesh, asynchronous];

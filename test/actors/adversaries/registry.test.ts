@@ -17,6 +17,7 @@ import { SteppedLiar, trained, training } from '../../support/stepped-liar.ts';
 const adversaries = [...builtinAdversaries.values()];
 const config = {
   sessions: { handshake: 'hardened', pattern: 'XX' }, mixnet: { format: 'nike', layers: 3, size: 64 },
+  asynchronous: { model: { name: 'bowl', dimensions: 4 }, compression: null },
   known: { validator: [], mix: [], 'mix-directory': [] },
 };
 const schemaOf = (name: string) => optionSchemas[name as OptionName] as unknown as Schema.Codec<unknown, unknown>;
@@ -33,6 +34,7 @@ it('all attacks that are known have an adversary that makes them, and the plan h
   expected.push('conflicter', 'equivocator', 'forger', 'forker', 'impersonator', 'nullifier', 'outdated', 'validator-twins');
   expected.push('mesh-flooder', 'mesh-forger', 'dropping-courier', 'active-prober', 'captive-portal', 'frame-garbler');
   expected.push('link-observer', 'curious-mix', 'packet-replayer', 'packet-tagger', 'garbage-sender');
+  expected.push('async-sign-flip', 'async-wrong-length', 'async-non-finite', 'async-future-version', 'async-too-late', 'async-stuffing');
   expect([...builtinAdversaries.keys()]).toEqual([...expected].sort());
   for (const [name, adversary] of builtinAdversaries) expect(adversary.name).toBe(name);
 });

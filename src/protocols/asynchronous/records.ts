@@ -1,0 +1,69 @@
+/**
+ * What a server and its workers keep on their disks. The 1 in each key is the version of the format.
+ *
+ * A record has at most 1 KiB, so the server has one for its model and one for each update in its buffer. Saving the next model empties
+ * the buffer at once, because an entry counts only beside the model that it names.
+ */
+import * as Schema from 'effect/Schema';
+import type { ValueMap } from '../../kernel/codec.ts';
+import { acceptanceOf } from '../acceptance.ts';
+import { BlobRefSchema, CountSchema, NodeIdSchema } from '../define.ts';
+
+const BlobOrNone = Schema.NullOr(BlobRefSchema);
+
+const SavedModel = Schema.Struct({
+  version: CountSchema,
+  weights: BlobRefSchema,
+  /** The weights of the version before, for rules that start from the last aggregate. */
+  before: BlobOrNone,
+  /** That of the strategy. */
+  state: BlobOrNone,
+  /** For each worker in id order, as a float64, the last assignment whose update is in this model. Null in version 0. */
+  tally: BlobOrNone,
+});
+export type SavedModel = typeof SavedModel.Type;
+
+export const Submission = Schema.Struct({ worker: NodeIdSchema, assignment: CountSchema, version: CountSchema, update: BlobRefSchema });
+export type Submission = typeof Submission.Type;
+
+/** `beside` is the hash of the model's tally, which no other model has. */
+const Entry = Schema.Struct({ ...Submission.fields, place: CountSchema, beside: Schema.String });
+export type Entry = typeof Entry.Type;
+
+/** What a worker takes from one update to the next: the residual of error feedback, and the vectors of its strategy. */
+const Carried = Schema.Struct({ residual: BlobOrNone, state: BlobOrNone });
+export type Carried = typeof Carried.Type;
+
+/** A worker's latest result. It goes on from `ifCounted` or `ifDiscarded`, so a discarded update leaves no trace in later ones. */
+const SavedResult = Schema.Struct({
+  assignment: CountSchema, version: CountSchema, update: BlobRefSchema, turn: CountSchema, ifCounted: Carried, ifDiscarded: Carried,
+});
+export type SavedResult = typeof SavedResult.Type;
+
+/** Two keys take turns, so that a damaged record costs one version. */
+export const modelKey = (version: number): string => `async-model/1/${version % 2}`;
+export const entryKey = (place: number): string => `async-entry/1/${place}`;
+export const resultKey = 'async-result/1';
+
+export const nameOfModel = (model: SavedModel | null): string => model?.tally?.blob ?? '';
+
+function guardOf<Struct extends Schema.Struct<Schema.Struct.Fields>>(schema: Struct): (value: unknown) => value is Struct['Type'] {
+  const accepts = acceptanceOf(schema);
+  return (value): value is Struct['Type'] => accepts(value);
+}
+
+const [isModel, isEntry, isResult] = [guardOf(SavedModel), guardOf(Entry), guardOf(SavedResult)];
+
+/** The newest model, or null before the first step, and the entries of its buffer. A record of another form counts as lost. */
+export function serverStateIn(records: ValueMap, buffer: number): { model: SavedModel | null; entries: readonly Entry[] } {
+  const models: unknown[] = [records[modelKey(0)], records[modelKey(1)]];
+  const model = models.filter(isModel).sort((a, b) => b.version - a.version)[0] ?? null;
+  // The update that fills a buffer is saved with the model that it makes.
+  const saved = Array.from({ length: buffer - 1 }, (_, place): unknown => records[entryKey(place)]);
+  return { model, entries: saved.filter(isEntry).filter(({ beside }) => beside === nameOfModel(model)) };
+}
+
+export function resultIn(records: ValueMap): SavedResult | null {
+  const result: unknown = records[resultKey];
+  return isResult(result) ? result : null;
+}

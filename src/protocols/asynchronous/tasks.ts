@@ -1,0 +1,134 @@
+/** The tasks of a parameter server: it checks each update as it arrives, and makes the next model of a full buffer. */
+import * as Schema from 'effect/Schema';
+import type { BlobRef } from '../../kernel/blobs.ts';
+import { compareNodeIds, parseNodeId } from '../../kernel/ids.ts';
+import { limits } from '../../kernel/limits.ts';
+import { TaskRefused } from '../../kernel/tasks.ts';
+import type { TaskContext } from '../../kernel/tasks.ts';
+import { Compression } from '../../ml/compression/compression.ts';
+import { bytesOfFloats } from '../../ml/floats.ts';
+import { coordinateMax, isMergeable, sumUpdates } from '../../ml/merging/merge.ts';
+import { Model, parameterCount } from '../../ml/models/models.ts';
+import { refusalOf } from '../../ml/rules/aggregation-rule.ts';
+import { strategyTensorsOf } from '../../ml/strategies/strategy.ts';
+import { operationsOfCoding, readUpdate, updateBytes, updateOrFault } from '../../ml/tasks/compressed-updates.ts';
+import { applyMean, applyRule } from '../../ml/tasks/merging-tasks.ts';
+import { workOfRule } from '../../ml/tasks/rule-merging.ts';
+import { readVector } from '../../ml/tasks/task-blobs.ts';
+import { defineLearningTask } from '../../ml/tasks/task-definition.ts';
+import { Blob, integer, MergeInput, Round } from '../../ml/tasks/task-inputs.ts';
+import { listOf } from '../define.ts';
+import { bufferMax } from './options.ts';
+import { Submission } from './records.ts';
+import type { SavedModel } from './records.ts';
+import { stalenessWeight } from './rules.ts';
+import type { Refusal } from './rules.ts';
+
+const form = { model: Model, compression: Schema.optionalKey(Compression) } as const;
+const tallied = { workers: integer(1, limits.nodesMax), tally: Schema.NullOr(Blob) } as const;
+
+/** Gives a `Refusal`, or null for an update that can be merged. */
+export const checkUpdateTask = defineLearningTask({
+  name: 'check-update',
+  version: 1,
+  input: Schema.Struct({ ...form, update: Blob }),
+  work: ({ model }) => (operationsOfCoding.decompress + 2) * parameterCount(model),
+  run(input, context): Refusal | null {
+    const [{ bytes }, expected] = [input.update, updateBytes(input)];
+    if (bytes !== expected) return { reason: 'wrongLength', words: `it has ${bytes} bytes, and an update of this model has ${expected}` };
+    const update = updateOrFault(input, input.update, 'update', context);
+    if (typeof update === 'string') return { reason: 'badValues', words: `it cannot be decompressed: ${update}` };
+    const index = update.findIndex((coordinate) => !isMergeable(coordinate));
+    if (index < 0) return null;
+    return { reason: 'badValues', words: `its coordinate ${index} is ${update[index]}, and must lie within ±${coordinateMax}` };
+  },
+});
+
+function readTally({ workers, tally }: { workers: number; tally: BlobRef | null }, context: TaskContext): Float64Array {
+  const numbers = new Float64Array(workers);
+  if (tally === null) return numbers;
+  if (tally.bytes !== numbers.byteLength) {
+    throw new TaskRefused(`the saved model is of ${tally.bytes / 8} workers, and the training has ${workers}: use a new data folder`);
+  }
+  new Uint8Array(numbers.buffer).set(context.read(tally));
+  return numbers;
+}
+
+/** Gives the numbers of a saved model's tally. */
+export const readTallyTask = defineLearningTask({
+  name: 'read-tally',
+  version: 1,
+  input: Schema.Struct({ model: Model, ...tallied }),
+  work: ({ workers }) => workers,
+  run: (input, context) => [...readTally(input, context)],
+});
+
+const { strategy, serverRate, state, weights, before, rule } = MergeInput.fields;
+
+const BufferInput = Schema.Struct({
+  ...form, ...tallied, strategy, serverRate, state, weights, before, rule,
+  /** The version that is made. */
+  round: Round,
+  exponent: Schema.Finite,
+  updates: listOf(Submission, bufferMax),
+});
+type BufferInput = typeof BufferInput.Type;
+
+/**
+ * s(τ) · Δ. A running statistic moves most of the way to its target in one update, and τ further updates do the same before they
+ * see it. It would swing ever wider unless it is divided by 1 + τ.
+ */
+function weighted(input: BufferInput, { worker, version, update }: Submission, context: TaskContext): Float32Array {
+  const staleness = input.round - 1 - version;
+  const delta = readUpdate(input, update, `update of ${worker}`, context).slice();
+  for (const { offset, length, trainable } of strategyTensorsOf(input.model)) {
+    const weight = stalenessWeight(staleness, trainable ? input.exponent : 1);
+    for (let index = offset; index < offset + length; index += 1) delta[index]! *= weight;
+  }
+  return delta;
+}
+
+/** Updates of different versions can add up to more than a running variance has. It is then halved instead. */
+function withPositiveVariances({ model, weights: earlier }: BufferInput, next: BlobRef, context: TaskContext): BlobRef {
+  const variances = strategyTensorsOf(model).filter(({ name, trainable }) => !trainable && name.endsWith('running_var'));
+  if (variances.length === 0) return next;
+  const [old, values] = [readVector(model, earlier, 'weights', context), readVector(model, next, 'weights', context).slice()];
+  for (const { offset, length } of variances) {
+    for (let index = offset; index < offset + length; index += 1) if (values[index]! < 0) values[index] = old[index]! / 2;
+  }
+  return context.write(bytesOfFloats(values));
+}
+
+/**
+ * FedBuff's step, w ← w + η · (1/K) Σ s(τ) Δ. A robust rule takes the place of the mean, and a strategy that of the addition.
+ * Gives the next `SavedModel`, which does not depend on the order of the updates.
+ */
+export const applyBufferTask = defineLearningTask({
+  name: 'apply-buffer',
+  version: 1,
+  input: BufferInput,
+  work(input) {
+    const { length } = input.updates;
+    const merging = input.rule.name === 'mean' ? 0 : workOfRule(input.rule, input, length);
+    const stepping = 2 + 5 * (input.strategy?.stateVectors ?? 0);
+    return parameterCount(input.model) * ((operationsOfCoding.decompress + 4) * length + stepping) + merging;
+  },
+  run(input, context): SavedModel {
+    const refusal = refusalOf(input.rule, input.updates.length, 'Byzantine worker');
+    if (refusal !== undefined) throw new TaskRefused(refusal);
+    const updates = [...input.updates].sort((a, b) => compareNodeIds(a.worker, b.worker))
+      .map((entry) => ({ worker: entry.worker, samples: 1, delta: weighted(input, entry, context) }));
+    const next = input.rule.name === 'mean'
+      ? applyMean(input, sumUpdates(updates, parameterCount(input.model)), context)
+      : applyRule(input.rule, input, updates, context);
+    const tally = readTally(input, context);
+    for (const { worker, assignment } of input.updates) {
+      const { index } = parseNodeId(worker)!;
+      tally[index] = Math.max(tally[index]!, assignment);
+    }
+    return {
+      version: input.round, weights: withPositiveVariances(input, next.weights, context), before: input.weights,
+      state: next.state ?? null, tally: context.write(new Uint8Array(tally.buffer)),
+    };
+  },
+});
