@@ -7,7 +7,8 @@ import { market } from './market/system.ts';
 import { mesh } from './mesh/system.ts';
 import { mixnet } from './mixnet/system.ts';
 import { peers } from './peers/system.ts';
+import { swarm } from './swarm/system.ts';
 import type { SystemDefinition } from './system.ts';
 import { tunnels } from './tunnels/system.ts';
 
-export const systems: readonly SystemDefinition[] = [learning, gossip, peers, chain, market, tunnels, mixnet, mesh, asynchronous];
+export const systems: readonly SystemDefinition[] = [learning, gossip, peers, chain, market, tunnels, mixnet, mesh, asynchronous, swarm];

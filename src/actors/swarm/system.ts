@@ -1,11 +1,13 @@
 /** Learning without a server: peers average what they have learned, in groups or by gossip. */
 import { learnerProgress } from '../learning/learner-role.ts';
 import type { SystemDefinition } from '../system.ts';
+import { negatedModel } from './gossip-adversary.ts';
+import { gossipLearner } from './gossip-learner.ts';
 
 export const swarm: SystemDefinition = {
   name: 'swarm',
   about: 'Peers train one model without a server: by all-reduce in groups, by DiLoCo, or by gossip.',
-  roles: [],
-  adversaries: [],
+  roles: [gossipLearner],
+  adversaries: [negatedModel],
   progress: learnerProgress,
 };
