@@ -3,11 +3,12 @@ import { learnerProgress } from '../learning/learner-role.ts';
 import type { SystemDefinition } from '../system.ts';
 import { negatedModel } from './gossip-adversary.ts';
 import { gossipLearner } from './gossip-learner.ts';
+import { swarmPeer } from './peer.ts';
 
 export const swarm: SystemDefinition = {
   name: 'swarm',
   about: 'Peers train one model without a server: by all-reduce in groups, by DiLoCo, or by gossip.',
-  roles: [gossipLearner],
+  roles: [swarmPeer, gossipLearner],
   adversaries: [negatedModel],
   progress: learnerProgress,
 };

@@ -1,0 +1,123 @@
+/** The peer of a swarm. Its chart follows the phase that the functions in peer/ decide, and keeps the timers. */
+import type { StartInput } from '../../kernel/contract.ts';
+import { idleAllReduce } from '../../protocols/all-reduce/all-reduce.ts';
+import { allReduceProtocol } from '../../protocols/all-reduce/protocol.ts';
+import { allReduceTasks } from '../../protocols/all-reduce/tasks.ts';
+import { learnersOf } from '../../protocols/learner/options.ts';
+import { startMatchmaking } from '../../protocols/matchmaking/matchmaking.ts';
+import { groupSizeMax } from '../../protocols/matchmaking/messages.ts';
+import { matchmakingProtocol } from '../../protocols/matchmaking/protocol.ts';
+import { startCheckpoints } from '../../protocols/shared-checkpoints/checkpoints.ts';
+import type { CheckpointOptions } from '../../protocols/shared-checkpoints/options.ts';
+import { sharedCheckpointsProtocol } from '../../protocols/shared-checkpoints/protocol.ts';
+import { cutTask, joinTask } from '../../protocols/shared-checkpoints/tasks.ts';
+import { swarmOptionsOf } from '../../protocols/swarm/options.ts';
+import { swarmProtocol } from '../../protocols/swarm/protocol.ts';
+import { stateBytes, stateTasks } from '../../protocols/swarm/state.ts';
+import { act, defineRole, roleSetup } from '../define.ts';
+import { periodMs } from '../delays.ts';
+import { learnerTasks } from '../learning/learner-role.ts';
+import { checkpointTicks } from './checkpoints.ts';
+import { beat, closeIfDue, dueAt, handle, handledEvents, wake } from './peer/events.ts';
+import type { PeerEvent } from './peer/events.ts';
+import { stepShares } from './peer/states.ts';
+import { phases } from './peer/turn.ts';
+import type { Peer, Turn } from './peer/turn.ts';
+
+function firstContext({ self, incarnation, config }: StartInput): Peer {
+  const options = swarmOptionsOf(config);
+  const { minGroup, groupWait, requestTimeout, allReduce: { rule } } = options;
+  const peers = learnersOf(options);
+  const setup = { self, incarnation, peers, minGroup, maxGroup: groupSizeMax, groupWait, requestTimeout, rule };
+  return {
+    self, options, setup, phase: 'preparing', deadline: null, alarmAt: null, awaited: null, tasksBegun: 0, failures: 0,
+    shard: null, held: null, hasRecovered: false, optimizerState: null, residual: null, update: null, steps: options.localSteps, speed: 0,
+    heard: [], unheard: peers.filter((other) => other !== self), finishers: {},
+    donor: null, asked: [], offered: null, catchUps: 0, trustsFrom: 0, isStuck: false, wanted: {}, served: {},
+    matchmaking: startMatchmaking(setup), candidates: [], group: null, allReduce: idleAllReduce,
+    checkpoints: startCheckpoints(self, peers, config['shared-checkpoints'] as CheckpointOptions),
+    evaluations: {}, evaluated: null,
+  };
+}
+
+/** An action that takes a turn. */
+function step(take: (turn: Turn, event: PeerEvent) => void) {
+  return act<Peer, PeerEvent>(({ context, event }) => {
+    const turn = { peer: { ...context }, commands: [], now: event.mono, dice: event.dice };
+    take(turn, event);
+    closeIfDue(turn);
+    return { wholeContext: turn.peer, commands: turn.commands };
+  });
+}
+
+type Given = { readonly context: Peer };
+
+const livingPhases = phases.filter((phase) => phase !== 'done');
+
+const phaseRegion = {
+  initial: 'preparing',
+  states: {
+    ...Object.fromEntries(livingPhases.map((phase) =>
+      [phase, { always: { guard: ({ context }: Given) => context.phase !== phase, target: 'changing' } }])),
+    changing: {
+      always: phases.map((phase) => ({ guard: ({ context }: Given) => context.phase === phase, target: phase === 'done' ? '#done' : phase })),
+    },
+  },
+};
+
+const machine = roleSetup<Peer, PeerEvent>()
+  .extend({
+    guards: {
+      ...checkpointTicks.guards,
+      // Deadlines mostly move later or end, and an early alarm does no harm.
+      needsEarlierAlarm: ({ context }) => dueAt(context) < (context.alarmAt ?? Infinity),
+    },
+    delays: {
+      ...checkpointTicks.delays,
+      heartbeat: ({ context }) => periodMs(context.options.heartbeatEvery),
+      alarm: ({ context, event }) => Math.max(1, Math.ceil((context.alarmAt! - event.mono) / 1_000)),
+    },
+    actions: {
+      handle: step(handle), beat: step(beat), wake: step(wake),
+      tickCheckpoints: step((turn) => stepShares(turn, { type: 'tick' })),
+      setAlarm: act(({ context }) => ({ context: { alarmAt: dueAt(context) } })),
+    },
+  })
+  .createMachine({
+    id: 'swarm-peer',
+    context: ({ input }) => firstContext(input),
+    initial: 'running',
+    states: {
+      running: {
+        type: 'parallel',
+        on: Object.fromEntries(handledEvents.map((type) => [type, { actions: 'handle' }])),
+        states: {
+          phase: phaseRegion,
+          heartbeat: {
+            initial: 'beating',
+            states: { beating: { after: { heartbeat: { target: 'beating', reenter: true, actions: 'beat' } } } },
+          },
+          alarm: {
+            initial: 'off',
+            states: {
+              off: { always: { guard: 'needsEarlierAlarm', target: 'set', actions: 'setAlarm' } },
+              set: { always: { guard: 'needsEarlierAlarm', target: 'off' }, after: { alarm: { target: 'off', actions: 'wake' } } },
+            },
+          },
+          checkpoints: checkpointTicks.region,
+        },
+      },
+      done: { id: 'done', type: 'final' },
+    },
+  });
+
+export const swarmPeer = defineRole({
+  name: 'swarm-peer',
+  about: 'Trains on its shard, averages with the other peers by all-reduce, and holds a share of their checkpoints.',
+  machine,
+  protocols: [swarmProtocol, matchmakingProtocol, allReduceProtocol, sharedCheckpointsProtocol((config) => stateBytes(swarmOptionsOf(config)))],
+  knows: ['swarm-peer'],
+  tasks: [...learnerTasks, ...stateTasks, ...allReduceTasks, cutTask, joinTask],
+  concludes: true,
+  ticks: true,
+});

@@ -1,0 +1,120 @@
+/** Gives each event of a peer to the part that it concerns. */
+import type { NodeId } from '../../../kernel/ids.ts';
+import { deviceFailed } from '../../../kernel/tasks.ts';
+import { allReduceWakeUs, isAllReduceKey } from '../../../protocols/all-reduce/all-reduce.ts';
+import { allReduceMessages } from '../../../protocols/all-reduce/messages.ts';
+import type { AllReduceMessage } from '../../../protocols/all-reduce/messages.ts';
+import type { MessageDefinition } from '../../../protocols/define.ts';
+import { taskFailed } from '../../../protocols/learner/observations.ts';
+import { wakeAt } from '../../../protocols/matchmaking/matchmaking.ts';
+import { matchmakingMessages } from '../../../protocols/matchmaking/messages.ts';
+import type { MatchmakingMessage } from '../../../protocols/matchmaking/messages.ts';
+import type { CheckpointMessage } from '../../../protocols/shared-checkpoints/messages.ts';
+import { swarmMessages } from '../../../protocols/swarm/messages.ts';
+import type { SwarmMessage } from '../../../protocols/swarm/messages.ts';
+import { observe, reject } from '../../define.ts';
+import type { RoleEvent } from '../../define.ts';
+import { checkpointEvents, checkpointInputOf } from '../checkpoints.ts';
+import { evaluate, finishEvaluation } from './evaluation.ts';
+import { announce, forget, noteStanding, othersOf, peersAhead, silentPeers } from './presence.ts';
+import { match, proceed, reduce, rest, reviseSearch } from './rounds.ts';
+import { finishTask, missState, resume, stepShares } from './states.ts';
+import { hearWanted, openIfVouched, receiveState } from './transfers.ts';
+import { enter, rankOf } from './turn.ts';
+import type { Peer, Turn } from './turn.ts';
+
+type PeerMessage = SwarmMessage | MatchmakingMessage | AllReduceMessage | CheckpointMessage;
+export type PeerEvent = RoleEvent<PeerMessage>;
+
+const kindsOf = (messages: readonly MessageDefinition[]): string[] => messages.map(({ kind }) => kind);
+const [matchmakingKinds, allReduceKinds] = [kindsOf(matchmakingMessages), kindsOf(allReduceMessages)];
+const isOfMatchmaking = (message: PeerMessage): message is MatchmakingMessage => matchmakingKinds.includes(message.kind);
+const isOfAllReduce = (message: PeerMessage): message is AllReduceMessage => allReduceKinds.includes(message.kind);
+
+export const handledEvents = [...kindsOf(swarmMessages), ...matchmakingKinds, ...allReduceKinds, ...checkpointEvents, 'linkDown'];
+
+export function handle(turn: Turn, event: PeerEvent): void {
+  const ofCheckpoints = checkpointInputOf(event);
+  if (ofCheckpoints !== null) stepShares(turn, ofCheckpoints);
+  if (event.type === 'restored') resume(turn);
+  else if (event.type === 'linkDown') loseLink(turn, event.peer);
+  else if (event.type === 'computed' || event.type === 'computeFailed') takeResult(turn, event);
+  else if ('message' in event && ofCheckpoints === null) hear(turn, event.from, event.message);
+}
+
+function hear(turn: Turn, from: NodeId, message: PeerMessage): void {
+  const { peer, commands } = turn;
+  if (from === peer.self || !peer.setup.peers.includes(from)) commands.push(reject('notAPeer', { from }));
+  else if (isOfAllReduce(message)) reduce(turn, { type: 'message', from, message });
+  else if (isOfMatchmaking(message)) match(turn, { type: 'message', from, message });
+  else if (message.kind === 'SwarmStateWanted') hearWanted(turn, from, message.round);
+  else if (message.kind === 'SwarmState') receiveState(turn, from, message.state);
+  else if (message.kind === 'SwarmStanding') {
+    noteStanding(turn, from, message.standing, message.wantsReply);
+    openIfVouched(turn);
+    // A task or an all-reduce under way ends first.
+    if ((peer.phase === 'grouping' || peer.phase === 'lingering') && peersAhead(turn).length > 0) proceed(turn);
+    else reviseSearch(turn);
+  }
+}
+
+function takeResult(turn: Turn, event: Extract<PeerEvent, { type: 'computed' | 'computeFailed' }>): void {
+  const { peer: { awaited, evaluations, held }, commands } = turn;
+  if (isAllReduceKey(event.key)) return reduce(turn, event);
+  if (event.key in evaluations) return finishEvaluation(turn, event.key, event);
+  if (awaited?.key !== event.key) return;
+  if (event.type === 'computed') return finishTask(turn, awaited, event.result);
+  if (awaited.purpose === 'open' && event.reason !== deviceFailed) return missState(turn, awaited.from, event.reason);
+  commands.push(taskFailed(event.task, event.reason, (held?.round ?? 0) + 1));
+  rest(turn, event.reason);
+}
+
+/** If only the connection broke, the reply brings the peer back within a round trip. */
+function loseLink(turn: Turn, other: NodeId): void {
+  if (!turn.peer.heard.some(({ peer }) => peer === other)) return;
+  announce(turn, [other], true);
+  lose(turn, other);
+}
+
+function lose(turn: Turn, gone: NodeId): void {
+  forget(turn, gone);
+  reviseSearch(turn);
+  if (turn.peer.donor === gone) missState(turn, gone, 'it is gone');
+}
+
+/** Peers that seem gone get heartbeats too, since that is how the sides of a partition find each other. */
+export function beat(turn: Turn): void {
+  for (const gone of silentPeers(turn)) lose(turn, gone);
+  announce(turn, othersOf(turn.peer));
+}
+
+/** The earliest deadline of the peer and its modules. */
+export const dueAt = ({ deadline, matchmaking, allReduce }: Peer): number =>
+  Math.min(deadline ?? Infinity, wakeAt(matchmaking) ?? Infinity, allReduceWakeUs(allReduce) ?? Infinity);
+
+export function wake(turn: Turn): void {
+  const { peer, now } = turn;
+  peer.alarmAt = null;
+  match(turn, { type: 'wake' });
+  reduce(turn, { type: 'wake' });
+  if (peer.deadline === null || peer.deadline > now) return;
+  if (peer.donor !== null) return missState(turn, peer.donor, 'none came in time; raise swarm.stateTimeout for a large model');
+  if (peer.phase === 'lingering') return close(turn);
+  const hasRested = peer.phase === 'resting';
+  resume(turn);
+  if (hasRested) announce(turn);
+}
+
+function close(turn: Turn): void {
+  enter(turn, 'closing');
+  evaluate(turn);
+}
+
+/** A peer leaves at once if every other has been heard with its last state, and otherwise after `linger`. */
+export function closeIfDue(turn: Turn): void {
+  const { peer, commands } = turn;
+  if (peer.phase === 'lingering' && othersOf(peer).every((other) => peer.finishers[other] === peer.held!.state.blob)) close(turn);
+  if (peer.phase !== 'closing' || Object.keys(peer.evaluations).length > 0) return;
+  enter(turn, 'done');
+  commands.push(observe('swarm-finished', { round: peer.held!.round, ...rankOf(peer.held!) }));
+}

@@ -1,0 +1,60 @@
+/** Heartbeats: which peers live, and which state each holds. */
+import type { NodeId } from '../../../kernel/ids.ts';
+import type { Standing } from '../../../protocols/swarm/messages.ts';
+import { compareRanks, missesMax } from '../../../protocols/swarm/rules.ts';
+import { send } from '../../define.ts';
+import { rankOf } from './turn.ts';
+import type { Heard, Peer, Turn } from './turn.ts';
+
+/** Heartbeats that a peer may miss before it counts as gone. */
+const silentBeatsMax = 3;
+
+export const othersOf = ({ self, setup }: Peer): NodeId[] => setup.peers.filter((other) => other !== self);
+
+/** A newcomer needs up to two requests without any fault: one to get near the others, and one for the state after their step. */
+export const missesOf = ({ catchUps }: Peer): number => Math.max(0, Math.min(missesMax, catchUps - 2));
+
+export function announce({ peer, commands }: Turn, receivers = peer.heard.map((one) => one.peer), wantsReply = false): void {
+  const { held, phase, speed } = peer;
+  if (held === null) return;
+  const isResting = phase === 'resting' || phase === 'done';
+  const standing: Standing = { ...rankOf(held), round: held.round, isResting, speed, misses: missesOf(peer) };
+  const message = { kind: 'SwarmStanding', standing, wantsReply };
+  for (const to of receivers) commands.push(send(to, message));
+}
+
+export function noteStanding(turn: Turn, from: NodeId, standing: Standing, wantsReply: boolean): void {
+  const { peer, now } = turn;
+  const others = peer.heard.filter((one) => one.peer !== from);
+  if (wantsReply || others.length === peer.heard.length) announce(turn, [from]);
+  peer.heard = [...others, { ...standing, peer: from, heardAt: now }];
+  if (peer.unheard.includes(from)) peer.unheard = peer.unheard.filter((other) => other !== from);
+  if (standing.round >= peer.options.rounds) peer.finishers = { ...peer.finishers, [from]: standing.digest };
+}
+
+export function silentPeers({ peer: { heard, unheard, options }, now }: Turn): NodeId[] {
+  const heardBy = now - silentBeatsMax * options.heartbeatEvery;
+  return [...heard.filter(({ heardAt }) => heardAt < heardBy).map(({ peer }) => peer), ...(heardBy >= 0 ? unheard : [])];
+}
+
+export function forget({ peer }: Turn, gone: NodeId): void {
+  peer.heard = peer.heard.filter((one) => one.peer !== gone);
+  peer.unheard = peer.unheard.filter((other) => other !== gone);
+}
+
+/** The next group, in id order. A peer that is behind is in it: it would never catch up with a group that runs on. */
+export function candidatesOf({ self, setup, heard, unheard }: Peer): NodeId[] {
+  const present = new Set([self, ...heard.filter(({ isResting }) => !isResting).map(({ peer }) => peer), ...unheard]);
+  return setup.peers.filter((peer) => present.has(peer));
+}
+
+/** A state needs more holders than there are Byzantine peers, unless states differ so much that no group forms. */
+export const isVouchedFor = ({ options: { byzantine }, heard, isStuck }: Peer, digest: string): boolean =>
+  byzantine === 0 || isStuck || heard.filter((one) => one.digest === digest).length > byzantine;
+
+/** The peers that claim a better state. */
+export function peersAhead({ peer, now }: Turn): Heard[] {
+  const { heard, held, trustsFrom } = peer;
+  if (held === null || now < trustsFrom) return [];
+  return heard.filter((one) => compareRanks(one, rankOf(held)) > 0 && isVouchedFor(peer, one.digest));
+}

@@ -1,0 +1,101 @@
+/** How a peer comes by a state: it makes the first one, recovers one from the shares, steps, or takes that of another. */
+import { isBlobRef } from '../../../kernel/blobs.ts';
+import type { BlobRef } from '../../../kernel/blobs.ts';
+import type { Value } from '../../../kernel/codec.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import { firstWeightsCommand, shardCommand } from '../../../protocols/learner/commands.ts';
+import type { OwnShard, Trained } from '../../../protocols/learner/commands.ts';
+import { roundFinished } from '../../../protocols/learner/observations.ts';
+import { isEvaluated } from '../../../protocols/learner/options.ts';
+import { stepCheckpoints } from '../../../protocols/shared-checkpoints/checkpoints.ts';
+import type { CheckpointInput } from '../../../protocols/shared-checkpoints/checkpoints.ts';
+import { compareRanks, stepsBySpeed } from '../../../protocols/swarm/rules.ts';
+import type { Held } from '../../../protocols/swarm/state.ts';
+import { observe } from '../../define.ts';
+import { evaluate } from './evaluation.ts';
+import { announce, othersOf } from './presence.ts';
+import { finishTraining, proceed } from './rounds.ts';
+import { openState, serveWanted } from './transfers.ts';
+import { awaitTask, enter, rankOf, stateCommand } from './turn.ts';
+import type { Awaited, Turn } from './turn.ts';
+
+/** Gets what the peer still lacks, and then joins the rounds. */
+export function resume(turn: Turn): void {
+  const { self, options, shard, held, hasRecovered } = turn.peer;
+  if (hasRecovered) return proceed(turn);
+  enter(turn, held === null ? 'preparing' : 'recovering');
+  if (shard === null) awaitTask(turn, { purpose: 'shard' }, (key) => shardCommand(options, key, self));
+  else if (held === null) awaitTask(turn, { purpose: 'weights' }, (key) => firstWeightsCommand(options, key));
+  else stepShares(turn, { type: 'fetch', stepMin: 1 });
+}
+
+export function stepShares(turn: Turn, input: CheckpointInput): void {
+  const { peer } = turn;
+  const { state, commands, fetched } = stepCheckpoints(peer.checkpoints, input);
+  peer.checkpoints = state;
+  turn.commands.push(...commands);
+  if (fetched === null) return;
+  if (fetched.type === 'taken' && isBlobRef(fetched.state)) return openState(turn, fetched.state, 'shares');
+  // A swarm must not start again from the first weights while the holders of its checkpoint are only away.
+  peer.hasRecovered = fetched.type !== 'lost' || peer.heard.some(({ round }) => round > 0);
+  if (peer.hasRecovered) proceed(turn);
+  else enter(turn, 'recovering', peer.options.heartbeatEvery);
+}
+
+function hold(turn: Turn, held: Held, steps: number): void {
+  const { peer } = turn;
+  Object.assign(peer, { held, steps, update: null, unheard: [] });
+  serveWanted(turn);
+  if (held.round >= peer.options.rounds) announce(turn, othersOf(peer));
+  else if (peer.options.byzantine > 0) announce(turn);
+}
+
+function finishStep(turn: Turn, held: Held, isWhole: boolean): void {
+  const { peer, commands } = turn;
+  const { options, speed, self } = peer;
+  const { id: group, members } = peer.group!;
+  const { round } = held;
+  commands.push(observe('swarm-stepped', { round, group, before: peer.held!.state.blob, isWhole, ...rankOf(held) }), roundFinished(round));
+  const { localSteps, divideBySpeed } = options;
+  hold(turn, held, divideBySpeed ? stepsBySpeed(localSteps, speed, members.map((member) => member.speed)) : localSteps);
+  if (members[0]!.peer === self && isEvaluated(options, round)) evaluate(turn);
+  stepShares(turn, { type: 'keep', step: round, state: held.state, holders: members.map((member) => member.peer) });
+  proceed(turn);
+}
+
+/** The others are in the middle of their round, so the peer joins it with one step. */
+function takeState(turn: Turn, offered: Held, from: NodeId): void {
+  const { peer, commands } = turn;
+  peer.hasRecovered = true;
+  if (compareRanks(rankOf(offered), rankOf(peer.held!)) <= 0) return missState(turn, from, 'its state is no better');
+  commands.push(observe('swarm-state-taken', { round: offered.round, from, ...rankOf(offered) }));
+  hold(turn, offered, 1);
+  proceed(turn);
+}
+
+export function missState(turn: Turn, from: NodeId, why: string): void {
+  const { peer, commands, now } = turn;
+  commands.push(observe('swarm-state-missed', { from, words: `${peer.self} took no state from ${from}: ${why}` }));
+  peer.hasRecovered = true;
+  peer.trustsFrom = now + peer.options.heartbeatEvery;
+  proceed(turn);
+}
+
+export function finishTask(turn: Turn, awaited: Awaited, result: Value): void {
+  const { peer, commands } = turn;
+  switch (awaited.purpose) {
+    case 'train': return finishTraining(turn, result as Trained, awaited);
+    case 'step': return finishStep(turn, result as Held, awaited.isWhole);
+    case 'open': return takeState(turn, result as Held, awaited.from);
+    case 'weights':
+      return awaitTask(turn, { purpose: 'first state' }, stateCommand(peer.options, 'first', result as { weights: BlobRef }));
+    case 'shard':
+      peer.shard = result as OwnShard;
+      return resume(turn);
+    case 'first state':
+      peer.held = result as Held;
+      commands.push(observe('swarm-started', rankOf(peer.held)));
+      announce(turn, othersOf(peer), true);
+      resume(turn);
+  }
+}

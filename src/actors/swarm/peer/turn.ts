@@ -1,0 +1,128 @@
+/** The state of a peer of a swarm, and one step of it. */
+import type { BlobRef } from '../../../kernel/blobs.ts';
+import type { ValueMap } from '../../../kernel/codec.ts';
+import type { ComputeCommand } from '../../../kernel/contract.ts';
+import type { Dice } from '../../../kernel/draws.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import type { Micros } from '../../../kernel/time.ts';
+import type { AllReduceState } from '../../../protocols/all-reduce/all-reduce.ts';
+import type { OptimizerState, OwnShard } from '../../../protocols/learner/commands.ts';
+import type { Group } from '../../../protocols/matchmaking/messages.ts';
+import type { Matchmaking, MatchmakingSetup } from '../../../protocols/matchmaking/state.ts';
+import type { Checkpoints } from '../../../protocols/shared-checkpoints/state.ts';
+import type { Standing } from '../../../protocols/swarm/messages.ts';
+import type { SwarmOptions } from '../../../protocols/swarm/options.ts';
+import type { Rank } from '../../../protocols/swarm/rules.ts';
+import type { Held } from '../../../protocols/swarm/state.ts';
+import { compute } from '../../define.ts';
+import type { IssuedCommand } from '../../define.ts';
+
+export const phases = [
+  'preparing', 'recovering', 'training', 'grouping', 'reducing', 'stepping', 'catchingUp', 'resting', 'lingering', 'closing', 'done',
+] as const;
+
+/** The latest standing of a living peer. */
+export type Heard = Standing & { readonly peer: NodeId; readonly heardAt: Micros };
+
+/** The task whose result the phase waits for. */
+export type Awaited = { readonly key: string; readonly since: Micros } & (
+  | { readonly purpose: 'weights' | 'first state' | 'shard' }
+  | { readonly purpose: 'train'; readonly samples: number }
+  | { readonly purpose: 'step'; readonly isWhole: boolean }
+  /** `from` is a peer, or `shares`. */
+  | { readonly purpose: 'open'; readonly from: NodeId }
+);
+
+export type Evaluation = { readonly round: number; readonly weights: BlobRef };
+
+export interface Peer {
+  readonly self: NodeId;
+  readonly options: SwarmOptions;
+  readonly setup: MatchmakingSetup;
+  phase: (typeof phases)[number];
+  /** When the phase stops waiting; null if it has no limit. */
+  deadline: Micros | null;
+  /** What the one timer for all deadlines is set to. */
+  alarmAt: Micros | null;
+  awaited: Awaited | null;
+  tasksBegun: number;
+  /** Failed tasks since the last training that succeeded. */
+  failures: number;
+
+  /** Both are null while the peer prepares. */
+  shard: OwnShard | null;
+  held: Held | null;
+  hasRecovered: boolean;
+  optimizerState: OptimizerState | null;
+  /** What compression has held back. */
+  residual: BlobRef | null;
+  /** What training from `held` gave. */
+  update: { readonly vector: BlobRef; readonly samples: number } | null;
+  /** Of the next training. */
+  steps: number;
+  speed: number;
+
+  heard: readonly Heard[];
+  /** Peers that may be starting too. The first group waits for them. */
+  unheard: readonly NodeId[];
+  /** The peers that have been heard with the state of the last round, by its digest. */
+  finishers: Readonly<Record<NodeId, string>>;
+
+  /** The peer that was asked for its state, and those whose late answer is still welcome. */
+  donor: NodeId | null;
+  asked: readonly NodeId[];
+  /** A state that has come, and lacks vouchers. */
+  offered: { readonly state: BlobRef; readonly from: NodeId } | null;
+  /** Its last search found too few peers with its state. */
+  isStuck: boolean;
+  /** Requests for a state since the last group. */
+  catchUps: number;
+  /** After a request in vain, claims of better states are ignored until then. */
+  trustsFrom: Micros;
+  /** By peer, the round of the state that it waits for, and the last state that it was given. */
+  wanted: Readonly<Record<NodeId, number>>;
+  served: Readonly<Record<NodeId, { readonly digest: string; readonly at: Micros }>>;
+
+  matchmaking: Matchmaking;
+  /** Those of the latest search. */
+  candidates: readonly NodeId[];
+  group: Group | null;
+  allReduce: AllReduceState;
+  checkpoints: Checkpoints;
+
+  /** Under way, by key. */
+  evaluations: Readonly<Record<string, Evaluation>>;
+  /** The run's model may be this one, so it stays in the store. */
+  evaluated: BlobRef | null;
+}
+
+/** A step under way. `peer` is a shallow copy, whose fields the step replaces. */
+export interface Turn {
+  readonly peer: Peer;
+  readonly commands: IssuedCommand[];
+  readonly now: Micros;
+  readonly dice: Dice;
+}
+
+export const rankOf = ({ samples, state }: Held): Rank => ({ samples, digest: state.blob });
+
+export function enter({ peer, now }: Turn, phase: Peer['phase'], limitUs: Micros | null = null): void {
+  Object.assign(peer, { phase, deadline: limitUs === null ? null : now + limitUs, awaited: null, donor: null, offered: null });
+}
+
+export function nextKey({ peer }: Turn): string {
+  peer.tasksBegun += 1;
+  return `swarm ${peer.tasksBegun}`;
+}
+
+type Purpose<Each = Awaited> = Each extends Awaited ? Omit<Each, 'key' | 'since'> : never;
+
+export function awaitTask(turn: Turn, purpose: Purpose, commandOf: (key: string) => ComputeCommand): void {
+  const key = nextKey(turn);
+  turn.peer.awaited = { ...purpose, key, since: turn.now };
+  turn.commands.push(commandOf(key));
+}
+
+/** A task of protocols/swarm/state. */
+export const stateCommand = ({ model, moments }: SwarmOptions, verb: 'first' | 'open' | 'step', input: ValueMap) => (key: string) =>
+  compute(`learning/${verb}-swarm-state`, key, { model, moments, ...input });

@@ -1,0 +1,37 @@
+/** What peers tell each other beside matchmaking and all-reduce: where they stand, and their state. */
+import * as Schema from 'effect/Schema';
+import type { BlobRef } from '../../kernel/blobs.ts';
+import { between, BlobRefSchema, CountSchema, defineMessage, DigestSchema } from '../define.ts';
+import type { MessageDefinition } from '../define.ts';
+import { swarmOptionsOf } from './options.ts';
+import { missesMax, speedMax } from './rules.ts';
+import { stateBytes } from './state.ts';
+
+const standing = {
+  /** Of the state that the peer holds. */
+  round: CountSchema,
+  samples: CountSchema,
+  digest: DigestSchema,
+  /** Its device has failed, so no update of it is to come. */
+  isResting: Schema.Boolean,
+  /** Samples a second; 0 before its first training. */
+  speed: Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: speedMax })),
+  /** How many states it has asked for in vain since its last group. */
+  misses: between(0, missesMax),
+};
+
+export type Standing = Schema.Struct.Type<typeof standing>;
+
+export type SwarmMessage =
+  | { kind: 'SwarmStanding'; standing: Standing; wantsReply: boolean }
+  /** The receiver answers once it holds a state of this round or a later one. */
+  | { kind: 'SwarmStateWanted'; round: number }
+  | { kind: 'SwarmState'; state: BlobRef };
+
+const overtakes = { exact: true, isUrgent: () => true };
+
+export const swarmMessages: readonly MessageDefinition[] = [
+  defineMessage('SwarmStanding', { standing: Schema.Struct(standing), wantsReply: Schema.Boolean }, [], overtakes),
+  defineMessage('SwarmStateWanted', { round: CountSchema }),
+  defineMessage('SwarmState', { state: BlobRefSchema }, [], { exact: true, largestBlob: (config) => stateBytes(swarmOptionsOf(config)) }),
+];

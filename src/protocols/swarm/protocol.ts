@@ -1,0 +1,35 @@
+/** The protocol of a swarm: peers train one model without a server. docs/swarm.md describes it. */
+import { defineProtocol } from '../define.ts';
+import { learnerMeasures, learnerOutcome, learnerRecords } from '../learner/observations.ts';
+import { swarmInvariants, swarmPhrases } from './invariants.ts';
+import { swarmMessages } from './messages.ts';
+import { swarmSection } from './options.ts';
+
+export const swarmProtocol = defineProtocol({
+  name: 'swarm',
+  about: 'Peers train one model by synchronous steps or by DiLoCo, and those that fall behind take the best state.',
+  version: 1,
+  transport: 'stream',
+  tolerates: {
+    crash: 'any peers; training goes on wherever enough of them reach each other, and the state of most samples wins a fork',
+    byzantine: 'as many peers as byzantine gives cannot make a running swarm take a false state; they can delay it',
+    liars: ['swarm-peer'],
+  },
+  messages: swarmMessages,
+  records: {
+    ...learnerRecords,
+    'swarm-started': 'a peer made the first state, with its `digest`',
+    'swarm-trained': 'a peer took `steps` in a `round`, at a `speed` in samples a second',
+    'swarm-stepped': 'a member of a `group` went from the state `before` to that of a `round`; `isWhole` if it got every part',
+    'swarm-state-taken': 'a peer took the state of a `round` `from` the shares or from a peer',
+    'swarm-state-missed': 'a peer got no better state `from` the peer that it asked, and says why in `words`',
+    'swarm-peer-rested': 'a task of a peer failed, and the others go on without it until it tries again',
+    'swarm-peer-left': 'the tasks of a peer failed too often, as it says in `words`',
+    'swarm-finished': 'a peer ended with the state of the last `round`, with its `digest`',
+  },
+  section: swarmSection,
+  invariants: swarmInvariants,
+  phrases: swarmPhrases,
+  measures: learnerMeasures,
+  outcome: learnerOutcome,
+});
