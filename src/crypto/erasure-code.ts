@@ -2,7 +2,8 @@
  * A systematic Reed–Solomon erasure code (I. Reed and G. Solomon, "Polynomial Codes over Certain Finite Fields", 1960).
  *
  * Share i is the value at the point i of the polynomial whose first values are the parts of the data. The field is GF(256) modulo
- * x^8 + x^4 + x^3 + x^2 + 1, so the shares are those of Backblaze's JavaReedSolomon. Unlike crypto/shamir it hides nothing, and uses tables.
+ * x^8 + x^4 + x^3 + x^2 + 1, so the shares are those of Backblaze's JavaReedSolomon.
+ * Unlike crypto/shamir it keeps no secret, so it may use tables.
  */
 import { assert } from '../kernel/assert.ts';
 

@@ -21,7 +21,8 @@ type Memory = {
 const stepsAhead = 1_000;
 const forgeryKey = `${ownPrefix}forge `;
 
-const instead = (to: NodeId, message: CheckpointMessage, what: string): Turn<Memory> => ({ say: [send(to, message), { type: 'act', what }] });
+const instead = (to: NodeId, message: CheckpointMessage, what: string): Turn<Memory> =>
+  ({ say: [send(to, message), { type: 'act', what }] });
 
 function falsify({ shares }: Memory, to: NodeId, given: CheckpointShareGiven, way: number): Turn<Memory> {
   const other = shares.find(({ blob }) => blob !== given.share.blob);
@@ -48,7 +49,8 @@ export const falseShares = defineAdversary<Memory>({
     const { self, liars, forged } = memory;
     if (command.type === 'compute' && command.task === cutTask.name) {
       const { step, state } = command.input as CutInput;
-      return { say: [command, compute(cutTask.name, forgeryKey + (step + stepsAhead), { step: step + stepsAhead, state, holders: liars })] };
+      const forgery = { step: step + stepsAhead, state, holders: liars };
+      return { say: [command, compute(cutTask.name, forgeryKey + forgery.step, forgery)] };
     }
     if (command.type !== 'send') return undefined;
     const message = command.message as CheckpointMessage;

@@ -54,7 +54,7 @@ function choose(turn: Turn): void {
   const silent = peers.filter((node) => fetch.offers[node] === undefined).length;
   const [isOver, haveMostAnswered] = [fetch.ticksLeft === 0, silent <= thirdOf(peers.length + 1)];
   if (!isOver && !haveMostAnswered) return;
-  const candidates = candidatesOf(fetch, options.holdersMin);
+  const candidates = candidatesOf(turn.state, fetch);
   const best = candidates.find(({ lacks }) => lacks === null);
   if (!isOver && silent > 0 && (best === undefined || best !== candidates[0])) return;
   if (best !== undefined) return aimAt(turn, best);
@@ -70,7 +70,8 @@ const gotOf = ({ got, target }: Fetch): readonly GivenShare[] => (got !== null &
 function aimAt(turn: Turn, { offer, vouchers }: Candidate): void {
   const { self } = turn.state;
   // Each peer begins after itself, which spreads the load.
-  const inTurn = [...vouchers.filter((node) => compareNodeIds(node, self) > 0), ...vouchers.filter((node) => compareNodeIds(node, self) < 0)];
+  const later = vouchers.filter((node) => compareNodeIds(node, self) > 0);
+  const inTurn = [...later, ...without(vouchers, self, ...later)];
   const target = { offer, spare: inTurn, awaited: [], late: [], isJoining: false };
   const own = vouchers.includes(self) ? sharesOf(turn.state).find(({ id }) => id === offer.id) : undefined;
   update(turn, { target });

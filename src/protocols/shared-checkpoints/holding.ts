@@ -81,10 +81,6 @@ export function keepState(turn: Turn, { step, state, holders: group }: CutInput)
   const isDue = step % options.every === 0 || holders.join() !== lastHolders.join();
   change(turn, { lastHolders: holders });
   if (!isDue || !holders.includes(self)) return;
-  if (holders.length < options.holdersMin) {
-    const words = `step ${step} gets no checkpoint: its group has ${holders.length} of the ${options.holdersMin} peers of holdersMin`;
-    return refuse(turn, 'tooFewHolders', words);
-  }
   change(turn, { cuts: [...cuts.slice(0, 1), { step, state, holders }] });
   if (cuts.length === 0) startCut(turn);
 }

@@ -6,18 +6,22 @@ import { sometimes } from '../sometimes.ts';
 import { compareCheckpoints, quorumOf } from './rules.ts';
 import type { CheckpointName } from './rules.ts';
 
-type Saves = Record<string, { step: number; id: string; quorum: number; savers: NodeId[] }>;
+/** Who has saved each checkpoint, and the newest that a quorum has saved. */
+type Saves = { savers: Record<string, NodeId[]>; newest: CheckpointName | null };
+
+const isReplaced = (one: CheckpointName, { newest }: Saves): boolean => newest !== null && compareCheckpoints(newest, one) > 0;
 
 /** Judges an honest peer's observation of one kind by who has saved what. An adversary's share counts: it is one of the third. */
 function bySaves(name: string, kind: string, judge: Property<Saves>['observe']): Property<Saves> {
   return {
     name, kind: 'always', watches: ['checkpoint-share-saved', kind], hearsAdversaries: true,
-    start: () => ({}),
+    start: () => ({ savers: {}, newest: null }),
     observe(saves, observation) {
       if (observation.kind === kind) return observation.honest ? judge(saves, observation) : irrelevant;
       const { step, id, holders } = observation.data as CheckpointName & { holders: number };
-      const { savers } = (saves[id] ??= { step, id, quorum: quorumOf(holders), savers: [] });
+      const savers = (saves.savers[id] ??= []);
       if (!savers.includes(observation.node)) savers.push(observation.node);
+      if (savers.length >= quorumOf(holders) && !isReplaced({ step, id }, saves)) saves.newest = { step, id };
       return irrelevant;
     },
   };
@@ -25,7 +29,7 @@ function bySaves(name: string, kind: string, judge: Property<Saves>['observe']):
 
 const completeIsSaved = bySaves('a complete checkpoint survives any third of its holders', 'checkpoint-complete', (saves, observation) => {
   const { step, id, holders } = observation.data as CheckpointName & { holders: number };
-  const saved = saves[id]?.savers.length ?? 0;
+  const saved = saves.savers[id]?.length ?? 0;
   if (saved >= quorumOf(holders)) return satisfied;
   const words = `${observation.node} took the checkpoint of step ${step} as complete`;
   return violated(`${words} when ${saved} of its ${holders} holders had saved, not ${quorumOf(holders)}`, factOf(observation, words));
@@ -34,8 +38,7 @@ const completeIsSaved = bySaves('a complete checkpoint survives any third of its
 const dropIsSafe = bySaves('a share is dropped only for a newer complete checkpoint', 'checkpoint-share-dropped', (saves, observation) => {
   const dropped = observation.data as CheckpointName & { reason: string };
   if (dropped.reason !== 'replaced') return irrelevant;
-  const replaces = (one: Saves[string]): boolean => one.savers.length >= one.quorum && compareCheckpoints(one, dropped) > 0;
-  if (Object.values(saves).findLast(replaces) !== undefined) return satisfied;
+  if (isReplaced(dropped, saves)) return satisfied;
   const words = `${observation.node} dropped its share of step ${dropped.step}`;
   return violated(`${words} before a newer checkpoint survived any third`, factOf(observation, words));
 });
@@ -58,9 +61,9 @@ const takenWasCut: Property<Record<string, boolean>> = {
 
 export const checkpointInvariants: readonly Property[] = [completeIsSaved, dropIsSafe, takenWasCut];
 
-const falsehoods: readonly unknown[] = ['forgedShare', 'wrongShareLength', 'forgedManifest', 'notAHolder'];
+const falsehoods = new Set<unknown>(['forgedShare', 'wrongShareLength', 'forgedManifest', 'notAHolder']);
 
 export const checkpointPhrases: readonly Property[] = [
   sometimes('a peer took the state from shares', 'checkpoint-taken'),
-  sometimes('a false share was refused', 'world-rejected', ({ reason }) => falsehoods.includes(reason)),
+  sometimes('a false share was refused', 'world-rejected', ({ reason }) => falsehoods.has(reason)),
 ];

@@ -10,7 +10,7 @@ export const holdersMax = erasureSharesMax;
 /** The most shares that a peer keeps on its disk, and again in memory for peers that are fetching. */
 export const keptMax = 16;
 /** A manifest of the most holders with the longest ids fits, and so does a state without its blobs. */
-export const manifestBytesMax = 32_768;
+export const manifestBytesMax = 65_536;
 
 /** A peer's word that it has a share of a checkpoint with so many `holders`. */
 export type Offer = CheckpointName & { readonly holders: number; readonly isComplete: boolean };

@@ -3,35 +3,41 @@ import { inIdOrder } from '../../kernel/ids.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Offer } from './messages.ts';
 import { compareCheckpoints, neededOf, thirdOf } from './rules.ts';
-import type { Fetch } from './state.ts';
+import type { Checkpoints, Fetch } from './state.ts';
 
+type Vouched = { readonly offer: Offer; readonly vouchers: readonly NodeId[] };
 /** `lacks` says why it cannot be taken, and is null if it can. */
-export type Candidate = { readonly offer: Offer; readonly vouchers: readonly NodeId[]; readonly lacks: string | null };
+export type Candidate = Vouched & { readonly lacks: string | null };
 
-function lackOf({ holders }: Offer, vouchers: number, holding: number, holdersMin: number): string | null {
-  if (holders < holdersMin) return `it has ${holders} of the ${holdersMin} holders of holdersMin`;
-  if (vouchers < neededOf(holders)) {
-    return `it needs ${neededOf(holders)} of its ${holders} shares, with ${vouchers} on offer, so more than a third are lost or away`;
+/** A manifest names its own holders, so its own threshold does not stop a forger. Silent peers count until the last attempt is over. */
+function vouchersMinOf({ peers, options }: Checkpoints, { attempt, ticksLeft, offers }: Fetch): number {
+  const counted = attempt >= options.attempts && ticksLeft === 0 ? Object.keys(offers).length : peers.length + 1;
+  return options.vouchers ?? Math.max(2, thirdOf(counted) + 1);
+}
+
+function lackOf(state: Checkpoints, fetch: Fetch, { offer: { id, holders }, vouchers }: Vouched): string | null {
+  if (fetch.shunned.includes(id)) return 'its shares give no state';
+  const needed = neededOf(holders);
+  if (vouchers.length < needed) {
+    return `it needs ${needed} of its ${holders} shares, with ${vouchers.length} on offer, so more than a third are lost or away`;
   }
-  // A manifest names its own holders, so its own threshold does not stop a forger.
-  return vouchers > thirdOf(holding) ? null : `only ${vouchers} of the ${holding} peers with shares vouch for it`;
+  const least = vouchersMinOf(state, fetch);
+  if (vouchers.length >= least || vouchers.includes(state.self)) return null;
+  return `${least} peers must vouch for it, not ${vouchers.length} (shared-checkpoints.vouchers)`;
 }
 
 /** The offered checkpoints that are new enough, the newest first. Of one step, that with the most vouchers comes first. */
-export function candidatesOf({ offers, shunned, stepMin }: Fetch, holdersMin: number): Candidate[] {
-  const holding = inIdOrder(Object.keys(offers)).filter((node) => offers[node]!.length > 0 && !shunned.includes(node));
-  const alike = new Map<string, { offer: Offer; vouchers: Set<NodeId> }>();
-  for (const node of holding) {
-    for (const offer of offers[node]!.filter(({ step }) => step >= stepMin)) {
+export function candidatesOf(state: Checkpoints, fetch: Fetch): Candidate[] {
+  const alike = new Map<string, Vouched>();
+  for (const node of inIdOrder(Object.keys(fetch.offers)).filter((one) => !fetch.shunned.includes(one))) {
+    for (const offer of fetch.offers[node]!.filter(({ step }) => step >= fetch.stepMin)) {
       const name = `${offer.step} ${offer.holders} ${offer.id}`;
-      const known = alike.get(name);
-      alike.set(name, { offer: known?.offer.isComplete === true ? known.offer : offer, vouchers: (known?.vouchers ?? new Set()).add(node) });
+      const known = alike.get(name) ?? { offer, vouchers: [] };
+      if (known.vouchers.includes(node)) continue;
+      alike.set(name, { offer: offer.isComplete ? offer : known.offer, vouchers: [...known.vouchers, node] });
     }
   }
   return [...alike.values()]
-    .map(({ offer, vouchers }) => {
-      const lacks = shunned.includes(offer.id) ? 'its shares give no state' : lackOf(offer, vouchers.size, holding.length, holdersMin);
-      return { offer, vouchers: [...vouchers], lacks };
-    })
+    .map((vouched) => ({ ...vouched, lacks: lackOf(state, fetch, vouched) }))
     .sort((a, b) => b.offer.step - a.offer.step || b.vouchers.length - a.vouchers.length || compareCheckpoints(b.offer, a.offer));
 }

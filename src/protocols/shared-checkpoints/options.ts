@@ -10,7 +10,10 @@ const key = <S extends Schema.Top>(schema: S, fallback: S['Encoded'], about: str
 
 const Options = Schema.Struct({
   every: key(between(1, 1_000_000), 1, 'After how many steps the peers make a checkpoint. They also make one when their group changes.'),
-  holdersMin: key(between(1, holdersMax), 2, 'The fewest holders of a checkpoint that a peer makes or believes.'),
+  vouchers: described(
+    Schema.optionalKey(between(1, holdersMax)),
+    'How many peers must offer a checkpoint before another believes it. By default more than a third of all peers, and at least 2.',
+  ),
   keep: key(between(2, keptMax), 8, 'How many shares a peer keeps on its disk while their checkpoints are incomplete.'),
   retryAfter: key(Period, '1s', 'How long a peer waits for announcements and offers before it asks again.'),
   shareTimeout: key(Period, '5s', 'How long a peer waits for shares before it asks further holders. Each attempt doubles it.'),
