@@ -23,7 +23,7 @@ afterEach(() => {
 
 /** Programs that some tests need, which .ci/run installs where they are missing. */
 const needed = {
-  chromium: 'exit 0', initdb: 'exit 0', nft: 'exit 0', tor: 'exit 0',
+  chromium: 'exit 0', initdb: 'exit 0', nft: 'exit 0', tor: 'exit 0', 'vk_swiftshader_icd.json': '',
   python3: 'if [[ $2 == venv ]]; then mkdir -p "$4/bin"; ln -s "$0" "$4/bin/python"; else echo "python $*"; fi',
 };
 
@@ -48,7 +48,8 @@ function runWith(
   for (const [name, body] of Object.entries(programs)) write(name, `#!/usr/bin/env bash\n${body}\n`);
   for (const tool of tools) symlinkSync(onPath(tool), join(folder, 'bin', tool));
   const { ORRERY_DATA: _, ORRERY_CHROMIUM: __, ORRERY_PYTHON: ___, ...others } = process.env;
-  const env = { ...others, PATH: join(folder, 'bin'), ORRERY_POSTGRESQL: join(folder, 'no-postgresql') };
+  const bin = join(folder, 'bin');
+  const env = { ...others, PATH: bin, ORRERY_SWIFTSHADER: bin, ORRERY_POSTGRESQL: join(folder, 'no-postgresql') };
   const { status, stdout } = spawnSync(join(folder, 'clone', '.ci', 'run'), { encoding: 'utf8', env });
   return { status, stdout, lastLine: stdout.trimEnd().split('\n').at(-1) };
 }
@@ -121,6 +122,10 @@ describe.each([
   {
     about: 'browser', name: 'Chromium', program: 'chromium', package: 'chromium',
     there: 'browser: there is one', tests: 'tests in a browser',
+  },
+  {
+    about: 'accelerator', name: 'SwiftShader', program: 'vk_swiftshader_icd.json', package: 'chromium-common',
+    there: 'accelerator: there is SwiftShader', tests: 'tests of WebGPU',
   },
   {
     about: 'database', name: 'PostgreSQL', program: 'initdb', package: 'postgresql',
