@@ -40,6 +40,7 @@ export type AddInput = OfPart & {
 };
 export type AddResult = Encoded & { readonly unfit: string | null };
 export type InspectInput = OfPart & { readonly values: BlobRef };
+export type ScaleInput = InspectInput & { readonly factor: number };
 export type ReduceInput = OfPart & {
   readonly rule: AggregationRule; readonly terms: readonly Term[]; readonly ownWeight: number; readonly owed: BlobRef | null;
   readonly isShared: boolean; readonly seed: number;
@@ -132,6 +133,12 @@ function add({ compression, span, passed, own, isExact, ownWeight, seed }: AddIn
 function inspect({ compression, span, values }: InspectInput, context: TaskContext): string | null {
   const found = decoded(compression, values, span.length, context);
   return typeof found === 'string' ? found : null;
+}
+
+/** For adversaries. */
+function scale({ compression, span, values, factor }: ScaleInput, context: TaskContext): BlobRef {
+  const scaled = decompress(compression, context.read(values), span.length).map((value) => factor * value);
+  return encoded(compression, scaled, 0, null, context).values;
 }
 
 function reduce({ compression, span, rule, terms, ownWeight, owed, isShared, seed }: ReduceInput, context: TaskContext): ReduceResult {
@@ -238,6 +245,7 @@ export const allReduceTasks: readonly TaskDefinition[] = [
   task<CutInput>('cut', ({ spans }) => 4 * lengthOf(spans), cut),
   task<AddInput>('add', ({ span }) => 8 * span.length, add),
   task<InspectInput>('inspect', ({ span }) => span.length, inspect),
+  task<ScaleInput>('scale', ({ span }) => 3 * span.length, scale),
   task<ReduceInput>('reduce', reductionWork, reduce),
   task<SketchInput>('sketch', ({ spans }) => 8 * lengthOf(spans), (input, context) => context.write(bytesOfFloats(sketchesOf(input, context)))),
   task<CheckInput>('check', ({ spans }) => 24 * lengthOf(spans), check),
