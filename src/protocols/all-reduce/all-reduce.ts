@@ -110,7 +110,8 @@ function begin(state: AllReduceState, input: Beginning, context: AllReduceContex
 
 function deliver(state: AllReduceState, from: NodeId, message: AllReduceMessage, context: AllReduceContext): AllReduceStep {
   const index = state.sessions.findIndex(({ beginning }) => beginning.group === message.group);
-  if (index >= 0 && state.sessions[index]!.phase !== 'cutting') return within(state, index, context, (turn) => receive(turn, from, message));
+  const isReady = index >= 0 && state.sessions[index]!.phase !== 'cutting';
+  if (isReady) return within(state, index, context, (turn) => receive(turn, from, message));
   const early = [...state.early, { from, message, serial: state.sessions[0]?.serial ?? 0 }];
   const commands: AllReduceCommand[] = [];
   for (let excess = oldestExcess(early, from, context); excess >= 0; excess = oldestExcess(early, from, context)) {

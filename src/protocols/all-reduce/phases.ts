@@ -140,9 +140,9 @@ function replaceCorrupt(turn: Turn, { failed, refusal }: CheckResult): void {
     turn.commands.push({ type: 'reject', reason: 'tooFewSketches', data: { group, words: refusal } });
     for (const part of session.parts.keys()) changePart(turn, part, { result: noResult });
   }
-  session.corrupt = failed.map(({ part }) => part);
+  session.corrupt = failed.map(({ index }) => index);
   const bytes = session.corrupt.reduce((sum, part) => sum + bytesOfSpan(settings, plan.spans[part]!), 0);
-  for (const { part, words } of failed) {
+  for (const { index: part, words } of failed) {
     if (session.parts[part]!.result!.isDirect) blame(turn, part, 'failedCrossCheck', `part ${part}: ${words}`);
     changePart(turn, part, { result: null });
     collectDirectly(turn, part, null, plan.stepUs + transferUs(session.parts.length * bytes, plan.slowestBitsPerSecond));
@@ -180,6 +180,9 @@ function end(turn: Turn, { mean, residual, unfit }: JoinResult): void {
   };
   session.phase = 'ended';
   turn.outcome = { kind: 'reduced', ...facts, mean, residual } satisfies Reduced;
-  const timing = { tookUs: turn.nowUs - session.beganUs, members: spans.length, skipped: session.ring.stride - 1 };
-  turn.commands.push({ type: 'record', kind: 'all-reduce-ended', data: { ...facts, ...timing } });
+  const course = {
+    tookUs: turn.nowUs - session.beganUs, members: spans.length, skipped: session.ring.stride - 1,
+    lostReducers: lost.map((part) => nodeAt(turn, part)),
+  };
+  turn.commands.push({ type: 'record', kind: 'all-reduce-ended', data: { ...facts, ...course } });
 }

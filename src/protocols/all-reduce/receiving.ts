@@ -2,7 +2,7 @@
 import type { BlobRef } from '../../kernel/blobs.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { sketchBuckets, weightMax } from './messages.ts';
-import type { AllReduceMessage, PartOffered, PartPassed, PartReduced } from './messages.ts';
+import type { AllReduceMessage, Mean, PartOffered, PartPassed, PartReduced } from './messages.ts';
 import { bytesOfSpan } from './plan.ts';
 import { collectDirectly, shareWith } from './reducer.ts';
 import { addOwn, confirmSuccessor, hops, passOn } from './ring.ts';
@@ -20,8 +20,8 @@ export function receive(turn: Turn, node: NodeId, message: AllReduceMessage): vo
   }
   // A reducer may ask twice for its part: once to share the result, and once after the cross-check.
   const name = `${message.kind} ${from}${'part' in message ? ` ${message.part}` : ''}${'relay' in message && message.relay ? ' ring' : ''}`;
-  const mayRepeat = message.kind === 'PartRequested' || message.kind === 'PartOffered';
-  if (!isFirst(turn, name) && !(mayRepeat && turn.settings.tolerance !== null && isFirst(turn, `${name} again`))) return drop('repeatedPart');
+  const mayRepeat = turn.settings.tolerance !== null && (message.kind === 'PartRequested' || message.kind === 'PartOffered');
+  if (!isFirst(turn, name) && !(mayRepeat && isFirst(turn, `${name} again`))) return drop('repeatedPart');
   if (message.kind === 'PartRequested') return offer(turn, message.part, from);
   if (message.kind === 'ResultRequested') return shareWith(turn, from);
   if (message.kind === 'SketchRequested') return sketchFor(turn, from, message.seed);
@@ -97,8 +97,7 @@ function takeMean(turn: Turn, from: number, message: PartPassed | PartReduced): 
   if (flaw !== undefined) blame(turn, from, 'malformedPart', `part ${part}: ${flaw}`);
   const isFit = flaw === undefined && fitsPart(turn, from, message);
   if (message.kind === 'PartReduced' && !message.relay) {
-    const { values, weight, contributors } = isFit ? message : noMean;
-    if (from === part && isAwaited(turn, part)) changePart(turn, part, { result: { values, weight, contributors, isDirect: true, isPlain: false } });
+    if (from === part) takeResult(turn, part, isFit ? message : noMean, true);
     return;
   }
   if (turn.settings.topology !== 'ring') return;
@@ -116,6 +115,10 @@ function takeMean(turn: Turn, from: number, message: PartPassed | PartReduced): 
 
 const isAwaited = ({ session }: Turn, part: number): boolean => session.phase === 'reducing' && session.parts[part]!.result === null;
 
+function takeResult(turn: Turn, part: number, { values, weight, contributors }: Mean, isDirect: boolean): void {
+  if (isAwaited(turn, part)) changePart(turn, part, { result: { values, weight, contributors, isDirect, isPlain: false } });
+}
+
 export function requestResult(turn: Turn, part: number): void {
   if (isAwaited(turn, part) && isFirst(turn, `requested ${part}`)) {
     tell(turn, part, { kind: 'ResultRequested', group: turn.session.beginning.group });
@@ -128,10 +131,11 @@ export function finishInspection(turn: Turn, from: number, message: PartPassed |
   if (unfit !== null) blame(turn, from, 'unfitPart', `part ${part}: ${unfit}`);
   const { values, weight, contributors } = unfit === null ? message : noMean;
   if (message.kind === 'PartPassed') {
-    if (turn.session.parts[part]!.collection?.awaitsRing) collectDirectly(turn, part, { values, weight, contributors }, turn.session.plan.stepUs);
+    const { parts, plan } = turn.session;
+    if (parts[part]!.collection?.awaitsRing) collectDirectly(turn, part, { values, weight, contributors }, plan.stepUs);
   } else if (values === null) requestResult(turn, part);
   else {
-    if (isAwaited(turn, part)) changePart(turn, part, { result: { values, weight, contributors, isDirect: false, isPlain: false } });
+    takeResult(turn, part, message, false);
     if (isFirst(turn, `relayed ${part}`)) passOn(turn, message);
   }
 }

@@ -12,12 +12,26 @@ import { streamOf } from '../../ml/streams.ts';
 import { squaredDistancesFrom } from '../../ml/vector-arithmetic.ts';
 import { sketchBuckets } from './messages.ts';
 
-/** Adds each coordinate to a random bucket with a random sign. */
+const rowBuckets = sketchBuckets / 2;
+/** Two rows, and factors whose mean square is 13/12. */
+const unbiased = Math.sqrt(6 / 13);
+
+/** A sign, and a magnitude from 0.5 to 1.5, by 12 random bits. */
+const factorOf = (bits: number): number => (1 - 2 * (bits & 1)) * (0.5 + ((bits >>> 1) & 0x7ff) / 0x800);
+
+/**
+ * Adds each coordinate, times a random factor, to one random bucket in each of two rows. With plain signs and one row, two equal errors
+ * of any size would cancel under one seed in 64.
+ */
 export function sketchOf(values: Float32Array, seed: number, part: number): Float32Array {
   const stream = streamOf(numberedKey(seedKey(0, 0), seed, part));
-  const signed = new Float64Array(2 * sketchBuckets);
-  for (const value of values) signed[Math.floor(stream() * signed.length)]! += value;
-  return Float32Array.from({ length: sketchBuckets }, (_, bucket) => signed[bucket]! - signed[sketchBuckets + bucket]!);
+  const sums = new Float64Array(sketchBuckets);
+  for (const value of values) {
+    const bits = (stream() * 0x1_0000_0000) >>> 0;
+    sums[(bits >>> 12) % rowBuckets]! += factorOf(bits) * value;
+    sums[rowBuckets + (bits >>> 28)]! += factorOf(bits >>> 16) * value;
+  }
+  return Float32Array.from(sums, (sum) => unbiased * sum);
 }
 
 export const distanceOf = (a: Float32Array, b: Float32Array): number => Math.sqrt(squaredDistancesFrom(Float64Array.from(a), [b])[0]!);

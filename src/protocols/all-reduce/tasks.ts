@@ -53,7 +53,7 @@ export type CheckInput = SketchInput & {
   readonly rule: AggregationRule; readonly tolerance: number; readonly vector: BlobRef; readonly results: Pieces;
   readonly sketches: readonly BlobRef[];
 };
-export type CheckResult = { readonly failed: readonly { readonly part: number; readonly words: string }[]; readonly refusal: string | null };
+export type CheckResult = { readonly failed: readonly Unfit[]; readonly refusal: string | null };
 export type JoinInput = OfVector & {
   readonly lostParts: 'zero' | 'local'; readonly me: number; readonly vector: BlobRef;
   readonly owed: BlobRef | null; readonly sharedError: BlobRef | null;
@@ -116,7 +116,8 @@ function cut({ compression, spans, me, vector, residual, isRobust, seed }: CutIn
       error.fill(0);
     }
   }
-  const pieces = spans.map((span, part) => (span.length === 0 ? null : context.write(compress(compression, within(values, span), seed + part))));
+  const pieces = spans.map((span, part) =>
+    (span.length === 0 ? null : context.write(compress(compression, within(values, span), seed + part))));
   return { pieces, owed: owed === null ? null : context.write(bytesOfFloats(owed)) };
 }
 
@@ -124,7 +125,8 @@ function add({ compression, span, passed, own, isExact, ownWeight, seed }: AddIn
   const values = isExact ? within(floatsOf(own, context), span) : decompress(compression, context.read(own), span.length);
   const earlier = passed === null ? null : decoded(compression, passed.values, span.length, context);
   if (passed === null || earlier === null || typeof earlier === 'string') {
-    return { ...encoded(compression, values.slice(), seed, isExact ? 1 : null, context), unfit: typeof earlier === 'string' ? earlier : null };
+    const unfit = typeof earlier === 'string' ? earlier : null;
+    return { ...encoded(compression, values.slice(), seed, isExact ? 1 : null, context), unfit };
   }
   const mean = meanOf([earlier, values], [passed.weight, ownWeight]);
   return { ...encoded(compression, mean, seed, isExact ? (passed.weight + ownWeight) / ownWeight : null, context), unfit: null };
@@ -165,6 +167,8 @@ function sketchesOf({ compression, spans, pieces, seed }: SketchInput, context: 
   return sketches;
 }
 
+const sketch = (input: SketchInput, context: TaskContext): BlobRef => context.write(bytesOfFloats(sketchesOf(input, context)));
+
 /** How far an honest result may differ from the mean, as a share of its norm: by rounding, by compression, and by a rule that clips. */
 function distortionOf({ compression, rule, vector, seed }: CheckInput, span: Span, context: TaskContext): number {
   const own = within(floatsOf(vector, context), span);
@@ -186,13 +190,14 @@ function check(input: CheckInput, context: TaskContext): CheckResult {
   const failed = results.flatMap((values, part) => {
     if (values === null) return [];
     const result = decoded(compression, values, spans[part]!.length, context);
-    if (typeof result === 'string') return [{ part, words: result }];
+    if (typeof result === 'string') return [{ index: part, words: result }];
     const buckets = { offset: sketchBuckets * part, length: sketchBuckets };
     const { centre, spread } = cloudOf(all.map((sketches) => within(sketches, buckets)), byzantine);
     const distance = distanceOf(centre, sketchOf(result, seed, part));
     const allowed = tolerance * spread + distortionOf(input, spans[part]!, context) * normOf(centre);
     if (distance <= allowed) return [];
-    return [{ part, words: `the result lies ${distance.toPrecision(3)} from the contributions, and ${allowed.toPrecision(3)} is allowed` }];
+    const words = `the result lies ${distance.toPrecision(3)} from the contributions, and ${allowed.toPrecision(3)} is allowed`;
+    return [{ index: part, words }];
   });
   return { failed, refusal: null };
 }
@@ -247,7 +252,7 @@ export const allReduceTasks: readonly TaskDefinition[] = [
   task<InspectInput>('inspect', ({ span }) => span.length, inspect),
   task<ScaleInput>('scale', ({ span }) => 3 * span.length, scale),
   task<ReduceInput>('reduce', reductionWork, reduce),
-  task<SketchInput>('sketch', ({ spans }) => 8 * lengthOf(spans), (input, context) => context.write(bytesOfFloats(sketchesOf(input, context)))),
+  task<SketchInput>('sketch', ({ spans }) => 8 * lengthOf(spans), sketch),
   task<CheckInput>('check', ({ spans }) => 24 * lengthOf(spans), check),
   task<JoinInput>('join', ({ spans }) => 4 * lengthOf(spans), join),
 ];

@@ -96,7 +96,7 @@ describe('all-reduce under silence', () => {
     expect(sent.reduce((sum, { message }) => sum + blobBytesIn(message), 0)).toBe(2 * 4 * 200);
     expect(Math.max(...endedUs)).toBeLessThan(2_000_000);
     expect(rejects).toEqual([]);
-    if (topology === 'ring') expect(sent.filter(({ from, to, message }) => 'values' in message && to !== (from + 1) % 5)).toEqual([]);
+    expect(sent.every(({ from, to, message }) => !('values' in message) || to === (from + 1) % 5)).toBe(topology === 'ring');
   });
 });
 
@@ -139,11 +139,13 @@ describe('compression', () => {
       for (let round = 0; round < 6; round += 1) {
         const trial = { settings: settingsOf({ topology }, 40, method), vectors: vectorsOf(4, 40, round), weights };
         after = runGroup({ ...trial, rates: [1e6, 1e6, (1 + (round % 3)) * 1e6, 1e6], ...(after && { after }) });
-        for (const [index, got] of floats(reducedOf(after.outcomes[0]).mean).entries()) owed[index]! += meanAt(trial, [0, 1, 2, 3], index) - got;
+        const result = floats(reducedOf(after.outcomes[0]).mean);
+        for (const [index, got] of result.entries()) owed[index]! += meanAt(trial, [0, 1, 2, 3], index) - got;
       }
       const residuals = after!.outcomes.map((outcome) => floats(reducedOf(outcome).residual!));
       for (const [index, rest] of owed.entries()) {
-        expect(residuals.reduce((sum, both, place) => sum + (weights[place]! * (both[index]! + both[40 + index]!)) / 10, 0)).toBeCloseTo(rest, 4);
+        const kept = residuals.reduce((sum, both, place) => sum + (weights[place]! * (both[index]! + both[40 + index]!)) / 10, 0);
+        expect(kept).toBeCloseTo(rest, 4);
       }
     }
   });

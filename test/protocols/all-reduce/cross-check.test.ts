@@ -98,16 +98,11 @@ describe('the cross-check', () => {
     }
   });
 
-  it('uses sketches that keep the squared norm on average, and that an error hidden from one seed does not pass under another', () => {
+  it('uses sketches that keep the squared norm on average, and in which two equal errors do not cancel', () => {
     const vector = Float32Array.from(vectors[0]!);
-    const ratios = Array.from({ length: 200 }, (_, seed) => (normOf(sketchOf(vector, seed, 0)) / normOf(vector)) ** 2);
-    expect(ratios.reduce((sum, ratio) => sum + ratio, 0) / 200).toBeCloseTo(1, 1);
-    const unit = (index: number) => new Float32Array(2_000).fill(1, index, index + 1);
-    let twin = 1;
-    while (distanceOf(sketchOf(unit(0), 1, 0), sketchOf(unit(twin), 1, 0)) > 0) twin += 1;
-    const hidden = unit(0).fill(-1, twin, twin + 1);
-    const misses = Array.from({ length: 200 }, (_, seed) => normOf(sketchOf(hidden, seed + 1, 0))).filter((norm) => norm === 0);
-    expect(misses.length).toBeGreaterThan(0);
-    expect(misses.length).toBeLessThan(12);
+    const ratios = Array.from({ length: 400 }, (_, seed) => (normOf(sketchOf(vector, seed, 0)) / normOf(vector)) ** 2);
+    expect(ratios.reduce((sum, ratio) => sum + ratio, 0) / 400).toBeCloseTo(1, 1);
+    const norms = Array.from({ length: 3_000 }, (_, seed) => normOf(sketchOf(Float32Array.of(1, -1), seed, 0)));
+    expect(Math.min(...norms)).toBeGreaterThan(0.01);
   });
 });

@@ -19,7 +19,8 @@ function after(trial: Trial, before: readonly Member[], place: number, first: Al
   const inputs = [first];
   for (const input of inputs) {
     const member = members[place]!;
-    const { state, commands, outcome } = stepAllReduce(member.state, input, { self: peer(place), settings: trial.settings, nowUs: member.nowUs });
+    const context = { self: peer(place), settings: trial.settings, nowUs: member.nowUs };
+    const { state, commands, outcome } = stepAllReduce(member.state, input, context);
     if (outcome !== null && member.outcome !== null) throw new Error('a second outcome');
     members[place] = { ...member, state, outcome: outcome ?? member.outcome };
     for (const command of commands) {
@@ -35,9 +36,10 @@ function after(trial: Trial, before: readonly Member[], place: number, first: Al
 
 function successorsOf(trial: Trial, members: readonly Member[]): Member[][] {
   return members.flatMap((member, place) => {
-    const deliveries = member.inbox.flatMap(([message, ...rest], from) => (message === undefined ? [] : [
-      after(trial, members.with(place, { ...member, inbox: member.inbox.with(from, rest) }), place, { type: 'message', from: peer(from), message }),
-    ]));
+    const deliveries = member.inbox.flatMap(([message, ...rest], from) => {
+      const taken = members.with(place, { ...member, inbox: member.inbox.with(from, rest) });
+      return message === undefined ? [] : [after(trial, taken, place, { type: 'message', from: peer(from), message })];
+    });
     const nowUs = allReduceWakeUs(member.state);
     if (nowUs === null && member.outcome === null) throw new Error(`${peer(place)} waits without a deadline`);
     if (nowUs !== null && nowUs <= member.nowUs) throw new Error(`${peer(place)} has a deadline in the past`);

@@ -20,7 +20,8 @@ type Memory = {
 
 type Interception = (memory: Memory, cut: CutInput, to: NodeId, message: AllReduceMessage) => Turn<Memory> | undefined;
 
-const hasValues = (message: AllReduceMessage): message is WithValues & { values: BlobRef } => 'values' in message && message.values !== null;
+const hasValues = (message: AllReduceMessage): message is WithValues & { values: BlobRef } =>
+  'values' in message && message.values !== null;
 
 function adversary(name: string, about: string, reads: AdversaryDefinition['reads'], intercept: Interception): AdversaryDefinition {
   return defineAdversary<Memory>({
@@ -67,8 +68,10 @@ const silentReducer = defineAdversary<null>({
 
 const wrongPartLength = adversary(
   'wrong-part-length', 'Sends its whole vector in place of each part.', {},
-  (_, { vector }, to, message) =>
-    (hasValues(message) ? { say: [send(to, { ...message, values: vector }), { type: 'act', what: 'sent a part of a wrong length' }] } : undefined),
+  (_, { vector }, to, message) => {
+    if (!hasValues(message)) return undefined;
+    return { say: [send(to, { ...message, values: vector }), { type: 'act', what: 'sent a part of a wrong length' }] };
+  },
 );
 
 const corruptParts = adversary(
