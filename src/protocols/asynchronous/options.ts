@@ -26,6 +26,10 @@ const { strategy, strategies, serverRate, serverRateSchedule } = strategyWords;
 const AsynchronousWords = Schema.Struct({
   ...learnerWords,
   rounds: described(withDefault(between(1, 1_000_000), 20), 'How many buffers the server applies. Workers do not wait for them.'),
+  momentum: described(
+    withDefault(Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 1 })), 0),
+    'Momentum of sgd. Staleness acts like momentum too, and the two together often diverge.',
+  ),
   buffer: described(withDefault(between(1, bufferMax), 10), 'K: updates that make one step of the server; 1 applies each as it comes.'),
   stalenessMax: described(withDefault(between(0, 1_000_000), 20), 'By how many versions an update may lag before it is discarded.'),
   stalenessExponent: described(
@@ -87,16 +91,20 @@ function refuseRoundBound(chosen: NonNullable<StrategyOptions['strategy']>): voi
   throw new SectionRefused(`strategy ${chosen.name} needs rounds: it ${needs}; ${remedy}`, ['strategy']);
 }
 
+/** At the default rates, softmax on `digits` was measured to learn at this lag, and to diverge at 19. */
+const stableLagMax = 3;
+
 function advise(words: Words, counts: PrepareInput['counts']): readonly string[] {
   const { buffer, stalenessMax, concurrency = Infinity } = words;
   const atOnce = Math.min(concurrency, counts['async-worker'] ?? 0);
   const usual = Math.floor((atOnce - 1) / buffer);
   const lag = `With ${atOnce} workers at a time and a buffer of ${buffer}, an update lags by about ${counted(usual, 'version')}`;
-  return [
-    ...strategyAdvice(words),
-    ...aggregationAdvice({ ...words, quorum: 1 }, buffer),
-    ...(usual > stalenessMax ? [`${lag}, so asynchronous.stalenessMax ${stalenessMax} discards most: raise it, or lower concurrency.`] : []),
-  ];
+  const advice = [...strategyAdvice(words), ...aggregationAdvice({ ...words, quorum: 1 }, buffer)];
+  if (usual > stalenessMax) advice.push(`${lag}, so asynchronous.stalenessMax ${stalenessMax} discards most: raise it, or lower concurrency.`);
+  if (usual > stableLagMax && (words.serverRate ?? words.strategy) === undefined && words.rate === 'auto') {
+    advice.push(`${lag}, and the training may diverge: lower asynchronous.serverRate, rate or concurrency.`);
+  }
+  return advice;
 }
 
 const sectionOver = (written: ReadonlyMap<string, Uint8Array>): SectionDefinition => learnerSection({
