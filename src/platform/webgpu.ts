@@ -6,9 +6,9 @@ import { DeviceFailure } from '../ml/webgpu/device.ts';
 let gpu: GPU | undefined;
 
 /** Throws `DeviceFailure` if the package is absent, or has no build for this machine. */
-export function gpuOfNode(load: (name: string) => unknown = createRequire(import.meta.url)): GPU {
+export function gpuOfNode(): GPU {
   try {
-    return (gpu ??= (load('webgpu') as { create(options: string[]): GPU }).create([]));
+    return (gpu ??= (createRequire(import.meta.url)('webgpu') as { create(options: string[]): GPU }).create([]));
   } catch (error) {
     const [reason] = (error as Error).message.split('\n');
     throw new DeviceFailure(`the optional package webgpu cannot be loaded (${reason}): install it with "npm install webgpu"`);

@@ -63,14 +63,6 @@ afterEach(() => {
   vi.restoreAllMocks();
 });
 
-it('says how to install the package where it is absent', async () => {
-  vi.resetModules();
-  const fresh = await import('../../src/platform/webgpu.ts');
-  expect(() => fresh.gpuOfNode(() => {
-    throw new Error("Cannot find module 'webgpu'\nRequire stack:");
-  })).toThrow('the optional package webgpu cannot be loaded (Cannot find module \'webgpu\'): install it with "npm install webgpu"');
-});
-
 describe.skipIf(!hasSwiftShader)(`an accelerator${withoutSwiftShader}`, () => {
   it('serves local steps and carries the state of the optimiser, past the cache of exact results', async () => {
     const { runner, cache, placed } = accelerated();
@@ -93,7 +85,8 @@ describe.skipIf(!hasSwiftShader)(`an accelerator${withoutSwiftShader}`, () => {
     for (const change of [{ batch: 0 }, { weights: shard }, { shard: weights }]) {
       expect(await train(runner, change)).toEqual({ refused: (await train(exact, change) as { refused: string }).refused });
     }
-    expect(await train(runner, { rate: 1_000, epochs: 20, weightDecay: 1 })).toEqual({ refused: expect.stringMatching(/^training diverged/u) });
+    const diverged = await train(runner, { rate: 1_000, epochs: 20, weightDecay: 1 });
+    expect(diverged).toEqual({ refused: expect.stringMatching(/^training diverged/u) });
   });
 
   it('finishes a task on WebAssembly when its device is destroyed in the middle, and takes another for the next', async () => {

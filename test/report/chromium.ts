@@ -29,9 +29,9 @@ export const chromiumPath: string | undefined = [process.env['ORRERY_CHROMIUM'],
 );
 
 /** Starts it without a window and without anything that speaks to the network by itself. */
-export function launchChromium(executablePath: string): Promise<Browser> {
+export function launchChromium(executablePath: string, flags: readonly string[] = []): Promise<Browser> {
   const silence = ['--no-sandbox', '--disable-gpu', '--disable-quic', '--no-first-run', '--disable-background-networking'];
-  return chromium.launch({ executablePath, args: [...silence, '--disable-component-update', '--disable-sync'], timeout: 0 });
+  return chromium.launch({ executablePath, args: [...silence, '--disable-component-update', '--disable-sync', ...flags], timeout: 0 });
 }
 
 /** Opens a page that is waited for as long as its test has: a busy machine takes its time. */

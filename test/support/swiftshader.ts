@@ -9,6 +9,9 @@ export const hasSwiftShader = existsSync(driver);
 /** The ending of a suite's title. */
 export const withoutSwiftShader = hasSwiftShader ? '' : ` (skipped: there is no ${driver}, which Debian's chromium-common installs)`;
 
+/** Chromium offers its software device to pages only with these flags. */
+export const swiftShaderFlags = ['--enable-unsafe-webgpu', '--use-webgpu-adapter=swiftshader'];
+
 /** Makes a driver the only one of Vulkan. Older loaders know only the second variable. */
 export const vulkanDriver = (file: string): Record<string, string> => ({ VK_DRIVER_FILES: file, VK_ICD_FILENAMES: file });
 

@@ -1,0 +1,127 @@
+/** The command line with nodes that train through WebGPU, on SwiftShader. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { floatsOfBytes } from '../../src/ml/floats.ts';
+import { entriesOf } from '../../src/node/storage/merged-journals.ts';
+import { stepsBySpeed } from '../../src/protocols/swarm/rules.ts';
+import { distance } from '../ml/webgpu/agreement.ts';
+import { writeLiveNetwork } from '../support/live-network-folder.ts';
+import { hasSwiftShader, vulkanDriver, withoutSwiftShader } from '../support/swiftshader.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
+import { NodeProcess } from './node-process.ts';
+import { orrery, verdictIn } from './orrery-process.ts';
+
+const model = '{ layers: [avgpool 4, dense 10] }';
+
+const rounds = (training: string = `dataset: digits, model: ${model}, batch: 100`): string => `name: small
+nodes: { bootstrap: 1, aggregator: 1, worker: 2, client: 1 }
+training: { ${training}, rounds: 2, quorum: 100%, roundTimeout: off, joinTimeout: off }
+expect: [{ sometimes: round-closed }, { eventually: training finished }]
+`;
+
+const swarm = `name: small
+draws: 2
+nodes: { swarm-peer: 3 }
+swarm: { dataset: digits, model: softmax, rounds: 3, localSteps: 20, batch: 16,
+  divideBySpeed: true, minGroup: 3, groupWait: 1m, linger: 1s }
+expect: [{ sometimes: swarm-stepped }, { eventually: the swarm finished }, { always: peers finish with one state }]
+`;
+
+function folderWith(scenario: string) {
+  const folder = temporaryFolder();
+  writeFileSync(join(folder, 'small.yaml'), scenario);
+  return { folder, run: (line: string, environment: Record<string, string> = {}) => orrery(line.split(' '), { folder, environment }) };
+}
+
+function weightsIn(folder: string): Float32Array {
+  const file = readFileSync(join(folder, 'model.safetensors'));
+  return floatsOfBytes(new Uint8Array(file.subarray(8 + file.readUInt32LE(0))));
+}
+
+/** The environment of a Node that runs this code first. */
+const importing = (code: string): Record<string, string> => ({ NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(code)}` });
+
+const withoutPackage = importing(`import Module from 'node:module';
+  const load = Module._load;
+  Module._load = (name, ...rest) => { if (name === 'webgpu') throw new Error('not installed'); return load(name, ...rest); };`);
+
+/** Destroys the first device of a process when it is given work for the first time. */
+const losingDevice = importing(`import { globals } from '${import.meta.resolve('webgpu')}';
+  const { prototype } = globals.GPUDevice, { createCommandEncoder } = prototype;
+  prototype.createCommandEncoder = function () {
+    prototype.createCommandEncoder = createCommandEncoder;
+    this.destroy();
+    return this.createCommandEncoder();
+  };`);
+
+const live = 'run small.yaml --world memory --webgpu';
+const privately = 'dataset: digits, model: softmax, privacy: { mechanism: dp-sgd, epsilon: 4, noiseMultiplier: 1.3, clip: 1 }';
+
+it.each([
+  ['the simulator', rounds(), 'run small.yaml --webgpu all', {}, '--webgpu requires --world memory or tcp: simulated runs are bit-exact'],
+  ['an unknown node', rounds(), `${live} worker-07`, {}, 'the scenario has no node or role "worker-07"; give all, a role ('],
+  ['the quadratic model', rounds('model: bowl'), `${live} all`, {}, 'through WebGPU: the quadratic model has no network to train'],
+  ['DP-SGD', rounds(privately), `${live} all`, {}, 'through WebGPU: DP-SGD runs only on the WebAssembly kernels'],
+  ['a missing package', rounds(), `${live} all`, withoutPackage, 'cannot be loaded (not installed): install it with "npm install webgpu"'],
+])('refuses --webgpu with %s before the start', async (_, scenario, line, environment, words) => {
+  expect(await folderWith(scenario).run(line, environment)).toMatchObject({ exitCode: 2, stderr: expect.stringContaining(words) });
+});
+
+describe.skipIf(!hasSwiftShader)(`with a WebGPU device${withoutSwiftShader}`, () => {
+  it('a live run outlives the loss of the device, learns the model of the simulator, and is never taken for bit-exact', async () => {
+    const { folder, run } = folderWith(rounds());
+    const { exitCode, stdout, stderr } = await run(`${live} worker-01 --out device`, losingDevice);
+    expect(exitCode, stderr).toBe(0);
+    expect(stdout).toMatch(/ numerics=webgpu-f32-1\n$/u);
+    expect(stderr).toContain('worker-01 trained 1 time on google swiftshader, and 1 time on WebAssembly because the device was lost');
+    const verdict = verdictIn(join(folder, 'device'));
+    expect(verdict).toMatchObject({ numerics: 'webgpu-f32-1', replay: expect.stringContaining('--webgpu worker-01') });
+    expect(Object.keys(verdict['devices']!)).toEqual(['worker-01']);
+
+    expect((await run('run small.yaml --out exact')).stdout).not.toContain('numerics');
+    expect(distance(weightsIn(join(folder, 'device')), weightsIn(join(folder, 'exact')))).toBeLessThan(1e-4);
+
+    expect(await run('replay device')).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('numerics=webgpu-f32-1') });
+    for (const flag of ['--from-journal', '--resume']) {
+      const refused = { exitCode: 2, stderr: expect.stringContaining('trained through WebGPU (webgpu-f32-1)') };
+      expect(await run(`run small.yaml ${flag} device`)).toMatchObject(refused);
+    }
+    await run('report exact device --compare --out both.html');
+    expect(readFileSync(join(folder, 'both.html'), 'utf8')).toContain('not compared, because a run has the numerics webgpu-f32-1');
+  });
+
+  it('a swarm of processes divides its steps by the measured speed of one WebGPU peer and two others', async () => {
+    const { folder, run } = folderWith(swarm);
+    const { exitCode, stderr } = await run('run small.yaml --world tcp --webgpu swarm-peer-00 --out mixed');
+    expect(exitCode, stderr).toBe(0);
+    expect(verdictIn(join(folder, 'mixed'))['devices']).toEqual({
+      'swarm-peer-00': { device: 'google swiftshader', trainings: 3, fallbacks: 0 },
+    });
+    const trained = ['swarm-peer-00', 'swarm-peer-01', 'swarm-peer-02'].map((node) =>
+      [...entriesOf(join(folder, 'mixed', 'nodes', node), node, 0)].flatMap(({ entry }) =>
+        (entry.entry === 'observed' && entry.kind === 'swarm-trained' ? [entry.data as { steps: number; speed: number }] : [])));
+    const speeds = trained.map((ofPeer) => ofPeer[1]!.speed);
+    expect(trained.map((ofPeer) => ofPeer[2]!.steps)).toEqual(speeds.map((speed) => stepsBySpeed(20, speed, speeds)));
+  });
+
+  it('a deployed node shows its numerics in its log and status, and goes on when its device is lost', async () => {
+    const { folder, nodes } = await writeLiveNetwork(temporaryFolder());
+    writeFileSync(join(folder, 'small.yaml'), rounds());
+    const flags = ['--accelerator', 'webgpu', '--start', 'stay', '--control', '127.0.0.1:0'];
+    const deviceless = new NodeProcess(folder, 'worker-00', flags, vulkanDriver('absent.json'));
+    expect(await deviceless.exited).toBe(2);
+    expect(deviceless.lines.at(-1)!.message).toMatch(/^cannot train through WebGPU: no WebGPU device was found/u);
+
+    const worker = new NodeProcess(folder, 'worker-00', flags, losingDevice);
+    const others = new Map(nodes.filter((id) => id !== 'worker-00').map((id) => [id, new NodeProcess(folder, id)]));
+    expect(await others.get('client-00')!.exited).toBe(0);
+    const { message } = await worker.says((line) => line.message.startsWith('status, health and metrics at '));
+    const { stdout } = await orrery(['status', new URL(message.split(' ').at(-1)!).host], { folder });
+    expect(stdout).toMatch(/ {2}numerics webgpu-f32-1 on WebGPU \(google swiftshader\)\n$/u);
+    expect(await worker.signal('SIGTERM')).toBe(0);
+    const changes = worker.lines.filter(({ data }) => data?.['numerics'] === 'webgpu-f32-1').map((line) => `${line.level} ${line.message}`);
+    const onDevice = 'info trains on WebGPU (google swiftshader)';
+    expect(changes).toEqual([onDevice, expect.stringMatching(/^warn trains on WebAssembly .* the device was lost/u), onDevice]);
+  });
+});
