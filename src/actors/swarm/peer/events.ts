@@ -99,22 +99,34 @@ export function wake(turn: Turn): void {
   reduce(turn, { type: 'wake' });
   if (peer.deadline === null || peer.deadline > now) return;
   if (peer.donor !== null) return missState(turn, peer.donor, 'none came in time; raise swarm.stateTimeout for a large model');
-  if (peer.phase === 'lingering') return close(turn);
+  if (peer.phase === 'lingering') return lingerOrClose(turn);
+  if (peer.phase === 'closing') return enter(turn, 'closing');
   const hasRested = peer.phase === 'resting';
   resume(turn);
   if (hasRested) announce(turn);
 }
 
+const lingersMax = 20;
+
+/** A living peer that still computes or rests will need the last state. */
+function lingerOrClose(turn: Turn): void {
+  const { peer } = turn;
+  peer.lingers += 1;
+  if (peer.lingers < lingersMax && peer.heard.some(({ digest }) => digest !== peer.held!.state.blob)) proceed(turn);
+  else close(turn);
+}
+
+/** A node that stops loses what it has under way, so the peer gives its last standing the time to arrive. */
 function close(turn: Turn): void {
-  enter(turn, 'closing');
+  enter(turn, 'closing', turn.peer.options.requestTimeout);
   evaluate(turn);
 }
 
-/** A peer leaves at once if every other has been heard with its last state, and otherwise after `linger`. */
+/** A peer leaves at once if every other has been heard with its last state. */
 export function closeIfDue(turn: Turn): void {
   const { peer, commands } = turn;
   if (peer.phase === 'lingering' && othersOf(peer).every((other) => peer.finishers[other] === peer.held!.state.blob)) close(turn);
-  if (peer.phase !== 'closing' || Object.keys(peer.evaluations).length > 0) return;
+  if (peer.phase !== 'closing' || peer.deadline !== null || Object.keys(peer.evaluations).length > 0) return;
   enter(turn, 'done');
   commands.push(observe('swarm-finished', { round: peer.held!.round, ...rankOf(peer.held!) }));
 }

@@ -139,10 +139,10 @@ function step(turn: Turn, mean: BlobRef, lostLength: number, isWhole: boolean): 
 
 const failuresMax = 12;
 
-/** After a failed task the peer tells the others not to wait, and tries again later. */
+/** After a failed task the peer tells the others not to wait, and tries again later. It joins no group before one step has succeeded. */
 export function rest(turn: Turn, reason: string): void {
   const { peer, commands } = turn;
-  peer.failures += 1;
+  Object.assign(peer, { failures: peer.failures + 1, update: null, steps: 1 });
   if (peer.failures < failuresMax) {
     enter(turn, 'resting', doubled(peer.options.requestTimeout, peer.failures - 1));
     commands.push(observe('swarm-peer-rested', { reason }));

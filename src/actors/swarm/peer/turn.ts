@@ -67,6 +67,8 @@ export interface Peer {
   unheard: readonly NodeId[];
   /** The peers that have been heard with the state of the last round, by its digest. */
   finishers: Readonly<Record<NodeId, string>>;
+  /** How often `linger` has passed. */
+  lingers: number;
 
   /** The peer that was asked for its state, and those whose late answer is still welcome. */
   donor: NodeId | null;
