@@ -9,6 +9,7 @@ import { SectionRefused } from '../../protocols/define.ts';
 import { present } from '../../kernel/assert.ts';
 import type { Execution } from '../../run/execute.ts';
 import type { RunWatch } from '../../run/recorder.ts';
+import { vocabularyOf } from '../../scenario/registry.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { trialEnd, TrialRunner } from '../../run/trial.ts';
@@ -38,7 +39,7 @@ export class RunMaker {
   /** Executes a run. Throws only for bugs of Orrery outside of the run itself. */
   async make(scenario: ResolvedScenario, options: MakeRunOptions): Promise<RunFigures> {
     const { registry, files, measures, watchIntent = false, quick = false } = options;
-    const watches = measures.map((chosen) => startWatch(chosen, registry));
+    const watches = measures.map((chosen) => startWatch(chosen, registry, scenario));
     const from = performance.now();
     try {
       const execution = await this.#trials.execute(scenario, {
@@ -54,8 +55,10 @@ export class RunMaker {
   }
 }
 
-function startWatch({ measure, parameters }: ChosenMeasure, registry: Registry): MeasureWatch {
-  return present(studyMeasures(registry).get(measure), `the measure "${measure}"`).start(parameters, registry);
+function startWatch({ measure, parameters }: ChosenMeasure, registry: Registry, { nodes }: ResolvedScenario): MeasureWatch {
+  // Systems end their rounds with different observations, so the roles of this run decide.
+  const { progress = registry.progress } = vocabularyOf(registry, Object.keys(nodes));
+  return present(studyMeasures(registry).get(measure), `the measure "${measure}"`).start(parameters, { ...registry, progress });
 }
 
 function togetherOf(watches: readonly MeasureWatch[]): RunWatch {

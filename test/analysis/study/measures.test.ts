@@ -62,12 +62,12 @@ describe('measures', () => {
     expect(studyMeasures(registry).get('accuracy')).toMatchObject({ unit: 'share', isShare: false });
   });
 
-  it('of traffic count to the first round at a level, from the start or the first opening, and are missing if there is none', () => {
+  it('of traffic count to the first round at a level, less what is left out, and are missing if there is none', () => {
     const moments = [...story.slice(0, 4), { ...evaluated(8.5, 2, 0.91), bytes: 12_000 }, { ...evaluated(9, 3, 0.95), bytes: 20_000 }];
     const level = { of: 'accuracy', atLeast: 0.9 };
     expect(measured('bytes-to', level, moments)).toBe(12_000);
-    expect(measured('bytes-to', { ...level, from: 'first-round' }, moments)).toBe(11_000);
-    expect(measured('seconds-to', { ...level, from: 'first-round' }, moments)).toBe(6.5);
+    expect(measured('bytes-to', { ...level, without: ['B'] }, moments)).toBe(11_999);
+    expect(measured('seconds-to', { ...level, after: 'round-closed' }, moments)).toBe(4);
     expect(measured('bytes-to', { ...level, atLeast: 0.96 }, moments)).toBeNull();
     expect([measured('bytes-of-rounds'), measured('seconds-of-rounds')]).toEqual([30_000, 10]);
   });

@@ -48,6 +48,10 @@ const wrongStudies: readonly (readonly [what: string, changes: object, message: 
     'a count of what nobody records', { measures: [{ measure: 'count', with: { of: 'tock' } }] },
     /no role records "tock"; did you mean "tick"\?$/u,
   ],
+  [
+    'bytes without a message that no role sends', { measures: [{ measure: 'bytes-of-rounds', with: { without: ['JoinAcepted'] } }] },
+    /no role sends "JoinAcepted"; did you mean "JoinAccepted"\?$/u,
+  ],
   ['two measures of one name', { measures: ['events', 'events'] }, /two measures are called "events" in the table/u],
   ['an unknown axis', chart({ x: 'tick' }), /charts\.0\.x: "tick" is not an axis of this study: expected ticks; did you mean "ticks"\?$/u],
   ['a chart of no measure', chart({ y: 'ticks' }), /charts\.0\.y: "ticks" is not a measure of this study/u],

@@ -7,10 +7,12 @@
  */
 import * as Schema from 'effect/Schema';
 import type { ProgressDefinition } from '../../../actors/system.ts';
+import type { ValueMap } from '../../../kernel/codec.ts';
 import type { Observation } from '../../../kernel/properties.ts';
 import { microsPerSecond } from '../../../kernel/time.ts';
 import type { Counters } from '../../../simulator/recorder.ts';
 import type { LooseSchema } from '../../../scenario/words.ts';
+import { bytesSent, bytesWords, refuseUnknownMessage } from './bytes.ts';
 import type { MeasureWatch, StudyMeasure } from './define.ts';
 
 /** The schema of measures without parameters. */
@@ -23,21 +25,22 @@ interface Spent {
   readonly messages: number;
 }
 
-export const bytesSent = ({ bytesByKind }: Readonly<Counters>): number =>
-  [...bytesByKind.values()].reduce((sum, bytes) => sum + bytes, 0);
+type Per = 'round' | 'run';
 
 /** Watches from the first opened round to the last closed one, and gives what was spent in between. */
 class RoundsSpan implements MeasureWatch {
   readonly #progress: ProgressDefinition | undefined;
   readonly #take: (spent: Spent) => number;
-  readonly #per: 'round' | 'run';
+  readonly #per: Per;
+  readonly #parameters: ValueMap;
   #from: Spent | undefined;
   #to: Spent | undefined;
   readonly #closed = new Set<number>();
 
-  constructor(progress: ProgressDefinition | undefined, take: (spent: Spent) => number, per: 'round' | 'run') {
+  constructor(progress: ProgressDefinition | undefined, take: (spent: Spent) => number, per: Per, parameters: ValueMap) {
     this.#progress = progress;
     this.#per = per;
+    this.#parameters = parameters;
     this.#take = take;
   }
 
@@ -46,7 +49,7 @@ class RoundsSpan implements MeasureWatch {
     if (!honest || field === undefined || (kind !== opened && kind !== closed)) return;
     const round = data[field];
     if (typeof round !== 'number') return;
-    const spent = (): Spent => ({ us: at, bytes: bytesSent(counters), messages: counters.messages });
+    const spent = (): Spent => ({ us: at, bytes: bytesSent(counters, this.#parameters), messages: counters.messages });
     if (kind === opened) {
       this.#from ??= spent();
     } else if (!this.#closed.has(round)) {
@@ -61,17 +64,15 @@ class RoundsSpan implements MeasureWatch {
   }
 }
 
-const aRound = (name: string, about: string, unit: string, take: (spent: Spent) => number): StudyMeasure => ({
+const overRounds = (per: Per) => (name: string, about: string, unit: string, take: (spent: Spent) => number): StudyMeasure => ({
   name, unit, isShare: false, parameters: noParameters,
-  about: `${about} from the first opened round to the last closed one, by closed rounds.`,
-  start: (_, { progress }) => new RoundsSpan(progress, take, 'round'),
+  about: `${about} from the first opened round to the last closed one${per === 'round' ? ', by closed rounds' : ''}.`,
+  start: (parameters, { progress }) => new RoundsSpan(progress, take, per, parameters),
 });
+const [aRound, allRounds] = [overRounds('round'), overRounds('run')];
 
-const allRounds = (name: string, about: string, unit: string, take: (spent: Spent) => number): StudyMeasure => ({
-  name, unit, isShare: false, parameters: noParameters,
-  about: `${about} from the first opened round to the last closed one.`,
-  start: (_, { progress }) => new RoundsSpan(progress, take, 'run'),
-});
+const withoutKinds = (measure: StudyMeasure): StudyMeasure =>
+  ({ ...measure, parameters: Schema.Struct(bytesWords), refuse: refuseUnknownMessage });
 
 export const roundMeasures: readonly StudyMeasure[] = [
   {
@@ -83,8 +84,8 @@ export const roundMeasures: readonly StudyMeasure[] = [
     start: () => ({ end: ({ outcome }) => outcome.rounds }),
   },
   aRound('seconds-a-round', 'Virtual time', 's', ({ us }) => us / microsPerSecond),
-  aRound('bytes-a-round', 'Bytes that links were charged', 'B', ({ bytes }) => bytes),
+  withoutKinds(aRound('bytes-a-round', 'Bytes that links were charged', 'B', ({ bytes }) => bytes)),
   aRound('messages-a-round', 'Messages that were delivered', 'messages', ({ messages }) => messages),
   allRounds('seconds-of-rounds', 'Virtual time', 's', ({ us }) => us / microsPerSecond),
-  allRounds('bytes-of-rounds', 'Bytes that links were charged', 'B', ({ bytes }) => bytes),
+  withoutKinds(allRounds('bytes-of-rounds', 'Bytes that links were charged', 'B', ({ bytes }) => bytes)),
 ];

@@ -2,8 +2,7 @@
  * Measures of learning against a threshold: in which round it was reached, and in how many runs.
  *
  * `{ measure: rounds-to, with: { of: accuracy, atLeast: 0.9 } }` gives the first round whose value meets the threshold, over all
- * honest nodes that report one, and nothing for a run that never reached it. With `from: first-round`, time and bytes count from the
- * opening of the first round, which leaves out joining and handing out data.
+ * honest nodes that report one, and nothing for a run that never reached it.
  */
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../../kernel/codec.ts';
@@ -14,18 +13,18 @@ import type { Micros } from '../../../kernel/time.ts';
 import type { Measure } from '../../../protocols/define.ts';
 import type { Registry } from '../../../scenario/registry.ts';
 import { nearestWord } from '../../../scenario/nearest-word.ts';
-import type { LooseSchema } from '../../../scenario/words.ts';
 import type { Counters } from '../../../simulator/recorder.ts';
+import { bytesSent, bytesWords, refuseUnknownMessage } from './bytes.ts';
+import { refuseUnknownKind } from './counts.ts';
 import type { MeasureWatch, StudyMeasure } from './define.ts';
-import { bytesSent } from './rounds.ts';
 
 const bounds = ['atLeast', 'atMost'] as const;
-const Threshold = Schema.Struct({
+const thresholdWords = {
   of: Schema.String,
   atLeast: Schema.optionalKey(Schema.Finite),
   atMost: Schema.optionalKey(Schema.Finite),
-  from: Schema.optionalKey(Schema.Literals(['start', 'first-round'])),
-}) as unknown as LooseSchema;
+} as const;
+const Threshold = Schema.Struct(thresholdWords);
 
 function refuse(parameters: ValueMap, registry: Registry): ReturnType<NonNullable<StudyMeasure['refuse']>> {
   const of = String(parameters['of']);
@@ -34,7 +33,6 @@ function refuse(parameters: ValueMap, registry: Registry): ReturnType<NonNullabl
     const nearest = nearestWord(of, byRound);
     return { message: `no measure "${of}" is reported per round`, ...(nearest === undefined ? {} : { nearest }) };
   }
-  if (parameters['from'] === 'first-round' && registry.progress === undefined) return { message: 'no role counts rounds' };
   const given = bounds.filter((bound) => parameters[bound] !== undefined);
   return given.length === 1 ? undefined : { message: 'expected exactly one of atLeast and atMost' };
 }
@@ -51,26 +49,24 @@ class FirstRound implements MeasureWatch {
   readonly #measure: Measure;
   readonly #parameters: ValueMap;
   readonly #give: (reached: Reached | null) => number | null;
-  /** The kind of observation from which time and bytes count; undefined where they count from the start. */
-  readonly #opening: string | undefined;
-  #from: Omit<Reached, 'round'> | undefined;
+  /** When the latest observation of the kind `after` was made. */
+  #fromUs: Micros = 0;
   #reached: Reached | null = null;
 
-  constructor(measure: Measure, parameters: ValueMap, opening: string | undefined, give: (reached: Reached | null) => number | null) {
-    this.#opening = opening;
+  constructor(measure: Measure, parameters: ValueMap, give: (reached: Reached | null) => number | null) {
     this.#measure = measure;
     this.#parameters = parameters;
     this.#give = give;
   }
 
   observe({ kind, at, data, honest }: Observation, counters: Readonly<Counters>): void {
-    if (honest && kind === this.#opening) this.#from ??= { atUs: at, bytes: bytesSent(counters) };
+    if (honest && kind === this.#parameters['after']) this.#fromUs = at;
     if (!honest || kind !== this.#measure.kind) return;
     const round = data[this.#measure.roundField ?? ''];
     const value = data[this.#measure.field];
     if (typeof round !== 'number' || typeof value !== 'number' || !this.#reaches(value)) return;
     if (this.#reached !== null && round >= this.#reached.round) return;
-    this.#reached = { round, atUs: at - (this.#from?.atUs ?? 0), bytes: bytesSent(counters) - (this.#from?.bytes ?? 0) };
+    this.#reached = { round, atUs: at - this.#fromUs, bytes: bytesSent(counters, this.#parameters) };
   }
 
   #reaches(value: number): boolean {
@@ -86,8 +82,7 @@ class FirstRound implements MeasureWatch {
 function starting(give: (reached: Reached | null) => number | null): StudyMeasure['start'] {
   return (parameters, registry) => {
     const of = String(parameters['of']);
-    const opening = parameters['from'] === 'first-round' ? registry.progress?.opened : undefined;
-    return new FirstRound(present(registry.measures.get(of), `the measure "${of}"`), parameters, opening, give);
+    return new FirstRound(present(registry.measures.get(of), `the measure "${of}"`), parameters, give);
   };
 }
 
@@ -103,11 +98,13 @@ export const thresholdMeasures: readonly StudyMeasure[] = [
   },
   {
     name: 'seconds-to',
-    about: 'Virtual time from the beginning until a measure is at least, or at most, a value: with { of, atLeast } or { of, atMost }.',
+    about: 'Virtual time until a measure is at least, or at most, a value: with { of, atLeast } or { of, atMost }. ' +
+      'It counts from the beginning, or from the latest observation of the kind { after }.',
     unit: 's',
     isShare: false,
-    parameters: Threshold,
-    refuse,
+    parameters: Schema.Struct({ ...thresholdWords, after: Schema.optionalKey(Schema.String) }),
+    refuse: ({ after, ...threshold }, registry) =>
+      refuse(threshold, registry) ?? (after === undefined ? undefined : refuseUnknownKind({ of: after }, registry)),
     start: starting((reached) => (reached === null ? null : reached.atUs / microsPerSecond)),
   },
   {
@@ -115,8 +112,8 @@ export const thresholdMeasures: readonly StudyMeasure[] = [
     about: 'Bytes that links were charged until a measure is at least, or at most, a value: with { of, atLeast } or { of, atMost }.',
     unit: 'B',
     isShare: false,
-    parameters: Threshold,
-    refuse,
+    parameters: Schema.Struct({ ...thresholdWords, ...bytesWords }),
+    refuse: (parameters, registry) => refuse(parameters, registry) ?? refuseUnknownMessage(parameters, registry),
     start: starting((reached) => reached?.bytes ?? null),
   },
   {
