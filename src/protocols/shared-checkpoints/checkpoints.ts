@@ -28,11 +28,11 @@ export type CheckpointInput =
   | Extract<HostEvent, { type: 'restored' | 'saved' | 'saveFailed' | 'computed' | 'computeFailed' }>;
 
 export function startCheckpoints(self: NodeId, peers: readonly NodeId[], options: CheckpointOptions): Checkpoints {
-  return { self, peers: without(peers, self), options, held: [], lent: [], early: {}, cuts: [], lastHolders: [], request: 0, fetch: null };
+  return { self, peers: without(peers, self), options, held: [], lent: [], early: {}, cuts: [], lastHolders: [], request: 0, search: null };
 }
 
-export const needsTicks = ({ fetch, lent, held }: Checkpoints): boolean =>
-  fetch !== null || lent.length > 0 || held.some(({ isSaved, ticksLeft }) => isSaved && ticksLeft > 0);
+export const needsTicks = ({ search, lent, held }: Checkpoints): boolean =>
+  search !== null || lent.length > 0 || held.some(({ isSaved, ticksLeft }) => isSaved && ticksLeft > 0);
 
 function hear(turn: Turn, from: NodeId, message: CheckpointMessage): void {
   if (!turn.state.peers.includes(from)) return refuse(turn, 'notAPeer', `${from} sent a ${message.kind}, and is not a peer`);

@@ -8,18 +8,18 @@ import { candidatesOf } from './offers.ts';
 import type { Candidate } from './offers.ts';
 import { neededOf, thirdOf } from './rules.ts';
 import { change, note, refuse, say, shareTicksOf, without } from './state.ts';
-import type { Fetch, Fetched, Target, Turn } from './state.ts';
+import type { Search, Fetched, Target, Turn } from './state.ts';
 import { joinTask } from './tasks.ts';
 import type { GivenShare, Joined, JoinInput } from './tasks.ts';
 
-function update(turn: Turn, fields: Partial<Fetch>): Fetch {
-  const fetch = { ...turn.state.fetch!, ...fields };
-  change(turn, { fetch });
-  return fetch;
+function update(turn: Turn, fields: Partial<Search>): Search {
+  const search = { ...turn.state.search!, ...fields };
+  change(turn, { search });
+  return search;
 }
 
 function end(turn: Turn, fetched: Fetched): void {
-  change(turn, { fetch: null });
+  change(turn, { search: null });
   turn.fetched = fetched;
 }
 
@@ -31,14 +31,14 @@ function lose(turn: Turn, step: number, lacks: string): void {
 
 /** A fetch under way goes on. */
 export function beginFetch(turn: Turn, stepMin: number): void {
-  if (turn.state.fetch !== null) return;
-  change(turn, { fetch: { stepMin, attempt: 0, ticksLeft: 0, offers: {}, target: null, got: null, shunned: [] } });
+  if (turn.state.search !== null) return;
+  change(turn, { search: { stepMin, attempt: 0, ticksLeft: 0, offers: {}, target: null, got: null, shunned: [] } });
   askForOffers(turn);
 }
 
 function askForOffers(turn: Turn): void {
-  const { self, peers, fetch } = turn.state;
-  const [attempt, request] = [fetch!.attempt + 1, turn.state.request + 1];
+  const { self, peers, search } = turn.state;
+  const [attempt, request] = [search!.attempt + 1, turn.state.request + 1];
   const own = sharesOf(turn.state).map(({ step, id, holders, isComplete }) => ({ step, id, holders, isComplete }));
   change(turn, { request });
   // The first tick may come at once, so it does not count.
@@ -50,22 +50,23 @@ function askForOffers(turn: Turn): void {
 /** A complete checkpoint has a voucher outside any silent third, so the peer need not wait for that third if the newest offer holds. */
 function choose(turn: Turn): void {
   const { peers, options } = turn.state;
-  const fetch = turn.state.fetch!;
-  const silent = peers.filter((node) => fetch.offers[node] === undefined).length;
-  const [isOver, haveMostAnswered] = [fetch.ticksLeft === 0, silent <= thirdOf(peers.length + 1)];
+  const search = turn.state.search!;
+  const silent = peers.filter((node) => search.offers[node] === undefined).length;
+  const [isOver, haveMostAnswered] = [search.ticksLeft === 0, silent <= thirdOf(peers.length + 1)];
   if (!isOver && !haveMostAnswered) return;
-  const candidates = candidatesOf(turn.state, fetch);
+  const candidates = candidatesOf(turn.state, search);
   const best = candidates.find(({ lacks }) => lacks === null);
   if (!isOver && silent > 0 && (best === undefined || best !== candidates[0])) return;
   if (best !== undefined) return aimAt(turn, best);
   const complete = candidates.find(({ offer }) => offer.isComplete);
-  const isLast = fetch.attempt >= options.attempts;
+  const isLast = search.attempt >= options.attempts;
   if (complete === undefined && (haveMostAnswered || isLast)) end(turn, { type: 'none' });
   else if (isLast) lose(turn, complete!.offer.step, complete!.lacks!);
   else if (isOver) askForOffers(turn);
 }
 
-const gotOf = ({ got, target }: Fetch): readonly GivenShare[] => (got !== null && got.manifest.blob === target?.offer.id ? got.shares : []);
+const gotOf = ({ got, target }: Search): readonly GivenShare[] =>
+  (got !== null && got.manifest.blob === target?.offer.id ? got.shares : []);
 
 function aimAt(turn: Turn, { offer, vouchers }: Candidate): void {
   const { self } = turn.state;
@@ -76,59 +77,59 @@ function aimAt(turn: Turn, { offer, vouchers }: Candidate): void {
   const own = vouchers.includes(self) ? sharesOf(turn.state).find(({ id }) => id === offer.id) : undefined;
   update(turn, { target });
   if (own !== undefined) addShare(turn, self, own);
-  advance(turn, { spare: without(inTurn, ...gotOf(turn.state.fetch!).map(({ from }) => from)) });
+  advance(turn, { spare: without(inTurn, ...gotOf(turn.state.search!).map(({ from }) => from)) });
 }
 
 function addShare(turn: Turn, from: NodeId, { manifest, share }: Pick<CheckpointShareGiven, 'manifest' | 'share'>): void {
-  update(turn, { got: { manifest, shares: [...gotOf(turn.state.fetch!).filter((one) => one.from !== from), { from, share }] } });
+  update(turn, { got: { manifest, shares: [...gotOf(turn.state.search!).filter((one) => one.from !== from), { from, share }] } });
 }
 
 /** Changes the target, then joins its shares or asks for those that are missing. */
 function advance(turn: Turn, fields: Partial<Target>): void {
-  const target = { ...turn.state.fetch!.target!, ...fields };
-  const fetch = update(turn, { target });
+  const target = { ...turn.state.search!.target!, ...fields };
+  const search = update(turn, { target });
   if (target.isJoining) return;
   const { offer: { step, id, holders }, spare, awaited, late } = target;
-  const [shares, needed] = [gotOf(fetch), neededOf(holders)];
+  const [shares, needed] = [gotOf(search), neededOf(holders)];
   if (shares.length >= needed) {
-    const input: JoinInput = { step, holders, manifest: fetch.got!.manifest, shares: shares.slice(0, needed) };
+    const input: JoinInput = { step, holders, manifest: search.got!.manifest, shares: shares.slice(0, needed) };
     turn.commands.push({ type: 'compute', task: joinTask.name, key: `step ${step}`, input });
     return void update(turn, { target: { ...target, isJoining: true } });
   }
   const asked = spare.slice(0, Math.max(0, needed - shares.length - awaited.length));
   if (asked.length > 0) {
     say(turn, asked, { kind: 'CheckpointShareWanted', id });
-    const ticksLeft = 1 + shareTicksOf(turn.state.options) * (1 << (fetch.attempt - 1));
+    const ticksLeft = 1 + shareTicksOf(turn.state.options) * (1 << (search.attempt - 1));
     update(turn, { ticksLeft, target: { ...target, spare: without(spare, ...asked), awaited: [...awaited, ...asked] } });
-  } else if (awaited.length === 0 && (late.length === 0 || fetch.ticksLeft === 0)) {
+  } else if (awaited.length === 0 && (late.length === 0 || search.ticksLeft === 0)) {
     giveUpTarget(turn, `it needs ${needed} of its ${holders} shares, and ${shares.length} came intact and in time`);
   }
 }
 
 function giveUpTarget(turn: Turn, lacks: string): void {
-  const { attempt, target } = turn.state.fetch!;
+  const { attempt, target } = turn.state.search!;
   if (attempt < turn.state.options.attempts) askForOffers(turn);
   else lose(turn, target!.offer.step, lacks);
 }
 
 export function hearOffers(turn: Turn, from: NodeId, { request, offers }: CheckpointsOffered): void {
-  const { fetch } = turn.state;
-  if (fetch === null || request !== turn.state.request || fetch.offers[from] !== undefined) return;
-  const { target } = update(turn, { offers: { ...fetch.offers, [from]: offers } });
+  const { search } = turn.state;
+  if (search === null || request !== turn.state.request || search.offers[from] !== undefined) return;
+  const { target } = update(turn, { offers: { ...search.offers, [from]: offers } });
   if (target === null) return choose(turn);
-  const isOfUse = !fetch.shunned.includes(from) && !gotOf(fetch).some((one) => one.from === from);
+  const isOfUse = !search.shunned.includes(from) && !gotOf(search).some((one) => one.from === from);
   if (isOfUse && offers.some(({ id }) => id === target.offer.id)) advance(turn, { spare: [...target.spare, from] });
 }
 
 function shun(turn: Turn, name: string, reason: string, words: string): void {
-  const { shunned, got, target } = turn.state.fetch!;
+  const { shunned, got, target } = turn.state.search!;
   refuse(turn, reason, `checkpoint of step ${target!.offer.step}: ${words}`);
   update(turn, { shunned: [...shunned, name], got: got && { ...got, shares: got.shares.filter(({ from }) => from !== name) } });
 }
 
 /** `given` is null if the holder no longer has its share. */
 export function hearShare(turn: Turn, from: NodeId, id: string, given: CheckpointShareGiven | null): void {
-  const target = turn.state.fetch?.target;
+  const target = turn.state.search?.target;
   if (target?.offer.id !== id || ![...target.awaited, ...target.late].includes(from)) return;
   if (given?.manifest.blob === id) addShare(turn, from, given);
   else if (given !== null) shun(turn, from, 'forgedManifest', `${from} gave another manifest than the one that the holders vouch for`);
@@ -137,7 +138,7 @@ export function hearShare(turn: Turn, from: NodeId, id: string, given: Checkpoin
 
 /** `result` is the reason if the task failed. */
 export function finishJoin(turn: Turn, result: Joined | string): void {
-  const target = turn.state.fetch?.target;
+  const target = turn.state.search?.target;
   if (target?.isJoining !== true) return;
   const { step, id } = target.offer;
   if (typeof result === 'string') {
@@ -147,15 +148,15 @@ export function finishJoin(turn: Turn, result: Joined | string): void {
     for (const { from, reason, words } of result.refused) shun(turn, from, reason, words);
     advance(turn, { isJoining: false });
   } else {
-    note(turn, 'checkpoint-taken', { step, id, digest: result.digest, attempt: turn.state.fetch!.attempt });
+    note(turn, 'checkpoint-taken', { step, id, digest: result.digest, attempt: turn.state.search!.attempt });
     end(turn, { type: 'taken', step, state: result.state });
   }
 }
 
 export function tickFetch(turn: Turn): void {
-  const { fetch } = turn.state;
-  if (fetch === null || fetch.target?.isJoining === true) return;
-  const { ticksLeft, target } = update(turn, { ticksLeft: Math.max(0, fetch.ticksLeft - 1) });
+  const { search } = turn.state;
+  if (search === null || search.target?.isJoining === true) return;
+  const { ticksLeft, target } = update(turn, { ticksLeft: Math.max(0, search.ticksLeft - 1) });
   if (ticksLeft > 0) return;
   if (target === null) choose(turn);
   else advance(turn, { awaited: [], late: [...target.late, ...target.awaited] });

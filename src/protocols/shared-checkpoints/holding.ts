@@ -57,6 +57,8 @@ export function restore(turn: Turn, records: ValueMap, damaged: readonly string[
       const { step, holders, manifest, share } = record;
       const [id, isComplete] = [manifest.blob, manifest.blob === complete?.id];
       held.push({ step, id, holders, manifest, share, isComplete, isSaved: true, others: [], confirmed: [], ticksLeft: 0 });
+      // A save may reach the disk although a crash takes its `saved`.
+      note(turn, 'checkpoint-share-saved', { step, id, holders });
     } else if (!isCompleteRecord(record)) {
       refuse(turn, 'unreadableShare', `the record ${key} is not of version ${storedVersion}, and stays as it is: use a later release`);
     }

@@ -30,7 +30,8 @@ export type Target = {
   readonly isJoining: boolean;
 };
 
-export type Fetch = {
+/** A fetch under way. */
+export type Search = {
   readonly stepMin: number;
   readonly attempt: number;
   readonly ticksLeft: number;
@@ -58,7 +59,7 @@ export type Checkpoints = {
   readonly lastHolders: readonly NodeId[];
   /** Numbers the requests for offers. */
   readonly request: number;
-  readonly fetch: Fetch | null;
+  readonly search: Search | null;
 };
 
 /** How a fetch ends. `none`: no peer knows of a complete checkpoint that is new enough. `lost`: one does, but too few shares are left. */

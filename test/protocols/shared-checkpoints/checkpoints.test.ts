@@ -108,6 +108,14 @@ describe('a holder', () => {
     ]);
   });
 
+  it('confirms a share whose save ended during a crash, and observes it for the invariants', () => {
+    const peers = new Peers(2);
+    peers.alter = (peer, command) => (peer === 1 && command.type !== 'save' && command.type !== 'compute' ? null : command);
+    peers.keep(1, upTo(2)).alter = silencing([]);
+    expect(peers.restart(1).settle().states[0]!.held).toMatchObject([{ isComplete: true }]);
+    expect(peers.log).toContainEqual({ peer: 1, command: expect.objectContaining({ kind: 'checkpoint-share-saved' }) });
+  });
+
   it('finishes a drop after a restart, removes a damaged record, and leaves one of a later version', () => {
     const peers = new Peers(2).keep(1, upTo(2));
     const before = { ...peers.disks[0] };
@@ -142,11 +150,11 @@ describe('a peer that fetches', () => {
   const flipped = (peers: Peers, ref: BlobRef): BlobRef =>
     peers.blobs.put(peers.blobs.get(ref).map((byte, at) => (at === 5 ? ~byte : byte)));
   const falsehoods: [string, (peers: Peers, given: CheckpointShareGiven) => CheckpointMessage][] = [
-    ['forgedShare: checkpoint of step 1: the share of peer-00 is not the one in the manifest',
+    ['forgedShare: checkpoint of step 1: the share of swarm-peer-00 is not the one in the manifest',
       (peers, given) => ({ ...given, share: flipped(peers, given.share) })],
-    ['wrongShareLength: checkpoint of step 1: the share of peer-00 has 9 bytes instead of 192',
+    ['wrongShareLength: checkpoint of step 1: the share of swarm-peer-00 has 9 bytes instead of 192',
       (peers, given) => ({ ...given, share: peers.blobs.put(peers.blobs.get(given.share).slice(0, 9)) })],
-    ['forgedManifest: checkpoint of step 1: peer-00 gave another manifest than the one that the holders vouch for',
+    ['forgedManifest: checkpoint of step 1: swarm-peer-00 gave another manifest than the one that the holders vouch for',
       (peers, given) => ({ ...given, manifest: flipped(peers, given.manifest) })],
   ];
   it.each(falsehoods)('says %s, and asks another holder', (words, falsify) => {

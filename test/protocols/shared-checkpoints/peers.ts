@@ -13,7 +13,7 @@ import type { Checkpoints, Fetched, Turn } from '../../../src/protocols/shared-c
 import { cutTask, joinTask } from '../../../src/protocols/shared-checkpoints/tasks.ts';
 
 export type Command = Turn['commands'][number];
-export const idOf = (index: number): string => makeNodeId('peer', index);
+export const idOf = (index: number): string => makeNodeId('swarm-peer', index);
 const defaults: CheckpointOptions = { every: 1, keep: 4, retryAfter: 1e6, shareTimeout: 2e6, attempts: 3 };
 
 export class Peers {
