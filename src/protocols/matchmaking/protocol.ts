@@ -39,7 +39,8 @@ export const matchmakingProtocol = defineProtocol({
   transport: 'stream',
   tolerates: {
     crash: 'any peer: the next one leads. Each side of a partition forms groups if it has enough peers',
-    byzantine: 'none: a leader can leave peers out, or give them different lists',
+    byzantine: 'followers; a Byzantine leader can delay groups, leave peers out, or give them different lists',
+    liars: ['swarm-peer'],
   },
   messages: matchmakingMessages,
   records: {
