@@ -48,9 +48,10 @@ export function breakingScenarioFiles(...patterns: readonly string[]): readonly 
   return scenarioFiles(...patterns).filter(breaksPromises);
 }
 
-/** Whether a scenario trains, so that a surrogate can stand in for its model. */
-function trains(file: string): boolean {
-  return /^training:/mu.test(textOf(file));
+/** The setting by which a surrogate stands in for the model of a scenario that trains. */
+function surrogateOf(file: string): readonly string[] {
+  const section = /^(training|asynchronous):/mu.exec(textOf(file))?.[1];
+  return section === undefined ? [] : [`${section}.model=bowl`];
 }
 
 /** What a run is judged to be, with its training or with the surrogate in its place. Throws when it is refused. */
@@ -61,7 +62,7 @@ export async function verdictOf(
   { set = [], ...how }: { readonly set?: readonly string[] } & Pick<RunOptions, 'pure' | 'stepper' | 'wire' | 'onObservation'> = {},
 ): Promise<VerdictFile> {
   const path = join(root, file);
-  const surrogate = learning === 'surrogate' && trains(file) ? ['training.model=bowl'] : [];
+  const surrogate = learning === 'surrogate' ? surrogateOf(file) : [];
   const overrides = [...surrogate, ...set];
   const loaded = await loadScenario({ file: path, overrides, systems, seed });
   if (loaded.kind === 'refused') throw new Error(loaded.problems.map(({ message }) => message).join('\n'));
