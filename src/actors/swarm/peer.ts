@@ -31,7 +31,8 @@ function firstContext({ self, incarnation, config }: StartInput): Peer {
   const setup = { self, incarnation, peers, minGroup, maxGroup: groupSizeMax, groupWait, requestTimeout, rule };
   return {
     self, options, setup, phase: 'preparing', deadline: null, alarmAt: null, awaited: null, tasksBegun: 0, failures: 0,
-    shard: null, held: null, hasRecovered: false, optimizerState: null, residual: null, update: null, steps: options.localSteps, speed: 0,
+    shard: null, held: null, hasRecovered: false, saved: null,
+    optimizerState: null, residual: null, update: null, steps: options.localSteps, speed: 0,
     heard: [], unheard: peers.filter((other) => other !== self), finishers: {}, lingers: 0,
     donor: null, asked: [], offered: null, catchUps: 0, trustsFrom: 0, isStuck: false, wanted: {}, served: {},
     matchmaking: startMatchmaking(setup), candidates: [], group: null, allReduce: idleAllReduce,

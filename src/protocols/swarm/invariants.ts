@@ -98,6 +98,6 @@ export const swarmPhrases: readonly Property[] = [
   oneLastState,
   finished,
   sometimes('a peer took the state from the shares', 'swarm-state-taken', ({ from }) => from === 'shares'),
-  sometimes('a peer took the state from a peer', 'swarm-state-taken', ({ from }) => from !== 'shares'),
+  sometimes('a peer took the state from a peer', 'swarm-state-taken', ({ from }) => from !== 'shares' && from !== 'disk'),
   sometimes('a peer rested after a failed task', 'swarm-peer-rested'),
 ];

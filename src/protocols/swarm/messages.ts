@@ -14,6 +14,8 @@ const standing = {
   digest: DigestSchema,
   /** Its device has failed, so no update of it is to come. */
   isResting: Schema.Boolean,
+  /** The state is that of the last round, and on its disk: it will not need the others again. */
+  hasFinished: Schema.Boolean,
   /** Samples a second; 0 before its first training. */
   speed: Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: speedMax })),
   /** How many states it has asked for in vain since its last group. */

@@ -18,7 +18,7 @@ import { checkpointEvents, checkpointInputOf } from '../checkpoints.ts';
 import { evaluate, finishEvaluation } from './evaluation.ts';
 import { announce, forget, noteStanding, othersOf, peersAhead, silentPeers } from './presence.ts';
 import { match, proceed, reduce, rest, reviseSearch } from './rounds.ts';
-import { finishTask, missState, resume, stepShares } from './states.ts';
+import { finishSaving, finishTask, lastStateKey, missState, restore, resume, stepShares } from './states.ts';
 import { hearWanted, openIfVouched, receiveState } from './transfers.ts';
 import { enter, rankOf } from './turn.ts';
 import type { Peer, Turn } from './turn.ts';
@@ -36,7 +36,8 @@ export const handledEvents = [...kindsOf(swarmMessages), ...matchmakingKinds, ..
 export function handle(turn: Turn, event: PeerEvent): void {
   const ofCheckpoints = checkpointInputOf(event);
   if (ofCheckpoints !== null) stepShares(turn, ofCheckpoints);
-  if (event.type === 'restored') resume(turn);
+  if (event.type === 'restored') restore(turn, event.records);
+  else if ((event.type === 'saved' || event.type === 'saveFailed') && event.key === lastStateKey) finishSaving(turn, event.ticket);
   else if (event.type === 'linkDown') loseLink(turn, event.peer);
   else if (event.type === 'computed' || event.type === 'computeFailed') takeResult(turn, event);
   else if ('message' in event && ofCheckpoints === null) hear(turn, event.from, event.message);
@@ -112,7 +113,7 @@ const lingersMax = 20;
 function lingerOrClose(turn: Turn): void {
   const { peer } = turn;
   peer.lingers += 1;
-  if (peer.lingers < lingersMax && peer.heard.some(({ digest }) => digest !== peer.held!.state.blob)) proceed(turn);
+  if (peer.lingers < lingersMax && peer.heard.some(({ peer: other }) => peer.finishers[other] !== peer.held!.state.blob)) proceed(turn);
   else close(turn);
 }
 
@@ -122,10 +123,11 @@ function close(turn: Turn): void {
   evaluate(turn);
 }
 
-/** A peer leaves at once if every other has been heard with its last state. */
+/** A peer leaves at once if all have finished with its state. */
 export function closeIfDue(turn: Turn): void {
   const { peer, commands } = turn;
-  if (peer.phase === 'lingering' && othersOf(peer).every((other) => peer.finishers[other] === peer.held!.state.blob)) close(turn);
+  const digest = peer.phase === 'lingering' ? peer.held!.state.blob : null;
+  if (peer.saved?.blob === digest && othersOf(peer).every((other) => peer.finishers[other] === digest)) close(turn);
   if (peer.phase !== 'closing' || peer.deadline !== null || Object.keys(peer.evaluations).length > 0) return;
   enter(turn, 'done');
   commands.push(observe('swarm-finished', { round: peer.held!.round, ...rankOf(peer.held!) }));

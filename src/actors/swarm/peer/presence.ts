@@ -15,10 +15,11 @@ export const othersOf = ({ self, setup }: Peer): NodeId[] => setup.peers.filter(
 export const missesOf = ({ catchUps }: Peer): number => Math.max(0, Math.min(missesMax, catchUps - 2));
 
 export function announce({ peer, commands }: Turn, receivers = peer.heard.map((one) => one.peer), wantsReply = false): void {
-  const { held, phase, speed } = peer;
+  const { held, phase, speed, saved } = peer;
   if (held === null) return;
   const isResting = phase === 'resting' || phase === 'done';
-  const standing: Standing = { ...rankOf(held), round: held.round, isResting, speed, misses: missesOf(peer) };
+  const hasFinished = saved?.blob === held.state.blob;
+  const standing: Standing = { ...rankOf(held), round: held.round, isResting, hasFinished, speed, misses: missesOf(peer) };
   const message = { kind: 'SwarmStanding', standing, wantsReply };
   for (const to of receivers) commands.push(send(to, message));
 }
@@ -29,7 +30,7 @@ export function noteStanding(turn: Turn, from: NodeId, standing: Standing, wants
   if (wantsReply || others.length === peer.heard.length) announce(turn, [from]);
   peer.heard = [...others, { ...standing, peer: from, heardAt: now }];
   if (peer.unheard.includes(from)) peer.unheard = peer.unheard.filter((other) => other !== from);
-  if (standing.round >= peer.options.rounds) peer.finishers = { ...peer.finishers, [from]: standing.digest };
+  if (standing.hasFinished) peer.finishers = { ...peer.finishers, [from]: standing.digest };
 }
 
 export function silentPeers({ peer: { heard, unheard, options }, now }: Turn): NodeId[] {

@@ -1,7 +1,7 @@
 /** How a peer comes by a state: it makes the first one, recovers one from the shares, steps, or takes that of another. */
 import { isBlobRef } from '../../../kernel/blobs.ts';
 import type { BlobRef } from '../../../kernel/blobs.ts';
-import type { Value } from '../../../kernel/codec.ts';
+import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { firstWeightsCommand, shardCommand } from '../../../protocols/learner/commands.ts';
 import type { OwnShard, Trained } from '../../../protocols/learner/commands.ts';
@@ -11,7 +11,7 @@ import { stepCheckpoints } from '../../../protocols/shared-checkpoints/checkpoin
 import type { CheckpointInput } from '../../../protocols/shared-checkpoints/checkpoints.ts';
 import { compareRanks, stepsBySpeed } from '../../../protocols/swarm/rules.ts';
 import type { Held } from '../../../protocols/swarm/state.ts';
-import { observe } from '../../define.ts';
+import { observe, save } from '../../define.ts';
 import { evaluate } from './evaluation.ts';
 import { announce, othersOf } from './presence.ts';
 import { finishTraining, proceed } from './rounds.ts';
@@ -19,13 +19,23 @@ import { openState, serveWanted } from './transfers.ts';
 import { awaitTask, enter, rankOf, stateCommand } from './turn.ts';
 import type { Awaited, Turn } from './turn.ts';
 
+/** The others may have left when a peer restarts after the last round, so it keeps that one state on its own disk. */
+export const lastStateKey = 'swarm/last-state';
+
+export function restore(turn: Turn, records: ValueMap): void {
+  const record = records[lastStateKey] as Pick<Held, 'state' | 'round'> | undefined;
+  if (record !== undefined && record.round >= turn.peer.options.rounds) turn.peer.saved = record.state;
+  resume(turn);
+}
+
 /** Gets what the peer still lacks, and then joins the rounds. */
 export function resume(turn: Turn): void {
-  const { self, options, shard, held, hasRecovered } = turn.peer;
+  const { self, options, shard, held, hasRecovered, saved } = turn.peer;
   if (hasRecovered) return proceed(turn);
   enter(turn, held === null ? 'preparing' : 'recovering');
   if (shard === null) awaitTask(turn, { purpose: 'shard' }, (key) => shardCommand(options, key, self));
   else if (held === null) awaitTask(turn, { purpose: 'weights' }, (key) => firstWeightsCommand(options, key));
+  else if (saved !== null) openState(turn, saved, 'disk');
   else stepShares(turn, { type: 'fetch', stepMin: 1 });
 }
 
@@ -46,8 +56,16 @@ function hold(turn: Turn, held: Held, steps: number): void {
   const { peer } = turn;
   Object.assign(peer, { held, steps, update: null, unheard: [] });
   serveWanted(turn);
-  if (held.round >= peer.options.rounds) announce(turn, othersOf(peer));
-  else if (peer.options.byzantine > 0) announce(turn);
+  if (held.round >= peer.options.rounds) turn.commands.push(save(lastStateKey, { state: held.state, round: held.round }, held.state.blob));
+  if (peer.options.byzantine > 0) announce(turn);
+}
+
+/** A disk that fails does not keep the peer from finishing. */
+export function finishSaving(turn: Turn, ticket: string): void {
+  const { peer } = turn;
+  if (ticket !== peer.held?.state.blob) return;
+  peer.saved = peer.held.state;
+  announce(turn, othersOf(peer));
 }
 
 function finishStep(turn: Turn, held: Held, isWhole: boolean): void {

@@ -29,7 +29,7 @@ export type Awaited = { readonly key: string; readonly since: Micros } & (
   | { readonly purpose: 'weights' | 'first state' | 'shard' }
   | { readonly purpose: 'train'; readonly samples: number }
   | { readonly purpose: 'step'; readonly isWhole: boolean }
-  /** `from` is a peer, or `shares`. */
+  /** `from` is a peer, `shares` or `disk`. */
   | { readonly purpose: 'open'; readonly from: NodeId }
 );
 
@@ -53,6 +53,8 @@ export interface Peer {
   shard: OwnShard | null;
   held: Held | null;
   hasRecovered: boolean;
+  /** The state of the last round, once the disk has answered. */
+  saved: BlobRef | null;
   optimizerState: OptimizerState | null;
   /** What compression has held back. */
   residual: BlobRef | null;
@@ -65,7 +67,7 @@ export interface Peer {
   heard: readonly Heard[];
   /** Peers that may be starting too. The first group waits for them. */
   unheard: readonly NodeId[];
-  /** The peers that have been heard with the state of the last round, by its digest. */
+  /** The digest with which each peer has finished. */
   finishers: Readonly<Record<NodeId, string>>;
   /** How often `linger` has passed. */
   lingers: number;
