@@ -21,13 +21,15 @@ export const largeScenario = 'scenarios/ten-thousand-clients.yaml';
 export const largeMarket = 'scenarios/hundred-jobs.yaml';
 /** The same; test/protocols/mesh/festival.long.test.ts runs it. */
 export const largeMesh = 'scenarios/festival-without-internet.yaml';
+/** The same; test/protocols/swarm/swarm.long.test.ts runs it. */
+export const largeSwarm = 'scenarios/peers-come-and-go.yaml';
 
 /**
  * Paths of the files that match, from the root of the project, in the order of their names. Failures that
  * were kept have a test of their own (test/scenarios/found.test.ts).
  */
 export function scenarioFiles(...patterns: readonly string[]): readonly string[] {
-  const isLarge = (file: string): boolean => file === largeScenario || file === largeMarket || file === largeMesh;
+  const isLarge = (file: string): boolean => [largeScenario, largeMarket, largeMesh, largeSwarm].includes(file);
   return globSync(patterns, { cwd: root }).filter((file) => !file.startsWith('scenarios/found/') && !isLarge(file)).sort();
 }
 

@@ -1,0 +1,41 @@
+# yaml-language-server: $schema=../scenario.schema.json
+name: peers-come-and-go
+about: Ten slow peers train by DiLoCo for over two hours. Each hour three leave for good, and three newcomers take the state from the shares.
+draws: 2
+nodes: { swarm-peer: 16 }
+swarm:
+  method: diloco
+  dataset: digits
+  model: softmax
+  rounds: 15
+  localSteps: 20
+  batch: 16
+  rate: 0.005
+  divideBySpeed: true
+  slack: 30s
+  heartbeatEvery: 2m
+  stateTimeout: 2m
+  linger: 1m
+  evaluateEvery: 3
+shared-checkpoints: { retryAfter: 10s, shareTimeout: 30s }
+device: { speed: 0.028 MFLOP/s }
+# A newcomer is stopped before it has done anything, and so starts with an empty disk.
+faults:
+  - { id: joins-1, at: 16ms, kill: { swarm-peer: 10..10 }, restart: 20m }
+  - { id: joins-2, at: 16ms, kill: { swarm-peer: 11..11 }, restart: 40m }
+  - { id: joins-3, at: 16ms, kill: { swarm-peer: 12..12 }, restart: 60m }
+  - { id: joins-4, at: 16ms, kill: { swarm-peer: 13..13 }, restart: 80m }
+  - { id: joins-5, at: 16ms, kill: { swarm-peer: 14..14 }, restart: 100m }
+  - { id: joins-6, at: 16ms, kill: { swarm-peer: 15..15 }, restart: 120m }
+  - { id: leaves-1, at: 19m, kill: { swarm-peer: 4..4 } }
+  - { id: leaves-2, at: 39m, powerOff: { swarm-peer: 0..0 } }
+  - { id: leaves-3, at: 59m, kill: { swarm-peer: 7..7 } }
+  - { id: leaves-4, at: 79m, powerOff: { swarm-peer: 11..11 } }
+  - { id: leaves-5, at: 99m, kill: { swarm-peer: 1..1 } }
+  - { id: leaves-6, at: 119m, powerOff: { swarm-peer: 5..5 } }
+expect:
+  - sometimes: a peer took the state from the shares
+  - always: peers finish with one state
+  - eventually: the swarm finished
+  - eventually: { accuracy: ">= 0.85" }
+limits: { virtualTime: 6h, stalledAfter: 30m }
