@@ -15,7 +15,7 @@ import type { AddResult, CheckInput, CheckResult, CutInput, CutResult, JoinInput
 
 export function sessionOf(beginning: Beginning, serial: number, isWary: boolean, { self, settings, nowUs }: AllReduceContext): Session {
   const { members } = beginning;
-  const plan = planOf(settings, members);
+  const plan = planOf(settings, members, beginning.seed);
   return {
     beginning, serial, plan, me: members.findIndex(({ node }) => node === self), beganUs: nowUs, phase: 'cutting', dueUs: null,
     usesRing: settings.topology === 'ring' && !isWary && members.length > 1,

@@ -36,6 +36,11 @@ function believedRates(members: readonly Member[]): number[] {
   return members.map(({ bitsPerSecond }) => Math.min(4 * median, Math.max(median / 64, bitsPerSecond)));
 }
 
+const rotated = <Item>(items: readonly Item[], first: number): Item[] => [...items.slice(first), ...items.slice(0, first)];
+
+/** A reducer feeds back its error best while it keeps its coordinates, so they then move only once in this many rounds. */
+const roundsInPlace = 16;
+
 function spansOf(length: number, shares: readonly number[]): Span[] {
   const total = shares.reduce((sum, share) => sum + share, 0);
   let [offset, before] = [0, 0];
@@ -47,11 +52,15 @@ function spansOf(length: number, shares: readonly number[]): Span[] {
   });
 }
 
-/** Parts follow bandwidth in a butterfly. In a ring they are equal, because every part crosses every link whichever member reduces it. */
-export function planOf(settings: AllReduceSettings, members: readonly Member[]): Plan {
+/**
+ * Parts follow bandwidth in a butterfly. In a ring they are equal, because every part crosses every link whichever member reduces it.
+ * They move on with `round`, so that a reducer that stays silent does not keep the same weights from ever learning.
+ */
+export function planOf(settings: AllReduceSettings, members: readonly Member[], round: number): Plan {
   const { topology, length, slackUs } = settings;
   const rates = believedRates(members);
-  const spans = spansOf(length, topology === 'ring' ? rates.map(() => 1) : rates);
+  const first = Math.floor(round / (settings.compression?.errorFeedback ? roundsInPlace : 1)) % members.length;
+  const spans = rotated(spansOf(length, rotated(topology === 'ring' ? rates.map(() => 1) : rates, first)), members.length - first);
   const bytes = spans.map((span) => bytesOfSpan(settings, span));
   const total = bytes.reduce((sum, part) => sum + part, 0);
   const busiestUs = Math.max(...bytes.map((own, place) => transferUs(Math.max(total - own, (members.length - 1) * own), rates[place]!)));

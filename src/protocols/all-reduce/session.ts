@@ -20,7 +20,7 @@ export type Beginning = {
   readonly weight: number;
   /** That of the last outcome; null at first. */
   readonly residual: BlobRef | null;
-  /** A whole number that all members share, for stochastic rounding and rules that draw. */
+  /** A whole number that all members share, and that rises by 1 each round. It places the parts, and seeds rounding and rules. */
   readonly seed: number;
   /** A whole number from the member's own dice, which the others must not know: the seed of its cross-check. */
   readonly secret: number;

@@ -30,12 +30,12 @@ const silences = fc.record({
 const costsOnlyItsPart = (step = stepAllReduce) => fc.property(silences, ({ topology, lostParts, length, order, members }) => {
   const spoken = members.map(() => 0);
   const trial: Trial = {
-    settings: settingsOf({ topology, lostParts }, length), vectors: vectorsOf(members.length, length, order), order, step,
+    settings: settingsOf({ topology, lostParts }, length), vectors: vectorsOf(members.length, length, order), order, step, seed: order,
     weights: members.map(({ weight }) => weight), rates: members.map(({ rate }) => rate),
     network: ({ from, message }) => ((spoken[from]! += 1) > members[from]!.words ? [] : [message]),
   };
   const { outcomes, states, endedUs } = runGroup(trial);
-  const plan = planOf(trial.settings, membersOf(trial.rates!));
+  const plan = planOf(trial.settings, membersOf(trial.rates!), order);
   const live = [...members.keys()].filter((place) => members[place]!.words === Infinity);
   for (const place of live) {
     const { mean, lost, silent, invalid } = reducedOf(outcomes[place]);
@@ -102,7 +102,7 @@ describe('all-reduce under silence', () => {
 
 describe('the plan', () => {
   const lengths = (topology: string, rates: readonly number[]) =>
-    planOf(settingsOf({ topology }, 800), membersOf(rates)).spans.map(({ length }) => length);
+    planOf(settingsOf({ topology }, 800), membersOf(rates), 3).spans.map(({ length }) => length);
 
   it('divides by bandwidth in a butterfly, within bounds, and equally in a ring', () => {
     expect(lengths('butterfly', [1e6, 1e6, 2e6, 4e6])).toEqual([100, 100, 200, 400]);
@@ -110,9 +110,16 @@ describe('the plan', () => {
     expect(lengths('ring', [1e6, 1e6, 2e6, 4e6])).toEqual([200, 200, 200, 200]);
   });
 
+  it('moves the part of a member with each round, or with every 16th under error feedback', () => {
+    const offsets = (method: Compression | null, rounds: readonly number[]) =>
+      rounds.map((round) => planOf(settingsOf({}, 30, method), membersOf([1e6, 1e6, 1e6]), round).spans[0]!.offset);
+    expect(offsets(null, [0, 1, 2, 3])).toEqual([0, 20, 10, 0]);
+    expect(offsets({ name: 'sign', errorFeedback: true }, [0, 15, 16])).toEqual([0, 0, 20]);
+  });
+
   it('derives deadlines from bytes and bandwidth', () => {
     // Each of two members sends 2 MB, which takes 16 s at 1 Mbit/s.
-    const plan = planOf(settingsOf({}, 1_000_000), membersOf([1e6, 1e6]));
+    const plan = planOf(settingsOf({}, 1_000_000), membersOf([1e6, 1e6]), 0);
     expect(plan).toMatchObject({ sendersUs: 34_000_000, reducersUs: 70_000_000 });
   });
 });
@@ -138,7 +145,7 @@ describe('compression', () => {
       let after: Ended | undefined;
       for (let round = 0; round < 6; round += 1) {
         const trial = { settings: settingsOf({ topology }, 40, method), vectors: vectorsOf(4, 40, round), weights };
-        after = runGroup({ ...trial, rates: [1e6, 1e6, (1 + (round % 3)) * 1e6, 1e6], ...(after && { after }) });
+        after = runGroup({ ...trial, rates: [1e6, 1e6, (1 + (round % 3)) * 1e6, 1e6], seed: 6 * round, ...(after && { after }) });
         const result = floats(reducedOf(after.outcomes[0]).mean);
         for (const [index, got] of result.entries()) owed[index]! += meanAt(trial, [0, 1, 2, 3], index) - got;
       }

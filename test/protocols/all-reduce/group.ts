@@ -55,6 +55,7 @@ export interface Trial {
   readonly vectors: readonly (readonly number[])[];
   readonly weights?: readonly number[];
   readonly rates?: readonly number[];
+  readonly seed?: number;
   /** Seeds the delays, and the members' secrets. */
   readonly order?: number;
   /** The messages that arrive in place of one that was sent. */
@@ -78,9 +79,9 @@ export function reducedOf(outcome: AllReduceOutcome | undefined): Reduced {
   return outcome;
 }
 
-export function beginningOf({ vectors, weights, rates, order = 0, after }: Trial, place: number): AllReduceInput {
+export function beginningOf({ vectors, weights, rates, order = 0, seed = 0, after }: Trial, place: number): AllReduceInput {
   return {
-    type: 'begin', group: `g${(after?.round ?? 0) + 1}`, vector: put(vectors[place]!), weight: weights?.[place] ?? 1, seed: 7,
+    type: 'begin', group: `g${(after?.round ?? 0) + 1}`, vector: put(vectors[place]!), weight: weights?.[place] ?? 1, seed,
     members: vectors.map((_, member) => ({ node: peer(member), bitsPerSecond: rates?.[member] ?? 1e7 })),
     residual: after === undefined ? null : reducedOf(after.outcomes[place]).residual, secret: 1_000 * order + place,
   };
