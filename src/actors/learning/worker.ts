@@ -265,7 +265,8 @@ const privacyGuards = {
 
 const compressionGuards = {
   hasUpdateToCompress, isCompression,
-  mayCompressAgain: (step: Step): boolean => isCompression(step) && step.event.type === 'computeFailed' && step.event.reason === deviceFailed,
+  mayCompressAgain: (step: Step): boolean =>
+    isCompression(step) && step.event.type === 'computeFailed' && step.event.reason === deviceFailed,
 };
 
 function workerSetup() {

@@ -10,7 +10,9 @@ import { concatBytes } from '../../kernel/bytes.ts';
 import { childKey, numberedKey, seedKey } from '../../kernel/draws.ts';
 import { TaskRefused } from '../../kernel/tasks.ts';
 import type { TaskContext } from '../../kernel/tasks.ts';
-import { compress, compressedBytes, Compression, CompressionRefused, compressWithFeedback, decompress } from '../compression/compression.ts';
+import {
+  compress, compressedBytes, Compression, CompressionRefused, compressWithFeedback, decompress,
+} from '../compression/compression.ts';
 import { Model, parameterCount } from '../models/models.ts';
 import { Strategy, strategyTensorsOf } from '../strategies/strategy.ts';
 import { streamOf } from '../streams.ts';

@@ -92,7 +92,10 @@ function fromCheckpoint(folder: string, options: TrainingOptions, input: Prepare
 
 /** A training without error feedback has no use for them. */
 function withoutResiduals(workers: Checkpoint['workers']): Checkpoint['workers'] {
-  const states = Object.entries(workers).map(([worker, { residual: _, ...kept }]) => [worker, kept] as const);
+  const states = Object.entries(workers).map(([worker, state]) => {
+    const { residual: _, ...kept } = state;
+    return [worker, kept] as const;
+  });
   return Object.fromEntries(states.filter(([, kept]) => Object.keys(kept).length > 0));
 }
 

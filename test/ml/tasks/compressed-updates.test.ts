@@ -46,7 +46,8 @@ it('rounds differently for each worker and round', () => {
 
 it.each(methods)('$name sends running statistics exactly, and personal tensors not at all', (compression) => {
   const tensors = [
-    { name: 'a', shape: [8] }, { name: 'b.variance', shape: [2], trainable: false }, { name: 'c.own', shape: [3] }, { name: 'd', shape: [4] },
+    { name: 'a', shape: [8] }, { name: 'b.variance', shape: [2], trainable: false },
+    { name: 'c.own', shape: [3] }, { name: 'd', shape: [4] },
   ];
   const model: Model = { name: 'process', inputs: 2, classes: 2, tensors };
   const strategy: Strategy =
@@ -84,7 +85,7 @@ it('any bytes are either counted or refused by name, and never cost an honest up
     const { counted, refused } = runTask<{ counted: string[]; refused: ValueMap[] }>(store, name, { ...form, seed: 1, round: 1, updates });
     expect([...refused.map(({ worker }) => worker), ...counted]).toEqual(['worker-00', 'worker-01']);
     expect(counted).toContain('worker-01');
-    if (extra !== 0) expect(refused).toMatchObject([{ reason: 'unreadableUpdate', detail: expect.stringContaining('bytes, but') }]);
+    expect(String(refused[0]?.['detail']).includes('bytes, but a compressed update has')).toBe(extra !== 0);
   }), { numRuns: 200 });
 });
 

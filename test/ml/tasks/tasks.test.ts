@@ -42,7 +42,8 @@ const taskNamed = (name: string) => learningTasks.find((task) => task.name === n
 test('names are unique, stand under learning/, and results are plain values', () => {
   expect(learningTasks.map(({ name }) => name)).toEqual(
     [
-      'first-weights', 'cut-shard', 'cut-shards', 'train', 'merge', 'sum-updates', 'inspect-updates', 'merge-sums', 'apply-sum',
+      'first-weights', 'cut-shard', 'cut-shards', 'train', 'compress-update',
+      'merge', 'sum-updates', 'inspect-updates', 'merge-sums', 'apply-sum',
       'evaluate', 'forge',
     ].map((name) => `learning/${name}`),
   );
