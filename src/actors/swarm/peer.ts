@@ -61,7 +61,8 @@ const phaseRegion = {
     ...Object.fromEntries(livingPhases.map((phase) =>
       [phase, { always: { guard: ({ context }: Given) => context.phase !== phase, target: 'changing' } }])),
     changing: {
-      always: phases.map((phase) => ({ guard: ({ context }: Given) => context.phase === phase, target: phase === 'done' ? '#done' : phase })),
+      always: phases.map((phase) =>
+        ({ guard: ({ context }: Given) => context.phase === phase, target: phase === 'done' ? '#done' : phase })),
     },
   },
 };
@@ -116,7 +117,9 @@ export const swarmPeer = defineRole({
   name: 'swarm-peer',
   about: 'Trains on its shard, averages with the other peers by all-reduce, and holds a share of their checkpoints.',
   machine,
-  protocols: [swarmProtocol, matchmakingProtocol, allReduceProtocol, sharedCheckpointsProtocol((config) => stateBytes(swarmOptionsOf(config)))],
+  protocols: [
+    swarmProtocol, matchmakingProtocol, allReduceProtocol, sharedCheckpointsProtocol((config) => stateBytes(swarmOptionsOf(config))),
+  ],
   knows: ['swarm-peer'],
   tasks: [...learnerTasks, ...stateTasks, ...allReduceTasks, cutTask, joinTask],
   concludes: true,

@@ -6,6 +6,7 @@ import { falseShares } from './checkpoints-adversary.ts';
 import { negatedModel } from './gossip-adversary.ts';
 import { gossipLearner } from './gossip-learner.ts';
 import { swarmPeer } from './peer.ts';
+import { swarmReport } from './report.ts';
 
 export const swarm: SystemDefinition = {
   name: 'swarm',
@@ -13,4 +14,5 @@ export const swarm: SystemDefinition = {
   roles: [swarmPeer, gossipLearner],
   adversaries: [negatedModel, falseShares, ...allReduceAdversaries],
   progress: learnerProgress,
+  report: swarmReport,
 };

@@ -13,9 +13,10 @@ import type { Rank } from './rules.ts';
 type Kept = Pick<Fact, keyof Fact>;
 
 type Stepped = Rank & { readonly round: number; readonly group: string; readonly before: string; readonly isWhole: boolean };
+type LastSteps = Record<NodeId, Stepped & { readonly fact: Kept }>;
 
 /** Each step is compared with the last step of every peer, so the memory does not grow with the run. */
-function amongMembers(name: string, conflict: (a: Stepped, b: Stepped) => string | false): Property<Record<NodeId, Stepped & { fact: Kept }>> {
+function amongMembers(name: string, conflict: (a: Stepped, b: Stepped) => string | false): Property<LastSteps> {
   return {
     name, kind: 'always', watches: ['swarm-stepped'], start: () => ({}),
     observe(last, observation) {

@@ -38,7 +38,7 @@ const Words = Schema.Struct({
   requestTimeout,
   heartbeatEvery: key(Period, '2s', 'How often a peer tells the others which state it holds. After three silent times it counts as gone.'),
   stateTimeout: key(Period, '10s', 'How long a peer waits for the state of another. Repeated misses double it, up to 32 times.'),
-  linger: key(DurationUs, '30s', 'How long a peer that has finished stays for absent peers. For living ones it stays up to 20 times as long.'),
+  linger: key(DurationUs, '30s', 'How long a finished peer stays for absent ones. For living ones it stays up to 20 times as long.'),
 });
 
 export type SwarmOptions = LearnerOptions<typeof Words.Type> & {

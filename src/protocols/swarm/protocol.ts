@@ -12,7 +12,7 @@ export const swarmProtocol = defineProtocol({
   transport: 'stream',
   tolerates: {
     crash: 'any peers; training goes on wherever enough of them reach each other, and the state of most samples wins a fork',
-    byzantine: 'as many peers as byzantine gives cannot make a running swarm take a false state; they can delay it',
+    byzantine: 'as many peers as byzantine gives cannot plant a false state while groups form; they can delay the others',
     liars: ['swarm-peer'],
   },
   messages: swarmMessages,

@@ -64,7 +64,8 @@ describe('the shared step', () => {
         }
         return weight;
       });
-      expect(weightsAfter(start, means, { optimizer: 'adamw', rate: 0.05, momentum: 0, weightDecay: 0.1, moments: 2 })).toEqual(near(expected));
+      const adamW = { optimizer: 'adamw', rate: 0.05, momentum: 0, weightDecay: 0.1, moments: 2 };
+      expect(weightsAfter(start, means, adamW)).toEqual(near(expected));
     }), { numRuns: 40 });
   });
 

@@ -70,7 +70,9 @@ describe('a swarm without faults', () => {
   });
 
   it('learns with compression, and keeps one state', async () => {
-    const { measures, of } = await passing('', 'swarm.localSteps=10', 'swarm.outerMomentum=0', 'swarm.compression={ name: top-k, keep: 25% }');
+    const { measures, of } = await passing(
+      '', 'swarm.localSteps=10', 'swarm.outerMomentum=0', 'swarm.compression={ name: top-k, keep: 25% }',
+    );
     expect(measures['accuracy']).toBeGreaterThan(0.8);
     expect(new Set(of('swarm-stepped').map(({ data }) => data['digest'])).size).toBe(8);
   });
@@ -92,7 +94,9 @@ describe('a swarm without faults', () => {
 
 describe('a peer', () => {
   it('that comes late takes the state from the shares, and joins synchronous steps that are under way', async () => {
-    const { of } = await passing('{ id: late, at: 5ms, kill: { swarm-peer: 0..0 }, restart: 9s }', 'swarm.method=synchronous', 'swarm.rounds=30');
+    const { of } = await passing(
+      '{ id: late, at: 5ms, kill: { swarm-peer: 0..0 }, restart: 9s }', 'swarm.method=synchronous', 'swarm.rounds=30',
+    );
     expect(of('swarm-state-taken')[0]).toMatchObject({ node: peerOf(0), data: { from: 'shares' } });
     expect(lastMembers(of('group-joined'))).toHaveLength(4);
   });
@@ -108,12 +112,16 @@ describe('a peer', () => {
   });
 
   it('that restarts after the others have left finishes from its disk', async () => {
-    const { of } = await passing('{ id: end, at: { observe: swarm-stepped, where: { round: 8 }, after: 500ms }, kill: { swarm-peer: 1..1 }, restart: 1m }');
+    const { of } = await passing(
+      '{ id: end, at: { observe: swarm-stepped, where: { round: 8 }, after: 500ms }, kill: { swarm-peer: 1..1 }, restart: 1m }',
+    );
     expect(of('swarm-state-taken')).toMatchObject([{ node: peerOf(1), data: { from: 'disk', round: 8 } }]);
   });
 
   it('whose device fails for a while says so, is not waited for, and returns', async () => {
-    const { of } = await passing('{ id: gpu, at: round 3, compute: { nodes: { swarm-peer: 0..0 }, fail: 100% }, for: 2s }', 'swarm.rounds=20');
+    const { of } = await passing(
+      '{ id: gpu, at: round 3, compute: { nodes: { swarm-peer: 0..0 }, fail: 100% }, for: 2s }', 'swarm.rounds=20',
+    );
     expect(of('task-failed')[0]).toMatchObject({ node: peerOf(0), data: { reason: 'deviceFailed' } });
     const smaller = of('group-joined').find(({ data }) => (data['members'] as string[]).length === 3)!;
     expect(smaller.at - of('swarm-peer-rested')[0]!.at).toBeLessThan(1_000_000);
@@ -121,7 +129,9 @@ describe('a peer', () => {
   });
 
   it('whose device is gone leaves, and the others finish', async () => {
-    const { of } = await passing('{ id: gpu, at: round 3, compute: { nodes: { swarm-peer: 1..1 }, fail: 100% } }', 'swarm.heartbeatEvery=10s');
+    const { of } = await passing(
+      '{ id: gpu, at: round 3, compute: { nodes: { swarm-peer: 1..1 }, fail: 100% } }', 'swarm.heartbeatEvery=10s',
+    );
     expect(of('swarm-peer-left')[0]!.data['words']).toContain('swarm-peer-01 leaves the swarm: 12 of its tasks failed');
     expect(nodesOf(of('swarm-finished'))).toEqual([0, 2, 3].map(peerOf));
   });
@@ -130,7 +140,8 @@ describe('a peer', () => {
 describe('a swarm', () => {
   it('that was split goes on from the side that learned from more samples', async () => {
     const { of } = await passing(
-      '{ id: cut, at: round 3, partition: [{ swarm-peer: 0..1 }, rest], for: 12s }', 'nodes.swarm-peer=6', 'swarm.rounds=20', 'swarm.localSteps=16',
+      '{ id: cut, at: round 3, partition: [{ swarm-peer: 0..1 }, rest], for: 12s }',
+      'nodes.swarm-peer=6', 'swarm.rounds=20', 'swarm.localSteps=16',
     );
     const makersOf = (digest: unknown): Observation[] => of('swarm-stepped').filter(({ data }) => data['digest'] === digest);
     let makers = makersOf(of('swarm-finished')[0]!.data['digest']);

@@ -11,7 +11,8 @@ import { blobNamed, SteppedActor } from '../../support/stepped-actor.ts';
 
 const [self, second, third] = ['swarm-peer-00', 'swarm-peer-01', 'swarm-peer-02'];
 const stateBytes = 16 + 2 * 4 * 8;
-const heldOf = (digit: string, round: number) => ({ state: blobNamed(digit, stateBytes), weights: blobNamed('f', 32), round, samples: 100 * round });
+const heldOf = (digit: string, round: number) =>
+  ({ state: blobNamed(digit, stateBytes), weights: blobNamed('f', 32), round, samples: 100 * round });
 
 function configOf(words: object) {
   const [counts, blobs] = [{ 'swarm-peer': 3 }, new BlobStore(sha256Node)];
@@ -55,9 +56,8 @@ describe('the transfer of a state', () => {
     const peer = grouping();
     const ask = (): SteppedActor => peer.hear(second, { kind: 'SwarmStateWanted', round: 0 });
     expect(ask().sentKinds).toEqual(['SwarmState']);
-    expect(ask().rejected).toEqual(['stateAskedTooOften']);
-    peer.wait(2_000_000);
-    expect(ask().sentKinds).toEqual(['SwarmState']);
+    expect(ask().sentKinds).toEqual([]);
+    expect(peer.wait(2_000_000).fire('heartbeat').sentKinds).toContain('SwarmState');
   });
 
   it('holds a peer up for one time-out if the claim was empty', () => {

@@ -19,7 +19,7 @@ import { evaluate, finishEvaluation } from './evaluation.ts';
 import { announce, forget, noteStanding, othersOf, peersAhead, silentPeers } from './presence.ts';
 import { match, proceed, reduce, rest, reviseSearch } from './rounds.ts';
 import { finishSaving, finishTask, lastStateKey, missState, restore, resume, stepShares } from './states.ts';
-import { hearWanted, openIfVouched, receiveState } from './transfers.ts';
+import { hearWanted, openIfVouched, receiveState, serveWanted } from './transfers.ts';
 import { enter, rankOf } from './turn.ts';
 import type { Peer, Turn } from './turn.ts';
 
@@ -87,6 +87,7 @@ function lose(turn: Turn, gone: NodeId): void {
 export function beat(turn: Turn): void {
   for (const gone of silentPeers(turn)) lose(turn, gone);
   announce(turn, othersOf(turn.peer));
+  serveWanted(turn);
 }
 
 /** The earliest deadline of the peer and its modules. */
@@ -99,6 +100,7 @@ export function wake(turn: Turn): void {
   match(turn, { type: 'wake' });
   reduce(turn, { type: 'wake' });
   if (peer.deadline === null || peer.deadline > now) return;
+  if (peer.offered !== null) return missState(turn, peer.offered.from, 'too few peers claim to hold it');
   if (peer.donor !== null) return missState(turn, peer.donor, 'none came in time; raise swarm.stateTimeout for a large model');
   if (peer.phase === 'lingering') return lingerOrClose(turn);
   if (peer.phase === 'closing') return enter(turn, 'closing');

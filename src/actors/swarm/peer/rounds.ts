@@ -10,6 +10,7 @@ import { roundOpened } from '../../../protocols/learner/observations.ts';
 import { stepMatchmaking } from '../../../protocols/matchmaking/matchmaking.ts';
 import type { MatchmakingInput } from '../../../protocols/matchmaking/matchmaking.ts';
 import type { Group } from '../../../protocols/matchmaking/messages.ts';
+import { leastMembers } from '../../../protocols/matchmaking/options.ts';
 import type { SwarmOptions } from '../../../protocols/swarm/options.ts';
 import { doubled, patienceUs, speedOf, stepsFactorMax } from '../../../protocols/swarm/rules.ts';
 import { observe } from '../../define.ts';
@@ -86,9 +87,10 @@ export function match(turn: Turn, input: MatchmakingInput): void {
   if (outcome === null) return;
   if (outcome.type === 'formed') return beginReducing(turn, outcome.group);
   const donors = outcome.peers.filter((other) => other !== peer.self);
-  if (outcome.type === 'behind' && donors.length > 0) return catchUp(turn, donors, outcome.step - 1);
-  peer.isStuck = true;
-  proceed(turn);
+  // Those that are ahead may be too few for a group themselves.
+  peer.isStuck = outcome.peers.length < leastMembers(peer.setup);
+  if (outcome.type === 'behind' && donors.length > 0) catchUp(turn, donors, outcome.step - 1);
+  else proceed(turn);
 }
 
 function beginReducing(turn: Turn, group: Group): void {
@@ -110,7 +112,8 @@ function beginReducing(turn: Turn, group: Group): void {
 
 export function reduce(turn: Turn, input: AllReduceInput): void {
   const { peer, now } = turn;
-  const { state, commands, outcome } = stepAllReduce(peer.allReduce, input, { self: peer.self, settings: peer.options.allReduce, nowUs: now });
+  const context = { self: peer.self, settings: peer.options.allReduce, nowUs: now };
+  const { state, commands, outcome } = stepAllReduce(peer.allReduce, input, context);
   peer.allReduce = state;
   turn.commands.push(...commands);
   if (outcome === null) return;
@@ -121,7 +124,8 @@ export function reduce(turn: Turn, input: AllReduceInput): void {
 }
 
 function sharedOptimizerOf(options: SwarmOptions, round: number) {
-  if (options.method === 'diloco') return { optimizer: 'nesterov', rate: options.outerRate, momentum: options.outerMomentum, weightDecay: 0 };
+  const { method, outerRate, outerMomentum } = options;
+  if (method === 'diloco') return { optimizer: 'nesterov', rate: outerRate, momentum: outerMomentum, weightDecay: 0 };
   const { rate, momentum, weightDecay = 0 } = hyperparametersOf({ ...options, localEpochs: 1 }, round);
   return { optimizer: options.optimizer, rate, momentum, weightDecay };
 }

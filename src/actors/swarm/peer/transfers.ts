@@ -40,20 +40,18 @@ export function openIfVouched(turn: Turn): void {
   if (offered !== null && isVouchedFor(turn.peer, offered.state.blob)) openState(turn, offered.state, offered.from);
 }
 
-/** A small request brings a large answer, so a peer gets the same state at most once in a heartbeat. */
 export function hearWanted(turn: Turn, from: NodeId, round: number): void {
-  const { peer, commands, now } = turn;
-  const last = peer.served[from];
-  const isRepeat = last !== undefined && last.digest === peer.held?.state.blob && round <= peer.held.round;
-  if (isRepeat && now < last.at + peer.options.heartbeatEvery) return void commands.push(reject('stateAskedTooOften', { from }));
+  const { peer } = turn;
   peer.wanted = { ...peer.wanted, [from]: round };
   serveWanted(turn);
 }
 
+/** A small request brings a large answer, so a peer gets the same state at most once in a heartbeat. A repeat waits. */
 export function serveWanted({ peer, commands, now }: Turn): void {
-  const { held, wanted } = peer;
+  const { held, wanted, served, options } = peer;
   if (held === null) return;
-  for (const to of Object.keys(wanted).sort().filter((other) => wanted[other]! <= held.round)) {
+  const isRepeat = (to: NodeId): boolean => served[to]?.digest === held.state.blob && now < served[to].at + options.heartbeatEvery;
+  for (const to of Object.keys(wanted).sort().filter((other) => wanted[other]! <= held.round && !isRepeat(other))) {
     commands.push(send(to, { kind: 'SwarmState', state: held.state }));
     peer.served = { ...peer.served, [to]: { digest: held.state.blob, at: now } };
     peer.wanted = Object.fromEntries(Object.entries(peer.wanted).filter(([other]) => other !== to));

@@ -77,7 +77,7 @@ export interface Peer {
   asked: readonly NodeId[];
   /** A state that has come, and lacks vouchers. */
   offered: { readonly state: BlobRef; readonly from: NodeId } | null;
-  /** Its last search found too few peers with its state. */
+  /** Its last search found no state with enough holders for a group. */
   isStuck: boolean;
   /** Requests for a state since the last group. */
   catchUps: number;
