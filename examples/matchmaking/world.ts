@@ -4,6 +4,7 @@ import type { NodeId } from '../../src/kernel/ids.ts';
 import { startMatchmaking, stepMatchmaking } from '../../src/protocols/matchmaking/matchmaking.ts';
 import type { MatchmakingInput } from '../../src/protocols/matchmaking/matchmaking.ts';
 import type { MatchmakingMessage } from '../../src/protocols/matchmaking/messages.ts';
+import { peersOf } from '../../src/protocols/matchmaking/rules.ts';
 import type { Matchmaking, MatchmakingSetup } from '../../src/protocols/matchmaking/state.ts';
 
 type Budgets = { readonly waits: number; readonly timeouts: number; readonly losses: number; readonly restarts: number };
@@ -52,7 +53,7 @@ function stepped(world: World, index: number, input: MatchmakingInput, due: Part
   const { state, commands, outcome } = stepMatchmaking(setupOf(index, peer.order, peer.incarnation), { ...peer.state, ...due }, input, 0);
   const ticket = `${peer.incarnation}.${state.searches}`;
   const groups = outcome?.type === 'formed' ? [outcome.group] : [];
-  const joined = [...peer.joined, ...groups.map(({ id, step, members }) => ({ ticket, id, step, members: members.map((one) => one.peer) }))];
+  const joined = [...peer.joined, ...groups.map(({ id, step, members }) => ({ ticket, id, step, members: peersOf(members) }))];
   let next = withPeer(world, index, { state, joined, step: peer.step + (outcome === null ? 0 : 1) });
   for (const command of commands) {
     if (command.type !== 'send') continue;
@@ -118,6 +119,6 @@ export const actionText = (action: Action): string =>
 
 export function describe({ peers }: World): Record<string, string> {
   const wordsOf = ({ state: { search, requests }, joined }: Peer): string =>
-    `asks ${search?.asked ?? 'no peer'}, holds [${requests.map(({ peer }) => peer).join(' ')}], joined [${joined.map(({ id }) => id).join(' ')}]`;
+    `asks ${search?.asked ?? 'no peer'}, holds [${peersOf(requests).join(' ')}], joined [${joined.map(({ id }) => id).join(' ')}]`;
   return Object.fromEntries(peers.map((peer, index) => [names[index]!, wordsOf(peer)]));
 }

@@ -21,7 +21,8 @@ export const negatedModel = defineAdversary<Memory>({
     const { factor, forged, count } = memory;
     if (command.type === 'compute' && command.task === 'learning/train') {
       const { model, weights } = command.input as ValueMap;
-      const forge = compute('learning/sum-vectors', `${ownPrefix}${count}`, { model: model!, terms: [{ factor: -factor, vector: weights! }] });
+      const terms = [{ factor: -factor, vector: weights! }];
+      const forge = compute('learning/sum-vectors', `${ownPrefix}${count}`, { model: model!, terms });
       return { memory: { ...memory, count: count + 1 }, say: [forge, command] };
     }
     if (command.type !== 'send' || command.message.kind !== 'ModelGossiped' || forged === null) return undefined;

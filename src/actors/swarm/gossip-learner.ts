@@ -1,13 +1,13 @@
 /** The role `gossip-learner`. Its rounds are in protocols/gossip-averaging/learner; the chart adds the two timers. */
 import { deviceFailed } from '../../kernel/tasks.ts';
 import { acceptanceOf } from '../../protocols/acceptance.ts';
-import { computed, endWait, firstLearner, hear, restore, taskRefused } from '../../protocols/gossip-averaging/learner.ts';
+import { gossipDifferenceTask } from '../../protocols/gossip-averaging/differences.ts';
+import { computed, deviceFails, endWait, firstLearner, hear, restore, taskRefused } from '../../protocols/gossip-averaging/learner.ts';
 import type { Learner, LearnerStep } from '../../protocols/gossip-averaging/learner.ts';
 import { gossipMixTask } from '../../protocols/gossip-averaging/mixing.ts';
 import { gossipOptionsOf } from '../../protocols/gossip-averaging/options.ts';
 import { gossipAveragingProtocol } from '../../protocols/gossip-averaging/protocol.ts';
 import type { GossipAveragingMessage } from '../../protocols/gossip-averaging/protocol.ts';
-import { taskFailed } from '../../protocols/learner/observations.ts';
 import { act, defineRole, roleSetup } from '../define.ts';
 import type { RoleEvent } from '../define.ts';
 import { periodMs } from '../delays.ts';
@@ -27,7 +27,7 @@ const advance = act<Learner, Event>(({ context, event }) => {
   return 'message' in event ? effectsOf(hear(context, event.from, event.message)) : {};
 });
 const goOnWithout = act<Learner, Event>(({ context }) => effectsOf(endWait(context)));
-const reportDevice = act<Learner, Event>(({ context }) => ({ commands: [taskFailed(context.task!.task, deviceFailed, context.round)] }));
+const reportDevice = act<Learner, Event>(({ context }) => effectsOf(deviceFails(context)));
 const askAgain = act<Learner, Event>(({ context }) => ({ commands: [context.task!] }));
 
 const machine = roleSetup<Learner, Event>()
@@ -58,7 +58,7 @@ const machine = roleSetup<Learner, Event>()
         always: [{ guard: 'waits', target: 'waiting' }, { guard: 'isDone', target: 'done' }],
       },
       waiting: { always: { guard: 'works', target: 'working' }, after: { wait: { target: 'working', actions: goOnWithout } } },
-      resting: { after: { retry: { target: 'working', actions: askAgain } } },
+      resting: { always: { guard: 'isDone', target: 'done' }, after: { retry: { target: 'working', actions: askAgain } } },
       done: { type: 'final' },
     },
   });
@@ -69,6 +69,6 @@ export const gossipLearner = defineRole({
   machine,
   protocols: [gossipAveragingProtocol],
   knows: ['gossip-learner'],
-  tasks: [...learnerTasks, gossipMixTask.checkedBy(acceptanceOf)],
+  tasks: [...learnerTasks, gossipDifferenceTask.checkedBy(acceptanceOf), gossipMixTask.checkedBy(acceptanceOf)],
   concludes: true,
 });

@@ -8,10 +8,12 @@ import type { BlobRef } from '../../kernel/blobs.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { ComputeCommand, RecordCommand, RejectCommand, SaveCommand, SendCommand } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { compressCommand, evaluateCommand, firstWeightsCommand, shardCommand, sumCommand, trainCommand } from '../learner/commands.ts';
+import { deviceFailed } from '../../kernel/tasks.ts';
+import { compressCommand, evaluateCommand, firstWeightsCommand, shardCommand, trainCommand } from '../learner/commands.ts';
 import type { Compressed, OptimizerState, OwnShard, Trained } from '../learner/commands.ts';
 import { roundEvaluated, roundFinished, roundOpened, taskFailed } from '../learner/observations.ts';
 import { isEvaluated, lengthOf } from '../learner/options.ts';
+import { gossipDifferenceTask } from './differences.ts';
 import { firstLink, hearModel, refused, roundOfNeighbours } from './links.ts';
 import type { Link } from './links.ts';
 import { gossipMixTask } from './mixing.ts';
@@ -30,6 +32,7 @@ export type Learner = {
   readonly phase: Working | 'wait' | 'done';
   /** The task of the phase, to ask for it again if the device fails. */
   readonly task: ComputeCommand | null;
+  readonly failures: number;
   readonly round: number;
   readonly first: BlobRef | null;
   readonly shard: OwnShard | null;
@@ -54,15 +57,20 @@ export interface LearnerStep {
   readonly commands: readonly Command[];
 }
 
+const recordName = 'gossip-model/1';
+/** Failures of its device in a row after which a node stops. */
+const failuresMax = 100;
+
 const record = (kind: string, data: ValueMap): RecordCommand => ({ type: 'record', kind, data });
 const after = (earlier: readonly Command[], step: LearnerStep): LearnerStep => ({ ...step, commands: [...earlier, ...step.commands] });
 const run = (learner: Learner, task: ComputeCommand): LearnerStep =>
-  ({ learner: { ...learner, phase: task.key as Working, task }, commands: [task] });
+  ({ learner: { ...learner, phase: task.key as Working, task, failures: 0 }, commands: [task] });
 
 export function firstLearner(options: GossipOptions, self: NodeId, incarnation: number): Learner {
   return {
-    options, self, incarnation, phase: 'begin', task: null, round: 0, first: null, shard: null, optimizerState: null, weights: null,
-    update: null, name: '', copy: null, difference: null, links: neighboursOf(options, self).map(firstLink), mixed: [], catchesUp: null,
+    options, self, incarnation, phase: 'begin', task: null, failures: 0, round: 0, first: null, shard: null, optimizerState: null,
+    weights: null, update: null, name: '', copy: null, difference: null,
+    links: neighboursOf(options, self).map(firstLink), mixed: [], catchesUp: null,
   };
 }
 
@@ -72,7 +80,7 @@ const republished = (learner: Learner): Learner =>
 
 /** A saved model of another size is that of another training, and is left alone. */
 export function restore(learner: Learner, records: ValueMap): LearnerStep {
-  const saved = records['gossip-model'] as { readonly round: number; readonly weights: BlobRef } | undefined;
+  const saved = records[recordName] as { readonly round: number; readonly weights: BlobRef } | undefined;
   const fits = saved !== undefined && saved.weights.bytes === 4 * lengthOf(learner.options);
   const round = fits ? Math.min(saved.round, learner.options.rounds - 1) : 0;
   return run(fits ? republished({ ...learner, round, weights: saved.weights }) : learner, firstWeightsCommand(learner.options, 'begin'));
@@ -91,9 +99,9 @@ const termsOf = ({ weights, update }: Learner): BlobRef[] => (update === null ? 
 
 /** Computes the model, or with compression what the public model lacks of it. */
 function sum(learner: Learner): LearnerStep {
-  const terms = termsOf(learner).map((vector) => ({ factor: 1, vector }));
-  if (learner.options.compression !== null) terms.push({ factor: -1, vector: learner.copy! });
-  return run(learner, sumCommand(learner.options, 'sum', terms));
+  const { options: { model, compression }, round, copy } = learner;
+  const input: object = { model, round, terms: termsOf(learner), ...(compression && { compression, copy }) };
+  return run(learner, { type: 'compute', task: gossipDifferenceTask.name, key: 'sum', input: input as ValueMap });
 }
 
 function publish(learner: Learner): LearnerStep {
@@ -103,7 +111,8 @@ function publish(learner: Learner): LearnerStep {
     type: 'send', to: node,
     message: { kind: 'ModelGossiped', round, base: learner.name, name, whole: wantsWhole || difference === null ? copy : null, difference },
   }));
-  return after(sends, mixIfComplete({ ...learner, name, phase: 'wait', task: null, links: links.map((link) => ({ ...link, wantsWhole: false })) }));
+  const served = links.map((link) => ({ ...link, wantsWhole: false }));
+  return after(sends, mixIfComplete({ ...learner, name, phase: 'wait', task: null, links: served }));
 }
 
 const awaited = ({ links, round }: Learner): Link[] => links.filter((link) => !link.isLate && link.round < round);
@@ -116,11 +125,12 @@ function mixIfComplete(learner: Learner): LearnerStep {
   const catchesUp = ahead > learner.round + staleness ? ahead : null;
   const round = catchesUp ?? learner.round;
   const mixed = links.filter((link) => link.name !== null && link.round > 0);
+  const differences = difference === null ? [] : [{ packed: difference, round: learner.round }];
   const input: MixInput = {
     model, rule, mixing, round, terms: termsOf(learner), adopts: catchesUp !== null, ...(compression && { compression }),
-    own: { node: self, copy: learner.copy!, differences: difference === null ? [] : [difference], counts: true },
-    neighbours: mixed.map(({ node, copy, differences, round: theirs }) =>
-      ({ node, copy: copy ?? learner.first!, differences, counts: theirs >= round - staleness })),
+    own: { node: self, copy: learner.copy!, differences, counts: true },
+    neighbours: mixed.map((link) =>
+      ({ node: link.node, copy: link.copy ?? learner.first!, differences: link.differences, counts: link.round >= round - staleness })),
   };
   const taken = links.map((link) => (mixed.includes(link) ? { ...link, differences: [], isInMix: true } : link));
   const task: ComputeCommand = { type: 'compute', task: gossipMixTask.name, key: 'mix', input: input as ValueMap & MixInput };
@@ -140,7 +150,8 @@ function closeRound(before: Learner, { weights, own, copies, skipped }: Mixed): 
   });
   let learner: Learner = { ...before, links, weights, copy: own, update: null, difference: null };
   if (skipped !== null && links.length > 0) {
-    commands.push(record('gossip-skipped', { round: learner.round, words: `round ${learner.round} keeps the node's own model: ${skipped}` }));
+    const words = `round ${learner.round} keeps the node's own model: ${skipped}`;
+    commands.push(record('gossip-skipped', { round: learner.round, words }));
   } else if (catchesUp !== null) {
     commands.push(record('gossip-caught-up', { from: learner.round, round: catchesUp }));
     learner = republished({ ...learner, round: catchesUp, optimizerState: null });
@@ -148,7 +159,7 @@ function closeRound(before: Learner, { weights, own, copies, skipped }: Mixed): 
   const { round } = learner;
   commands.push(roundFinished(round));
   if (round % options.saveEvery === 0 || round === options.rounds) {
-    commands.push({ type: 'save', key: 'gossip-model', value: { round, weights }, ticket: '' });
+    commands.push({ type: 'save', key: recordName, value: { round, weights }, ticket: '' });
   }
   return after(commands, isEvaluated(options, round) ? run(learner, evaluateCommand(options, 'evaluate', weights)) : openRound(learner));
 }
@@ -189,6 +200,14 @@ export function taskRefused(learner: Learner, reason: string): LearnerStep {
   const isOfTraining = phase === 'train' || (update !== null && phase !== 'mix');
   if (isOfTraining) return after(told, sum({ ...learner, update: null, optimizerState: null }));
   return { learner: { ...learner, phase: 'done', task: null }, commands: told };
+}
+
+/** The device failed, and the role asks for the same task again later. The neighbours go on meanwhile. */
+export function deviceFails(learner: Learner): LearnerStep {
+  const failures = learner.failures + 1;
+  const reason = failures < failuresMax ? deviceFailed : `the device failed ${failuresMax} times in a row, so the node stops`;
+  const phase = failures < failuresMax ? learner.phase : 'done';
+  return { learner: { ...learner, failures, phase }, commands: [taskFailed(learner.task!.task, reason, learner.round)] };
 }
 
 export function hear(learner: Learner, from: NodeId, message: GossipAveragingMessage): LearnerStep {

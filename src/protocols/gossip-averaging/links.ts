@@ -3,6 +3,7 @@ import type { BlobRef } from '../../kernel/blobs.ts';
 import type { RecordCommand, RejectCommand, SendCommand } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { updateBytes } from '../../ml/tasks/compressed-updates.ts';
+import type { Difference } from './mixing.ts';
 import type { GossipOptions } from './options.ts';
 import type { ModelGossiped } from './protocol.ts';
 
@@ -18,7 +19,7 @@ export type Link = {
   readonly name: string | null;
   /** Null for the first weights. */
   readonly copy: BlobRef | null;
-  readonly differences: readonly BlobRef[];
+  readonly differences: readonly Difference[];
   /** Whether the mix under way gives the next `copy`. */
   readonly isInMix: boolean;
   readonly wantsWhole: boolean;
@@ -56,7 +57,7 @@ export function hearModel(options: GossipOptions, round: number, before: Link, m
   const fault = faultOfLengths(options, message);
   if (fault !== undefined) return refused(link, 'gossipWrongLength', fault);
   const { name, whole, difference } = message;
-  const differences = difference === null ? [] : [difference];
+  const differences = difference === null ? [] : [{ packed: difference, round: message.round }];
   const age = round - message.round;
   const words = `its model is ${age} rounds old, and staleness is ${options.staleness}`;
   // A stale model does not count, but later differences build on it.

@@ -21,14 +21,15 @@ import { defineLearningTask } from '../../ml/tasks/task-definition.ts';
 import { Blob, Round } from '../../ml/tasks/task-inputs.ts';
 import { weightedSum } from '../../ml/vector-arithmetic.ts';
 import { listOf } from '../define.ts';
+import { refuseOutsized, rotate } from './differences.ts';
 import { neighboursMax } from './topology.ts';
-
-/** No model that works has a larger weight, and squares and sums of these stay finite. */
-const magnitudeMax = 1e12;
 
 const [, ...robustRules] = AggregationRule.members;
 
-const Public = Schema.Struct({ node: Schema.String, copy: Blob, differences: Schema.Array(Blob), counts: Schema.Boolean });
+const Difference = Schema.Struct({ packed: Blob, round: Round });
+export type Difference = typeof Difference.Type;
+
+const Public = Schema.Struct({ node: Schema.String, copy: Blob, differences: Schema.Array(Difference), counts: Schema.Boolean });
 type Public = typeof Public.Type;
 
 const MixInput = Schema.Struct({
@@ -61,9 +62,10 @@ const sumOf = (vectors: readonly Float32Array[], factors: readonly number[] = ve
 /** Adds one difference at a time, so that a copy has the same bits however many arrived together. Throws `TaskRefused`. */
 function upToDate(input: MixInput, { node, copy, differences }: Public, context: TaskContext): Float32Array {
   let vector = readVector(input.model, copy, `the model of ${node}`, context);
-  for (const difference of differences) vector = sumOf([vector, readUpdate(input, difference, `a difference of ${node}`, context)]);
-  const at = vector.findIndex((value) => !(Math.abs(value) <= magnitudeMax));
-  if (at >= 0) throw new TaskRefused(`coordinate ${at} of the model of ${node} is ${vector[at]}`);
+  for (const { packed, round } of differences) {
+    vector = sumOf([vector, rotate(input, readUpdate(input, packed, `a difference of ${node}`, context).slice(), round, 'back')]);
+  }
+  refuseOutsized(vector, `the model of ${node}`);
   return vector;
 }
 

@@ -20,11 +20,11 @@ const ruleNames = [
 const Words = Schema.Struct({
   ...learnerWords,
   topology: described(withDefault(Schema.Literals(['ring', 'random', 'all']), 'ring'), 'Which nodes are neighbours. The graph is fixed.'),
-  neighbours: described(Schema.optionalKey(between(2, neighboursMax)), 'Neighbours of each node, an even number: 2 in a ring, 4 if random.'),
-  aggregate: described(withDefault(Schema.Literals(ruleNames), 'mean'), 'The rule by which a node combines its model with its neighbours\'.'),
+  neighbours: described(Schema.optionalKey(between(2, neighboursMax)), 'Neighbours of a node, an even number: 2 in a ring, 4 if random.'),
+  aggregate: described(withDefault(Schema.Literals(ruleNames), 'mean'), 'The rule by which a node combines models.'),
   byzantine: described(withDefault(aggregationFields.byzantine, 0), 'f: how many neighbours of one node may be Byzantine.'),
   preAggregate: aggregationWords.preAggregate,
-  clippingRadius: described(withDefault(aggregationFields.clippingRadius, 1), 'Centered clipping: how far from its own a model counts in full.'),
+  clippingRadius: described(withDefault(aggregationFields.clippingRadius, 1), 'Centered clipping: the longest pull of a neighbour.'),
   clippingIterations: described(withDefault(aggregationFields.clippingIterations, 1), 'Centered clipping: steps a round.'),
   smoothing: aggregationWords.smoothing,
   smoothingIterations: aggregationWords.smoothingIterations,
@@ -45,13 +45,14 @@ export type GossipOptions = Omit<LearnerOptions<typeof Words.Type>, 'mixing'> & 
 /** The copies must keep up with the models, so a method that leaves out more needs a smaller step. */
 function usualMixing(compression: Compression | null): number {
   if (compression === null || compression.name === 'int8') return 1;
-  return compression.name === 'top-k' ? Math.min(1, 2 * Math.sqrt(compression.keep)) : 0.5;
+  if (compression.name === 'top-k') return Math.min(1, 0.03 + 2 * compression.keep);
+  return compression.name === 'qsgd' ? Math.min(1, compression.levels / 25) : 0.7;
 }
 
 function prepare(options: LearnerOptions<typeof Words.Type>): Pick<GossipOptions, 'rule' | 'mixing' | 'compression'> {
   const { topology, neighbours, compression, seed } = options;
-  if (neighbours !== undefined && topology === 'all') throw new SectionRefused('has no use with topology all: leave it out', ['neighbours']);
-  if (neighbours !== undefined && neighbours % 2 === 1) throw new SectionRefused('must be even: links go both ways round', ['neighbours']);
+  if (neighbours !== undefined && topology === 'all') throw new SectionRefused('has no use with all: leave it out', ['neighbours']);
+  if (neighbours !== undefined && neighbours % 2 === 1) throw new SectionRefused('must be even: half are on each side', ['neighbours']);
   const degree = degreeOf(options);
   if (degree > neighboursMax) {
     throw new SectionRefused(`gives each node ${degree} neighbours, and the limit is ${neighboursMax}: take random`, ['topology']);

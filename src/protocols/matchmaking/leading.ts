@@ -30,8 +30,9 @@ function hold(turn: Turn, request: Request): void {
   const others = before.filter(({ peer }) => peer !== request.peer);
   const requests = [...others, request].sort((a, b) => (turn.precedes(a.peer, b.peer) ? -1 : 1));
   turn.set({ requests });
-  // The request of a peer that is behind must not use up the wait of a later step.
-  if (before.every(({ step }) => step < request.step)) turn.set({ closeAt: turn.now + turn.setup.groupWait });
+  // The request of a peer that is behind must not use up the wait of a later step. But nothing puts off a group that can form.
+  const waitsAgain = before.every(({ step }) => step < request.step) && readyOf(turn.setup, before) === undefined;
+  if (waitsAgain) turn.set({ closeAt: turn.now + turn.setup.groupWait });
   if (before.length === 0) offer(turn);
   closeIfComplete(turn);
 }

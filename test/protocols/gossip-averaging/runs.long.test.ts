@@ -1,0 +1,22 @@
+/** Gossip with real training, and under chaos. */
+import * as fc from 'fast-check';
+import { expect, it } from 'vitest';
+import { accuraciesOf, gossip } from './runs.ts';
+
+const nodes = { 'gossip-learner': 8 };
+
+it('each of eight nodes in a ring reaches 90 % on digits', async () => {
+  const run = await gossip({ dataset: 'digits', model: 'mlp', hidden: 32, rounds: 20, localSteps: 5 }, { nodes });
+  expect(accuraciesOf(run).filter((accuracy) => accuracy >= 0.9)).toHaveLength(8);
+});
+
+it('every node finishes and learns under chaos', async () => {
+  const methods = fc.constantFrom('off', 'top-k', 'sign', 'qsgd');
+  const drawn = [fc.integer({ min: 1, max: 1_000_000 }), methods, fc.constantFrom('ring', 'random')] as const;
+  await fc.assert(fc.asyncProperty(...drawn, async (seed, compression, topology) => {
+    const kinds = ['kill', 'powerOff', 'pause', 'partition', 'link', 'disk', 'compute'];
+    const chaos = { until: '6s', atOnce: { 'gossip-learner': 2 }, kinds };
+    const run = await gossip({ rounds: 80, compression, topology }, { nodes, chaos }, seed);
+    expect(accuraciesOf(run).filter((accuracy) => accuracy >= 0.85)).toHaveLength(8);
+  }), { numRuns: 12 });
+});
