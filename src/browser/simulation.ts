@@ -16,6 +16,7 @@ import { BackendUnavailable, numerics, startBackend, webGpuNumerics } from '../m
 import { DeviceFailure } from '../ml/webgpu/device.ts';
 import { SectionRefused } from '../protocols/define.ts';
 import { Accelerator } from '../compute/accelerator.ts';
+import { HeldDevice } from '../compute/held-device.ts';
 import { InlineRunner } from '../compute/inline-runner.ts';
 import { TaskCache } from '../compute/task-cache.ts';
 import { execute } from '../run/execute.ts';
@@ -74,7 +75,7 @@ export class Simulation {
   ): Promise<SimulationEnd> {
     const opened = this.open(request.scenario);
     if (opened.kind === 'refused') return opened;
-    const accelerator = request.accelerator && new Accelerator(gpuOfBrowser);
+    const accelerator = request.accelerator && new Accelerator(() => new HeldDevice(gpuOfBrowser));
     try {
       await accelerator?.open(prepareSections(opened.scenario, this.registry, withoutFiles, new BlobStore(sha256Pure)), this.registry);
       return await this.#execute(opened.scenario, request, signal, tell, recorder, accelerator);

@@ -16,12 +16,11 @@ import type { Placement } from '../kernel/tasks.ts';
 import { BackendUnavailable } from '../ml/backend.ts';
 import { Model } from '../ml/models/models.ts';
 import { DeviceFailure } from '../ml/webgpu/device.ts';
-import type { TrainingDevice } from '../ml/webgpu/device.ts';
 import { whyNotOnDevice } from '../ml/webgpu/step-plan.ts';
 import { deviceTaskOf } from '../ml/webgpu/train-task.ts';
 import type { DeviceTask } from '../ml/webgpu/train-task.ts';
 import type { Registry } from '../scenario/registry.ts';
-import { HeldDevice } from './held-device.ts';
+import type { DeviceHolder } from './held-device.ts';
 
 type Sections = Readonly<Record<string, ValueMap>>;
 
@@ -40,19 +39,18 @@ function requireTraining(sections: Sections, registry: Registry): void {
 
 /** One device for the nodes of a process. It trains one task at a time. */
 export class Accelerator {
-  readonly #gpu: () => GPU;
+  readonly #makeHolder: () => DeviceHolder;
   readonly #changed: (placement: Placement) => void;
-  #held: HeldDevice | undefined;
-  #training: TrainingDevice | undefined;
+  #held: DeviceHolder | undefined;
   #placement: Placement = { failure: 'no device was asked for yet' };
   #failures = 0;
   #retryAtMs = 0;
   #last: Promise<unknown> = Promise.resolve();
   #isClosed = false;
 
-  /** `gpu` may throw `DeviceFailure`. `changed` is called when a device was taken, or has failed. */
-  constructor(gpu: () => GPU, changed: (placement: Placement) => void = () => {}) {
-    this.#gpu = gpu;
+  /** `changed` is called when a device was taken, or has failed. */
+  constructor(makeHolder: () => DeviceHolder, changed: (placement: Placement) => void = () => {}) {
+    this.#makeHolder = makeHolder;
     this.#changed = changed;
   }
 
@@ -69,6 +67,11 @@ export class Accelerator {
     } catch (error) {
       throw error instanceof DeviceFailure ? new BackendUnavailable(`cannot train through WebGPU: ${error.message}`) : error;
     }
+  }
+
+  /** Asks for a device in the background, so that the first training need not wait for it. */
+  warmUp(): void {
+    this.#last = this.#last.then(() => this.#try(async () => undefined));
   }
 
   /** `placed` is called for each training. */
@@ -97,7 +100,8 @@ export class Accelerator {
     };
   }
 
-  async #try(compute: ReturnType<typeof computation>): Promise<readonly [Pick<Job, 'answer'> | undefined, Placement]> {
+  /** Gives no result where there is no working device. */
+  async #try<Result>(compute: (device: DeviceHolder) => Promise<Result>): Promise<readonly [Result | undefined, Placement]> {
     const beganMs = performance.now();
     if (this.#isClosed || beganMs < this.#retryAtMs) return [undefined, this.#placement];
     try {
@@ -107,9 +111,8 @@ export class Accelerator {
       this.#failures = 0;
       return [computed, placement];
     } catch (error) {
-      const failure = this.#held?.failure ?? error;
-      if (!(failure instanceof DeviceFailure)) throw error;
-      this.#giveUp(failure);
+      if (!(error instanceof DeviceFailure)) throw error;
+      this.#giveUp(error);
       // The pause grows with the time that failures cost, so a device that always hangs takes little of it.
       const costMs = 1_000 + performance.now() - beganMs;
       this.#retryAtMs = performance.now() + Math.min(pauseMsMax, (2 ** this.#failures - 1) * costMs);
@@ -118,18 +121,16 @@ export class Accelerator {
     }
   }
 
-  async #device(): Promise<TrainingDevice> {
-    if (this.#training !== undefined) return this.#training;
-    this.#held = new HeldDevice();
-    const { training, name } = await this.#held.open(this.#gpu(), (failure) => this.#giveUp(failure));
-    this.#training = training;
-    this.#place({ device: name });
-    return training;
+  async #device(): Promise<DeviceHolder> {
+    if (this.#held !== undefined) return this.#held;
+    const held = (this.#held = this.#makeHolder());
+    this.#place({ device: await held.open((failure) => this.#giveUp(failure)) });
+    return held;
   }
 
   #giveUp({ message }: DeviceFailure): void {
     this.#held?.release();
-    this.#training = undefined;
+    this.#held = undefined;
     if (!('failure' in this.#placement && this.#placement.failure === message)) this.#place({ failure: message });
   }
 
@@ -147,7 +148,7 @@ export class Accelerator {
 }
 
 /** Holds on to the blobs of a task: the node may die, and the store drop them, before it is computed. */
-function computation(task: DeviceTask, input: Value, blobs: BlobStore): (device: TrainingDevice) => Promise<Pick<Job, 'answer'>> {
+function computation(task: DeviceTask, input: Value, blobs: BlobStore): (device: DeviceHolder) => Promise<Pick<Job, 'answer'>> {
   const given = new Map<string, Uint8Array>();
   forEachBlobRef(input, (ref) => given.set(ref.blob, blobs.get(ref)));
   return async (device) => {
@@ -158,7 +159,8 @@ function computation(task: DeviceTask, input: Value, blobs: BlobStore): (device:
       return ref;
     };
     const read = (ref: BlobRef): Uint8Array => present(given.get(ref.blob), `the blob ${ref.blob.slice(0, 12)}`);
-    const answer = await task(device, { read, write }).then((result): TaskAnswer => ({ result }), (error: unknown) => {
+    const computed = task((training) => device.train(training), { read, write });
+    const answer = await computed.then((result): TaskAnswer => ({ result }), (error: unknown) => {
       if (error instanceof TaskRefused) return { refused: error.message };
       throw error;
     });

@@ -1,4 +1,4 @@
-/** WebGPU in Node, from the optional package webgpu (Dawn). It is loaded only where a node is told to train on a device. */
+/** WebGPU in Node, from the optional package webgpu (Dawn). Only the process of a device loads it. */
 import { createRequire } from 'node:module';
 import { DeviceFailure } from '../ml/webgpu/device.ts';
 

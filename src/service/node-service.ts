@@ -18,9 +18,9 @@ import type { NodeReport } from '../node/host/orders.ts';
 import type { NodeWatcher } from '../node/host/watcher.ts';
 import type { NodeStatus } from '../node/control/answers.ts';
 import { Accelerator } from '../compute/accelerator.ts';
+import { DeviceProcess } from '../compute/device-process.ts';
 import { cachedRunners, computeThreads } from '../compute/task-runners.ts';
 import { installNodeTripwires } from '../platform/tripwires.ts';
-import { gpuOfNode } from '../platform/webgpu.ts';
 import type { ClockWatch } from './clock-watch.ts';
 import { beginLife } from './life.ts';
 import type { Life } from './life.ts';
@@ -70,7 +70,7 @@ export class NodeService {
     const data = { numerics: webGpuNumerics };
     const logChange = (placement: Placement): void =>
       parts.log.say('device' in placement ? 'info' : 'warn', `trains on ${placementWords(placement)}`, { data });
-    this.#accelerator = parts.configuration.accelerator && new Accelerator(gpuOfNode, logChange);
+    this.#accelerator = parts.configuration.accelerator && new Accelerator(() => new DeviceProcess(), logChange);
     this.#runnerFor = (blobs: BlobStore) => this.#accelerator?.beside(exact(blobs), blobs) ?? exact(blobs);
   }
 

@@ -1,10 +1,8 @@
 /** The simulator in Chromium with training through WebGPU, on its software device. */
-import type { Page } from 'playwright-core';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { SimulationEnd } from '../../src/browser/messages.ts';
 import type { BrowserSimulator } from '../../src/browser/simulator.ts';
 import { chromiumPath, launchChromium, openPage } from '../report/chromium.ts';
-import { ExplorerFolder } from '../support/served-explorer.ts';
 import { hasSwiftShader, swiftShaderFlags, withoutSwiftShader } from '../support/swiftshader.ts';
 import { serveSimulatorPage } from './simulator-page.ts';
 
@@ -14,18 +12,13 @@ training: { dataset: digits, model: { layers: [avgpool 4, dropout 0.1, dense 10]
 expect: [{ sometimes: { accuracy: ">= 0.5" } }]
 `;
 
-async function pageAt(address: string, flags: readonly string[]): Promise<Page> {
-  const browser = await launchChromium(chromiumPath!, flags);
-  onTestFinished(() => browser.close());
-  const page = await openPage(browser);
-  await page.goto(address);
-  return page;
-}
-
 async function simulatorPage(flags: readonly string[]): Promise<(scenario: string, accelerator?: 'webgpu') => Promise<SimulationEnd>> {
   const served = await serveSimulatorPage();
   onTestFinished(served.close);
-  const page = await pageAt(served.address, flags);
+  const browser = await launchChromium(chromiumPath!, flags);
+  onTestFinished(() => browser.close());
+  const page = await openPage(browser);
+  await page.goto(served.address);
   const simulator = await page.waitForFunction(() => Reflect.get(globalThis, 'simulator') as BrowserSimulator);
   return (scenario, accelerator) => simulator.evaluate((one, options) => one.run(options), { scenario, accelerator, replayLine: '' });
 }
@@ -52,17 +45,5 @@ describe.skipIf(chromiumPath === undefined || !hasSwiftShader)(`WebGPU in a brow
     const run = await simulatorPage([]);
     const messages = ['cannot train through WebGPU: no WebGPU device was found: check the graphics driver'];
     expect(await run(trained, 'webgpu')).toEqual({ kind: 'refused', messages });
-  });
-
-  it('is a choice of the explorer, which then compares no traces', async () => {
-    const folder = new ExplorerFolder({ trained });
-    await folder.run('trained');
-    const served = await folder.serve();
-    onTestFinished(() => served.stop().then(() => folder.end()));
-    const page = await pageAt(served.address, swiftShaderFlags);
-    await page.getByRole('checkbox', { name: 'Train through WebGPU' }).check();
-    await page.getByRole('button', { name: 'Repeat it in this browser' }).click();
-    expect(await page.locator('.simulation [role=status]').innerText())
-      .toMatch(/^pass after [\d,]+ events; numerics webgpu-f32-1: .*; browser trained 2 times on google swiftshader$/u);
   });
 });

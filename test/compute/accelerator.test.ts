@@ -1,7 +1,7 @@
 /** The accelerator on SwiftShader, whose device the tests destroy, silence or withhold. */
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { Accelerator } from '../../src/compute/accelerator.ts';
-import { silenceMsMax } from '../../src/compute/held-device.ts';
+import { HeldDevice, silenceMsMax } from '../../src/compute/held-device.ts';
 import { InlineRunner } from '../../src/compute/inline-runner.ts';
 import { taskMemory } from '../../src/compute/task-runners.ts';
 import type { TaskAnswer, TaskRunner } from '../../src/host/task-runner.ts';
@@ -48,7 +48,8 @@ function accelerated(prepare: (device: GPUDevice, index: number) => void = () =>
     prepare(device, devices.push(device) - 1);
     return Object.assign(adapter, { requestDevice: async () => device });
   });
-  const accelerator = new Accelerator(() => ({ ...gpu, requestAdapter }), (placement) => void changes.push(placement));
+  const makeHolder = (): HeldDevice => new HeldDevice(() => ({ ...gpu, requestAdapter }));
+  const accelerator = new Accelerator(makeHolder, (placement) => void changes.push(placement));
   onTestFinished(() => accelerator.close());
   const runner = accelerator.beside(cache.over(exact, blobs), blobs, (placement) => void placed.push(placement));
   return { accelerator, runner, cache, placed, changes, devices, requestAdapter };

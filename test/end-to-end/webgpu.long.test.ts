@@ -46,22 +46,25 @@ const withoutPackage = importing(`import Module from 'node:module';
   const load = Module._load;
   Module._load = (name, ...rest) => { if (name === 'webgpu') throw new Error('not installed'); return load(name, ...rest); };`);
 
-/** Destroys the first device of a process when it is given work for the first time. */
-const losingDevice = importing(`import { globals } from '${import.meta.resolve('webgpu')}';
-  const { prototype } = globals.GPUDevice, { createCommandEncoder } = prototype;
-  prototype.createCommandEncoder = function () {
-    prototype.createCommandEncoder = createCommandEncoder;
-    this.destroy();
-    return this.createCommandEncoder();
-  };`);
+/** Runs `statement` in the process of the first device that is given work. */
+const failingOnce = (statement: string): Record<string, string> => importing(`import { existsSync, writeFileSync } from 'node:fs';
+  if (process.argv[1].includes('device-main') && !existsSync('failed')) {
+    const { prototype } = (await import('${import.meta.resolve('webgpu')}')).globals.GPUDevice, { createCommandEncoder } = prototype;
+    prototype.createCommandEncoder = function () {
+      writeFileSync('failed', '');
+      ${statement};
+      return createCommandEncoder.call(this);
+    };
+  }`);
 
 const live = 'run small.yaml --world memory --webgpu';
+const bowl = rounds('model: bowl');
 const privately = 'dataset: digits, model: softmax, privacy: { mechanism: dp-sgd, epsilon: 4, noiseMultiplier: 1.3, clip: 1 }';
 
 it.each([
-  ['the simulator', rounds(), 'run small.yaml --webgpu all', {}, '--webgpu requires --world memory or tcp: simulated runs are bit-exact'],
-  ['an unknown node', rounds(), `${live} worker-07`, {}, 'the scenario has no node or role "worker-07"; give all, a role ('],
-  ['the quadratic model', rounds('model: bowl'), `${live} all`, {}, 'through WebGPU: the quadratic model has no network to train'],
+  ['the simulator', bowl, 'run small.yaml --webgpu all', {}, '--webgpu requires --world memory or tcp: simulated runs are bit-exact'],
+  ['an unknown node', bowl, `${live} worker-07`, {}, 'the scenario has no node or role "worker-07"; give all, a role ('],
+  ['the quadratic model', bowl, `${live} all`, {}, 'through WebGPU: the quadratic model has no network to train'],
   ['DP-SGD', rounds(privately), `${live} all`, {}, 'through WebGPU: DP-SGD runs only on the WebAssembly kernels'],
   ['a missing package', rounds(), `${live} all`, withoutPackage, 'cannot be loaded (not installed): install it with "npm install webgpu"'],
 ])('refuses --webgpu with %s before the start', async (_, scenario, line, environment, words) => {
@@ -71,7 +74,7 @@ it.each([
 describe.skipIf(!hasSwiftShader)(`with a WebGPU device${withoutSwiftShader}`, () => {
   it('a live run outlives the loss of the device, learns the model of the simulator, and is never taken for bit-exact', async () => {
     const { folder, run } = folderWith(rounds());
-    const { exitCode, stdout, stderr } = await run(`${live} worker-01 --out device`, losingDevice);
+    const { exitCode, stdout, stderr } = await run(`${live} worker-01 --out device`, failingOnce('this.destroy()'));
     expect(exitCode, stderr).toBe(0);
     expect(stdout).toMatch(/ numerics=webgpu-f32-1\n$/u);
     expect(stderr).toContain('worker-01 trained 1 time on google swiftshader, and 1 time on WebAssembly because the device was lost');
@@ -105,7 +108,7 @@ describe.skipIf(!hasSwiftShader)(`with a WebGPU device${withoutSwiftShader}`, ()
     expect(trained.map((ofPeer) => ofPeer[2]!.steps)).toEqual(speeds.map((speed) => stepsBySpeed(20, speed, speeds)));
   });
 
-  it('a deployed node shows its numerics in its log and status, and goes on when its device is lost', async () => {
+  it('a deployed node shows its numerics in its log and status, and goes on when the driver crashes', async () => {
     const { folder, nodes } = await writeLiveNetwork(temporaryFolder());
     writeFileSync(join(folder, 'small.yaml'), rounds());
     const flags = ['--accelerator', 'webgpu', '--start', 'stay', '--control', '127.0.0.1:0'];
@@ -113,7 +116,7 @@ describe.skipIf(!hasSwiftShader)(`with a WebGPU device${withoutSwiftShader}`, ()
     expect(await deviceless.exited).toBe(2);
     expect(deviceless.lines.at(-1)!.message).toMatch(/^cannot train through WebGPU: no WebGPU device was found/u);
 
-    const worker = new NodeProcess(folder, 'worker-00', flags, losingDevice);
+    const worker = new NodeProcess(folder, 'worker-00', flags, failingOnce('process.kill(process.pid, "SIGKILL")'));
     const others = new Map(nodes.filter((id) => id !== 'worker-00').map((id) => [id, new NodeProcess(folder, id)]));
     expect(await others.get('client-00')!.exited).toBe(0);
     const { message } = await worker.says((line) => line.message.startsWith('status, health and metrics at '));
@@ -122,6 +125,6 @@ describe.skipIf(!hasSwiftShader)(`with a WebGPU device${withoutSwiftShader}`, ()
     expect(await worker.signal('SIGTERM')).toBe(0);
     const changes = worker.lines.filter(({ data }) => data?.['numerics'] === 'webgpu-f32-1').map((line) => `${line.level} ${line.message}`);
     const onDevice = 'info trains on WebGPU (google swiftshader)';
-    expect(changes).toEqual([onDevice, expect.stringMatching(/^warn trains on WebAssembly .* the device was lost/u), onDevice]);
+    expect(changes).toEqual([onDevice, expect.stringMatching(/^warn trains on WebAssembly .* the device ended with SIGKILL$/u), onDevice]);
   });
 });

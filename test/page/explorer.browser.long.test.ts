@@ -6,6 +6,7 @@ import { carefulRing, forgetful, smallTraining } from '../support/explorer-scena
 import { ExplorerFolder } from '../support/served-explorer.ts';
 import { contrastOf } from '../report/contrast.ts';
 import type { ServedExplorer } from '../support/served-explorer.ts';
+import { hasSwiftShader, swiftShaderFlags } from '../support/swiftshader.ts';
 import { drawnTexts } from './drawn-colours.ts';
 
 const reason = chromiumPath === undefined ? ' (skipped: no Chromium was found; ORRERY_CHROMIUM names one)' : '';
@@ -25,7 +26,7 @@ beforeAll(async () => {
   folder = new ExplorerFolder({ 'careful-ring': carefulRing, 'small-training': smallTraining, forgetful });
   await folder.run('careful-ring');
   served = await folder.serve();
-  browser = await launchChromium(chromiumPath);
+  browser = await launchChromium(chromiumPath, swiftShaderFlags);
 });
 
 beforeEach(async () => {
@@ -258,7 +259,7 @@ describe.skipIf(chromiumPath === undefined)(`the simulator of the page${reason}`
     expect(asked).toEqual([]);
   });
 
-  it('starts a scenario with real training, which this browser repeats bit for bit', async () => {
+  it('starts a scenario with real training, which this browser repeats bit for bit, or through WebGPU', async () => {
     await open();
     await page.keyboard.press('r');
     await page.getByRole('dialog').getByRole('listbox').selectOption({ label: 'small-training' });
@@ -268,5 +269,11 @@ describe.skipIf(chromiumPath === undefined)(`the simulator of the page${reason}`
     const outcome = page.locator('.simulation [role=status]');
     await outcome.waitFor();
     expect(await outcome.innerText()).toMatch(/^pass after [\d,]+ events, and the same trace [0-9a-f]{64}$/u);
+    if (!hasSwiftShader) return;
+    await page.getByRole('checkbox', { name: 'Train through WebGPU' }).check();
+    await page.getByRole('button', { name: 'Repeat it in this browser' }).click();
+    await expect.poll(() => outcome.innerText(), patience).not.toContain('the same trace');
+    expect(await outcome.innerText())
+      .toMatch(/^pass after [\d,]+ events; numerics webgpu-f32-1: .*; browser trained 2 times on google \w+$/u);
   });
 });

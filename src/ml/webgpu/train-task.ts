@@ -9,16 +9,26 @@ import * as Schema from 'effect/Schema';
 import { present } from '../../kernel/assert.ts';
 import type { Value } from '../../kernel/codec.ts';
 import type { TaskContext, TaskDefinition } from '../../kernel/tasks.ts';
+import type { Dataset } from '../data/dataset.ts';
 import { beginTraining, finishTraining } from '../tasks/local-training.ts';
 import { asTaskRefusal } from '../tasks/task-definition.ts';
 import { TrainInput } from '../tasks/task-inputs.ts';
 import { trainTask } from '../tasks/training-tasks.ts';
-import type { TrainingDevice } from './device.ts';
+import { requireFit } from '../training/layer-network.ts';
+import type { TrainingOptions, TrainingResult } from '../training/training.ts';
 import { runsOnDevice } from './step-plan.ts';
-import { trainOnDevice } from './training.ts';
+import type { DeviceModel } from './step-plan.ts';
+
+/** The gradient steps of a task, as plain data. */
+export interface DeviceTraining {
+  readonly model: DeviceModel;
+  readonly weights: Float32Array;
+  readonly data: Dataset;
+  readonly options: TrainingOptions;
+}
 
 /** Rejects with `TaskRefused` or `DeviceFailure`. */
-export type DeviceTask = (device: TrainingDevice, context: TaskContext) => Promise<Value>;
+export type DeviceTask = (train: (training: DeviceTraining) => Promise<TrainingResult>, context: TaskContext) => Promise<Value>;
 
 const decode = Schema.decodeUnknownResult(TrainInput);
 
@@ -28,11 +38,12 @@ export function deviceTaskOf(task: TaskDefinition, value: Value): DeviceTask | u
   if (decoded === undefined || Result.isFailure(decoded)) return undefined;
   const { success: input, success: { model } } = decoded;
   if (!runsOnDevice(model)) return undefined;
-  return async (device, context) => {
+  return async (train, context) => {
     try {
       const begun = beginTraining(input, context);
-      const trained = await trainOnDevice(device, model, begun.weights, present(begun.data, 'the shard'), begun.options);
-      return finishTraining(input, begun, trained, context);
+      const [{ weights, options }, data] = [begun, present(begun.data, 'the shard')];
+      if (model.name === 'layers') requireFit(model, data, options.batch);
+      return finishTraining(input, begun, await train({ model, weights, data, options }), context);
     } catch (error) {
       throw asTaskRefusal(error);
     }

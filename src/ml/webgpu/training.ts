@@ -8,7 +8,6 @@ import { forwardOperations, tensorsOf } from '../models/models.ts';
 import { passOver } from '../training/evaluation.ts';
 import type { PassResult } from '../training/evaluation.ts';
 import { floatBytes } from '../training/kernel-memory.ts';
-import { requireFit } from '../training/layer-network.ts';
 import { defaultLoss } from '../training/losses.ts';
 import { momentsOf } from '../training/optimizer.ts';
 import { limitStatistics } from '../training/training.ts';
@@ -25,11 +24,10 @@ const submissionMax = { steps: 256, words: 2_097_152, operations: 500_000_000 };
 
 type Buffers = Readonly<Record<BufferName | 'records', GPUBuffer>>;
 
-/** Trains from `start`, which is not modified. The shard must not be empty. Rejects with `DeviceFailure` or `ModelRefused`. */
+/** Trains from `start`, which is not modified. The shard must not be empty. Rejects with `DeviceFailure`. */
 export async function trainOnDevice(
   device: TrainingDevice, model: DeviceModel, start: Float32Array, data: Dataset, options: TrainingOptions,
 ): Promise<TrainingResult> {
-  if (model.name === 'layers') requireFit(model, data, options.batch);
   const [samples, count, { carried, correction, proximal = 0 }] = [data.labels.length, start.length, options];
   const batch = Math.min(options.batch, samples);
   const plan = planStep(model, model.name === 'layers' ? model.loss : defaultLoss(data), batch, options);

@@ -1,6 +1,7 @@
 /** Hosts live nodes in this process: all nodes in the world `memory`, a subset in the world `tcp`. */
 import { join } from 'node:path';
 import { Accelerator } from '../../compute/accelerator.ts';
+import { DeviceProcess } from '../../compute/device-process.ts';
 import type { NodeSpecification } from '../../host/node.ts';
 import type { TaskRunner } from '../../host/task-runner.ts';
 import { present } from '../../kernel/assert.ts';
@@ -9,7 +10,6 @@ import type { NodeId } from '../../kernel/ids.ts';
 import type { HearReport, Launcher } from './fault-injection/launcher.ts';
 import { NodeFolderRefused } from '../../node/storage/refused.ts';
 import type { NodeOrder, NodeReport, Standing } from '../../node/host/orders.ts';
-import { gpuOfNode } from '../../platform/webgpu.ts';
 import { beginLife } from '../../service/life.ts';
 import type { Life } from '../../service/life.ts';
 import { castOf } from '../../service/live-network.ts';
@@ -33,7 +33,7 @@ export class LocalLauncher implements Launcher {
   readonly #lives = new Map<NodeId, Life>();
   /** Node starts in progress, each until it succeeds or fails. */
   readonly #beginning = new Set<Promise<void>>();
-  readonly #accelerator = new Accelerator(gpuOfNode);
+  readonly #accelerator = new Accelerator(() => new DeviceProcess());
 
   constructor(options: LocalLauncherOptions) {
     this.#options = options;
@@ -48,7 +48,9 @@ export class LocalLauncher implements Launcher {
 
   async #begin(id: NodeId, standing: Standing): Promise<void> {
     const { network, folder, secrets, runnerFor: exact, hear } = this.#options;
-    const runnerFor = network.webGpu?.includes(id) === true
+    const usesWebGpu = network.webGpu?.includes(id) === true;
+    if (usesWebGpu) this.#accelerator.warmUp();
+    const runnerFor = usesWebGpu
       ? (blobs: BlobStore) => this.#accelerator.beside(exact(blobs), blobs, (placement) => hear(id, { kind: 'trained', placement }))
       : exact;
     let started: NodeReport | undefined;

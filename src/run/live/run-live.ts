@@ -11,6 +11,7 @@ import type { AddressInfo, Server } from 'node:net';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { Accelerator } from '../../compute/accelerator.ts';
+import { DeviceProcess } from '../../compute/device-process.ts';
 import { cachedRunners, computeThreads } from '../../compute/task-runners.ts';
 import { secretBytes } from '../../crypto/identity.ts';
 import { PlacementTally } from '../../judge/acceleration.ts';
@@ -30,7 +31,6 @@ import { ed25519Node } from '../../platform/ed25519.ts';
 import { gunzipData } from '../../platform/gunzip.ts';
 import { sha256Node } from '../../platform/sha256.ts';
 import { installNodeTripwires } from '../../platform/tripwires.ts';
-import { gpuOfNode } from '../../platform/webgpu.ts';
 import { SectionRefused } from '../../protocols/define.ts';
 import { concludeRun, takeFolder } from '../conclude.ts';
 import type { RunFolder } from '../folder.ts';
@@ -114,7 +114,7 @@ class LiveRun {
 
   async run(): Promise<FinishedRun> {
     const { webGpu = [], sections, registry } = this.#network;
-    const trial = webGpu.length === 0 ? undefined : new Accelerator(gpuOfNode);
+    const trial = webGpu.length === 0 ? undefined : new Accelerator(() => new DeviceProcess());
     await trial?.open(sections, registry).finally(() => trial.close());
     const place = join(this.#folder.writtenPath, nodesFolder);
     // The public keys suffice to rebuild the nodes' configuration; ports mean nothing after the run.

@@ -1,11 +1,10 @@
 /** Compares a training on SwiftShader with the same training on the WebAssembly kernels. */
 import { afterAll, beforeAll, expect } from 'vitest';
-import { HeldDevice } from '../../../src/compute/held-device.ts';
 import type { Dataset } from '../../../src/ml/data/dataset.ts';
 import { firstWeights } from '../../../src/ml/models/first-weights.ts';
 import { trainLocally } from '../../../src/ml/training/local-training.ts';
 import type { TrainingOptions } from '../../../src/ml/training/training.ts';
-import type { TrainingDevice } from '../../../src/ml/webgpu/device.ts';
+import { TrainingDevice } from '../../../src/ml/webgpu/device.ts';
 import type { DeviceModel } from '../../../src/ml/webgpu/step-plan.ts';
 import { trainOnDevice } from '../../../src/ml/webgpu/training.ts';
 import { gpuOfNode } from '../../../src/platform/webgpu.ts';
@@ -18,10 +17,11 @@ export const distance = (a: Float32Array, b: Float32Array): number =>
 
 /** A device for the tests of a suite. */
 export function suiteDevice(): () => TrainingDevice {
-  const held = new HeldDevice();
   let device: TrainingDevice;
-  beforeAll(async () => void ({ training: device } = await held.open(gpuOfNode(), () => {})));
-  afterAll(() => held.release());
+  beforeAll(async () => {
+    device = new TrainingDevice(await (await gpuOfNode().requestAdapter())!.requestDevice(), (answer) => answer);
+  });
+  afterAll(() => device.gpu.destroy());
   return () => device;
 }
 
