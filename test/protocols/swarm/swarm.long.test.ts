@@ -1,0 +1,45 @@
+import { join } from 'node:path';
+import * as fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { command } from '../../support/live-run.ts';
+import { largeSwarm } from '../../support/shipped-scenarios.ts';
+import { swarmRun } from '../../support/swarm-runs.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
+
+describe('a swarm under chaos', () => {
+  it.each([
+    [[]],
+    [['swarm.method=synchronous', 'swarm.topology=ring', 'swarm.compression=int8', 'swarm.rounds=20']],
+    [['swarm.aggregate=trimmed-mean', 'swarm.byzantine=1', 'swarm.divideBySpeed=true']],
+  ])('keeps its invariants and finishes with one state, with %j', async (overrides) => {
+    await fc.assert(fc.asyncProperty(fc.noShrink(fc.integer({ min: 1, max: 1_000_000 })), async (seed) => {
+      const { verdict, of } = await swarmRun('test/protocols/swarm/chaos.yaml', seed, overrides);
+      expect(verdict.findings).toEqual([]);
+      expect(of('swarm-finished').length).toBeGreaterThanOrEqual(3);
+    }), { numRuns: 20 });
+  });
+});
+
+describe('peers-come-and-go', () => {
+  it('replaces three of ten peers in each of two hours, and newcomers take the state from the shares', async () => {
+    const { verdict, of } = await swarmRun(largeSwarm, 1);
+    expect(verdict.verdict).toBe('pass');
+    const newcomers = [10, 11, 12, 13, 14, 15].map((index) => `swarm-peer-${index}`);
+    expect(of('swarm-state-taken').filter(({ data }) => data['from'] === 'shares').map(({ node }) => node)).toEqual(newcomers);
+    expect(of('swarm-stepped').at(-1)!.at).toBeGreaterThan(2 * 3_600_000_000);
+    expect(of('group-joined').at(-1)!.data['members']).toHaveLength(10);
+  });
+});
+
+describe('a live swarm', () => {
+  it('trains over TCP, and takes back a peer that was killed', async () => {
+    const { verdict } = await command(
+      'run', join(import.meta.dirname, 'small.yaml'), '--world', 'tcp', '--out', join(temporaryFolder(), 'run'), '--no-report',
+      '--set', 'nodes.swarm-peer=3', '--set', 'swarm.minGroup=3', '--set', 'swarm.linger=2m', '--set', 'swarm.slack=10s',
+      '--set', 'faults=[{ id: crash, at: round 3, kill: { swarm-peer: 0..0 }, restart: 100ms }]',
+      '--set', 'expect=[{ sometimes: swarm-state-taken }, { always: peers finish with one state }, { eventually: the swarm finished }]',
+    );
+    expect(verdict.findings).toEqual([]);
+    expect(verdict.verdict).toBe('pass');
+  });
+});
