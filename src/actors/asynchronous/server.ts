@@ -57,7 +57,7 @@ const machine = roleSetup<Server, AsynchronousEvent>().extend({
     applyBuffer: stepOf(serving.applyBuffer), holdNext: stepOf(serving.holdNext), saveModel: stepOf(serving.saveModel),
     publish: stepOf(serving.publish), evaluate: stepOf(serving.evaluate), report: stepOf(serving.report), watch: stepOf(serving.watch),
     noteFailure: stepOf(serving.noteFailure), dismiss: stepOf(serving.dismiss),
-    finish: stepOf<Server>(({ context, commands }) => commands.push(observe('parameter-server-finished', { round: context.model!.version }))),
+    finish: stepOf<Server>(({ commands }) => commands.push(observe('parameter-server-finished', {}))),
     dismissSender: stepOf<Server, EventOf<'ResultQueried'>>(({ commands }, { from }) => {
       commands.push(send(from, { kind: 'AssignmentsEnded' }));
     }),
@@ -133,7 +133,10 @@ const machine = roleSetup<Server, AsynchronousEvent>().extend({
             },
           },
         },
-        watch: { initial: 'watching', states: { watching: { after: { patience: { target: 'watching', reenter: true, actions: 'watch' } } } } },
+        watch: {
+          initial: 'watching',
+          states: { watching: { after: { patience: { target: 'watching', reenter: true, actions: 'watch' } } } },
+        },
       },
     },
     ended: { entry: 'dismiss', on: { AssignmentRequested: fromWorkers('dismissSender'), ResultQueried: fromWorkers('dismissSender') } },

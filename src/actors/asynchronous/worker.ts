@@ -147,7 +147,8 @@ const machine = roleSetup<Worker, AsynchronousEvent>().extend({
     isFromServer,
     isOfResult,
     isOfAnother: (given) => assignmentIn(given) !== undefined && !isOfResult(given),
-    isLatestMissed: (given) => isOfResult(given) && given.event.type === 'ResultMissed' && given.event.message.copies === given.context.copies,
+    isLatestMissed: (given) =>
+      isOfResult(given) && given.event.type === 'ResultMissed' && given.event.message.copies === given.context.copies,
     hasNoSamples: ({ event }) => event.type === 'computed' && (event.result as OwnShard).samples === 0,
     hasResult: ({ context }) => context.result !== null,
     compresses: ({ context }) => context.options.compression !== null,

@@ -62,11 +62,12 @@ function refuseWhatCannotWork(words: LearnerOptions<Words>, workers: number, ser
   const [rule, { buffer }] = [ruleOf(words), words];
   const refusal = refusalOf(rule, buffer, 'Byzantine worker');
   if (refusal !== undefined) {
-    throw new SectionRefused(`the buffer is too small for ${refusal}; raise buffer to ${leastUpdates(rule)}, or lower byzantine`, ['buffer']);
+    const remedy = `raise buffer to ${leastUpdates(rule)}, or lower byzantine`;
+    throw new SectionRefused(`the buffer is too small for ${refusal}; ${remedy}`, ['buffer']);
   }
   if (!takesOneEach(rule) || buffer <= workers) return;
   const why = `under ${words.aggregate} a buffer takes one update of each worker`;
-  throw new SectionRefused(`${why}, so ${counted(workers, 'worker')} never fill one of ${buffer}: lower buffer, or add workers`, ['buffer']);
+  throw new SectionRefused(`${why}, so ${counted(workers, 'worker')} never fill one of ${buffer}: lower it, or add workers`, ['buffer']);
 }
 
 function prepare(options: LearnerOptions<Words>, input: PrepareInput, read: (written: BlobRef) => Uint8Array): Prepared {
@@ -100,7 +101,7 @@ function advise(words: Words, counts: PrepareInput['counts']): readonly string[]
   const usual = Math.floor((atOnce - 1) / buffer);
   const lag = `With ${atOnce} workers at a time and a buffer of ${buffer}, an update lags by about ${counted(usual, 'version')}`;
   const advice = [...strategyAdvice(words), ...aggregationAdvice({ ...words, quorum: 1 }, buffer)];
-  if (usual > stalenessMax) advice.push(`${lag}, so asynchronous.stalenessMax ${stalenessMax} discards most: raise it, or lower concurrency.`);
+  if (usual > stalenessMax) advice.push(`${lag}, so asynchronous.stalenessMax ${stalenessMax} discards most: raise it, or buffer.`);
   if (usual > stableLagMax && (words.serverRate ?? words.strategy) === undefined && words.rate === 'auto') {
     advice.push(`${lag}, and the training may diverge: lower asynchronous.serverRate, rate or concurrency.`);
   }

@@ -1,0 +1,54 @@
+/** Each invariant finds a bug that is planted in the server, under faults that the honest server passes. */
+import { expect, it } from 'vitest';
+import { parameterServer } from '../../../src/actors/asynchronous/server.ts';
+import * as serving from '../../../src/actors/asynchronous/serving.ts';
+import type { Server } from '../../../src/actors/asynchronous/serving.ts';
+import { stepOf } from '../../../src/actors/asynchronous/steps.ts';
+import type { EventOf, Step } from '../../../src/actors/asynchronous/steps.ts';
+import { withActions } from '../../support/altered-actions.ts';
+import { asynchronousRun } from '../../support/asynchronous-runs.ts';
+
+const server = { 'parameter-server': 'all' };
+const verdictsLost = { id: 'lost', at: 'round 3', link: { from: server, to: 'all', messages: ['ResultJudged'], hold: true }, for: '2s' };
+const cut = { id: 'cut', at: { observe: 'result-counted', where: { version: 2, buffered: 2 } }, powerOff: server, restart: '3s' };
+const oneFast = {
+  device: { speed: '100000 FLOP/s' }, faults: [{ id: 'slow', at: '0s', slow: { nodes: { 'async-worker': '1..3' }, factor: 20 } }],
+};
+
+const afterStart = (change: (context: Server) => void): Record<string, unknown> => ({
+  begin: stepOf((step: Step<Server>, event: EventOf<'computed'>) => {
+    serving.begin(step, event);
+    change(step.context);
+  }),
+});
+
+const forgetsTally = afterStart((context) => {
+  context.counted = Object.fromEntries(Object.keys(context.counted).map((worker) => [worker, 0]));
+});
+const forgetsBuffer = {
+  restore: stepOf((step: Step<Server>, event: EventOf<'restored'>) => {
+    serving.restore(step, event);
+    step.context.buffer = [];
+  }),
+};
+/** It takes a worker's earlier update in the buffer for another's. */
+const forgetsSenders = {
+  keepEntry: stepOf((step: Step<Server>) => {
+    const { context } = step;
+    const { options } = context;
+    Object.assign(context, { options: { ...options, aggregate: { name: 'mean' } } });
+    serving.keepEntry(step);
+    Object.assign(context, { options });
+  }),
+};
+const refusesNone = { isNextRefused: () => false };
+
+it.each([
+  ['each update counts at most once', forgetsTally, {}, { faults: [verdictsLost, cut] }],
+  ['the parameter server keeps what it has acknowledged', forgetsBuffer, {}, { faults: [cut] }],
+  ['counted updates are within the bound on staleness', {}, refusesNone, { ...oneFast, asynchronous: { stalenessMax: 1 } }],
+  ['a robust rule gets one update of each worker', forgetsSenders, refusesNone, { ...oneFast, asynchronous: { aggregate: 'median' } }],
+])('%s', async (property, actions, guards, parts) => {
+  expect((await asynchronousRun(parts)).broken).toEqual([]);
+  expect((await asynchronousRun({ ...parts, givenRoles: [withActions(parameterServer, actions, guards)] })).broken).toEqual([property]);
+});
