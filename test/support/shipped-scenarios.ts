@@ -52,7 +52,9 @@ export function breakingScenarioFiles(...patterns: readonly string[]): readonly 
 
 /** The setting by which a surrogate stands in for the model of a scenario that trains. */
 function surrogateOf(file: string): readonly string[] {
-  const section = /^(training|asynchronous):/mu.exec(textOf(file))?.[1];
+  // Its faults are timed for the length of the real training.
+  if (file.endsWith('peers-come-and-go.yaml')) return [];
+  const section = /^(training|asynchronous|swarm):/mu.exec(textOf(file))?.[1];
   return section === undefined ? [] : [`${section}.model=bowl`];
 }
 

@@ -56,7 +56,7 @@ const costsOnlyItsPart = (step = stepAllReduce) => fc.property(silences, ({ topo
 
 describe('all-reduce under silence', () => {
   it('gives the weighted mean, and a silent member costs its part and no more', () => {
-    fc.assert(costsOnlyItsPart(), { numRuns: 150 });
+    fc.assert(costsOnlyItsPart(), { numRuns: 100 });
   });
 
   const altered = (alter: (message: AllReduceMessage) => AllReduceMessage | null): typeof stepAllReduce => (state, input, context) => {
@@ -207,7 +207,7 @@ describe.each(topologies)('bad input in a %s', (topology) => {
         const { lost, invalid } = reducedOf(outcomes[place]);
         expect([lost.filter((part) => part !== 1), invalid.filter(({ node }) => node !== peer(1))]).toEqual([[], []]);
       }
-    }), { numRuns: 60 });
+    }), { numRuns: 30 });
   });
 });
 

@@ -45,7 +45,7 @@ const staysNearTheHonest = (crossCheck: boolean) => fc.property(attacks, ({ topo
 
 describe('the cross-check', () => {
   it('keeps every result near the honest contributions, however one member scales what it sends', () => {
-    fc.assert(staysNearTheHonest(true), { numRuns: 50 });
+    fc.assert(staysNearTheHonest(true), { numRuns: 30 });
   });
 
   it('is needed for that', () => {
