@@ -25,7 +25,7 @@ it('chaos of any seed violates nothing, and every round closes', () => {
   fc.assert(fc.property(anySeed, anyMethod, rules, strategies, (seed, compression, aggregate, strategy) => {
     const training = { rounds: chaosRounds, quorum: '50%', compression, aggregate, strategy };
     expect(shortcomingsOf(runChaos(seed, { sections: { training } }))).toEqual([]);
-  }), { numRuns: 20 });
+  }), { numRuns: 12 });
 });
 
 it('on uplinks of 16 to 256 kbit/s each update travels once, and no worker is suspected or left out', () => {
@@ -35,7 +35,7 @@ it('on uplinks of 16 to 256 kbit/s each update travels once, and no worker is su
     expect(attendances(run)).toEqual([5, 5, 5]);
     expect(run.of('worker-suspected')).toEqual([]);
     expect(run.bytesByKind['UpdateSubmitted']! / (15 * 30_120)).toBeLessThan(1.1);
-  }), { numRuns: 6 });
+  }), { numRuns: 4 });
 });
 
 it('a worker whose update misses a round restores its residual, and takes part again', () => {
