@@ -55,13 +55,14 @@ export const falseShares = defineAdversary<Memory>({
     if (command.type !== 'send') return undefined;
     const message = command.message as CheckpointMessage;
     if (message.kind === 'CheckpointShareGiven') return falsify(memory, command.to, message, choose(dice, 'falsehood', 4));
-    if (forged === null) return undefined;
-    const { step, manifest, shares } = forged;
     if (message.kind === 'CheckpointsOffered') {
-      const offer: Offer = { step, id: manifest.blob, holders: liars.length, isComplete: true };
+      // Until it has forged one, as after a restart, it offers a checkpoint that does not exist.
+      const [step, id] = [forged?.step ?? stepsAhead, forged?.manifest.blob ?? '0'.repeat(64)];
+      const offer: Offer = { step, id, holders: liars.length, isComplete: true };
       return instead(command.to, { ...message, offers: [...message.offers.slice(-4), offer] }, 'offered a forged checkpoint');
     }
-    if (message.kind !== 'CheckpointShareGone' || message.id !== manifest.blob) return undefined;
+    if (message.kind !== 'CheckpointShareGone' || message.id !== forged?.manifest.blob) return undefined;
+    const { manifest, shares } = forged;
     const share = shares[liars.indexOf(self)]!;
     return instead(command.to, { kind: 'CheckpointShareGiven', id: message.id, manifest, share }, 'gave a share of a forged checkpoint');
   },

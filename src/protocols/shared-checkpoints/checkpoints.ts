@@ -28,7 +28,10 @@ export type CheckpointInput =
   | Extract<HostEvent, { type: 'restored' | 'saved' | 'saveFailed' | 'computed' | 'computeFailed' }>;
 
 export function startCheckpoints(self: NodeId, peers: readonly NodeId[], options: CheckpointOptions): Checkpoints {
-  return { self, peers: without(peers, self), options, held: [], lent: [], early: {}, cuts: [], lastHolders: [], request: 0, search: null };
+  return {
+    self, peers: without(peers, self), options,
+    held: [], lent: [], early: {}, cuts: [], lastHolders: [], request: 0, search: null, wasDamaged: false,
+  };
 }
 
 export const needsTicks = ({ search, lent, held }: Checkpoints): boolean =>

@@ -58,11 +58,21 @@ function choose(turn: Turn): void {
   const best = candidates.find(({ lacks }) => lacks === null);
   if (!isOver && silent > 0 && (best === undefined || best !== candidates[0])) return;
   if (best !== undefined) return aimAt(turn, best);
-  const complete = candidates.find(({ offer }) => offer.isComplete);
+  const complete = candidates.filter(({ offer }) => offer.isComplete);
   const isLast = search.attempt >= options.attempts;
-  if (complete === undefined && (haveMostAnswered || isLast)) end(turn, { type: 'none' });
-  else if (isLast) lose(turn, complete!.offer.step, complete!.lacks!);
+  if (complete.length === 0 && (haveMostAnswered || isLast)) end(turn, { type: 'none' });
+  else if (isLast) conclude(turn, complete, silent);
   else if (isOver) askForOffers(turn);
+}
+
+/** A third must not keep a new swarm from starting, so a claim is refused if all other peers deny it and the own disk shows no loss. */
+function conclude(turn: Turn, complete: readonly Candidate[], silent: number): void {
+  const { self, peers, wasDamaged } = turn.state;
+  const credible = complete.find(({ vouchers }) => vouchers.includes(self) || vouchers.length + silent > thirdOf(peers.length + 1));
+  const { offer: { step }, lacks } = credible ?? complete[0]!;
+  if (credible !== undefined || wasDamaged) return lose(turn, step, lacks!);
+  refuse(turn, 'unvouchedCheckpoint', `two thirds of the peers do not know the checkpoint of step ${step}: ${lacks!}`);
+  end(turn, { type: 'none' });
 }
 
 const gotOf = ({ got, target }: Search): readonly GivenShare[] =>

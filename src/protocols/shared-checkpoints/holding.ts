@@ -66,6 +66,7 @@ export function restore(turn: Turn, records: ValueMap, damaged: readonly string[
   for (const key of damaged.filter((name) => name.startsWith(recordPrefix))) {
     refuse(turn, 'damagedShare', `the record ${key} is damaged; the other holders make up for it`);
     store(turn, key, null);
+    change(turn, { wasDamaged: true });
   }
   change(turn, { held: held.sort(compareCheckpoints) });
   if (complete !== undefined) dropOlder(turn, complete);

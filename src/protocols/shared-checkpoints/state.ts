@@ -57,12 +57,14 @@ export type Checkpoints = {
   /** The cut under way, then at most one that waits. */
   readonly cuts: readonly CutInput[];
   readonly lastHolders: readonly NodeId[];
+  /** Whether this start found a damaged record of a checkpoint. */
+  readonly wasDamaged: boolean;
   /** Numbers the requests for offers. */
   readonly request: number;
   readonly search: Search | null;
 };
 
-/** How a fetch ends. `none`: no peer knows of a complete checkpoint that is new enough. `lost`: one does, but too few shares are left. */
+/** How a fetch ends. `none`: no complete checkpoint is known that is new enough. `lost`: one is, but too few shares are left. */
 export type Fetched =
   | { readonly type: 'taken'; readonly step: number; readonly state: Value }
   | { readonly type: 'none' }

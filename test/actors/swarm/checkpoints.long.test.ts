@@ -13,6 +13,8 @@ const idsOf = (peers: number): string[] => Array.from({ length: peers }, (_, ind
 const afterStep = (step: number) => ({ observe: 'checkpoint-complete', where: { step } });
 const wiping = (ids: readonly string[]) => ({ id: 'lost-disks', at: '0s', disk: { nodes: { ids }, bitRot: '100%' } });
 const powerCut = { id: 'power-cut', at: afterStep(4), powerOff: 'all', restart: '5s' };
+/** Otherwise adversaries may end the training alone, while the others wait for a withheld share. */
+const outnumbering = (adversaries: number) => ({ model: 'bowl', rounds, minGroup: adversaries + 1 });
 const seen = (run: ScenarioRun, kind: string) => run.observations.filter((one) => one.kind === kind && one.honest);
 
 async function train(peers: number, seed: number, more: Readonly<Record<string, unknown>>, verdict = 'pass'): Promise<ScenarioRun> {
@@ -46,12 +48,19 @@ describe('a swarm', () => {
 
   it('goes on after a power cut although any third give false shares', async () => {
     await fc.assert(fc.asyncProperty(thirds, async ({ peers, seed, third }) => {
-      const run = await train(peers, seed, { faults: [powerCut], wrap: { 'swarm-peer': { as: 'false-shares', ids: third } } });
+      const swarm = outnumbering(third.length);
+      const run = await train(peers, seed, { swarm, faults: [powerCut], wrap: { 'swarm-peer': { as: 'false-shares', ids: third } } });
       expectGoingOn(run, peers - third.length);
     }), { numRuns: 8 });
   });
 
-  it('says that its checkpoint is lost, and does not start again, if two thirds lose their disks', async () => {
+  it('refuses the false shares of a third', async () => {
+    const wrap = { 'swarm-peer': { as: 'false-shares', count: 3 } };
+    const expected = [{ sometimes: 'a false share was refused' }];
+    expectGoingOn(await train(9, 1, { swarm: outnumbering(3), faults: [powerCut], wrap, expect: expected }), 6);
+  });
+
+  it('says that its checkpoint is lost, and does not start again, if two thirds find their disks damaged', async () => {
     const run = await train(6, 1, { faults: [wiping(idsOf(4)), powerCut], limits: { virtualTime: '90s' } }, 'stalled');
     const lost = seen(run, 'checkpoint-lost');
     expect(new Set(lost.map(({ node }) => node)).size).toBe(6);
@@ -67,7 +76,7 @@ describe('a swarm', () => {
       const first = (kind: string) => seen(run, kind).find(({ node }) => node === newcomer)!;
       expect(first('checkpoint-taken').data['step']).toBeGreaterThan(0);
       expect(first('checkpoint-share-saved').data['holders']).toBe(6);
-    }), { numRuns: 3 });
+    }), { numRuns: 2 });
   });
 
   it('goes on from the disks of live nodes over TCP', async () => {

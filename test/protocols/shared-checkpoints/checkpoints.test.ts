@@ -178,6 +178,13 @@ describe('a peer that fetches', () => {
     expect(peers.settle().fetched.get(8)).toEqual(taken(peers, 1));
   });
 
+  it('refuses the claim of a third that all others deny, but waits if some are away', () => {
+    const peers = new Peers(6).keep(50, [0, 1]);
+    expect([peers.fetch(5), peers.refusals]).toEqual([{ type: 'none' }, [expect.stringContaining('unvouchedCheckpoint: two thirds of')]]);
+    peers.alter = silencing([1, 2]);
+    expect(peers.fetch(5)).toMatchObject({ type: 'lost', step: 50 });
+  });
+
   it('believes a few holders in the end, if all other peers stay away', () => {
     const peers = new Peers(20).keep(1, upTo(4));
     peers.alter = silencing(upTo(20).slice(5));

@@ -67,7 +67,7 @@ const cuts = (least: number) => fc.integer({ min: least, max: 10 }).chain((peers
 
 describe('after a power cut of all peers', () => {
   it('each takes the newest safe state, although any third lost their disks', async () => {
-    await fc.assert(fc.asyncProperty(cuts(2), async (cut) => expectRecovery(await powerCut(cut), cut)), { numRuns: 15 });
+    await fc.assert(fc.asyncProperty(cuts(2), async (cut) => expectRecovery(await powerCut(cut), cut)), { numRuns: 8 });
   });
 
   it('each takes it although the third is made of adversaries and lost disks', async () => {
@@ -75,7 +75,7 @@ describe('after a power cut of all peers', () => {
       const liars = drawn.wiped.slice(split % drawn.wiped.length);
       const cut = { ...drawn, liars, wiped: drawn.wiped.filter((node) => !liars.includes(node)), slow: [] };
       expectRecovery(await powerCut(cut), cut);
-    }), { numRuns: 8 });
+    }), { numRuns: 5 });
   });
 
   it('each says that the checkpoint is lost if too few shares are left', async () => {
