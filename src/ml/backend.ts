@@ -12,13 +12,19 @@ import { kernelsRunHere } from './training/kernel-memory.ts';
  */
 export const numerics = 'dense 1, convolution 2, wasm simd, one thread';
 
-/** The tag of training through WebGPU (webgpu/). Its bits depend on the device, so its results are never cached or compared. */
+/** The tag of training through WebGPU. Its bits depend on the device, so its results are never cached or compared. */
 export const webGpuNumerics = 'webgpu-f32-1';
 
 /** This machine or installation cannot run the kernels; the message says what to do. */
 export class BackendUnavailable extends Error {
   static override readonly name = 'BackendUnavailable';
   override readonly name = 'BackendUnavailable';
+}
+
+/** A WebGPU device could not do what it was given. The message says why, as the end of a sentence. */
+export class DeviceFailure extends Error {
+  static override readonly name = 'DeviceFailure';
+  override readonly name = 'DeviceFailure';
 }
 
 /** Rejects with `BackendUnavailable` where the kernels cannot run. */

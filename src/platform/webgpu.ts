@@ -1,6 +1,6 @@
 /** WebGPU in Node, from the optional package webgpu (Dawn). Only the process of a device loads it. */
 import { createRequire } from 'node:module';
-import { DeviceFailure } from '../ml/webgpu/device.ts';
+import { DeviceFailure } from '../ml/backend.ts';
 
 /** It stays referenced: Node crashes when it is collected while one of its devices lives. */
 let gpu: GPU | undefined;

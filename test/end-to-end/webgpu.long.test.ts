@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { floatsOfBytes } from '../../src/ml/floats.ts';
 import { entriesOf } from '../../src/node/storage/merged-journals.ts';
 import { stepsBySpeed } from '../../src/protocols/swarm/rules.ts';
-import { distance } from '../ml/webgpu/agreement.ts';
+import { distance } from '../compute/webgpu/agreement.ts';
 import { writeLiveNetwork } from '../support/live-network-folder.ts';
 import { hasSwiftShader, vulkanDriver, withoutSwiftShader } from '../support/swiftshader.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';

@@ -1,7 +1,7 @@
 /** Hosts live nodes in this process: all nodes in the world `memory`, a subset in the world `tcp`. */
 import { join } from 'node:path';
-import { Accelerator } from '../../compute/accelerator.ts';
-import { DeviceProcess } from '../../compute/device-process.ts';
+import { Accelerator } from '../../compute/webgpu/accelerator.ts';
+import { DeviceProcess } from '../../compute/webgpu/device-process.ts';
 import type { NodeSpecification } from '../../host/node.ts';
 import type { TaskRunner } from '../../host/task-runner.ts';
 import { present } from '../../kernel/assert.ts';

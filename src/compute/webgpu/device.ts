@@ -1,13 +1,8 @@
 /** A WebGPU device as training uses it: compiled kernels, buffers, and errors as exceptions. */
 import { grouped } from '../../kernel/plain-words.ts';
-import { bufferNames, shaderOf } from './kernel.ts';
-import type { Kernel } from './kernel.ts';
-
-/** The device could not do what it was given. The message says why, as the end of a sentence. */
-export class DeviceFailure extends Error {
-  static override readonly name = 'DeviceFailure';
-  override readonly name = 'DeviceFailure';
-}
+import { DeviceFailure } from '../../ml/backend.ts';
+import { bufferNames, shaderOf } from '../../ml/webgpu/kernel.ts';
+import type { Kernel } from '../../ml/webgpu/kernel.ts';
 
 /** Waits for an answer of the device. It rejects with `DeviceFailure` where the device is lost, takes too long, or rejects. */
 export type AwaitDevice = <Answer>(answer: Promise<Answer>) => Promise<Answer>;
@@ -31,7 +26,8 @@ export class TrainingDevice {
     buffers.push({ type: 'read-only-storage', hasDynamicOffset: true });
     this.gpu = gpu;
     this.wait = wait;
-    this.bindings = gpu.createBindGroupLayout({ entries: buffers.map((buffer, binding) => ({ binding, buffer, visibility: computeStage })) });
+    const entries = buffers.map((buffer, binding) => ({ binding, buffer, visibility: computeStage }));
+    this.bindings = gpu.createBindGroupLayout({ entries });
     this.#layout = gpu.createPipelineLayout({ bindGroupLayouts: [this.bindings] });
   }
 

@@ -1,8 +1,8 @@
 import { describe, expect, it, vi } from 'vitest';
 import { drawDigits } from '../../../src/ml/data/digits.ts';
 import { forEach, workgroupsOf } from '../../../src/ml/webgpu/kernel.ts';
+import { caseOf, vectors } from '../../ml/models/random-layers.ts';
 import { hasSwiftShader, withoutSwiftShader } from '../../support/swiftshader.ts';
-import { caseOf, vectors } from '../models/random-layers.ts';
 import { expectAgreement, suiteDevice } from './agreement.ts';
 
 const { data } = caseOf([]);

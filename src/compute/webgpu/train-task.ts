@@ -9,15 +9,15 @@ import * as Schema from 'effect/Schema';
 import { present } from '../../kernel/assert.ts';
 import type { Value } from '../../kernel/codec.ts';
 import type { TaskContext, TaskDefinition } from '../../kernel/tasks.ts';
-import type { Dataset } from '../data/dataset.ts';
-import { beginTraining, finishTraining } from '../tasks/local-training.ts';
-import { asTaskRefusal } from '../tasks/task-definition.ts';
-import { TrainInput } from '../tasks/task-inputs.ts';
-import { trainTask } from '../tasks/training-tasks.ts';
-import { requireFit } from '../training/layer-network.ts';
-import type { TrainingOptions, TrainingResult } from '../training/training.ts';
-import { runsOnDevice } from './step-plan.ts';
-import type { DeviceModel } from './step-plan.ts';
+import type { Dataset } from '../../ml/data/dataset.ts';
+import { beginTraining, finishTraining } from '../../ml/tasks/local-training.ts';
+import { asTaskRefusal } from '../../ml/tasks/task-definition.ts';
+import { TrainInput } from '../../ml/tasks/task-inputs.ts';
+import { trainTask } from '../../ml/tasks/training-tasks.ts';
+import { requireFit } from '../../ml/training/layer-network.ts';
+import type { TrainingOptions, TrainingResult } from '../../ml/training/training.ts';
+import { runsOnDevice } from '../../ml/webgpu/step-plan.ts';
+import type { DeviceModel } from '../../ml/webgpu/step-plan.ts';
 
 /** The gradient steps of a task, as plain data. */
 export interface DeviceTraining {

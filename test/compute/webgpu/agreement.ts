@@ -1,12 +1,12 @@
 /** Compares a training on SwiftShader with the same training on the WebAssembly kernels. */
 import { afterAll, beforeAll, expect } from 'vitest';
+import { TrainingDevice } from '../../../src/compute/webgpu/device.ts';
+import { trainOnDevice } from '../../../src/compute/webgpu/training.ts';
 import type { Dataset } from '../../../src/ml/data/dataset.ts';
 import { firstWeights } from '../../../src/ml/models/first-weights.ts';
 import { trainLocally } from '../../../src/ml/training/local-training.ts';
 import type { TrainingOptions } from '../../../src/ml/training/training.ts';
-import { TrainingDevice } from '../../../src/ml/webgpu/device.ts';
 import type { DeviceModel } from '../../../src/ml/webgpu/step-plan.ts';
-import { trainOnDevice } from '../../../src/ml/webgpu/training.ts';
 import { gpuOfNode } from '../../../src/platform/webgpu.ts';
 
 /** With 29 samples the last batch of an epoch has one. */

@@ -5,22 +5,21 @@
  * later task asks for a device again.
  */
 import * as Schema from 'effect/Schema';
-import type { Job, TaskAnswer, TaskRunner } from '../host/task-runner.ts';
-import { present } from '../kernel/assert.ts';
-import { forEachBlobRef } from '../kernel/blobs.ts';
-import type { BlobRef, BlobStore } from '../kernel/blobs.ts';
-import { toHex } from '../kernel/bytes.ts';
-import type { Value, ValueMap } from '../kernel/codec.ts';
-import { deviceFailed, TaskRefused } from '../kernel/tasks.ts';
-import type { Placement } from '../kernel/tasks.ts';
-import { BackendUnavailable } from '../ml/backend.ts';
-import { Model } from '../ml/models/models.ts';
-import { DeviceFailure } from '../ml/webgpu/device.ts';
-import { whyNotOnDevice } from '../ml/webgpu/step-plan.ts';
-import { deviceTaskOf } from '../ml/webgpu/train-task.ts';
-import type { DeviceTask } from '../ml/webgpu/train-task.ts';
-import type { Registry } from '../scenario/registry.ts';
+import type { Job, TaskAnswer, TaskRunner } from '../../host/task-runner.ts';
+import { present } from '../../kernel/assert.ts';
+import { forEachBlobRef } from '../../kernel/blobs.ts';
+import type { BlobRef, BlobStore } from '../../kernel/blobs.ts';
+import { toHex } from '../../kernel/bytes.ts';
+import type { Value, ValueMap } from '../../kernel/codec.ts';
+import { deviceFailed, TaskRefused } from '../../kernel/tasks.ts';
+import type { Placement } from '../../kernel/tasks.ts';
+import { BackendUnavailable, DeviceFailure } from '../../ml/backend.ts';
+import { Model } from '../../ml/models/models.ts';
+import { whyNotOnDevice } from '../../ml/webgpu/step-plan.ts';
+import type { Registry } from '../../scenario/registry.ts';
 import type { DeviceHolder } from './held-device.ts';
+import { deviceTaskOf } from './train-task.ts';
+import type { DeviceTask } from './train-task.ts';
 
 type Sections = Readonly<Record<string, ValueMap>>;
 

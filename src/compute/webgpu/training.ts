@@ -1,23 +1,23 @@
 /**
- * Local training through WebGPU: the batches, draws and optimisers of training/training.ts, with the device's own rounding.
+ * Local training through WebGPU: the batches, draws and optimisers of ml/training, with the device's own rounding.
  *
  * Weights, gradients and the optimiser's state stay on the device, and are read back once, at the end.
  */
-import type { Dataset } from '../data/dataset.ts';
-import { forwardOperations, tensorsOf } from '../models/models.ts';
-import { passOver } from '../training/evaluation.ts';
-import type { PassResult } from '../training/evaluation.ts';
-import { floatBytes } from '../training/kernel-memory.ts';
-import { defaultLoss } from '../training/losses.ts';
-import { momentsOf } from '../training/optimizer.ts';
-import { limitStatistics } from '../training/training.ts';
-import type { TrainingOptions, TrainingResult } from '../training/training.ts';
+import type { Dataset } from '../../ml/data/dataset.ts';
+import { forwardOperations, tensorsOf } from '../../ml/models/models.ts';
+import { passOver } from '../../ml/training/evaluation.ts';
+import type { PassResult } from '../../ml/training/evaluation.ts';
+import { floatBytes } from '../../ml/training/kernel-memory.ts';
+import { defaultLoss } from '../../ml/training/losses.ts';
+import { momentsOf } from '../../ml/training/optimizer.ts';
+import { limitStatistics } from '../../ml/training/training.ts';
+import type { TrainingOptions, TrainingResult } from '../../ml/training/training.ts';
+import { bufferNames, workgroupsOf } from '../../ml/webgpu/kernel.ts';
+import type { BufferName } from '../../ml/webgpu/kernel.ts';
+import { floatsPerLoss, planStep } from '../../ml/webgpu/step-plan.ts';
+import type { DeviceModel, StepPlan } from '../../ml/webgpu/step-plan.ts';
+import { recordWordsOf, stepRecords } from '../../ml/webgpu/step-records.ts';
 import type { TrainingDevice } from './device.ts';
-import { bufferNames, workgroupsOf } from './kernel.ts';
-import type { BufferName } from './kernel.ts';
-import { floatsPerLoss, planStep } from './step-plan.ts';
-import type { DeviceModel, StepPlan } from './step-plan.ts';
-import { recordWordsOf, stepRecords } from './step-records.ts';
 
 /** Limits of one submission, which has at least one step. They bound memory, and the time for which a working device is silent. */
 const submissionMax = { steps: 256, words: 2_097_152, operations: 500_000_000 };

@@ -1,8 +1,9 @@
 /** A WebGPU device that may be lost or stop answering at any time. No wait for it is endless. */
-import type { TrainingResult } from '../ml/training/training.ts';
-import { DeviceFailure, TrainingDevice } from '../ml/webgpu/device.ts';
-import type { DeviceTraining } from '../ml/webgpu/train-task.ts';
-import { trainOnDevice } from '../ml/webgpu/training.ts';
+import { DeviceFailure } from '../../ml/backend.ts';
+import type { TrainingResult } from '../../ml/training/training.ts';
+import { TrainingDevice } from './device.ts';
+import type { DeviceTraining } from './train-task.ts';
+import { trainOnDevice } from './training.ts';
 
 /** How long a device may take for one answer. Submissions are small, so a slow device answers much sooner. */
 export const silenceMsMax = 60_000;

@@ -1,25 +1,25 @@
 /** The accelerator on SwiftShader, whose device the tests destroy, silence or withhold. */
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { Accelerator } from '../../src/compute/accelerator.ts';
-import { HeldDevice, silenceMsMax } from '../../src/compute/held-device.ts';
-import { InlineRunner } from '../../src/compute/inline-runner.ts';
-import { taskMemory } from '../../src/compute/task-runners.ts';
-import type { TaskAnswer, TaskRunner } from '../../src/host/task-runner.ts';
-import { BlobStore } from '../../src/kernel/blobs.ts';
-import type { BlobRef } from '../../src/kernel/blobs.ts';
-import type { ValueMap } from '../../src/kernel/codec.ts';
-import { deviceFailed } from '../../src/kernel/tasks.ts';
-import type { Placement } from '../../src/kernel/tasks.ts';
-import { encodeDataset } from '../../src/ml/data/dataset.ts';
-import { bytesOfFloats, floatsOfBytes } from '../../src/ml/floats.ts';
-import { firstWeights } from '../../src/ml/models/first-weights.ts';
-import type { TrainResult } from '../../src/ml/tasks/local-training.ts';
-import { evaluateTask, trainTask } from '../../src/ml/tasks/training-tasks.ts';
-import { sha256Node } from '../../src/platform/sha256.ts';
-import { gpuOfNode } from '../../src/platform/webgpu.ts';
-import { caseOf } from '../ml/models/random-layers.ts';
-import { distance, usual } from '../ml/webgpu/agreement.ts';
-import { hasSwiftShader, withoutSwiftShader } from '../support/swiftshader.ts';
+import { InlineRunner } from '../../../src/compute/inline-runner.ts';
+import { taskMemory } from '../../../src/compute/task-runners.ts';
+import { Accelerator } from '../../../src/compute/webgpu/accelerator.ts';
+import { HeldDevice, silenceMsMax } from '../../../src/compute/webgpu/held-device.ts';
+import type { TaskAnswer, TaskRunner } from '../../../src/host/task-runner.ts';
+import { BlobStore } from '../../../src/kernel/blobs.ts';
+import type { BlobRef } from '../../../src/kernel/blobs.ts';
+import type { ValueMap } from '../../../src/kernel/codec.ts';
+import { deviceFailed } from '../../../src/kernel/tasks.ts';
+import type { Placement } from '../../../src/kernel/tasks.ts';
+import { encodeDataset } from '../../../src/ml/data/dataset.ts';
+import { bytesOfFloats, floatsOfBytes } from '../../../src/ml/floats.ts';
+import { firstWeights } from '../../../src/ml/models/first-weights.ts';
+import type { TrainResult } from '../../../src/ml/tasks/local-training.ts';
+import { evaluateTask, trainTask } from '../../../src/ml/tasks/training-tasks.ts';
+import { sha256Node } from '../../../src/platform/sha256.ts';
+import { gpuOfNode } from '../../../src/platform/webgpu.ts';
+import { caseOf } from '../../ml/models/random-layers.ts';
+import { hasSwiftShader, withoutSwiftShader } from '../../support/swiftshader.ts';
+import { distance, usual } from './agreement.ts';
 
 const blobs = new BlobStore(sha256Node);
 const model = { name: 'softmax', inputs: 12, classes: 3 } as const;
@@ -42,7 +42,7 @@ const apart = (a: BlobRef, b: BlobRef): number => distance(floatsOfBytes(blobs.g
 function accelerated(prepare: (device: GPUDevice, index: number) => void = () => {}) {
   const [gpu, cache] = [gpuOfNode(), taskMemory()];
   const [placed, changes, devices] = [[] as Placement[], [] as Placement[], [] as GPUDevice[]];
-  const requestAdapter = vi.fn(async (): Promise<GPUAdapter | null> => {
+  const requestAdapter = vi.fn<GPU['requestAdapter']>(async () => {
     const adapter = (await gpu.requestAdapter())!;
     const device = await adapter.requestDevice();
     prepare(device, devices.push(device) - 1);
@@ -89,7 +89,9 @@ describe.skipIf(!hasSwiftShader)(`an accelerator${withoutSwiftShader}`, () => {
     const diverged = await train(runner, { rate: 1_000, epochs: 20, weightDecay: 1 });
     expect(diverged).toEqual({ refused: expect.stringMatching(/^training diverged/u) });
   });
+});
 
+describe.skipIf(!hasSwiftShader)(`an accelerator whose device fails${withoutSwiftShader}`, () => {
   it('finishes a task on WebAssembly when its device is destroyed in the middle, and takes another for the next', async () => {
     const { runner, placed, changes } = accelerated((device, index) => {
       if (index === 0) vi.spyOn(device.queue, 'submit').mockImplementationOnce(() => void device.destroy());

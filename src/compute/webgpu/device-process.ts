@@ -6,12 +6,12 @@
  */
 import { fork } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
-import type { TrainingResult } from '../ml/training/training.ts';
-import { DeviceFailure } from '../ml/webgpu/device.ts';
-import type { DeviceTraining } from '../ml/webgpu/train-task.ts';
-import { guardProcess } from '../platform/guard.ts';
+import { DeviceFailure } from '../../ml/backend.ts';
+import type { TrainingResult } from '../../ml/training/training.ts';
+import { guardProcess } from '../../platform/guard.ts';
 import { silenceMsMax, silenceWords } from './held-device.ts';
 import type { DeviceHolder } from './held-device.ts';
+import type { DeviceTraining } from './train-task.ts';
 
 /** The process is asked whether it is alive, or to train. */
 export type ToDevice = 'alive' | DeviceTraining;

@@ -1,16 +1,16 @@
 import { ChildProcess } from 'node:child_process';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { DeviceProcess } from '../../src/compute/device-process.ts';
-import { silenceMsMax } from '../../src/compute/held-device.ts';
-import { firstWeights } from '../../src/ml/models/first-weights.ts';
-import { caseOf } from '../ml/models/random-layers.ts';
-import { usual } from '../ml/webgpu/agreement.ts';
-import { hasSwiftShader, withoutSwiftShader } from '../support/swiftshader.ts';
+import { DeviceProcess } from '../../../src/compute/webgpu/device-process.ts';
+import { silenceMsMax } from '../../../src/compute/webgpu/held-device.ts';
+import { firstWeights } from '../../../src/ml/models/first-weights.ts';
+import { caseOf } from '../../ml/models/random-layers.ts';
+import { hasSwiftShader, withoutSwiftShader } from '../../support/swiftshader.ts';
+import { usual } from './agreement.ts';
 
 describe.skipIf(!hasSwiftShader)(`the process of a device${withoutSwiftShader}`, () => {
   it('is given up and killed when it is blocked in the middle of a training', async () => {
     vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
-    const [listened, lost, device] = [vi.spyOn(ChildProcess.prototype, 'on'), vi.fn(), new DeviceProcess()];
+    const [listened, lost, device] = [vi.spyOn(ChildProcess.prototype, 'on'), vi.fn<() => void>(), new DeviceProcess()];
     onTestFinished(() => {
       device.release();
       listened.mockRestore();

@@ -1,6 +1,6 @@
 /** The process that holds a WebGPU device for a node: the module that device-process.ts forks. */
-import type { TrainingResult } from '../ml/training/training.ts';
-import { gpuOfNode } from '../platform/webgpu.ts';
+import type { TrainingResult } from '../../ml/training/training.ts';
+import { gpuOfNode } from '../../platform/webgpu.ts';
 import type { FromDevice, ToDevice } from './device-process.ts';
 import { HeldDevice } from './held-device.ts';
 
