@@ -74,6 +74,7 @@ it('the residual of error feedback follows counted updates only, across restarts
   const run = await asynchronousRun({
     asynchronous: { compression: { name: 'top-k', keep: '25%' }, buffer: 1, stalenessMax: 3, rounds: 60 },
     faults: [{ id: 'dies', at, kill: { 'async-worker': 'all' }, restart: '1s' }],
+    expect: [{ sometimes: 'an update was too stale' }, { sometimes: 'a stale update counted' }, { sometimes: 'parameter-server-finished' }],
   });
   const verdicts = new Set<boolean>();
   const residuals = new Map<string, unknown>();
@@ -107,7 +108,8 @@ describe('a strategy of the user', () => {
 
 it.each(['kill', 'powerOff'])('after %s the server goes on with its buffer, and takes work that was under way', async (how) => {
   const at = { observe: 'result-counted', where: { version: 3, buffered: 2 } };
-  const run = await asynchronousRun({ device, faults: [{ id: 'dies', at, [how]: server, restart: '2s' }] });
+  const faults = [{ id: 'dies', at, [how]: server, restart: '2s' }];
+  const run = await asynchronousRun({ device, faults, expect: [{ sometimes: 'the parameter server resumed' }] });
   expect(run.broken).toEqual([]);
   expect(run.dataOf('parameter-server-started').at(-1)).toEqual({ version: 3, buffered: 2 });
   const { at: backAt } = run.of('parameter-server-started').at(-1)!;

@@ -80,6 +80,16 @@ describe('a step of FedBuff', () => {
     expect(() => step([0, 0], updates.slice(1), { rule })).toThrow('it needs 2 · 1 + 1 = 3');
   });
 
+  it('divides running statistics by 1 + τ, and keeps a variance positive', () => {
+    // Tensors lie in the order of their names: bias, running mean, running variance, weight.
+    const normed = { name: 'layers', layers: ['batchnorm', 'dense 2'], loss: 'cross-entropy', shape: [1], inputs: 1, classes: 2 };
+    const after = (change: number): number[] => {
+      const updates = entriesOf([{ staleness: 3, delta: [4, 4, change, 4, 0, 0, 0, 0] }]);
+      return valuesOf(step([1, 1, 1, 1, 0, 0, 0, 0], updates, { model: normed }).weights);
+    };
+    expect([after(-1).slice(0, 4), after(-8)[2]]).toEqual([[3, 2, 0.75, 3], 0.5]);
+  });
+
   it('tallies the last assignment of each worker', () => {
     const { tally } = step([0, 0], entriesOf(Array.from({ length: 10 }, () => ({ staleness: 0, delta: [0, 0] }))));
     expect(readTallyTask.run({ model, workers: 8, tally }, context)).toEqual([9, 10, 3, 4, 5, 6, 7, 8]);
