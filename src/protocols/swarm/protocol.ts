@@ -25,6 +25,7 @@ export const swarmProtocol = defineProtocol({
     'swarm-state-missed': 'a peer got no better state `from` the peer that it asked, and says why in `words`',
     'swarm-peer-rested': 'a task of a peer failed, and the others go on without it until it tries again',
     'swarm-peer-left': 'the tasks of a peer failed too often, as it says in `words`',
+    'swarm-lingered': 'a peer that has the last state stays for living peers that are `unfinished`',
     'swarm-finished': 'a peer ended with the state of the last `round`, with its `digest`',
   },
   section: swarmSection,

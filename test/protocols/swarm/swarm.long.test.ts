@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
@@ -33,13 +34,14 @@ describe('peers-come-and-go', () => {
 
 describe('a live swarm', () => {
   it('trains over TCP, and takes back a peer that was killed', async () => {
+    const folder = join(temporaryFolder(), 'run');
     const { verdict } = await command(
-      'run', join(import.meta.dirname, 'small.yaml'), '--world', 'tcp', '--out', join(temporaryFolder(), 'run'), '--no-report',
+      'run', join(import.meta.dirname, 'small.yaml'), '--world', 'tcp', '--out', folder, '--no-report',
       '--set', 'nodes.swarm-peer=3', '--set', 'swarm.minGroup=3', '--set', 'swarm.linger=2m', '--set', 'swarm.slack=10s',
       '--set', 'faults=[{ id: crash, at: round 3, kill: { swarm-peer: 0..0 }, restart: 100ms }]',
       '--set', 'expect=[{ sometimes: swarm-state-taken }, { always: peers finish with one state }, { eventually: the swarm finished }]',
     );
-    expect(verdict.findings).toEqual([]);
-    expect(verdict.verdict).toBe('pass');
+    expect(verdict).toMatchObject({ findings: [], verdict: 'pass' });
+    expect(existsSync(join(folder, 'model.safetensors'))).toBe(true);
   });
 });

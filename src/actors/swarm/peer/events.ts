@@ -113,10 +113,12 @@ const lingersMax = 20;
 
 /** A living peer that still computes or rests will need the last state. */
 function lingerOrClose(turn: Turn): void {
-  const { peer } = turn;
+  const { peer, commands } = turn;
+  const unfinished = peer.heard.filter(({ hasFinished }) => !hasFinished).map((one) => one.peer);
   peer.lingers += 1;
-  if (peer.lingers < lingersMax && peer.heard.some(({ peer: other }) => peer.finishers[other] !== peer.held!.state.blob)) proceed(turn);
-  else close(turn);
+  if (unfinished.length === 0 || peer.lingers >= lingersMax) return close(turn);
+  commands.push(observe('swarm-lingered', { unfinished, times: peer.lingers }));
+  proceed(turn);
 }
 
 /** A node that stops loses what it has under way, so the peer gives its last standing the time to arrive. */

@@ -23,7 +23,7 @@ import type { Awaited, Turn } from './turn.ts';
 export const lastStateKey = 'swarm/last-state';
 
 export function restore(turn: Turn, records: ValueMap): void {
-  const record = records[lastStateKey] as Pick<Held, 'state' | 'round'> | undefined;
+  const record = records[lastStateKey] as Held | undefined;
   if (record !== undefined && record.round >= turn.peer.options.rounds) turn.peer.saved = record.state;
   resume(turn);
 }
@@ -56,7 +56,7 @@ function hold(turn: Turn, held: Held, steps: number): void {
   const { peer } = turn;
   Object.assign(peer, { held, steps, update: null, unheard: [] });
   serveWanted(turn);
-  if (held.round >= peer.options.rounds) turn.commands.push(save(lastStateKey, { state: held.state, round: held.round }, held.state.blob));
+  if (held.round >= peer.options.rounds) turn.commands.push(save(lastStateKey, held, held.state.blob));
   if (peer.options.byzantine > 0) announce(turn);
 }
 
@@ -76,7 +76,8 @@ function finishStep(turn: Turn, held: Held, isWhole: boolean): void {
   commands.push(observe('swarm-stepped', { round, group, before: peer.held!.state.blob, isWhole, ...rankOf(held) }), roundFinished(round));
   const { localSteps, divideBySpeed } = options;
   hold(turn, held, divideBySpeed ? stepsBySpeed(localSteps, speed, members.map((member) => member.speed)) : localSteps);
-  if (members[0]!.peer === self && isEvaluated(options, round)) evaluate(turn);
+  // One of the members that evaluate is honest.
+  if (members.findIndex((member) => member.peer === self) <= options.byzantine && isEvaluated(options, round)) evaluate(turn);
   stepShares(turn, { type: 'keep', step: round, state: held.state, holders: members.map((member) => member.peer) });
   proceed(turn);
 }

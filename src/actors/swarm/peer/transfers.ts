@@ -12,7 +12,9 @@ import type { Turn } from './turn.ts';
 /** Asks one of `donors`, drawn so that the load spreads and a peer that gives nothing is not asked for ever. */
 export function catchUp(turn: Turn, donors: readonly NodeId[], round: number): void {
   const { peer, commands, dice } = turn;
-  const donor = donors[Math.floor(uniform(dice, 'donor') * donors.length)]!;
+  const living = donors.filter((other) => peer.heard.some((one) => one.peer === other));
+  const choice = living.length > 0 ? living : donors;
+  const donor = choice[Math.floor(uniform(dice, 'donor') * choice.length)]!;
   peer.catchUps += 1;
   enter(turn, 'catchingUp', doubled(peer.options.stateTimeout, missesOf(peer)));
   peer.donor = donor;
