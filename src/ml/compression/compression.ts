@@ -16,7 +16,7 @@ import { sumOf } from './workspace.ts';
 
 export { CompressionRefused };
 
-/** The steps of QSGD between 0 and the norm. Up to 7 a coordinate takes half a byte, and beyond a whole one. */
+/** The steps of QSGD between 0 and the norm. Up to 7 a coordinate takes at most half a byte, and beyond a whole one. */
 export const QsgdLevels = Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 127 }));
 
 /** A method with all of its options, as tasks get it. */
@@ -60,7 +60,7 @@ export function compress(method: Compression | null, vector: Float32Array, seed:
   return bytes;
 }
 
-/** A new vector of finite numbers. The bytes may be hostile: throws `CompressionRefused`. */
+/** A new vector of magnitudes below 2^64, under every method. The bytes may be hostile: throws `CompressionRefused`. */
 export function decompress(method: Compression | null, bytes: Uint8Array, length: number): Float32Array {
   const expected = compressedBytes(method, length);
   if (bytes.length !== expected) {

@@ -5,6 +5,7 @@ import type { Codec } from './vectors.ts';
 /** A coordinate is decoded as the scale of its block times the level of its digit. */
 interface Quantiser {
   readonly blockLength: number;
+  /** Each from −1 to 1. */
   readonly levels: readonly number[];
   /** Writes a digit for each value, and returns the scale. */
   quantise(values: Float32Array, counter: number, digits: Uint8Array): number;
@@ -37,7 +38,7 @@ function codecOf({ blockLength, levels, quantise }: Quantiser): Codec {
     addDecoded(bytes, factor, into) {
       const view = viewOf(bytes);
       for (let first = 0, offset = 0; first < into.length; first += blockLength) {
-        const [scale, end] = [factor * scaleAt(view, offset), Math.min(into.length, first + blockLength)];
+        const [scale, end] = [factor * scaleAt(view, offset, 1), Math.min(into.length, first + blockLength)];
         offset += 4;
         for (let at = first; at < end; offset += 1) {
           let rest = bytes[offset]!;

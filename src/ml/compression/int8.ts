@@ -38,7 +38,7 @@ export const int8: Codec = {
     for (let first = 0, offset = 0; first < into.length; first += blockLength, offset += 4 + blockLength) {
       const count = Math.min(blockLength, into.length - first);
       levels.set(bytes.subarray(offset + 4, offset + 4 + count));
-      kernels.dequantise(levels.byteOffset, blockLength, factor * scaleAt(view, offset), others.byteOffset);
+      kernels.dequantise(levels.byteOffset, blockLength, factor * scaleAt(view, offset, 128), others.byteOffset);
       values.set(into.subarray(first, first + count));
       kernels.add(0, others.byteOffset, blockLength);
       into.set(values.subarray(0, count), first);

@@ -15,7 +15,7 @@ export interface Codec {
   addDecoded(bytes: Uint8Array, factor: 1 | -1, into: Float32Array): void;
 }
 
-/** 2^64, which no value may reach. Below it, no norm and no decoded value overflows. */
+/** 2^64, which no value may reach, before compression or after it. Below it, no norm overflows. */
 export const magnitudeMax = 18_446_744_073_709_551_616;
 /** The same as the bits of a float32. */
 export const magnitudeBitsMax = 0x5f80_0000;
@@ -32,11 +32,11 @@ export function refuseUnfit(vector: Float32Array): void {
 
 export const viewOf = (bytes: Uint8Array): DataView => new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 
-/** The scale at the start of a block. A norm of 1,024 values stays below 32 times their limit. */
-export function scaleAt(view: DataView, offset: number): number {
+/** The scale at the start of a block whose digits stand for at most `levelMax` times the scale. */
+export function scaleAt(view: DataView, offset: number, levelMax: number): number {
   const scale = view.getFloat32(offset, true);
-  if (scale >= 0 && scale <= 32 * magnitudeMax) return scale;
-  throw new CompressionRefused(`the scale at byte ${offset} is ${scale}; expected a number from 0 to 2^69`);
+  if (scale >= 0 && scale * levelMax < magnitudeMax) return scale;
+  throw new CompressionRefused(`the scale at byte ${offset} is ${scale}; expected 0 or more, and values of a magnitude below 2^64`);
 }
 
 /** Two rounds of Wellons's integer hash lowbias32. */

@@ -21,6 +21,12 @@ interface Held {
 
 type ClosedRound = Held & { readonly weights: string };
 
+/** A live worker's disk has only its last two residuals, or is gone. The loss of a residual must not cost the whole checkpoint. */
+function withoutLostResidual(state: ValueMap, named: BlobsByName): ValueMap {
+  const { residual = null, ...rest } = state;
+  return blobsIn(residual).every(({ blob }) => named(blob) !== undefined) ? state : rest;
+}
+
 class TrainingCheckpoints implements CheckpointWatch {
   readonly #options: TrainingOptions;
   readonly #named: BlobsByName;
@@ -102,7 +108,7 @@ class TrainingCheckpoints implements CheckpointWatch {
     if (model === undefined) return undefined;
     const before = this.#before?.weights;
     const modelBefore = before === undefined || named(before) === undefined ? null : { blob: before, bytes: model.length };
-    const workers = Object.fromEntries(Array.from(this.#workers, ([worker, { value }]) => [worker, value]));
+    const workers = Object.fromEntries(Array.from(this.#workers, ([worker, { value }]) => [worker, withoutLostResidual(value, named)]));
     const modelFile = modelFileOf(this.#options.model, model);
     const checkpoint = { round, weights, modelBefore, carried, workers, strategy: strategyWordsOf(this.#options) };
     const pieces = writeCheckpoint(checkpoint, modelFile, named);

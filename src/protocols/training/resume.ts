@@ -73,7 +73,8 @@ function fromCheckpoint(folder: string, options: TrainingOptions, input: Prepare
   const read = readCheckpoint(input.files.get(name)!);
   if (typeof read === 'string') refuse(`${name} ${read}; ${instead}`);
   const { round, weights, modelBefore, carried, strategy } = read.checkpoint;
-  const workers = options.compression?.errorFeedback ? read.checkpoint.workers : withoutResiduals(read.checkpoint.workers);
+  const takesResiduals = options.compression?.errorFeedback && options.privacy === undefined;
+  const workers = takesResiduals ? read.checkpoint.workers : withoutResiduals(read.checkpoint.workers);
   const start = weightsOf(name, read.modelFile, options, input);
   // Copies, because floats are read in place and must be aligned.
   if (start.blob !== weights || read.blobs.some((blob) => input.write(new Uint8Array(blob.bytes)).blob !== blob.name)) {
@@ -90,7 +91,7 @@ function fromCheckpoint(folder: string, options: TrainingOptions, input: Prepare
   return { start, resumed, ...(hasWorkers ? { resumedWorkers: workers } : {}) };
 }
 
-/** A training without error feedback has no use for them. */
+/** A training without error feedback has no use for them. A private one must not send them: they may have no noise. */
 function withoutResiduals(workers: Checkpoint['workers']): Checkpoint['workers'] {
   const states = Object.entries(workers).map(([worker, state]) => {
     const { residual: _, ...kept } = state;

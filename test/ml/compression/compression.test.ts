@@ -153,13 +153,25 @@ describe('bad input', () => {
     expect(() => decompress(how, new Uint8Array(3), 100)).toThrow(`3 bytes, but 100 coordinates in ${name} have`);
   });
 
-  it('changed bytes are refused, or give finite numbers', () => {
+  it.each(['qsgd', 'sign', 'int8', 'ternary'])('no scale of %s gives a value that float32 would be refused for', (name) => {
+    const how = method(name);
+    for (let exponent = 50; exponent < 128; exponent += 1) {
+      // These digits stand for the greatest magnitude.
+      const bytes = Uint8Array.of(0, 0, 0, 0, { qsgd: 0, sign: 1, int8: 128, ternary: 1 }[name]);
+      new DataView(bytes.buffer).setFloat32(0, 2 ** exponent, true);
+      const magnitude = 2 ** (exponent + (name === 'int8' ? 7 : 0));
+      if (magnitude < 2 ** 64) expect(Math.abs(decompress(how, bytes, 1)[0])).toBe(magnitude);
+      else expect(() => decompress(how, bytes, 1)).toThrow('values of a magnitude below 2^64');
+    }
+  });
+
+  it('changed bytes are refused, or give magnitudes below 2^64', () => {
     const changes = fc.array(fc.tuple(fc.oneof(fc.nat(), fc.nat(3), fc.integer({ min: -4, max: -1 })), fc.nat(255)), { minLength: 1 });
     fc.assert(fc.property(fc.option(methods(false)), fc.integer({ min: 1, max: 1_500 }), changes, (how, length, edits) => {
       const bytes = compress(how, waves(length), 1);
       for (const [place, byte] of edits) bytes[(place + bytes.length) % bytes.length] = byte;
       try {
-        return decompress(how, bytes, length).every(Number.isFinite);
+        return decompress(how, bytes, length).every((value) => Math.abs(value) < 2 ** 64);
       } catch (error) {
         return error instanceof CompressionRefused;
       }

@@ -66,4 +66,20 @@ it('a checkpoint has the residual that each worker goes on with, also where its 
     'worker-00': { residual: vector(20) }, 'worker-01': { residual: vector(11) }, 'worker-02': { residual: vector(12) }, 'worker-03': {},
   });
   expect(prepare({ strategy: 'fedadam', resume: '.' }, files)).not.toHaveProperty('resumedWorkers');
+  const privacy = { mechanism: 'dp-sgd', epsilon: 8, noiseMultiplier: 4 };
+  expect(prepare({ compression: 'sign', privacy, rounds: 3, resume: '.' }, files)).not.toHaveProperty('resumedWorkers');
+});
+
+it('a residual that is on no disk is left out, and the checkpoint has all else', () => {
+  const [weights, residual, lost] = [1, 2, 3].map((value) => store.put(bytesOfFloats(Float32Array.of(value, value))));
+  const named = (name: string) => (name === lost!.blob ? undefined : store.named(name));
+  const watch = trainingCheckpoints.watch(prepare({ compression: 'sign' }), named);
+  const see = (node: string, kind: string, data: ValueMap) => watch.observe({ node, kind, data, honest: true } as Observation);
+  for (const [worker, kept] of Object.entries({ 'worker-00': residual!, 'worker-01': lost! })) {
+    see(worker, 'worker-state-kept', { round: 1, kept: { residual: kept } });
+    see('aggregator-00', 'update-counted', { round: 1, worker });
+  }
+  see('aggregator-00', 'round-closed', { round: 1, weights: weights!.blob });
+  const files = new Map([['checkpoint', concatBytes(...watch.latest()!.pieces)]]);
+  expect(prepare({ compression: 'sign', resume: '.' }, files)['resumedWorkers']).toEqual({ 'worker-00': { residual }, 'worker-01': {} });
 });

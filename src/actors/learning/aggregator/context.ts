@@ -259,7 +259,7 @@ export const isLarge = ({ declaredWorkers }: AggregatorContext): boolean => list
 /** Whether the last round is committed. */
 export const hasAllRounds = ({ ledger, options }: AggregatorContext): boolean =>
   ledger.round >= options.rounds || ledger.earlyEnd !== undefined;
-/** The length of a well-formed update; 0 before the training has begun. */
+/** The length of a well-formed update; that of a plain one is 0 before the training has begun. */
 export const updateBytesOf = ({ ledger, options }: AggregatorContext): number =>
   options.compressedBytes ??
   (options.secureAggregation === undefined ? (ledger.model?.bytes ?? 0) * vectorsOfUpdate(options) : maskedBytesOf(options));
