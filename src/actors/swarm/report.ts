@@ -9,6 +9,8 @@ const troubleNames: ReadonlyMap<string, string> = new Map([
   ['checkpoint-lost', 'no checkpoint'],
   ['swarm-state-missed', 'no state'],
   ['swarm-peer-left', 'a peer left'],
+  ['gossip-skipped', 'too few models'],
+  ['gossip-model-refused', 'a model was refused'],
 ]);
 
 type Work = { peer: string; rounds: number; steps: number; 'samples a second': number; 'states taken': number };
@@ -39,7 +41,10 @@ function read(): ReportReader {
 }
 
 export const swarmReport: ReportDefinition = {
-  facts: { section: 'swarm', keys: ['method', 'dataset', 'model', 'rounds', 'topology', 'aggregate', 'compression'] },
+  facts: [
+    { section: 'swarm', keys: ['method', 'dataset', 'model', 'rounds', 'topology', 'aggregate', 'compression'] },
+    { section: 'gossip-averaging', keys: ['dataset', 'model', 'rounds', 'topology', 'aggregate', 'compression'] },
+  ],
   charts: [],
   read,
   listings: [
