@@ -53,10 +53,15 @@ export interface LeadershipDefinition {
   readonly term: string;
 }
 
+/** Values of a section shown in the report's header, under the section's name. */
+export interface ReportFacts {
+  readonly section: string;
+  readonly keys: readonly string[];
+}
+
 /** What the report of a run shows of a system beside what it shows of every run. */
 export interface ReportDefinition {
-  /** Values of a section shown in the report's header, under the section's name. */
-  readonly facts?: { readonly section: string; readonly keys: readonly string[] };
+  readonly facts?: ReportFacts | readonly ReportFacts[];
   readonly charts: readonly ReportChart[];
   /** Begins to read the observations of a run. */
   readonly read: () => ReportReader;

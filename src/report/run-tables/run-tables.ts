@@ -1,5 +1,5 @@
 /** Makes all tables of a run while reading its folder once; a table without data has no rows. */
-import type { ReportChart, ReportDefinition } from '../../actors/system.ts';
+import type { ReportChart, ReportFacts } from '../../actors/system.ts';
 import { present } from '../../kernel/assert.ts';
 import type { TraceReader } from '../../judge/trace-reader.ts';
 import type { Micros } from '../../kernel/time.ts';
@@ -108,7 +108,7 @@ export function runTablesOf({ verdict, scenario, trace, observations }: RunSourc
     scores: measures.scores(),
     quality: systems.find(({ progress }) => progress?.quality !== undefined)?.progress?.quality ?? 'quality',
     qualityByTraffic: cost?.curve ?? tableOf([], []),
-    facts: systems.flatMap(({ report }) => factsIn(scenario, report?.facts)),
+    facts: systems.flatMap(({ report }) => report?.facts ?? []).flatMap((facts) => factsIn(scenario, facts)),
     ofSystems: read.flatMap(({ charts, tables }) =>
       charts.map((chart) => ({ chart, table: present(tables[chart.name], `the table of the chart ${chart.name}`) }))),
     listings: [...listings, ...(costListing === undefined ? [] : [costListing])].filter(({ table }) => table.rows.length > 0),
@@ -126,9 +126,9 @@ export function runTablesOf({ verdict, scenario, trace, observations }: RunSourc
   };
 }
 
-function factsIn({ sections }: StoredScenario, facts: ReportDefinition['facts']): RunTables['facts'] {
-  const section = facts === undefined ? undefined : sections[facts.section];
-  if (facts === undefined || section === undefined) return [];
+function factsIn({ sections }: StoredScenario, facts: ReportFacts): RunTables['facts'] {
+  const section = sections[facts.section];
+  if (section === undefined) return [];
   const shown = facts.keys.filter((key) => factText(section[key]) !== '');
   return [{ name: facts.section, value: shown.map((key) => `${key} ${factText(section[key])}`).join(', '), form: 'long' }];
 }
