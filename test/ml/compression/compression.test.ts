@@ -154,15 +154,13 @@ describe('bad input', () => {
   });
 
   it.each(['qsgd', 'sign', 'int8', 'ternary'])('no scale of %s gives a value that float32 would be refused for', (name) => {
-    const how = method(name);
-    for (let exponent = 50; exponent < 128; exponent += 1) {
-      // These digits stand for the greatest magnitude.
+    const greatestOf = (scale) => {
       const bytes = Uint8Array.of(0, 0, 0, 0, { qsgd: 0, sign: 1, int8: 128, ternary: 1 }[name]);
-      new DataView(bytes.buffer).setFloat32(0, 2 ** exponent, true);
-      const magnitude = 2 ** (exponent + (name === 'int8' ? 7 : 0));
-      if (magnitude < 2 ** 64) expect(Math.abs(decompress(how, bytes, 1)[0])).toBe(magnitude);
-      else expect(() => decompress(how, bytes, 1)).toThrow('values of a magnitude below 2^64');
-    }
+      new DataView(bytes.buffer).setFloat32(0, name === 'int8' ? scale / 128 : scale, true);
+      return Math.abs(decompress(method(name), bytes, 1)[0]);
+    };
+    expect(greatestOf(2 ** 64 - 2 ** 40)).toBe(2 ** 64 - 2 ** 40);
+    for (const scale of [2 ** 64, 2 ** 69, 2 ** 127]) expect(() => greatestOf(scale)).toThrow('values of a magnitude below 2^64');
   });
 
   it('changed bytes are refused, or give magnitudes below 2^64', () => {
