@@ -94,5 +94,6 @@ export function optimizerOf(
     }
     for (const [index, { offset }] of fixed.entries()) weights.set(kept[index]!, offset);
   };
-  return Object.assign(move, { carried: () => (carried ? { carried: { moments: moments().map((moment) => moment.slice()), steps } } : {}) });
+  const state = (): OptimizerState => ({ moments: moments().map((moment) => moment.slice()), steps });
+  return Object.assign(move, { carried: () => (carried === undefined ? {} : { carried: state() }) });
 }

@@ -99,7 +99,8 @@ function prepareLearner(words: LearnerWords, role: string, input: PrepareInput):
 }
 
 /** The prepared section `key` of a node's configuration. */
-export const learnerOptionsOf = <Options extends LearnerOptions>(config: ValueMap, key: string): Options => config[key] as ValueMap & Options;
+export const learnerOptionsOf = <Options extends LearnerOptions>(config: ValueMap, key: string): Options =>
+  config[key] as ValueMap & Options;
 
 /** The nodes that train, in id order. */
 export const learnersOf = ({ learners: { role, count } }: Pick<LearnerOptions, 'learners'>): NodeId[] =>

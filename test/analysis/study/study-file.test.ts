@@ -32,7 +32,7 @@ const wrongStudies: readonly (readonly [what: string, changes: object, message: 
     'an axis through nothing', axis([1], 'name.first'),
     /^study\.yaml:8:9: name\.first: cannot set "first" inside a value that is neither a map nor a list$/u,
   ],
-  ['$section where no value names one', axis([1], '$section.ticks'), /^study\.yaml:8:9: \$section\.ticks: \$section stands for no section/u],
+  ['$section without a section', axis([1], '$section.ticks'), /^study\.yaml:8:9: \$section\.ticks: \$section stands for no section/u],
   ['an axis without values', axis([]), /^study\.yaml:7:5: axes\.ticks\.values: has no values, so nothing would run$/u],
   ['a value twice', axis([1, 1]), /axes\.ticks\.values\.1: the value "1" is listed twice$/u],
   [
