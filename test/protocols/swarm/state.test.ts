@@ -70,7 +70,7 @@ describe('the shared step', () => {
   });
 
   it.each(['nesterov', 'sgd'] as const)('with %s moves running statistics by their mean alone', (optimizer) => {
-    const tensors = [{ name: 'running_var', shape: [1], offset: 1, length: 1, trainable: false }];
+    const tensors = [{ name: 'running_var', shape: [1], fanIn: 1, offset: 1, length: 1, trainable: false }];
     const before = { weights: Float32Array.of(1, 1), moments: [new Float32Array(2)], steps: 0 };
     const after = takeSharedStep(before, Float32Array.of(-0.75, -0.75), tensors, { optimizer, rate: 2, momentum: 0.9, weightDecay: 0.5 });
     expect(after.weights[0]).toBeLessThan(0);
