@@ -14,7 +14,6 @@ swarm:
   topology: ring
   aggregate: trimmed-mean
   byzantine: 1
-  linger: 2s
 network: { profile: wan }
 wrap:
   swarm-peer: { count: 1, as: corrupt-parts }

@@ -17,9 +17,10 @@ async function run(name: string, ...set: readonly string[]) {
 
 describe('swarm-peer', () => {
   it('finds the corrupt parts of a ring, and then names the culprit', async () => {
-    const { ends } = await run('liar-in-the-ring', ...cheap);
+    const { ends } = await run('liar-in-the-ring', ...cheap, 'swarm.rounds=5');
     expect(ends[0]).toMatchObject({ corrupt: [0, 1, 2, 3, 4], invalid: [] });
-    expect(ends.at(-1)).toMatchObject({ corrupt: [expect.any(Number)], invalid: [{ reason: 'failedCrossCheck' }] });
+    const offences = new Set(ends.flatMap(({ invalid }) => invalid.map(({ node, reason }) => `${node} ${reason}`)));
+    expect([...offences]).toEqual(['swarm-peer-03 failedCrossCheck']);
   });
 
   it.each([
