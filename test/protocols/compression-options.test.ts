@@ -2,7 +2,8 @@ import { expect, it } from 'vitest';
 import { compressionOf } from '../../src/protocols/compression-options.ts';
 
 it('gives error feedback to the biased methods', () => {
-  expect([undefined, 'off', 'top-k', 'qsgd', 'sign', 'int8', 'ternary'].map((compression) => compressionOf({ compression }))).toEqual([
+  const names = ['off', 'top-k', 'qsgd', 'sign', 'int8', 'ternary'] as const;
+  expect([compressionOf({}), ...names.map((compression) => compressionOf({ compression }))]).toEqual([
     null, null, { name: 'top-k', keep: 0.01, errorFeedback: true }, { name: 'qsgd', levels: 7, errorFeedback: false },
     { name: 'sign', errorFeedback: true }, { name: 'int8', errorFeedback: false }, { name: 'ternary', errorFeedback: true },
   ]);
@@ -13,6 +14,6 @@ it.each([
   [{ name: 'sign', levels: 3 }, 'levels is an option of qsgd'],
   [{ name: 'top-k', keep: 0 }, 'more than 0% of the coordinates'],
   [{ name: 'top-k', keep: 1.5 }, 'at most 100%'],
-])('refuses %o', (compression, words) => {
+] as const)('refuses %o', (compression, words) => {
   expect(() => compressionOf({ compression })).toThrow(words);
 });

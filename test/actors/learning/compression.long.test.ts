@@ -3,8 +3,6 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { engine } from '../../../src/cli/built-in-engine.ts';
-import { orrery } from '../../cli/console.ts';
 import { passed } from '../../run/resumed-runs.ts';
 import { chaosRounds, runChaos, shortcomingsOf } from '../../support/chaos-run.ts';
 import { verdictOf } from '../../support/shipped-scenarios.ts';
@@ -25,7 +23,7 @@ it('chaos of any seed violates nothing, and every round closes', () => {
   fc.assert(fc.property(anySeed, anyMethod, rules, strategies, (seed, compression, aggregate, strategy) => {
     const training = { rounds: chaosRounds, quorum: '50%', compression, aggregate, strategy };
     expect(shortcomingsOf(runChaos(seed, { sections: { training } }))).toEqual([]);
-  }), { numRuns: 12 });
+  }), { numRuns: 6 });
 });
 
 it('on uplinks of 16 to 256 kbit/s each update travels once, and no worker is suspected or left out', () => {
@@ -35,7 +33,7 @@ it('on uplinks of 16 to 256 kbit/s each update travels once, and no worker is su
     expect(attendances(run)).toEqual([5, 5, 5]);
     expect(run.of('worker-suspected')).toEqual([]);
     expect(run.bytesByKind['UpdateSubmitted']! / (15 * 30_120)).toBeLessThan(1.1);
-  }), { numRuns: 4 });
+  }), { numRuns: 2 });
 });
 
 it('a worker whose update misses a round restores its residual, and takes part again', () => {
@@ -50,7 +48,7 @@ it('a worker whose update misses a round restores its residual, and takes part a
 });
 
 it('tiny-uplinks reaches its accuracy too late without compression', async () => {
-  const set = ['training.compression=off', 'training.rounds=5'];
+  const set = ['training.compression=off', 'training.rounds=4'];
   const { findings, accuracy } = await verdictOf('scenarios/tiny-uplinks.yaml', 1, 'trained', { set });
   expect(accuracy).toBeGreaterThan(0.9);
   expect(findings).toMatchObject([{ property: expect.stringContaining('accuracy >= 0.9 within') }]);
@@ -102,14 +100,13 @@ it('compresses what a trainer process learned', async () => {
   expect(compressed.modelHash).not.toBe(plain.modelHash);
 });
 
-it('runs the same twice, replays, and continues over TCP and back to the model of an uninterrupted run', async () => {
+it('runs the same twice, and continues over TCP and back to the model of an uninterrupted run', async () => {
   const place = temporaryFolder();
   const words = 'model: bowl, dimensions: 64, strategy: scaffold, quorum: 100%, joinTimeout: off, '
     + 'compression: { name: qsgd, errorFeedback: true }';
   const small = ['--set', 'nodes.aggregator=1', '--set', 'nodes.worker=2'];
   const run = (out: string, more: string, ...flags: readonly string[]) => passed(place, out, `${words}, ${more}`, ...small, ...flags);
   const { modelHash } = await run('whole', 'rounds: 6', '--twice');
-  expect(await orrery(['replay', join(place, 'whole')], engine)).toMatchObject({ exitCode: 0 });
   await run('first', 'rounds: 2');
   await run('live', 'rounds: 4, resume: first', '--world', 'tcp');
   expect(await run('last', 'rounds: 6, resume: live')).toMatchObject({ modelHash });

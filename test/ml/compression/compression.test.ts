@@ -4,24 +4,26 @@ import { describe, expect, it } from 'vitest';
 import {
   compress, compressedBytes, compressionName, CompressionRefused, compressWithFeedback, decompress,
 } from '../../../src/ml/compression/compression.ts';
+import type { Compression } from '../../../src/ml/compression/compression.ts';
 import { counterOf, roundingNoise } from '../../../src/ml/compression/vectors.ts';
 import { compressionOf } from '../../../src/protocols/compression-options.ts';
 
-const method = (name, options = {}) => compressionOf({ compression: { name, ...options } });
-const names = ['top-k', 'qsgd', 'sign', 'int8', 'ternary'];
-const through = (how, values, seed = 1) => [...decompress(how, compress(how, Float32Array.from(values), seed), values.length)];
-const squares = (values) => values.reduce((sum, value) => sum + value * value, 0);
-const near = (values) => values.map((value) => expect.closeTo(value, 5));
-const waves = (length, phase = 0) => Float32Array.from({ length }, (_, index) => (((index + phase) * 7_919) % 1_009) / 504 - 1);
+const method = (name: Compression['name'], options = {}) => compressionOf({ compression: { name, ...options } })!;
+const names = ['top-k', 'qsgd', 'sign', 'int8', 'ternary'] as const;
+const through = (how: Compression | null, values: ArrayLike<number>, seed = 1) =>
+  [...decompress(how, compress(how, Float32Array.from(values), seed), values.length)];
+const squares = (values: Float32Array) => values.reduce((sum, value) => sum + value * value, 0);
+const near = (values: number[]) => values.map((value) => expect.closeTo(value, 5));
+const waves = (length: number, phase = 0) => Float32Array.from({ length }, (_, index) => (((index + phase) * 7_919) % 1_009) / 504 - 1);
 
 /** Lengths on both sides of every block, with ties, zeros, and magnitudes far apart. */
 const vectors = fc.tuple(
   fc.oneof(fc.integer({ min: 0, max: 40 }), fc.constantFrom(511, 512, 513, 1_023, 1_024, 1_025, 1_280, 1_281, 2_600)),
   fc.array(fc.oneof(fc.float({ min: -(2 ** 40), max: 2 ** 40, noNaN: true }), fc.float({ min: 1, max: 1.125, noNaN: true }),
     fc.integer({ min: -2, max: 2 })), { minLength: 1, maxLength: 60, size: 'max' }),
-).map(([length, values]) => Float32Array.from({ length }, (_, index) => values[(index * index + index >> 1) % values.length]));
+).map(([length, values]) => Float32Array.from({ length }, (_, index) => values[(index * index + index >> 1) % values.length]!));
 
-const methods = (errorFeedback) => fc.oneof(
+const methods = (errorFeedback: boolean) => fc.oneof(
   fc.integer({ min: 1, max: 1_000 }).map((keep) => method('top-k', { keep: keep / 1_000, errorFeedback })),
   fc.integer({ min: 1, max: 127 }).map((levels) => method('qsgd', { levels, errorFeedback })),
   fc.constantFrom('sign', 'int8', 'ternary').map((name) => method(name, { errorFeedback })),
@@ -32,7 +34,7 @@ describe('worked examples', () => {
     const how = method('top-k', { keep: 0.4 });
     const { bytes, residual } = compressWithFeedback(how, Float32Array.of(3, -1, 0.5, -4, 2), null, 1);
     expect([...decompress(how, bytes, 5)]).toEqual([3, 0, 0, -4, 0]);
-    expect([...residual]).toEqual([0, -1, 0.5, 0, 2]);
+    expect([...residual!]).toEqual([0, -1, 0.5, 0, 2]);
     // 3 and −4; the low bits 0 and 1 of the indices 0 and 3; ones at 0 + 0 and 1 + 1.
     expect(Buffer.from(bytes).toString('hex')).toBe('00004040000080c00205');
   });
@@ -57,7 +59,7 @@ describe('every vector', () => {
   it('top-k equals a stable sort by magnitude', () => {
     fc.assert(fc.property(vectors, fc.oneof(fc.integer({ min: 1, max: 1_000 }), fc.integer({ min: 1, max: 9 })), (vector, thousandths) => {
       const keep = thousandths / 1_000;
-      const order = [...vector.keys()].toSorted((a, b) => Math.abs(vector[b]) - Math.abs(vector[a]));
+      const order = [...vector.keys()].toSorted((a, b) => Math.abs(vector[b]!) - Math.abs(vector[a]!));
       const kept = new Set(order.slice(0, Math.max(1, Math.round(keep * vector.length))));
       expect(through(method('top-k', { keep }), vector)).toEqual([...vector].map((value, index) => (kept.has(index) ? value + 0 : 0)));
     }));
@@ -75,7 +77,7 @@ describe('every vector', () => {
   it('top-k is exact where its sample of a long vector misleads it', () => {
     fc.assert(fc.property(fc.constantFrom(61, 7, 1), fc.constantFrom(0, 0.5, 3), fc.constantFrom(0.001, 0.1, 1), (period, factor, keep) => {
       const vector = waves(20_000).map((value, index) => (index % period === 0 ? factor * (2 + value) : value));
-      const order = [...vector.keys()].toSorted((a, b) => Math.abs(vector[b]) - Math.abs(vector[a]));
+      const order = [...vector.keys()].toSorted((a, b) => Math.abs(vector[b]!) - Math.abs(vector[a]!));
       const kept = new Set(order.slice(0, keep * vector.length));
       return through(method('top-k', { keep }), vector).every((value, index) => value === (kept.has(index) ? vector[index] : 0));
     }), { numRuns: 10, examples: [[61, 3, 0.1], [61, 0, 0.001], [1, 0, 0.1]] });
@@ -87,9 +89,10 @@ describe('every vector', () => {
       for (let first = 0; first < vector.length; first += 1_024) {
         const block = [...vector.subarray(first, first + 1_024)];
         const greatest = Math.max(...block.map(Math.abs));
-        const levelOf = (value, index) => Math.floor(
+        const levelOf = (value: number, index: number) => Math.floor(
           Math.fround(Math.fround(value * Math.fround(127 / greatest)) + roundingNoise((counterOf(seed) + first + index) | 0)));
-        const decoded = (value, index) => Math.fround(Math.max(-127, Math.min(127, levelOf(value, index))) * Math.fround(greatest / 127));
+        const decoded = (value: number, index: number) =>
+          Math.fround(Math.max(-127, Math.min(127, levelOf(value, index))) * Math.fround(greatest / 127));
         expected.push(...block.map((value, index) => (greatest < 2 ** -100 ? 0 : decoded(value, index) + 0)));
       }
       expect(through(method('int8'), vector, seed)).toEqual(expected);
@@ -101,7 +104,7 @@ describe('every vector', () => {
       const copy = vector.slice();
       const { bytes, residual } = compressWithFeedback(how, vector, null, seed);
       expect(bytes.length).toBe(compressedBytes(how, vector.length));
-      expect(squares(residual)).toBeLessThanOrEqual(squares(vector) * 1.000_001 + 1e-80);
+      expect(squares(residual!)).toBeLessThanOrEqual(squares(vector) * 1.000_001 + 1e-80);
       expect(Buffer.from(vector.buffer).equals(Buffer.from(copy.buffer))).toBe(true);
     }));
   });
@@ -116,33 +119,33 @@ describe('every vector', () => {
 });
 
 describe('over many steps', () => {
-  it.each([['int8', 0.001], ['qsgd', 0.2]])('%s is unbiased', (name, tolerance) => {
+  it.each([['int8', 0.001], ['qsgd', 0.2]] as const)('%s is unbiased', (name, tolerance) => {
     const [vector, draws] = [waves(100), 1_000];
-    const first = fc.sample(fc.nat(), 1)[0];
+    const first = fc.sample(fc.nat(), 1)[0]!;
     const sums = new Float64Array(100);
-    for (let seed = first; seed < first + draws; seed += 1) through(method(name), vector, seed).forEach((one, at) => (sums[at] += one));
+    for (let seed = first; seed < first + draws; seed += 1) through(method(name), vector, seed).forEach((one, at) => (sums[at]! += one));
     // A draw spans 1/127 or 0.82, so each tolerance is eight standard errors or more.
-    expect(Math.max(...sums.map((sum, at) => Math.abs(sum / draws - vector[at]))), `seeds from ${first}`).toBeLessThan(tolerance);
+    expect(Math.max(...sums.map((sum, at) => Math.abs(sum / draws - vector[at]!))), `seeds from ${first}`).toBeLessThan(tolerance);
   });
 
   it.each(names)('%s with error feedback sends all but a bounded rest', (name) => {
     const how = method(name, { errorFeedback: true, ...(name === 'top-k' && { keep: 0.1 }) });
     const missing = new Float64Array(200);
-    let residual = null;
+    let residual: Float32Array | null = null;
     for (let step = 0; step < 500; step += 1) {
       const vector = waves(200, step * step).map((value, at) => value + (at % 3) / 4);
       const sent = compressWithFeedback(how, vector, residual, step);
-      decompress(how, sent.bytes, 200).forEach((value, at) => (missing[at] += vector[at] - value));
+      decompress(how, sent.bytes, 200).forEach((value, at) => (missing[at]! += vector[at]! - value));
       residual = sent.residual;
     }
-    expect(Math.max(...missing.map((value, at) => Math.abs(value - residual[at])))).toBeLessThan(0.001);
+    expect(Math.max(...missing.map((value, at) => Math.abs(value - residual![at]!)))).toBeLessThan(0.001);
     // Sending nothing would leave 250 in a third of the coordinates.
     expect(Math.max(...missing.map(Math.abs))).toBeLessThan(20);
   });
 });
 
 describe('bad input', () => {
-  const all = [null, ...names.map((name) => method(name))].map((how) => [compressionName(how), how]);
+  const all = [null, ...names.map((name) => method(name))].map((how) => [compressionName(how), how] as const);
 
   it.each(all)('%s names a value that is not finite, and a wrong length', (name, how) => {
     for (const value of [Number.NaN, Infinity, -Infinity, 2 ** 64]) {
@@ -153,11 +156,11 @@ describe('bad input', () => {
     expect(() => decompress(how, new Uint8Array(3), 100)).toThrow(`3 bytes, but 100 coordinates in ${name} have`);
   });
 
-  it.each(['qsgd', 'sign', 'int8', 'ternary'])('no scale of %s gives a value that float32 would be refused for', (name) => {
-    const greatestOf = (scale) => {
+  it.each(['qsgd', 'sign', 'int8', 'ternary'] as const)('no scale of %s gives a value that float32 may not have', (name) => {
+    const greatestOf = (scale: number) => {
       const bytes = Uint8Array.of(0, 0, 0, 0, { qsgd: 0, sign: 1, int8: 128, ternary: 1 }[name]);
       new DataView(bytes.buffer).setFloat32(0, name === 'int8' ? scale / 128 : scale, true);
-      return Math.abs(decompress(method(name), bytes, 1)[0]);
+      return Math.abs(decompress(method(name), bytes, 1)[0]!);
     };
     expect(greatestOf(2 ** 64 - 2 ** 40)).toBe(2 ** 64 - 2 ** 40);
     for (const scale of [2 ** 64, 2 ** 69, 2 ** 127]) expect(() => greatestOf(scale)).toThrow('values of a magnitude below 2^64');
@@ -185,7 +188,7 @@ describe('bad input', () => {
     ['ternary', '0000803ff3', 'byte 4 is 243, which stands for no digits in base 3'],
     ['sign', '000080bf00', 'the scale at byte 0 is -1'],
     ['int8', '0000807f0000000000', 'the scale at byte 0 is Infinity'],
-  ])('%s refuses %s', (name, hex, words) => {
+  ] as const)('%s refuses %s', (name, hex, words) => {
     expect(() => decompress(method(name, name === 'top-k' ? { keep: 0.4 } : {}), Buffer.from(hex, 'hex'), 5)).toThrow(words);
   });
 
