@@ -41,7 +41,7 @@ const statesOnlyImprove: Property<Record<NodeId, Rank>> = {
     const { samples, digest } = data as Rank;
     const before = held[node];
     held[node] = { samples, digest };
-    if (kind === 'swarm-started' || before === undefined) return irrelevant;
+    if (kind === 'swarm-started' || data['yields'] === true || before === undefined) return irrelevant;
     if (compareRanks({ samples, digest }, before) > 0) return satisfied;
     return violated(`${node} gave up a state of ${before.samples} samples`, factOf(observation, `took one of ${samples} samples`));
   },

@@ -21,7 +21,7 @@ export const swarmProtocol = defineProtocol({
     'swarm-started': 'a peer made the first state, with its `digest`',
     'swarm-trained': 'a peer took `steps` in a `round`, at a `speed` in samples a second',
     'swarm-stepped': 'a member of a `group` went from the state `before` to that of a `round`; `isWhole` if it got every part',
-    'swarm-state-taken': 'a peer took the state of a `round` `from` the shares, its disk or a peer',
+    'swarm-state-taken': 'a peer took the state of a `round` `from` the shares, its disk or a peer; it `yields` if its own lacked vouchers',
     'swarm-state-missed': 'a peer got no better state `from` the peer that it asked, and says why in `words`',
     'swarm-peer-rested': 'a task of a peer failed, and the others go on without it until it tries again',
     'swarm-peer-left': 'the tasks of a peer failed too often, as it says in `words`',

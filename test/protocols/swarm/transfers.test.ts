@@ -34,8 +34,8 @@ function grouping(words: object = {}): SteppedActor {
   return peer;
 }
 
-function claim(peer: SteppedActor, from: string, digit: string): SteppedActor {
-  const standing = { round: 5, samples: 500, digest: digit.repeat(64), isResting: false, hasFinished: false, speed: 0, misses: 0 };
+function claim(peer: SteppedActor, from: string, digit: string, hasFinished = false): SteppedActor {
+  const standing = { round: 5, samples: 500, digest: digit.repeat(64), isResting: false, hasFinished, speed: 0, misses: 0 };
   return peer.hear(from, { kind: 'SwarmStanding', standing, wantsReply: false });
 }
 
@@ -65,6 +65,17 @@ describe('the transfer of a state', () => {
     expect(peer.isIn('catchingUp')).toBe(true);
     expect(peer.wait(10_000_000).fire('alarm').recorded).toContain('swarm-state-missed');
     expect(claim(peer, second, 'a').isIn('grouping')).toBe(true);
+  });
+
+  it('replaces a last state that lacks vouchers, even by a lesser one', () => {
+    const peer = claim(claim(grouping({ aggregate: 'trimmed-mean', byzantine: 1, rounds: 5 }), second, 'b'), third, 'b');
+    const take = (digit: string): SteppedActor => {
+      const donor = peer.sent.find(({ message }) => message.kind === 'SwarmStateWanted')!.to;
+      return answer(peer.hear(donor, { kind: 'SwarmState', state: blobNamed(digit, stateBytes) }), heldOf(digit, 5));
+    };
+    expect(claim(take('b'), second, 'a', true).isIn('lingering')).toBe(true);
+    claim(peer, third, 'a', true);
+    expect(take('a').recorded).toContain('swarm-state-taken');
   });
 
   it('needs more vouchers than there are Byzantine peers', () => {

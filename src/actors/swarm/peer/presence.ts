@@ -53,9 +53,16 @@ export function candidatesOf({ self, setup, heard, unheard }: Peer): NodeId[] {
 export const isVouchedFor = ({ options: { byzantine }, heard, isStuck }: Peer, digest: string): boolean =>
   byzantine === 0 || isStuck || heard.filter((one) => one.digest === digest).length > byzantine;
 
+/** The others would not take a last state that lacks vouchers, so its holder yields to one with which enough of them have finished. */
+export function yieldsTo({ options: { byzantine, rounds }, heard, held }: Peer, digest: string): boolean {
+  if (byzantine === 0 || held!.round < rounds) return false;
+  const holders = 1 + heard.filter((one) => one.digest === held!.state.blob).length;
+  return holders <= byzantine && heard.filter((one) => one.hasFinished && one.digest === digest).length > byzantine;
+}
+
 /** The peers that claim a better state. */
 export function peersAhead({ peer, now }: Turn): Heard[] {
   const { heard, held, trustsFrom } = peer;
   if (held === null || now < trustsFrom) return [];
-  return heard.filter((one) => compareRanks(one, rankOf(held)) > 0 && isVouchedFor(peer, one.digest));
+  return heard.filter((one) => (compareRanks(one, rankOf(held)) > 0 ? isVouchedFor : yieldsTo)(peer, one.digest));
 }

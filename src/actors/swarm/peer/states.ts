@@ -13,7 +13,7 @@ import { compareRanks, stepsBySpeed } from '../../../protocols/swarm/rules.ts';
 import type { Held } from '../../../protocols/swarm/state.ts';
 import { observe, save } from '../../define.ts';
 import { evaluate } from './evaluation.ts';
-import { announce, othersOf } from './presence.ts';
+import { announce, othersOf, yieldsTo } from './presence.ts';
 import { finishTraining, proceed } from './rounds.ts';
 import { openState, serveWanted } from './transfers.ts';
 import { awaitTask, enter, rankOf, stateCommand } from './turn.ts';
@@ -86,8 +86,9 @@ function finishStep(turn: Turn, held: Held, isWhole: boolean): void {
 function takeState(turn: Turn, offered: Held, from: NodeId): void {
   const { peer, commands } = turn;
   peer.hasRecovered = true;
-  if (compareRanks(rankOf(offered), rankOf(peer.held!)) <= 0) return missState(turn, from, 'its state is no better');
-  commands.push(observe('swarm-state-taken', { round: offered.round, from, ...rankOf(offered) }));
+  const yields = yieldsTo(peer, offered.state.blob);
+  if (!yields && compareRanks(rankOf(offered), rankOf(peer.held!)) <= 0) return missState(turn, from, 'its state is no better');
+  commands.push(observe('swarm-state-taken', { round: offered.round, from, ...rankOf(offered), ...(yields && { yields }) }));
   hold(turn, offered, 1);
   proceed(turn);
 }
