@@ -30,12 +30,12 @@ export type CheckpointInput =
 export function startCheckpoints(self: NodeId, peers: readonly NodeId[], options: CheckpointOptions): Checkpoints {
   return {
     self, peers: without(peers, self), options,
-    held: [], lent: [], early: {}, cuts: [], lastHolders: [], request: 0, search: null, wasDamaged: false,
+    held: [], lent: [], early: {}, cuts: [], last: null, served: {}, request: 0, search: null, wasDamaged: false,
   };
 }
 
-export const needsTicks = ({ search, lent, held }: Checkpoints): boolean =>
-  search !== null || lent.length > 0 || held.some(({ isSaved, ticksLeft }) => isSaved && ticksLeft > 0);
+export const needsTicks = ({ search, lent, served, held }: Checkpoints): boolean =>
+  search !== null || lent.length > 0 || Object.keys(served).length > 0 || held.some(({ isSaved, ticksLeft }) => isSaved && ticksLeft > 0);
 
 function hear(turn: Turn, from: NodeId, message: CheckpointMessage): void {
   if (!turn.state.peers.includes(from)) return refuse(turn, 'notAPeer', `${from} sent a ${message.kind}, and is not a peer`);

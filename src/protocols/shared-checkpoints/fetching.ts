@@ -8,7 +8,7 @@ import { candidatesOf } from './offers.ts';
 import type { Candidate } from './offers.ts';
 import { neededOf, thirdOf } from './rules.ts';
 import { change, note, refuse, say, shareTicksOf, without } from './state.ts';
-import type { Search, Fetched, Target, Turn } from './state.ts';
+import type { Checkpoints, Fetched, Search, Target, Turn } from './state.ts';
 import { joinTask } from './tasks.ts';
 import type { GivenShare, Joined, JoinInput } from './tasks.ts';
 
@@ -29,10 +29,22 @@ function lose(turn: Turn, step: number, lacks: string): void {
   end(turn, { type: 'lost', step, words });
 }
 
+/** Ends without a checkpoint, and says so if there are signs of an earlier training. `step` is 0 if none is known. */
+function findNone(turn: Turn, step: number, sign: string | null): void {
+  const words = `${turn.state.self} starts from the first weights, unless a living peer has a trained state: ${sign}`;
+  if (sign !== null) note(turn, 'checkpoint-given-up', { step, words });
+  end(turn, { type: 'none' });
+}
+
+function signOf({ wasDamaged }: Checkpoints, incomplete: Candidate | undefined): string | null {
+  if (incomplete !== undefined) return `the checkpoint of step ${incomplete.offer.step} is incomplete`;
+  return wasDamaged ? 'its own records of a checkpoint are unreadable, and no other peer offers one' : null;
+}
+
 /** A fetch under way goes on. */
 export function beginFetch(turn: Turn, stepMin: number): void {
   if (turn.state.search !== null) return;
-  change(turn, { search: { stepMin, attempt: 0, ticksLeft: 0, offers: {}, target: null, got: null, shunned: [] } });
+  change(turn, { search: { stepMin, attempt: 0, ticksLeft: 0, offers: {}, target: null, got: null, shunned: [], doubted: [] } });
   askForOffers(turn);
 }
 
@@ -60,7 +72,8 @@ function choose(turn: Turn): void {
   if (best !== undefined) return aimAt(turn, best);
   const complete = candidates.filter(({ offer }) => offer.isComplete);
   const isLast = search.attempt >= options.attempts;
-  if (complete.length === 0 && (haveMostAnswered || isLast)) end(turn, { type: 'none' });
+  const [newest] = candidates;
+  if (complete.length === 0 && (haveMostAnswered || isLast)) findNone(turn, newest?.offer.step ?? 0, signOf(turn.state, newest));
   else if (isLast) conclude(turn, complete, silent);
   else if (isOver) askForOffers(turn);
 }
@@ -72,7 +85,7 @@ function conclude(turn: Turn, complete: readonly Candidate[], silent: number): v
   const { offer: { step }, lacks } = credible ?? complete[0]!;
   if (credible !== undefined || wasDamaged) return lose(turn, step, lacks!);
   refuse(turn, 'unvouchedCheckpoint', `two thirds of the peers do not know the checkpoint of step ${step}: ${lacks!}`);
-  end(turn, { type: 'none' });
+  findNone(turn, step, `too few peers know the checkpoint of step ${step}. Either it is forged, or the others have lost their disks`);
 }
 
 const gotOf = ({ got, target }: Search): readonly GivenShare[] =>
@@ -112,8 +125,22 @@ function advance(turn: Turn, fields: Partial<Target>): void {
     const ticksLeft = 1 + shareTicksOf(turn.state.options) * (1 << (search.attempt - 1));
     update(turn, { ticksLeft, target: { ...target, spare: without(spare, ...asked), awaited: [...awaited, ...asked] } });
   } else if (awaited.length === 0 && (late.length === 0 || search.ticksLeft === 0)) {
-    giveUpTarget(turn, `it needs ${needed} of its ${holders} shares, and ${shares.length} came intact and in time`);
+    const other = doubtHolders(turn, id);
+    if (other !== undefined) aimAt(turn, other);
+    else giveUpTarget(turn, `it needs ${needed} of its ${holders} shares, and ${shares.length} came intact and in time`);
   }
+}
+
+/**
+ * Doubts those that kept their share of `id` back, and returns a checkpoint that needs no doubted peer. Otherwise one holder could offer
+ * the share that an incomplete checkpoint lacks, and so hide the complete one. Each further failure doubts a further peer, so this ends.
+ */
+function doubtHolders(turn: Turn, id: string): Candidate | undefined {
+  const before = turn.state.search!;
+  const offering = Object.keys(before.offers).sort().filter((node) => before.offers[node]!.some((offer) => offer.id === id));
+  const doubted = [...before.doubted, ...without(offering, ...before.doubted, ...gotOf(before).map(({ from }) => from))];
+  return candidatesOf(turn.state, update(turn, { doubted }))
+    .find(({ offer, vouchers, lacks }) => lacks === null && without(vouchers, ...doubted).length >= neededOf(offer.holders));
 }
 
 function giveUpTarget(turn: Turn, lacks: string): void {
@@ -159,6 +186,9 @@ export function finishJoin(turn: Turn, result: Joined | string): void {
     advance(turn, { isJoining: false });
   } else {
     note(turn, 'checkpoint-taken', { step, id, digest: result.digest, attempt: turn.state.search!.attempt });
+    const newer = turn.state.held.findLast((one) => one.isComplete && one.step > step)?.step;
+    const words = `${turn.state.self} goes back to step ${step}: it could not recover the complete checkpoint of step ${newer}`;
+    if (newer !== undefined) note(turn, 'checkpoint-given-up', { step: newer, words });
     end(turn, { type: 'taken', step, state: result.state });
   }
 }

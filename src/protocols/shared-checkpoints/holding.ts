@@ -61,10 +61,11 @@ export function restore(turn: Turn, records: ValueMap, damaged: readonly string[
       note(turn, 'checkpoint-share-saved', { step, id, holders });
     } else if (!isCompleteRecord(record)) {
       refuse(turn, 'unreadableShare', `the record ${key} is not of version ${storedVersion}, and stays as it is: use a later release`);
+      change(turn, { wasDamaged: true });
     }
   }
   for (const key of damaged.filter((name) => name.startsWith(recordPrefix))) {
-    refuse(turn, 'damagedShare', `the record ${key} is damaged; the other holders make up for it`);
+    refuse(turn, 'damagedShare', `the record ${key} is damaged, and is removed`);
     store(turn, key, null);
     change(turn, { wasDamaged: true });
   }
@@ -79,10 +80,11 @@ function startCut(turn: Turn): void {
 
 /** Of a larger group, the first peers in id order are the holders. */
 export function keepState(turn: Turn, { step, state, holders: group }: CutInput): void {
-  const { self, options, lastHolders, cuts } = turn.state;
+  const { self, options, last, cuts } = turn.state;
   const holders = inIdOrder(new Set(group)).slice(0, holdersMax);
-  const isDue = step % options.every === 0 || holders.join() !== lastHolders.join();
-  change(turn, { lastHolders: holders });
+  // If this peer missed a step, its return changes the group for the others.
+  const isDue = step % options.every === 0 || last?.step !== step - 1 || holders.join() !== last.holders.join();
+  change(turn, { last: { step, holders } });
   if (!isDue || !holders.includes(self)) return;
   change(turn, { cuts: [...cuts.slice(0, 1), { step, state, holders }] });
   if (cuts.length === 0) startCut(turn);
@@ -158,7 +160,8 @@ export function tickHolder(turn: Turn): void {
     if (ticksLeft < turn.state.options.attempts) say(turn, without(others, ...confirmed), { kind: 'CheckpointShareSaved', id, asks: true });
     update(turn, id, { ticksLeft: ticksLeft - 1 });
   }
-  change(turn, { lent: turn.state.lent.flatMap((one) => (one.ticksLeft > 1 ? [{ ...one, ticksLeft: one.ticksLeft - 1 }] : [])) });
+  const lent = turn.state.lent.flatMap((one) => (one.ticksLeft > 1 ? [{ ...one, ticksLeft: one.ticksLeft - 1 }] : []));
+  change(turn, { lent, served: {} });
 }
 
 /** The shares that this peer can give. */
@@ -180,8 +183,14 @@ export function lend(turn: Turn): Offer[] {
   return shares.map(({ step, id, holders, isComplete }) => ({ step, id, holders, isComplete }));
 }
 
+/** A small request brings a large answer, so a peer gets at most so many shares between two ticks. */
+const servedMax = 4;
+
 export function giveShare(turn: Turn, to: NodeId, id: string): void {
   const found = sharesOf(turn.state).find((one) => one.id === id);
-  if (found === undefined) say(turn, [to], { kind: 'CheckpointShareGone', id });
-  else say(turn, [to], { kind: 'CheckpointShareGiven', id, manifest: found.manifest, share: found.share });
+  if (found === undefined) return say(turn, [to], { kind: 'CheckpointShareGone', id });
+  const count = (turn.state.served[to] ?? 0) + 1;
+  if (count > servedMax) return refuse(turn, 'tooManyShareRequests', `${to} asked for more than ${servedMax} shares within retryAfter`);
+  change(turn, { served: { ...turn.state.served, [to]: count } });
+  say(turn, [to], { kind: 'CheckpointShareGiven', id, manifest: found.manifest, share: found.share });
 }

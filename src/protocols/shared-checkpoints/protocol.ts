@@ -24,6 +24,7 @@ export const sharedCheckpointsProtocol = (stateBytes: LargestBlob): ProtocolDefi
     'checkpoint-share-dropped': 'a peer dropped its share of the checkpoint `id` of a `step`; `reason` is replaced, evicted or unsaved',
     'checkpoint-taken': 'a peer took the state of a `step`, with its `digest`, from the checkpoint `id`, in an `attempt`',
     'checkpoint-lost': 'a peer could not recover the checkpoint of a `step`, and says why in `words`',
+    'checkpoint-given-up': 'a peer goes on without the checkpoint of a `step`, from an older one or the first weights; `words` say why',
   },
   section: checkpointsSection,
   invariants: checkpointInvariants,

@@ -41,6 +41,8 @@ export type Search = {
   readonly got: { readonly manifest: BlobRef; readonly shares: readonly GivenShare[] } | null;
   /** Peers that gave a false share or manifest, and checkpoints that gave no state. */
   readonly shunned: readonly string[];
+  /** Peers that offered a share and did not give it in time. They may only be slow, so they are still asked. */
+  readonly doubted: readonly NodeId[];
 };
 
 export type Checkpoints = {
@@ -56,8 +58,11 @@ export type Checkpoints = {
   readonly early: Readonly<Record<NodeId, readonly string[]>>;
   /** The cut under way, then at most one that waits. */
   readonly cuts: readonly CutInput[];
-  readonly lastHolders: readonly NodeId[];
-  /** Whether this start found a damaged record of a checkpoint. */
+  /** The last step of this peer, and its holders. */
+  readonly last: Omit<CutInput, 'state'> | null;
+  /** By peer, the shares that it was given since the last tick. */
+  readonly served: Readonly<Record<NodeId, number>>;
+  /** Whether this start found a record of a checkpoint that it could not read. */
   readonly wasDamaged: boolean;
   /** Numbers the requests for offers. */
   readonly request: number;

@@ -29,6 +29,14 @@ describe('the thresholds', () => {
     }
   });
 
+  it('give each of two holders the whole state', () => {
+    for (const survivor of [0, 1]) {
+      const peers = new Peers(3).keep(1, upTo(3)).keep(2, [0, 1]);
+      peers.disks[1 - survivor] = {};
+      expect(peers.restart(0).restart(1).fetch(survivor)).toEqual(taken(peers, 2));
+    }
+  });
+
   it('let a newcomer take a barely complete checkpoint without each third of up to 8 holders', () => {
     for (let count = 3; count <= 8; count += 1) {
       const peers = new Peers(count + 1).keep(1, upTo(count), upTo(quorumOf(count)));
@@ -62,6 +70,21 @@ describe('a holder', () => {
     peers.keep(3, [2, 3, 4, 5]).keep(4, [2, 3, 4, 5]).alter = silencing([0, 1, 2]);
     expect(peers.fetch(6)).toEqual(taken(peers, 3));
     expect(peers.keep(10, [3, 4, 5]).keep(20, [3, 4, 5]).stepsOf(3)).toEqual([20]);
+  });
+
+  it('takes part in the checkpoint that its return causes', () => {
+    const peers = new Peers(3, { every: 10 }).keep(1, upTo(3)).keep(2, [0, 1]).keep(3, upTo(3));
+    expect(upTo(3).map((peer) => peers.stepsOf(peer))).toEqual([[3], [3], [3]]);
+  });
+
+  it('gives one peer only a few shares between two ticks, and still serves the others', () => {
+    const peers = new Peers(4).keep(1, upTo(3));
+    const message = { kind: 'CheckpointShareWanted', id: peers.states[0]!.held[0]!.id } as const;
+    const ask = (from: number, times: number) => peers.give(upTo(times).map(() => 0), { type: 'message', from: idOf(from), message });
+    expect([ask(1, 20).sent('CheckpointShareGiven'), peers.refusals.length]).toEqual([4, 16]);
+    expect(ask(3, 1).sent('CheckpointShareGiven')).toBe(5);
+    peers.settle();
+    expect(ask(1, 1).sent('CheckpointShareGiven')).toBe(6);
   });
 
   it('asks for announcements that were lost', () => {
@@ -197,6 +220,46 @@ describe('a peer that fetches', () => {
     const words = expect.stringContaining('2 of its 4 shares, and 1 came intact and in time');
     expect(peers.fetch(4)).toEqual({ type: 'lost', step: 1, words });
     expect([peers.sent('CheckpointsWanted'), peers.sent('CheckpointShareGiven')]).toEqual([3 * 4, 1]);
+  });
+
+  it('takes a complete checkpoint although any third withhold their shares, however far the newer ones have come', () => {
+    const cases = fc.integer({ min: 3, max: 10 }).chain((count) => fc.record({
+      count: fc.constant(count), third: fc.shuffledSubarray(upTo(count), { minLength: thirdOf(count), maxLength: thirdOf(count) }),
+      savers: fc.array(fc.shuffledSubarray(upTo(count), { minLength: neededOf(count), maxLength: neededOf(count) }), { maxLength: 6 }),
+      saysGone: fc.boolean(),
+    }));
+    fc.assert(fc.property(cases, ({ count, third, savers, saysGone }) => {
+      const peers = new Peers(count + 1, { keep: 8, attempts: 2, vouchers: neededOf(count) }).keep(1, upTo(count));
+      savers.forEach((active, index) => peers.keep(2 + index, upTo(count), active));
+      peers.alter = (peer, command) => {
+        if (!third.includes(peer) || command.type !== 'send' || !isA(command, 'CheckpointShareGiven')) return command;
+        return saysGone ? { ...command, message: { kind: 'CheckpointShareGone', id: (command.message as CheckpointShareGiven).id } } : null;
+      };
+      expect(peers.fetch(count)).toEqual(taken(peers, 2 + savers.findLastIndex((active) => active.every((one) => !third.includes(one)))));
+    }), { numRuns: 30 });
+  });
+
+  it.each<[string, number, (peers: Peers) => unknown]>([
+    ['too few peers know the checkpoint of step 50', 5, (peers) => peers.keep(50, [0, 1])],
+    ['the checkpoint of step 50 is incomplete', 5, (peers) => peers.keep(50, upTo(6), [0])],
+    ['its own records of a checkpoint are unreadable', 5, (peers) => peers.restart(5, ['shared-checkpoint/torn'])],
+    ['its own records of a checkpoint are unreadable', 5, (peers) => {
+      peers.disks[5] = { 'shared-checkpoint/later': { version: 2 } };
+      peers.restart(5);
+    }],
+    ['goes back to step 2: it could not recover the complete checkpoint of step 50', 0, (peers) => {
+      peers.keep(50, [0, 1, 2]).disks[1] = {};
+      peers.disks[2] = {};
+      peers.restart(1).restart(2).keep(2, [3, 4, 5]);
+    }],
+  ])('says that it gives up a training: %s', (words, peer, prepare) => {
+    const peers = new Peers(6);
+    const givenUp = () => peers.log.flatMap(({ command }) =>
+      (command.type === 'record' && command.kind === 'checkpoint-given-up' ? [command.data['words']] : []));
+    expect([peers.fetch(peer), givenUp()]).toEqual([{ type: 'none' }, []]);
+    prepare(peers);
+    peers.fetch(peer);
+    expect(givenUp()).toEqual([expect.stringContaining(words)]);
   });
 
   it('joins again if its device failed, and takes an older checkpoint if the shares give no state', () => {

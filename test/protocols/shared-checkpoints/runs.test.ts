@@ -73,7 +73,7 @@ describe('after a power cut of all peers', () => {
   it('each takes it although the third is made of adversaries and lost disks', async () => {
     await fc.assert(fc.asyncProperty(cuts(3), fc.nat(), async (drawn, split) => {
       const liars = drawn.wiped.slice(split % drawn.wiped.length);
-      const cut = { ...drawn, liars, wiped: drawn.wiped.filter((node) => !liars.includes(node)), slow: [] };
+      const cut = { ...drawn, liars, wiped: drawn.wiped.filter((node) => !liars.includes(node)) };
       expectRecovery(await powerCut(cut), cut);
     }), { numRuns: 5 });
   });
