@@ -45,6 +45,7 @@ const machine = roleSetup<Server, AsynchronousEvent>().extend({
     fillsBuffer: (given) => isOfUpdate(given) && given.context.buffer.length + 1 >= given.context.options.buffer,
     isComplete: ({ context }) => serving.isComplete(context),
     isNextRefused: ({ context }) => serving.isNextRefused(context),
+    hasDiverged: ({ context }) => serving.hasDiverged(context),
     hasUpdate: ({ context }) => context.inbox.length > 0,
     isEvaluationDue: ({ context }) => serving.isEvaluationDue(context),
     isLastEvaluation: (given) => isOf('evaluation')(given) && given.context.evaluated!.version >= given.context.options.rounds,
@@ -56,7 +57,7 @@ const machine = roleSetup<Server, AsynchronousEvent>().extend({
     discardChecked: stepOf(serving.discardChecked), saveEntry: stepOf(serving.saveEntry), keepEntry: stepOf(serving.keepEntry),
     applyBuffer: stepOf(serving.applyBuffer), holdNext: stepOf(serving.holdNext), saveModel: stepOf(serving.saveModel),
     publish: stepOf(serving.publish), evaluate: stepOf(serving.evaluate), report: stepOf(serving.report), watch: stepOf(serving.watch),
-    noteFailure: stepOf(serving.noteFailure), dismiss: stepOf(serving.dismiss),
+    noteFailure: stepOf(serving.noteFailure), noteDivergence: stepOf(serving.noteDivergence), dismiss: stepOf(serving.dismiss),
     finish: stepOf<Server>(({ commands }) => commands.push(observe('parameter-server-finished', {}))),
     dismissSender: stepOf<Server, EventOf<'ResultQueried'>>(({ commands }, { from }) => {
       commands.push(send(from, { kind: 'AssignmentsEnded' }));
@@ -93,6 +94,7 @@ const machine = roleSetup<Server, AsynchronousEvent>().extend({
             idle: {
               always: [
                 { guard: 'isComplete', target: 'complete' },
+                { guard: 'hasDiverged', target: '#parameter-server.ended', actions: 'noteDivergence' },
                 { guard: 'isNextRefused', actions: 'sift' },
                 { guard: 'hasUpdate', target: 'checking' },
               ],

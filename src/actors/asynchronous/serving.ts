@@ -41,8 +41,12 @@ export interface Server {
   waiting: readonly NodeId[];
   /** The model whose evaluation began last. */
   evaluated: { readonly version: number; readonly weights: BlobRef } | null;
+  /** The weights whose evaluation ended last. They are the model of a run that stops now, so they must not be collected. */
+  reported: BlobRef | null;
   /** How many periods of `patience` have ended since the last step. */
   idlePeriods: number;
+  /** By worker, how many of its updates had bad values since an update of any worker last counted. */
+  unfit: Readonly<Record<NodeId, number>>;
 }
 
 type Serving = Step<Server>;
@@ -51,7 +55,7 @@ export function serverOf({ config, incarnation }: StartInput): Server {
   const options = asynchronousOptionsOf(config);
   return {
     options, incarnation, model: null, buffer: [], counted: Object.fromEntries(learnersOf(options).map((worker) => [worker, 0])),
-    inbox: [], next: null, latest: {}, training: {}, waiting: [], evaluated: null, idlePeriods: 0,
+    inbox: [], next: null, latest: {}, training: {}, waiting: [], evaluated: null, reported: null, idlePeriods: 0, unfit: {},
   };
 }
 
@@ -206,8 +210,19 @@ export function check({ context: { options, inbox }, commands }: Serving): void 
 }
 
 export function discardChecked(step: Serving, { result }: EventOf<'computed'>): void {
-  discard(step, step.context.inbox[0]!, result as Refusal);
+  const [{ context }, submission, refusal] = [step, step.context.inbox[0]!, result as Refusal];
+  const { worker } = submission;
+  if (refusal.reason === 'badValues') context.unfit = { ...context.unfit, [worker]: (context.unfit[worker] ?? 0) + 1 };
+  discard(step, submission, refusal);
   assign(step);
+}
+
+/** One bad update may come from an unlucky batch. */
+const unfitMax = 3;
+
+/** It takes every worker, so Byzantine ones cannot end a training while an honest one is left. */
+export function hasDiverged({ unfit, options }: Server): boolean {
+  return Object.values(unfit).filter((times) => times >= unfitMax).length === options.learners.count;
 }
 
 /** A damaged record may have left a gap among the places. */
@@ -227,7 +242,7 @@ function acknowledge(step: Serving): void {
   const { context, commands } = step;
   const submission = context.inbox[0]!;
   const { worker, assignment } = submission;
-  context.counted = { ...context.counted, [worker]: assignment };
+  [context.counted, context.unfit] = [{ ...context.counted, [worker]: assignment }, {}];
   commands.push(observe('result-counted', { worker, assignment, version: context.model!.version, buffered: context.buffer.length }));
   settle(step, submission, true);
   assign(step);
@@ -281,8 +296,10 @@ export function evaluate({ context, commands }: Serving): void {
   commands.push(evaluateCommand(context.options, 'evaluation', weights));
 }
 
-export function report({ context: { evaluated }, commands }: Serving, { result }: EventOf<'computed'>): void {
-  commands.push(roundEvaluated(evaluated!.version, evaluated!.weights, result));
+export function report({ context, commands }: Serving, { result }: EventOf<'computed'>): void {
+  const { version, weights } = context.evaluated!;
+  context.reported = weights;
+  commands.push(roundEvaluated(version, weights, result));
 }
 
 /** Says once for each version why the next one is overdue. */
@@ -295,15 +312,27 @@ export function watch(step: Serving): void {
   const held = `its buffer holds ${buffer.length} of ${counted(options.buffer, 'update')}`;
   const wanted = takesOneEach(options.aggregate) ? 'workers that have not contributed to it' : 'its workers';
   const cause = inbox.length > 0 ? 'its own device or disk' : wanted;
+  const senders = Object.keys(context.unfit).length;
+  const unfit = senders === 0 ? '' : ` Since an update last counted, ${counted(senders, 'worker')} sent bad values.`;
   const words = `The server has been at version ${model!.version} for longer than its patience: ${held}, and it waits for ${cause}.`;
-  commands.push(observe('parameter-server-waiting', { version: model!.version, words }));
+  commands.push(observe('parameter-server-waiting', { version: model!.version, words: words + unfit }));
 }
 
-export function noteFailure({ context, commands }: Serving, { task, reason }: EventOf<'computeFailed'>): void {
-  const round = (context.model?.version ?? 0) + 1;
-  commands.push(taskFailed(task, reason, round));
-  if (reason === deviceFailed) return;
+const roundOf = ({ model }: Server): number => (model?.version ?? 0) + 1;
+
+function noteStop({ context, commands }: Serving, reason: string): void {
+  const round = roundOf(context);
   commands.push(observe('parameter-server-stopped', { round, words: `the server stopped in round ${round}: ${reason}` }));
+}
+
+export function noteFailure(step: Serving, { task, reason }: EventOf<'computeFailed'>): void {
+  step.commands.push(taskFailed(task, reason, roundOf(step.context)));
+  if (reason !== deviceFailed) noteStop(step, reason);
+}
+
+export function noteDivergence(step: Serving): void {
+  const found = `the last ${unfitMax} updates of every worker had bad values, so the training has diverged`;
+  noteStop(step, `${found}; lower asynchronous.rate, momentum or serverRate`);
 }
 
 export function dismiss({ context, commands }: Serving): void {

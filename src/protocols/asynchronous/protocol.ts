@@ -20,7 +20,7 @@ export const asynchronousProtocol = defineProtocol({
     ...learnerRecords,
     'parameter-server-started': 'the server began to serve, with the version and the number of buffered updates from its disk',
     'parameter-server-finished': 'the last version is saved and evaluated',
-    'parameter-server-stopped': 'a task of the server refused its input, which ends the training',
+    'parameter-server-stopped': 'a task of the server refused its input, or the updates of all workers diverged, which ends the training',
     'parameter-server-waiting': 'no buffer was applied for a long time, and why',
     'assignment-taken': 'a worker began to train on a version of the model',
     'result-submitted': 'a worker sent an update for the first time',

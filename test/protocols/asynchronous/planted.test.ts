@@ -43,6 +43,17 @@ const forgetsSenders = {
 };
 const refusesNone = { isNextRefused: () => false };
 
+it('the server holds on to the model that was evaluated last, for a run that stops during the next evaluation', async () => {
+  const held: string[] = [];
+  const evaluate = stepOf((step: Step<Server>) => {
+    serving.evaluate(step);
+    held.push(JSON.stringify(step.context));
+  });
+  const run = await asynchronousRun({ asynchronous: { evaluateEvery: 4 }, givenRoles: [withActions(parameterServer, { evaluate }, {})] });
+  const earlier = run.dataOf('round-evaluated').slice(0, -1);
+  expect(earlier.map(({ weights }, at) => held[at + 1]!.includes(String(weights)))).toEqual([true, true]);
+});
+
 it.each([
   ['each update counts at most once', forgetsTally, {}, { faults: [verdictsLost, cut] }],
   ['the parameter server keeps what it has acknowledged', forgetsBuffer, {}, { faults: [cut] }],

@@ -1,5 +1,6 @@
 /** Whole trainings without rounds, under faults and with adversaries. */
 import { describe, expect, it } from 'vitest';
+import { asynchronous as system } from '../../../src/actors/asynchronous/system.ts';
 import type { BufferApplied } from '../../../src/protocols/asynchronous/invariants.ts';
 import { asynchronousRun } from '../../support/asynchronous-runs.ts';
 
@@ -63,10 +64,32 @@ describe.each(['off', 'int8'])('bad updates, with compression %s', (compression)
   });
 });
 
-it('a worker that repeats its updates under other numbers gains nothing', async () => {
+describe('a training that diverges', () => {
+  it.each([{}, { compression: 'int8', concurrency: 1 }, { aggregate: 'median', byzantine: 1 }])('stops in words with %j', async (more) => {
+    const run = await asynchronousRun({ asynchronous: { rate: 100, ...more } });
+    expect(run.dataOf('parameter-server-stopped')).toEqual([{ round: 1, words: expect.stringContaining('lower asynchronous.rate') }]);
+    expect(run.of('result-discarded').length).toBeLessThan(30);
+  });
+
+  it('cannot be feigned while one honest worker is left, and the server says why it waits', async () => {
+    const run = await asynchronousRun({
+      asynchronous: { rounds: 1, patience: '500ms' }, wrap: { 'async-worker': { as: 'async-non-finite', who: '1..3' } },
+      device, faults: [slow('0..0', 30)],
+    });
+    expect([run.broken, run.of('parameter-server-stopped')]).toEqual([[], []]);
+    expect(run.dataOf('parameter-server-waiting')[0]!['words']).toContain('Since an update last counted, 3 workers sent bad values.');
+  });
+});
+
+it('a worker that repeats its updates under other numbers gets one place for each assignment, and the report counts the others', async () => {
   const run = await asynchronousRun({ wrap: { 'async-worker': { as: 'async-stuffing', who: '0..0' } } });
   expect(run.broken).toEqual([]);
-  expect(run.dataOf('result-discarded').map(({ reason }) => reason)).toContain('notAssigned');
+  const reader = system.report!.read();
+  for (const observation of run.observations) reader.observation(observation);
+  const { 'async-workers': workers, 'async-troubles': troubles } = reader.tables();
+  expect(workers!.rows.reduce((sum, [, updates]) => sum + Number(updates), 0)).toBe(12 * 3);
+  const times = run.dataOf('result-discarded').filter(({ reason }) => reason === 'notAssigned').length;
+  expect(troubles!.rows).toContainEqual(['notAssigned', times, expect.stringContaining('no open assignment')]);
 });
 
 it('the residual of error feedback follows counted updates only, across restarts too', async () => {
