@@ -51,7 +51,7 @@ interface LearnerSection<Words extends LearnerWords> {
   readonly about: string;
   /** The role that trains. */
   readonly role: string;
-  readonly schema: Schema.Codec<Words, unknown>;
+  readonly schema: Schema.Codec<Words, unknown> & { readonly fields: object };
   /** Checks the section's own keys, and gives further or changed options. Throws `SectionRefused`. */
   readonly prepare?: (options: LearnerOptions<Words>, input: PrepareInput) => object;
   readonly advise?: (words: Words, counts: PrepareInput['counts']) => readonly string[];
@@ -62,7 +62,9 @@ interface LearnerSection<Words extends LearnerWords> {
 export function learnerSection<Words extends LearnerWords>(definition: LearnerSection<Words>): SectionDefinition {
   const { key, about, role, schema } = definition;
   const wordsOf = (section: ValueMap): Words => section as ValueMap & Words;
-  const renamed = (sentence: string): string => sentence.replaceAll(/\btraining\.(?=[a-z])/gu, `${key}.`);
+  // Only keys are renamed: a sentence may also name a file such as training.csv.
+  const renamed = (sentence: string): string =>
+    sentence.replaceAll(/\btraining\.(\w+)/gu, (whole, word: string) => (Object.hasOwn(schema.fields, word) ? `${key}.${word}` : whole));
   return {
     key, about, schema,
     sizes: ['rounds'],
