@@ -10,7 +10,6 @@
 import { fileURLToPath } from 'node:url';
 import { configDefaults, defineConfig } from 'vitest/config';
 import { CountingReporter } from './test/support/reporter.ts';
-import { swiftShaderVariables } from './test/support/swiftshader.ts';
 
 /**
  * The tests of the folders whose code is pure. They cover nearly all of it and run with coverage. Tests that explore
@@ -30,7 +29,6 @@ export default defineConfig({
       { extends: true, test: { name: 'other folders', include: ['test/**/*.test.ts'], exclude: [...exclude, ...pureFolders] } },
     ],
     alias: [{ find: /^orrery$/u, replacement: fileURLToPath(new URL('src/index.ts', import.meta.url)) }],
-    env: swiftShaderVariables,
     maxWorkers: 2,
     isolate: false,
     sequence: { shuffle: true },

@@ -7,10 +7,12 @@ import { entriesOf } from '../../src/node/storage/merged-journals.ts';
 import { stepsBySpeed } from '../../src/protocols/swarm/rules.ts';
 import { distance } from '../compute/webgpu/agreement.ts';
 import { writeLiveNetwork } from '../support/live-network-folder.ts';
-import { hasSwiftShader, vulkanDriver, withoutSwiftShader } from '../support/swiftshader.ts';
+import { orreryHere } from '../support/orrery-here.ts';
+import { hasSwiftShader, useSwiftShader, vulkanDriver, withoutSwiftShader } from '../support/swiftshader.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
+import { repositoryRoot } from '../tidy/sources.ts';
 import { NodeProcess } from './node-process.ts';
-import { orrery, verdictIn } from './orrery-process.ts';
+import { verdictIn } from './orrery-process.ts';
 
 const model = '{ layers: [avgpool 4, dense 10] }';
 
@@ -31,7 +33,8 @@ expect: [{ sometimes: swarm-stepped }, { eventually: the swarm finished }, { alw
 function folderWith(scenario: string) {
   const folder = temporaryFolder();
   writeFileSync(join(folder, 'small.yaml'), scenario);
-  return { folder, run: (line: string, environment: Record<string, string> = {}) => orrery(line.split(' '), { folder, environment }) };
+  const run = (line: string) => orreryHere([...line.split(' '), ...(line.startsWith('run') ? ['--no-report'] : [])], { folder });
+  return { folder, run };
 }
 
 function weightsIn(folder: string): Float32Array {
@@ -58,6 +61,7 @@ const failingOnce = (statement: string): Record<string, string> => importing(`im
   }`);
 
 const live = 'run small.yaml --world memory --webgpu';
+const shipped = (name: string): string => readFileSync(join(repositoryRoot, 'scenarios', `${name}.yaml`), 'utf8');
 const bowl = rounds('model: bowl');
 const privately = 'dataset: digits, model: softmax, privacy: { mechanism: dp-sgd, epsilon: 4, noiseMultiplier: 1.3, clip: 1 }';
 
@@ -66,15 +70,19 @@ it.each([
   ['an unknown node', bowl, `${live} worker-07`, {}, 'the scenario has no node or role "worker-07"; give all, a role ('],
   ['the quadratic model', bowl, `${live} all`, {}, 'through WebGPU: the quadratic model has no network to train'],
   ['DP-SGD', rounds(privately), `${live} all`, {}, 'through WebGPU: DP-SGD runs only on the WebAssembly kernels'],
-  ['a missing package', rounds(), `${live} all`, withoutPackage, 'cannot be loaded (not installed): install it with "npm install webgpu"'],
+  ['training that peers audit', shipped('peers-train'), `${live} all`, {}, 'its nodes must repeat each training bit for bit'],
+  ['training that a market audits', shipped('colluding-auditors'), `${live} all`, {}, 'its nodes must repeat each training bit for bit'],
+  ['no device', rounds(), `${live} all`, vulkanDriver('absent.json'), 'cannot train through WebGPU: no WebGPU device was found'],
 ])('refuses --webgpu with %s before the start', async (_, scenario, line, environment, words) => {
-  expect(await folderWith(scenario).run(line, environment)).toMatchObject({ exitCode: 2, stderr: expect.stringContaining(words) });
+  useSwiftShader(environment);
+  expect(await folderWith(scenario).run(line)).toMatchObject({ exitCode: 2, stderr: expect.stringContaining(words) });
 });
 
 describe.skipIf(!hasSwiftShader)(`with a WebGPU device${withoutSwiftShader}`, () => {
   it('a live run outlives the loss of the device, learns the model of the simulator, and is never taken for bit-exact', async () => {
     const { folder, run } = folderWith(rounds());
-    const { exitCode, stdout, stderr } = await run(`${live} worker-01 --out device`, failingOnce('this.destroy()'));
+    useSwiftShader(failingOnce('this.destroy()'));
+    const { exitCode, stdout, stderr } = await run(`${live} worker-01 --out device`);
     expect(exitCode, stderr).toBe(0);
     expect(stdout).toMatch(/ numerics=webgpu-f32-1\n$/u);
     expect(stderr).toContain('worker-01 trained 1 time on google swiftshader, and 1 time on WebAssembly because the device was lost');
@@ -96,6 +104,7 @@ describe.skipIf(!hasSwiftShader)(`with a WebGPU device${withoutSwiftShader}`, ()
 
   it('a swarm of processes divides its steps by the measured speed of one WebGPU peer and two others', async () => {
     const { folder, run } = folderWith(swarm);
+    useSwiftShader();
     const { exitCode, stderr } = await run('run small.yaml --world tcp --webgpu swarm-peer-00 --out mixed');
     expect(exitCode, stderr).toBe(0);
     expect(verdictIn(join(folder, 'mixed'))['devices']).toEqual({
@@ -109,18 +118,19 @@ describe.skipIf(!hasSwiftShader)(`with a WebGPU device${withoutSwiftShader}`, ()
   });
 
   it('a deployed node shows its numerics in its log and status, and goes on when the driver crashes', async () => {
-    const { folder, nodes } = await writeLiveNetwork(temporaryFolder());
-    writeFileSync(join(folder, 'small.yaml'), rounds());
+    const { folder } = await writeLiveNetwork(temporaryFolder(), { workers: 1 });
+    writeFileSync(join(folder, 'small.yaml'), rounds().replace('worker: 2', 'worker: 1'));
+    useSwiftShader();
     const flags = ['--accelerator', 'webgpu', '--start', 'stay', '--control', '127.0.0.1:0'];
-    const deviceless = new NodeProcess(folder, 'worker-00', flags, vulkanDriver('absent.json'));
-    expect(await deviceless.exited).toBe(2);
-    expect(deviceless.lines.at(-1)!.message).toMatch(/^cannot train through WebGPU: no WebGPU device was found/u);
+    const refused = new NodeProcess(folder, 'worker-00', flags, withoutPackage);
+    expect(await refused.exited).toBe(2);
+    expect(refused.lines.at(-1)!.message).toMatch(/ cannot be loaded \(not installed\): install it with "npm install webgpu"$/u);
 
     const worker = new NodeProcess(folder, 'worker-00', flags, failingOnce('process.kill(process.pid, "SIGKILL")'));
-    const others = new Map(nodes.filter((id) => id !== 'worker-00').map((id) => [id, new NodeProcess(folder, id)]));
-    expect(await others.get('client-00')!.exited).toBe(0);
+    for (const id of ['bootstrap-00', 'aggregator-00']) void new NodeProcess(folder, id, [], withoutPackage);
+    expect(await new NodeProcess(folder, 'client-00').exited).toBe(0);
     const { message } = await worker.says((line) => line.message.startsWith('status, health and metrics at '));
-    const { stdout } = await orrery(['status', new URL(message.split(' ').at(-1)!).host], { folder });
+    const { stdout } = await orreryHere(['status', new URL(message.split(' ').at(-1)!).host], { folder });
     expect(stdout).toMatch(/ {2}numerics webgpu-f32-1 on WebGPU \(google swiftshader\)\n$/u);
     expect(await worker.signal('SIGTERM')).toBe(0);
     const changes = worker.lines.filter(({ data }) => data?.['numerics'] === 'webgpu-f32-1').map((line) => `${line.level} ${line.message}`);

@@ -13,7 +13,7 @@ import { toHex } from '../../kernel/bytes.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import { deviceFailed, TaskRefused } from '../../kernel/tasks.ts';
 import type { Placement } from '../../kernel/tasks.ts';
-import { BackendUnavailable, DeviceFailure } from '../../ml/backend.ts';
+import { BackendUnavailable, DeviceFailure, webGpuNumerics } from '../../ml/backend.ts';
 import { Model } from '../../ml/models/models.ts';
 import { whyNotOnDevice } from '../../ml/webgpu/step-plan.ts';
 import type { Registry } from '../../scenario/registry.ts';
@@ -94,7 +94,7 @@ export class Accelerator {
           job = fallback;
         });
         done.catch(() => {}); // Only a node that still waits for the job gets the error.
-        return { answer: () => job?.answer(), ready: () => done };
+        return { answer: () => tagged(job?.answer()), ready: () => done };
       },
     };
   }
@@ -144,6 +144,11 @@ export class Accelerator {
     this.#held?.release();
     await this.#last;
   }
+}
+
+/** A result of the WebAssembly kernels has the tag too, because the device may compute the same task the next time. */
+function tagged(answer: TaskAnswer | undefined): TaskAnswer | undefined {
+  return answer !== undefined && 'result' in answer ? { result: { ...(answer.result as ValueMap), numerics: webGpuNumerics } } : answer;
 }
 
 /** Holds on to the blobs of a task: the node may die, and the store drop them, before it is computed. */

@@ -20,6 +20,20 @@ export type FromDevice = 'alive' | { readonly answer: string | TrainingResult } 
 
 const probeMs = 5_000;
 
+const notStarted = (reason: string): string => `the process of the device could not be started: ${reason}`;
+
+function forkDevice(): ChildProcess {
+  // The module has the same extension as this one: .ts in a checkout, .js in a package.
+  const entry = new URL(import.meta.url.endsWith('.ts') ? './device-main.ts' : './device-main.js', import.meta.url);
+  try {
+    // The warnings of drivers would break the lines of a node's log.
+    return fork(entry, [], { serialization: 'advanced', stdio: ['ignore', 'ignore', 'ignore', 'ipc'], execArgv: [] });
+  } catch (error) {
+    // Node reports some reasons as events and throws others, such as a lack of memory.
+    throw new DeviceFailure(notStarted((error as Error).message));
+  }
+}
+
 export class DeviceProcess implements DeviceHolder {
   #child: ChildProcess | undefined;
   #probing: ReturnType<typeof setInterval> | undefined;
@@ -27,10 +41,7 @@ export class DeviceProcess implements DeviceHolder {
   #awaited = Promise.withResolvers<string | TrainingResult>();
 
   async open(lost: (failure: DeviceFailure) => void): Promise<string> {
-    // The module has the same extension as this one: .ts in a checkout, .js in a package.
-    const entry = new URL(import.meta.url.endsWith('.ts') ? './device-main.ts' : './device-main.js', import.meta.url);
-    // The warnings of drivers would break the lines of a node's log.
-    const child = fork(entry, [], { serialization: 'advanced', stdio: ['ignore', 'ignore', 'ignore', 'ipc'], execArgv: [] });
+    const child = forkDevice();
     let [isOpen, unanswered] = [false, 0];
     const fail = (words: string): void => {
       if (this.#fail(words) && isOpen) lost(this.#failure!);
@@ -39,7 +50,7 @@ export class DeviceProcess implements DeviceHolder {
     child.on('exit', guardProcess(child.pid));
     child.on('close', (code, signal) => fail(`the process of the device ended with ${signal ?? `code ${code}`}`));
     // Of a process that is ending, `close` says more.
-    child.on('error', ({ message }) => child.pid === undefined && fail(`the process of the device could not be started: ${message}`));
+    child.on('error', ({ message }) => child.pid === undefined && fail(notStarted(message)));
     child.on('message', (message: FromDevice) => {
       if (message === 'alive') unanswered = 0;
       else if ('failure' in message) fail(message.failure);

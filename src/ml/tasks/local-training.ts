@@ -52,6 +52,8 @@ export type TrainResult = {
   readonly samples: number;
   readonly loss: number;
   readonly kept?: Kept;
+  /** The numerics tag of a node with an accelerator, where the same input may give another update the next time. */
+  readonly numerics?: string;
   /** Where the input has it; null from a trainer that cannot carry it. */
   readonly optimizerState?: NonNullable<Input['optimizerState']> | null;
   /** Where the input has `measure`. */

@@ -36,7 +36,7 @@ export const statusSchema = Schema.Struct({
   lastStep: nullable(Schema.String).annotate(about('When it handled its last input (ISO 8601).')),
   addresses: Schema.Array(Schema.String).annotate(about('Where other nodes reach it.')),
   reachable: nullable(Schema.Boolean).annotate(about('Whether peers can dial it there; null before one has tried.')),
-  numerics: Schema.optionalKey(Schema.String.annotate(about('The numerics tag of a node that uses WebGPU. Other nodes are bit-exact.'))),
+  numerics: Schema.optionalKey(Schema.String.annotate(about('The numerics tag of this node, if it trains through WebGPU.'))),
   trainsOn: Schema.optionalKey(Schema.String.annotate(about('With `numerics`: its device, or why it has none now.'))),
 }).annotate({ identifier: 'Status' });
 export type NodeStatus = (typeof statusSchema)['Type'];

@@ -16,9 +16,8 @@ import { firstWeights } from '../../../src/ml/models/first-weights.ts';
 import type { TrainResult } from '../../../src/ml/tasks/local-training.ts';
 import { evaluateTask, trainTask } from '../../../src/ml/tasks/training-tasks.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
-import { gpuOfNode } from '../../../src/platform/webgpu.ts';
 import { caseOf } from '../../ml/models/random-layers.ts';
-import { hasSwiftShader, withoutSwiftShader } from '../../support/swiftshader.ts';
+import { hasSwiftShader, swiftShaderGpu, withoutSwiftShader } from '../../support/swiftshader.ts';
 import { distance, usual } from './agreement.ts';
 
 const blobs = new BlobStore(sha256Node);
@@ -36,11 +35,12 @@ async function train(runner: TaskRunner, change: ValueMap = {}): Promise<TaskAns
 }
 
 const resultOf = (answer: TaskAnswer): TrainResult => (answer as { readonly result: TrainResult }).result;
+const fallenBack = async (): Promise<TaskAnswer> => ({ result: { ...resultOf(await train(exact)), numerics: 'webgpu-f32-1' } });
 const apart = (a: BlobRef, b: BlobRef): number => distance(floatsOfBytes(blobs.get(a)), floatsOfBytes(blobs.get(b)));
 
 /** `prepare` gets each device before the accelerator does. */
 function accelerated(prepare: (device: GPUDevice, index: number) => void = () => {}) {
-  const [gpu, cache] = [gpuOfNode(), taskMemory()];
+  const [gpu, cache] = [swiftShaderGpu(), taskMemory()];
   const [placed, changes, devices] = [[] as Placement[], [] as Placement[], [] as GPUDevice[]];
   const requestAdapter = vi.fn<GPU['requestAdapter']>(async () => {
     const adapter = (await gpu.requestAdapter())!;
@@ -72,7 +72,7 @@ describe.skipIf(!hasSwiftShader)(`an accelerator${withoutSwiftShader}`, () => {
       return resultOf(await train(on, { steps: 3, optimizer: 'adam', optimizerState: optimizerState!, round: 3 }));
     };
     const [found, wanted] = [await inTwoRounds(runner), await inTwoRounds(exact)];
-    expect(found).toMatchObject({ samples: 29, loss: expect.closeTo(wanted.loss, 5), optimizerState: { steps: 6 } });
+    expect(found).toMatchObject({ samples: 29, loss: expect.closeTo(wanted.loss, 5), optimizerState: { steps: 6 }, numerics: 'webgpu-f32-1' });
     expect(apart(found.update, wanted.update)).toBeLessThan(1e-6);
     expect(apart(found.optimizerState!.moments, wanted.optimizerState!.moments)).toBeLessThan(1e-6);
     expect({ placed, asked: cache.hits + cache.misses }).toEqual({ placed: [swiftShader, swiftShader], asked: 0 });
@@ -97,7 +97,7 @@ describe.skipIf(!hasSwiftShader)(`an accelerator whose device fails${withoutSwif
       if (index === 0) vi.spyOn(device.queue, 'submit').mockImplementationOnce(() => void device.destroy());
     });
     const [first, second] = await Promise.all([train(runner), train(runner)]);
-    expect(first).toEqual(await train(exact));
+    expect(first).toEqual(await fallenBack());
     expect(apart(resultOf(second).update, resultOf(first).update)).toBeLessThan(1e-6);
     const lost = { failure: expect.stringMatching(/^the device was lost \(.+\)$/u) };
     expect({ placed, changes }).toEqual({ placed: [lost, swiftShader], changes: [swiftShader, lost, swiftShader] });
@@ -110,7 +110,7 @@ describe.skipIf(!hasSwiftShader)(`an accelerator whose device fails${withoutSwif
     const answer = train(runner);
     await waited.promise;
     vi.advanceTimersByTime(silenceMsMax);
-    expect(await answer).toEqual(await train(exact));
+    expect(await answer).toEqual(await fallenBack());
     expect(placed).toEqual([{ failure: 'the device did not answer for 60 s' }]);
   });
 

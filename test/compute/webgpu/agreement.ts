@@ -7,7 +7,7 @@ import { firstWeights } from '../../../src/ml/models/first-weights.ts';
 import { trainLocally } from '../../../src/ml/training/local-training.ts';
 import type { TrainingOptions } from '../../../src/ml/training/training.ts';
 import type { DeviceModel } from '../../../src/ml/webgpu/step-plan.ts';
-import { gpuOfNode } from '../../../src/platform/webgpu.ts';
+import { swiftShaderGpu } from '../../support/swiftshader.ts';
 
 /** With 29 samples the last batch of an epoch has one. */
 export const usual: TrainingOptions = { seed: 1, worker: 'worker-00', round: 2, epochs: 2, batch: 14, rate: 0.02, momentum: 0.9 };
@@ -19,7 +19,7 @@ export const distance = (a: Float32Array, b: Float32Array): number =>
 export function suiteDevice(): () => TrainingDevice {
   let device: TrainingDevice;
   beforeAll(async () => {
-    device = new TrainingDevice(await (await gpuOfNode().requestAdapter())!.requestDevice(), (answer) => answer);
+    device = new TrainingDevice(await (await swiftShaderGpu().requestAdapter())!.requestDevice(), (answer) => answer);
   });
   afterAll(() => device.gpu.destroy());
   return () => device;

@@ -4,11 +4,12 @@ import { DeviceProcess } from '../../../src/compute/webgpu/device-process.ts';
 import { silenceMsMax } from '../../../src/compute/webgpu/held-device.ts';
 import { firstWeights } from '../../../src/ml/models/first-weights.ts';
 import { caseOf } from '../../ml/models/random-layers.ts';
-import { hasSwiftShader, withoutSwiftShader } from '../../support/swiftshader.ts';
+import { hasSwiftShader, useSwiftShader, withoutSwiftShader } from '../../support/swiftshader.ts';
 import { usual } from './agreement.ts';
 
 describe.skipIf(!hasSwiftShader)(`the process of a device${withoutSwiftShader}`, () => {
   it('is given up and killed when it is blocked in the middle of a training', async () => {
+    useSwiftShader();
     vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
     const [listened, lost, device] = [vi.spyOn(ChildProcess.prototype, 'on'), vi.fn<() => void>(), new DeviceProcess()];
     onTestFinished(() => {
@@ -28,5 +29,11 @@ describe.skipIf(!hasSwiftShader)(`the process of a device${withoutSwiftShader}`,
     await expect(blocked).rejects.toThrow('the device did not answer for 60 s');
     expect(lost).toHaveBeenCalledOnce();
     expect(await new Promise((exited) => child.once('exit', (_, signal) => exited(signal)))).toBe('SIGKILL');
+  });
+
+  it('is a failure of the device if the system refuses to start it', async () => {
+    useSwiftShader({ TOO_LONG: 'x'.repeat(4_000_000) });
+    const failure = { name: 'DeviceFailure', message: 'the process of the device could not be started: spawn E2BIG' };
+    await expect(new DeviceProcess().open(() => {})).rejects.toMatchObject(failure);
   });
 });

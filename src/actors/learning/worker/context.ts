@@ -43,6 +43,8 @@ export type TrainedRound = {
   readonly update: BlobRef;
   readonly samples: number;
   readonly kept: WorkerState | null;
+  /** The training may give another update if it is repeated. */
+  readonly numerics?: string;
   /** Once the update is compressed: the residual that went into it. */
   readonly compressed?: { readonly residualBefore: BlobRef | null };
   /** With secure sums: what it trained on. After a restart the round may be opened with another model. */

@@ -38,8 +38,8 @@ export function trainingInput({ options, weights, round, held, presence, kept, b
 /** Whether a training gave more than an update. */
 export function givesMore({ context, event }: Step): boolean {
   if (isPrivate(context) || context.options.compression !== undefined) return true;
-  const { kept, metrics } = (event.type === 'computed' ? event.result : {}) as Partial<TrainResult>;
-  return kept !== undefined || metrics !== undefined;
+  const { kept, metrics, numerics } = (event.type === 'computed' ? event.result : {}) as Partial<TrainResult>;
+  return kept !== undefined || metrics !== undefined || numerics !== undefined;
 }
 
 const finite = (figures: Readonly<Record<string, number>>): Record<string, number> =>
@@ -50,12 +50,13 @@ const trainedOf = ({ trained }: WorkerContext): TrainedRound => present(trained,
 export const takeTrained = act<WorkerContext, WorkerEvent>(({ context, event }) => {
   if (event.type !== 'computed') return {};
   const { options, round, weights, opened } = context;
-  const { update, samples, loss, kept = null, metrics, own } = event.result as unknown as TrainResult;
+  const { update, samples, loss, kept = null, metrics, own, numerics } = event.result as unknown as TrainResult;
   const shared = present(weights, 'the model of the round');
   const toEvaluate = own === undefined ? [] : [{ name: 'shared', weights: shared, test: own.test }, { name: 'personal', ...own }];
   const figures = finite({ rate: hyperparametersOf(options, round).rate, loss, ...metrics });
   const basis = options.secureAggregation && { basis: basisOf(context) };
-  const trained = { round, update, samples: options.samplesEach ?? samples, kept, figures, toEvaluate, ...basis };
+  const tag = numerics === undefined ? {} : { numerics };
+  const trained = { round, update, samples: options.samplesEach ?? samples, kept, figures, toEvaluate, ...basis, ...tag };
   return { context: opened === undefined ? { trained } : { trained, opened: null } };
 });
 
@@ -86,9 +87,14 @@ export const takeEvaluation = act<WorkerContext, WorkerEvent>(({ context, event 
 
 // Saving.
 
-/** Fresh noise or a revocation changes an update, and sending two is equivocation. A worker that masks sends none after a restart. */
-export const hasStateToSave = ({ context }: Step): boolean =>
-  trainedOf(context).kept !== null || (context.options.consent !== undefined && context.options.secureAggregation === undefined);
+/**
+ * Fresh noise, a revocation or the rounding of an accelerator changes an update, and sending two is equivocation. A worker that masks
+ * sends none after a restart.
+ */
+export function hasStateToSave({ context }: Step): boolean {
+  const [{ kept, numerics }, { consent, secureAggregation }] = [trainedOf(context), context.options];
+  return kept !== null || ((consent !== undefined || numerics !== undefined) && secureAggregation === undefined);
+}
 
 /** The disk may still be answering the save of an earlier round. */
 export const isSaveOfRound = ({ context, event }: Step): boolean =>
