@@ -72,10 +72,3 @@ export interface UpdateToSend {
 /** Gives a `Compressed`. Only for options with a `compression`: without one, the update is sent as it is. */
 export const compressCommand = ({ model, seed, compression }: LearnerOptions, key: string, update: UpdateToSend): ComputeCommand =>
   command('compress-update', key, { model, seed, compression, ...update });
-
-/** `vector` is float32; `packed` is an update as it was sent, compressed or not. */
-export type Term = { readonly factor: number } & ({ readonly vector: BlobRef } | { readonly packed: BlobRef });
-
-/** Gives `{ vector }`, the sum of factor × vector in the order of the terms. It is refused if a term is malformed or not finite. */
-export const sumCommand = ({ model, compression }: LearnerOptions, key: string, terms: readonly Term[]): ComputeCommand =>
-  command('sum-vectors', key, { model, terms, ...(compression && { compression }) });

@@ -2,19 +2,19 @@
 import * as Schema from 'effect/Schema';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { compute } from '../../../src/actors/define.ts';
 import { learnerTasks } from '../../../src/actors/learning/learner-role.ts';
 import { BlobStore } from '../../../src/kernel/blobs.ts';
 import type { BlobRef } from '../../../src/kernel/blobs.ts';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
 import type { ComputeCommand } from '../../../src/kernel/contract.ts';
+import { decompress } from '../../../src/ml/compression/compression.ts';
 import { bytesOfFloats, floatsOfBytes } from '../../../src/ml/floats.ts';
 import { parametersOfFile } from '../../../src/ml/models/model-file.ts';
 import { samplesOfSteps } from '../../../src/ml/training/training.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
-import {
-  compressCommand, evaluateCommand, firstWeightsCommand, shardCommand, sumCommand, trainCommand,
-} from '../../../src/protocols/learner/commands.ts';
-import type { Compressed, OptimizerState, OwnShard, Term, Trained } from '../../../src/protocols/learner/commands.ts';
+import { compressCommand, evaluateCommand, firstWeightsCommand, shardCommand, trainCommand } from '../../../src/protocols/learner/commands.ts';
+import type { Compressed, OptimizerState, OwnShard, Trained } from '../../../src/protocols/learner/commands.ts';
 import { learnerOutcome, roundEvaluated } from '../../../src/protocols/learner/observations.ts';
 import { isEvaluated, learnerOptionsOf, learnerSection, learnersOf, learnerWords } from '../../../src/protocols/learner/options.ts';
 import type { LearnerOptions } from '../../../src/protocols/learner/options.ts';
@@ -29,7 +29,8 @@ const taskOf = ({ task }: ComputeCommand) => learnerTasks.find(({ name }) => nam
 const run = <Result>(command: ComputeCommand): Result =>
   taskOf(command).run(command.input, { read: (ref) => blobs.get(ref), write: (bytes) => blobs.put(bytes) }) as ValueMap & Result;
 const floatsOf = (ref: BlobRef): Float32Array => floatsOfBytes(blobs.get(ref));
-const sumOf = (options: LearnerOptions, ...terms: Term[]): BlobRef => run<{ vector: BlobRef }>(sumCommand(options, '', terms)).vector;
+const sumOf = ({ model }: LearnerOptions, ...terms: { factor: number; vector: BlobRef }[]): BlobRef =>
+  run<{ vector: BlobRef }>(compute('learning/sum-vectors', '', { model: { ...model }, terms } as ValueMap)).vector;
 const firstOf = (options: LearnerOptions): BlobRef => run<{ weights: BlobRef }>(firstWeightsCommand(options, '')).weights;
 const distanceOf = (a: BlobRef, b: BlobRef): number => {
   const other = floatsOf(b);
@@ -67,6 +68,10 @@ describe('a section', () => {
     const words = Schema.decodeUnknownSync(section.schema)({ model: 'cnn', rate: 1 }) as ValueMap;
     expect(section.advise!(words, {})).toEqual([expect.stringContaining('at mine.rate 1 ')]);
     expect([section.files!(words), section.modules!(words), section.program!(words)]).toEqual([[], [], undefined]);
+  });
+
+  it('leaves the name of a file as it is', () => {
+    expect(() => prepare({ model: 'bowl', start: 'training.safetensors' })).toThrow('the file training.safetensors');
   });
 
   it('evaluates every so many rounds, and the last', () => {
@@ -119,11 +124,12 @@ describe('a sum of vectors', () => {
   it('of what was sent and what was held back is the update', () => {
     const sent = run<Compressed>(compressCommand(options, '', { update, residual: null, worker, round: 1 }));
     expect(sent.update.bytes).toBeLessThan(update.bytes / 4);
-    expect(floatsOf(sumOf(options, { factor: 1, packed: sent.update }, { factor: 1, vector: sent.residual! }))).toEqual(floatsOf(update));
+    const received = blobs.put(bytesOfFloats(decompress(options.compression, blobs.get(sent.update), 50)));
+    expect(floatsOf(sumOf(options, { factor: 1, vector: received }, { factor: 1, vector: sent.residual! }))).toEqual(floatsOf(update));
   });
 
   it('refuses a term of the wrong length, and a result that is not finite', () => {
-    expect(() => sumOf(options, { factor: 1, vector: update }, { factor: 1, packed: update })).toThrow(/^term 1: 200 bytes/u);
+    expect(() => sumOf(options, { factor: 1, vector: update }, { factor: 1, vector: firstOf(digits) })).toThrow(/^term 1: 31400 bytes/u);
     const huge = blobs.put(bytesOfFloats(new Float32Array(50).fill(3e38)));
     expect(() => sumOf(options, { factor: 2, vector: huge })).toThrow('coordinate 0 of a sum is Infinity');
   });
