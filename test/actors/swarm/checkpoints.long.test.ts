@@ -68,6 +68,17 @@ describe('a swarm', () => {
     expect(seen(run, 'swarm-stepped').filter(({ at }) => at > 5e6)).toEqual([]);
   });
 
+  it('of two goes on after a power cut in which one loses its disk', async () => {
+    const run = await train(2, 1, { faults: [wiping(idsOf(1)), powerCut] });
+    const later = seen(run, 'swarm-stepped').filter(({ at }) => at > 5e6).map(({ data }) => Number(data['round']));
+    expect([Math.min(...later) > 4, Math.max(...later)]).toEqual([true, rounds]);
+  });
+
+  it('says that it starts from the first weights if all disks are damaged', async () => {
+    const run = await train(3, 1, { faults: [wiping(idsOf(3)), powerCut] });
+    expect(seen(run, 'checkpoint-given-up').map(({ node }) => node).sort()).toEqual(idsOf(3));
+  });
+
   it('gives a newcomer the state while it trains, and then a share to hold', async () => {
     await fc.assert(fc.asyncProperty(fc.nat(), async (seed) => {
       const newcomer = 'swarm-peer-05';
