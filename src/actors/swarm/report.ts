@@ -7,6 +7,7 @@ const troubleNames: ReadonlyMap<string, string> = new Map([
   ['group-not-formed', 'no group'],
   ['all-reduce-refused', 'no all-reduce'],
   ['checkpoint-lost', 'no checkpoint'],
+  ['checkpoint-given-up', 'a training was given up'],
   ['swarm-state-missed', 'no state'],
   ['swarm-peer-left', 'a peer left'],
   ['gossip-skipped', 'too few models'],
