@@ -121,14 +121,22 @@ function deliver(state: AllReduceState, from: NodeId, message: AllReduceMessage,
   return { state: { ...state, early }, commands, outcome: null };
 }
 
-/** The index of the message to drop, or −1. A sender that passes a limit loses its own oldest message, and displaces no other's. */
+/** The index of the message to drop, or −1: the oldest of a sender past its limit or, past a limit of all, of the one that holds most. */
 function oldestExcess(early: readonly EarlyMessage[], from: NodeId, { settings }: AllReduceContext): number {
   const vectorBytes = partBytesMax(settings.length + 2 * membersMax);
-  const exceeds = (kept: readonly EarlyMessage[], count: number, vectors: number): boolean =>
-    kept.length > count || kept.reduce((sum, { message }) => sum + blobBytesIn(message), 0) > vectors * vectorBytes;
-  const own = early.filter((kept) => kept.from === from);
-  const isOver = exceeds(own, earlyMax.ofSender, earlyMax.vectorsOfSender) || exceeds(early, earlyMax.inAll, earlyMax.vectorsInAll);
-  return isOver ? early.findIndex((kept) => kept.from === from) : -1;
+  const limits = [
+    { sizeOf: () => 1, ofSender: earlyMax.ofSender, inAll: earlyMax.inAll },
+    { sizeOf: blobBytesIn, ofSender: earlyMax.vectorsOfSender * vectorBytes, inAll: earlyMax.vectorsInAll * vectorBytes },
+  ];
+  for (const { sizeOf, ofSender, inAll } of limits) {
+    const held = new Map<NodeId, number>();
+    for (const kept of early) held.set(kept.from, (held.get(kept.from) ?? 0) + sizeOf(kept.message));
+    const sizes = [...held.values()];
+    if ((held.get(from) ?? 0) <= ofSender && sizes.reduce((sum, size) => sum + size, 0) <= inAll) continue;
+    const most = Math.max(...sizes);
+    return early.findIndex((kept) => held.get(kept.from) === most && sizeOf(kept.message) > 0);
+  }
+  return -1;
 }
 
 function conclude(state: AllReduceState, input: Extract<AllReduceInput, { key: string }>, context: AllReduceContext): AllReduceStep {

@@ -66,7 +66,7 @@ export function finishJob(turn: Turn, purpose: Purpose, result: Value): void {
     case 'cut': return scatter(turn, result as CutResult);
     case 'add': return finishAddition(turn, purpose.from, purpose.message, result as AddResult);
     case 'inspect': return finishInspection(turn, purpose.from, purpose.message, result as string | null);
-    case 'reduce': return finishReduction(turn, purpose.part, purpose.means, result as ReduceResult);
+    case 'reduce': return finishReduction(turn, purpose, result as ReduceResult);
     case 'sketch': return tell(turn, purpose.from, { kind: 'SketchOffered', group, sketches: result as BlobRef });
     case 'check': return replaceCorrupt(turn, result as CheckResult);
     case 'join': return end(turn, result as JoinResult);
@@ -127,6 +127,7 @@ function check(turn: Turn): void {
   startJob(turn, { what: 'check' }, 'all', {
     compression, rule, tolerance: tolerance!, vector, seed, spans: session.plan.spans,
     pieces: session.parts.map(({ piece }) => piece), results: session.parts.map(({ result }) => result!.values),
+    ringMeans: session.parts.map(({ result }) => result!.isRingMean),
     sketches: session.sketches.toSorted((a, b) => a.member - b.member).flatMap(({ sketches }) => (sketches === null ? [] : [sketches])),
   } satisfies CheckInput);
 }

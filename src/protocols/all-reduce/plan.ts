@@ -30,7 +30,7 @@ export const transferUs = (bytes: number, bitsPerSecond: number): Micros => Math
 export const bytesOfSpan = ({ compression }: AllReduceSettings, { length }: Span): number =>
   (length === 0 ? 0 : compressedBytes(compression, length));
 
-/** A false claim can neither win most of the vector nor hold up the group for long. */
+/** Bounds what a false claim wins of the vector, and adds to the deadlines. A group of two has no such bound. */
 function believedRates(members: readonly Member[]): number[] {
   const median = members.map(({ bitsPerSecond }) => bitsPerSecond).toSorted((a, b) => a - b)[members.length >>> 1]!;
   return members.map(({ bitsPerSecond }) => Math.min(4 * median, Math.max(median / 64, bitsPerSecond)));
@@ -53,7 +53,8 @@ function spansOf(length: number, shares: readonly number[]): Span[] {
 }
 
 /**
- * Parts follow bandwidth in a butterfly. In a ring they are equal, because every part crosses every link whichever member reduces it.
+ * Parts follow bandwidth in a butterfly. In a ring they are equal: a member sends the vector twice, less its own part and its
+ * successor's, so a smaller part would give a slow member more to send.
  * They move on with `round`, so that a reducer that stays silent does not keep the same weights from ever learning.
  */
 export function planOf(settings: AllReduceSettings, members: readonly Member[], round: number): Plan {

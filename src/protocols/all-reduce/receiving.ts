@@ -97,7 +97,7 @@ function takeMean(turn: Turn, from: number, message: PartPassed | PartReduced): 
   if (flaw !== undefined) blame(turn, from, 'malformedPart', `part ${part}: ${flaw}`);
   const isFit = flaw === undefined && fitsPart(turn, from, message);
   if (message.kind === 'PartReduced' && !message.relay) {
-    if (from === part) takeResult(turn, part, isFit ? message : noMean, true);
+    if (from === part) takeResult(turn, part, isFit ? message : noMean, !session.seen.includes(`requested ${part}`));
     return;
   }
   if (turn.settings.topology !== 'ring') return;
@@ -116,7 +116,8 @@ function takeMean(turn: Turn, from: number, message: PartPassed | PartReduced): 
 const isAwaited = ({ session }: Turn, part: number): boolean => session.phase === 'reducing' && session.parts[part]!.result === null;
 
 function takeResult(turn: Turn, part: number, { values, weight, contributors }: Mean, isDirect: boolean): void {
-  if (isAwaited(turn, part)) changePart(turn, part, { result: { values, weight, contributors, isDirect, isPlain: false } });
+  const isRingMean = turn.session.usesRing && !isDirect;
+  if (isAwaited(turn, part)) changePart(turn, part, { result: { values, weight, contributors, isDirect, isRingMean, isPlain: false } });
 }
 
 export function requestResult(turn: Turn, part: number): void {
@@ -135,7 +136,9 @@ export function finishInspection(turn: Turn, from: number, message: PartPassed |
     if (parts[part]!.collection?.awaitsRing) collectDirectly(turn, part, { values, weight, contributors }, plan.stepUs);
   } else if (values === null) requestResult(turn, part);
   else {
-    takeResult(turn, part, message, false);
+    // Any member can forge a relayed result, so one that has left the ring asks the reducer.
+    if (turn.session.usesRing) takeResult(turn, part, message, false);
+    else requestResult(turn, part);
     if (isFirst(turn, `relayed ${part}`)) passOn(turn, message);
   }
 }

@@ -3,7 +3,7 @@ import type { Micros } from '../../kernel/time.ts';
 import type { Mean } from './messages.ts';
 import { passOn } from './ring.ts';
 import { blame, changePart, isRobust, noMean, noteSilent, othersOf, ownWeight, seedFor, startJob, tell } from './session.ts';
-import type { Collection, Turn } from './session.ts';
+import type { Collection, Purpose, Turn } from './session.ts';
 import type { ReduceInput, ReduceResult } from './tasks.ts';
 
 function lacking(turn: Turn, { passed, offers }: Pick<Collection, 'passed' | 'offers'>): number[] {
@@ -37,7 +37,7 @@ export function advanceCollection(turn: Turn, part: number): void {
     .filter(({ values }) => values !== null).toSorted((a, b) => a.contributors[0]! - b.contributors[0]!);
   const isShared = session.phase === 'reducing';
   const isMixed = (collection.passed?.values ?? null) !== null;
-  startJob(turn, { what: 'reduce', part, means }, `${session.phase}-${part}`, {
+  startJob(turn, { what: 'reduce', part, means, isMixed }, `${session.phase}-${part}`, {
     compression: settings.compression, span: session.plan.spans[part]!, ownWeight: own.weight, isShared,
     rule: isMixed ? { name: 'mean' } : settings.rule,
     // A mean from the ring can hold anything, so its error must not enter the next contribution of a member that expects attacks.
@@ -46,7 +46,9 @@ export function advanceCollection(turn: Turn, part: number): void {
   } satisfies ReduceInput);
 }
 
-export function finishReduction(turn: Turn, part: number, means: readonly Mean[], { values, error, unfit, refusal }: ReduceResult): void {
+export function finishReduction(
+  turn: Turn, { part, means, isMixed }: Extract<Purpose, { what: 'reduce' }>, { values, error, unfit, refusal }: ReduceResult,
+): void {
   const { session } = turn;
   const { group } = session.beginning;
   for (const { index, words } of unfit) blame(turn, means[index]!.contributors[0]!, 'unfitPart', `part ${part}: ${words}`);
@@ -58,11 +60,11 @@ export function finishReduction(turn: Turn, part: number, means: readonly Mean[]
     contributors: counted.flatMap(({ contributors }) => contributors).toSorted((a, b) => a - b),
   };
   const isPlain = session.phase === 'replacing';
-  changePart(turn, part, { result: { ...mean, isDirect: false, isPlain } });
+  changePart(turn, part, { result: { ...mean, isDirect: false, isRingMean: isMixed, isPlain } });
   if (isPlain) return;
   session.shared = mean;
   session.sharedError = error;
-  const relay = session.usesRing && values !== null;
+  const relay = isMixed && values !== null;
   if (relay) passOn(turn, { kind: 'PartReduced', group, part, ...mean, relay });
   for (const member of othersOf(turn)) if (!relay || session.seen.includes(`ResultRequested ${member}`)) shareWith(turn, member);
 }

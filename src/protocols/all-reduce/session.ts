@@ -63,8 +63,10 @@ export type Collection = {
 };
 
 export type Result = Mean & {
-  /** Whether its reducer sent it directly, and so answers for it. */
+  /** Whether its reducer sent it directly and unasked. An honest one does so only with contributions that came directly. */
   readonly isDirect: boolean;
+  /** Whether the cross-check takes it for a plain mean from the ring. */
+  readonly isRingMean: boolean;
   /** Whether this member reduced it for itself, without compression. */
   readonly isPlain: boolean;
 };
@@ -85,7 +87,7 @@ export type Part = {
 export type Purpose =
   | { readonly what: 'cut' | 'check' | 'join' }
   | { readonly what: 'sketch'; readonly from: number }
-  | { readonly what: 'reduce'; readonly part: number; readonly means: readonly Mean[] }
+  | { readonly what: 'reduce'; readonly part: number; readonly means: readonly Mean[]; readonly isMixed: boolean }
   | { readonly what: 'add'; readonly from: number; readonly message: PartPassed }
   | { readonly what: 'inspect'; readonly from: number; readonly message: PartPassed | PartReduced };
 
@@ -98,7 +100,7 @@ export type Session = {
   readonly me: number;
   readonly plan: Plan;
   readonly beganUs: Micros;
-  /** Whether its own part goes round the ring. */
+  /** Whether its own part goes round the ring, and it takes results from there. Otherwise it only serves the others' parts. */
   readonly usesRing: boolean;
   readonly phase: 'cutting' | 'reducing' | 'sketching' | 'checking' | 'replacing' | 'joining' | 'ended';
   /** The deadline of the phase. */
@@ -132,7 +134,7 @@ export type Turn = {
 };
 
 export const noMean: Mean = { values: null, weight: 0, contributors: [] };
-export const noResult: Result = { ...noMean, isDirect: false, isPlain: false };
+export const noResult: Result = { ...noMean, isDirect: false, isRingMean: false, isPlain: false };
 
 export const nodeAt = ({ session }: Turn, member: number): NodeId => session.beginning.members[member]!.node;
 

@@ -51,7 +51,7 @@ export type ReduceResult = {
 export type SketchInput = OfVector & { readonly pieces: Pieces; readonly seed: number };
 export type CheckInput = SketchInput & {
   readonly rule: AggregationRule; readonly tolerance: number; readonly vector: BlobRef; readonly results: Pieces;
-  readonly sketches: readonly BlobRef[];
+  readonly ringMeans: readonly boolean[]; readonly sketches: readonly BlobRef[];
 };
 export type CheckResult = { readonly failed: readonly Unfit[]; readonly refusal: string | null };
 export type JoinInput = OfVector & {
@@ -169,12 +169,11 @@ function sketchesOf({ compression, spans, pieces, seed }: SketchInput, context: 
 
 const sketch = (input: SketchInput, context: TaskContext): BlobRef => context.write(bytesOfFloats(sketchesOf(input, context)));
 
-/** How far an honest result may differ from the mean, as a share of its norm: by rounding, by compression, and by a rule that clips. */
-function distortionOf({ compression, rule, vector, seed }: CheckInput, span: Span, context: TaskContext): number {
+/** How far rounding and compression may move a result, as a share of its norm. */
+function distortionOf({ compression, vector, seed }: CheckInput, span: Span, context: TaskContext): number {
   const own = within(floatsOf(vector, context), span);
   const error = distanceOf(own, decompress(compression, compress(compression, own, seed), own.length));
-  const clips = rule.name === 'centered-clipping' || rule.name === 'signguard';
-  return 1e-4 + (error === 0 ? 0 : (2 * error) / normOf(own)) + (clips ? 1 : 0);
+  return 1e-4 + (error === 0 ? 0 : (2 * error) / normOf(own));
 }
 
 function check(input: CheckInput, context: TaskContext): CheckResult {
@@ -187,6 +186,9 @@ function check(input: CheckInput, context: TaskContext): CheckResult {
   }
   // Krum returns one of the contributions, which lies a whole spread from their centre.
   const tolerance = input.tolerance + (rule.name === 'krum' ? 1 : 0);
+  const clipping = rule.name === 'centered-clipping' || rule.name === 'signguard' ? 1 : 0;
+  // Sketches are linear, so an honest mean lies at their centre, but for the members that gave only values or only a sketch.
+  const shareOfMean = (2 * Math.max(1, byzantine)) / all.length;
   const failed = results.flatMap((values, part) => {
     if (values === null) return [];
     const result = decoded(compression, values, spans[part]!.length, context);
@@ -194,7 +196,10 @@ function check(input: CheckInput, context: TaskContext): CheckResult {
     const buckets = { offset: sketchBuckets * part, length: sketchBuckets };
     const { centre, spread } = cloudOf(all.map((sketches) => within(sketches, buckets)), byzantine);
     const distance = distanceOf(centre, sketchOf(result, seed, part));
-    const allowed = tolerance * spread + distortionOf(input, spans[part]!, context) * normOf(centre);
+    const distortion = distortionOf(input, spans[part]!, context);
+    const allowed = input.ringMeans[part]
+      ? input.tolerance * Math.min(1, shareOfMean + distortion) * spread + distortion * normOf(centre)
+      : tolerance * spread + (distortion + clipping) * normOf(centre);
     if (distance <= allowed) return [];
     const words = `the result lies ${distance.toPrecision(3)} from the contributions, and ${allowed.toPrecision(3)} is allowed`;
     return [{ index: part, words }];

@@ -110,6 +110,20 @@ describe('the plan', () => {
     expect(lengths('ring', [1e6, 1e6, 2e6, 4e6])).toEqual([200, 200, 200, 200]);
   });
 
+  it('has a member of a ring send the vector twice, less its own part and that of its successor', () => {
+    const trial = { settings: settingsOf({ topology: 'ring' }, 10), vectors: vectorsOf(4, 10, 1) };
+    const { spans } = planOf(settingsOf({}, 10), membersOf([1, 2, 3, 4]), 0);
+    const step: typeof stepAllReduce = (state, input, context) => {
+      if (input.type !== 'begin') return stepAllReduce(state, input, context);
+      const members = membersOf([1e6, 2e6, 3e6, 4e6]);
+      const begun = stepAllReduce(state, { ...input, members }, { ...context, settings: settingsOf({}, 10) });
+      return { ...begun, state: { ...begun.state, sessions: begun.state.sessions.map((one) => ({ ...one, usesRing: true })) } };
+    };
+    const { sent } = runGroup({ ...trial, step });
+    const numbers = spans.map((_, place) => sent.reduce((sum, one) => sum + (one.from === place ? blobBytesIn(one.message) / 4 : 0), 0));
+    expect([spans.map(({ length }) => length), numbers]).toEqual([[1, 2, 3, 4], [20 - 1 - 2, 20 - 2 - 3, 20 - 3 - 4, 20 - 4 - 1]]);
+  });
+
   it('moves the part of a member with each round, or with every 16th under error feedback', () => {
     const offsets = (method: Compression | null, rounds: readonly number[]) =>
       rounds.map((round) => planOf(settingsOf({}, 30, method), membersOf([1e6, 1e6, 1e6]), round).spans[0]!.offset);
@@ -229,6 +243,21 @@ describe('one member', () => {
     for (let count = 0; count < 200; count += 1) step = stepAllReduce(step.state, offer(2, `other ${count}`), context);
     expect(step.commands).toMatchObject([{ reason: 'tooManyEarlyParts' }]);
     expect([step.state.early.length, step.state.early[0]!.from]).toEqual([earlyMax.ofSender + 1, peer(1)]);
+  });
+
+  it.each([
+    ['messages', 2, 5, 110], ['bytes', 100, 20, 5],
+  ])('keeps an early message when many senders have used up the %s of all', (_, size, senders, each) => {
+    const values = put(Array.from({ length: size }, () => 1));
+    let state = idleAllReduce;
+    for (let count = 0; count < senders * each; count += 1) {
+      const message = { kind: 'PartOffered', group: `other ${count}`, part: 0, values, weight: 1 } as const;
+      state = stepAllReduce(state, { type: 'message', from: peer(2 + Math.floor(count / each)), message }, context).state;
+    }
+    const full = state.early.length;
+    const message = { kind: 'PartOffered', group: 'g1', part: 0, values, weight: 1 } as const;
+    const { early } = stepAllReduce(state, { type: 'message', from: peer(1), message }, context).state;
+    expect([early.length, early.at(-1)!.from]).toEqual([full, peer(1)]);
   });
 
   it('repeats a task three times if the device fails, and then says so', () => {

@@ -74,6 +74,65 @@ describe('the cross-check', () => {
     expect(inRing.indexOf(true)).toBe(waryGroups);
   });
 
+  const ring = { settings: settingsOf({ ...robust, topology: 'ring' }, 200), vectors };
+
+  it('names no honest reducer for a mean that was corrupted in passing, though its result came directly', () => {
+    const corrupt = altering(1, ['PartPassed'], flipped);
+    const { outcomes } = runGroup({ ...ring, network: (sent) => (sent.from === 1 && 'relay' in sent.message ? [] : corrupt(sent)) });
+    for (const place of honest) expect(outcomes[place]).toMatchObject({ corrupt: expect.arrayContaining([0, 3, 4]), invalid: [] });
+  });
+
+  it('takes no relayed result once it has left the ring', () => {
+    const after = runGroup({ ...ring, network: altering(1, ['PartPassed', 'PartReduced'], flipped) });
+    const forged = { kind: 'PartReduced', group: 'g2', values: put(flipped(vectors[0]!.slice(0, 40))), weight: 1, relay: true } as const;
+    const network = ({ from, to, message }: Sent) => (from === 1 && message.kind === 'PartRequested'
+      ? [message, ...honest.filter((part) => part !== to).map((part) => ({ ...forged, part, contributors: [part] }))]
+      : [message]);
+    const { outcomes } = runGroup({ ...ring, network, after });
+    for (const place of honest) expect(outcomes[place]).toMatchObject({ corrupt: [], lost: [] });
+  });
+
+  it('finds means of a ring that were set to zero, even if noise outweighs what the members have in common', () => {
+    const network = altering(1, ['PartReduced'], (values) => values.map(() => 0));
+    const { outcomes } = runGroup({ ...ring, vectors: vectorsOf(8, 200, 1, 5), network });
+    expect(reducedOf(outcomes[3]).corrupt.length).toBeGreaterThan(4);
+  });
+
+  it('passes the means of a ring in which a member is silent, or gives only its sketch', () => {
+    for (const isSent of [() => false, (kind: string) => kind.startsWith('Sketch')]) {
+      const { outcomes } = runGroup({ ...ring, network: ({ from, message }) => (from !== 1 || isSent(message.kind) ? [message] : []) });
+      for (const place of honest) expect(outcomes[place]).toMatchObject({ corrupt: [], lost: [1] });
+    }
+  });
+
+  /** Member 1 adds `shift` to the results that it sends, and answers with the sketch of a vector that has `claim` everywhere. */
+  const shifting = (shift: number, claim: number) => (sent: Sent): AllReduceMessage[] => {
+    const { from, to, message } = sent;
+    const shifted = altering(1, ['PartReduced'], (values) => values.map((value) => value + shift));
+    if (from !== 1 || message.kind !== 'SketchOffered') return shifted(sent);
+    const sketches = vectors.flatMap((_, part) => [...sketchOf(new Float32Array(40).fill(claim), to, part)]);
+    return [{ ...message, sketches: put(sketches) }];
+  };
+
+  it.each([['butterfly', 2], ['ring', 1.25]])('bounds the error that a false sketch hides in a %s', (topology, spreads) => {
+    const trial = { settings: settingsOf({ ...robust, topology }, 200), vectors };
+    const spread = 0.5 / Math.sqrt(3);
+    const passes = (shift: number) => !reducedOf(runGroup({ ...trial, network: shifting(shift, 1e6) }).outcomes[2]).corrupt.includes(1);
+    expect([passes(0.5 * spread), passes(spreads * spread)]).toEqual([true, false]);
+  });
+
+  it('can be made to fail honest parts in a small group, which the robust rule then replaces', () => {
+    const three = vectorsOf(3, 60, 1).map((vector) => Float32Array.from(vector));
+    const network = ({ from, to, message }: Sent) => {
+      if (from !== 1 || message.kind !== 'SketchOffered') return [message];
+      const copies = three.flatMap((_, part) => [...sketchOf(three[to]!.slice(20 * part, 20 * part + 20), to, part)]);
+      return [{ ...message, sketches: put(copies) }];
+    };
+    const trial = { settings: settingsOf(robust, 60), vectors: vectorsOf(3, 60, 1), network };
+    const { mean, corrupt } = reducedOf(runGroup(trial).outcomes[0]);
+    expect([corrupt, floats(mean)]).toEqual([[0, 1, 2], [...coordinateMedian(three)]]);
+  });
+
   it('accepts nothing that too few members vouch for', () => {
     const network = ({ from, message }: Sent) => (from > 1 && message.kind === 'SketchOffered' ? [] : [message]);
     const { outcomes, rejects } = runGroup({ settings: settingsOf(robust, 200), vectors, network });
