@@ -13,7 +13,9 @@ import { bytesOfFloats, floatsOfBytes } from '../../../src/ml/floats.ts';
 import { parametersOfFile } from '../../../src/ml/models/model-file.ts';
 import { samplesOfSteps } from '../../../src/ml/training/training.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
-import { compressCommand, evaluateCommand, firstWeightsCommand, shardCommand, trainCommand } from '../../../src/protocols/learner/commands.ts';
+import {
+  compressCommand, evaluateCommand, firstWeightsCommand, shardCommand, trainCommand,
+} from '../../../src/protocols/learner/commands.ts';
 import type { Compressed, OptimizerState, OwnShard, Trained } from '../../../src/protocols/learner/commands.ts';
 import { learnerOutcome, roundEvaluated } from '../../../src/protocols/learner/observations.ts';
 import { isEvaluated, learnerOptionsOf, learnerSection, learnersOf, learnerWords } from '../../../src/protocols/learner/options.ts';
