@@ -8,9 +8,17 @@ import { defineModel } from '../src/checker/model-file.ts';
 import type { ModelProperty } from '../src/checker/model.ts';
 import { ordersOf, plantedRules, waitCycleOf } from './matchmaking/planted.ts';
 import { actionsOf, actionText, after, describe, firstWorld, isAtRest, namesOf } from './matchmaking/world.ts';
-import type { Bounds, World } from './matchmaking/world.ts';
+import type { Action, Bounds, World } from './matchmaking/world.ts';
 
 const joinsOf = ({ peers }: World) => peers.flatMap(({ joined }) => joined);
+
+/** The peer that was asked has the request, and a timer at which it will answer. */
+function isHeld(world: World, index: number): boolean {
+  const [names, { search }] = [namesOf(world), world.peers[index]!.state];
+  if (search === null) return true;
+  const { requests, closeAt } = world.peers[names.indexOf(search.asked)]!.state;
+  return closeAt !== null && requests.some(({ peer, ticket }) => peer === names[index] && ticket === search.ticket);
+}
 
 function propertiesOf(bounds: Bounds, shortestCycle: number): ModelProperty<World>[] {
   const isUndisturbed = ({ left }: World): boolean =>
@@ -44,8 +52,8 @@ function propertiesOf(bounds: Bounds, shortestCycle: number): ModelProperty<Worl
     },
     {
       name: 'unless a message or a peer was lost, a leader holds every open request', kind: 'always',
-      holds: (world) => bounds.locks || !hasLostNothing(world) || !isAtRest(bounds, world) || world.peers.every(({ state: { search } }) =>
-        search === null || world.peers.some(({ state }, index) => namesOf(world)[index] === search.asked && state.closeAt !== null)),
+      holds: (world) => bounds.locks || !hasLostNothing(world) || !isAtRest(bounds, world)
+        || world.peers.every((_peer, index) => isHeld(world, index)),
     },
     {
       name: 'all peers form one group', kind: 'sometimes',
@@ -61,18 +69,19 @@ export default defineModel({
     peers: { about: 'the peers', default: 3, min: 2, max: 5 },
     steps: { about: 'the steps for which each peer seeks a group', default: 1, min: 1, max: 3 },
     waits: { about: 'how often the wait of a leader may end', default: 1, min: 0, max: 4 },
-    timeouts: { about: 'how often a peer may give up on its leader', default: 1, min: 0, max: 4 },
+    timeouts: { about: 'how often a peer may give up on its leader, or take a living peer for absent', default: 1, min: 0, max: 4 },
     losses: { about: 'the most lost messages', default: 1, min: 0, max: 4 },
     restarts: { about: 'the most restarts', default: 0, min: 0, max: 2 },
+    presence: { about: 'who knows the candidates: the role, as in a swarm, or the module', default: 'role', oneOf: ['role', 'module'] },
     rules: { about: 'the rules of Orrery, or planted ones of hivemind', default: 'orrery', oneOf: ['orrery', ...plantedRules] },
     cycle: { about: 'the fewest peers of a wait cycle that is reported', default: 2, min: 2, max: 5 },
   },
-  build: ({ peers, rules, cycle, ...budgets }) => {
-    const bounds = { ...budgets, locks: rules !== 'orrery' };
+  build: ({ peers, presence, rules, cycle, ...budgets }) => {
+    const bounds = { ...budgets, locks: rules !== 'orrery', namesCandidates: presence === 'role' };
     return {
       init: () => ordersOf(rules, peers).map((orders) => firstWorld(bounds, orders)),
       actions: (world: World) => actionsOf(bounds, world),
-      next: after,
+      next: (world: World, action: Action) => after(bounds, world, action),
       properties: propertiesOf(bounds, cycle),
       actionText,
       describe,

@@ -8,7 +8,7 @@ import { peersOf } from '../../src/protocols/matchmaking/rules.ts';
 import type { Matchmaking, MatchmakingSetup } from '../../src/protocols/matchmaking/state.ts';
 
 type Budgets = { readonly waits: number; readonly timeouts: number; readonly losses: number; readonly restarts: number };
-export type Bounds = Budgets & { readonly steps: number; readonly locks: boolean };
+export type Bounds = Budgets & { readonly steps: number; readonly locks: boolean; readonly namesCandidates: boolean };
 
 type Peer = {
   readonly order: readonly NodeId[];
@@ -23,8 +23,9 @@ type Peer = {
 
 export type World = { readonly peers: readonly Peer[]; readonly left: Budgets };
 
-type Action =
+export type Action =
   | { readonly what: 'is ready' | 'ends its wait' | 'gives up on its leader' | 'restarts'; readonly peer: number }
+  | { readonly what: 'seeks without'; readonly peer: number; readonly absent: NodeId }
   | { readonly what: 'gets' | 'misses'; readonly peer: number; readonly from: number; readonly kind: string };
 
 const names = Array.from({ length: 5 }, (_, index) => makeNodeId('peer', index));
@@ -64,13 +65,17 @@ function stepped(world: World, index: number, input: MatchmakingInput, due: Part
   return next;
 }
 
-export function after(world: World, action: Action): World {
+export function after({ namesCandidates }: Bounds, world: World, action: Action): World {
   const { peer: index } = action;
   const peer = world.peers[index]!;
   const spent = (budget: keyof Budgets): World => ({ ...world, left: { ...world.left, [budget]: world.left[budget] - 1 } });
   switch (action.what) {
     case 'is ready':
-      return stepped(world, index, { type: 'seek', step: peer.step, profile });
+      return stepped(world, index, { type: 'seek', step: peer.step, profile, ...(namesCandidates && { candidates: peer.order }) });
+    case 'seeks without': {
+      const candidates = peer.order.filter((name) => name !== action.absent);
+      return stepped(spent('timeouts'), index, { type: 'seek', step: peer.step, profile, candidates });
+    }
     case 'ends its wait':
       return stepped(spent('waits'), index, { type: 'wake' }, { closeAt: 0 });
     case 'gives up on its leader': {
@@ -93,8 +98,8 @@ export function after(world: World, action: Action): World {
   }
 }
 
-export function actionsOf({ steps, locks }: Bounds, { peers, left }: World): Action[] {
-  return peers.flatMap(({ state: { search, closeAt }, step, inbox }, peer) => {
+export function actionsOf({ steps, locks, namesCandidates }: Bounds, { peers, left }: World): Action[] {
+  return peers.flatMap(({ state: { search, closeAt }, order, step, inbox }, peer) => {
     const actions: Action[] = [];
     const awaitsAnswer = search !== null && search.asked !== names[peer];
     if (search === null && step < steps) actions.push({ what: 'is ready', peer });
@@ -105,6 +110,9 @@ export function actionsOf({ steps, locks }: Bounds, { peers, left }: World): Act
     }
     if (closeAt !== null && left.waits > 0) actions.push({ what: 'ends its wait', peer });
     if (awaitsAnswer && left.timeouts > 0) actions.push({ what: 'gives up on its leader', peer });
+    if (namesCandidates && step < steps && left.timeouts > 0) {
+      for (const absent of order) if (absent !== names[peer]) actions.push({ what: 'seeks without', peer, absent });
+    }
     if (left.restarts > 0) actions.push({ what: 'restarts', peer });
     return actions;
   });
@@ -114,8 +122,11 @@ export function actionsOf({ steps, locks }: Bounds, { peers, left }: World): Act
 export const isAtRest = (bounds: Bounds, world: World): boolean =>
   actionsOf(bounds, world).every(({ what }) => what !== 'gets' && what !== 'is ready');
 
-export const actionText = (action: Action): string =>
-  `${names[action.peer]} ${action.what}${'from' in action ? ` ${action.kind} from ${names[action.from]}` : ''}`;
+export function actionText(action: Action): string {
+  const text = `${names[action.peer]} ${action.what}`;
+  if ('absent' in action) return `${text} ${action.absent}`;
+  return 'from' in action ? `${text} ${action.kind} from ${names[action.from]}` : text;
+}
 
 export function describe({ peers }: World): Record<string, string> {
   const wordsOf = ({ state: { search, requests }, joined }: Peer): string =>

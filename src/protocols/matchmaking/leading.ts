@@ -1,6 +1,7 @@
 /** The half of a peer that gathers requests. It works whether or not the peer is ready itself, so a slow leader delays no group. */
 import type { NodeId } from '../../kernel/ids.ts';
 import type { GroupAsked } from './messages.ts';
+import { byzantineOf } from './options.ts';
 import { answerOf, behindAnswer, peersOf, readyOf } from './rules.ts';
 import type { Request } from './rules.ts';
 import type { Turn } from './state.ts';
@@ -30,8 +31,9 @@ function hold(turn: Turn, request: Request): void {
   const others = before.filter(({ peer }) => peer !== request.peer);
   const requests = [...others, request].sort((a, b) => (turn.precedes(a.peer, b.peer) ? -1 : 1));
   turn.set({ requests });
-  // The request of a peer that is behind must not use up the wait of a later step. But nothing puts off a group that can form.
-  const waitsAgain = before.every(({ step }) => step < request.step) && readyOf(turn.setup, before) === undefined;
+  // Requests for other steps, and false ones, must not use up the wait of this step. But nothing puts off a group that can form.
+  const alike = peersOf(before.filter(({ step }) => step === request.step));
+  const waitsAgain = alike.length <= byzantineOf(turn.setup) && !alike.includes(request.peer) && readyOf(turn.setup, before) === undefined;
   if (waitsAgain) turn.set({ closeAt: turn.now + turn.setup.groupWait });
   if (before.length === 0) offer(turn);
   closeIfComplete(turn);

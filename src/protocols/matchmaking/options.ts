@@ -11,7 +11,7 @@ const Wait = DurationUs.check(Schema.isGreaterThanOrEqualTo(1_000, { expected: '
 export const matchmakingWords = {
   minGroup: described(withDefault(between(1, groupSizeMax), 2), 'The fewest members of a group. A majority of the peers rules out a fork.'),
   maxGroup: described(withDefault(between(1, groupSizeMax), groupSizeMax), 'The most members of a group. More peers form several groups.'),
-  groupWait: described(withDefault(Wait, '5s'), 'How long a leader waits for expected peers, from the first request for a step.'),
+  groupWait: described(withDefault(Wait, '5s'), 'How long a leader waits for expected peers, once a step is asked for.'),
   requestTimeout: described(withDefault(Wait, '1s'), 'When a peer repeats its request. After three silent waits it asks the next leader.'),
 };
 
@@ -21,6 +21,9 @@ export type MatchmakingOptions = Schema.Struct.Type<typeof matchmakingWords>;
 export type GroupSizes = Pick<MatchmakingOptions, 'minGroup' | 'maxGroup'> & { readonly rule?: AggregationRule };
 
 export const leastMembers = ({ minGroup, rule }: GroupSizes): number => Math.max(minGroup, rule === undefined ? 1 : leastUpdates(rule));
+
+/** How many requests may be false. */
+export const byzantineOf = ({ rule }: GroupSizes): number => (rule === undefined || rule.name === 'mean' ? 0 : rule.byzantine);
 
 /** Why `count` peers are too few for a group, with the calculation. */
 export function shortfallOf({ minGroup, rule }: GroupSizes, count: number): string {

@@ -39,7 +39,7 @@ export const matchmakingProtocol = defineProtocol({
   transport: 'stream',
   tolerates: {
     crash: 'any peer: the next one leads. Each side of a partition forms groups if it has enough peers',
-    byzantine: 'followers; a Byzantine leader can delay groups, leave peers out, or give them different lists',
+    byzantine: 'as many followers as the rule does; a Byzantine leader can prevent groups, leave peers out, or give them different lists',
     liars: ['swarm-peer'],
   },
   messages: matchmakingMessages,

@@ -1,7 +1,7 @@
 /** How a leader divides the requests that it holds into groups, and what it answers to each. */
 import type { NodeId } from '../../kernel/ids.ts';
 import type { GroupFormed, GroupRefused, Profile } from './messages.ts';
-import { leastMembers } from './options.ts';
+import { byzantineOf, leastMembers } from './options.ts';
 import type { GroupSizes } from './options.ts';
 
 export type Request = {
@@ -65,8 +65,8 @@ export function answerOf(sizes: GroupSizes, decision: Decision, request: Request
     ({ kind: 'GroupRefused', ticket, reason, step: like.step, ready: peersOf(requests.filter(matches(like))), missing });
   const ready = readyOf(sizes, requests);
   if (ready === undefined) {
-    const first = cohortsOf(requests)[0]![0]!;
-    if (!matches(first)(request)) return refused('behind', first);
+    const first = cohortsOf(requests).find(({ length }) => length > byzantineOf(sizes))?.[0];
+    if (first !== undefined && first.step >= request.step && !matches(first)(request)) return refused('behind', first);
     const isLate = latest !== null && request.step <= latest.step && !latest.members.includes(peer);
     return isLate ? behindAnswer(ticket, latest) : refused('tooFew', request);
   }

@@ -1,6 +1,7 @@
 /** The checker passes the real module, and finds the faults of hivemind's rules. */
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import matchmaking from '../../../examples/matchmaking.ts';
+import { Turn } from '../../../src/protocols/matchmaking/state.ts';
 import { checkedWith } from '../../checker/intruder/attacks.ts';
 
 const calm = { waits: 0, timeouts: 0, losses: 0 };
@@ -14,6 +15,12 @@ it.each([2, 3])('stale times let %i peers wait for each other', (length) => {
   const { failed, story } = checkedWith(matchmaking, { ...calm, rules: 'stale-times', cycle: length });
   expect(failed).toEqual([cycle]);
   expect(story(cycle)).toEqual(['peer-00 is ready', 'peer-01 is ready', 'peer-02 is ready'].slice(0, length));
+});
+
+it('the module itself waits in a cycle once it stops comparing the places of peers', () => {
+  const precedes = vi.spyOn(Turn.prototype, 'precedes').mockImplementation((a, b) => a !== b);
+  onTestFinished(() => precedes.mockRestore());
+  expect(checkedWith(matchmaking, { ...calm, timeouts: 1 }).failed).toContain(cycle);
 });
 
 it('with equal times both peers refuse', () => {

@@ -8,6 +8,9 @@ import { divided } from '../../../src/protocols/matchmaking/rules.ts';
 import { nameOf, Network, profileOf, second } from './network.ts';
 
 const krum = { name: 'krum', byzantine: 1 } as const;
+const median = { name: 'median', byzantine: 1 } as const;
+const falseRequest = (step: number) =>
+  ({ kind: 'GroupAsked', ticket: 'false', step, profile: profileOf(3, 'false'), silent: [], again: false }) as const;
 
 it('a step without faults takes two messages for each follower and no time, and gives all the same group', () => {
   const network = new Network(8);
@@ -59,6 +62,35 @@ it('a follower that names ever higher steps does not put off the group of the ot
   network.now = 4 * second;
   expect(network.run(9, [2])).toBe(second);
   expect([network.groupOf(1), network.outcomes[2]?.type]).toEqual([[0, 1], 'tooFew']);
+});
+
+it('the request of one Byzantine follower, for any step and at any time, does not cut the wait short or stall later steps', () => {
+  fc.assert(fc.property(fc.constantFrom(0, 1, 2, 3, Number.MAX_SAFE_INTEGER), fc.nat(5 * second - 1), (step, earlyUs) => {
+    const network = new Network(4, { rule: median });
+    network.run(1);
+    network.give(0, { type: 'message', from: nameOf(3), message: falseRequest(step) });
+    network.now += earlyUs;
+    network.seek(2, [0]);
+    network.now += 5 * second - 1;
+    network.give(0, { type: 'wake' });
+    network.run(2, [1, 2]);
+    expect(network.groupOf(0)).toEqual([0, 1, 2]);
+    network.run(3);
+    network.run(4);
+    expect(network.groupOf(0)).toEqual(network.all);
+  }), { numRuns: 40 });
+});
+
+it('a peer is told that it is behind only if more peers are ahead than may be Byzantine', () => {
+  const network = new Network(4, { rule: median });
+  network.give(0, { type: 'message', from: nameOf(3), message: falseRequest(Number.MAX_SAFE_INTEGER) });
+  network.run(1, [1]);
+  expect(network.outcomes[1]).toMatchObject({ type: 'tooFew', step: 1 });
+  network.seek(2, [0, 2]);
+  network.seek(9, [3]);
+  network.run(1, [1]);
+  expect(network.outcomes.map((outcome) => outcome?.type)).toEqual(['tooFew', 'behind', 'tooFew', 'tooFew']);
+  expect(network.outcomes[1]).toMatchObject({ step: 2, peers: [0, 2].map(nameOf) });
 });
 
 it('a peer that stops is left out', () => {
