@@ -14,7 +14,7 @@ import type { Compressed, OptimizerState, OwnShard, Trained } from '../learner/c
 import { roundEvaluated, roundFinished, roundOpened, taskFailed } from '../learner/observations.ts';
 import { isEvaluated, lengthOf } from '../learner/options.ts';
 import { gossipDifferenceTask } from './differences.ts';
-import { firstLink, hearModel, refused, roundOfNeighbours } from './links.ts';
+import { firstLink, hearModel, heededOf, refused, roundOfNeighbours } from './links.ts';
 import type { Link } from './links.ts';
 import { gossipMixTask } from './mixing.ts';
 import type { Mixed, MixInput } from './mixing.ts';
@@ -107,10 +107,9 @@ function sum(learner: Learner): LearnerStep {
 function publish(learner: Learner): LearnerStep {
   const { round, copy, difference, links } = learner;
   const name = `${learner.incarnation}.${round}`;
-  const sends = links.map(({ node, wantsWhole }): SendCommand => ({
-    type: 'send', to: node,
-    message: { kind: 'ModelGossiped', round, base: learner.name, name, whole: wantsWhole || difference === null ? copy : null, difference },
-  }));
+  const common = { kind: 'ModelGossiped', round, base: learner.name, name, ...(links.every(({ isLate }) => isLate) && { alone: true }) };
+  const sends = links.map(({ node, wantsWhole }): SendCommand =>
+    ({ type: 'send', to: node, message: { ...common, whole: wantsWhole || difference === null ? copy : null, difference } }));
   const served = links.map((link) => ({ ...link, wantsWhole: false }));
   return after(sends, mixIfComplete({ ...learner, name, phase: 'wait', task: null, links: served }));
 }
@@ -121,16 +120,18 @@ function mixIfComplete(learner: Learner): LearnerStep {
   if (learner.phase !== 'wait' || awaited(learner).length > 0) return { learner, commands: [] };
   const { options, self, links, difference } = learner;
   const { model, compression, rule, mixing, staleness } = options;
-  const ahead = roundOfNeighbours(options, links);
+  const heeded = heededOf(links);
+  const ahead = roundOfNeighbours(options, heeded);
   const catchesUp = ahead > learner.round + staleness ? ahead : null;
   const round = catchesUp ?? learner.round;
   const mixed = links.filter((link) => link.name !== null && link.round > 0);
+  const counts = (link: Link): boolean => heeded.includes(link) && link.round >= round - staleness;
   const differences = difference === null ? [] : [{ packed: difference, round: learner.round }];
   const input: MixInput = {
     model, rule, mixing, round, terms: termsOf(learner), adopts: catchesUp !== null, ...(compression && { compression }),
     own: { node: self, copy: learner.copy!, differences, counts: true },
     neighbours: mixed.map((link) =>
-      ({ node: link.node, copy: link.copy ?? learner.first!, differences: link.differences, counts: link.round >= round - staleness })),
+      ({ node: link.node, copy: link.copy ?? learner.first!, differences: link.differences, counts: counts(link) })),
   };
   const taken = links.map((link) => (mixed.includes(link) ? { ...link, differences: [], isInMix: true } : link));
   const task: ComputeCommand = { type: 'compute', task: gossipMixTask.name, key: 'mix', input: input as ValueMap & MixInput };
@@ -143,10 +144,10 @@ function closeRound(before: Learner, { weights, own, copies, skipped }: Mixed): 
   const links = before.links.map((link) => {
     const copy = copies[mixed.indexOf(link.node)];
     if (copy === undefined) return link;
-    if (typeof copy !== 'string') return link.isInMix ? { ...link, copy, isInMix: false } : link;
+    if (typeof copy !== 'string') return link.isInMix ? { ...link, copy, isInMix: false, isSuspect: false } : link;
     const step = refused(link, 'gossipMalformed', copy);
     commands.push(...step.commands);
-    return link.isInMix ? step.link : link;
+    return link.isInMix ? step.link : { ...link, isSuspect: true };
   });
   let learner: Learner = { ...before, links, weights, copy: own, update: null, difference: null };
   if (skipped !== null && links.length > 0) {

@@ -15,6 +15,10 @@ export type Link = {
   /** The round of its last message; 0 before the first. */
   readonly round: number;
   readonly isLate: boolean;
+  /** It has sent a malformed model, and no mix has accepted one since. */
+  readonly isSuspect: boolean;
+  /** By its last message, it hears none of its neighbours. */
+  readonly isAlone: boolean;
   /** The name of `copy` plus `differences`; null where the node has no copy. */
   readonly name: string | null;
   /** Null for the first weights. */
@@ -30,8 +34,9 @@ export interface LinkStep {
   readonly commands: readonly (SendCommand | RecordCommand | RejectCommand)[];
 }
 
-export const firstLink = (node: NodeId): Link =>
-  ({ node, round: 0, isLate: false, name: '', copy: null, differences: [], isInMix: false, wantsWhole: false });
+export const firstLink = (node: NodeId): Link => ({
+  node, round: 0, isLate: false, isSuspect: false, isAlone: false, name: '', copy: null, differences: [], isInMix: false, wantsWhole: false,
+});
 
 const withoutCopy = (link: Link): Link => ({ ...link, name: null, copy: null, differences: [], isInMix: false });
 
@@ -41,7 +46,7 @@ function refusal(node: NodeId, round: number, reason: string, words: string): Li
 }
 
 export const refused = (link: Link, reason: string, words: string): LinkStep =>
-  ({ link: withoutCopy(link), commands: refusal(link.node, link.round, reason, words) });
+  ({ link: { ...withoutCopy(link), isSuspect: true }, commands: refusal(link.node, link.round, reason, words) });
 
 function faultOfLengths({ model, compression }: GossipOptions, { whole, difference }: ModelGossiped): string | undefined {
   const plain = updateBytes({ model });
@@ -53,7 +58,7 @@ function faultOfLengths({ model, compression }: GossipOptions, { whole, differen
 
 /** `round` is the receiver's. Even a refused message ends the wait for its sender. */
 export function hearModel(options: GossipOptions, round: number, before: Link, message: ModelGossiped): LinkStep {
-  const link = { ...before, round: message.round, isLate: before.isLate && message.round < round - 1 };
+  const link = { ...before, round: message.round, isLate: before.isLate && message.round < round - 1, isAlone: message.alone === true };
   const fault = faultOfLengths(options, message);
   if (fault !== undefined) return refused(link, 'gossipWrongLength', fault);
   const { name, whole, difference } = message;
@@ -75,7 +80,17 @@ export function hearModel(options: GossipOptions, round: number, before: Link, m
   };
 }
 
-/** The highest round that an honest neighbour has reached: `byzantine` of the claims may be false. */
+/**
+ * The neighbours whose rounds and models count. A node that is cut off waits for no message, and so runs far ahead with a model of its
+ * own data only. It is heeded only where there is no other neighbour.
+ */
+export function heededOf(links: readonly Link[]): readonly Link[] {
+  const joined = links.filter(({ isAlone }) => !isAlone);
+  return joined.some(({ isLate }) => !isLate) ? joined : links;
+}
+
+/** The highest round that an honest neighbour has reached: `byzantine` of the claims may be false, and a suspect's is ignored. */
 export function roundOfNeighbours({ rule, rounds }: GossipOptions, links: readonly Link[]): number {
-  return Math.min(rounds, links.map(({ round }) => round).sort((a, b) => b - a)[rule.byzantine] ?? 0);
+  const claims = links.filter(({ isSuspect }) => !isSuspect).map(({ round }) => round);
+  return Math.min(rounds, claims.sort((a, b) => b - a)[rule.byzantine] ?? 0);
 }

@@ -10,9 +10,10 @@ import { gossipAveragingSection, gossipOptionsOf } from './options.ts';
 /**
  * The sender's public model after it has trained in `round`: `whole`, or else the receiver's copy named `base`, plus `difference`.
  * The result is named `name`. The first weights, which all nodes have, are named by the empty text.
+ * `alone` says that all neighbours of the sender are late.
  */
 export type ModelGossiped = {
-  kind: 'ModelGossiped'; round: number; base: string; name: string; whole: BlobRef | null; difference: BlobRef | null;
+  kind: 'ModelGossiped'; round: number; base: string; name: string; whole: BlobRef | null; difference: BlobRef | null; alone?: true;
 };
 /** The sender has no copy to which differences apply. The next `ModelGossiped` brings a whole model. */
 export type WholeModelWanted = { kind: 'WholeModelWanted' };
@@ -20,6 +21,7 @@ export type WholeModelWanted = { kind: 'WholeModelWanted' };
 export type GossipAveragingMessage = ModelGossiped | WholeModelWanted;
 
 const Name = Schema.String.check(Schema.isMaxLength(40));
+const Alone = Schema.optionalKey(Schema.Literal(true));
 const Vector = Schema.NullOr(BlobRefSchema);
 
 export const gossipAveragingProtocol = defineProtocol({
@@ -35,7 +37,7 @@ export const gossipAveragingProtocol = defineProtocol({
   messages: [
     defineMessage(
       'ModelGossiped',
-      { round: between(1, 1_000_000), base: Name, name: Name, whole: Vector, difference: Vector },
+      { round: between(1, 1_000_000), base: Name, name: Name, whole: Vector, difference: Vector, alone: Alone },
       ['round'],
       // Top-k of most coordinates is larger than the plain vector, since it names them.
       { exact: true, largestBlob: (config) => 8 * lengthOf(gossipOptionsOf(config)) + 64 },

@@ -4,11 +4,14 @@ import { expect, it } from 'vitest';
 import { gossipLearner } from '../../../src/actors/swarm/gossip-learner.ts';
 import { runTask } from '../../../src/compute/inline-runner.ts';
 import { BlobStore } from '../../../src/kernel/blobs.ts';
+import type { BlobRef } from '../../../src/kernel/blobs.ts';
+import type { ValueMap } from '../../../src/kernel/codec.ts';
 import { makeNodeId } from '../../../src/kernel/ids.ts';
 import { bytesOfFloats, floatsOfBytes } from '../../../src/ml/floats.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
 import { computed, endWait, firstLearner, hear, restore, taskRefused } from '../../../src/protocols/gossip-averaging/learner.ts';
 import type { Learner, LearnerStep } from '../../../src/protocols/gossip-averaging/learner.ts';
+import type { Mixed } from '../../../src/protocols/gossip-averaging/mixing.ts';
 import { gossipAveragingSection, gossipOptionsOf } from '../../../src/protocols/gossip-averaging/options.ts';
 import type { GossipAveragingMessage, ModelGossiped } from '../../../src/protocols/gossip-averaging/protocol.ts';
 import { degreeOf, neighboursOf } from '../../../src/protocols/gossip-averaging/topology.ts';
@@ -24,6 +27,9 @@ class Ring {
   readonly learners = new Map<string, Learner>();
   readonly told: string[] = [];
   readonly #queue: Sent[] = [];
+  readonly #saved = new Map<string, ValueMap>();
+  readonly #own = new Map<string, BlobRef>();
+  readonly #copies: [name: string, copy: BlobRef | string][] = [];
 
   readonly updateOf = (index: number, round: number): number[] =>
     Array.from({ length: dimensions }, (_, place) => (round === 1 ? ((7 * index + 3 * place * (index + 1)) % 11) - 5 : 0));
@@ -40,11 +46,13 @@ class Ring {
     for (const command of commands) {
       if (command.type === 'send') this.#queue.push({ from: self, to: command.to, message: command.message as GossipAveragingMessage });
       if (command.type === 'record') this.told.push(`${command.kind} ${String(command.data['words'] ?? command.data['reason'] ?? '')}`);
+      if (command.type === 'save') this.#saved.set(self, { [command.key]: command.value });
       if (command.type !== 'compute') continue;
       const index = Number(self.slice(-2));
       const update = this.updateOf(index, round).map((value) => (this.spoils(index, round) ? NaN : value));
       const task = gossipLearner.tasks.find(({ name }) => name === command.task)!;
       const answer = command.key === 'train' ? { result: { update: this.vector(update) } } : runTask(task, command.input, this.blobs);
+      if (command.key === 'mix' && 'result' in answer) this.#noteCopies(learner, answer.result as Mixed);
       this.#take('result' in answer ? computed(learner, answer.result) : taskRefused(learner, answer.refused));
     }
   }
@@ -65,6 +73,24 @@ class Ring {
     }
   }
 
+  restart(node: string): void {
+    const { options, incarnation } = this.learners.get(node)!;
+    this.#take(restore(firstLearner(options, node, incarnation + 1), this.#saved.get(node) ?? {}));
+  }
+
+  #noteCopies({ self, name, mixed, links }: Learner, { own, copies }: Mixed): void {
+    this.#own.set(`${self} ${name}`, own);
+    for (const [place, node] of mixed.entries()) {
+      this.#copies.push([`${node} ${links.find((link) => link.node === node)!.name}`, copies[place]!]);
+    }
+  }
+
+  /** Of the copies that were mixed, the share with the bits of their owner's public model. An owner may restart before it has that. */
+  exactShare(): number {
+    const known = this.#copies.filter(([name]) => this.#own.has(name));
+    return known.filter(([name, copy]) => typeof copy === 'object' && copy.blob === this.#own.get(name)!.blob).length / known.length;
+  }
+
   /** The largest difference between two of these nodes in a coordinate. It is about 10 after the first training. */
   spread(from = 0): number {
     const models = [...this.learners.values()].slice(from).map(({ weights }) => floatsOfBytes(this.blobs.get(weights!)));
@@ -79,11 +105,7 @@ it.each(methods)('with compression %j the models meet, although messages are los
   ring.change = ({ from, message }) => (from.endsWith('1') && 'round' in message && [2, 5].includes(message.round) ? null : message);
   expect(ring.run({ compression, rounds: 60 }).spread()).toBeLessThan(0.001);
   expect(ring.told.includes('gossip-copy-lost ')).toBe(compression !== 'off');
-  for (const { links } of ring.learners.values()) {
-    // A neighbour's last message may have come after the last mix.
-    const applied = links.filter(({ differences }) => differences.length === 0);
-    for (const link of applied) expect(link.copy).toEqual(ring.learners.get(link.node)!.copy);
-  }
+  expect(ring.exactShare()).toBe(1);
 });
 
 it.each<[string, (ring: Ring) => Partial<ModelGossiped>, RegExp]>([
@@ -92,12 +114,36 @@ it.each<[string, (ring: Ring) => Partial<ModelGossiped>, RegExp]>([
   ['off', (ring) => ({ whole: ring.vector(Array<number>(dimensions).fill(NaN)) }), /the model of gossip-learner-00 is NaN/u],
   ['off', (ring) => ({ whole: ring.vector(Array<number>(dimensions).fill(3e38)) }), /coordinate 0 of the model/u],
   ['int8', (ring) => ({ difference: ring.vector([1]) }), /its difference has 4 bytes, not/u],
-])('with compression %s a bad model is refused, and the others meet (%#)', (compression, forged, words) => {
+])('with compression %s a bad model is refused with its round, and the others meet (%#)', (compression, forged, words) => {
   const ring = new Ring();
-  ring.change = ({ from, message }) => (from.endsWith('0') && message.kind === 'ModelGossiped' ? { ...message, ...forged(ring) } : message);
+  ring.change = ({ from, message }) => (from.endsWith('0') && 'round' in message ? { ...message, ...forged(ring), round: 900 } : message);
   expect(ring.run({ compression, rounds: 30 }).spread(1)).toBeLessThan(0.01);
   expect(ring.told.find((line) => line.startsWith('gossip-model-refused'))).toMatch(words);
   expect(ring.told).not.toContain('gossip-neighbour-late ');
+});
+
+it.each(['off', 'sign'])('with compression %s a neighbour that pushes every weight up moves the median a bounded way', (compression) => {
+  const ring = new Ring();
+  const forged = { whole: ring.vector(Array<number>(dimensions).fill(1e9)), difference: null };
+  ring.change = ({ from, message }) => (from.endsWith('0') && 'round' in message ? { ...message, ...forged } : message);
+  expect(ring.run({ compression, rounds: 60, topology: 'all', aggregate: 'median', byzantine: 1 }).spread(1)).toBeLessThan(0.01);
+  // Honest weights begin at 5 or less. Only the error of compression lets the rule pass that.
+  const highest = Math.max(...floatsOfBytes(ring.blobs.get(ring.learners.get(`${role}-01`)!.weights!)));
+  expect(highest).toBeLessThanOrEqual(compression === 'off' ? 5 : 15);
+});
+
+it('copies stay exact through restarts and losses', () => {
+  const moments = fc.uniqueArray(fc.nat(100), { minLength: 1, maxLength: 6 });
+  fc.assert(fc.property(fc.constantFrom(...methods), moments, moments, fc.nat(2), (compression, restarts, losses, saves) => {
+    const ring = new Ring();
+    let count = -1;
+    ring.change = ({ to, message }) => {
+      count += 1;
+      if (restarts.includes(count)) ring.restart(to);
+      return losses.includes(count) ? null : message;
+    };
+    expect(ring.run({ compression, rounds: 30, saveEvery: [1, 3, 1_000][saves] }).exactShare()).toBe(1);
+  }), { numRuns: 6 });
 });
 
 it('training that gives NaN costs its round only', () => {

@@ -38,6 +38,17 @@ it('a killed node costs each neighbour one wait, and catches up with whole model
   expect(accuraciesOf(run).filter((accuracy) => accuracy > 0.93)).toHaveLength(5);
 });
 
+it('a node that is cut off runs ahead alone, and the others take neither its round nor its model', async () => {
+  const run = await gossip({ rounds: 30 }, { faults: [{ id: 'cut', at: 'round 3', partition: [one, 'rest'], for: '700ms' }] });
+  expect(dataOf(run, 'gossip-caught-up')).toEqual([]);
+  expect(accuraciesOf(run).filter((accuracy) => accuracy > worstOf(run) + 0.01)).toHaveLength(4);
+});
+
+it('of two nodes, one that returns follows the other, although that one was alone', async () => {
+  const faults = [{ id: 'pauses', at: 'round 3', pause: { 'gossip-learner': '1..1' }, for: '2s' }];
+  expect(dataOf(await gossip({}, { nodes: { 'gossip-learner': 2 }, faults }), 'gossip-caught-up')).toMatchObject([{ round: 20 }]);
+});
+
 it('while a device fails, neighbours with too few models say so, and all finish', async () => {
   const faults = [{ id: 'fails', at: 'round 3', compute: { nodes: one, fail: '100%' }, for: '2s' }];
   const run = await gossip({ aggregate: 'median', byzantine: 1, rounds: 40 }, { faults });
