@@ -26,7 +26,7 @@ contrasts:
   - { as: accuracy-gained, of: accuracy, baseline: { method: synchronous steps } }
   - { as: share-of-traffic, of: bytes, baseline: { method: synchronous steps }, relative: true }
 charts:
-  - { chart: study-trade-off, title: Accuracy against traffic, x: bytes, y: accuracy, colour: method }
+  - { chart: study-bars, title: Accuracy against that of synchronous steps, x: method, y: accuracy-gained }
   - { chart: study-magnitudes, title: Traffic, x: method, y: bytes }
 limits: { time: 1h }
 small:
