@@ -8,7 +8,7 @@ import { serveSimulatorPage } from './simulator-page.ts';
 
 const trained = `name: trained
 nodes: { bootstrap: 1, aggregator: 1, worker: 2, client: 1 }
-training: { dataset: digits, model: { layers: [avgpool 4, dropout 0.1, dense 10] }, batch: 100, rounds: 1 }
+training: { dataset: digits, model: { layers: [avgpool 4, dropout 0.1, dense 10] }, batch: 100, localEpochs: 1, rounds: 1 }
 expect: [{ sometimes: { accuracy: ">= 0.5" } }]
 `;
 

@@ -1,7 +1,7 @@
 /** The command line with nodes that train through WebGPU, on SwiftShader. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { floatsOfBytes } from '../../src/ml/floats.ts';
 import { entriesOf } from '../../src/node/storage/merged-journals.ts';
 import { stepsBySpeed } from '../../src/protocols/swarm/rules.ts';
@@ -14,9 +14,10 @@ import { repositoryRoot } from '../tidy/sources.ts';
 import { NodeProcess } from './node-process.ts';
 import { verdictIn } from './orrery-process.ts';
 
-const model = '{ layers: [avgpool 4, dense 10] }';
+const table = ['x,y,label', ...Array.from({ length: 120 }, (_, row) => `${Math.sin(row) + (row % 3)},${Math.cos(row)},${row % 3}`)];
+const small = 'dataset: "csv:small.csv", model: softmax';
 
-const rounds = (training: string = `dataset: digits, model: ${model}, batch: 100`): string => `name: small
+const rounds = (training: string = small): string => `name: small
 nodes: { bootstrap: 1, aggregator: 1, worker: 2, client: 1 }
 training: { ${training}, rounds: 2, quorum: 100%, roundTimeout: off, joinTimeout: off }
 expect: [{ sometimes: round-closed }, { eventually: training finished }]
@@ -25,15 +26,15 @@ expect: [{ sometimes: round-closed }, { eventually: training finished }]
 const swarm = `name: small
 draws: 2
 nodes: { swarm-peer: 3 }
-swarm: { dataset: digits, model: softmax, rounds: 3, localSteps: 20, batch: 16,
+swarm: { ${small}, rounds: 3, localSteps: 20, batch: 16,
   divideBySpeed: true, minGroup: 3, groupWait: 1m, linger: 1s }
 expect: [{ sometimes: swarm-stepped }, { eventually: the swarm finished }, { always: peers finish with one state }]
 `;
 
-function folderWith(scenario: string) {
-  const folder = temporaryFolder();
+function folderWith(scenario: string, folder: string = temporaryFolder()) {
+  writeFileSync(join(folder, 'small.csv'), table.join('\n'));
   writeFileSync(join(folder, 'small.yaml'), scenario);
-  const run = (line: string) => orreryHere([...line.split(' '), ...(line.startsWith('run') ? ['--no-report'] : [])], { folder });
+  const run = (line: string) => orreryHere(line.replace(/^run /u, 'run --no-report --threads 1 ').split(' '), { folder });
   return { folder, run };
 }
 
@@ -63,7 +64,7 @@ const failingOnce = (statement: string): Record<string, string> => importing(`im
 const live = 'run small.yaml --world memory --webgpu';
 const shipped = (name: string): string => readFileSync(join(repositoryRoot, 'scenarios', `${name}.yaml`), 'utf8');
 const bowl = rounds('model: bowl');
-const privately = 'dataset: digits, model: softmax, privacy: { mechanism: dp-sgd, epsilon: 4, noiseMultiplier: 1.3, clip: 1 }';
+const privately = `${small}, batch: 4, privacy: { mechanism: dp-sgd, epsilon: 40, noiseMultiplier: 1.3, clip: 1 }`;
 
 it.each([
   ['the simulator', bowl, 'run small.yaml --webgpu all', {}, '--webgpu requires --world memory or tcp: simulated runs are bit-exact'],
@@ -102,10 +103,10 @@ describe.skipIf(!hasSwiftShader)(`with a WebGPU device${withoutSwiftShader}`, ()
     expect(readFileSync(join(folder, 'both.html'), 'utf8')).toContain('not compared, because a run has the numerics webgpu-f32-1');
   });
 
-  it('a swarm of processes divides its steps by the measured speed of one WebGPU peer and two others', async () => {
+  it('a swarm over TCP divides its steps by the measured speed of one WebGPU peer and two others', async () => {
     const { folder, run } = folderWith(swarm);
     useSwiftShader();
-    const { exitCode, stderr } = await run('run small.yaml --world tcp --webgpu swarm-peer-00 --out mixed');
+    const { exitCode, stderr } = await run('run small.yaml --world tcp --pack 3 --webgpu swarm-peer-00 --out mixed');
     expect(exitCode, stderr).toBe(0);
     expect(verdictIn(join(folder, 'mixed'))['devices']).toEqual({
       'swarm-peer-00': { device: 'google swiftshader', trainings: 3, fallbacks: 0 },
@@ -119,18 +120,23 @@ describe.skipIf(!hasSwiftShader)(`with a WebGPU device${withoutSwiftShader}`, ()
 
   it('a deployed node shows its numerics in its log and status, and goes on when the driver crashes', async () => {
     const { folder } = await writeLiveNetwork(temporaryFolder(), { workers: 1 });
-    writeFileSync(join(folder, 'small.yaml'), rounds().replace('worker: 2', 'worker: 1'));
-    useSwiftShader();
-    const flags = ['--accelerator', 'webgpu', '--start', 'stay', '--control', '127.0.0.1:0'];
-    const refused = new NodeProcess(folder, 'worker-00', flags, withoutPackage);
-    expect(await refused.exited).toBe(2);
-    expect(refused.lines.at(-1)!.message).toMatch(/ cannot be loaded \(not installed\): install it with "npm install webgpu"$/u);
+    const { run } = folderWith(rounds().replace('worker: 2', 'worker: 1'), folder);
+    useSwiftShader(withoutPackage);
+    const refused = await run('node --config worker-00.yaml --accelerator webgpu --log text');
+    expect(refused).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('installed): install it with "npm install webgpu"') });
 
+    const flags = ['--accelerator', 'webgpu', '--start', 'stay', '--control', '127.0.0.1:0'];
     const worker = new NodeProcess(folder, 'worker-00', flags, failingOnce('process.kill(process.pid, "SIGKILL")'));
-    for (const id of ['bootstrap-00', 'aggregator-00']) void new NodeProcess(folder, id, [], withoutPackage);
-    expect(await new NodeProcess(folder, 'client-00').exited).toBe(0);
+    const ending = new AbortController();
+    const others = ['client', 'bootstrap', 'aggregator'].map((role) =>
+      orreryHere(['node', '--config', `${role}-00.yaml`], { folder }, ending.signal));
+    onTestFinished(async () => {
+      ending.abort();
+      await Promise.all(others);
+    });
+    expect(await others[0]).toMatchObject({ exitCode: 0 });
     const { message } = await worker.says((line) => line.message.startsWith('status, health and metrics at '));
-    const { stdout } = await orreryHere(['status', new URL(message.split(' ').at(-1)!).host], { folder });
+    const { stdout } = await run(`status ${new URL(message.split(' ').at(-1)!).host}`);
     expect(stdout).toMatch(/ {2}numerics webgpu-f32-1 on WebGPU \(google swiftshader\)\n$/u);
     expect(await worker.signal('SIGTERM')).toBe(0);
     const changes = worker.lines.filter(({ data }) => data?.['numerics'] === 'webgpu-f32-1').map((line) => `${line.level} ${line.message}`);

@@ -11,6 +11,7 @@ import type { Ended, Surroundings } from '../end-to-end/orrery-process.ts';
 export async function orreryHere(
   parameters: readonly string[],
   { folder, environment = {} }: Pick<Surroundings, 'folder' | 'environment'>,
+  interrupted: AbortSignal = new AbortController().signal,
 ): Promise<Ended> {
   const before = process.cwd();
   onTestFinished(() => process.chdir(before));
@@ -23,7 +24,7 @@ export async function orreryHere(
     words: (line) => void (stderr += `${line}\n`),
     nowMs: () => performance.now(),
     environment,
-    interrupted: new AbortController().signal,
+    interrupted,
   });
   return { exitCode, stdout, stderr };
 }

@@ -26,6 +26,7 @@ const [weights, shard] = [blobs.put(bytesOfFloats(firstWeights(model, 1))), blob
 const { seed, worker, round, epochs, batch, rate, momentum } = usual;
 const input = { model, weights, shard, seed, worker, round, epochs, batch, rate, momentum };
 const exact = new InlineRunner(blobs);
+const numerics = 'webgpu-f32-1';
 const swiftShader = { device: 'google swiftshader' };
 
 async function train(runner: TaskRunner, change: ValueMap = {}): Promise<TaskAnswer> {
@@ -35,7 +36,7 @@ async function train(runner: TaskRunner, change: ValueMap = {}): Promise<TaskAns
 }
 
 const resultOf = (answer: TaskAnswer): TrainResult => (answer as { readonly result: TrainResult }).result;
-const fallenBack = async (): Promise<TaskAnswer> => ({ result: { ...resultOf(await train(exact)), numerics: 'webgpu-f32-1' } });
+const fallenBack = async (): Promise<TaskAnswer> => ({ result: { ...resultOf(await train(exact)), numerics } });
 const apart = (a: BlobRef, b: BlobRef): number => distance(floatsOfBytes(blobs.get(a)), floatsOfBytes(blobs.get(b)));
 
 /** `prepare` gets each device before the accelerator does. */
@@ -72,7 +73,7 @@ describe.skipIf(!hasSwiftShader)(`an accelerator${withoutSwiftShader}`, () => {
       return resultOf(await train(on, { steps: 3, optimizer: 'adam', optimizerState: optimizerState!, round: 3 }));
     };
     const [found, wanted] = [await inTwoRounds(runner), await inTwoRounds(exact)];
-    expect(found).toMatchObject({ samples: 29, loss: expect.closeTo(wanted.loss, 5), optimizerState: { steps: 6 }, numerics: 'webgpu-f32-1' });
+    expect(found).toMatchObject({ samples: 29, loss: expect.closeTo(wanted.loss, 5), optimizerState: { steps: 6 }, numerics });
     expect(apart(found.update, wanted.update)).toBeLessThan(1e-6);
     expect(apart(found.optimizerState!.moments, wanted.optimizerState!.moments)).toBeLessThan(1e-6);
     expect({ placed, asked: cache.hits + cache.misses }).toEqual({ placed: [swiftShader, swiftShader], asked: 0 });
