@@ -83,7 +83,7 @@ export const ternary: Codec = codecOf({
 });
 
 /**
- * QSGD in buckets of 512 (Alistarh et al. 2017, §3.1): a magnitude becomes one of the two nearest multiples of norm / `steps`, without bias.
+ * QSGD in buckets of 512 (Alistarh et al. 2017, §3.1): a magnitude is rounded to a multiple of norm / `steps`, without bias.
  *
  * Its error can exceed the vector, and error feedback would then diverge. With `isContractive` the scale is the one of least squared
  * error instead, which is biased and never does.

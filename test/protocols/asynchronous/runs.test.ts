@@ -81,7 +81,7 @@ describe('a training that diverges', () => {
   });
 });
 
-it('a worker that repeats its updates under other numbers gets one place for each assignment, and the report counts the others', async () => {
+it('a worker that repeats its updates under other numbers gets one place an assignment, and the report counts the rest', async () => {
   const run = await asynchronousRun({ wrap: { 'async-worker': { as: 'async-stuffing', who: '0..0' } } });
   expect(run.broken).toEqual([]);
   const reader = system.report!.read();
