@@ -7,7 +7,7 @@ swarm:
   method: diloco
   dataset: digits
   model: softmax
-  rounds: 15
+  rounds: 18
   localSteps: 20
   batch: 16
   rate: 0.005
@@ -18,7 +18,8 @@ swarm:
   linger: 1m
   evaluateEvery: 3
 shared-checkpoints: { retryAfter: 10s, shareTimeout: 30s }
-device: { speed: 0.028 MFLOP/s }
+# With this model a round then takes about ten minutes. A cheaper model needs slower devices, or it ends before the newcomers come.
+device: { speed: 0.028 MFLOP/s, spread: 0.15 }
 # A newcomer is stopped before it has done anything, and so starts with an empty disk.
 faults:
   - { id: joins-1, at: 16ms, kill: { swarm-peer: 10..10 }, restart: 20m }

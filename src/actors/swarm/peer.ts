@@ -10,6 +10,7 @@ import { matchmakingProtocol } from '../../protocols/matchmaking/protocol.ts';
 import { startCheckpoints } from '../../protocols/shared-checkpoints/checkpoints.ts';
 import type { CheckpointOptions } from '../../protocols/shared-checkpoints/options.ts';
 import { sharedCheckpointsProtocol } from '../../protocols/shared-checkpoints/protocol.ts';
+import { thirdOf } from '../../protocols/shared-checkpoints/rules.ts';
 import { cutTask, joinTask } from '../../protocols/shared-checkpoints/tasks.ts';
 import { swarmOptionsOf } from '../../protocols/swarm/options.ts';
 import { swarmProtocol } from '../../protocols/swarm/protocol.ts';
@@ -24,6 +25,11 @@ import { stepShares } from './peer/states.ts';
 import { phases } from './peer/turn.ts';
 import type { Peer, Turn } from './peer/turn.ts';
 
+/** By default the shares stop a third of the peers, and in the worst case only one. A forged checkpoint must not get round `byzantine`. */
+function guarded(options: CheckpointOptions, byzantine: number, peers: number): CheckpointOptions {
+  return byzantine < 2 ? options : { vouchers: Math.max(byzantine, thirdOf(peers)) + 1, ...options };
+}
+
 function firstContext({ self, incarnation, config }: StartInput): Peer {
   const options = swarmOptionsOf(config);
   const { minGroup, groupWait, requestTimeout, allReduce: { rule } } = options;
@@ -31,12 +37,12 @@ function firstContext({ self, incarnation, config }: StartInput): Peer {
   const setup = { self, incarnation, peers, minGroup, maxGroup: groupSizeMax, groupWait, requestTimeout, rule };
   return {
     self, options, setup, phase: 'preparing', deadline: null, alarmAt: null, awaited: null, tasksBegun: 0, failures: 0,
-    shard: null, held: null, hasRecovered: false, saved: null,
+    shard: null, held: null, hasRecovered: false, base: null, strandedSince: null, retreats: 0, saved: null,
     optimizerState: null, residual: null, update: null, steps: options.localSteps, speed: 0,
     heard: [], unheard: peers.filter((other) => other !== self), finishers: {}, lingers: 0,
-    donor: null, asked: [], offered: null, catchUps: 0, trustsFrom: 0, isStuck: false, wanted: {}, served: {},
+    donor: null, asked: [], offered: null, catchUps: 0, trustsFrom: 0, wanted: {}, served: {},
     matchmaking: startMatchmaking(setup), candidates: [], group: null, allReduce: idleAllReduce,
-    checkpoints: startCheckpoints(self, peers, config['shared-checkpoints'] as CheckpointOptions),
+    checkpoints: startCheckpoints(self, peers, guarded(config['shared-checkpoints'] as CheckpointOptions, options.byzantine, peers.length)),
     evaluations: {}, evaluated: null,
   };
 }

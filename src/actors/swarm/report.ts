@@ -8,6 +8,7 @@ const troubleNames: ReadonlyMap<string, string> = new Map([
   ['all-reduce-refused', 'no all-reduce'],
   ['checkpoint-lost', 'no checkpoint'],
   ['checkpoint-given-up', 'a training was given up'],
+  ['swarm-went-back', 'a peer went back'],
   ['swarm-state-missed', 'no state'],
   ['swarm-peer-left', 'a peer left'],
   ['gossip-skipped', 'too few models'],

@@ -34,14 +34,15 @@ function amongMembers(name: string, conflict: (a: Stepped, b: Stepped) => string
 const statesOnlyImprove: Property<Record<NodeId, Rank>> = {
   name: 'a running peer only exchanges its state for a better one',
   kind: 'always',
-  watches: ['swarm-started', 'swarm-stepped', 'swarm-state-taken'],
+  watches: ['swarm-started', 'swarm-stepped', 'swarm-state-taken', 'swarm-went-back'],
   start: () => ({}),
   observe(held, observation) {
     const { node, kind, data } = observation;
+    if (data['to'] === 'checkpoint') return irrelevant;
     const { samples, digest } = data as Rank;
     const before = held[node];
     held[node] = { samples, digest };
-    if (kind === 'swarm-started' || data['yields'] === true || before === undefined) return irrelevant;
+    if (kind === 'swarm-started' || kind === 'swarm-went-back' || data['yields'] === true || before === undefined) return irrelevant;
     if (compareRanks({ samples, digest }, before) > 0) return satisfied;
     return violated(`${node} gave up a state of ${before.samples} samples`, factOf(observation, `took one of ${samples} samples`));
   },
@@ -64,12 +65,24 @@ const statesAreMade: Property<Record<string, true>> = {
   },
 };
 
+/** A Byzantine reducer can give each member another result, so the property ends when an adversary starts. */
+function unlessByzantine(property: Property<LastSteps>): Property<{ isOff: boolean; last: LastSteps }> {
+  return {
+    name: property.name, kind: 'always', watches: ['swarm-started', ...property.watches], hearsAdversaries: true,
+    start: () => ({ isOff: false, last: property.start() }),
+    observe(state, observation) {
+      state.isOff ||= !observation.honest;
+      return state.isOff || observation.kind === 'swarm-started' ? irrelevant : property.observe(state.last, observation);
+    },
+  };
+}
+
 export const swarmInvariants: readonly Property[] = [
   amongMembers('a group starts from one state', (a, b) => a.before !== b.before && 'started from different states'),
-  amongMembers(
+  unlessByzantine(amongMembers(
     'members that lost no part hold one state',
     (a, b) => a.isWhole && b.isWhole && a.digest !== b.digest && 'got every part, and hold different states',
-  ),
+  )),
   statesOnlyImprove,
   statesAreMade,
 ];

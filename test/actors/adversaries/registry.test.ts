@@ -36,7 +36,7 @@ it('all attacks that are known have an adversary that makes them, and the plan h
   expected.push('link-observer', 'curious-mix', 'packet-replayer', 'packet-tagger', 'garbage-sender');
   expected.push('async-sign-flip', 'async-wrong-length', 'async-non-finite', 'async-future-version', 'async-too-late', 'async-stuffing');
   expected.push('negated-model');
-  expected.push('false-shares');
+  expected.push('false-shares', 'false-state');
   expected.push('silent-sender', 'silent-reducer', 'wrong-part-length', 'corrupt-parts');
   expect([...builtinAdversaries.keys()]).toEqual([...expected].sort());
   for (const [name, adversary] of builtinAdversaries) expect(adversary.name).toBe(name);

@@ -37,7 +37,7 @@ describe('the properties of a swarm', () => {
     return [...swarmInvariants, ...swarmPhrases].filter((property) => {
       const state = property.start();
       return property.kind === 'always' && seen.filter(([, kind]) => property.watches.includes(kind)).some(([node, kind, data], at) =>
-        !property.observe(state, { sequence: at, at, node, role: 'swarm-peer', honest: true, kind, data }).holds);
+        !property.observe(state, { sequence: at, at, node, role: 'swarm-peer', honest: node !== 'z', kind, data }).holds);
     }).map(({ name }) => name);
   }
 
@@ -45,6 +45,7 @@ describe('the properties of a swarm', () => {
     [[], ['b', 'swarm-stepped', { ...step, digest: 'y', isWhole: false }], ['a', 'swarm-started', { samples: 0, digest: 'first' }]],
     [['a group starts from one state'], ['b', 'swarm-stepped', { ...step, before: 'other' }]],
     [['members that lost no part hold one state'], ['b', 'swarm-stepped', { ...step, digest: 'y' }]],
+    [[], ['z', 'swarm-started', { samples: 0, digest: 'first' }], ['b', 'swarm-stepped', { ...step, digest: 'y' }]],
     [['a running peer only exchanges its state for a better one'], ['a', 'swarm-stepped', { ...step, group: 'h', samples: 7 }]],
     [['a peer only takes a state that a peer has made'], ['b', 'swarm-state-taken', { samples: 9, digest: 'z' }]],
     [['peers finish with one state'], ['a', 'swarm-finished', step], ['b', 'swarm-finished', { digest: 'y' }]],

@@ -7,13 +7,16 @@ import { largeSwarm } from '../../support/shipped-scenarios.ts';
 import { swarmRun } from '../../support/swarm-runs.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
+const seeds = fc.noShrink(fc.integer({ min: 1, max: 1_000_000 }));
+const minuteUs = 60_000_000;
+
 describe('a swarm under chaos', () => {
   it.each([
     [[]],
     [['swarm.method=synchronous', 'swarm.topology=ring', 'swarm.compression=int8', 'swarm.rounds=20']],
     [['swarm.aggregate=trimmed-mean', 'swarm.byzantine=1', 'swarm.divideBySpeed=true']],
   ])('keeps its invariants and finishes with one state, with %j', async (overrides) => {
-    await fc.assert(fc.asyncProperty(fc.noShrink(fc.integer({ min: 1, max: 1_000_000 })), async (seed) => {
+    await fc.assert(fc.asyncProperty(seeds, async (seed) => {
       const { verdict, of } = await swarmRun('test/protocols/swarm/chaos.yaml', seed, overrides);
       expect(verdict.findings).toEqual([]);
       expect(of('swarm-finished').length).toBeGreaterThanOrEqual(3);
@@ -23,12 +26,20 @@ describe('a swarm under chaos', () => {
 
 describe('peers-come-and-go', () => {
   it('replaces three of ten peers in each of two hours, and newcomers take the state from the shares', async () => {
-    const { verdict, of } = await swarmRun(largeSwarm, 1);
-    expect(verdict.verdict).toBe('pass');
-    const newcomers = [10, 11, 12, 13, 14, 15].map((index) => `swarm-peer-${index}`);
-    expect(of('swarm-state-taken').filter(({ data }) => data['from'] === 'shares').map(({ node }) => node)).toEqual(newcomers);
-    expect(of('swarm-stepped').at(-1)!.at).toBeGreaterThan(2 * 3_600_000_000);
-    expect(of('group-joined').at(-1)!.data['members']).toHaveLength(10);
+    await fc.assert(fc.asyncProperty(seeds, async (seed) => {
+      const { verdict, of } = await swarmRun(largeSwarm, seed);
+      expect(verdict.verdict).toBe('pass');
+      const newcomers = [10, 11, 12, 13, 14, 15].map((index) => `swarm-peer-${index}`);
+      expect(of('swarm-stepped').map(({ node }) => node)).toEqual(expect.arrayContaining(newcomers));
+      // Among very slow devices, the first of them comes before the first checkpoint.
+      const fromShares = of('swarm-state-taken').filter(({ data }) => data['from'] === 'shares');
+      expect(fromShares.map(({ node }) => node).slice(-5)).toEqual(newcomers.slice(1));
+      const trainedIn = (from: number, to: number): number =>
+        new Set(of('round-opened').filter(({ at }) => at > from * minuteUs && at < to * minuteUs).map(({ node }) => node)).size;
+      // The last newcomer of an hour comes at its end, and trains in the next.
+      expect([trainedIn(0, 20), trainedIn(0, 60), trainedIn(0, 120)]).toEqual([10, 12, 15]);
+      expect([trainedIn(60, Infinity), trainedIn(120, Infinity), of('swarm-finished').length]).toEqual([13, 10, 10]);
+    }), { numRuns: 1 });
   });
 });
 

@@ -137,7 +137,47 @@ describe('a peer', () => {
   });
 });
 
+describe('a swarm that allows for a Byzantine peer', () => {
+  const robust = ['swarm.aggregate=trimmed-mean', 'swarm.byzantine=1', 'swarm.rounds=4'];
+  const waysBack = (seen: readonly Observation[]): unknown[] => seen.map(({ data }) => data['to']);
+
+  it('takes no state from a leader that stalls its rounds', async () => {
+    const { of } = await passing('', ...robust, 'wrap={ swarm-peer: { who: 0..0, as: false-state } }');
+    const honest = (kind: string): Observation[] => of(kind).filter(({ node }) => node !== peerOf(0));
+    expect(nodesOf(honest('group-not-formed'))).toHaveLength(3);
+    expect(honest('swarm-stepped')).toHaveLength(3 * 4);
+    expect(honest('swarm-state-taken')).toEqual([]);
+  });
+
+  it.each([2, 4])('repeats round %i of 4 if it left each peer with another state', async (round) => {
+    const { of } = await passing(
+      `{ id: split, at: round ${round}, link: { from: all, to: all, messages: [PartReduced], hold: true }, for: 10s }`,
+      ...robust, 'swarm.crossCheck=false',
+    );
+    const made = of('swarm-stepped').filter(({ data }) => data['round'] === round).map(({ data }) => data['digest']);
+    expect(new Set(made.slice(0, 4)).size).toBe(4);
+    expect(waysBack(of('swarm-went-back'))).toEqual(['round', 'round', 'round', 'round']);
+    expect(of('swarm-finished')).toHaveLength(4);
+  });
+
+  it('goes back to its checkpoint if only one peer has a later state', async () => {
+    const { of } = await passing(
+      '{ id: two, at: round 4, kill: { swarm-peer: 1..2 }, restart: 1s }', ...robust, 'nodes.swarm-peer=3', 'shared-checkpoints.every=100',
+    );
+    expect(waysBack(of('swarm-went-back'))).toEqual(['round', 'checkpoint']);
+    expect(of('swarm-finished')).toHaveLength(3);
+  });
+});
+
 describe('a swarm', () => {
+  it('that diverges ends, although each training succeeds', async () => {
+    const { of } = await swarmRun(small, 1, [
+      'nodes.swarm-peer=2', 'swarm.method=synchronous', 'swarm.rate=1000', 'swarm.weightDecay=1', 'swarm.rounds=20',
+      'swarm.heartbeatEvery=1m',
+    ]);
+    expect(of('swarm-peer-left')[0]!.data['words']).toContain('expected a finite number');
+  });
+
   it('that was split goes on from the side that learned from more samples', async () => {
     const { of } = await passing(
       '{ id: cut, at: round 3, partition: [{ swarm-peer: 0..1 }, rest], for: 12s }',

@@ -78,6 +78,12 @@ describe('the transfer of a state', () => {
     expect(take('a').recorded).toContain('swarm-state-taken');
   });
 
+  it('needs its vouchers also after a search has found no group', () => {
+    const peer = grouping({ aggregate: 'trimmed-mean', byzantine: 1 }).wait(5_000_000).fire('alarm');
+    expect(peer.recorded).toContain('group-not-formed');
+    expect(claim(peer, second, 'a').isIn('grouping')).toBe(true);
+  });
+
   it('needs more vouchers than there are Byzantine peers', () => {
     const peer = grouping({ aggregate: 'trimmed-mean', byzantine: 1 });
     expect(claim(peer, second, 'a').isIn('grouping')).toBe(true);

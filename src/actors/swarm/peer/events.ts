@@ -17,6 +17,7 @@ import type { RoleEvent } from '../../define.ts';
 import { checkpointEvents, checkpointInputOf } from '../checkpoints.ts';
 import { evaluate, finishEvaluation } from './evaluation.ts';
 import { announce, forget, noteStanding, othersOf, peersAhead, silentPeers } from './presence.ts';
+import { isStranded, retreatIfStranded } from './retreats.ts';
 import { match, proceed, reduce, rest, reviseSearch } from './rounds.ts';
 import { finishSaving, finishTask, lastStateKey, missState, restore, resume, stepShares } from './states.ts';
 import { hearWanted, openIfVouched, receiveState, serveWanted } from './transfers.ts';
@@ -86,6 +87,7 @@ function lose(turn: Turn, gone: NodeId): void {
 /** Peers that seem gone get heartbeats too, since that is how the sides of a partition find each other. */
 export function beat(turn: Turn): void {
   for (const gone of silentPeers(turn)) lose(turn, gone);
+  retreatIfStranded(turn);
   announce(turn, othersOf(turn.peer));
   serveWanted(turn);
 }
@@ -111,10 +113,10 @@ export function wake(turn: Turn): void {
 
 const lingersMax = 20;
 
-/** A living peer that still computes or rests will need the last state. */
+/** A living peer that still computes or rests will need the last state. Peers that are stranded will repeat the round. */
 function lingerOrClose(turn: Turn): void {
   const { peer, commands } = turn;
-  const unfinished = peer.heard.filter(({ hasFinished }) => !hasFinished).map((one) => one.peer);
+  const unfinished = peer.heard.filter(({ hasFinished }) => !hasFinished || isStranded(peer)).map((one) => one.peer);
   peer.lingers += 1;
   if (unfinished.length === 0 || peer.lingers >= lingersMax) return close(turn);
   commands.push(observe('swarm-lingered', { unfinished, times: peer.lingers }));

@@ -31,6 +31,7 @@ export function noteStanding(turn: Turn, from: NodeId, standing: Standing, wants
   peer.heard = [...others, { ...standing, peer: from, heardAt: now }];
   if (peer.unheard.includes(from)) peer.unheard = peer.unheard.filter((other) => other !== from);
   if (standing.hasFinished) peer.finishers = { ...peer.finishers, [from]: standing.digest };
+  else if (from in peer.finishers) peer.finishers = Object.fromEntries(Object.entries(peer.finishers).filter(([other]) => other !== from));
 }
 
 export function silentPeers({ peer: { heard, unheard, options }, now }: Turn): NodeId[] {
@@ -49,9 +50,13 @@ export function candidatesOf({ self, setup, heard, unheard }: Peer): NodeId[] {
   return setup.peers.filter((peer) => present.has(peer));
 }
 
-/** A state needs more holders than there are Byzantine peers, unless states differ so much that no group forms. */
-export const isVouchedFor = ({ options: { byzantine }, heard, isStuck }: Peer, digest: string): boolean =>
-  byzantine === 0 || isStuck || heard.filter((one) => one.digest === digest).length > byzantine;
+/** One of more than `byzantine` holders is honest. No failure waives this, since a Byzantine peer can cause failures. */
+export const isVouchedFor = ({ options: { byzantine }, heard }: Peer, digest: string): boolean =>
+  byzantine === 0 || heard.filter((one) => one.digest === digest).length > byzantine;
+
+/** Enough peers agree in the whole claim, so it is not a false rank beside the digest of an honest state. */
+export const isCredible = ({ options: { byzantine }, heard }: Peer, claim: Standing): boolean =>
+  heard.filter((one) => one.round === claim.round && compareRanks(one, claim) === 0).length > byzantine;
 
 /** The others would not take a last state that lacks vouchers, so its holder yields to one with which enough of them have finished. */
 export function yieldsTo({ options: { byzantine, rounds }, heard, held }: Peer, digest: string): boolean {
@@ -64,5 +69,5 @@ export function yieldsTo({ options: { byzantine, rounds }, heard, held }: Peer, 
 export function peersAhead({ peer, now }: Turn): Heard[] {
   const { heard, held, trustsFrom } = peer;
   if (held === null || now < trustsFrom) return [];
-  return heard.filter((one) => (compareRanks(one, rankOf(held)) > 0 ? isVouchedFor : yieldsTo)(peer, one.digest));
+  return heard.filter((one) => (compareRanks(one, rankOf(held)) > 0 ? isCredible(peer, one) : yieldsTo(peer, one.digest)));
 }

@@ -10,7 +10,6 @@ import { roundOpened } from '../../../protocols/learner/observations.ts';
 import { stepMatchmaking } from '../../../protocols/matchmaking/matchmaking.ts';
 import type { MatchmakingInput } from '../../../protocols/matchmaking/matchmaking.ts';
 import type { Group } from '../../../protocols/matchmaking/messages.ts';
-import { leastMembers } from '../../../protocols/matchmaking/options.ts';
 import type { SwarmOptions } from '../../../protocols/swarm/options.ts';
 import { doubled, patienceUs, speedOf, stepsFactorMax } from '../../../protocols/swarm/rules.ts';
 import { observe } from '../../define.ts';
@@ -47,7 +46,6 @@ export function finishTraining(turn: Turn, trained: Trained, { samples, since }:
   const { peer, commands, now } = turn;
   const isFirst = peer.speed === 0;
   peer.speed = speedOf(samples, now - since);
-  peer.failures = 0;
   peer.optimizerState = trained.optimizerState ?? null;
   peer.update = { vector: trained.update, samples };
   commands.push(observe('swarm-trained', { round: peer.held!.round + 1, steps: peer.steps, speed: peer.speed }));
@@ -87,8 +85,6 @@ export function match(turn: Turn, input: MatchmakingInput): void {
   if (outcome === null) return;
   if (outcome.type === 'formed') return beginReducing(turn, outcome.group);
   const donors = outcome.peers.filter((other) => other !== peer.self);
-  // Those that are ahead may be too few for a group themselves.
-  peer.isStuck = outcome.peers.length < leastMembers(peer.setup);
   if (outcome.type === 'behind' && donors.length > 0) catchUp(turn, donors, outcome.step - 1);
   else proceed(turn);
 }
@@ -96,7 +92,8 @@ export function match(turn: Turn, input: MatchmakingInput): void {
 function beginReducing(turn: Turn, group: Group): void {
   const { peer, dice } = turn;
   const { vector, samples } = peer.update!;
-  Object.assign(peer, { group, catchUps: 0, asked: [], isStuck: false });
+  if (group.step !== peer.group?.step) peer.retreats = 0;
+  Object.assign(peer, { group, catchUps: 0, asked: [] });
   enter(turn, 'reducing');
   reduce(turn, {
     type: 'begin',
@@ -152,7 +149,7 @@ export function rest(turn: Turn, reason: string): void {
     commands.push(observe('swarm-peer-rested', { reason }));
   } else {
     enter(turn, 'done');
-    const words = `${peer.self} leaves the swarm: ${failuresMax} of its tasks failed since it last trained, the last with "${reason}"`;
+    const words = `${peer.self} leaves the swarm: ${failuresMax} of its tasks failed since its last round, the last with "${reason}"`;
     commands.push(observe('swarm-peer-left', { words }));
   }
   announce(turn);

@@ -13,7 +13,7 @@ import { compareRanks, stepsBySpeed } from '../../../protocols/swarm/rules.ts';
 import type { Held } from '../../../protocols/swarm/state.ts';
 import { observe, save } from '../../define.ts';
 import { evaluate } from './evaluation.ts';
-import { announce, othersOf, yieldsTo } from './presence.ts';
+import { announce, isCredible, othersOf, yieldsTo } from './presence.ts';
 import { finishTraining, proceed } from './rounds.ts';
 import { openState, serveWanted } from './transfers.ts';
 import { awaitTask, enter, rankOf, stateCommand } from './turn.ts';
@@ -47,14 +47,14 @@ export function stepShares(turn: Turn, input: CheckpointInput): void {
   if (fetched === null) return;
   if (fetched.type === 'taken' && isBlobRef(fetched.state)) return openState(turn, fetched.state, 'shares');
   // A swarm must not start again from the first weights while the holders of its checkpoint are only away.
-  peer.hasRecovered = fetched.type !== 'lost' || peer.heard.some(({ round }) => round > 0);
+  peer.hasRecovered = fetched.type !== 'lost' || peer.heard.some((one) => one.round > 0 && isCredible(peer, one));
   if (peer.hasRecovered) proceed(turn);
   else enter(turn, 'recovering', peer.options.heartbeatEvery);
 }
 
 function hold(turn: Turn, held: Held, steps: number): void {
   const { peer } = turn;
-  Object.assign(peer, { held, steps, update: null, unheard: [] });
+  Object.assign(peer, { held, steps, update: null, unheard: [], strandedSince: null });
   serveWanted(turn);
   if (held.round >= peer.options.rounds) turn.commands.push(save(lastStateKey, held, held.state.blob));
   if (peer.options.byzantine > 0) announce(turn);
@@ -75,6 +75,7 @@ function finishStep(turn: Turn, held: Held, isWhole: boolean): void {
   const { round } = held;
   commands.push(observe('swarm-stepped', { round, group, before: peer.held!.state.blob, isWhole, ...rankOf(held) }), roundFinished(round));
   const { localSteps, divideBySpeed } = options;
+  Object.assign(peer, { failures: 0, base: options.byzantine > 0 ? peer.held : null });
   hold(turn, held, divideBySpeed ? stepsBySpeed(localSteps, speed, members.map((member) => member.speed)) : localSteps);
   // One of the members that evaluate is honest.
   if (members.findIndex((member) => member.peer === self) <= options.byzantine && isEvaluated(options, round)) evaluate(turn);
@@ -89,6 +90,7 @@ function takeState(turn: Turn, offered: Held, from: NodeId): void {
   const yields = yieldsTo(peer, offered.state.blob);
   if (!yields && compareRanks(rankOf(offered), rankOf(peer.held!)) <= 0) return missState(turn, from, 'its state is no better');
   commands.push(observe('swarm-state-taken', { round: offered.round, from, ...rankOf(offered), ...(yields && { yields }) }));
+  peer.base = null;
   hold(turn, offered, 1);
   proceed(turn);
 }

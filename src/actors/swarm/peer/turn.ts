@@ -46,13 +46,18 @@ export interface Peer {
   alarmAt: Micros | null;
   awaited: Awaited | null;
   tasksBegun: number;
-  /** Failed tasks since the last training that succeeded. */
+  /** Failed tasks since its last round. */
   failures: number;
 
   /** Both are null while the peer prepares. */
   shard: OwnShard | null;
   held: Held | null;
   hasRecovered: boolean;
+  /** Under `byzantine`, the state from which the peer stepped to `held`. */
+  base: Held | null;
+  /** Since when too few peers hold its state, and how often it has gone back since a group began a new round. */
+  strandedSince: Micros | null;
+  retreats: number;
   /** The state of the last round, once the disk has answered. */
   saved: BlobRef | null;
   optimizerState: OptimizerState | null;
@@ -77,8 +82,6 @@ export interface Peer {
   asked: readonly NodeId[];
   /** A state that has come, and lacks vouchers. */
   offered: { readonly state: BlobRef; readonly from: NodeId } | null;
-  /** Its last search found no state with enough holders for a group. */
-  isStuck: boolean;
   /** Requests for a state since the last group. */
   catchUps: number;
   /** After a request in vain, claims of better states are ignored until then. */
