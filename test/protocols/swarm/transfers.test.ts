@@ -39,6 +39,16 @@ function claim(peer: SteppedActor, from: string, digit: string, hasFinished = fa
   return peer.hear(from, { kind: 'SwarmStanding', standing, wantsReply: false });
 }
 
+describe('a leader that knows no speed', () => {
+  it('waits by that of the first request', () => {
+    const profile = { bitsPerSecond: 1e6, speed: 1, samples: 320, digest: '0'.repeat(64) };
+    const peer = new SteppedActor(swarmPeer, self, configOf({}))
+      .hear(second, { kind: 'GroupAsked', ticket: '0.0', step: 1, profile, silent: [], again: false });
+    expect(peer.wait(639_000_000).fire('alarm').sentKinds).toEqual([]);
+    expect(peer.wait(1_000_000).fire('alarm').sentKinds).toEqual(['GroupRefused']);
+  });
+});
+
 describe('the transfer of a state', () => {
   it('is bounded by the size of a state', () => {
     expect(swarmMessages.find(({ kind }) => kind === 'SwarmState')!.largestBlob!(configOf({}))).toBe(stateBytes);

@@ -72,14 +72,18 @@ export function reviseSearch(turn: Turn): void {
   if (before[0] !== now[0] || (now[0] === peer.self && before.join() !== now.join())) seek(turn);
 }
 
-function groupWaitUs({ options, heard, speed }: Peer): number {
-  const trainingUs = patienceUs(options.localSteps * options.batch, [speed, ...heard.map((one) => one.speed)]);
+/** The first request of a run can arrive before any heartbeat has named a speed. */
+function groupWaitUs({ options, heard, speed }: Peer, input: MatchmakingInput): number {
+  const samples = options.localSteps * options.batch;
+  const ofAsker = input.type === 'message' && input.message.kind === 'GroupAsked' ? [input.message.profile.speed] : [];
+  const trainingUs = patienceUs(samples, [speed, ...heard.map((one) => one.speed)]) || patienceUs(samples, ofAsker);
   return Math.max(trainingUs, doubled(options.groupWait, Math.max(0, ...heard.map(({ misses }) => misses))));
 }
 
 export function match(turn: Turn, input: MatchmakingInput): void {
   const { peer, now } = turn;
-  const { state, commands, outcome } = stepMatchmaking({ ...peer.setup, groupWait: groupWaitUs(peer) }, peer.matchmaking, input, now);
+  const setup = { ...peer.setup, groupWait: groupWaitUs(peer, input) };
+  const { state, commands, outcome } = stepMatchmaking(setup, peer.matchmaking, input, now);
   peer.matchmaking = state;
   turn.commands.push(...commands);
   if (outcome === null) return;
