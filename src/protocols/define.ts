@@ -183,6 +183,8 @@ export interface PrepareInput {
   readonly files: ReadonlyMap<string, Uint8Array>;
   /** How many nodes of each role the scenario has. */
   readonly counts: Readonly<Record<string, number>>;
+  /** The ascending indices of each role's nodes. Where they are left out, they count from 0. */
+  readonly indices?: Readonly<Record<string, readonly number[]>>;
   /** All sections of the scenario by key, decoded but not prepared, where the caller has them. */
   readonly beside?: Readonly<Record<string, ValueMap>>;
   readonly gunzip: (bytes: Uint8Array) => Uint8Array;
@@ -258,6 +260,8 @@ export interface RunOutcome {
   readonly artifact?: ArtifactDefinition;
   /** How a run's folder gets checkpoints, from which another run can continue. */
   readonly checkpoints?: CheckpointDefinition;
+  /** Whether a scenario is refused if another of its protocols also has an outcome. */
+  readonly isExclusive?: boolean;
   /** The observation kind that reports an early stop, and a function that describes it. */
   readonly stopped?: { readonly kind: string; readonly words: (data: ValueMap) => string };
 }

@@ -83,7 +83,8 @@ export function prepareSections(
   const module = (path: string): OwnModule => registry.modules.get(path) ?? withoutModules(path);
   for (const [key, section] of Object.entries(scenario.sections)) {
     const definition = present(registry.sections.get(key), `the section "${key}"`);
-    const input = { files, counts, beside: scenario.sections, gunzip, write: (bytes: Uint8Array) => blobs.put(bytes), module };
+    const write = (bytes: Uint8Array) => blobs.put(bytes);
+    const input = { files, counts, indices: scenario.nodes, beside: scenario.sections, gunzip, write, module };
     sections[key] = underKey(key, () => definition.prepare?.(section, input) ?? section);
   }
   return sections;

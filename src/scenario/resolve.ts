@@ -25,7 +25,7 @@ import { withOverride, withSeed } from './overrides.ts';
 import { inOrderOfPlace } from './problems.ts';
 import type { KeyPath, Problem } from './problems.ts';
 import type { ResolveContext } from './resolve-context.ts';
-import { decodeStrictly } from './schema-problems.ts';
+import { decodeStrictly, keysOf } from './schema-problems.ts';
 import { nodeAt, parseSource, placeOf } from './source.ts';
 import type { SourceNode } from './source.ts';
 import { checkWarm, warmStartOf } from './warm.ts';
@@ -118,6 +118,7 @@ class Resolver {
     const nodes = this.#nodes(words.nodes);
     const present = Object.keys(nodes).filter((role) => nodes[role]!.length > 0);
     const vocabulary = vocabularyOf(this.#registry, present);
+    this.#checkOutcomes(vocabulary);
     const sections = this.#sections(words, vocabulary);
     const virtualTimeMaxUs = this.#virtualTime(words);
     const environment = { ...resolveEnvironment(words, this.#report), ...this.#radio(words, vocabulary) };
@@ -241,6 +242,24 @@ class Resolver {
     return nodes;
   }
 
+  /** A run has one model, and one series of each measure. */
+  #checkOutcomes({ protocols }: Registry): void {
+    const training = [...protocols.values()].filter(({ outcome }) => outcome !== undefined);
+    if (training.length < 2 || !training.some(({ outcome }) => outcome?.isExclusive === true)) return;
+    const ways = training.map(({ name, section }) => section?.key ?? name).sort().join(', ');
+    this.#report(['nodes'], `has roles of ${training.length} ways of training (${ways}), but a run has one model and one accuracy: ` +
+      'give each way a scenario of its own, and compare their runs with "orrery report A B --compare"');
+  }
+
+  /** The one section in use that takes all keys written under an unused one; with the key, if there is only one. */
+  #meantInstead(unused: string, { sections }: Registry): string | undefined {
+    const node = nodeAt(this.#root, [unused]);
+    const keys = node?.kind === 'map' ? [...node.entries.keys()] : [];
+    const [fitting, ...others] = [...sections.values()].filter(({ schema }) => keys.every((key) => keysOf(schema.ast).includes(key)));
+    if (keys.length === 0 || fitting === undefined || others.length > 0) return undefined;
+    return keys.length === 1 ? `${fitting.key}.${keys[0]}` : fitting.key;
+  }
+
   /** The sections of the roles in use; a section that no role reads is a problem. */
   #sections(words: Record<string, unknown>, vocabulary: Registry): Record<string, ValueMap> {
     const sections: Record<string, ValueMap> = {};
@@ -248,7 +267,8 @@ class Resolver {
       const used = vocabulary.sections.get(key);
       const given = nodeAt(this.#root, [key]) !== undefined;
       if (used === undefined) {
-        if (given) this.#report([key], 'has no effect: no node of this scenario has a role that reads this section');
+        const message = 'has no effect: no node of this scenario has a role that reads this section';
+        if (given) this.#report([key], message, this.#meantInstead(key, vocabulary));
       } else if (given) {
         sections[key] = words[key] as ValueMap;
       } else {

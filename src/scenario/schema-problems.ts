@@ -41,7 +41,16 @@ export function decodeStrictly(schema: LooseSchema, value: unknown, path: KeyPat
     return { kind: 'refused', problems: [{ path, message }] };
   }
   if (Result.isSuccess(result)) return { kind: 'decoded', value: result.success };
-  return { kind: 'refused', problems: firstOfEachPath(problemsOf(result.failure, path, value, path.length)) };
+  const problems = firstOfEachPath(problemsOf(result.failure, path, value, path.length));
+  return { kind: 'refused', problems: problems.map((problem) => withOwners(problem, problem.path.slice(path.length), schema.ast)) };
+}
+
+/** Says which other sections have a key that is unknown in its own, and is no misspelling there. */
+function withOwners(problem: SchemaProblem, [, key, ...deeper]: KeyPath, root: AST.AST): SchemaProblem {
+  if (problem.message !== `unknown key "${key}"` || problem.nearest !== undefined || deeper.length > 0) return problem;
+  const owners = AST.isObjects(root) ? root.propertySignatures.filter(({ type }) => keysOf(type).includes(String(key))) : [];
+  const names = owners.map(({ name }) => String(name)).join(' or ');
+  return names === '' ? problem : { ...problem, message: `${problem.message}: it belongs under ${names}` };
 }
 
 /** One value may fail several checks of a schema; the first says enough. */
@@ -95,7 +104,7 @@ function unexpectedKey(path: KeyPath, ast: AST.AST): SchemaProblem {
   return withNearest({ path, message: `unknown ${nounOf(ast) ?? 'key'} "${key}"` }, nearest);
 }
 
-const keysOf = (ast: AST.AST): string[] => (AST.isObjects(ast) ? ast.propertySignatures.map(({ name }) => String(name)) : []);
+export const keysOf = (ast: AST.AST): string[] => (AST.isObjects(ast) ? ast.propertySignatures.map(({ name }) => String(name)) : []);
 
 function nounOf(ast: AST.AST): string | undefined {
   const title = ast.annotations?.['title'];

@@ -261,6 +261,7 @@ export function applyBuffer({ context, commands }: Serving): void {
   commands.push(compute(applyBufferTask.name, 'update', taskInput({
     ...formOf(options), ...mergeFields(options, version + 1, state), round: version + 1, weights, before, tally,
     workers: options.learners.count, rule: options.aggregate, exponent: options.stalenessExponent, updates: fullBuffer(context),
+    ...(options.learners.indices !== undefined && { indices: options.learners.indices }),
   })));
 }
 

@@ -6,7 +6,9 @@ import { checkpointFile } from '../../protocols/checkpoints.ts';
 import { namedRun } from '../../run/folder/named-run.ts';
 import { runFiles } from '../../run/folder/place.ts';
 import { storedVerdict } from '../../run/folder/succession.ts';
+import { vocabularyOf } from '../../scenario/registry.ts';
 import { CommandRefused } from '../command-refused.ts';
+import type { LoadedScenario } from '../surroundings.ts';
 
 /** No path of the machine gets into the scenario, so the trace does not depend on where the folder is. */
 const name = 'earlier-run';
@@ -38,6 +40,17 @@ export function earlierRun(run: string, systems: readonly SystemDefinition[], us
       'resume it in a live world with --webgpu');
   }
   return { name, folder: relative('.', realpathSync(folder)) || '.', override: `${key}=${name}` };
+}
+
+/** Throws `CommandRefused` for a scenario that no checkpoint continues. */
+export function requireResumable({ scenario, registry }: LoadedScenario, { folder }: EarlierRun): void {
+  const roles = Object.keys(scenario.nodes).filter((role) => scenario.nodes[role]!.length > 0);
+  const protocols = [...vocabularyOf(registry, roles).protocols.values()].filter(({ outcome }) => outcome !== undefined);
+  if (protocols.some(({ outcome }) => outcome?.checkpoints !== undefined)) return;
+  const key = protocols.map(({ section }) => section?.key).find((one) => one !== undefined && 'start' in (scenario.sections[one] ?? {}));
+  const remedy = key === undefined ? '' : `. To train on from the earlier model, copy ${join(folder, runFiles.model)} ` +
+    `beside the scenario, and write "start: ${runFiles.model}" under ${key}. Rounds and optimisers then start from the beginning`;
+  throw new CommandRefused(`--resume cannot continue ${scenario.name}, because its runs write no ${checkpointFile} file${remedy}`);
 }
 
 /** How the name of the new run's folder ends: never as that of the earlier one, which it would displace. */

@@ -22,7 +22,7 @@ import type { LoadedScenario, RunFlags, Surroundings } from '../surroundings.ts'
 import type { LiveRun } from './from-journal.ts';
 import { endInvalid, endRun } from './end-run.ts';
 import type { RunRequest } from './end-run.ts';
-import { earlierRun, resumedEnding } from './resume.ts';
+import { earlierRun, requireResumable, resumedEnding } from './resume.ts';
 import { webGpuNodes } from './webgpu-nodes.ts';
 
 /** Runs a scenario file and returns the exit code of its verdict. */
@@ -36,15 +36,22 @@ export async function runScenario(file: string, flags: RunFlags, { terminal, eng
   if (typeof live === 'string') return endInvalid(request, undefined, [live]);
   const seed = flags.seed ?? live?.source.scenario.seed;
   const world = live === undefined ? flags.world : 'sim';
-  const loaded = await loadScenario({
+  const load = (overrides: readonly string[]) => loadScenario({
     file,
-    overrides: earlier === undefined ? flags.set : [...flags.set, earlier.override],
+    overrides,
     variables: terminal.environment,
     systems,
     recreates: live !== undefined,
     ...(seed === undefined ? {} : { seed }),
     ...(world === undefined ? {} : { world }),
   });
+  const loaded = await load(earlier === undefined ? flags.set : [...flags.set, earlier.override]);
+  if (loaded.kind === 'refused' && earlier !== undefined) {
+    // The user did not write the override, so it must not be what a message blames.
+    const written = await load(flags.set);
+    if (written.kind === 'refused') return endInvalid(request, undefined, written.problems.map(problemText));
+    requireResumable(written, earlier);
+  }
   if (loaded.kind === 'refused') return endInvalid(request, undefined, loaded.problems.map(problemText));
   for (const note of loaded.notes) terminal.words(note);
   refuseInapplicableFlags(loaded.scenario.world, flags);

@@ -71,6 +71,8 @@ const BufferInput = Schema.Struct({
   round: Round,
   exponent: Schema.Finite,
   updates: listOf(Submission, bufferMax),
+  /** Of the workers in the order of the tally, unless they count from 0. */
+  indices: Schema.optionalKey(listOf(Schema.Int, limits.nodesMax)),
 });
 type BufferInput = typeof BufferInput.Type;
 
@@ -124,7 +126,8 @@ export const applyBufferTask = defineLearningTask({
     const tally = readTally(input, context);
     for (const { worker, assignment } of input.updates) {
       const { index } = parseNodeId(worker)!;
-      tally[index] = Math.max(tally[index]!, assignment);
+      const place = input.indices?.indexOf(index) ?? index;
+      tally[place] = Math.max(tally[place]!, assignment);
     }
     return {
       version: input.round, weights: withPositiveVariances(input, next.weights, context), before: input.weights,

@@ -31,6 +31,7 @@ export const learnerOutcome: RunOutcome = {
   kind: 'round-evaluated',
   roundField: 'round',
   modelField: 'weights',
+  isExclusive: true,
   modelFile: (section, weights) => modelFileOf(section['model'] as ValueMap & Model, weights),
 };
 

@@ -37,10 +37,17 @@ export const learnerWords = {
 
 export type LearnerWords = Schema.Struct.Type<typeof learnerWords>;
 
+export interface Learners {
+  readonly role: string;
+  readonly count: number;
+  /** Ascending. They are left out where they count from 0 without a gap. */
+  readonly indices?: readonly number[];
+}
+
 interface Prepared extends LearningOptions {
   readonly compression: Compression | null;
   /** The nodes of this role share the training set. */
-  readonly learners: { readonly role: string; readonly count: number };
+  readonly learners: Learners;
 }
 
 /** A prepared section with these words. */
@@ -97,7 +104,12 @@ function prepareLearner(words: LearnerWords, role: string, input: PrepareInput):
     if (tooLong !== undefined) throw new SectionRefused(tooLong, ['localSteps']);
   };
   const learning = prepareLearning(words, { ...input, counts: { worker: count } }, refuseLongRounds);
-  return { ...learning, compression: compressionOf(words), learners: { role, count } };
+  const indices = input.indices?.[role];
+  const last = indices?.at(-1) ?? count - 1;
+  const learners = { role, count, ...(indices !== undefined && last >= count && { indices }) };
+  // A given partition assigns clients by a node's index, so each index must be among those that get some.
+  const partition = learning.partition.name === 'given' ? { ...learning.partition, workers: last + 1 } : learning.partition;
+  return { ...learning, partition, compression: compressionOf(words), learners };
 }
 
 /** The prepared section `key` of a node's configuration. */
@@ -105,8 +117,8 @@ export const learnerOptionsOf = <Options extends LearnerOptions>(config: ValueMa
   config[key] as ValueMap & Options;
 
 /** The nodes that train, in id order. */
-export const learnersOf = ({ learners: { role, count } }: Pick<LearnerOptions, 'learners'>): NodeId[] =>
-  Array.from({ length: count }, (_, index) => makeNodeId(role, index));
+export const learnersOf = ({ learners: { role, count, indices } }: Pick<LearnerOptions, 'learners'>): NodeId[] =>
+  Array.from({ length: count }, (_, place) => makeNodeId(role, indices?.[place] ?? place));
 
 /** How many numbers the model, and an update of it, has. */
 export const lengthOf = ({ model }: Pick<LearnerOptions, 'model'>): number => parameterCount(model);
