@@ -39,6 +39,7 @@ export interface LifeOptions {
 export interface Life {
   readonly node: LiveNode;
   readonly folder: NodeFolder;
+  readonly blobs: BlobStore;
 }
 
 /**
@@ -77,7 +78,7 @@ export async function beginLife(network: LiveNetwork, options: LifeOptions): Pro
       await node.kill(); // Its transport may be open already.
       throw error;
     }
-    return { node, folder };
+    return { node, folder, blobs };
   } catch (error) {
     folder.close();
     throw error;

@@ -25,6 +25,7 @@ import type { ClockWatch } from './clock-watch.ts';
 import { beginLife } from './life.ts';
 import type { Life } from './life.ts';
 import type { LoadedNode } from './load-node.ts';
+import { ModelKeeper } from './model-keeper.ts';
 import type { NodeConfiguration } from './node-configuration.ts';
 import type { NodeLog } from './node-log.ts';
 import { refusalOf } from './node-refused.ts';
@@ -52,6 +53,8 @@ export class NodeService {
   readonly #program: ProgramRunner;
   readonly #accelerator: Accelerator | undefined;
   readonly #runnerFor;
+  /** Must be among the watchers of the node. */
+  readonly models: ModelKeeper;
   #phase: NodeStatus['phase'] = 'starting';
   #states: readonly string[] = [];
   #life: Life | undefined;
@@ -72,6 +75,8 @@ export class NodeService {
       parts.log.say('device' in placement ? 'info' : 'warn', `trains on ${placementWords(placement)}`, { data });
     this.#accelerator = parts.configuration.accelerator && new Accelerator(() => new DeviceProcess(), logChange);
     this.#runnerFor = (blobs: BlobStore) => this.#accelerator?.beside(exact(blobs), blobs) ?? exact(blobs);
+    const { loaded: { specification: { role }, network: { sections } }, configuration: { data: folder }, log } = parts;
+    this.models = new ModelKeeper({ role, sections, folder, log, named: (blob) => this.#life?.blobs.named(blob) });
   }
 
   /** The fields of the status of a node that uses WebGPU. */
@@ -154,7 +159,11 @@ export class NodeService {
       this.#life = undefined;
       this.#purpose = undefined;
       this.#states = [];
-      closeFolder(life.folder);
+      try {
+        this.models.write();
+      } finally {
+        closeFolder(life.folder);
+      }
     }
   }
 

@@ -45,6 +45,7 @@ export async function serveNode(options: ServeNodeOptions): Promise<LifeEnd> {
   const clock = new ClockWatch(log);
   const reach = new ReachWatch(log, configuration.relay === 'use');
   const service = new NodeService({ configuration, loaded, work, log, clock, reach, watcher: watchersOf(watchers) });
+  watchers.push(service.models);
   watchers.push(new JournalLimit(configuration.data, configuration.journalMax, lotOfSystem(), (bytes) => {
     log.say('info', `the journal of this life has ${Math.round(bytes / 1_024)} KiB: the next life begins`);
     service.renew();

@@ -1,9 +1,10 @@
 /** `orrery node`: processes that find each other through one address, finish a training, and outlive SIGKILL. */
 import { spawnSync } from 'node:child_process';
-import { readdirSync, statSync } from 'node:fs';
+import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import type { ValueMap } from '../../src/kernel/codec.ts';
+import { readSafetensors } from '../../src/ml/models/safetensors-reader.ts';
 import { entriesOf } from '../../src/node/storage/merged-journals.ts';
 import { writeCountingNode, writeLiveNetwork } from '../support/live-network-folder.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
@@ -32,6 +33,8 @@ it('finishes a training although its aggregator is killed in the middle, and los
   const others = nodes.filter((id) => id !== 'client-00').map((id) => running.get(id)!);
   expect(await Promise.all(others.map((node) => node.signal('SIGTERM')))).toEqual([0, 0, 0, 0]);
   expect(new Set([...running.values()].flatMap(({ lines }) => lines.map(({ run }) => run))).size).toBe(1);
+  await running.get('aggregator-00')!.says(({ message }) => message.startsWith('wrote the model of round 6 to '));
+  expect(() => readSafetensors(readFileSync(join(folder, 'nodes', 'aggregator-00', 'model.safetensors')))).not.toThrow();
 
   const acknowledged = notedIn(folder, 'aggregator-00', 0, 'world-save-acknowledged');
   const newest = new Map(acknowledged.map(({ key, revision, removed: isGone }) => [String(key), isGone === true ? -1 : Number(revision)]));
