@@ -5,7 +5,7 @@ import { composeText, publishedPorts } from './compose-network.ts';
 import type { ComposePlan } from './compose-network.ts';
 import { imageWords } from './image.ts';
 import type { DeploymentFiles } from './kubernetes-target.ts';
-import { countWords, filesOfContainers, keyWords, nodesWith } from './network-plan.ts';
+import { countWords, dataParagraph, filesOfContainers, keyWords, nodesWith } from './network-plan.ts';
 
 /** All files of the target; services are found by the names of their nodes. */
 export function composeFiles(plan: ComposePlan): DeploymentFiles {
@@ -29,6 +29,7 @@ function readme(plan: ComposePlan): string {
     ...(ids.length > containersMax ? [tooMany] : []),
     '',
     ...imageWords(plan, false),
+    ...dataParagraph(plan),
     '',
     nodesWith('entrance', plan).length === 0 ? 'Start it:' : 'Start it; the others wait until the bootstraps are healthy:',
     `  export COMPOSE_FILE=${folder}/compose.yaml`,

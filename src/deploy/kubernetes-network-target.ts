@@ -21,7 +21,7 @@ import {
 import type { KubernetesPlan } from './kubernetes-network.ts';
 import { yamlText } from './kubernetes-target.ts';
 import type { DeploymentFiles } from './kubernetes-target.ts';
-import { controlPort, countWords, filesOfContainers, keyWords, sharedFiles } from './network-plan.ts';
+import { controlPort, countWords, dataParagraph, filesOfContainers, keyWords, sharedFiles } from './network-plan.ts';
 
 /** All files of the target. */
 export function kubernetesNetworkFiles(plan: KubernetesPlan): DeploymentFiles {
@@ -81,6 +81,7 @@ function readme(plan: KubernetesPlan): string {
     `A live network of ${scenario} as StatefulSets of Kubernetes (1.33 or later): ${countWords(nodes)}.`,
     '',
     ...imageWords(plan, true),
+    ...dataParagraph(plan),
     '',
     'Start it. The server has to merge, because the keys of many nodes are too long for an annotation:',
     `  kubectl apply --server-side -k ${folder}`,

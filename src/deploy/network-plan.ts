@@ -33,6 +33,8 @@ export interface NetworkPlan extends ImageUse {
   /** Values of `--set`, which must be the same for all nodes. */
   readonly overrides: readonly string[];
   readonly isCheckout: boolean;
+  /** Lines that say which data files the user must bring where. */
+  readonly dataWords?: readonly string[];
 }
 
 /** A node in a container has its own network namespace, so all of them use the same ports. */
@@ -98,6 +100,9 @@ export function filesOfContainers(plan: NetworkPlan, hostOf: (node: NodeId) => s
 export function countWords(nodes: NetworkPlan['nodes']): string {
   return Object.entries(nodes).filter(([, indices]) => indices.length > 0).map(([role, { length }]) => `${length} ${role}`).join(', ');
 }
+
+/** The paragraph on data files, for README.txt. */
+export const dataParagraph = ({ dataWords = [] }: NetworkPlan): string[] => (dataWords.length === 0 ? [] : ['', ...dataWords]);
 
 /** Notes on the folder with the keys, for README.txt. */
 export function keyWords(folder: string): string[] {

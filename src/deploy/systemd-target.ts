@@ -14,7 +14,7 @@ import { nodeEnvironment } from '../service/node-environment.ts';
 import type { NodeWords } from '../service/node-words.ts';
 import { nodeIdsOf } from '../service/roster.ts';
 import type { DeploymentFiles } from './kubernetes-target.ts';
-import { commonWords, countWords, keyWords, nodePort, nodesOf, rosterOf, stopSeconds } from './network-plan.ts';
+import { commonWords, countWords, dataParagraph, keyWords, nodePort, nodesOf, rosterOf, stopSeconds } from './network-plan.ts';
 import type { NetworkPlan } from './network-plan.ts';
 
 export interface SystemdPlan extends NetworkPlan {
@@ -108,6 +108,7 @@ function readme(plan: SystemdPlan, hosts: readonly string[], places: ReadonlyMap
   ];
   const lines = [
     `A live network of ${scenario} on ${hosts.join(', ')}: ${countWords(nodes)}.`,
+    ...dataParagraph(plan),
     ...(others.length === 0 ? [] : travel),
     '',
     'Run one node in a terminal:',

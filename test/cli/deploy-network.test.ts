@@ -1,5 +1,5 @@
 /** `orrery deploy` of live networks as a user meets it: keys that stay, no secret anywhere else, and refusals in words. */
-import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
@@ -50,6 +50,20 @@ describe.each(['compose', 'kubernetes'])('orrery deploy --target %s', (target) =
 });
 
 describe('orrery deploy of a live network', () => {
+  it.each([
+    ['systemd', 'csv:my.csv, label: kind', /^ {2}copy my\.csv beside scenario\.yaml in each .*network\/HOST,/mu],
+    ['systemd', 'mnist', /^ {2}get t10k-images.* with orrery data fetch on each host/mu],
+    ['compose', 'csv:my.csv, label: kind', /^ {2}put my\.csv into the folder of the image/mu],
+    ['kubernetes', 'csv:my.csv, label: kind', /^ {2}put my\.csv into the folder of the image/mu],
+  ])('says for %s where the data files of %s go', async (target, dataset, line) => {
+    const folder = temporaryFolder();
+    const [file, out] = [join(folder, 'own.yaml'), join(folder, 'network')];
+    writeFileSync(file, `name: own\nnodes: { swarm-peer: 2 }\nswarm: { dataset: ${dataset} }\nexpect: [{ sometimes: round-evaluated }]\n`);
+    const { words } = await orrery(['deploy', file, '--target', target, '--out', out], engine);
+    expect(words.join('\n')).toMatch(line);
+    expect(readFileSync(join(out, 'README.txt'), 'utf8')).toMatch(line);
+  });
+
   it('refuses what means nothing to the target, and makes no key', async () => {
     const out = join(temporaryFolder(), 'network');
     const refused = async (words: string, target: string, ...flags: string[]): Promise<void> => {

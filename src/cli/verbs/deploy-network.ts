@@ -8,7 +8,7 @@
 import { dirname, join, resolve } from 'node:path';
 import type { RoleDefinition } from '../../actors/define.ts';
 import type { RoleDuties } from '../../actors/system.ts';
-import { dataFileNames } from '../../scenario/data/data-files.ts';
+import { shownDataFiles } from '../../scenario/data/data-files.ts';
 import { imageFolder } from '../../deploy/image.ts';
 import { objectName } from '../../deploy/kubernetes-target.ts';
 import type { NetworkPlan } from '../../deploy/network-plan.ts';
@@ -43,6 +43,7 @@ export async function deployNetwork(scenarios: readonly string[], flags: DeployF
   if (unsafe !== undefined) throw new CommandRefused(problemText(unsafe));
   const { scenario, registry } = loaded;
   const projectFolder = flags.target === 'systemd' ? process.cwd() : imageFolder;
+  const dataWords = dataWordsOf(shownDataFiles(scenario, registry), flags);
   const plan = {
     name: nameOf(scenario),
     scenario: file!,
@@ -55,14 +56,29 @@ export async function deployNetwork(scenarios: readonly string[], flags: DeployF
     overrides: [...flags.set, ...rolesIn(projectFolder, scenario, file!)],
     folder: flags.out,
     isCheckout: isOwnRepository(),
-    needsData: dataFileNames(scenario, registry).length > 0,
+    needsData: dataWords.length > 0,
+    dataWords,
   };
   const target = networkTarget(plan, flags);
   keepSecretsOutOfGit(flags.out);
   const keys = join(flags.out, 'keys');
   const files = target.files(keysOf(scenario, keys, surroundings));
   target.installKeys(keys);
+  for (const line of dataWords) surroundings.terminal.words(line);
   return writeDeployment(files, flags, surroundings);
+}
+
+/** Which data files the user must bring where. They are not copied, because they may be private or large. */
+function dataWordsOf({ own, published }: ReturnType<typeof shownDataFiles>, { target, out }: DeployFlags): string[] {
+  const all = [...own, ...published];
+  if (all.length === 0) return [];
+  const head = 'Every node needs data files, which orrery deploy does not copy:';
+  if (target !== 'systemd') return [head, `  put ${all.join(', ')} into the folder of the image that ORRERY_DATA names`];
+  return [
+    head,
+    ...(own.length === 0 ? [] : [`  copy ${own.join(', ')} beside scenario.yaml in each ${join(out, 'HOST')}, keeping relative paths`]),
+    ...(published.length === 0 ? [] : [`  get ${published.join(', ')} with orrery data fetch on each host, as the nodes' user`]),
+  ];
 }
 
 /** Maximum length of a StatefulSet's name: a label of its pods contains it, with a dash and ten more letters. */

@@ -41,6 +41,13 @@ export function dataFileNames({ sections, recording }: ResolvedScenario, registr
   return recording === undefined ? names : [...names, recordingName];
 }
 
+/** The same as a person names them: those of one's own, and the published ones, which are only read from a data folder. */
+export function shownDataFiles(scenario: ResolvedScenario, registry: Registry): { own: string[]; published: string[] } {
+  const names = [...new Set(dataFileNames(scenario, registry))].map((name) => (name === recordingName ? scenario.recording! : name));
+  const isOwn = (name: string): boolean => knownDataFile(name) === undefined;
+  return { own: names.filter(isOwn).map(shownName), published: names.filter((name) => !isOwn(name)) };
+}
+
 /**
  * Reads every file that a section of the scenario names. `place` says where a key is in the
  * scenario file; `folders` are separated as in PATH, and undefined when none is set.
