@@ -1,6 +1,7 @@
 /** Resolves the scenario argument of a command: a path, a name, or nothing. */
-import { statSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { basename, join, relative, resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { printable } from '../kernel/plain-words.ts';
 import { findScenarios, shippedFolder } from '../scenario/find-scenarios.ts';
 import type { FoundScenario } from '../scenario/find-scenarios.ts';
@@ -16,6 +17,14 @@ export interface KnownScenario extends FoundScenario {
 export function shownPath(path: string): string {
   const near = relative('.', path);
   return near.startsWith('..') ? resolve(path) : near;
+}
+
+/** The shipped example that a missing `examples/FILE` means; any other path stays as it is. */
+export function orShippedExample(file: string): string {
+  if (!file.startsWith('examples/') || existsSync(file)) return file;
+  // An installed package has the examples among its code, and the repository has them beside it.
+  const shipped = ['..', '../..'].map((up) => join(fileURLToPath(new URL(up, import.meta.url)), file)).find((path) => existsSync(path));
+  return shipped === undefined ? file : shownPath(shipped);
 }
 
 const ownScenarios = async (): Promise<KnownScenario[]> => (await findScenarios('.')).map((found) => ({ ...found, shipped: false }));

@@ -1,7 +1,7 @@
 /** `orrery check`, and `orrery run` of a model, as a user meets them. */
 import { existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { walkModel } from '../../src/cli/verbs/ui-model.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { orrery, RecordingEngine } from './console.ts';
@@ -38,6 +38,15 @@ function counterFile(folder: string, more = ''): string {
 }
 
 describe('orrery check', () => {
+  it('finds a shipped example from a folder that has none', async () => {
+    const before = process.cwd();
+    process.chdir(temporaryFolder());
+    onTestFinished(() => process.chdir(before));
+    const check = (file: string) => orrery(['check', file, '--quiet'], new RecordingEngine());
+    expect((await check(example)).exitCode).toBe(0);
+    expect((await check('examples/absent.ts')).words).toEqual(['examples/absent.ts does not exist']);
+  });
+
   it('ends with a line of counts, and 0 where everything holds', async () => {
     const { exitCode, results, words } = await orrery(['check', example]);
     expect({ exitCode, words }).toEqual({ exitCode: 0, words: ['Checking two-phase-commit managers=3.'] });

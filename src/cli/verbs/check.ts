@@ -17,11 +17,13 @@ import type { CheckProgress, CheckRequest } from '../../analysis/check/conduct.t
 import { filesOfCheck } from '../../analysis/check/counterexample-files.ts';
 import { loadModel, valuesText } from '../../analysis/check/load-model.ts';
 import { exitCodes } from '../exit-codes.ts';
+import { orShippedExample } from '../scenario-names.ts';
 import type { CheckFlags, Surroundings } from '../surroundings.ts';
 import type { Terminal } from '../terminal.ts';
 
 /** Checks the model of a file and returns the exit code. */
-export async function checkModel(file: string, flags: CheckFlags, { terminal }: Surroundings): Promise<number> {
+export async function checkModel(named: string, flags: CheckFlags, { terminal }: Surroundings): Promise<number> {
+  const file = orShippedExample(named);
   const request: CheckRequest = { order: flags.order, options: optionsOf(flags) };
   const endInvalid = (model: string, messages: readonly string[]): number => {
     for (const message of messages) terminal.words(message);
