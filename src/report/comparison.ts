@@ -48,12 +48,19 @@ export async function comparisonOf(left: ComparedRun, right: ComparedRun): Promi
   });
 }
 
-type Row = readonly [name: string, value: (verdict: VerdictFile) => string | number];
+type Row = readonly [name: string, value: (verdict: VerdictFile, tables: RunMaterial['tables']) => string | number];
+
+/** A dash where the trace was not kept, or not read to its end. */
+function bytesSent({ trafficByKind: { columns, rows }, traceReadUntilUs }: RunMaterial['tables']): string {
+  if (rows.length === 0 || traceReadUntilUs !== undefined) return '–';
+  return grouped(rows.reduce((sum, row) => sum + Number(row[columns.indexOf('bytes')]), 0));
+}
 
 const rowsOf = (quality: string): readonly Row[] => [
   ['seed', ({ seed }) => seed],
   ['rounds', ({ rounds }) => rounds ?? '–'],
   [quality, ({ accuracy }) => accuracy?.toFixed(4) ?? '–'],
+  ['bytes sent', (_, tables) => bytesSent(tables)],
   ['time', ({ virtualSeconds }) => `${toSecondsText(Math.round(virtualSeconds * 1_000_000))} s`],
   ['wall time', ({ wallSeconds }) => `${wallSeconds.toFixed(3)} s`],
   ['events', ({ events }) => grouped(events)],
@@ -74,7 +81,7 @@ function verdictTable(left: ComparedRun, right: ComparedRun): VNode {
       <tr><th>verdict</th>${sides.map(({ material }) => verdictCell(material.verdict.verdict))}</tr>
       <tr><th>scenario</th>${sides.map(({ material }) => html`<td>${material.scenario.name}</td>`)}</tr>
       ${rowsOf(left.material.tables.quality).map(([name, value]) => html`
-        <tr><th>${name}</th>${sides.map(({ material }) => html`<td>${value(material.verdict)}</td>`)}</tr>`)}
+        <tr><th>${name}</th>${sides.map(({ material }) => html`<td>${value(material.verdict, material.tables)}</td>`)}</tr>`)}
     </tbody>
   </table></div>` as VNode;
 }

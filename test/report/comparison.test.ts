@@ -24,6 +24,9 @@ describe('a comparison', () => {
       'timeline-a', 'timeline-b', 'compared-accuracy', 'compared-attendance', 'compared-loss', 'compared-commit-delay',
       'compared-traffic', 'compared-delay',
     ]);
+    const [, ...sent] = /<th>accuracy<\/th>.*?<th>bytes sent<\/th><td>([\d,]+)<\/td><td>([\d,]+)<\/td>/su.exec(page)!;
+    const totals = [a, b].map(({ material }) => material.tables.trafficByKind.rows.reduce((sum, [, , bytes]) => sum + Number(bytes), 0));
+    expect(sent.map((text) => Number(text.replaceAll(',', '')))).toEqual(totals);
     expect(await comparisonOf(a, b)).toBe(page);
   });
 
