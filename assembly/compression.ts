@@ -1,8 +1,20 @@
 /** The inner loops of compression, in AssemblyScript. `npm run assembly` compiles it into src/ml/compression/compression-kernels.ts. */
 
+/** Four times `bits`. V8 builds a constant vector again at each use, so this one depends on `count`, which is not negative. */
+/* inline */
+function inRegister(bits: i32, count: i32): v128 {
+  return i32x4.splat(bits | (count >> 31));
+}
+
+/** Which of four floats have magnitudes above `bounds`, a bit each. */
+/* inline */
+function above(values: usize, withoutSign: v128, bounds: v128): i32 {
+  return i32x4.bitmask(i32x4.gt_s(v128.and(v128.load(values), withoutSign), bounds));
+}
+
 /** The bits of the greatest magnitude among `count` floats, a multiple of 16. They order NaN above infinity. */
 export function greatestMagnitudeBits(values: usize, count: i32): i32 {
-  const withoutSign = i32x4.splat(0x7fff_ffff);
+  const withoutSign = inRegister(0x7fff_ffff, count);
   let a = i32x4.splat(0);
   let b = a;
   for (const end = values + (<usize>count << 2); values < end; values += 32) {
@@ -13,30 +25,32 @@ export function greatestMagnitudeBits(values: usize, count: i32): i32 {
   return max(max(i32x4.extract_lane(a, 0), i32x4.extract_lane(a, 1)), max(i32x4.extract_lane(a, 2), i32x4.extract_lane(a, 3)));
 }
 
-/** floor(value · factor + u) for four values, with u = `roundingNoise` of src/ml/compression/vectors.ts. */
-/* inline */
-function rounded(values: v128, factor: v128, counters: v128): v128 {
-  let bits = i32x4.mul(v128.xor(counters, i32x4.shr_u(counters, 16)), i32x4.splat(0x7feb_352d));
-  bits = i32x4.mul(v128.xor(bits, i32x4.shr_u(bits, 15)), i32x4.splat(<i32>0x846c_a68b));
-  const noise = f32x4.mul(f32x4.convert_i32x4_s(i32x4.shr_u(bits, 16)), f32x4.splat(1.0 / 65_536));
-  const level = f32x4.floor(f32x4.add(f32x4.mul(values, factor), noise));
-  // Adding 1.5 · 2^23 leaves a small integer in the low bits.
-  return i32x4.sub(f32x4.add(level, f32x4.splat(12_582_912)), i32x4.splat(0x4b40_0000));
-}
-
-/** Rounds `count` floats, a multiple of 16, times `factor` up or down at random, to bytes within ±127. `counter` is that of the first. */
+/**
+ * Rounds `count` floats, a multiple of 16, to bytes within ±127: floor(value · factor + u), with u = `roundingNoise` of
+ * src/ml/compression/vectors.ts. `counter` is that of the first. Overwrites the floats.
+ */
 export function quantise(values: usize, count: i32, factor: f32, counter: i32, into: usize): void {
   const factors = f32x4.splat(factor);
-  const four = i32x4.splat(4);
+  const four = inRegister(4, count);
+  const firstMultiplier = inRegister(0x7feb_352d, count);
+  const secondMultiplier = inRegister(<i32>0x846c_a68b, count);
+  const noiseUnit = inRegister(reinterpret<i32>(<f32>(1.0 / 65_536)), count);
+  // Adding the float 1.5 · 2^23 leaves a small integer in the low bits.
+  const offset = inRegister(0x4b40_0000, count);
   let counters = i32x4.add(i32x4.splat(counter), i32x4(0, 1, 2, 3));
-  for (const end = into + <usize>count; into < end; values += 64, into += 16) {
-    const second = i32x4.add(counters, four);
-    const third = i32x4.add(second, four);
-    const fourth = i32x4.add(third, four);
-    const low = i16x8.narrow_i32x4_s(rounded(v128.load(values), factors, counters), rounded(v128.load(values, 16), factors, second));
-    const high = i16x8.narrow_i32x4_s(rounded(v128.load(values, 32), factors, third), rounded(v128.load(values, 48), factors, fourth));
-    v128.store(into, i8x16.max_s(i8x16.narrow_i16x8_s(low, high), i8x16.splat(-127)));
-    counters = i32x4.add(fourth, four);
+  const end = values + (<usize>count << 2);
+  for (let at = values; at < end; at += 16, counters = i32x4.add(counters, four)) {
+    let bits = i32x4.mul(v128.xor(counters, i32x4.shr_u(counters, 16)), firstMultiplier);
+    bits = i32x4.mul(v128.xor(bits, i32x4.shr_u(bits, 15)), secondMultiplier);
+    const noise = f32x4.mul(f32x4.convert_i32x4_s(i32x4.shr_u(bits, 16)), noiseUnit);
+    const level = f32x4.floor(f32x4.add(f32x4.mul(v128.load(at), factors), noise));
+    v128.store(at, i32x4.sub(f32x4.add(level, offset), offset));
+  }
+  const least = inRegister(<i32>0x8181_8181, count);
+  for (; values < end; values += 64, into += 16) {
+    const low = i16x8.narrow_i32x4_s(v128.load(values), v128.load(values, 16));
+    const high = i16x8.narrow_i32x4_s(v128.load(values, 32), v128.load(values, 48));
+    v128.store(into, i8x16.max_s(i8x16.narrow_i16x8_s(low, high), least));
   }
 }
 
@@ -55,13 +69,15 @@ export function dequantise(levels: usize, count: i32, scale: f32, into: usize): 
  * `first` is the index of the first float.
  */
 export function listFrom(values: usize, count: i32, least: i32, first: i32, indices: usize, words: usize): i32 {
-  const withoutSign = i32x4.splat(0x7fff_ffff);
-  const leasts = i32x4.splat(least);
+  const withoutSign = inRegister(0x7fff_ffff, count);
+  const bounds = i32x4.splat(least - 1);
   let found: usize = 0;
   for (let at = 0; at < count; at += 32, values += 128) {
     let mask = 0;
-    for (let lane = 0; lane < 32; lane += 4) {
-      mask |= i32x4.bitmask(i32x4.ge_s(v128.and(v128.load(values + (<usize>lane << 2)), withoutSign), leasts)) << lane;
+    for (let lane = 0; lane < 32; lane += 16) {
+      const from = values + (<usize>lane << 2);
+      const low = above(from, withoutSign, bounds) | (above(from + 16, withoutSign, bounds) << 4);
+      mask |= (low | (above(from + 32, withoutSign, bounds) << 8) | (above(from + 48, withoutSign, bounds) << 12)) << lane;
     }
     if (count - at < 32) mask &= (1 << (count - at)) - 1;
     for (; mask !== 0; mask &= mask - 1, found += 4) {
