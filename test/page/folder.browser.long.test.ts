@@ -73,11 +73,11 @@ describe.skipIf(chromiumPath === undefined)('the folder in the explorer (needs C
     const names = (): Promise<string[]> => page.locator('.runs tbody button').allInnerTexts();
     await page.getByLabel('Verdict').selectOption('pass');
     await expect.poll(names, patience).toEqual(['split-brain/900']);
-    await page.getByRole('checkbox').check();
+    await page.getByRole('checkbox', { name: /^Compare /u }).check();
     await page.getByLabel('Verdict').selectOption('');
     await page.getByLabel('Filter runs').fill('shrunk candidate');
     await expect.poll(names, patience).toEqual([`split-brain-shrunk/${failingSeed}`]);
-    await page.getByRole('checkbox').check();
+    await page.getByRole('checkbox', { name: /^Compare /u }).check();
     await button('Compare').click();
     expect(await page.getByLabel('Two runs').innerText()).toMatch(/nodes\s+5\s+[23].*findings\s+none\s+one candidate/su);
     expect(await page.getByRole('img', { name: /Space-time diagram/u }).count()).toBe(2);
