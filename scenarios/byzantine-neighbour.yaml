@@ -9,7 +9,7 @@ gossip-averaging:
   { model: bowl, dimensions: 64, rounds: 30, localSteps: 2, evaluateEvery: 15, neighbours: 4, aggregate: median, byzantine: 1, wait: 500ms }
 network: { profile: wan }
 wrap:
-  gossip-learner: { count: 1, as: negated-model }
+  gossip-learner: { ids: [gossip-learner-04], as: negated-model }
 faults:
   - { id: node-dies, at: round 4, kill: { gossip-learner: 3..3 }, restart: 1200ms }
 expect:
