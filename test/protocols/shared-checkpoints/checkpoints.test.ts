@@ -272,7 +272,7 @@ describe('a peer that fetches', () => {
     }
   });
 
-  it('takes the true state in bounded memory, whatever one peer says meanwhile', () => {
+  it('takes the true state in bounded memory, while one peer sends arbitrary messages', () => {
     const hostile = fc.array(fc.tuple(fc.nat(4), messagesOf(sharedCheckpointsProtocol(() => 200)), fc.boolean()), { maxLength: 30 });
     fc.assert(fc.property(hostile, (messages) => {
       const peers = new Peers(6).keep(1, upTo(4));
