@@ -41,6 +41,8 @@ export interface RoleDefinition {
   readonly ciphers?: readonly SessionCipher[];
   /** Whether a node of this configuration calls any of those; by default it does. */
   readonly needsVault?: (config: ValueMap) => boolean;
+  /** Whether a node of this configuration gets the event `deviceRead`. The model checker gives none. */
+  readonly sensesDevice?: (config: ValueMap) => boolean;
   /** Whether its steps show who talks to whom. A deployed node then keeps no journal, and logs observations only at the level `debug`. */
   readonly confidential?: boolean;
   /** What the owner of a deployed node may ask of it, as `POST /v1/operations/NAME`. Each arrives as the event `operation`. */
@@ -105,8 +107,8 @@ export type ChartStates = string | { readonly [region: string]: ChartStates };
 export type IssuedCommand =
   | SendCommand | ComputeCommand | SaveCommand | RecordCommand | RejectCommand | VaultCommand | AnswerCommand | DeclineCommand;
 
-/** Only roles with a vault or an owner get these, so others may raise events of the same names. */
-type VaultRoleEvent = 'vaultDone' | 'vaultRefused' | 'openFailed' | 'operation';
+/** Only roles with a vault, an owner or `sensesDevice` get these, so others may raise events of the same names. */
+type VaultRoleEvent = 'vaultDone' | 'vaultRefused' | 'openFailed' | 'operation' | 'deviceRead';
 
 /** The events of a role: its messages by kind, host events, and events that it raises itself. */
 export type RoleEvent<Messages extends Message = Message, Raised extends { type: string } = never> =

@@ -7,6 +7,7 @@
  * who carries the commands out.
  */
 import type { Value, ValueMap } from './codec.ts';
+import type { DeviceReading } from './device.ts';
 import type { Dice } from './draws.ts';
 import type { NodeId } from './ids.ts';
 import type { Micros } from './time.ts';
@@ -38,6 +39,8 @@ export type HostEvent =
   | { readonly type: 'linkUp'; readonly peer: NodeId }
   | { readonly type: 'linkDown'; readonly peer: NodeId; readonly reason: string }
   | { readonly type: 'sendRefused'; readonly to: NodeId; readonly kind: string; readonly reason: string }
+  /** For a role that `sensesDevice`: after `restored`, and then whenever the reading changes. */
+  | { readonly type: 'deviceRead'; readonly device: DeviceReading }
   | VaultEvent
   /** A sealed message was refused. `peer` and `session` are what its frame claimed. */
   | { readonly type: 'openFailed'; readonly peer: NodeId; readonly session: string; readonly reason: string }
