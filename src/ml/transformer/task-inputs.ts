@@ -1,0 +1,79 @@
+/** The inputs and results of the tasks of inference. */
+import type { BlobRef } from '../../kernel/blobs.ts';
+import type { SpanWeights } from './manifest.ts';
+import type { Sampling } from './sampling.ts';
+import type { Precision, TransformerShape } from './shape.ts';
+
+/** Rows of `shape.width` float32 numbers, one for each token, cut anywhere into inline byte strings and blobs. */
+export type Activations = readonly (Uint8Array | BlobRef)[];
+
+/** What a span has been given for one request so far. A role keeps it between steps, and does not look into `inputs`. */
+export type Past = {
+  /** The digest of the tokens. */
+  readonly prefix: string;
+  readonly tokens: number;
+  /** The inputs of these tokens: one blob for each binary digit of their number, however the steps were cut. */
+  readonly inputs: readonly BlobRef[];
+  /** The layers that computed them. Other layers must catch up, which counts as work. */
+  readonly from: number;
+  readonly to: number;
+};
+
+export type StepRequest = {
+  /** From the result of the request's previous step; null for its first step here. */
+  readonly past: Past | null;
+  /** The position of the first new token. It is `past.tokens`, or less to roll back. */
+  readonly position: number;
+  /** The digest of all tokens, the new ones included. */
+  readonly prefix: string;
+  /** Tokens if the span begins with the embedding, and activations otherwise. */
+  readonly input: { readonly tokens: readonly number[] } | { readonly activations: Activations };
+  /** For a span that ends with the head: draw the token that follows each of the `last` new positions. Without it, none is drawn. */
+  readonly draw?: { readonly sampling: Sampling; readonly last: number };
+  /** Whether the result has `digests`. */
+  readonly digests?: boolean;
+};
+
+/** `inference/forward`: one step of each request of a batch. */
+export type ForwardInput = {
+  readonly span: SpanWeights;
+  readonly requests: readonly StepRequest[];
+  /** A request's activations come back as inline strings of at most 1 KiB up to this size, and as blobs above it. */
+  readonly inlineBytesMax: number;
+};
+
+export type StepResult = {
+  readonly past: Past;
+  /** One row for each new token; empty if the span ends with the head. */
+  readonly activations: Activations;
+  /** The drawn tokens; empty unless the span ends with the head. */
+  readonly tokens: readonly number[];
+  /** On request, the SHA-256 of each new token's row as it leaves the span, or as it enters the head. */
+  readonly digests: readonly string[];
+};
+
+/** A bad request is refused alone, and the rest of its batch is served. */
+export type StepRefusal = {
+  readonly refused: 'contextTooLong' | 'badPosition' | 'badToken' | 'badActivations';
+  readonly words: string;
+};
+
+/** In the order of the requests. The task as a whole fails only for bad weights or lack of memory. */
+export type ForwardResult = { readonly steps: readonly (StepResult | StepRefusal)[] };
+
+/** `inference/load`: loads the layers that a server now holds, and frees its others; null frees all. The result is null. */
+export type LoadInput = { readonly span: SpanWeights | null };
+
+/** `inference/measure`: takes `tokens` steps through one block of zeros. The caller times it; the first call also starts the thread. */
+export type MeasureInput = { readonly shape: TransformerShape; readonly precision: Precision; readonly tokens: number };
+export type MeasureResult = { readonly flops: number };
+
+export type PromptMessage = { readonly role: string; readonly content: string };
+
+/** `inference/encode`: the tokens of a text, or of chat messages in the model's template with the opening of the reply. */
+export type EncodeInput = { readonly tokenizer: BlobRef } & ({ readonly text: string } | { readonly messages: readonly PromptMessage[] });
+export type EncodeResult = { readonly tokens: readonly number[] };
+
+/** `inference/decode`: the text that each token from index `from` on adds. A token that ends inside a character adds none. */
+export type DecodeInput = { readonly tokenizer: BlobRef; readonly tokens: readonly number[]; readonly from: number };
+export type DecodeResult = { readonly texts: readonly string[] };
