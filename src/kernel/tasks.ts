@@ -16,6 +16,15 @@ export interface TaskContext {
   write(bytes: Uint8Array): BlobRef;
   /** The platform's SHA-256, for a task that hashes much. All implementations give the same bytes. */
   readonly sha256?: Sha256 | undefined;
+  /** Present where the thread computes for one live node, so that what this node gives up is of use to no other. */
+  readonly ownThread?: OwnThread | undefined;
+}
+
+export interface OwnThread {
+  /** The memory that the machine can still give to this process. */
+  availableBytes(): number;
+  /** Says that the task has dropped much memory, which is then returned to the system at once. */
+  dropped(): void;
 }
 
 export interface TaskDefinition {
@@ -27,6 +36,11 @@ export interface TaskDefinition {
   work(input: Value): number;
   /** Whether the input is so small that another thread would cost more than it saves. */
   small(input: Value): boolean;
+  /**
+   * Whether it keeps what it has loaded between calls, by content. All such tasks then run on one thread, which gets a large blob only
+   * when it reads it, and their answers are not cached.
+   */
+  readonly isResident?: boolean;
   /** Whether it calls the scenario's program for this input (kernel/programs). */
   asksProgram?(input: Value): boolean;
   /**

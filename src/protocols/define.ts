@@ -9,6 +9,7 @@ import * as Schema from 'effect/Schema';
 import { assert, InvariantViolation } from '../kernel/assert.ts';
 import type { BlobRef } from '../kernel/blobs.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
+import type { NodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
 import type { OwnModule } from '../kernel/modules.ts';
 import type { Property, Scorer } from '../kernel/properties.ts';
@@ -139,6 +140,10 @@ export interface SectionDefinition {
   readonly schema: Schema.Codec<unknown, unknown>;
   /** Names of the data files that the decoded section asks for; the caller reads them. */
   readonly files?: (section: ValueMap) => readonly string[];
+  /** The names in `files` that one deployed node reads, if it needs fewer than all. */
+  readonly filesOfNode?: (section: ValueMap, node: NodeId, indices: NonNullable<PrepareInput['indices']>) => readonly string[] | undefined;
+  /** The blobs, of those attached to the files (kernel/attached-blobs), that a live node has at every start. */
+  readonly startsWith?: (prepared: ValueMap, node: NodeId) => readonly BlobRef[];
   /** The names in `files` that may be missing; `prepare` reports any resulting error. */
   readonly optionalFiles?: (section: ValueMap) => readonly string[];
   /** Keys of the section that a file may also write at its top, beside `roles`, with their schemas. */

@@ -8,6 +8,7 @@ import type { Wrapping } from '../actors/adversaries/define.ts';
 import type { RoleDefinition } from '../actors/define.ts';
 import type { NodeSpecification } from '../host/node.ts';
 import { present } from '../kernel/assert.ts';
+import { blobsAttachedTo } from '../kernel/attached-blobs.ts';
 import type { BlobStore, Sha256 } from '../kernel/blobs.ts';
 import { toHex } from '../kernel/bytes.ts';
 import { addLate } from '../kernel/late-fields.ts';
@@ -47,7 +48,9 @@ export function prepare(scenario: ResolvedScenario, registry: Registry, supplies
   const specifications = specificationsOf(scenario, registry, sections, supplies);
   const data: Record<string, string> = {};
   for (const [name, bytes] of supplies.files) data[name] = digestOfFile(bytes, supplies.sha256);
-  return { specifications, sections, data, pinned: Object.values(sections) };
+  const attached = blobsAttachedTo(supplies.files);
+  for (const [ref, bytes] of attached) blobs.putHashed(ref, bytes);
+  return { specifications, sections, data, pinned: [...Object.values(sections), ...attached.map(([ref]) => ref)] };
 }
 
 /** Every run of a hunt or study is given the same bytes, which may be hundreds of megabytes. */

@@ -62,7 +62,11 @@ export type StepRefusal = {
 export type ForwardResult = { readonly steps: readonly (StepResult | StepRefusal)[] };
 
 /** `inference/load`: loads the layers that a server now holds, and frees its others; null frees all. The result is null. */
-export type LoadInput = { readonly span: SpanWeights | null };
+export type LoadInput = {
+  readonly span: SpanWeights | null;
+  /** The memory that a live server gives to key-value caches. */
+  readonly cacheBytes?: number;
+};
 
 /** `inference/measure`: takes `tokens` steps through one block of zeros. The caller times it; the first call also starts the thread. */
 export type MeasureInput = { readonly shape: TransformerShape; readonly precision: Precision; readonly tokens: number };

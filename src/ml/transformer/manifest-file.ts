@@ -1,0 +1,97 @@
+/**
+ * The manifest of a model and its tokenizer as one small file: all that a node needs which starts without the weights.
+ *
+ * The file is canonical CBOR. A scenario's model reaches its section in this form too, with the weights attached.
+ */
+import * as Schema from 'effect/Schema';
+import { attachBlobs } from '../../kernel/attached-blobs.ts';
+import type { AttachedBlob } from '../../kernel/attached-blobs.ts';
+import type { BlobRef, Sha256 } from '../../kernel/blobs.ts';
+import { toHex } from '../../kernel/bytes.ts';
+import { decode, encode } from '../../kernel/codec.ts';
+import type { TokenizerFiles } from '../language/tokenizer.ts';
+import { ModelRefused } from '../models/model-refused.ts';
+import { blobOfPiece } from './manifest.ts';
+import type { Manifest, WeightPiece } from './manifest.ts';
+import { layerCount, pieceLengths, precisions, shapeProblem } from './shape.ts';
+import type { Precision, TransformerShape } from './shape.ts';
+
+const namePrefix = '/language-model/';
+
+/** The name under which a section asks for a model among its data files. No path under a data folder begins with a slash. */
+export const modelFileName = (model: string, precision: Precision): string => `${namePrefix}${precision}/${model}`;
+
+/** The model that a name of a data file asks for, if any. */
+export function modelRequestOf(name: string): { readonly model: string; readonly precision: Precision } | undefined {
+  const precision = precisions.find((one) => name.startsWith(modelFileName('', one)));
+  return precision === undefined ? undefined : { model: name.slice(modelFileName('', precision).length), precision };
+}
+
+export interface ModelParts {
+  readonly shape: TransformerShape;
+  readonly precision: Precision;
+  readonly endTokens: readonly number[];
+  readonly tokenizer: TokenizerFiles;
+  readonly piecesOf: (layer: number) => readonly Uint8Array[];
+}
+
+const format = 'orrery-model-manifest';
+
+/** The manifest file of a model, with the weights attached. */
+export function modelFile({ shape, precision, endTokens, tokenizer, piecesOf }: ModelParts, sha256: Sha256): Uint8Array {
+  const blobs = new Map<string, AttachedBlob>();
+  const layers = Array.from({ length: layerCount(shape) }, (_, layer) => piecesOf(layer).map((bytes): WeightPiece => {
+    const piece = { sha256: toHex(sha256(bytes)), bytes: bytes.length };
+    if (!blobs.has(piece.sha256)) blobs.set(piece.sha256, [blobOfPiece(piece), bytes]);
+    return piece;
+  }));
+  const file = encode({ format, version: 1, shape, precision, layers, endTokens, tokenizer });
+  attachBlobs(file, [...blobs.values()]);
+  return file;
+}
+
+const { Int, Finite } = Schema;
+const Tokenizer = Schema.Struct({ tokenizer: Schema.String, settings: Schema.String, chatTemplate: Schema.NullOr(Schema.String) });
+const Content = Schema.Struct({
+  format: Schema.Literal(format),
+  version: Schema.Literal(1),
+  shape: Schema.Struct({
+    family: Schema.Literals(['gpt2', 'llama']), blocks: Int, width: Int, heads: Int, keyValueHeads: Int, headWidth: Int, hiddenWidth: Int,
+    vocabulary: Int, contextTokens: Int, normEpsilon: Finite, rotaryFrequencies: Schema.Array(Finite), isHeadTied: Schema.Boolean,
+  }),
+  precision: Schema.Literals(precisions),
+  layers: Schema.Array(Schema.Array(Schema.Struct({ sha256: Schema.String.check(Schema.isPattern(/^[0-9a-f]{64}$/u)), bytes: Int }))),
+  endTokens: Schema.Array(Int),
+  tokenizer: Tokenizer,
+});
+
+/** The content of the blob that the tasks of text read. */
+export const TokenizerBlob = Schema.Struct({ files: Tokenizer, vocabulary: Int });
+
+interface Parsed {
+  readonly fields: Omit<Manifest, 'digest'>;
+  readonly tokenizer: Uint8Array;
+}
+
+/** Every run of a hunt is given the same bytes. */
+const parsed = new WeakMap<Uint8Array, Parsed>();
+
+function parse(file: Uint8Array): Parsed {
+  const content: unknown = decode(file);
+  if (!Schema.is(Content)(content)) throw new ModelRefused('it is damaged, or no manifest that this version can read');
+  const { shape, precision, layers, endTokens, tokenizer } = content;
+  const problem = shapeProblem(shape, precision);
+  if (problem !== null) throw new ModelRefused(`its model cannot be computed: ${problem}`);
+  const fits = (pieces: readonly WeightPiece[], layer: number): boolean =>
+    String(pieces.map(({ bytes }) => bytes)) === String(pieceLengths(shape, precision, layer));
+  if (layers.length !== layerCount(shape) || !layers.every(fits)) throw new ModelRefused('its weights do not fit its shape');
+  return { fields: { shape, precision, layers, endTokens }, tokenizer: encode({ files: tokenizer, vocabulary: shape.vocabulary }) };
+}
+
+/** Reads a manifest file, and writes its tokenizer as a blob. Throws `ModelRefused`. */
+export function readManifestFile(file: Uint8Array, write: (bytes: Uint8Array) => BlobRef): { manifest: Manifest; tokenizer: BlobRef } {
+  let content = parsed.get(file);
+  if (content === undefined) parsed.set(file, (content = parse(file)));
+  const tokenizer = write(content.tokenizer);
+  return { manifest: { digest: write(encode([content.fields, tokenizer])).blob, ...content.fields }, tokenizer };
+}
