@@ -12,7 +12,7 @@ const worlds = ['src/simulator', 'src/checker', 'src/node'];
 const upToScenario = [...hosts, 'src/platform', ...worlds, 'src/judge', 'src/scenario'];
 const upToRun = [...upToScenario, 'src/compute', 'src/service', 'src/run'];
 const upToAnalysis = [...upToRun, 'src/analysis'];
-const liveSides = ['src/peer', 'src/capture', 'src/tunnel'];
+const liveSides = ['src/peer', 'src/capture', 'src/tunnel', 'src/inference'];
 const everySource = [...upToAnalysis, ...liveSides, 'src/report', 'src/server', 'src/deploy', 'src/browser', 'src/testing', 'src/cli'];
 
 /** Each folder with the folders that it may import; a folder may always import itself. No import points up in this list. */
@@ -44,6 +44,8 @@ export const folders: ReadonlyMap<string, readonly string[]> = new Map([
   ['src/analysis', upToRun],
   ['src/report', upToAnalysis],
   ['src/server', [...upToAnalysis, 'src/report']],
+  // The live side of the system `inference`: the endpoint that serves a language model.
+  ['src/inference', [...upToScenario, 'src/service', 'src/server']],
   ['src/deploy', upToAnalysis],
   ['src/browser', upToAnalysis],
   ['src/testing', upToAnalysis],
@@ -123,6 +125,7 @@ export const libraryRules: readonly LibraryRule[] = [
     instead: 'read data sets through src/ml/data/csv-file.ts, and write tables through src/report/table.ts',
   },
   { pattern: /^@jsquash\//u, allowedIn: ['src/scenario/data/image-decoding.ts'], instead: 'decode there, so that it is loaded late' },
+  { pattern: /^@huggingface\//u, allowedIn: ['src/ml/language/'], instead: 'go through src/ml/language/tokenizer.ts, which bounds them' },
   { pattern: /^@tensorflow\//u, allowedIn: ['test/ml/reference/'], instead: 'ask for a task of src/ml by `compute`' },
   {
     // Its Schema, and the small data types in which Schema gives its answers.

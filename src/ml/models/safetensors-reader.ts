@@ -47,15 +47,39 @@ function refuse(reason: string): never {
 export function readSafetensors(bytes: Uint8Array): SafetensorsFile {
   const header = headerOf(bytes);
   const data = bytes.subarray(lengthBytes + header.bytes);
-  const placed = Object.entries(header.entries)
-    .filter(([name]) => name !== metadataName)
-    .map(([name, entry]) => placedTensor(name, entry));
-  requireNoHoles(placed, data.length);
-  const tensors = placed
-    .filter(({ isCounter }) => !isCounter)
+  const tensors = placedTensors(header, data.length, float32Types)
+    .filter(({ type }) => type === 'F32')
     .map(({ name, shape, begin, end }) => ({ name, shape, values: floatsOfBytes(data.subarray(begin, end)) }));
   tensors.sort((a, b) => compareText(a.name, b.name));
   return { tensors, metadata: metadataOf(header.entries[metadataName]) };
+}
+
+/** The types that a reader accepts. */
+export interface TensorTypes {
+  /** The bytes of one value; undefined if this tensor may not have the type. */
+  readonly bytesOf: (type: string, name: string) => number | undefined;
+  /** Follows the name of a refused type in the message. */
+  readonly advice: string;
+}
+
+const float32Types: TensorTypes = {
+  bytesOf: (type, name) => (type === 'I64' && name.endsWith('.num_batches_tracked') ? 8 : type === 'F32' ? 4 : undefined),
+  advice: 'only F32 is read, so convert it first',
+};
+
+/** Where the tensors of a header lie in a data section of `dataBytes`. Throws `SafetensorsRefused`. */
+export function placedTensors(header: Header, dataBytes: number, types: TensorTypes): PlacedTensor[] {
+  const placed = Object.entries(header.entries)
+    .filter(([name]) => name !== metadataName)
+    .map(([name, entry]) => placedTensor(name, entry, types));
+  requireNoHoles(placed, dataBytes);
+  return placed;
+}
+
+/** How many bytes `headerOf` needs of a file that begins with `first`, which are 8 bytes or the whole file. */
+export function headerExtent(first: Uint8Array): number {
+  const length = first.length < lengthBytes ? 0n : new DataView(first.buffer, first.byteOffset).getBigUint64(0, true);
+  return lengthBytes + (length > BigInt(headerBytesMax) ? 1 : Number(length));
 }
 
 export interface Header {
@@ -150,35 +174,35 @@ function noteName(names: Set<string>, name: string): void {
   names.add(plain);
 }
 
-interface PlacedTensor {
+export interface PlacedTensor {
   readonly name: string;
+  readonly type: string;
   readonly shape: readonly number[];
   /** Byte range in the data section. */
   readonly begin: number;
   readonly end: number;
-  readonly isCounter: boolean;
 }
 
 const isCount = (value: unknown): value is number => Number.isSafeInteger(value) && (value as number) >= 0;
 
-function placedTensor(name: string, entry: unknown): PlacedTensor {
+function placedTensor(name: string, entry: unknown, types: TensorTypes): PlacedTensor {
   const called = `tensor ${quotedName(name)}`;
   if (typeof entry !== 'object' || entry === null) refuse(`${called} is not described by an object`);
   const { dtype, shape, data_offsets: offsets, ...others } = entry as Readonly<Record<string, unknown>>;
   const [unknown] = Object.keys(others);
   if (unknown !== undefined) refuse(`${called} has an unknown field ${quotedName(unknown)}`);
-  const isCounter = dtype === 'I64' && name.endsWith('.num_batches_tracked');
-  if (!isCounter && otherTypes.has(dtype)) refuse(`${called} holds ${String(dtype)}; only F32 is read, so convert it first`);
   if (typeof dtype !== 'string') refuse(`${called} has no type`);
-  if (!isCounter && dtype !== 'F32') refuse(`${called} has an unknown type ${quotedName(dtype)}`);
+  const valueBytes = types.bytesOf(dtype, name);
+  if (valueBytes === undefined && otherTypes.has(dtype)) refuse(`${called} holds ${dtype}; ${types.advice}`);
+  if (valueBytes === undefined) refuse(`${called} has an unknown type ${quotedName(dtype)}`);
   if (!Array.isArray(shape) || !shape.every(isCount)) refuse(`${called} has no shape of whole numbers`);
   if (!Array.isArray(offsets) || offsets.length !== 2 || !offsets.every(isCount)) refuse(`${called} has no pair of offsets`);
   const [begin, end] = offsets as [number, number];
-  const bytes = (shape as number[]).reduce((product, side) => product * side, isCounter ? 8 : 4);
+  const bytes = (shape as number[]).reduce((product, side) => product * side, valueBytes);
   if (end - begin !== bytes) {
     refuse(`${called} has the shape [${shape.join(', ')}], which is ${bytes} bytes, and offsets ${begin} to ${end}`);
   }
-  return { name, shape: shape as number[], begin, end, isCounter };
+  return { name, type: dtype, shape: shape as number[], begin, end };
 }
 
 function requireNoHoles(tensors: readonly PlacedTensor[], dataBytes: number): void {

@@ -24,6 +24,8 @@ export class DownloadInterrupted extends Error {
 
 export interface DownloadRequest {
   readonly url: string;
+  /** The value of the header Authorization. `fetch` drops it at a redirect to another origin. */
+  readonly authorization?: string | undefined;
   /** The file that arrives; ends in ".part". */
   readonly part: string;
   /** No more than this is taken. */
@@ -75,7 +77,7 @@ async function attemptOnce(request: DownloadRequest): Promise<void> {
   const known = await knownPart(part);
   const silence = new SilenceGuard(request.silenceMsMax, request.signal);
   try {
-    const response = await answerTo(url, known, silence.signal);
+    const response = await answerTo(request, known, silence.signal);
     const begin = await beginningOf(response, known, request);
     const total = totalOf(response, begin);
     if (total !== undefined && total > bytesMax) {
@@ -110,9 +112,10 @@ async function knownPart(part: string): Promise<KnownPart> {
   return etag === undefined || bytes === 0 ? { bytes: 0, etag: undefined } : { bytes, etag };
 }
 
-function answerTo(url: string, { bytes, etag }: KnownPart, signal: AbortSignal): Promise<Response> {
+function answerTo({ url, authorization }: DownloadRequest, { bytes, etag }: KnownPart, signal: AbortSignal): Promise<Response> {
   // With compression in transit, lengths and ranges would refer to the compressed bytes.
   const headers: Record<string, string> = { 'accept-encoding': 'identity' };
+  if (authorization !== undefined) headers['authorization'] = authorization;
   if (etag !== undefined) Object.assign(headers, { range: `bytes=${bytes}-`, 'if-range': etag });
   return fetch(url, { headers, signal, redirect: 'follow' });
 }
@@ -176,7 +179,7 @@ async function store(
 }
 
 /** The reason of an error of fetch, which hides it in its cause. */
-function reasonOf(error: unknown): string {
+export function reasonOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   const cause = error.cause instanceof Error ? error.cause : error;
   const code = (cause as NodeJS.ErrnoException).code;

@@ -23,7 +23,7 @@ export interface FetchOptions extends Pick<DownloadRequest, 'signal' | 'onProgre
 
 export type Fetched = 'fetched' | 'there already';
 
-const usualPatience = { attemptsMax: 6, retryMs: 1_000, silenceMsMax: 30_000 } as const;
+export const usualPatience = { attemptsMax: 6, retryMs: 1_000, silenceMsMax: 30_000 } as const;
 
 /** How much longer than its publisher's a file may be that was packed again. */
 const slackBytes = 65_536;

@@ -1,0 +1,65 @@
+/**
+ * Chat templates: Jinja programs that turn messages into the text that an instruction model was trained on (transformers, "Chat
+ * templates"). A template comes with the model and is untrusted, so its steps and the sizes of its values are bounded.
+ *
+ * `strftime_now` is not defined, so that a prompt does not depend on the clock. Llama 3's templates then use a date of their own.
+ */
+import { Environment, Interpreter, Template } from '@huggingface/jinja';
+import { grouped } from '../../kernel/plain-words.ts';
+import { refuse, refusingAs } from './refused.ts';
+
+export interface ChatMessage {
+  readonly role: string;
+  readonly content: string;
+}
+
+const templateCharactersMax = 100_000;
+const stepsMax = 1_000_000;
+/** The lengths of all texts and lists that one rendering evaluates, together. */
+const itemsMax = 64_000_000;
+/** An item of a list takes more memory than a character. */
+const itemsPerListItem = 16;
+const rangeMax = 10_000;
+
+type Evaluate = Interpreter['evaluate'];
+
+class BoundedInterpreter extends Interpreter {
+  #steps = 0;
+  #items = 0;
+
+  override evaluate(...parts: Parameters<Evaluate>): ReturnType<Evaluate> {
+    this.#steps += 1;
+    if (this.#steps > stepsMax) refuse(`the chat template takes more than ${grouped(stepsMax)} steps`);
+    const result = super.evaluate(...parts);
+    const { value } = result;
+    if (typeof value === 'string') this.#items += value.length;
+    // Naming a list costs nothing, and templates name the list of messages for every message.
+    else if (Array.isArray(value) && parts[0]?.type !== 'Identifier') this.#items += value.length * itemsPerListItem;
+    if (this.#items > itemsMax) refuse('the chat template builds too much text');
+    return result;
+  }
+}
+
+function boundedRange(first: number, second?: number, step = 1): number[] {
+  const [from, to] = second === undefined ? [0, first] : [first, second];
+  const length = Math.ceil((to - from) / step);
+  if (!(length <= rangeMax)) refuse(`the chat template counts through more than ${grouped(rangeMax)} numbers`);
+  return Array.from({ length }, (_, index) => from + index * step);
+}
+
+const globals = {
+  true: true, false: false, none: null, True: true, False: false, None: null,
+  range: boundedRange,
+  raise_exception: (reason: unknown): never => refuse(`the chat template refuses these messages: ${String(reason).slice(0, 300)}`),
+};
+
+/** The text after which the assistant answers. `specialTokens` has variables such as `bos_token`. */
+export function renderChat(template: string, messages: readonly ChatMessage[], specialTokens: Readonly<Record<string, string>>): string {
+  if (template.length > templateCharactersMax) refuse(`the chat template has more than ${grouped(templateCharactersMax)} characters`);
+  return refusingAs('the chat template fails', () => {
+    const environment = new Environment();
+    const variables = { ...globals, ...specialTokens, messages, add_generation_prompt: true };
+    for (const [name, value] of Object.entries(variables)) environment.set(name, value);
+    return String(new BoundedInterpreter(environment).run(new Template(template).parsed).value);
+  });
+}

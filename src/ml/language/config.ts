@@ -1,0 +1,149 @@
+/**
+ * Reads config.json as `transformers` does, with the defaults of its classes GPT2Config, LlamaConfig, MistralConfig and Qwen2Config.
+ * A key that would change the arithmetic in a way that the kernels lack is refused by name.
+ */
+import * as Schema from 'effect/Schema';
+import { pow } from '../../kernel/arithmetic.ts';
+import { quotedName } from '../models/safetensors-reader.ts';
+import { shapeProblem } from '../transformer/shape.ts';
+import type { MatrixName, TransformerShape } from '../transformer/shape.ts';
+import { decodeJson, maybe, parseJsonObject } from './json-files.ts';
+import type { JsonObject } from './json-files.ts';
+import { refuse } from './refused.ts';
+
+export interface ModelConfig {
+  readonly shape: TransformerShape;
+  /** The matrices of a block that have a bias. */
+  readonly biased: readonly MatrixName[];
+}
+
+const file = 'config.json';
+const Count = Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 0x7fff_ffff }));
+const Positive = Schema.Finite.check(Schema.isGreaterThan(0));
+const Flag = maybe(Schema.Boolean);
+
+const Common = Schema.Struct({ model_type: Schema.String, architectures: maybe(Schema.Array(Schema.String)) });
+const Gpt2 = Schema.Struct({
+  n_layer: Count, n_embd: Count, n_head: Count, n_inner: maybe(Count), n_positions: maybe(Count), vocab_size: Count,
+  layer_norm_epsilon: maybe(Positive), tie_word_embeddings: Flag,
+});
+const Rope = Schema.Struct({
+  rope_type: maybe(Schema.String), type: maybe(Schema.String), rope_theta: maybe(Positive), partial_rotary_factor: maybe(Positive),
+  factor: maybe(Positive), low_freq_factor: maybe(Positive), high_freq_factor: maybe(Positive),
+  original_max_position_embeddings: maybe(Count),
+});
+const Llama = Schema.Struct({
+  num_hidden_layers: Count, hidden_size: Count, intermediate_size: Count, num_attention_heads: Count, vocab_size: Count,
+  num_key_value_heads: maybe(Count), head_dim: maybe(Count), max_position_embeddings: maybe(Count), rms_norm_eps: maybe(Positive),
+  tie_word_embeddings: Flag, attention_bias: Flag, mlp_bias: Flag, sliding_window: maybe(Schema.Int), use_sliding_window: Flag,
+  rope_theta: maybe(Positive), rope_scaling: maybe(Rope), rope_parameters: maybe(Rope),
+});
+type Llama = typeof Llama.Type;
+
+const architectures: ReadonlyMap<string, string> = new Map([
+  ['gpt2', 'GPT2LMHeadModel'], ['llama', 'LlamaForCausalLM'], ['mistral', 'MistralForCausalLM'], ['qwen2', 'Qwen2ForCausalLM'],
+]);
+
+/** Throws `LanguageModelRefused`. */
+export function readConfig(text: string): ModelConfig {
+  const json = parseJsonObject(file, text);
+  const { model_type: type, architectures: named } = decodeJson(file, Common, json);
+  const wanted = architectures.get(type)
+    ?? refuse(`${file}: the architecture ${quotedName(type)} is not supported; these are: ${[...architectures.keys()].join(', ')}`);
+  // The first conversions of Llama spell it "LLaMA".
+  const other = named?.find((name) => name.toLowerCase() !== wanted.toLowerCase());
+  if (other !== undefined) refuse(`${file}: the architecture ${quotedName(other)} is not supported; ${wanted} is`);
+  if ((json['quantization_config'] ?? null) !== null) refuse(`${file} has a quantization_config: use the model's unquantised weights`);
+  if ((json['auto_map'] ?? null) !== null) refuse(`${file} has an auto_map: the model needs code of its own, which Orrery does not run`);
+  const config = type === 'gpt2' ? gpt2Config(json) : llamaConfig(type, json);
+  // No precision needs less memory than this one.
+  const problem = shapeProblem(config.shape, 'ternary');
+  return problem === null ? config : refuse(`${file}: the model is not supported, because ${problem}`);
+}
+
+/** Each key must be absent or have one of its values. */
+function requireValues(json: JsonObject, supported: Readonly<Record<string, readonly (string | number | boolean)[]>>): void {
+  for (const [key, values] of Object.entries(supported)) {
+    const value = json[key] ?? values[0];
+    if (values.some((one) => one === value)) continue;
+    const shown = typeof value === 'object' ? 'this value' : String(value).slice(0, 60);
+    refuse(`${file}: ${key} is ${shown}, and Orrery supports only ${values.join(', ')}`);
+  }
+}
+
+function gpt2Config(json: JsonObject): ModelConfig {
+  requireValues(json, {
+    activation_function: ['gelu_new', 'gelu_pytorch_tanh', 'gelu_fast'], scale_attn_weights: [true],
+    scale_attn_by_inverse_layer_idx: [false], add_cross_attention: [false],
+  });
+  const keys = decodeJson(file, Gpt2, json);
+  const shape: TransformerShape = {
+    family: 'gpt2', blocks: keys.n_layer, width: keys.n_embd, heads: keys.n_head, keyValueHeads: keys.n_head,
+    headWidth: keys.n_embd / keys.n_head, hiddenWidth: keys.n_inner ?? 4 * keys.n_embd, vocabulary: keys.vocab_size,
+    contextTokens: keys.n_positions ?? 1_024, normEpsilon: keys.layer_norm_epsilon ?? 1e-5, rotaryFrequencies: [],
+    isHeadTied: keys.tie_word_embeddings ?? true,
+  };
+  return { shape, biased: ['query', 'key', 'value', 'output', 'up', 'down'] };
+}
+
+const defaults: Readonly<Record<string, Partial<Llama>>> = {
+  mistral: { num_key_value_heads: 8, max_position_embeddings: 131_072, sliding_window: 4_096 },
+  qwen2: { num_key_value_heads: 32, max_position_embeddings: 32_768, sliding_window: 4_096 },
+};
+
+function llamaConfig(type: string, json: JsonObject): ModelConfig {
+  requireValues(json, { hidden_act: ['silu', 'swish'], partial_rotary_factor: [1], rope_interleaved: [false] });
+  const keys = { ...defaults[type], ...decodeJson(file, Llama, json) };
+  const headWidth = keys.head_dim ?? keys.hidden_size / keys.num_attention_heads;
+  // Attention in a sliding window equals full attention as long as the text fits into the window.
+  const slides = type === 'mistral' || (type === 'qwen2' && keys.use_sliding_window === true);
+  const contextTokens = keys.max_position_embeddings ?? 2_048;
+  const shape: TransformerShape = {
+    family: 'llama', blocks: keys.num_hidden_layers, width: keys.hidden_size, heads: keys.num_attention_heads,
+    keyValueHeads: keys.num_key_value_heads ?? keys.num_attention_heads, headWidth, hiddenWidth: keys.intermediate_size,
+    vocabulary: keys.vocab_size, contextTokens: slides ? Math.min(contextTokens, keys.sliding_window ?? Infinity) : contextTokens,
+    normEpsilon: keys.rms_norm_eps ?? 1e-6, rotaryFrequencies: rotaryFrequencies(keys, headWidth),
+    isHeadTied: keys.tie_word_embeddings ?? false,
+  };
+  if (type !== 'llama') return { shape, biased: type === 'qwen2' ? ['query', 'key', 'value'] : [] };
+  const inAttention: MatrixName[] = keys.attention_bias === true ? ['query', 'key', 'value', 'output'] : [];
+  return { shape, biased: keys.mlp_bias === true ? [...inAttention, 'gate', 'up', 'down'] : inAttention };
+}
+
+/** `shapeProblem` refuses heads long before they have this many frequencies. */
+const frequenciesMax = 4_096;
+
+/** Su et al. 2021, §3.3. They are rounded to float32 where `transformers` rounds them. */
+function rotaryFrequencies(keys: Llama, headWidth: number): number[] {
+  const rope = keys.rope_scaling ?? keys.rope_parameters ?? {};
+  requireValues(rope, { partial_rotary_factor: [1] });
+  const base = rope.rope_theta ?? keys.rope_theta ?? 10_000;
+  const scaled = scalingOf(rope);
+  return Array.from({ length: Math.min(headWidth / 2, frequenciesMax) }, (_, index) => {
+    return Math.fround(scaled(Math.fround(1 / Math.fround(pow(base, Math.fround((2 * index) / headWidth))))));
+  });
+}
+
+/** `linear`: Chen et al. 2023. `llama3` slows the long waves, keeps the short ones, and blends those between. */
+function scalingOf(rope: typeof Rope.Type): (frequency: number) => number {
+  const type = rope.rope_type ?? rope.type ?? 'default';
+  requireValues({ rope_type: type }, { rope_type: ['default', 'linear', 'llama3'] });
+  if (type === 'default') return (frequency) => frequency;
+  const needed = (key: 'factor' | 'low_freq_factor' | 'high_freq_factor' | 'original_max_position_embeddings'): number =>
+    rope[key] ?? refuse(`${file}: rope scaling of the type ${type} needs the key ${key}`);
+  const factor = needed('factor');
+  if (type === 'linear') return (frequency) => frequency / factor;
+  const [low, high, trainedTokens] = [needed('low_freq_factor'), needed('high_freq_factor'), needed('original_max_position_embeddings')];
+  return (frequency) => {
+    const turns = (trainedTokens * frequency) / (2 * Math.PI);
+    const kept = Math.min(1, Math.max(0, (turns - low) / (high - low)));
+    return ((1 - kept) * frequency) / factor + kept * frequency;
+  };
+}
+
+const Ends = Schema.Struct({ eos_token_id: maybe(Schema.Union([Schema.Int, Schema.Array(Schema.Int)])) });
+
+/** The tokens that end a text according to config.json or generation_config.json. */
+export function endTokensIn(name: string, text: string): readonly number[] {
+  return [decodeJson(name, Ends, parseJsonObject(name, text)).eos_token_id ?? []].flat();
+}

@@ -1,0 +1,93 @@
+/** A model's tokenizer and chat template, from its files in the format of Hugging Face. Import it late: it loads two libraries. */
+import { Tokenizer as LibraryTokenizer } from '@huggingface/tokenizers';
+import * as Schema from 'effect/Schema';
+import { grouped } from '../../kernel/plain-words.ts';
+import { renderChat } from './chat-template.ts';
+import type { ChatMessage } from './chat-template.ts';
+import { decodeJson, maybe, parseJsonObject } from './json-files.ts';
+import type { JsonObject } from './json-files.ts';
+import { refuse, refusingAs } from './refused.ts';
+import { newTextStream } from './text-stream.ts';
+import type { TextStream } from './text-stream.ts';
+
+export type { ChatMessage };
+
+/** A plain value, so that it can be a blob or cross to a thread. */
+export type TokenizerFiles = {
+  /** The text of tokenizer.json. */
+  readonly tokenizer: string;
+  /** The text of tokenizer_config.json; `{}` if there is none. */
+  readonly settings: string;
+  /** The text of chat_template.jinja, which wins over a template in the settings. */
+  readonly chatTemplate: string | null;
+};
+
+/** Its functions throw `LanguageModelRefused`. */
+export interface Tokenizer {
+  /** With the tokens that the model expects around a text, such as Llama's first token. */
+  readonly encode: (text: string) => number[];
+  readonly hasChatTemplate: boolean;
+  /** The prompt after which the assistant answers. */
+  readonly encodeChat: (messages: readonly ChatMessage[]) => number[];
+  /** Skips special tokens, and those that the tokenizer does not have. */
+  readonly decode: (tokens: readonly number[]) => string;
+  /** Decodes the tokens that follow `prompt`, one by one. */
+  readonly newStream: (prompt?: readonly number[]) => TextStream;
+  /** The settings' `eos_token`, which ends a turn of a chat. */
+  readonly endToken: number | undefined;
+}
+
+/** Runs work whose duration a model's files decide, such as their regular expressions, and may end it by throwing. */
+export type Deadline = <Result>(work: () => Result) => Result;
+
+const textCharactersMax = 1_000_000;
+
+const NamedToken = maybe(Schema.Union([Schema.String, Schema.Struct({ content: Schema.String })]));
+const Settings = Schema.Struct({
+  bos_token: NamedToken, eos_token: NamedToken, unk_token: NamedToken, pad_token: NamedToken,
+  chat_template: maybe(Schema.Union([Schema.String, Schema.Array(Schema.Struct({ name: Schema.String, template: Schema.String }))])),
+});
+
+/** `vocabulary` is the number of tokens that the model has. Throws `LanguageModelRefused`. */
+export function tokenizerOf(files: TokenizerFiles, vocabulary: number, within: Deadline = (work) => work()): Tokenizer {
+  const settings = decodeJson('tokenizer_config.json', Settings, parseJsonObject('tokenizer_config.json', files.settings));
+  const { chat_template: templates, ...named } = settings;
+  const specialTokens = Object.fromEntries(
+    Object.entries(named).flatMap(([name, token]) => (token === null ? [] : [[name, typeof token === 'string' ? token : token.content]])),
+  );
+  const template = files.chatTemplate
+    ?? (typeof templates === 'string' ? templates : templates?.find(({ name }) => name === 'default')?.template);
+  const definition = parseJsonObject('tokenizer.json', files.tokenizer);
+  requirePlainDecoder(definition);
+  const inner = refusingAs('tokenizer.json cannot be used', () => within(() => new LibraryTokenizer(definition, specialTokens)));
+  const added = inner.get_added_tokens_decoder();
+  const hasText = (token: number): boolean => inner.id_to_token(token) !== undefined && added.get(token)?.special !== true;
+
+  const encode = (text: string, addsSpecialTokens: boolean): number[] => {
+    if (text.length > textCharactersMax) refuse(`the text has more than ${grouped(textCharactersMax)} characters`);
+    const { ids } = refusingAs('the tokenizer fails', () => within(() => inner.encode(text, { add_special_tokens: addsSpecialTokens })));
+    if (ids.every((token) => Number.isInteger(token) && token >= 0 && token < vocabulary)) return ids;
+    return refuse(`tokenizer.json gives a token that is not among the model's ${grouped(vocabulary)}: is it from another model?`);
+  };
+  const decode = (tokens: readonly number[]): string => {
+    const shown = tokens.filter(hasText);
+    return shown.length === 0 ? '' : refusingAs('the tokenizer fails', () => inner.decode(shown, { clean_up_tokenization_spaces: false }));
+  };
+  return {
+    encode: (text) => encode(text, true),
+    hasChatTemplate: template !== undefined,
+    encodeChat: (messages) => {
+      if (template === undefined) refuse('this model has no chat template: it only continues a text');
+      return encode(refusingAs('the chat template fails', () => within(() => renderChat(template, messages, specialTokens))), false);
+    },
+    decode,
+    newStream: (prompt = []) => newTextStream(decode, hasText, prompt),
+    endToken: specialTokens['eos_token'] === undefined ? undefined : inner.token_to_id(specialTokens['eos_token']),
+  };
+}
+
+/** Decoding runs for every token, without a deadline. The decoders of real models replace fixed texts only. */
+function requirePlainDecoder({ decoder }: JsonObject): void {
+  const text = refusingAs('tokenizer.json cannot be used', () => JSON.stringify(decoder ?? null));
+  if (text.includes('"Regex":')) refuse('tokenizer.json: a decoder with a regular expression is not supported');
+}
