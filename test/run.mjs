@@ -9,7 +9,8 @@
  */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { dirname } from 'node:path';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
@@ -50,7 +51,9 @@ function runCheck(name, args) {
 /** Runs vitest; its reporter sends the counts over the channel (see test/support/reporter.ts). */
 async function runTests(vitestOptions) {
   const args = ['node_modules/vitest/vitest.mjs', 'run', ...vitestOptions];
-  const child = spawn(process.execPath, args, { cwd: root, stdio: ['ignore', 'inherit', 'inherit', 'ipc'] });
+  // With this variable, threads and scripts that tests start use Node's compile cache too, and strip no types a second time.
+  const env = { NODE_COMPILE_CACHE: join(tmpdir(), 'node-compile-cache'), ...process.env };
+  const child = spawn(process.execPath, args, { cwd: root, env, stdio: ['ignore', 'inherit', 'inherit', 'ipc'] });
   let sent;
   child.on('message', (message) => {
     sent = message;

@@ -58,6 +58,9 @@ function surrogateOf(file: string): readonly string[] {
   return section === undefined ? [] : [`${section}.model=bowl`];
 }
 
+/** Whether a scenario's own run differs from its run with the surrogate. */
+export const hasSurrogate = (file: string): boolean => surrogateOf(file).length > 0;
+
 /** What a run is judged to be, with its training or with the surrogate in its place. Throws when it is refused. */
 export async function verdictOf(
   file: string,
