@@ -23,7 +23,8 @@ async function build() {
     return 1;
   }
   rmSync('dist', { recursive: true, force: true });
-  const pages = [[join('dist', 'page')], [join('dist', 'pages', 'peer'), 'peer']].map((words) => [join('page', 'build.ts'), ...words]);
+  const others = ['peer', 'chat'].map((page) => [join('dist', 'pages', page), page]);
+  const pages = [[join('dist', 'page')], ...others].map((words) => [join('page', 'build.ts'), ...words]);
   for (const step of [[compiler, '-p', 'tsconfig.build.json'], ...pages]) {
     const { status } = spawnSync(process.execPath, step, { stdio: 'inherit' });
     if (status !== 0) return status ?? 1;

@@ -84,7 +84,7 @@ test('every file of src is reached from the command line, and every file of the 
   // What pages of others import, likewise.
   const pages = ['src/browser/simulator.ts', 'src/browser/worker.ts'];
   expectNone(findDeadFiles(sources, ['src/cli/main.ts', 'page/main.tsx', ...testing, ...models, ...roles, ...pages], 'src/'));
-  expectNone(findDeadFiles(sources, ['page/main.tsx', 'page/peer/main.tsx', pageBuilder], 'page/'));
+  expectNone(findDeadFiles(sources, ['page/main.tsx', 'page/peer/main.tsx', 'page/chat/main.tsx', pageBuilder], 'page/'));
 });
 
 test('dependencies are pinned, explained and locked without a registry', () => {

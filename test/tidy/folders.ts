@@ -52,6 +52,7 @@ export const folders: ReadonlyMap<string, readonly string[]> = new Map([
   ['src/cli', [...upToAnalysis, ...liveSides, 'src/report', 'src/server', 'src/deploy']],
   ['page', ['src/kernel', 'src/judge', 'src/report', 'src/server', 'page/simulator']],
   ['page/simulator', [...upToAnalysis, 'src/browser', 'src/report', 'src/server']],
+  ['page/chat', ['src/kernel', 'page']],
   ['page/peer', ['src/kernel', 'src/peer', 'page']],
   ['bin', ['src/cli']],
   ['examples', everySource],
