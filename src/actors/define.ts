@@ -30,6 +30,8 @@ export interface RoleDefinition {
   readonly machine: AnyStateMachine;
   /** Protocols that it speaks; their sections become its configuration, under their keys. */
   readonly protocols: readonly ProtocolDefinition[];
+  /** Those of `protocols` that it speaks only in a network with nodes of `role`. Other scenarios lack their sections and properties. */
+  readonly onlyBeside?: { readonly role: string; readonly protocols: readonly ProtocolDefinition[] };
   /** Roles whose addresses are in its configuration, as `config.known[role]`. */
   readonly knows: readonly string[];
   /** Roles whose public keys are in its configuration, as `config.publicKeys[node]`: 64 hexadecimal digits. */

@@ -17,6 +17,7 @@ import { makeNodeId } from '../kernel/ids.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import type { OwnModule } from '../kernel/modules.ts';
 import { SectionRefused, withoutModules } from '../protocols/define.ts';
+import { amongRoles } from './registry.ts';
 import type { Registry } from './registry.ts';
 import type { ResolvedScenario } from './resolved.ts';
 
@@ -158,7 +159,7 @@ export function configurationOf(
   const known: Record<string, readonly NodeId[]> = {};
   for (const name of role.knows) known[name] = ids[name] ?? [];
   config['known'] = known;
-  for (const owner of [...role.protocols, role]) {
+  for (const owner of [...amongRoles(role, new Set(Object.keys(counts))).protocols, role]) {
     if (owner.section === undefined) continue;
     const { key, configures = key } = owner.section;
     config[configures] = present(sections[key], `the section "${key}"`);

@@ -87,7 +87,7 @@ export const builtInKeys: ReadonlySet<string> = new Set([
 ]);
 
 /** Keys of every scenario that are younger than `builtInKeys`, so that users' roles may have sections of these names. */
-export type YoungerKey = 'dataFolder' | 'programFolder' | 'draws' | 'warm' | 'cryptography' | 'radio';
+export type YoungerKey = 'dataFolder' | 'programFolder' | 'draws' | 'warm' | 'cryptography' | 'radio' | 'devices';
 
 /** How a scenario writes a younger key: a section of that name goes first, and the key is then `built-in-NAME`. */
 export const youngerKey = (name: YoungerKey, { sections }: Pick<Registry, 'sections'>): string =>
@@ -244,6 +244,13 @@ interface StoredRoles {
   readonly roles: readonly string[];
 }
 
+/** A role with only the protocols that it speaks in a network of these roles. */
+export function amongRoles(role: RoleDefinition, present: ReadonlySet<string>): RoleDefinition {
+  const { onlyBeside } = role;
+  if (onlyBeside === undefined || present.has(onlyBeside.role)) return role;
+  return { ...role, protocols: role.protocols.filter(({ name }) => !onlyBeside.protocols.some((one) => one.name === name)) };
+}
+
 /** The part of a registry that some roles bring: a scenario's vocabulary. */
 export function vocabularyOf(registry: Registry, roleNames: Iterable<string>): Registry {
   const wanted = new Set(roleNames);
@@ -252,7 +259,7 @@ export function vocabularyOf(registry: Registry, roleNames: Iterable<string>): R
   if (known === undefined) vocabularies.set(registry, (known = new Map()));
   let vocabulary = known.get(key);
   if (vocabulary === undefined) {
-    vocabulary = withRoles(registry, (roles) => roles.filter(({ name }) => wanted.has(name)));
+    vocabulary = withRoles(registry, (roles) => roles.filter(({ name }) => wanted.has(name)).map((role) => amongRoles(role, wanted)));
     if (known.size < vocabulariesMax) known.set(key, vocabulary);
   }
   return vocabulary;

@@ -12,7 +12,7 @@ export const chainProtocol = defineProtocol({
   tolerates: {
     crash: 'any nodes',
     byzantine: 'any nodes, while the trusted validator set is honest by two thirds and one honest validator can be reached',
-    liars: ['validator', 'light-client', 'sponsor', 'contributor'],
+    liars: ['validator', 'light-client', 'sponsor', 'contributor', 'layer-server', 'inference-client'],
   },
   messages: chainMessages,
   records: {

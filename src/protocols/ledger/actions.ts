@@ -7,6 +7,7 @@ import { register, reviewCandidate, unjail } from './elections.ts';
 import { accountKey } from './entries.ts';
 import { actAsCouncil, propose, vote } from './governance.ts';
 import { closeRound, contribute, postJob } from './jobs.ts';
+import { settleReceipt } from './receipts.ts';
 import { bond, unbond } from './stakes.ts';
 import { stateLimits } from './state-tree.ts';
 import { transactionBytesMax, transactionId, TransactionSchema, transactionSize } from './transactions.ts';
@@ -48,6 +49,7 @@ function act(draft: Draft, sender: Sender, action: Action): Refusal {
     case 'post-job': return postJob(draft, sender, action);
     case 'contribute': return contribute(draft, from, action);
     case 'close-round': return closeRound(draft, from, action);
+    case 'settle-receipt': return settleReceipt(draft, from, action);
     case 'market': return callMarket(draft, from, action.call);
   }
 }

@@ -101,6 +101,13 @@ export type RoundEntry = {
   readonly contributors: readonly Earner[];
 };
 
+/** What one account has paid another for receipts: in all, and for its latest serial numbers. Those below `floor` have expired. */
+export type TabEntry = {
+  readonly floor: number; readonly serials: readonly { readonly serial: number; readonly amount: number }[]; readonly paid: Unsigned;
+  /** How often the pair has raised the payee's reputation. */
+  readonly raises: number;
+};
+
 export const accountKey = (account: string): Key<AccountEntry> => `account/${account}`;
 export const stakeKey = (account: string): Key<StakeEntry> => `stake/${account}`;
 export const validatorKey = (account: string): Key<ValidatorEntry> => `validator/${account}`;
@@ -111,6 +118,7 @@ export const contributionsKey = (account: string): Key<readonly Contribution[]> 
 export const ownerKey = (voteKey: string): Key<string> => `owner/${voteKey}`;
 export const jobKey = (job: Digest): Key<JobEntry> => `job/${job}`;
 export const roundKey = (job: Digest, round: number): Key<RoundEntry> => `round/${job}/${round}`;
+export const tabKey = (payer: string, payee: string): Key<TabEntry> => `tab/${payer}/${payee}`;
 export const proposalKey = (proposal: Digest): Key<ProposalEntry> => `proposal/${proposal}`;
 /** The height of the last block of an epoch, while its offences are still slashed. */
 export const epochEndKey = (epoch: number): Key<number> => `epoch/${epoch}`;
@@ -134,5 +142,5 @@ export const openProposalsKey: Key<readonly Digest[]> = 'proposals';
 export const keyKinds: readonly string[] = [
   accountKey(''), stakeKey(''), validatorKey(''), reputationKey(''), contributionsKey(''), ownerKey(''), jobKey(''), roundKey('', 0),
   proposalKey(''), epochEndKey(0), releasesKey(0), deadlinesKey(0), chainKey, parametersKey, supplyKey, councilKey, setKey, candidatesKey,
-  openProposalsKey, 'market',
+  openProposalsKey, tabKey('', ''), 'market',
 ].map((key) => key.split('/')[0]!);

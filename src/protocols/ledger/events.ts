@@ -52,6 +52,11 @@ export type Events = MarketEvents & {
   'job-round-closed': { job: Digest; round: number; model: Digest; base: Digest; evidence: Digest; contributors: number; paid: Unsigned };
   'contributor-paid': { job: Digest; round: number; account: string; update: Digest; samples: number; pay: Unsigned };
   'job-ended': { job: Digest; status: 'finished' | 'expired'; round: number; model: Digest; refund: Unsigned };
+  /** `amount` is that of the receipt. The payer lost `paid`, the part of it that was still due, and the payee got that less `burned`. */
+  'receipt-settled': {
+    payer: string; payee: string; client: NodeId; server: NodeId; serial: number; units: number; amount: number; paid: number;
+    burned: Unsigned;
+  };
   /** `overdue` counts locks whose end has passed. `parameters` is their digest. It has no `index`. */
   'ledger-audited': {
     minted: Unsigned; free: Unsigned; locked: Unsigned; treasury: Unsigned; burned: Unsigned; bonded: Unsigned; staked: Unsigned;
@@ -83,6 +88,7 @@ export const eventWords: Readonly<Record<keyof Events, string>> = {
   'job-round-closed': 'a sponsor closed a round: the new model and the evidence of its contributions',
   'contributor-paid': 'a closed round paid a contributor',
   'job-ended': 'a job closed its last round, or reached its deadline',
+  'receipt-settled': 'a client\'s account paid a server for a countersigned receipt',
   'ledger-audited': 'a validator summed every entry of its state',
   ...marketEventWords,
 };

@@ -59,11 +59,11 @@ const LedgerSchema = Schema.Struct({
 const castOf = (counts: PrepareInput['counts']): Cast =>
   Object.fromEntries(Object.entries(counts).map(([role, length]) => [role, Array.from({ length }, (_, index) => makeNodeId(role, index))]));
 
-/** Validators do not know the nodes of the market, so the section names their accounts. */
+/** Validators do not know the nodes of the market or of inference, so the section names their accounts. */
 export function withMarketAccounts(section: ValueMap, cast: Cast): ValueMap {
   const { market, balance, balances } = section as unknown as LedgerOptions;
-  if (market === undefined || BigInt(balance) === 0n) return section;
-  const nodes = marketRoles.flatMap((role) => cast[role] ?? []);
+  const nodes = [...(market === undefined ? [] : marketRoles), 'layer-server', 'inference-client'].flatMap((role) => cast[role] ?? []);
+  if (nodes.length === 0 || BigInt(balance) === 0n) return section;
   return { ...section, balances: { ...Object.fromEntries(nodes.map((node) => [node, balance])), ...balances } };
 }
 

@@ -33,6 +33,8 @@ const phrases = [
   sometimes('a round was paid', 'job-round-closed'),
   sometimes('a job finished', 'job-ended', ({ status }) => status === 'finished'),
   sometimes('a job was refunded', 'job-ended', ({ status }) => status === 'expired'),
+  sometimes('a receipt was settled', 'receipt-settled'),
+  sometimes('a reputation moved on the ledger', 'reputation-changed'),
   sometimes('the ledger was audited', 'ledger-audited'),
 ];
 
@@ -44,7 +46,7 @@ export const ledgerProtocol = defineProtocol({
   tolerates: {
     crash: 'any: the state follows from the final blocks',
     byzantine: 'any accounts, and validators with less than a third of the power',
-    liars: ['validator', 'light-client', 'sponsor', 'contributor'],
+    liars: ['validator', 'light-client', 'sponsor', 'contributor', 'layer-server', 'inference-client'],
   },
   messages: [],
   records: eventWords,

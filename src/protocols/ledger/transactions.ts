@@ -9,6 +9,8 @@ import type { Unsigned } from '../../kernel/integers.ts';
 import { between, CountSchema, DigestSchema, listOf, NodeIdSchema } from '../define.ts';
 import { CallSchema } from '../market/calls.ts';
 import type { Call } from '../market/calls.ts';
+import { receiptBytes, ReceiptSchema } from '../receipts/receipt.ts';
+import type { Receipt } from '../receipts/receipt.ts';
 import type { SignatureCheck } from '../simplex/signatures.ts';
 import { ballotBytes, SignatureSchema, VoteKeySchema } from '../simplex/votes.ts';
 import type { Digest, Evidence } from '../simplex/votes.ts';
@@ -53,6 +55,7 @@ export type Action =
     readonly type: 'close-round'; readonly job: Digest; readonly round: number; readonly model: Digest;
     readonly accepted: readonly string[];
   }
+  | { readonly type: 'settle-receipt'; readonly payer: string; readonly receipt: Receipt; readonly countersignature: Uint8Array }
   | { readonly type: 'market'; readonly call: Call };
 
 export type ActionOf<Type extends Action['type']> = Extract<Action, { readonly type: Type }>;
@@ -90,6 +93,7 @@ export const ActionSchema = Schema.Union([
   typed('post-job', { model: DigestSchema, rounds: RoundSchema, reward: AmountSchema, deadline: CountSchema }),
   typed('contribute', { job: DigestSchema, round: RoundSchema, base: DigestSchema, update: DigestSchema, samples: between(1, samplesMax) }),
   typed('close-round', { job: DigestSchema, round: RoundSchema, model: DigestSchema, accepted: listOf(AccountSchema, acceptedMax) }),
+  typed('settle-receipt', { payer: AccountSchema, receipt: ReceiptSchema, countersignature: SignatureSchema }),
   typed('market', { call: CallSchema }),
 ]);
 
@@ -137,6 +141,9 @@ export function signatureChecksOf(chain: Digest, transaction: Transaction): Sign
   } else if (action.type === 'council') {
     const bytes = councilBytes(chain, action.nonce, action.order);
     for (const { signer, signature } of action.approvals) checks.push({ by: 'account', key: signer, bytes, signature });
+  } else if (action.type === 'settle-receipt') {
+    const { payer, receipt, countersignature: signature } = action;
+    checks.push({ by: 'account', key: payer, bytes: receiptBytes('client', receipt, { chain, payer, payee: from }), signature });
   }
   return checks;
 }

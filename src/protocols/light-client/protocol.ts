@@ -11,7 +11,7 @@ export const lightClientProtocol = defineProtocol({
   tolerates: {
     crash: 'any nodes',
     byzantine: 'validators with less than a third of the power; former validators, while one honest validator answers each survey',
-    liars: ['validator', 'light-client', 'sponsor', 'contributor'],
+    liars: ['validator', 'light-client', 'sponsor', 'contributor', 'layer-server', 'inference-client'],
   },
   messages: [],
   records: {

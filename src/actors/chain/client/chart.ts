@@ -178,13 +178,49 @@ function conclude(step: Step, parts: readonly Part[], sourceBefore: NodeId | nul
   askForProofs(step);
 }
 
+function stepOf(parts: readonly Part[], context: Context, event: ClientEvent, handle: Handler): Step {
+  const step = new Step(context, event);
+  handle(step, event as never);
+  // A part that went on after a failed write would ask for the same write at once, and without end.
+  const hasFailed = event.type === 'vaultRefused' || (step.context as Context).opening !== null;
+  if (!hasFailed) conclude(step, parts, context.follower.source);
+  return step;
+}
+
+function tick(step: Step): void {
+  step.context.ticks += 1;
+  step.isPollDue = true;
+  tickReader(step);
+  tickFollower(step);
+  tickWallet(step);
+}
+
+export type EmbeddedContext = Context;
+
+/**
+ * A client inside a role that has a chart of its own. That role passes on the events of `types`, but for vault answers to its own
+ * tickets, and an event of the type `tick` in each status period.
+ */
+export function embeddedClient(parts: readonly Part[]) {
+  const running: Record<string, Handler> = { ...handlersOf(parts), tick };
+  const starting: Record<string, Handler> = {
+    restored: (step, event) => open(step, parts, event),
+    vaultDone: (step, event) => opened(step, parts, event),
+    vaultRefused: (step, { reason }: Happened<'vaultRefused'>) => step.reject(reason),
+  };
+  return {
+    types: ['restored', ...Object.keys(handlersOf(parts))],
+    first: (start: StartInput): Context => firstContext(parts, start),
+    step(context: Context, event: ClientEvent): Step {
+      const handle = (context.opening === null ? running : starting)[event.type];
+      return stepOf(parts, context, event, handle ?? (() => undefined));
+    },
+  };
+}
+
 function chartOf(name: string, parts: readonly Part[]): AnyStateMachine {
   const action = (handle: Handler) => act<Context, ClientEvent>(({ context, event }) => {
-    const step = new Step(context, event);
-    handle(step, event as never);
-    // A part that went on after a failed write would ask for the same write at once, and without end.
-    const hasFailed = event.type === 'vaultRefused' || (step.context as Context).opening !== null;
-    if (!hasFailed) conclude(step, parts, context.follower.source);
+    const step = stepOf(parts, context, event, handle);
     return { wholeContext: step.context as Context, commands: step.commands as IssuedCommand[] };
   });
   const id = `xstate.after.tick.${name}.running`;
@@ -193,11 +229,7 @@ function chartOf(name: string, parts: readonly Part[]): AnyStateMachine {
     ...handlersOf(parts),
     [id](step) {
       arm(step, step.profile.statusEvery);
-      step.context.ticks += 1;
-      step.isPollDue = true;
-      tickReader(step);
-      tickFollower(step);
-      tickWallet(step);
+      tick(step);
     },
   });
   const start = action((step, event: Happened<'vaultDone'>) => {
@@ -229,11 +261,18 @@ type ClientParts = Pick<RoleDefinition, 'name' | 'about' | 'tasks'> & {
   readonly knows?: readonly string[];
 };
 
+/** What every role with a client in it needs. */
+export const clientNeeds = {
+  protocols: [chainProtocol, ledgerProtocol, lightClientProtocol],
+  knows: ['validator', 'light-client', 'sponsor', 'contributor'],
+  acts: [openChain, checkHead, adoptSet, restoreSet, ...walletActs],
+} as const;
+
 export function clientRole({ name, about, protocols, tasks, parts, knows = [] }: ClientParts): RoleDefinition {
   return defineRole({
     name, about, tasks, machine: chartOf(name, parts), ticks: true,
-    protocols: [chainProtocol, ledgerProtocol, lightClientProtocol, ...protocols],
-    knows: ['validator', 'light-client', 'sponsor', 'contributor', ...knows],
-    acts: [openChain, checkHead, adoptSet, restoreSet, ...walletActs, ...parts.flatMap(({ acts = [] }) => acts)],
+    protocols: [...clientNeeds.protocols, ...protocols],
+    knows: [...clientNeeds.knows, ...knows],
+    acts: [...clientNeeds.acts, ...parts.flatMap(({ acts = [] }) => acts)],
   });
 }

@@ -1,0 +1,202 @@
+/** The client's side: what it has seen of each share, what it has accepted, and the receipt for which it waits. */
+import type { ValueMap } from '../../kernel/codec.ts';
+import type { NodeId } from '../../kernel/ids.ts';
+import type { Micros } from '../../kernel/time.ts';
+import { countersignReceipt } from './acts.ts';
+import { stepsPerReceiptMax } from './messages.ts';
+import type { ReceiptCountersigned, ReceiptKept, ReceiptSigned, ReceiptWanted, WorkUnknown } from './messages.ts';
+import { emptyReceipt, extended, isSameShare, mismatchOf, nameOf, positionsIn, splitByNames, unitsIn } from './receipt.ts';
+import type { Receipt, Share, Work } from './receipt.ts';
+import { costFactorOfScore, points, rate, reputationOf, reputationsIn } from './reputation.ts';
+import type { Reputations } from './reputation.ts';
+import { lostAfter } from './turn.ts';
+import type { Terms, Turn } from './turn.ts';
+
+/** Beyond this, ended shares are written off, oldest first. The client's limit of requests bounds the others. */
+export const sharesMax = 1_024;
+
+/** A message that is repeated until its answer comes. */
+type Exchange = { readonly message: ReceiptWanted | ReceiptCountersigned; readonly since: Micros; readonly sentAt: Micros };
+
+type Due = Share & {
+  readonly server: NodeId;
+  readonly request: string;
+  /** Answers that are not verified yet, and accepted ones that no receipt covers. */
+  readonly seen: readonly Work[];
+  readonly accepted: readonly Work[];
+  /** The receipt that the client countersigned last. */
+  readonly last: Receipt | null;
+  readonly exchange: Exchange | null;
+  readonly isEnded: boolean;
+};
+
+export type Dues = {
+  readonly terms: Terms; readonly shares: readonly Due[]; readonly reputations: Reputations; readonly asks: number;
+  readonly forgivenAt: Micros;
+};
+
+export type ClientTurn = Turn<Dues>;
+/** What the vault is asked about. */
+export type ClientQuestion = { readonly server: NodeId; readonly message: ReceiptSigned };
+
+export const firstDues = (terms: Terms): Dues => ({ terms, shares: [], reputations: {}, asks: 0, forgivenAt: 0 });
+export const restoreDues = (turn: ClientTurn, records: ValueMap): void => turn.set({ reputations: reputationsIn(records) });
+
+/** Accepted positions that were written off, or whose receipt is overdue. */
+export function unsignedPositions(dues: Dues, server: NodeId): number {
+  const isOverdue = ({ exchange }: Due): boolean => exchange !== null && exchange.sentAt > exchange.since;
+  const overdue = dues.shares.filter((due) => due.server === server && isOverdue(due));
+  return overdue.reduce((sum, { accepted }) => sum + positionsIn(accepted), reputationOf(dues, server).lost);
+}
+
+/** By how much a route multiplies the time of a server; infinite for one that gets no more work. */
+export function costFactorOfServer(dues: Dues, server: NodeId): number {
+  const { isConvicted, score } = reputationOf(dues, server);
+  return isConvicted || unsignedPositions(dues, server) >= dues.terms.credit ? Infinity : costFactorOfScore(score);
+}
+
+function sent(turn: ClientTurn, server: NodeId, message: Exchange['message']): Exchange {
+  turn.send(server, message);
+  return { message, since: turn.stamp.mono, sentAt: turn.stamp.mono };
+}
+
+function askIfDue(turn: ClientTurn, due: Due): Due {
+  const [{ server, session, from, to, accepted, last }, { every, credit }] = [due, turn.terms];
+  if (due.exchange !== null || accepted.length === 0) return due;
+  if (!due.isEnded && accepted.length < stepsPerReceiptMax && positionsIn(accepted) < Math.min(every, credit / 4)) return due;
+  turn.set({ asks: turn.state.asks + 1 });
+  const [after, steps] = [last && { serial: last.serial, units: last.units }, accepted.slice(0, stepsPerReceiptMax).map(nameOf)];
+  return { ...due, exchange: sent(turn, server, { kind: 'ReceiptWanted', session, from, to, ask: turn.state.asks, after, steps }) };
+}
+
+/** Changes the chosen shares, asks for the receipts that are then due, and drops the shares that are done. */
+function change(turn: ClientTurn, isChosen: (due: Due) => boolean, changes: (due: Due) => Partial<Due>): void {
+  const all = turn.state.shares.map((due) => (isChosen(due) ? askIfDue(turn, { ...due, ...changes(due) }) : due));
+  const isDone = ({ isEnded, exchange }: Due): boolean => isEnded && exchange === null;
+  const shares = all.filter((due) => !isDone(due));
+  turn.set({ shares });
+  for (const request of new Set(all.filter(isDone).map((due) => due.request))) {
+    if (!shares.some((due) => due.request === request)) turn.observe('request-receipted', { request });
+  }
+}
+
+function writeOff(turn: ClientTurn, { server, request }: Due, steps: readonly Work[], reason: string, gain: number): void {
+  if (steps.length === 0) return;
+  turn.observe('work-written-off', { server, request, units: unitsIn(steps), reason });
+  rate(turn, server, gain, { lost: reputationOf(turn.state, server).lost + positionsIn(steps) });
+}
+
+/** Ends the exchange of a share without a receipt for its first `count` steps. */
+function giveUp(turn: ClientTurn, due: Due, count: number, reason: string, gain: number = points.writeOff): void {
+  writeOff(turn, due, due.accepted.slice(0, count), reason, gain);
+  change(turn, (one) => one === due, () => ({ accepted: due.accepted.slice(count), exchange: null }));
+}
+
+/** Notes a server's answer to a step. */
+export function see(turn: ClientTurn, server: NodeId, request: string, work: Work): void {
+  const isShare = (due: Due): boolean => due.server === server && isSameShare(due, work);
+  if (turn.state.shares.some(isShare)) return change(turn, isShare, ({ seen }) => ({ seen: [...seen, work] }));
+  const oldest = turn.state.shares.length < sharesMax ? undefined : turn.state.shares.find(({ isEnded }) => isEnded);
+  if (oldest !== undefined) giveUp(turn, oldest, oldest.accepted.length, 'tooManyShares', 0);
+  const { session, from, to } = work;
+  const due = { server, request, session, from, to, seen: [work], accepted: [], last: null, exchange: null, isEnded: false };
+  turn.set({ shares: [...turn.state.shares, due] });
+}
+
+/** The client relies on the answers that `isGood` chooses, and so owes their servers. */
+export function accept(turn: ClientTurn, request: string, isGood: (work: Work, server: NodeId) => boolean): void {
+  const goodOf = ({ seen, server }: Due): Work[] => seen.filter((work) => isGood(work, server));
+  const chosen = turn.state.shares.filter((due) => due.request === request && goodOf(due).length > 0);
+  if (chosen.length === 0) return;
+  turn.observe('work-accepted', { request, servers: chosen.map(({ server }) => server), units: chosen.map((due) => unitsIn(goodOf(due))) });
+  change(turn, (due) => chosen.includes(due), (due) =>
+    ({ seen: due.seen.filter((work) => !isGood(work, due.server)), accepted: [...due.accepted, ...goodOf(due)] }));
+}
+
+/** The client will never rely on the answers that `isVoid` chooses. */
+export function discard(turn: ClientTurn, request: string, isVoid: (work: Work, server: NodeId) => boolean): void {
+  change(turn, (due) => due.request === request, ({ seen, server }) => ({ seen: seen.filter((work) => !isVoid(work, server)) }));
+}
+
+/** A server that was outvoted forfeits all its answers that are not accepted yet, in every request. */
+export function convict(turn: ClientTurn, server: NodeId): void {
+  const units = unitsIn(turn.state.shares.flatMap((due) => (due.server === server ? due.seen : [])));
+  turn.observe('work-forfeited', { server, units });
+  rate(turn, server, 0, { isConvicted: true });
+  change(turn, (due) => due.server === server, () => ({ seen: [] }));
+}
+
+export function endRequest(turn: ClientTurn, request: string): void {
+  change(turn, (due) => due.request === request, () => ({ seen: [], isEnded: true }));
+}
+
+function askedOf({ state }: ClientTurn, server: NodeId, ask: number): { due: Due; count: number } | undefined {
+  for (const due of state.shares) {
+    const wanted = due.exchange?.message;
+    if (due.server === server && wanted?.kind === 'ReceiptWanted' && wanted.ask === ask) return { due, count: wanted.steps.length };
+  }
+  return undefined;
+}
+
+export function takeWorkUnknown(turn: ClientTurn, server: NodeId, { ask }: WorkUnknown): void {
+  const asked = askedOf(turn, server, ask);
+  if (asked !== undefined) giveUp(turn, asked.due, asked.count, 'unknownWork');
+}
+
+export function refuseReceipt(turn: ClientTurn, { server, message }: ClientQuestion, reason: string): void {
+  const asked = askedOf(turn, server, message.ask);
+  turn.reject(reason, server);
+  if (asked === undefined) return;
+  turn.observe('receipt-refused', { server, reason });
+  giveUp(turn, asked.due, asked.count, reason, points.falseReceipt);
+}
+
+export function takeSigned(turn: ClientTurn, server: NodeId, message: ReceiptSigned): void {
+  const [asked, { receipt, signature }, { self: client, model, price }] = [askedOf(turn, server, message.ask), message, turn.terms];
+  // An honest server answers a repeated question twice, so this costs no reputation.
+  if (asked === undefined) return turn.reject('replayedReceipt', server);
+  const { due, count } = asked;
+  const { named } = splitByNames(due.accepted.slice(0, count), message.steps);
+  const base = due.last?.serial === receipt.serial ? due.last : emptyReceipt({ client, server }, due, model, receipt.serial);
+  const reason = named.length < message.steps.length ? 'otherWork' : mismatchOf(receipt, extended(base, named, price));
+  const question: ClientQuestion = { server, message };
+  if (reason === undefined) turn.askVault(question, countersignReceipt.call({ ...turn.signable(receipt), signature }));
+  else refuseReceipt(turn, question, reason);
+}
+
+export function countersigned(turn: ClientTurn, { server, message }: ClientQuestion, countersignature: Uint8Array): void {
+  const [asked, { receipt, signature }] = [askedOf(turn, server, message.ask), message];
+  if (asked === undefined) return;
+  const { due, count } = asked;
+  const { named, others } = splitByNames(due.accepted.slice(0, count), message.steps);
+  const [{ session, from, to, serial, units, amount }, before] = [receipt, reputationOf(turn.state, server)];
+  turn.observe('receipt-countersigned', { server, request: due.request, session, from, to, serial, units, amount });
+  rate(turn, server, points.receipt, { units: before.units + unitsIn(named), lost: lostAfter(before.lost, positionsIn(named)) });
+  writeOff(turn, due, others, 'unknownWork', points.writeOff);
+  const exchange = sent(turn, server, { kind: 'ReceiptCountersigned', receipt, signature, countersignature });
+  change(turn, (one) => one === due, () => ({ accepted: due.accepted.slice(count), last: receipt, exchange }));
+}
+
+export function takeKept(turn: ClientTurn, server: NodeId, { serial, units }: ReceiptKept): void {
+  const isKept = ({ exchange, last }: Due): boolean =>
+    exchange?.message.kind === 'ReceiptCountersigned' && last?.server === server && last.serial === serial && last.units === units;
+  change(turn, isKept, () => ({ exchange: null }));
+}
+
+export function tickDues(turn: ClientTurn): void {
+  const [{ shares, reputations, forgivenAt, terms }, now] = [turn.state, turn.stamp.mono];
+  if (now >= forgivenAt + terms.forgiveAfter) {
+    turn.set({ forgivenAt: now });
+    for (const server of Object.keys(reputations).sort()) if (reputations[server]!.lost > 0) rate(turn, server, 0, { lost: 0 });
+  }
+  for (const due of shares) {
+    const { exchange, server, accepted } = due;
+    if (exchange === null || now < exchange.sentAt + terms.retryAfter) continue;
+    if (now >= exchange.since + terms.giveUpAfter) {
+      giveUp(turn, due, accepted.length, 'noAnswer');
+      continue;
+    }
+    turn.send(server, exchange.message);
+    change(turn, (one) => one === due, () => ({ exchange: { ...exchange, sentAt: now } }));
+  }
+}
