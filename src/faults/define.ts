@@ -7,6 +7,7 @@ import type { NodeId } from '../kernel/ids.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { ProtocolDefinition } from '../protocols/define.ts';
 import type { Attacker, AttackerWorld } from './attacker.ts';
+import type { DeviceFault } from './device-model.ts';
 import type { DrawnKind } from './drawn-kind.ts';
 import type { ComputeFault, DiskFault, FrameVerdict, LinkFault, Selection } from './faults.ts';
 import type { SelectorWords } from './selector-words.ts';
@@ -129,6 +130,8 @@ export interface NodeFaults {
   turnClock(node: NodeId, jumpUs: number, driftPpm: number): boolean;
   /** Begins a fault of a node's disk, which hits whenever a save or a restart meets it; null ends it. */
   faultDisk(node: NodeId, fault: string, disk: DiskFault | null): void;
+  /** Begins a fault of a node's simulated device; null ends it. */
+  faultDevice?(node: NodeId, fault: string, device: DeviceFault | null): boolean;
   /** Lets the fault's attacker strike a node; only the simulator can. */
   attack?(node: NodeId, fault: string): boolean;
 }

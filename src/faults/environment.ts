@@ -1,5 +1,6 @@
 /** The environment of a run: network, devices, disks and clocks, as data. */
 import type { Micros } from '../kernel/time.ts';
+import type { DeviceGroup } from './device-model.ts';
 
 /** One-way latency of a link. */
 export type Latency =
@@ -94,6 +95,8 @@ export interface RadioEnvironment {
 export interface Environment {
   /** Left out where every node can reach every other. */
   readonly radio?: RadioEnvironment;
+  /** Left out where no node has a memory limit, battery, heat or metered link of its own. */
+  readonly devices?: readonly DeviceGroup[];
   readonly network: NetworkEnvironment;
   readonly device: DeviceEnvironment;
   readonly disk: DiskEnvironment;

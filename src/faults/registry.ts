@@ -19,8 +19,11 @@ import { powerOff } from './kinds/power-off.ts';
 import { restart } from './kinds/restart.ts';
 import { slow } from './kinds/slow.ts';
 import { steal } from './kinds/steal.ts';
+import { surroundings } from './kinds/surroundings.ts';
 
-const builtinKinds = [kill, powerOff, restart, pause, slow, compute, clock, disk, partition, gate, link, frame, intrude, steal] as const;
+const builtinKinds = [
+  kill, powerOff, restart, pause, slow, compute, clock, disk, partition, gate, link, frame, intrude, steal, surroundings,
+] as const;
 
 type EffectOf<Kind> = Kind extends FaultKind<infer Effect, infer _Words> ? Effect : never;
 

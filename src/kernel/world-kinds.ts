@@ -1,7 +1,8 @@
 /** The observation kinds that a world makes itself; properties watch them like those of nodes. */
 export const worldKinds: Readonly<Record<string, string>> = {
   'world-adversary-started': 'an adversary started an incarnation: `as` says which',
-  'world-battery-emptied': 'the battery of a device on the radio is empty, and its node stops',
+  'world-battery-emptied': 'the battery of a device is empty, and its node stops',
+  'world-device-used': 'a device\'s use in the run: `joules`, `batteryJoules`, `meteredBytes`, `throttledSeconds`, `busySeconds`',
   'world-fault-hit': 'a fault changed something: `fault` is its id, `what` what it did',
   'world-frame-fate': 'a frame was not delivered normally: what happened to it',
   'world-frame-routed': 'a frame from or to a client of a proxy arrived: `isDirect` says whether it went around the proxy',

@@ -55,7 +55,7 @@ const OfRole = Schema.Union([
 ]).annotate({ identifier: 'NodesOfRole', description: `${countForm[0]!.toUpperCase()}${countForm.slice(1)}.` });
 
 /** A schema of selectors for the roles of a registry; `rest` is for the sides of a partition. */
-function selectorSchemas(roleNames: readonly string[]): SelectorSchemas {
+export function selectorSchemas(roleNames: readonly string[]): SelectorSchemas {
   const ofRoles = Object.fromEntries(roleNames.map((role) => [role, optional(OfRole)]));
   const byIds = { id: optional(Schema.String), ids: optional(Schema.Array(Schema.String)), region: optional(Schema.String) };
   const byKeys = Schema.Struct({ ...ofRoles, ...byIds }).annotate({

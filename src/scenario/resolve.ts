@@ -33,6 +33,8 @@ import type { WarmWords } from './warm.ts';
 import { resolveWrap } from './wrap.ts';
 import { resolveRadio } from './radio.ts';
 import type { RadioWords } from './radio.ts';
+import { resolveDevices } from './devices.ts';
+import type { DevicesWords } from './devices.ts';
 import { resolveEnvironment } from './environment.ts';
 import { scenarioSchema } from './words.ts';
 import type { ScenarioWords } from './words.ts';
@@ -145,7 +147,7 @@ class Resolver {
       nodes,
       roles: codeFiles(words.roles ?? {}, sections, vocabulary),
       sections,
-      weather: environment,
+      weather: { ...environment, ...this.#devices(words, { ...context, key: context.startKey }) },
       wrap: resolveWrap(words.wrap ?? {}, expect, { ...context, key: context.startKey }),
       faults: this.#faults(words, warm?.untilUs ?? 0, virtualTimeMaxUs, context),
       reseed: resolveReseed(words.reseed),
@@ -173,6 +175,12 @@ class Resolver {
     const stream = [...protocols.values()].find(({ transport }) => transport === 'stream');
     if (stream !== undefined) this.#report([key], `carries only datagrams, but the protocol ${stream.name} uses streams`);
     return { radio: resolveRadio(given, (path, message) => this.#report([key, ...path], message)) };
+  }
+
+  #devices(words: Readonly<Record<string, unknown>>, context: ResolveContext): Pick<ResolvedScenario['weather'], 'devices'> {
+    const key = youngerKey('devices', this.#registry);
+    const devices = resolveDevices((words[key] as DevicesWords | undefined) ?? [], key, context);
+    return devices.length === 0 ? {} : { devices };
   }
 
   /** The start that this seed shares with others. Live runs, and those that re-create one, are cold. */

@@ -7,6 +7,7 @@
  * they would be drawn again.
  */
 import { faultKindNamed } from '../faults/registry.ts';
+import type { SelectorWords } from '../faults/selector-words.ts';
 import { compareText, makeNodeId, parseNodeId } from '../kernel/ids.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import type { SourceValue as PlainValue } from './source.ts';
@@ -68,7 +69,8 @@ function shortSides(sides: readonly PlainValue[], nodes: readonly NodeId[]): Pla
   return [...shown.map((side) => shortSelectors(side, nodes)), ...(isRest ? ['rest'] : [])];
 }
 
-function shortSelector(ids: readonly NodeId[], nodes: readonly NodeId[]): PlainValue {
+/** The shortest selector of exactly these nodes. */
+export function shortSelector(ids: readonly NodeId[], nodes: readonly NodeId[]): SelectorWords & PlainValue {
   if (ids.length === 1) return { id: ids[0]! };
   if (ids.length === nodes.length) return 'all';
   const roles = [...new Set(ids.map(roleOf))].sort(compareText);

@@ -15,8 +15,9 @@ import { chaosWords } from './chaos/words.ts';
 import type { ChaosWords } from './chaos/words.ts';
 import { expectationWords } from './expectations.ts';
 import type { ExpectationWords } from './expectations.ts';
-import { faultWords, reseedWords } from './fault-words.ts';
+import { faultWords, reseedWords, selectorSchemas } from './fault-words.ts';
 import type { FaultWords } from './fault-words.ts';
+import { devicesWords } from './devices.ts';
 import { environmentWords } from './environment.ts';
 import { radioWords } from './radio.ts';
 import { warmWords } from './warm.ts';
@@ -147,6 +148,7 @@ function makeSchema(registry: Registry): LooseSchema {
     [youngerKey('cryptography', registry)]: cryptographyWord,
     [youngerKey('warm', registry)]: optional(warmWords),
     [youngerKey('radio', registry)]: optional(radioWords),
+    [youngerKey('devices', registry)]: optional(devicesWords(selectorSchemas([...registry.roles.keys()]).who)),
   };
   const lifted = [...registry.sections.values()].flatMap(({ topLevel = {} }) => Object.entries(topLevel));
   const ofSections = Object.fromEntries(lifted.map(([key, schema]) => [key, optional(schema)]));

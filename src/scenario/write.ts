@@ -12,6 +12,7 @@ import type { Fault } from '../faults/faults.ts';
 import { faultKindOf } from '../faults/registry.ts';
 import { assert } from '../kernel/assert.ts';
 import { makeNodeId } from '../kernel/ids.ts';
+import type { NodeId } from '../kernel/ids.ts';
 import { dataFolderKey, youngerKey } from './registry.ts';
 import type { Registry } from './registry.ts';
 import type { ResolvedScenario } from './resolved.ts';
@@ -21,6 +22,7 @@ import { expectationWordsOf } from './expectations.ts';
 import { shortFault } from './short-words.ts';
 import { nodeAt, parseSource } from './source.ts';
 import { triggerWordsOf } from './triggers.ts';
+import { devicesWordsOf } from './devices.ts';
 import { environmentWordsOf } from './environment.ts';
 import { radioWordsOf } from './radio.ts';
 import { scenarioSchema } from './words.ts';
@@ -31,10 +33,13 @@ const heading = `${resolvedMark(resolvedFormat)}\n# Every value of one run: \`or
 /** Faults of larger networks say `all`, `rest` and ranges where these are exact: 40,000 ids are more than a scenario file may hold. */
 const listedNodesMax = 1_000;
 
+const nodesOf = ({ nodes }: ResolvedScenario): NodeId[] =>
+  Object.entries(nodes).flatMap(([role, indices]) => indices.map((index) => makeNodeId(role, index)));
+
 /** The text of a resolved scenario. The registry is the one that it was resolved with. */
 export function toYaml(scenario: ResolvedScenario, registry: Registry): string {
   const words = scenarioWordsOf(scenario, registry);
-  const nodes = Object.entries(scenario.nodes).flatMap(([role, indices]) => indices.map((index) => makeNodeId(role, index)));
+  const nodes = nodesOf(scenario);
   if (nodes.length <= listedNodesMax) return heading + yamlText(words);
   const faults = (words['faults'] as readonly PlainWords[]).map((fault) => ({ ...fault, ...shortFault(fault, nodes) }));
   return heading + yamlText({ ...words, faults });
@@ -57,7 +62,7 @@ export type PlainValue = null | boolean | number | string | readonly PlainValue[
 
 /** The words of a resolved scenario, every default among them. */
 export function scenarioWordsOf(scenario: ResolvedScenario, registry: Registry): PlainWords {
-  const { warm } = scenario;
+  const { warm, weather: { devices } } = scenario;
   const words = {
     name: scenario.name,
     about: scenario.about,
@@ -72,6 +77,7 @@ export function scenarioWordsOf(scenario: ResolvedScenario, registry: Registry):
     ...scenario.sections,
     ...environmentWordsOf(scenario.weather),
     ...(scenario.weather.radio && { [youngerKey('radio', registry)]: radioWordsOf(scenario.weather.radio) }),
+    ...(devices && { [youngerKey('devices', registry)]: devicesWordsOf(devices, nodesOf(scenario)) }),
     wrap: wrapWordsOf(scenario.wrap),
     faults: scenario.faults.map((fault) => faultWordsOf(fault, registry)),
     ...(scenario.buggify === undefined ? {} : { buggify: scenario.buggify }),

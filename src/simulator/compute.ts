@@ -46,8 +46,8 @@ export class SimCompute {
   }
 
   /** A node's own speed: nodes differ, and a node keeps its speed for the whole run. */
-  #flopsPerSecond(node: NodeId): number {
-    const { flopsPerSecond, sigma } = this.#environment;
+  #flopsPerSecond(node: NodeId, flopsPerSecond = this.#environment.flopsPerSecond): number {
+    const { sigma } = this.#environment;
     let speed = this.#speeds.get(node);
     if (speed === undefined) {
       speed = logNormal(drawUniform(this.#chance.standing(`${node} device`), purposes.device), flopsPerSecond, sigma);
@@ -56,8 +56,8 @@ export class SimCompute {
     return speed;
   }
 
-  /** Begins a task and returns its virtual duration. */
-  begin(node: NodeId, incarnation: number, command: ComputeCommand, slowFactor: number): Micros {
+  /** Begins a task and returns its virtual duration. `medianSpeed` is that of the node's device, if it has its own. */
+  begin(node: NodeId, incarnation: number, command: ComputeCommand, slowFactor: number, medianSpeed?: number): Micros {
     let meant = this.#meant.get(node);
     if (meant === undefined) this.#meant.set(node, (meant = new NameTable()));
     const task = meant.get(command.task) ?? meant.add(command.task, taskAskedFor(this.#tasks, node, command.task));
@@ -67,7 +67,7 @@ export class SimCompute {
     assert(isNew, () => `${node} asked for ${command.task} "${command.key}" while it was under way`);
     assert(tasks.length < limits.tasksPerNodeMax, () => `${node} has more than ${limits.tasksPerNodeMax} tasks under way`);
     tasks.push({ incarnation, command, job: this.#runner.begin(task, command.input) });
-    const seconds = (task.work(command.input) / this.#flopsPerSecond(node)) * slowFactor;
+    const seconds = (task.work(command.input) / this.#flopsPerSecond(node, medianSpeed)) * slowFactor;
     return Math.max(1, Math.ceil(seconds * microsPerSecond));
   }
 

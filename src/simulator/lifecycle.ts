@@ -15,6 +15,8 @@ import { vaultRecord } from '../kernel/vault.ts';
 import type { DiskFault } from '../faults/faults.ts';
 import type { Chance } from './chance.ts';
 import type { SimCompute } from './compute.ts';
+import { tellDevice } from './devices.ts';
+import type { Devices } from './devices.ts';
 import type { SavedEvent, SimEvent } from './timeline.ts';
 import type { FaultWorld } from '../faults/fault-engine.ts';
 import type { Intake } from './intake.ts';
@@ -34,6 +36,7 @@ export interface LifecycleParts {
   readonly nodes: ReadonlyMap<NodeId, SimNode>;
   readonly network: Pick<Network, 'nodeStopped'>;
   readonly compute: SimCompute;
+  readonly devices: Devices | undefined;
   readonly recorder: Recorder;
   readonly intake: Intake;
   readonly timers: SimTimers;
@@ -66,7 +69,7 @@ export class Lifecycle {
 
   /** Opens an incarnation: the actor starts, and then learns what its disk kept. */
   start({ node: id, incarnation }: Extract<SimEvent, { kind: 'start' }>): void {
-    const { timeline, chance, nodes, recorder, intake, serviceUs, playback, told } = this.#parts;
+    const { timeline, chance, nodes, recorder, intake, serviceUs, playback, told, devices } = this.#parts;
     const node = nodes.get(id)!;
     if (node.up || node.hosted.incarnation + 1 !== incarnation) return; // another restart came first
     this.#restarting.delete(id);
@@ -80,9 +83,12 @@ export class Lifecycle {
       recorder.observe(id, 'world-restored', { incarnation, revisions, removed, damaged, lost }, true);
     }
     if (!node.hosted.honest) recorder.observe(id, 'world-adversary-started', { as: node.hosted.wrapping!.definition.name }, true);
+    devices?.turn(node, true);
     node.start(key, timeline.now, serviceUs, playback?.begin(id, incarnation, timeline.now)?.stamp);
     if (!node.up) return; // a fault struck while it started
     (told ?? intake).inform(node, { type: 'restored', records, damaged }, chance.ofNode(id, incarnation, 'restored', 0));
+    if (devices !== undefined) devices.tell(node);
+    else if (playback?.follows(node) !== true) tellDevice(this.#parts, node);
     intake.leaveIfFinished(node);
   }
 
@@ -101,6 +107,7 @@ export class Lifecycle {
     timers.clear(node);
     node.stop(status);
     compute.abandon(node.id);
+    this.#parts.devices?.turn(node, false);
     recorder.observe(node.id, how === 'leave' ? 'world-left' : 'world-killed', { incarnation, how }, true);
     for (const fault of node.diskFaultsThat((disk) => disk.reorder === true)) if (atStake > 0) recorder.hit(fault, 'reorder', node.id);
     for (const fault of node.diskFaultsThat((disk) => disk.tornWrites === true)) {
@@ -176,18 +183,23 @@ export class Lifecycle {
     const what = sourceOfTask(task, key);
     const occurrence = node.uses.next('task', what);
     const playback = node.slowedBy.size > 0 ? undefined : this.#parts.playback;
-    const doneAt = now + compute.begin(node.id, incarnation, command, node.slowFactor);
+    const device = this.#parts.devices?.of(node.index);
+    const doneAt = now + compute.begin(node.id, incarnation, command, node.slowFactor, device?.model.flopsPerSecond ?? undefined);
+    device?.beginTask(now, what, doneAt - now);
     const at = playback?.momentOf(node, what, occurrence, now, doneAt) ?? doneAt;
     timeline.push(at, chance.ofNode(node.id, incarnation, what, occurrence), { kind: 'computed', node: node.id, incarnation, task, key });
   }
 
   /** A task's time is over; its answer is there, since the loop has waited for it. */
-  computed({ node: id, incarnation, task, key }: Extract<SimEvent, { kind: 'computed' }>, drawKey: DrawKey): void {
-    const { compute, nodes, intake } = this.#parts;
+  computed(event: Extract<SimEvent, { kind: 'computed' }>, drawKey: DrawKey): void {
+    const { compute, nodes, intake, devices, timeline } = this.#parts;
+    const { node: id, incarnation, task, key } = event;
+    const node = nodes.get(id)!;
+    const later = node.hosted.incarnation === incarnation ? devices?.postponed(node, sourceOfTask(task, key)) : undefined;
+    if (later !== undefined) return timeline.push(later, drawKey, { ...event, isThrottled: true });
     const job = compute.finish(id, incarnation, task, key);
     if (job === undefined) return; // its node has died since
     const answer = job.answer()!;
-    const node = nodes.get(id)!;
     if ('refused' in answer) intake.inform(node, { type: 'computeFailed', task, key, reason: answer.refused }, drawKey);
     else if (this.#deviceFails(node, drawKey)) intake.inform(node, { type: 'computeFailed', task, key, reason: deviceFailed }, drawKey);
     else intake.inform(node, { type: 'computed', task, key, result: answer.result }, drawKey);
@@ -253,6 +265,7 @@ export class Lifecycle {
         }
         return this.isExpected(node); // a node that starts later starts by the changed clock
       },
+      faultDevice: (id, fault, device) => this.#parts.devices?.fault(get(id), fault, device) === true,
       faultDisk: (id, fault, disk) => this.#faultDisk(get(id), fault, disk),
     };
   }

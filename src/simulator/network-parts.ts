@@ -14,6 +14,7 @@ import type { Micros } from '../kernel/time.ts';
 import type { Chance } from './chance.ts';
 import { peerOf } from './connections.ts';
 import type { Connection, ConnectionTable } from './connections.ts';
+import type { Devices } from './devices.ts';
 import type { SimEvent, Timeline } from './timeline.ts';
 import type { Carriage, Links, Load } from './links.ts';
 import type { Arrival, Playback } from './playback.ts';
@@ -36,6 +37,7 @@ export interface AroundNetwork {
   readonly playback: Playback | undefined;
   readonly proxying: Proxying | undefined;
   readonly radio: Radio | undefined;
+  readonly devices: Devices | undefined;
 }
 
 /** What the network asks of the loop. A class, so that the code which the engine compiled for one run serves the next. */
@@ -43,11 +45,13 @@ export class NetworkWorld {
   readonly #parts: AroundNetwork;
   readonly proxying: Proxying | undefined;
   readonly radio: Radio | undefined;
+  readonly devices: Devices | undefined;
 
   constructor(parts: AroundNetwork) {
     this.#parts = parts;
     this.proxying = parts.proxying;
     this.radio = parts.radio;
+    this.devices = parts.devices;
   }
 
   get now(): Micros {
@@ -154,6 +158,7 @@ export function informLink(parts: NetworkParts, connection: Connection, node: No
 export function leaveSender({ world, environment, links }: NetworkParts, frame: Frame, blobBytes: number): Carriage {
   const { bitsPerSecond, fault } = bandwidthOf(world.rules, frame, environment.bandwidthBitsPerSecond);
   if (fault !== '') world.hit(fault, frame, 'bandwidth');
+  world.devices?.of(frame.sender!)?.carry(frame.sizeBytes - frame.blobBytes + blobBytes, 'sendJoulesPerByte');
   return links.leave(frame, loadOf(frame, blobBytes), world.now, bitsPerSecond);
 }
 

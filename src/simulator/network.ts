@@ -107,6 +107,8 @@ export class Network implements TransportPort {
     const direct = event.connection === withoutConnection;
     const connection = direct ? undefined : connections.under(frame);
     if (connection === undefined ? !event.admitted && this.#datagrams.isCut(frame) : !this.#streams.passes(connection, event)) return;
+    const device = event.admitted ? undefined : world.devices?.of(frame.receiver!);
+    device?.carry(frame.sizeBytes - frame.blobBytes + event.blobBytes, 'receiveJoulesPerByte');
     const wait = event.admitted ? 0 : links.enter(frame, loadOf(frame, event.blobBytes), world.now);
     const at = event.admitted || connection === undefined ? world.now + wait : inTurn(connection, frame, world.now + wait);
     if (at > world.now) return world.push(at, frame.drawKey, admitted(event));

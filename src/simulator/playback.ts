@@ -107,6 +107,11 @@ export class Playback {
     return this.#followed.has(name) ? this.#lives.get(name) : undefined;
   }
 
+  /** Whether the node's incarnation goes as recorded. */
+  follows(node: PlayedNode): boolean {
+    return this.#followedLife(node) !== undefined;
+  }
+
   /** What a node's own host told it in an incarnation that goes as recorded. */
   toldTo(node: PlayedNode): readonly { readonly at: Micros; readonly event: InputEvent }[] {
     const inputs = this.#followedLife(node)?.inputs ?? [];

@@ -12,6 +12,7 @@ import { drawUniform, numberedKey, purposes } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { Chance } from './chance.ts';
+import type { Devices } from './devices.ts';
 import type { Intake } from './intake.ts';
 import { firstLeg, Grid, nextLeg, positionOn, squaredDistance } from './movement.ts';
 import type { Leg, Point } from './movement.ts';
@@ -25,6 +26,8 @@ export interface RadioParts {
   readonly byIndex: readonly SimNode[];
   readonly recorder: Recorder;
   readonly intake: Intake;
+  /** A node that has a device there has no battery here: its device pays for its frames and scans. */
+  readonly devices: Devices | undefined;
   cutBy(a: NodeId, b: NodeId): string;
   powerOff(node: NodeId): void;
 }
@@ -111,6 +114,8 @@ export class Radio {
     const { battery, stepUs } = this.#environment;
     const [device, node] = [this.#devices[index]!, this.#parts.byIndex[index]!];
     if (battery === null || !node.up) return;
+    const own = this.#parts.devices?.of(index);
+    if (own !== undefined) return own.spend(this.#scans(index) ? (battery.scanWatts * stepUs) / 1_000_000 : 0);
     device.joules -= ((battery.idleWatts + (this.#scans(index) ? battery.scanWatts : 0)) * stepUs) / 1_000_000;
     if (device.joules > 0) return;
     this.#parts.recorder.observe(node.id, 'world-battery-emptied', {}, true);

@@ -159,7 +159,7 @@ export class Standstill {
   #awaitedAt(): Micros | undefined {
     const longUs = this.#limitUs * (1 - 1 / looksPerLimit);
     const isAwaited = ({ at, sequence, value }: ReturnType<Timeline['entries']>[number]): boolean => {
-      if (changesOfTheWorld.has(value.kind)) return true;
+      if (changesOfTheWorld.has(value.kind) || 'isThrottled' in value) return true;
       const queued = this.#marks.find((mark) => mark.sequence >= sequence)!;
       return at - queued.at >= longUs;
     };

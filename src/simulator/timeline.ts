@@ -150,7 +150,11 @@ export type SimEvent =
   /** Opens the incarnation of that number, unless something else has opened it before. */
   | { readonly kind: 'start'; readonly node: NodeId; readonly incarnation: number }
   | TimerEvent
-  | { readonly kind: 'computed'; readonly node: NodeId; readonly incarnation: number; readonly task: string; readonly key: string }
+  | {
+      readonly kind: 'computed'; readonly node: NodeId; readonly incarnation: number; readonly task: string; readonly key: string;
+      /** Set once heat has made the task take longer. */
+      readonly isThrottled?: true;
+    }
   | SavedEvent
   | { readonly kind: 'connect'; readonly a: NodeId; readonly b: NodeId; readonly attempt: number; readonly last: boolean }
   | ViewDownEvent
@@ -163,6 +167,7 @@ export type SimEvent =
   | { readonly kind: 'faultEnd'; readonly fault: string }
   | { readonly kind: 'attacker'; readonly fault: string }
   | { readonly kind: 'radio' }
+  | { readonly kind: 'devices' }
   | { readonly kind: 'reseed'; readonly salt: number }
   | { readonly kind: 'wake'; readonly node: number; readonly incarnation: number }
   /** What the node's own host told it in the recording of a live run. */

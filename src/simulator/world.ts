@@ -28,6 +28,7 @@ import { Chance } from './chance.ts';
 import { checkpointOf, restoreCheckpoint } from './checkpoint.ts';
 import type { WorldParts } from './checkpoint.ts';
 import { SimCompute } from './compute.ts';
+import { Devices } from './devices.ts';
 import type { SimEvent } from './timeline.ts';
 import { Lifecycle } from './lifecycle.ts';
 import { Network } from './network.ts';
@@ -72,6 +73,7 @@ export class SimWorld {
   readonly #attackers: Attackers | undefined;
   readonly #proxying: Proxying | undefined;
   readonly #radio: Radio | undefined;
+  readonly #devices: Devices | undefined;
   readonly #playback: Playback | undefined;
   readonly #told: RecordedEvents | undefined;
   readonly #standstill: Standstill | undefined;
@@ -97,20 +99,25 @@ export class SimWorld {
     const onFinished = (node: SimNode): void => this.#lifecycle.leave(node);
     const intake = (this.#intake = new Intake({ timeline, byIndex, recorder, serviceUs, wire: options.wire, onFinished, playback }));
     const timers = (this.#timers = new SimTimers({ timeline, chance, byIndex, recorder, intake, playback }));
+    const powerOff = (node: NodeId): void => void this.#lifecycle.faultPorts().killNode(node, 'powerOff', undefined);
+    // The devices of a re-created run were real, and its recording has their readings.
+    const groups = playback === undefined ? options.environment.devices : undefined;
+    const ids = index.map(({ id }) => id);
+    const devices = (this.#devices = groups && new Devices(groups, ids, { timeline, chance, byIndex, recorder, intake, powerOff }));
     // Faults, lifecycle and network depend on each other, so the two parts built last are looked up lazily.
     this.#lifecycle = new Lifecycle({
-      timeline, chance, nodes, compute, recorder, intake, timers, serviceUs, playback,
+      timeline, chance, nodes, compute, recorder, intake, timers, serviceUs, playback, devices,
       network: { nodeStopped: (node, how) => this.#network.nodeStopped(node, how) },
       told: playback && { inform: (node, restored, key) => this.#told!.inform(node, restored, key) },
     });
     this.#faults = new FaultEngine(this.#faultWorld(), options.faults, seedKey((options.branch ?? options).seed, options.salt));
     this.#proxying = Proxying.of(specifications, { nodes, recorder, faults: this.#faults });
     const radio = (this.#radio = options.environment.radio && new Radio(options.environment.radio, {
-      timeline, chance, byIndex, recorder, intake,
-      cutBy: (a, b) => this.#faults.cutBy(a, b),
-      powerOff: (node) => void this.#lifecycle.faultPorts().killNode(node, 'powerOff', undefined),
+      timeline, chance, byIndex, recorder, intake, devices, powerOff, cutBy: (a, b) => this.#faults.cutBy(a, b),
     }));
-    const around = new NetworkWorld({ timeline, nodes, recorder, intake, faults: this.#faults, playback, proxying: this.#proxying, radio });
+    const around = new NetworkWorld({
+      timeline, nodes, recorder, intake, faults: this.#faults, playback, proxying: this.#proxying, radio, devices,
+    });
     this.#network = new Network(around, options.environment.network, chance, specifications.length, new Taps(specifications, timeline));
     this.#told = playback && new RecordedEvents({ playback, timeline, chance, nodes, network: this.#network, intake });
     this.#standstill = this.#makeStandstill(specifications);
@@ -181,6 +188,7 @@ export class SimWorld {
     this.#faults.schedule(0, this.#branchAt);
     this.#attackers?.begin();
     this.#radio?.begin();
+    this.#devices?.begin();
   }
 
   #branch(): void {
@@ -233,6 +241,12 @@ export class SimWorld {
 
   /** Handles events until `limit` of them are done, nothing is left before `beforeUs`, or a result must be awaited. */
   advance(limit: number, beforeUs?: Micros): Progress {
+    const progress = this.#advance(limit, beforeUs);
+    if (progress.kind === 'done') this.#devices?.end();
+    return progress;
+  }
+
+  #advance(limit: number, beforeUs?: Micros): Progress {
     const { virtualTimeMaxUs, eventsMax, blobs } = this.#options;
     for (let count = 0; count < limit; count += 1) {
       if (beforeUs !== undefined && (this.nextAt ?? Infinity) >= beforeUs) break;
@@ -311,6 +325,8 @@ export class SimWorld {
         return this.#attackers?.of(event.fault)?.wake?.();
       case 'radio':
         return this.#radio!.step();
+      case 'devices':
+        return this.#devices!.step();
       case 'reseed':
         this.#chance.reseed(event.salt);
         this.#reseedNodes();
@@ -380,6 +396,7 @@ export class SimWorld {
       ...own,
       ...(this.#proxying === undefined ? {} : { proxying: this.#proxying }),
       ...(this.#radio === undefined ? {} : { radio: this.#radio }),
+      ...(this.#devices === undefined ? {} : { devices: this.#devices }),
       ...(this.#attackers === undefined ? {} : { attackers: this.#attackers }),
       ...(this.#playback === undefined ? {} : { playback: this.#playback }),
       ...(this.#standstill === undefined ? {} : { standstill: this.#standstill }),

@@ -174,7 +174,7 @@ describe('drawn selections', () => {
 it('sections may take none of the keys of the house, but for one that came later', () => {
   const { properties } = (scenarioJsonSchema(registry)['$defs'] as { Scenario: { properties: Record<string, unknown> } }).Scenario;
   const keys = Object.keys(properties).filter((key) => !registry.sections.has(key));
-  expect(keys.sort()).toEqual([...builtInKeys, 'cryptography', 'dataFolder', 'programFolder', 'draws', 'warm', 'radio'].sort());
+  expect(keys.sort()).toEqual([...builtInKeys, 'cryptography', 'dataFolder', 'programFolder', 'draws', 'warm', 'radio', 'devices'].sort());
 });
 
 it('tells of a schema that fails by itself, as one does that another copy of its library made', () => {

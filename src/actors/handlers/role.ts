@@ -23,7 +23,7 @@ import type { DataOf, Fields, None, Protocol } from './protocol.ts';
 type Nothing = void | { readonly thenSend: unknown };
 
 const hostEvents = [
-  'computed', 'computeFailed', 'linkUp', 'linkDown', 'sendRefused', 'vaultDone', 'vaultRefused', 'openFailed', 'operation',
+  'computed', 'computeFailed', 'linkUp', 'linkDown', 'sendRefused', 'vaultDone', 'vaultRefused', 'openFailed', 'operation', 'deviceRead',
 ] as const;
 const diskEvents = ['saved', 'saveFailed'];
 
@@ -89,6 +89,7 @@ export function role<
     ...sectionOf(name, parts.options), ...byStanding(parts.properties),
     ...(parts.acts && { acts: parts.acts }), ...(parts.ciphers && { ciphers: parts.ciphers }),
     ...(parts.operations && { operations: parts.operations }),
+    ...(parts.on?.deviceRead && { sensesDevice: () => true }),
   });
 }
 

@@ -87,6 +87,8 @@ export function inputWords(event: InputEvent, fields: ReadonlySet<string>): stri
       return short(`link down to ${String(event['peer'])}: ${String(event['reason'])}`);
     case 'sendRefused':
       return short(`sending ${String(event['kind'])} to ${String(event['to'])} was refused: ${String(event['reason'])}`);
+    case 'deviceRead':
+      return short(`read its device: ${valueText(event['device']).replaceAll('"', '')}`);
     case 'vaultDone':
       return short(`the vault answered ${valueText(event['ticket']).replaceAll('"', '')}`);
     case 'vaultRefused':

@@ -72,7 +72,7 @@ export class LifeInRecording {
     if (event.type === 'restored') this.#restore(event as unknown as Restored);
     this.inputs.push({
       at: this.lastAt, stamp: { at, mono, dice }, source, occurrence,
-      ...(frame === undefined && peerOfEvent(event) !== undefined ? { told: event } : {}),
+      ...(frame === undefined && (peerOfEvent(event) !== undefined || event.type === 'deviceRead') ? { told: event } : {}),
       ...(typeof event['reason'] === 'string' && source !== event.type ? { reason: event['reason'] } : {}),
       ...(isAltered ? { altered: message } : {}),
     });

@@ -8,6 +8,7 @@ import type { Registry } from '../../../scenario/registry.ts';
 import { adversaryScore } from './adversaries.ts';
 import { countMeasures } from './counts.ts';
 import type { StudyMeasure } from './define.ts';
+import { deviceMeasures } from './devices.ts';
 import { recoveryMeasures } from './recovery.ts';
 import { noParameters, roundMeasures } from './rounds.ts';
 import { thresholdMeasures } from './thresholds.ts';
@@ -16,7 +17,7 @@ import { thresholdMeasures } from './thresholds.ts';
 export const passedMeasure = 'passed';
 
 /** Each is a count, a duration, a score or a 0/1 flag, so none is negative. */
-const builtInMeasures = [...countMeasures, ...roundMeasures, ...thresholdMeasures, ...recoveryMeasures, adversaryScore];
+const builtInMeasures = [...countMeasures, ...roundMeasures, ...thresholdMeasures, ...recoveryMeasures, ...deviceMeasures, adversaryScore];
 
 /** Measures by name. A built-in name takes precedence over a role's. */
 export function studyMeasures(registry: Registry): ReadonlyMap<string, StudyMeasure> {

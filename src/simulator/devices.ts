@@ -1,0 +1,141 @@
+/**
+ * The devices of a run (device.ts). At every step they heat or cool, an empty battery stops its node, and roles that sense their device
+ * learn what has changed. A run without the scenario key `devices` has none of this.
+ */
+import type { DeviceFault, DeviceGroup } from '../faults/device-model.ts';
+import type { Value } from '../kernel/codec.ts';
+import { isSameReading, plainDevice } from '../kernel/device.ts';
+import type { DeviceReading } from '../kernel/device.ts';
+import { drawUniform, purposes } from '../kernel/draws.ts';
+import type { NodeId } from '../kernel/ids.ts';
+import type { Micros } from '../kernel/time.ts';
+import type { Chance } from './chance.ts';
+import { Device } from './device.ts';
+import type { DeviceState } from './device.ts';
+import type { Intake } from './intake.ts';
+import type { Recorder } from './recorder.ts';
+import type { SimNode } from './sim-node.ts';
+import type { Timeline } from './timeline.ts';
+
+const stepUs = 100_000;
+
+export interface DevicesParts {
+  readonly timeline: Timeline;
+  readonly chance: Chance;
+  readonly byIndex: readonly SimNode[];
+  readonly recorder: Recorder;
+  readonly intake: Intake;
+  powerOff(node: NodeId): void;
+}
+
+type Saved = { devices: (DeviceState | null)[]; told: (DeviceReading | null)[]; hasEnded: boolean };
+
+/** Gives a reading to a node whose role asks for it. */
+export function tellDevice(
+  { chance, intake, timeline }: Pick<DevicesParts, 'chance' | 'intake' | 'timeline'>, node: SimNode, device: DeviceReading = plainDevice,
+): void {
+  const { role, config, incarnation } = node.hosted;
+  if (role.sensesDevice?.(config) !== true) return;
+  intake.inform(node, { type: 'deviceRead', device }, chance.ofNode(node.id, incarnation, 'device', timeline.now));
+}
+
+export class Devices {
+  readonly #parts: DevicesParts;
+  /** By the index of their node; undefined for a node that no group names. */
+  readonly #devices: readonly (Device | undefined)[];
+  /** The last reading of each node that is up. */
+  #told: (DeviceReading | null)[];
+  #hasEnded = false;
+
+  /** `ids` are those of all nodes, in order. */
+  constructor(groups: readonly DeviceGroup[], ids: readonly NodeId[], parts: DevicesParts) {
+    const models = new Map(groups.flatMap(({ nodes, model }) => nodes.map((node) => [node, model] as const)));
+    this.#parts = parts;
+    this.#devices = ids.map((id) => {
+      const model = models.get(id);
+      return model && new Device(model, drawUniform(parts.chance.standing(`${id} charge`), purposes.device));
+    });
+    this.#told = ids.map(() => null);
+  }
+
+  of(index: number): Device | undefined {
+    return this.#devices[index];
+  }
+
+  /** Steps are taken only where something can change, so that other runs can become quiet. */
+  begin(): void {
+    const changes = ({ model }: Device): boolean => (model.batteryJoules ?? model.throttleCelsius ?? model.allowanceBytes) !== null;
+    if (this.#devices.some((device) => device !== undefined && changes(device))) this.#scheduleStep();
+  }
+
+  #scheduleStep(): void {
+    const { timeline, chance } = this.#parts;
+    timeline.push(timeline.now + stepUs, chance.named('devices step'), { kind: 'devices' });
+  }
+
+  step(): void {
+    const { byIndex, recorder, timeline } = this.#parts;
+    for (const [index, device] of this.#devices.entries()) {
+      if (device === undefined) continue;
+      const node = byIndex[index]!;
+      device.step(timeline.now, stepUs);
+      if (node.up && device.isEmpty) {
+        recorder.observe(node.id, 'world-battery-emptied', {}, true);
+        this.#parts.powerOff(node.id);
+      }
+      this.tell(node);
+    }
+    this.#scheduleStep();
+  }
+
+  turn({ index }: SimNode, isOn: boolean): void {
+    this.#devices[index]?.turn(this.#parts.timeline.now, isOn);
+    this.#told[index] = null;
+  }
+
+  /** Tells a node of its device, unless it knows this reading. */
+  tell(node: SimNode): void {
+    const { role, config } = node.hosted;
+    if (!node.up || role.sensesDevice?.(config) !== true) return;
+    const [told, reading] = [this.#told[node.index] ?? null, this.#devices[node.index]?.reading ?? plainDevice];
+    if (told !== null && isSameReading(told, reading)) return;
+    this.#told[node.index] = reading;
+    tellDevice(this.#parts, node, reading);
+  }
+
+  /** When to look again at a task that throttling has lengthened; undefined if it has ended. Speed may change at the next step. */
+  postponed({ index }: SimNode, task: string): Micros | undefined {
+    const { now } = this.#parts.timeline;
+    const leftUs = this.#devices[index]?.continueTask(now, task) ?? 0;
+    return leftUs === 0 ? undefined : now + Math.min(leftUs, stepUs - (now % stepUs));
+  }
+
+  /** Whether the node has a device to strike. */
+  fault(node: SimNode, id: string, fault: DeviceFault | null): boolean {
+    const device = this.#devices[node.index];
+    device?.fault(this.#parts.timeline.now, id, fault);
+    this.tell(node);
+    return device !== undefined;
+  }
+
+  /** The run is over: observes what each device has used. */
+  end(): void {
+    const { byIndex, recorder, timeline } = this.#parts;
+    if (this.#hasEnded) return;
+    this.#hasEnded = true;
+    for (const [index, device] of this.#devices.entries()) {
+      if (device !== undefined) recorder.observe(byIndex[index]!.id, 'world-device-used', device.useUntil(timeline.now), true);
+    }
+  }
+
+  save(): Value {
+    return { devices: this.#devices.map((device) => device?.save() ?? null), told: [...this.#told], hasEnded: this.#hasEnded };
+  }
+
+  load(saved: Value): void {
+    const { devices, told, hasEnded } = saved as Saved;
+    for (const [index, device] of this.#devices.entries()) device?.load(devices[index]!);
+    this.#told = [...told];
+    this.#hasEnded = hasEnded;
+  }
+}
