@@ -2,6 +2,7 @@
 import type { Command } from 'commander';
 import { addFingerprint, addLintTransport } from './capture/commands.ts';
 import { addChain } from './chain/commands.ts';
+import { addInfer } from './infer/command.ts';
 import { addMarket } from './market/commands.ts';
 import { addChat, addPeer } from './peer/commands.ts';
 import { addPrivacy } from './privacy/commands.ts';
@@ -14,5 +15,5 @@ type AddVerb = (program: Command, surroundings: Surroundings, end: (exitCode: nu
 
 export const systemVerbs: Readonly<Record<string, AddVerb>> = {
   peer: addPeer, chat: addChat, privacy: addPrivacy, chain: addChain, market: addMarket, vm: addVm, tunnel: addTunnel,
-  fingerprint: addFingerprint, 'lint-transport': addLintTransport,
+  fingerprint: addFingerprint, 'lint-transport': addLintTransport, infer: addInfer,
 };
