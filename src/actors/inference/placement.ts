@@ -1,0 +1,61 @@
+/** The parts of both roles that embed placement. */
+import type { Stamp, StartInput } from '../../kernel/contract.ts';
+import type { NodeId } from '../../kernel/ids.ts';
+import type { Micros } from '../../kernel/time.ts';
+import { cacheBytesPerToken } from '../../ml/transformer/shape.ts';
+import type { InferenceOptions } from '../../protocols/inference/options.ts';
+import { placementMessages, serverRole } from '../../protocols/placement/messages.ts';
+import type { PlacementMessage } from '../../protocols/placement/messages.ts';
+import type { PlacementOptions } from '../../protocols/placement/options.ts';
+import { startPlacement, stepPlacement } from '../../protocols/placement/placement.ts';
+import type { PlacementInput } from '../../protocols/placement/placement.ts';
+import { layerCostsOf } from '../../protocols/placement/spans.ts';
+import type { Placement } from '../../protocols/placement/state.ts';
+import { startWatch, stepWatch } from '../../protocols/placement/view.ts';
+import type { Stepped, Watch, WatchInput, WatchSetup } from '../../protocols/placement/view.ts';
+import type { Part, Turn } from './turn.ts';
+
+type Configuration = {
+  readonly inference: InferenceOptions; readonly placement: PlacementOptions; readonly known: Readonly<Record<string, readonly NodeId[]>>;
+};
+
+function setupOf({ self, config }: Pick<StartInput, 'self' | 'config'>): WatchSetup {
+  const { inference: { manifest, cacheTokens }, placement, known } = config as Configuration;
+  return { self, servers: known[serverRole] ?? [], manifest, options: placement, costs: layerCostsOf(manifest, cacheTokens) };
+}
+
+export const startClientPlacement = (input: StartInput): Watch => startWatch(setupOf(input));
+
+export function startServerPlacement(input: StartInput): Placement {
+  const { inference: { manifest, cacheTokens, holders, devicePolicy }, known } = input.config as Configuration;
+  return startPlacement({
+    ...setupOf(input), incarnation: input.incarnation, clients: known['inference-client'] ?? [], devicePolicy,
+    hasAllWeights: holders.includes(input.self), cacheBytes: cacheTokens * cacheBytesPerToken(manifest.shape),
+  });
+}
+
+function partOf<State extends Watch, Input extends PlacementInput>(
+  step: (state: State, input: Input | WatchInput, now: Micros) => Stepped<State>,
+  kinds: readonly string[],
+  events: readonly Input['type'][],
+): Part<{ placement: State }> {
+  const take = (turn: Turn<{ placement: State }>, input: Input | WatchInput): void => {
+    const { state, commands } = step(turn.node.placement, input, turn.now);
+    turn.node.placement = state;
+    turn.commands.push(...commands);
+  };
+  const hear = (turn: Turn<{ placement: State }>, { from, message }: Stamp & { from: NodeId; message: PlacementMessage }): void =>
+    take(turn, { type: 'message', from, message });
+  const beat = (turn: Turn<{ placement: State }>): void => take(turn, { type: 'beat' });
+  return {
+    on: { restored: beat, ...Object.fromEntries([...kinds.map((kind) => [kind, hear]), ...events.map((type) => [type, take])]) },
+    dueAt: ({ placement }) => placement.beatAt,
+    wake: beat,
+  };
+}
+
+export const clientPlacement = partOf<Watch, WatchInput>(stepWatch, ['LayersOffered'], ['linkUp', 'linkDown']);
+
+export const serverPlacement = partOf<Placement, PlacementInput>(
+  stepPlacement, placementMessages.map(({ kind }) => kind), ['linkUp', 'linkDown', 'deviceRead', 'computed', 'computeFailed'],
+);

@@ -1,0 +1,124 @@
+/** Weights travel blob by blob, by digest. A server asks each holder for one blob at a time, and gives a few at a time. */
+import type { BlobRef } from '../../kernel/blobs.ts';
+import { inIdOrder } from '../../kernel/ids.ts';
+import type { NodeId } from '../../kernel/ids.ts';
+import { weightBlobs } from '../../ml/transformer/manifest.ts';
+import { rateMax } from './messages.ts';
+import { plannedSpan } from './plans.ts';
+import { includes } from './spans.ts';
+import type { Span } from './spans.ts';
+import { beatsOf } from './state.ts';
+import type { Placement, ServerTurn } from './state.ts';
+import { serversOf, without } from './view.ts';
+
+/** Of fetches, and again of uploads. */
+const transfersMax = 4;
+const doublingsMax = 8;
+/** In so many beats an asker gets at most twice the model. */
+const allowanceBeats = 60;
+/** The rate of a link that has carried no weights yet. */
+export const assumedBitsPerSecond = 100_000_000;
+
+export const blobsOf = ({ setup }: Placement, span: Span | null): BlobRef[] =>
+  (span === null ? [] : weightBlobs(setup.manifest, span.from, span.to));
+
+export const missingOf = (state: Placement, span: Span | null): BlobRef[] =>
+  blobsOf(state, span).filter(({ blob }) => !(blob in state.pieces));
+
+/** The servers that say they have a blob. */
+export function holdersOf({ setup, view }: Placement, { blob }: BlobRef): NodeId[] {
+  const layers = [...setup.manifest.layers.keys()].filter((layer) => setup.manifest.layers[layer]!.some(({ sha256 }) => sha256 === blob));
+  return serversOf(view).filter((server) =>
+    view[server]!.offer.hasAllWeights || layers.some((layer) => includes(view[server]!.offer.serving, layer)));
+}
+
+function dueBeatOf(state: Placement, { bytes }: BlobRef, failures: number): number {
+  const transferUs = (8e6 * bytes) / (state.bitsPerSecond ?? assumedBitsPerSecond);
+  return state.beats + 1 + beatsOf(state, (state.setup.options.fetchTimeout + 2 * transferUs) * (1 << Math.min(failures, doublingsMax)));
+}
+
+/** Asks for missing blobs. Of the holders that have failed least, it prefers one that is not a source of all weights, then a near one. */
+export function fetchMissing(turn: ServerTurn, missing: readonly BlobRef[]): void {
+  const { failures, view, beats } = turn.state;
+  const failuresOf = (holder: NodeId): number => failures[holder]?.count ?? 0;
+  const distanceOf = (holder: NodeId): number => Number(view[holder]!.offer.hasAllWeights) * 1e9 + (view[holder]!.roundTripUs ?? 0);
+  for (const piece of missing) {
+    const { fetches } = turn.state;
+    if (Object.keys(fetches).length >= transfersMax) return;
+    if (Object.values(fetches).some(({ sha256 }) => sha256 === piece.blob)) continue;
+    const holders = holdersOf(turn.state, piece);
+    const fewest = Math.min(...holders.map(failuresOf));
+    const [holder] = holders.filter((one) => failuresOf(one) === fewest && !(one in fetches) && failures[one]?.beat !== beats)
+      .sort((a, b) => distanceOf(a) - distanceOf(b));
+    if (holder === undefined) continue;
+    turn.set({ fetches: { ...fetches, [holder]: { sha256: piece.blob, askedAt: turn.now, dueBeat: dueBeatOf(turn.state, piece, fewest) } } });
+    turn.send(holder, { kind: 'WeightsWanted', sha256: piece.blob });
+  }
+}
+
+export function failFetch(turn: ServerTurn, holder: NodeId, reason: 'refused' | 'late' | 'lost'): void {
+  const { fetches, failures, beats } = turn.state;
+  const failure = { count: (failures[holder]?.count ?? 0) + 1, beat: beats };
+  turn.set({ fetches: without(fetches, holder), failures: reason === 'lost' ? without(failures, holder) : { ...failures, [holder]: failure } });
+  turn.observe('weights-not-fetched', { holder, sha256: fetches[holder]!.sha256, reason });
+}
+
+/** A late blob is as good as any: the host has checked its digest. Returns the rate of an answer in time, in bits per second. */
+export function takePiece(turn: ServerTurn, from: NodeId, piece: BlobRef): number | null {
+  const { setup, fetches, failures, plan, pieces, view } = turn.state;
+  const fetch = fetches[from]?.sha256 === piece.blob ? fetches[from] : undefined;
+  const wanted = missingOf(turn.state, plannedSpan(plan, setup.self)).find(({ blob }) => blob === piece.blob);
+  if (wanted !== undefined && wanted.bytes !== piece.bytes) {
+    turn.reject('weightsUnwanted', from);
+    return null;
+  }
+  turn.send(from, { kind: 'WeightsTaken', sha256: piece.blob });
+  if (fetch !== undefined) turn.set({ fetches: without(fetches, from) });
+  if (wanted === undefined) {
+    if (fetch === undefined) turn.reject('weightsUnwanted', from);
+    return null;
+  }
+  turn.set({ pieces: { ...pieces, [wanted.blob]: wanted }, failures: without(failures, from) });
+  turn.observe('weights-fetched', { holder: from, sha256: wanted.blob, bytes: wanted.bytes, isSource: view[from]?.offer.hasAllWeights ?? false });
+  if (fetch === undefined) return null;
+  const elapsedUs = turn.now - fetch.askedAt;
+  const transferUs = Math.max(1, elapsedUs / 10, elapsedUs - (view[from]?.roundTripUs ?? 0));
+  return Math.min(rateMax, Math.ceil((8e6 * wanted.bytes) / transferUs));
+}
+
+export function queueUpload(turn: ServerTurn, asker: NodeId, sha256: string): void {
+  const { setup, pieces, view, uploads, givenBytes } = turn.state;
+  const refuse = (reason: string): void => {
+    turn.reject(reason, asker);
+    turn.send(asker, { kind: 'WeightsRefused', sha256 });
+  };
+  const piece = pieces[sha256];
+  if (!(asker in view)) return refuse('notALayerServer');
+  if (piece === undefined) return refuse('weightsNotHeld');
+  const bytes = (givenBytes[asker] ?? 0) + piece.bytes;
+  const modelBytes = setup.manifest.layers.flat().reduce((sum, one) => sum + one.bytes, 0);
+  if (bytes > 2 * modelBytes) return refuse('weightsAskedTooOften');
+  const others = uploads.filter((upload) => upload.asker !== asker);
+  turn.set({ uploads: [...others, { asker, piece, dueBeat: null }], givenBytes: { ...givenBytes, [asker]: bytes } });
+}
+
+/** Ends the transfers that are overdue or whose peer is gone, and begins the uploads whose turn has come. */
+export function tendTransfers(turn: ServerTurn, isBeat: boolean): void {
+  const { fetches, view, beats, uploads, failures } = turn.state;
+  for (const holder of inIdOrder(Object.keys(fetches))) {
+    if (!(holder in view)) failFetch(turn, holder, 'lost');
+    else if (fetches[holder]!.dueBeat <= beats) failFetch(turn, holder, 'late');
+  }
+  if (isBeat && beats % allowanceBeats === 0) {
+    turn.set({ givenBytes: {}, failures: Object.fromEntries(Object.entries(failures).filter(([holder]) => holder in view)) });
+  }
+  if (uploads.length === 0) return;
+  const living = uploads.filter(({ asker, dueBeat }) => asker in view && (dueBeat ?? Infinity) > beats);
+  turn.set({
+    uploads: living.map((upload, place) => {
+      if (place >= transfersMax || upload.dueBeat !== null) return upload;
+      turn.send(upload.asker, { kind: 'WeightsGiven', piece: upload.piece });
+      return { ...upload, dueBeat: dueBeatOf(turn.state, upload.piece, 0) };
+    }),
+  });
+}

@@ -1,0 +1,83 @@
+/** A server's part in the shared plan: what it offers, whom it counts on, and when it plans. */
+import { inIdOrder } from '../../kernel/ids.ts';
+import type { NodeId } from '../../kernel/ids.ts';
+import { mayFetch } from '../device-policy/rules.ts';
+import { assumedBitsPerSecond } from './fetching.ts';
+import type { Offer } from './messages.ts';
+import { pinOf } from './options.ts';
+import { highestPlan, nextPlan, plannedSpan, planText } from './plans.ts';
+import type { Member } from './plans.ts';
+import { includes, isSameSpan, layersOf, memoryOf } from './spans.ts';
+import { beatsOf } from './state.ts';
+import type { Placement, ServerTurn } from './state.ts';
+import { addDoubt, askAll, isDoubted } from './view.ts';
+import { shortageWords } from './words.ts';
+
+function fixedOf({ setup, reading, serving, memoryBytes }: Placement): Offer['fixed'] {
+  const { options, self, costs, devicePolicy, hasAllWeights } = setup;
+  const pin = pinOf(options, self);
+  if (pin !== null) return { span: pin.to <= costs.count ? pin : null };
+  const mostBytes = hasAllWeights ? 0 : Math.min(memoryBytes, memoryOf(costs, { from: 0, to: costs.count })) / 2;
+  return mayFetch(reading!, devicePolicy, mostBytes, true) ? null : { span: serving };
+}
+
+/** What the server would announce now, under the revision that it last used. */
+export function offerOf(state: Placement): Offer | null {
+  const { setup: { manifest, incarnation, hasAllWeights }, flopsPerSecond, memoryBytes, device, serving, plan } = state;
+  if (flopsPerSecond === null || state.reading === null) return null;
+  return {
+    model: manifest.digest, incarnation, revision: state.offer?.revision ?? 0, memoryBytes, device, hasAllWeights, serving, plan,
+    flopsPerSecond, bitsPerSecond: state.bitsPerSecond ?? assumedBitsPerSecond, roundTripUs: state.roundTripUs ?? 0, fixed: fixedOf(state),
+  };
+}
+
+function membersOf(state: Placement, own: Offer): Member[] {
+  return inIdOrder([state.setup.self, ...Object.keys(state.view)]).map((server) => {
+    const offer = state.view[server]?.offer ?? own;
+    const { memoryBytes, flopsPerSecond, bitsPerSecond, roundTripUs, fixed, serving, device } = offer;
+    const isReliable = device.duty !== 'leaving' && !isDoubted(state, server, offer);
+    return { server, memoryBytes, flopsPerSecond, bitsPerSecond, roundTripUs, fixed, serving, isReliable, isMetered: device.isMetered };
+  });
+}
+
+const memberText = ({ server, memoryBytes, flopsPerSecond, bitsPerSecond, roundTripUs, fixed, isReliable }: Member): string =>
+  [server, memoryBytes, flopsPerSecond, bitsPerSecond, roundTripUs, fixed === null, fixed?.span?.from, fixed?.span?.to, isReliable].join();
+
+/** Until it has heard all servers, or has waited for them, a server takes plans and makes none. */
+export function hasGathered(state: Placement): boolean {
+  const { setup: { servers, self, options }, view, beats } = state;
+  const hasAnswered = (server: NodeId): boolean => server === self || (view[server]?.roundTripUs ?? null) !== null;
+  return state.hasGathered || beats > beatsOf(state, options.gatherFor) || servers.every(hasAnswered);
+}
+
+export function replan(turn: ServerTurn, own: Offer): void {
+  const { setup: { costs, options: { replicas, margin } }, view, plan: before, shortage } = turn.state;
+  const members = membersOf(turn.state, own);
+  const text = members.map(memberText).join(' ');
+  const epoch = turn.state.epoch + Number(text !== turn.state.members);
+  const plans = [before, ...Object.values(view).map(({ offer }) => offer.plan)];
+  const { plan, potential } = (turn.state.hasGathered ? nextPlan : highestPlan)({ costs, members, replicas, margin }, plans);
+  const isShort = turn.state.hasGathered && potential[0]! < costs.count;
+  const words = isShort ? shortageWords(costs, members.map(({ memoryBytes }) => memoryBytes)) : null;
+  turn.set({ plan, members: text, epoch, shortage: words });
+  if (planText(plan) !== planText(before)) turn.observe('layers-planned', { epoch, plan: planText(plan), potential });
+  if (words !== null && words !== shortage) turn.observe('layers-lack-memory', { covered: potential[0]!, layers: costs.count, words });
+}
+
+/** Once a beat: notes who does not serve its planned span although the weights can be had, and doubts those that take too long. */
+export function watchProgress(turn: ServerTurn): void {
+  const { setup: { self, costs, options }, view, plan, beats, offer: own } = turn.state;
+  if (own === null) return;
+  const servers = inIdOrder([self, ...Object.keys(view)]);
+  const offerBy = (server: NodeId): Offer => view[server]?.offer ?? own;
+  const canBeHad = (layer: number): boolean => servers.some((one) => offerBy(one).hasAllWeights || includes(offerBy(one).serving, layer));
+  const late = layersOf({ from: 0, to: costs.count }).every(canBeHad)
+    ? servers.filter((server) => !isSameSpan(offerBy(server).serving, plannedSpan(plan, server)))
+    : [];
+  const lateSince = Object.fromEntries(late.map((server) => [server, turn.state.lateSince[server] ?? beats]));
+  turn.set({ lateSince });
+  for (const server of late) {
+    const isOverdue = server !== self && beats - lateSince[server]! > beatsOf(turn.state, options.loadWithin);
+    if (isOverdue && addDoubt(turn, server, offerBy(server), 'overdue', self)) askAll(turn);
+  }
+}

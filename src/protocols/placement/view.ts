@@ -1,0 +1,166 @@
+/** What a client or a server knows of the servers. It asks each for its offer once a period, which also measures the round trip. */
+import type { ValueMap } from '../../kernel/codec.ts';
+import type { ComputeCommand, RecordCommand, RejectCommand, SendCommand } from '../../kernel/contract.ts';
+import { inIdOrder, parseNodeId } from '../../kernel/ids.ts';
+import type { NodeId } from '../../kernel/ids.ts';
+import type { Micros } from '../../kernel/time.ts';
+import type { Manifest } from '../../ml/transformer/manifest.ts';
+import { roundTripUsMax, serverRole, serversMax } from './messages.ts';
+import type { Doubt, DoubtReason, LayersOffered, Offer, PlacementMessage } from './messages.ts';
+import type { PlacementOptions } from './options.ts';
+import { memoryOf } from './spans.ts';
+import type { LayerCosts, Span } from './spans.ts';
+import { doubtWords } from './words.ts';
+
+/** `roundTripUs` is null until the server has answered a question. */
+export type Sighting = { readonly offer: Offer; readonly roundTripUs: Micros | null; readonly silentBeats: number };
+
+/** The servers that are alive. */
+export type View = Readonly<Record<NodeId, Sighting>>;
+
+export type WatchSetup = {
+  readonly self: NodeId;
+  /** The servers of its configuration. It also takes offers from others. */
+  readonly servers: readonly NodeId[];
+  readonly manifest: Manifest;
+  readonly options: PlacementOptions;
+  readonly costs: LayerCosts;
+};
+
+/** There is at most one doubt about each server. `beatAt` is when the module needs the input `beat`. */
+export type Watch = { readonly setup: WatchSetup; readonly view: View; readonly doubts: readonly Doubt[]; readonly beatAt: Micros };
+
+export type PlacementCommand = SendCommand | ComputeCommand | RecordCommand | RejectCommand;
+export type Stepped<State> = { readonly state: State; readonly commands: readonly PlacementCommand[] };
+
+export type WatchInput =
+  /** Waits count beats, so a node that was paused does not take all others for dead. */
+  | { readonly type: 'beat' }
+  | { readonly type: 'linkUp' | 'linkDown'; readonly peer: NodeId }
+  | { readonly type: 'message'; readonly from: NodeId; readonly message: PlacementMessage };
+
+const silentBeatsMax = 3;
+
+/** One input's work. `state` is replaced, never changed. */
+export class Turn<State extends Watch = Watch> {
+  state: State;
+  readonly now: Micros;
+  readonly commands: PlacementCommand[] = [];
+
+  constructor(state: State, now: Micros) {
+    this.state = state;
+    this.now = now;
+  }
+
+  set(changes: Partial<State>): void {
+    this.state = { ...this.state, ...changes };
+  }
+
+  send(to: NodeId, message: PlacementMessage): void {
+    this.commands.push({ type: 'send', to, message });
+  }
+
+  observe(kind: string, data: ValueMap): void {
+    this.commands.push({ type: 'record', kind, data });
+  }
+
+  reject(reason: string, from: NodeId): void {
+    this.commands.push({ type: 'reject', reason, data: { from } });
+  }
+}
+
+export const without = <Item>(map: Readonly<Record<string, Item>>, key: string): Record<string, Item> =>
+  Object.fromEntries(Object.entries(map).filter(([other]) => other !== key));
+
+export const serversOf = (view: View): NodeId[] => inIdOrder(Object.keys(view));
+
+export const isDoubted = ({ doubts }: Watch, server: NodeId, { incarnation }: Offer): boolean =>
+  doubts.some((one) => one.server === server && one.incarnation === incarnation);
+
+function ask(turn: Turn, server: NodeId): void {
+  turn.send(server, { kind: 'LayersAsked', sentAt: turn.now, doubts: turn.state.doubts });
+}
+
+export function askAll(turn: Turn): void {
+  const { setup, view } = turn.state;
+  for (const server of inIdOrder(new Set([...setup.servers, ...Object.keys(view)]))) if (server !== setup.self) ask(turn, server);
+}
+
+/** Notes a doubt about the server that made `offer`, and returns whether it is new. */
+export function addDoubt(turn: Turn, server: NodeId, offer: Offer, reason: DoubtReason, by: NodeId): boolean {
+  if (isDoubted(turn.state, server, offer)) return false;
+  const others = turn.state.doubts.filter((one) => one.server !== server).slice(1 - serversMax);
+  turn.set({ doubts: [...others, { server, incarnation: offer.incarnation, reason }] });
+  turn.observe('layers-doubted', { server, reason, by, words: doubtWords(server, offer, reason, by) });
+  return true;
+}
+
+function refusalOf({ setup: { manifest, costs, self }, view }: Watch, from: NodeId, offer: Offer): string | null {
+  const isSpan = (span: Span | null): boolean => span === null || (span.from < span.to && span.to <= costs.count);
+  if (from === self || parseNodeId(from)?.role !== serverRole) return 'notALayerServer';
+  if (offer.model !== manifest.digest) return 'otherModel';
+  if (!isSpan(offer.serving) || !isSpan(offer.fixed?.span ?? null)) return 'badSpan';
+  if (memoryOf(costs, offer.serving) > offer.memoryBytes) return 'spanExceedsMemory';
+  return from in view || Object.keys(view).length < serversMax - Number(parseNodeId(self)?.role === serverRole) ? null : 'tooManyServers';
+}
+
+function hearOffer(turn: Turn, from: NodeId, { offer, askedAt }: LayersOffered): void {
+  const refusal = refusalOf(turn.state, from, offer);
+  if (refusal !== null) return turn.reject(refusal, from);
+  const before = turn.state.view[from];
+  let roundTripUs = before?.roundTripUs ?? null;
+  if (askedAt !== null && askedAt <= turn.now) {
+    // A slow answer may have waited for a connection or behind weights, so only a fast one counts in full.
+    const sampleUs = Math.min(roundTripUsMax, turn.now - askedAt);
+    roundTripUs = Math.round(Math.min(sampleUs, (3 * (roundTripUs ?? sampleUs) + sampleUs) / 4));
+  }
+  const isKnown = before?.offer.incarnation === offer.incarnation && before.offer.revision === offer.revision;
+  turn.set({ view: { ...turn.state.view, [from]: { offer: isKnown ? before.offer : offer, roundTripUs, silentBeats: 0 } } });
+  if (before === undefined && roundTripUs === null) ask(turn, from);
+}
+
+function lose(turn: Turn, server: NodeId): void {
+  if (!(server in turn.state.view)) return;
+  turn.set({ view: without(turn.state.view, server) });
+  turn.observe('layer-server-lost', { server });
+}
+
+/** The part of an input that clients and servers share. */
+export function watch(turn: Turn, input: WatchInput): void {
+  const { setup, view } = turn.state;
+  if (input.type === 'beat') {
+    const aged = Object.entries(view).map(([server, one]) => [server, { ...one, silentBeats: one.silentBeats + 1 }] as const);
+    turn.set({ view: Object.fromEntries(aged), beatAt: turn.now + setup.options.askEvery });
+    askAll(turn);
+    for (const server of serversOf(view)) if (view[server]!.silentBeats >= silentBeatsMax) lose(turn, server);
+  } else if (input.type === 'message') {
+    if (input.message.kind === 'LayersOffered') hearOffer(turn, input.from, input.message);
+  } else if (input.type === 'linkDown') {
+    lose(turn, input.peer);
+  } else if (setup.servers.includes(input.peer) && !(input.peer in view)) {
+    ask(turn, input.peer);
+  }
+}
+
+/** Whether a server came or went, or changed its offer. */
+export function haveOffersChanged(before: View, after: View): boolean {
+  const servers = Object.keys(after);
+  return servers.length !== Object.keys(before).length || servers.some((server) => before[server]?.offer !== after[server]!.offer);
+}
+
+export const startWatch = (setup: WatchSetup): Watch => ({ setup, view: {}, doubts: [], beatAt: 0 });
+
+/** A client's step. `now` is the input's `mono`. */
+export function stepWatch(state: Watch, input: WatchInput, now: Micros): Stepped<Watch> {
+  const turn = new Turn(state, now);
+  watch(turn, input);
+  return turn;
+}
+
+/** A client tells the servers that one of them does not serve what it announces. They then cover its layers with others. */
+export function doubt(state: Watch, server: NodeId, reason: DoubtReason, now: Micros): Stepped<Watch> {
+  const turn = new Turn(state, now);
+  const offer = state.view[server]?.offer;
+  if (offer !== undefined && addDoubt(turn, server, offer, reason, state.setup.self)) askAll(turn);
+  return turn;
+}
