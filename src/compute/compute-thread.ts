@@ -7,20 +7,25 @@
 import { parentPort, workerData } from 'node:worker_threads';
 import { systems } from '../actors/systems.ts';
 import { present } from '../kernel/assert.ts';
-import { BlobStore } from '../kernel/blobs.ts';
+import { BlobStore, forEachBlobRef } from '../kernel/blobs.ts';
+import type { BlobRef } from '../kernel/blobs.ts';
+import type { Value } from '../kernel/codec.ts';
 import { BackendUnavailable } from '../ml/backend.ts';
+import { demandBlob } from './blobs-on-demand.ts';
 import { runTask } from './inline-runner.ts';
 import { buffersToMove, copyForThread } from './thread-messages.ts';
-import type { FromThread, NamedBlob, ThreadSetup, ToThread } from './thread-messages.ts';
+import type { FromThread, NamedBlob, ThreadData, ToThread } from './thread-messages.ts';
 import { startBackendOnNode } from '../platform/backend.ts';
+import { availableMemoryBytes, collectGarbage } from '../platform/memory.ts';
 import { createRegistry } from '../scenario/registry.ts';
 import { importKnownFiles } from '../scenario/role-files.ts';
 import { sha256Node } from '../platform/sha256.ts';
 
 const port = present(parentPort, 'the port of a compute thread');
+const { roleFiles, servesOneNode = false, line } = workerData as ThreadData;
+const tell = (message: FromThread): void => port.postMessage(message);
 
 const started = (async () => {
-  const { roleFiles } = workerData as ThreadSetup;
   const own = await importKnownFiles(roleFiles);
   await startBackendOnNode();
   return createRegistry(systems, own).tasks;
@@ -39,17 +44,31 @@ async function serve({ number, task: name, input, blobs }: ToThread): Promise<Fr
   const given = new Map(blobs.map(([ref, bytes]) => [ref.blob, bytes]));
   const store = new BlobStore(sha256Node);
   const made: NamedBlob[] = [];
+  let hasDropped = false;
+  const ownThread = { availableBytes: availableMemoryBytes, dropped: () => void (hasDropped = true) };
+  const demand = (ref: BlobRef): Uint8Array | undefined =>
+    (namesBlob(input, ref) ? demandBlob(line, ref, () => tell({ kind: 'wants', number, blob: ref.blob })) : undefined);
   const answer = runTask(task, input, {
     sha256: sha256Node,
-    get: (ref) => present(given.get(ref.blob) ?? store.find(ref), `the blob ${ref.blob.slice(0, 12)}`),
+    get: (ref) => present(given.get(ref.blob) ?? store.find(ref) ?? demand(ref), `the blob ${ref.blob.slice(0, 12)}`),
     put: (bytes) => {
       const kept = copyForThread(bytes);
       const ref = store.put(kept);
       made.push([ref, kept]);
       return ref;
     },
-  });
+  }, servesOneNode ? ownThread : undefined);
+  if (hasDropped) {
+    collectGarbage();
+    tell({ kind: 'dropped', number });
+  }
   return { kind: 'answered', number, answer, blobs: made };
+}
+
+function namesBlob(input: Value, { blob }: BlobRef): boolean {
+  let isNamed = false;
+  forEachBlobRef(input, (ref) => void (isNamed ||= ref.blob === blob));
+  return isNamed;
 }
 
 port.on('message', (message: ToThread) => {
@@ -57,7 +76,7 @@ port.on('message', (message: ToThread) => {
     (answer) => port.postMessage(answer, buffersToMove(answer.kind === 'answered' ? answer.blobs : [])),
     (error: unknown) => {
       const words = `the task ${message.task} threw: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}`;
-      port.postMessage({ kind: 'threw', number: message.number, words } satisfies FromThread);
+      tell({ kind: 'threw', number: message.number, words });
     },
   );
 });

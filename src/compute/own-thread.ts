@@ -3,24 +3,26 @@
  *
  * It is for processes that host one node each: a thread of their own would load every module once more and
  * take another hundred megabytes, and with fifty such processes on a machine no processor is idle anyway. A
- * node receives nothing while it computes; a training step takes some hundredths of a second.
+ * node receives nothing while it computes; a training step takes some hundredths of a second. Only large resident tasks get a thread.
  */
 import type { TaskAnswer, TaskRunner } from '../host/task-runner.ts';
 import type { BlobStore } from '../kernel/blobs.ts';
 import { InlineRunner, runTask } from './inline-runner.ts';
+import type { ThreadPool } from './threads.ts';
 import { startBackendOnNode } from '../platform/backend.ts';
 
 /**
  * Makes runners that put results into the blob store of their caller. The learning backend is checked with the
  * first large task.
  */
-export function ownThreadRunners(): (blobs: BlobStore) => TaskRunner {
+export function ownThreadRunners(pool: ThreadPool): (blobs: BlobStore) => TaskRunner {
   let started: Promise<void> | undefined;
   return (blobs) => {
     const inline = new InlineRunner(blobs);
     return {
       begin(task, input) {
         if (task.small(input)) return inline.begin(task, input);
+        if (task.isResident === true) return pool.runner(blobs).begin(task, input);
         let answer: TaskAnswer | undefined;
         started ??= startBackendOnNode();
         const done = started.then(() => {

@@ -70,6 +70,7 @@ export class TaskCache {
     const underWay = new Map<string, SharedJob>();
     return {
       begin: (task, input) => {
+        if (task.isResident === true) return runner.begin(task, input);
         const key = toHex(this.#options.sha256(encode([task.name, task.version, numberOf(task.run), this.#options.numerics, input])));
         let shared = this.#finished(key) ?? underWay.get(key);
         if (shared === undefined) {

@@ -18,10 +18,10 @@ const cacheBytesMax = 512 * 1024 * 1024;
 const singleRunBytesMax = 32 * 1024 * 1024;
 
 /** Threads that know the tasks of the built-in roles and of the given role files. */
-export function computeThreads(size: number, roleFiles: readonly OwnRole[]): ThreadPool {
+export function computeThreads(size: number, roleFiles: readonly OwnRole[], servesOneNode = false): ThreadPool {
   // The thread's module has the same ending as this one: .ts in a checkout, .js in a package.
   const entry = new URL(import.meta.url.endsWith('.ts') ? './compute-thread.ts' : './compute-thread.js', import.meta.url);
-  return new ThreadPool(size, entry, { roleFiles });
+  return new ThreadPool(size, entry, { roleFiles, servesOneNode });
 }
 
 interface BorrowedThreads {

@@ -3,11 +3,18 @@ import type { BlobRef } from '../kernel/blobs.ts';
 import type { Value } from '../kernel/codec.ts';
 import type { TaskAnswer } from '../host/task-runner.ts';
 import type { OwnRole } from '../scenario/role-files.ts';
+import type { BlobLine } from './blobs-on-demand.ts';
 
 /** The initial data of a thread. */
 export interface ThreadSetup {
   /** The scenario's own roles, whose tasks run here too. */
   readonly roleFiles: readonly OwnRole[];
+  /** Whether it computes for one live node only. */
+  readonly servesOneNode?: boolean;
+}
+
+export interface ThreadData extends ThreadSetup {
+  readonly line: BlobLine;
 }
 
 /** Bytes with their name, so that they are hashed once. */
@@ -17,12 +24,16 @@ export interface ToThread {
   readonly number: number;
   readonly task: string;
   readonly input: Value;
-  /** The blobs that the input names. */
+  /** The blobs that the input names; for a resident task, the small ones. */
   readonly blobs: readonly NamedBlob[];
 }
 
 export type FromThread =
   | { readonly kind: 'answered'; readonly number: number; readonly answer: TaskAnswer; readonly blobs: readonly NamedBlob[] }
+  /** The task waits for a blob of its input (compute/blobs-on-demand). */
+  | { readonly kind: 'wants'; readonly number: number; readonly blob: string }
+  /** The task has dropped much memory, so its node has probably dropped the blobs that it was made of. */
+  | { readonly kind: 'dropped'; readonly number: number }
   /** The task threw an error that is not a refusal: a bug. */
   | { readonly kind: 'threw'; readonly number: number; readonly words: string }
   /** This machine cannot compute at all; `words` says why. */

@@ -3,7 +3,7 @@
  *
  * The results do not depend on which thread computes a task, or when: an answer is a pure function of the
  * task and its input. Large blobs are in shared memory, so that reading them needs no copy. When a thread dies,
- * every waiting job is rejected and the run ends as `crash` instead of hanging.
+ * every waiting job is rejected and the run ends as `crash` instead of hanging. Resident tasks all go to the first thread.
  */
 import { Worker } from 'node:worker_threads';
 import type { Job, TaskAnswer, TaskRunner } from '../host/task-runner.ts';
@@ -11,8 +11,10 @@ import type { BlobRef, BlobStore } from '../kernel/blobs.ts';
 import { forEachBlobRef } from '../kernel/blobs.ts';
 import type { Value } from '../kernel/codec.ts';
 import type { TaskDefinition } from '../kernel/tasks.ts';
+import { openBlobLine, supplyBlob } from './blobs-on-demand.ts';
+import type { BlobLine } from './blobs-on-demand.ts';
 import { buffersToMove, copyForThread, sharedBytesMin, ThreadFailure } from './thread-messages.ts';
-import type { FromThread, NamedBlob, ThreadSetup, ToThread } from './thread-messages.ts';
+import type { FromThread, NamedBlob, ThreadData, ThreadSetup, ToThread } from './thread-messages.ts';
 
 interface Waiting {
   readonly number: number;
@@ -34,6 +36,9 @@ interface Waiting {
 
 /** Tasks that one thread gets in advance, so that it never waits for the event loop. */
 const aheadPerThread = 2;
+
+/** A resident task gets blobs up to this size in advance: copying one takes less time than asking for it. */
+const sentAlongBytesMax = 32 * 1024;
 
 export class ThreadPool {
   readonly #setup: ThreadSetup;
@@ -75,7 +80,8 @@ export class ThreadPool {
       done: resolve, failed: reject, promise,
     };
     if (this.#failure !== undefined) reject(this.#failure);
-    else this.#queue.push(waiting);
+    else if (task.isResident !== true) this.#queue.push(waiting);
+    else this.#post(this.threads[0] ?? this.#start(), waiting, inputBlobs.filter(([{ bytes }]) => bytes <= sentAlongBytesMax));
     this.#spread();
     return { answer: () => settle(waiting), ready: () => promise };
   }
@@ -86,12 +92,16 @@ export class ThreadPool {
       const thread = this.#freest();
       if (thread === undefined) return;
       const waiting = this.#queue.shift()!;
-      this.#threads.get(thread)!.add(waiting);
-      const { number, task, input } = waiting;
-      const blobs = waiting.inputBlobs.map(([ref, bytes]) => [ref, this.#share(bytes)] as const);
-      const message: ToThread = { number, task, input, blobs };
-      thread.postMessage(message, buffersToMove(blobs));
+      this.#post(thread, waiting, waiting.inputBlobs);
     }
+  }
+
+  #post(thread: Worker, waiting: Waiting, sentAlong: readonly NamedBlob[]): void {
+    this.#threads.get(thread)!.add(waiting);
+    const { number, task, input } = waiting;
+    const blobs = sentAlong.map(([ref, bytes]) => [ref, this.#share(bytes)] as const);
+    const message: ToThread = { number, task, input, blobs };
+    thread.postMessage(message, buffersToMove(blobs));
   }
 
   #share(bytes: Uint8Array): Uint8Array {
@@ -115,9 +125,10 @@ export class ThreadPool {
   }
 
   #start(): Worker {
-    const thread = new Worker(this.#entry, { workerData: this.#setup });
+    const { near, far: line } = openBlobLine();
+    const thread = new Worker(this.#entry, { workerData: { ...this.#setup, line } satisfies ThreadData, transferList: [line.port] });
     this.#threads.set(thread, new Set());
-    thread.on('message', (message: FromThread) => this.#answered(thread, message));
+    thread.on('message', (message: FromThread) => this.#answered(thread, near, message));
     thread.on('error', (error) => this.#fail(new ThreadFailure('crashed', `a compute thread failed: ${String(error)}`)));
     thread.on('exit', (code) => {
       if (!this.#closed) this.#fail(new ThreadFailure('crashed', `a compute thread ended with code ${code} in the middle of a run`));
@@ -125,11 +136,13 @@ export class ThreadPool {
     return thread;
   }
 
-  #answered(thread: Worker, message: FromThread): void {
+  #answered(thread: Worker, line: BlobLine, message: FromThread): void {
     if (message.kind === 'unavailable') return this.#fail(new ThreadFailure('unavailable', message.words));
     const jobs = this.#threads.get(thread)!;
     const waiting = [...jobs].find((job) => job.number === message.number);
     if (waiting === undefined) return;
+    if (message.kind === 'wants') return supplyBlob(line, waiting.inputBlobs.find(([{ blob }]) => blob === message.blob)![1]);
+    if (message.kind === 'dropped') return waiting.blobs.expectGarbage();
     // The job stays in the list of waiting jobs, so that it is rejected with them.
     if (message.kind === 'threw') return this.#fail(new ThreadFailure('crashed', message.words));
     jobs.delete(waiting);

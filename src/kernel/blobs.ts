@@ -182,6 +182,11 @@ export class BlobStore {
     return this.#bytesSinceCollection >= this.#bytesBeforeCollection;
   }
 
+  /** Makes a collection due, because large blobs have probably lost their last reference. */
+  expectGarbage(): void {
+    this.#bytesSinceCollection = this.#bytesBeforeCollection;
+  }
+
   /** Frees every blob that no root names; `roots` must yield all values that are still alive. */
   collect(roots: Iterable<Value>): void {
     const alive = new Set<string>();

@@ -1,6 +1,8 @@
 /** Puts into the folder of a run what its replay needs: the scenario, its own roles, the user's data, and a recording. */
-import { dirname, resolve } from 'node:path';
+import { existsSync } from 'node:fs';
+import { dirname, isAbsolute, resolve } from 'node:path';
 import { limits } from '../kernel/limits.ts';
+import { modelRequestOf } from '../ml/transformer/model-names.ts';
 import { recordingName } from '../simulator/recording.ts';
 import { knownDataFile } from '../scenario/data/data-catalogue.ts';
 import type { RunFolder } from './folder.ts';
@@ -15,6 +17,12 @@ import { programFileName } from '../kernel/programs.ts';
 import { AnswersInFolder, openingKey } from '../platform/programs/kept-answers.ts';
 import { programOf } from '../scenario/programs.ts';
 
+/** A model in the scenario's data folder is found again only if that stays the data folder. */
+function hasModelBeside({ dataFolder: named = '.' }: ResolvedScenario, scenarioFile: string, files: RunOptions['files']): boolean {
+  const models = [...files.keys()].flatMap((name) => modelRequestOf(name)?.model ?? []);
+  return models.some((model) => !isAbsolute(model) && existsSync(resolve(dirname(scenarioFile), named, model)));
+}
+
 /** Writes these inputs, and returns notes on what a replay on another machine would lack. */
 export function keepInputs(
   folder: RunFolder, scenario: ResolvedScenario, registry: Registry, { scenarioFile, files }: Pick<RunOptions, 'scenarioFile' | 'files'>,
@@ -28,8 +36,9 @@ export function keepInputs(
     answers.set(openingKey, opening.reply);
     answers.log(opening.output);
   }
-  // Published data files are not copied, since they can be downloaded again.
-  const own = [...files].filter(([name]) => name !== recordingName && name !== programFileName && knownDataFile(name) === undefined);
+  // Published data files are not copied, since they can be downloaded again. Nor are language models, which the trace names by digest.
+  const own = [...files].filter(([name]) => name !== recordingName && name !== programFileName && knownDataFile(name) === undefined)
+    .filter(([name]) => modelRequestOf(name) === undefined);
   const isSmall = own.reduce((sum, [, bytes]) => sum + bytes.length, 0) <= limits.storedDataBytesMax;
   if (isSmall) for (const [name, bytes] of own) folder.writeInput(`${dataFolder}/${name}`, bytes);
   const names = own.map(([name]) => name).join(', ');
@@ -41,7 +50,7 @@ export function keepInputs(
     ...seen,
     roles: { ...seen.roles, ...roles.paths },
     ...(recording === undefined ? {} : { recording: `./${runFiles.recording}` }),
-    ...(own.length === 0 || !isSmall ? {} : { dataFolder: `./${dataFolder}` }),
+    ...(own.length === 0 || !isSmall || hasModelBeside(scenario, scenarioFile, files) ? {} : { dataFolder: `./${dataFolder}` }),
   }, registry));
   return isSmall ? roles.notes : [...roles.notes, tooLarge];
 }

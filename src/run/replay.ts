@@ -11,9 +11,12 @@ import { firstDifference } from '../judge/first-difference.ts';
 import { lacksOnlyNotes } from '../judge/notes.ts';
 import { verdictOf, inOrderOfWeight } from '../judge/verdict.ts';
 import type { Finding } from '../judge/verdict.ts';
+import { modelRequestOf } from '../ml/transformer/model-names.ts';
+import { FolderRefused } from '../platform/refused.ts';
+import { digestOfFile } from '../scenario/prepare.ts';
 import { findingOfDifference } from './difference.ts';
 import { firstJournalDifference } from './folder/journal.ts';
-import { openRunFolder } from './folder/open.ts';
+import { againLine, openRunFolder } from './folder/open.ts';
 import type { OpenRun } from './folder/open.ts';
 import { temporaryPlace } from '../platform/guard.ts';
 import type { RunResult } from './result.ts';
@@ -33,6 +36,7 @@ export async function replayFolder(folder: string, systems: readonly SystemDefin
   try {
     const again = join(place.path, 'run');
     const scenario = await loadAgain(stored, systems, request.dataFolder);
+    requireSameModels(stored, scenario, folder);
     if (stored.verdict.world !== 'sim') return await replayLive(stored, scenario, request, folder);
     const result = await executeAgain(scenario, request, again, folder);
     // A replay that could not continue, for example because a stored answer is missing, has shown no difference.
@@ -43,6 +47,17 @@ export async function replayFolder(folder: string, systems: readonly SystemDefin
   } finally {
     stored.close();
     place.remove();
+  }
+}
+
+/** A run folder has no copy of a language model, only the digest of its manifest. */
+function requireSameModels({ trace, observations }: OpenRun, { files }: StoredScenario, folder: string): void {
+  const digests = (trace ?? observations)?.reader.header.data;
+  for (const [name, bytes] of files) {
+    const request = modelRequestOf(name);
+    if (request === undefined || digests === undefined || digests[name] === digestOfFile(bytes, sha256Node)) continue;
+    const advice = `restore it, or run the scenario with the model as it is now: ${againLine(folder)}`;
+    throw new FolderRefused(`the model ${request.model} has changed since this run was made; ${advice}`, folder);
   }
 }
 

@@ -14,6 +14,7 @@ import { limits } from '../kernel/limits.ts';
 import { isModulePath } from '../kernel/modules.ts';
 import { labelOf } from '../ml/data/table/text.ts';
 import { builtInName } from './beside-own.ts';
+import { modelRequestOf } from '../ml/transformer/model-names.ts';
 import { knownDataFile } from './data/data-catalogue.ts';
 import { folderWords, otherKind } from './file-kinds.ts';
 import { unknownKindsOf } from './observation-kinds.ts';
@@ -307,7 +308,8 @@ export function withRolesSeenFrom(
   };
   const { recording, dataFolder, programFolder } = scenario;
   const ownFiles = [...files.keys()]
-    .filter((name) => name !== recordingName && name !== programFileName && knownDataFile(name) === undefined);
+    .filter((name) => name !== recordingName && name !== programFileName && knownDataFile(name) === undefined)
+    .filter((name) => modelRequestOf(name)?.model !== 'tiny');
   return {
     ...scenario,
     roles: Object.fromEntries(Object.entries(scenario.roles).map(([name, path]) => [name, seenFrom(originalOf(path))])),

@@ -13,6 +13,7 @@ import { openNodeFolder } from '../node/storage/open-node-folder.ts';
 import type { NodeFolderOptions } from '../node/storage/open-node-folder.ts';
 import type { NodeFolder } from '../node/storage/node-folder.ts';
 import { LiveNode } from '../node/host/live-node.ts';
+import type { DeviceLimits } from '../node/host/node-device.ts';
 import type { NodeReport, Standing } from '../node/host/orders.ts';
 import type { NodeWatcher } from '../node/host/watcher.ts';
 import type { TransportOptions } from '../node/transport/options.ts';
@@ -20,7 +21,9 @@ import { startTransport } from '../node/transport/start-transport.ts';
 import type { Peer } from '../node/transport/transport.ts';
 import { spokenWith } from '../node/transport/versions.ts';
 import { ed25519Node } from '../platform/ed25519.ts';
+import { readMachine } from '../platform/machine-device.ts';
 import { sha256Node } from '../platform/sha256.ts';
+import { startingBlobsOf } from './live-network.ts';
 import type { LiveNetwork } from './live-network.ts';
 
 export interface LifeOptions {
@@ -30,6 +33,8 @@ export interface LifeOptions {
   readonly runnerFor: (blobs: BlobStore) => TaskRunner;
   readonly standing: Standing;
   readonly isDeployed?: boolean;
+  /** Overrides the scenario's `devices` for this node. */
+  readonly deviceLimits?: DeviceLimits | undefined;
   readonly watcher?: NodeWatcher;
   readonly report: (report: NodeReport) => void;
   /** The addresses to listen on, and other options of the transport. */
@@ -55,10 +60,12 @@ export async function beginLife(network: LiveNetwork, options: LifeOptions): Pro
     if (usesVault(specification)) blobs.keepPrivate();
     const pinned = Object.values(specification.config);
     forEachBlobRef(pinned, (ref) => void blobs.put(shared.get(ref)));
+    const starting = startingBlobsOf(network, specification.id);
+    for (const ref of starting) blobs.putHashed(ref, present(network.attached?.(ref), `the blob ${ref.blob} of ${specification.id}`));
     const node = new LiveNode({
       specification, folder, blobs, now, code, standing, report, isDeployed,
       ...(watcher === undefined ? {} : { watcher }),
-      pinned: Object.values(sections),
+      pinned: [...Object.values(sections), starting],
       tasks: registry.tasks,
       runner: runnerFor(blobs),
       signer: signerOf(specification.id, folder.secret, peers),
@@ -66,6 +73,9 @@ export async function beginLife(network: LiveNetwork, options: LifeOptions): Pro
       root: seedKey(scenario.seed, scenario.salt),
       dice: diceOfSystem,
       environment: scenario.weather,
+      device: {
+        ...scenario.weather.devices?.find(({ nodes }) => nodes.includes(specification.id))?.model, ...options.deviceLimits, read: readMachine,
+      },
       startTransport: (events, mayTalk) =>
         startTransport({
           id: specification.id, secret: folder.secret, peers, medium, events, blobs, mayTalk,

@@ -1,6 +1,7 @@
 /** The data that all nodes of one live network share, and that one process needs to host some of them. */
 import type { NodeSpecification } from '../host/node.ts';
-import type { BlobStore } from '../kernel/blobs.ts';
+import { blobsAttachedTo } from '../kernel/attached-blobs.ts';
+import type { BlobRef, BlobStore } from '../kernel/blobs.ts';
 import type { ValueMap } from '../kernel/codec.ts';
 import { compareNodeIds } from '../kernel/ids.ts';
 import type { NodeId } from '../kernel/ids.ts';
@@ -19,6 +20,8 @@ export interface LiveNetwork {
   readonly sections: Readonly<Record<string, ValueMap>>;
   /** The blobs that the sections name. */
   readonly shared: BlobStore;
+  /** The bytes of a blob that a node starts with (kernel/attached-blobs). */
+  readonly attached?: (ref: BlobRef) => Uint8Array | undefined;
   /** All nodes with their public keys, in id order. */
   readonly peers: readonly Peer[];
   readonly medium: Medium;
@@ -39,6 +42,20 @@ export function castOf({ scenario, registry, sections, peers }: Casting): Readon
   const publicKeyOf = (node: NodeId): Uint8Array => present(keys.get(node), `the key of ${node}`);
   const specifications = specificationsOf(scenario, registry, sections, { publicKeyOf });
   return new Map(specifications.sort((a, b) => compareNodeIds(a.id, b.id)).map((one) => [one.id, one]));
+}
+
+/** The attached blobs that a node has at every start. */
+export function startingBlobsOf({ registry, sections }: Casting, node: NodeId): BlobRef[] {
+  return Object.entries(sections).flatMap(([key, section]) => registry.sections.get(key)?.startsWith?.(section, node) ?? []);
+}
+
+/** `LiveNetwork.attached` from data files, for these nodes. It keeps no other blob alive. */
+export function attachedFor(
+  network: Casting, nodes: readonly NodeId[], files: ReadonlyMap<string, Uint8Array>,
+): NonNullable<LiveNetwork['attached']> {
+  const wanted = new Set(nodes.flatMap((node) => startingBlobsOf(network, node)).map(({ blob }) => blob));
+  const byName = new Map(blobsAttachedTo(files).filter(([{ blob }]) => wanted.has(blob)).map(([{ blob }, bytes]) => [blob, bytes]));
+  return ({ blob }) => byName.get(blob);
 }
 
 /** A clock that counts µs from a moment of the machine's monotonic clock, which all of its processes share. */

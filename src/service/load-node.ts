@@ -27,7 +27,7 @@ import { wordsWithoutPaths } from '../scenario/registry.ts';
 import { ownRolesOf, roleFilesOf } from '../scenario/role-files.ts';
 import type { OwnRole } from '../scenario/role-files.ts';
 import { deploymentProblems, liveRefusals } from './honoured.ts';
-import { castOf, wallClock } from './live-network.ts';
+import { attachedFor, castOf, wallClock } from './live-network.ts';
 import type { LiveNetwork } from './live-network.ts';
 import type { NodeConfiguration } from './node-configuration.ts';
 import { readProxyFile } from './proxy-settings.ts';
@@ -77,7 +77,7 @@ export async function loadNode(configuration: NodeConfiguration, options: LoadNo
   const problems = [...refusalsOf(loaded, file), ...deploymentProblems(loaded)];
   const read = await readRoster(roster, scenario.nodes);
   if (read.kind === 'refused') problems.push(...read.problems);
-  const data = await readDataFiles(scenario, registry, place, dataFolders, { fresh: true });
+  const data = await readDataFiles(scenario, registry, place, dataFolders, { fresh: true, node: id });
   if (data.kind === 'refused') problems.push(...data.problems);
   const { role: asker } = workOf(registry.systems).asker;
   if (configuration.start === 'demand' && (parseNodeId(id)?.role !== asker || registry.own.has(asker))) {
@@ -97,7 +97,9 @@ export async function loadNode(configuration: NodeConfiguration, options: LoadNo
   if (self === undefined) return refused({ at: { file: roster }, path: 'nodes', message: `has no ${id}, the id of this node` });
   try {
     const prepared = sectionsOf(loaded, configuration, data.files);
-    const network: LiveNetwork = { ...prepared, scenario, registry, peers: read.peers, medium: 'tcp', now: wallClock(), code: codeId() };
+    const casting = { ...prepared, scenario, registry, peers: read.peers };
+    const attached = attachedFor(casting, [id], data.files);
+    const network: LiveNetwork = { ...casting, attached, medium: 'tcp', now: wallClock(), code: codeId() };
     const specification = castOf(network).get(id)!;
     const notes = [...loaded.notes, ...data.notes, ...faultNotes(loaded)];
     const run = networkId(wordsWithoutPaths(loaded.words, registry), scenario.seed, read.peers);

@@ -3,16 +3,20 @@
  * generating a data set takes longer than everything else that a node does before it listens.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import type { SystemDefinition } from '../actors/system.ts';
+import { present } from '../kernel/assert.ts';
 import { BlobStore } from '../kernel/blobs.ts';
+import type { BlobRef } from '../kernel/blobs.ts';
 import { decode, encode } from '../kernel/codec.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { NodeId } from '../kernel/ids.ts';
-import { FolderRefused } from '../platform/refused.ts';
+import { temporaryPlace } from '../platform/guard.ts';
+import { FolderRefused, orRefuse } from '../platform/refused.ts';
 import { loadScenario } from '../scenario/load.ts';
 import { problemText } from '../scenario/problems.ts';
 import { sha256Node } from '../platform/sha256.ts';
-import { runClock } from './live-network.ts';
+import { runClock, startingBlobsOf } from './live-network.ts';
 import type { LiveNetwork } from './live-network.ts';
 
 interface NetworkInFile {
@@ -25,14 +29,24 @@ interface NetworkInFile {
   readonly originNs: string;
   readonly code: string;
   readonly webGpu: readonly NodeId[];
+  /** The folder with a file for each blob that some node starts with, so that only its process reads it. */
+  readonly attached: string | null;
 }
 
-/** Writes a network of the world `tcp`, whose resolved scenario has a file already. */
-export function writeNetwork(file: string, network: LiveNetwork, scenario: string, originNs: bigint): void {
+/** Writes a network of the world `tcp`, whose resolved scenario has a file already. The result removes its temporary files. */
+export function writeNetwork(file: string, network: LiveNetwork, scenario: string, originNs: bigint): () => void {
   const { sections, shared, peers, code, webGpu = [] } = network;
   const blobs = shared.save() as readonly Uint8Array[];
-  const content: NetworkInFile = { scenario, sections, blobs, peers, originNs: String(originNs), code, webGpu };
+  const starting = new Map(peers.flatMap(({ id }) => startingBlobsOf(network, id)).map((ref) => [ref.blob, ref]));
+  const place = starting.size === 0 ? undefined : temporaryPlace('blobs');
+  for (const [name, ref] of starting) {
+    const path = join(place!.path, name);
+    orRefuse('write', path, () => writeFileSync(path, present(network.attached?.(ref), `the blob ${name}`)));
+  }
+  const attached = place?.path ?? null;
+  const content: NetworkInFile = { scenario, sections, blobs, peers, originNs: String(originNs), code, webGpu, attached };
   writeFileSync(file, encode(content as unknown as Value), { mode: 0o600 });
+  return () => place?.remove();
 }
 
 export interface ReadNetwork {
@@ -51,6 +65,10 @@ export async function readNetwork(file: string, systems: readonly SystemDefiniti
   for (const bytes of content.blobs) shared.put(new Uint8Array(bytes));
   const { sections, peers, code, originNs, webGpu } = content;
   const now = runClock(BigInt(originNs));
-  const network: LiveNetwork = { scenario, registry, sections, shared, peers, code, webGpu, now, medium: 'tcp' };
+  const attached = ({ blob }: BlobRef): Uint8Array | undefined => {
+    const bytes = content.attached === null ? undefined : readFileSync(join(content.attached, blob));
+    return bytes && new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length);
+  };
+  const network: LiveNetwork = { scenario, registry, sections, shared, attached, peers, code, webGpu, now, medium: 'tcp' };
   return { network, scenarioFile: content.scenario };
 }

@@ -67,7 +67,7 @@ export class NodeService {
     installNodeTripwires();
     this.#parts = parts;
     // One thread: nodes that share a machine share its processors.
-    this.#pool = computeThreads(1, parts.loaded.ownRoles);
+    this.#pool = computeThreads(1, parts.loaded.ownRoles, true);
     this.#program = new ProgramRunner(parts.loaded.program);
     const exact = this.#program.beside(cachedRunners(this.#pool));
     const data = { numerics: webGpuNumerics };
@@ -177,7 +177,7 @@ export class NodeService {
   }
 
   async #begin(purpose: Purpose, report: (said: NodeReport) => void): Promise<Life> {
-    const { configuration: { data, journal }, loaded, work, log, watcher, clock, reach } = this.#parts;
+    const { configuration: { data, journal, link }, loaded, work, log, watcher, clock, reach } = this.#parts;
     const { network, specification, self, transportOptions } = loaded;
     const isConfidential = specification.role.confidential === true;
     try {
@@ -186,6 +186,7 @@ export class NodeService {
         specification: purpose === 'stopWork' ? stopping(specification, work.asker) : specification,
         folder: data,
         isDeployed: true,
+        deviceLimits: link,
         keeping: { publicKey: self.publicKey, fsync: journal === 'fsync', keepsJournal: journal !== 'off' && !isConfidential },
         runnerFor: this.#runnerFor,
         standing: { ...unconducted, showsStates: true },

@@ -103,7 +103,7 @@ export async function planScenario(file: string, request: Omit<HuntRequest, 'fil
   }
   const foreign = request.isForeign === true ? await foreignCommand(loaded, { file, systems }) : undefined;
   if (foreign !== undefined) return { kind: 'refused', problems: [{ ...place([]), message: foreign }] };
-  const data = await readDataFiles(scenario, registry, place, dataFolder);
+  const data = await readDataFiles(scenario, registry, place, dataFolder, { isForeign: request.isForeign === true });
   if (data.kind === 'refused') return data;
   const opened = openScenario(read.text, file, overrides);
   if (opened.kind === 'refused') return opened;

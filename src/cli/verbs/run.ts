@@ -57,7 +57,7 @@ export async function runScenario(file: string, flags: RunFlags, { terminal, eng
   refuseInapplicableFlags(loaded.scenario.world, flags);
   observer?.loaded(loaded);
   const folders = dataFoldersOf(terminal.environment);
-  const reading = { mounted: earlier, fresh: flags.keptAnswers !== true, signal: terminal.interrupted };
+  const reading = { mounted: earlier, fresh: flags.keptAnswers !== true, signal: terminal.interrupted, tell: terminal.words };
   const data = await readDataFiles(loaded.scenario, loaded.registry, loaded.place, folders, reading);
   observer?.read(loaded, data.kind === 'read' ? data.files : undefined);
   if (data.kind === 'refused') return endInvalid(request, loaded.scenario, data.problems.map(problemText));

@@ -16,17 +16,6 @@ import type { Manifest, WeightPiece } from './manifest.ts';
 import { layerCount, pieceLengths, precisions, shapeProblem } from './shape.ts';
 import type { Precision, TransformerShape } from './shape.ts';
 
-const namePrefix = '/language-model/';
-
-/** The name under which a section asks for a model among its data files. No path under a data folder begins with a slash. */
-export const modelFileName = (model: string, precision: Precision): string => `${namePrefix}${precision}/${model}`;
-
-/** The model that a name of a data file asks for, if any. */
-export function modelRequestOf(name: string): { readonly model: string; readonly precision: Precision } | undefined {
-  const precision = precisions.find((one) => name.startsWith(modelFileName('', one)));
-  return precision === undefined ? undefined : { model: name.slice(modelFileName('', precision).length), precision };
-}
-
 export interface ModelParts {
   readonly shape: TransformerShape;
   readonly precision: Precision;

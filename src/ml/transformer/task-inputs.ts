@@ -61,11 +61,11 @@ export type StepRefusal = {
 /** In the order of the requests. The task as a whole fails only for bad weights or lack of memory. */
 export type ForwardResult = { readonly steps: readonly (StepResult | StepRefusal)[] };
 
-/** `inference/load`: loads the layers that a server now holds, and frees its others; null frees all. The result is null. */
+/** `inference/load`: loads the layers that a server now holds, and frees its others; an empty span frees all. The result is null. */
 export type LoadInput = {
-  readonly span: SpanWeights | null;
-  /** The memory that a live server gives to key-value caches. */
-  readonly cacheBytes?: number;
+  readonly span: SpanWeights;
+  /** The tokens, of all requests together, whose keys and values a live server keeps in each block. */
+  readonly cacheTokens?: number;
 };
 
 /** `inference/measure`: takes `tokens` steps through one block of zeros. The caller times it; the first call also starts the thread. */

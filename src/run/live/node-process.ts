@@ -29,8 +29,9 @@ async function host({ networkFile, folder, pack }: Extract<ToNodeProcess, { kind
   const { network, scenarioFile } = await readNetwork(networkFile, systems);
   spareMemory();
   const program = new ProgramRunner(programOfNodes(network.scenario, network.registry, scenarioFile));
+  const pool = computeThreads(1, ownRolesOf(network.scenario, scenarioFile), pack === 1);
   // Several nodes must not wait for one that trains.
-  const runnerFor = pack === 1 ? ownThreadRunners() : cachedRunners(computeThreads(1, ownRolesOf(network.scenario, scenarioFile)));
+  const runnerFor = pack === 1 ? ownThreadRunners(pool) : cachedRunners(pool);
   launcher = new LocalLauncher({
     network, folder, secrets,
     runnerFor: program.beside(runnerFor),

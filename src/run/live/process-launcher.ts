@@ -15,6 +15,8 @@ import { NodeChild } from './node-child.ts';
 
 export interface ProcessLauncherOptions {
   readonly networkFile: string;
+  /** Is called when all processes have left. */
+  readonly closed?: () => void;
   /** The parent of the node folders. */
   readonly folder: string;
   /** Secret seeds of the nodes' keys, in id order. */
@@ -108,6 +110,7 @@ export class ProcessLauncher implements Launcher {
   async close(): Promise<void> {
     this.#isOver = true;
     await Promise.all([...this.#children.values()].map((child) => child.leave()));
+    this.#options.closed?.();
   }
 }
 

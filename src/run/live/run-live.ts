@@ -54,7 +54,7 @@ import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { ownRolesOf } from '../../scenario/role-files.ts';
 import { liveRefusals } from '../../service/honoured.ts';
 import { lastLogLines, withLastLines } from '../../service/last-lines.ts';
-import { castOf, runClock } from '../../service/live-network.ts';
+import { attachedFor, castOf, runClock } from '../../service/live-network.ts';
 import type { LiveNetwork } from '../../service/live-network.ts';
 import { writeNetwork } from '../../service/network-file.ts';
 import { nodeIdsOf, rosterText } from '../../service/roster.ts';
@@ -109,7 +109,9 @@ class LiveRun {
       return { id, publicKey, addresses: [addressOf(id, index)] };
     });
     const { webGpu = [] } = options;
-    this.#network = { scenario, registry, sections, shared, peers, medium, webGpu, now: runClock(this.#originNs), code: codeId() };
+    const casting = { scenario, registry, sections, peers };
+    const attached = attachedFor(casting, [...this.#secrets.keys()], options.files);
+    this.#network = { ...casting, shared, attached, medium, webGpu, now: runClock(this.#originNs), code: codeId() };
   }
 
   async run(): Promise<FinishedRun> {
@@ -305,8 +307,8 @@ function processesOf({ network, originNs, runFolder, folder, secrets, options, h
   mkdirSync(folder, { recursive: true });
   void stopIdlePrograms(); // Each node process starts its own.
   const networkFile = join(folder, 'network.cbor');
-  writeNetwork(networkFile, network, join(runFolder, runFiles.scenario), originNs);
-  return new ProcessLauncher({ networkFile, folder, secrets, pack: options.pack ?? 1, faults: network.scenario.faults, hear });
+  const closed = writeNetwork(networkFile, network, join(runFolder, runFiles.scenario), originNs);
+  return new ProcessLauncher({ networkFile, folder, secrets, pack: options.pack ?? 1, faults: network.scenario.faults, hear, closed });
 }
 
 function ownProcessOf({ network, folder, secrets, options, hear }: LaunchRequest): Launcher {

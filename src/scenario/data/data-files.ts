@@ -14,12 +14,15 @@ import { constants } from 'node:fs';
 import { open, readFile } from 'node:fs/promises';
 import { dirname, isAbsolute, join, resolve } from 'node:path';
 import { equalBytes } from '../../kernel/bytes.ts';
+import type { NodeId } from '../../kernel/ids.ts';
 import { datasets } from '../../ml/data/datasets.ts';
 import { folderRequestOf } from '../../ml/data/packed-folder.ts';
+import { modelRequestOf } from '../../ml/transformer/model-names.ts';
 import { decodeRecording, recordingName } from '../../simulator/recording.ts';
 import { isPublished, knownDataFile } from './data-catalogue.ts';
 import { splitFolders } from './data-folders.ts';
 import { gunzipData } from '../../platform/gunzip.ts';
+import type { ModelPlaces } from '../language-models/model-data-file.ts';
 import type { Registry } from '../registry.ts';
 import type { ResolvedScenario } from '../resolved.ts';
 import type { KeyPath, Problem } from '../problems.ts';
@@ -43,9 +46,17 @@ export function dataFileNames({ sections, recording }: ResolvedScenario, registr
 
 /** The same as a person names them: those of one's own, and the published ones, which are only read from a data folder. */
 export function shownDataFiles(scenario: ResolvedScenario, registry: Registry): { own: string[]; published: string[] } {
-  const names = [...new Set(dataFileNames(scenario, registry))].map((name) => (name === recordingName ? scenario.recording! : name));
+  const names = [...new Set(dataFileNames(scenario, registry))].filter((name) => !isModel(name))
+    .map((name) => (name === recordingName ? scenario.recording! : name));
   const isOwn = (name: string): boolean => knownDataFile(name) === undefined;
   return { own: names.filter(isOwn).map(shownName), published: names.filter((name) => !isOwn(name)) };
+}
+
+const isModel = (name: string): boolean => modelRequestOf(name) !== undefined;
+
+interface ReadOptions extends OpenOptions, Pick<DataPlaces, 'mounted'>, Pick<ModelPlaces, 'isForeign' | 'tell'> {
+  /** The deployed node that reads them. It may need fewer than all. */
+  readonly node?: NodeId;
 }
 
 /**
@@ -57,7 +68,7 @@ export async function readDataFiles(
   registry: Registry,
   place: (path: KeyPath) => Pick<Problem, 'at' | 'path'>,
   folders: string | undefined,
-  { mounted, ...opening }: OpenOptions & Pick<DataPlaces, 'mounted'> = {},
+  { mounted, node, isForeign = false, tell, ...opening }: ReadOptions = {},
 ): Promise<DataFiles> {
   const files = new Map<string, Uint8Array>();
   const problems: Problem[] = [];
@@ -67,7 +78,15 @@ export async function readDataFiles(
   const said: string[] = [];
   for (const [key, section] of Object.entries(scenario.sections)) {
     const definition = registry.sections.get(key);
-    const read = await readNamedFiles(definition?.files?.(section) ?? [], places, definition?.optionalFiles?.(section));
+    const ofNode = node === undefined ? undefined : definition?.filesOfNode?.(section, node, scenario.nodes);
+    const names = ofNode ?? definition?.files?.(section) ?? [];
+    for (const name of names.filter(isModel)) {
+      const { readModelFile } = await import('../language-models/model-data-file.ts');
+      const model = await readModelFile(name, { bases: named === undefined ? [own] : [named, own], isForeign, tell, signal: opening.signal });
+      if (typeof model === 'string') problems.push({ ...place([key]), message: model });
+      else files.set(name, model);
+    }
+    const read = await readNamedFiles(names.filter((name) => !isModel(name)), places, definition?.optionalFiles?.(section));
     for (const [name, bytes] of read.files) files.set(name, bytes);
     said.push(...read.notes);
     problems.push(...read.problems.map((message) => ({ ...place([key]), message: `needs the data file ${message}` })));

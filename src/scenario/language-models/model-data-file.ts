@@ -1,0 +1,61 @@
+/** A language model as a data file of a scenario: its manifest file, with the packed weights attached. */
+import { existsSync } from 'node:fs';
+import { isAbsolute, resolve } from 'node:path';
+import { present } from '../../kernel/assert.ts';
+import { limits } from '../../kernel/limits.ts';
+import { grouped } from '../../kernel/plain-words.ts';
+import { LanguageModelRefused, refuse } from '../../ml/language/refused.ts';
+import { modelFile } from '../../ml/transformer/manifest-file.ts';
+import { modelRequestOf } from '../../ml/transformer/model-names.ts';
+import { layerBytes, layerCount } from '../../ml/transformer/shape.ts';
+import type { Precision } from '../../ml/transformer/shape.ts';
+import { sha256Node } from '../../platform/sha256.ts';
+import { DownloadInterrupted } from '../data/fetch/download.ts';
+import { openModel } from './open-model.ts';
+import type { OpenOptions } from './open-model.ts';
+
+/** Packs and hashes all layers. Throws as `openModel` does. */
+export async function packModel(name: string, precision: Precision, options: OpenOptions): Promise<Uint8Array> {
+  const { shape, endTokens, tokenizerFiles: tokenizer, weights } = await openModel(name, options);
+  const bytes = Array.from({ length: layerCount(shape) }, (_, layer) => layerBytes(shape, precision, layer)).reduce((a, b) => a + b);
+  if (bytes > limits.blobBytesResidentMax) {
+    const most = `a process holds at most ${grouped(limits.blobBytesResidentMax)} bytes of blobs`;
+    refuse(`the model ${name} has ${grouped(bytes)} bytes in ${precision}, and ${most}: use a lower precision or a smaller model`);
+  }
+  return modelFile({ shape, precision, endTokens, tokenizer, piecesOf: await weights(precision) }, sha256Node);
+}
+
+export interface ModelPlaces {
+  /** A relative path starts from the first of these folders that has it, or else from the working directory. */
+  readonly bases: readonly string[];
+  /** Whether another machine sent the scenario. It then starts no download, and names no folder outside of those. */
+  readonly isForeign?: boolean;
+  /** Is told the progress of downloads. */
+  readonly tell?: ((line: string) => void) | undefined;
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** The tiny model is part of the code, and a process may read it for thousands of scenarios. */
+const tinyFiles = new Map<string, Uint8Array>();
+
+/** The file that `modelFileName` names, or why there is none. */
+export async function readModelFile(name: string, { bases, isForeign, tell, signal }: ModelPlaces): Promise<Uint8Array | string> {
+  const { model, precision } = present(modelRequestOf(name), 'the name of a model');
+  if (isForeign === true && (isAbsolute(model) || model.split('/').includes('..'))) {
+    return `the model ${model} is outside of the scenario's folder: put it there, or name it on the hub and download it on this machine`;
+  }
+  try {
+    const file = tinyFiles.get(name) ?? await packModel(model, precision, {
+      base: bases.find((folder) => existsSync(resolve(folder, model))) ?? '',
+      environment: isForeign === true ? { ...process.env, HF_HUB_OFFLINE: '1' } : process.env,
+      ...(tell === undefined ? {} : { tell }),
+      ...(signal === undefined ? {} : { signal }),
+    });
+    if (model === 'tiny') tinyFiles.set(name, file);
+    return file;
+  } catch (error) {
+    if (error instanceof DownloadInterrupted) return `the download of the model ${model} was interrupted`;
+    if (error instanceof LanguageModelRefused) return error.message;
+    throw error;
+  }
+}
