@@ -3,7 +3,7 @@ import { totalmem } from 'node:os';
 import { grouped } from '../../kernel/plain-words.ts';
 import { LanguageModelRefused } from '../../ml/language/refused.ts';
 import { ModelRefused } from '../../ml/models/model-refused.ts';
-import { Transformer } from '../../ml/transformer/layers.ts';
+import { Transformer } from '../../ml/transformer/transformer.ts';
 import { layerBytes, layerCount } from '../../ml/transformer/shape.ts';
 import type { Precision } from '../../ml/transformer/shape.ts';
 import { DownloadInterrupted } from '../../scenario/data/fetch/download.ts';

@@ -1,5 +1,5 @@
 /** Generates tokens with a whole model in one process. */
-import type { Transformer } from '../transformer/layers.ts';
+import type { Transformer } from '../transformer/transformer.ts';
 import { sampleToken } from '../transformer/sampling.ts';
 import type { Sampling } from '../transformer/sampling.ts';
 
