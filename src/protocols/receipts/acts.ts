@@ -1,7 +1,7 @@
 /** Signs and verifies receipts: with the keys of accounts where there is a ledger, and else with the keys of the roster. */
 import { ActRefused, defineAct } from '../../crypto/acts.ts';
 import type { ActContext } from '../../crypto/acts.ts';
-import { fromHex } from '../../kernel/bytes.ts';
+import { fromHex, toHex } from '../../kernel/bytes.ts';
 import { secretOf, trustIn } from '../chain/acts.ts';
 import type { NamedKeys } from '../ledger/plan.ts';
 import { accountsOf } from '../light-client/wallet-acts.ts';
@@ -28,6 +28,8 @@ function verify(vault: ActContext, signer: keyof Parties, receipt: Receipt, acco
     : vault.primitives.verify(fromHex(signer === 'client' ? accounts.payer : accounts.payee), bytes, signature);
   if (!isValid) throw new ActRefused('forgedSignature');
 }
+
+export const drawSalt = defineAct('receipts/salt', (_: Record<string, never>, vault): string => toHex(vault.random(32)));
 
 export const signReceipt = defineAct('receipts/sign', (input: Signable, vault): Uint8Array =>
   sign(vault, 'server', input.receipt, accountsIn(vault, input)));

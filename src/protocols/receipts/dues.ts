@@ -1,12 +1,12 @@
 /** The client's side: what it has seen of each share, what it has accepted, and the receipt for which it waits. */
-import type { ValueMap } from '../../kernel/codec.ts';
+import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { countersignReceipt } from './acts.ts';
+import { countersignReceipt, drawSalt } from './acts.ts';
 import { stepsPerReceiptMax } from './messages.ts';
 import type { ReceiptCountersigned, ReceiptKept, ReceiptSigned, ReceiptWanted, WorkUnknown } from './messages.ts';
-import { emptyReceipt, extended, isSameShare, mismatchOf, nameOf, positionsIn, splitByNames, unitsIn } from './receipt.ts';
-import type { Receipt, Share, Work } from './receipt.ts';
+import { digestOf, emptyReceipt, extended, isSameShare, mismatchOf, nameOf, positionsIn, splitByNames, unitsIn } from './receipt.ts';
+import type { Receipt, Salted, Work } from './receipt.ts';
 import { costFactorOfScore, points, rate, reputationOf, reputationsIn } from './reputation.ts';
 import type { Reputations } from './reputation.ts';
 import { lostAfter } from './turn.ts';
@@ -18,7 +18,7 @@ export const sharesMax = 1_024;
 /** A message that is repeated until its answer comes. */
 type Exchange = { readonly message: ReceiptWanted | ReceiptCountersigned; readonly since: Micros; readonly sentAt: Micros };
 
-type Due = Share & {
+type Due = Salted & {
   readonly server: NodeId;
   readonly request: string;
   /** Answers that are not verified yet, and accepted ones that no receipt covers. */
@@ -33,14 +33,20 @@ type Due = Share & {
 export type Dues = {
   readonly terms: Terms; readonly shares: readonly Due[]; readonly reputations: Reputations; readonly asks: number;
   readonly forgivenAt: Micros;
+  /** The salts of all shares derive from it. */
+  readonly salt: string;
 };
 
 export type ClientTurn = Turn<Dues>;
 /** What the vault is asked about. */
 export type ClientQuestion = { readonly server: NodeId; readonly message: ReceiptSigned };
 
-export const firstDues = (terms: Terms): Dues => ({ terms, shares: [], reputations: {}, asks: 0, forgivenAt: 0 });
-export const restoreDues = (turn: ClientTurn, records: ValueMap): void => turn.set({ reputations: reputationsIn(records) });
+export const firstDues = (terms: Terms): Dues => ({ terms, shares: [], reputations: {}, asks: 0, forgivenAt: 0, salt: '' });
+
+export function restoreDues(turn: ClientTurn, records: ValueMap): void {
+  turn.set({ reputations: reputationsIn(records) });
+  turn.askVault(null, drawSalt.call({}));
+}
 
 /** Accepted positions that were written off, or whose receipt is overdue. */
 export function unsignedPositions(dues: Dues, server: NodeId): number {
@@ -57,16 +63,17 @@ export function costFactorOfServer(dues: Dues, server: NodeId): number {
 
 function sent(turn: ClientTurn, server: NodeId, message: Exchange['message']): Exchange {
   turn.send(server, message);
-  return { message, since: turn.stamp.mono, sentAt: turn.stamp.mono };
+  return { message, since: turn.now, sentAt: turn.now };
 }
 
 function askIfDue(turn: ClientTurn, due: Due): Due {
-  const [{ server, session, from, to, accepted, last }, { every, credit }] = [due, turn.terms];
+  const [{ server, session, from, to, salt, accepted, last }, { every, credit }] = [due, turn.terms];
   if (due.exchange !== null || accepted.length === 0) return due;
   if (!due.isEnded && accepted.length < stepsPerReceiptMax && positionsIn(accepted) < Math.min(every, credit / 4)) return due;
-  turn.set({ asks: turn.state.asks + 1 });
+  const ask = turn.state.asks + 1;
+  turn.set({ asks: ask });
   const [after, steps] = [last && { serial: last.serial, units: last.units }, accepted.slice(0, stepsPerReceiptMax).map(nameOf)];
-  return { ...due, exchange: sent(turn, server, { kind: 'ReceiptWanted', session, from, to, ask: turn.state.asks, after, steps }) };
+  return { ...due, exchange: sent(turn, server, { kind: 'ReceiptWanted', session, from, to, salt, ask, after, steps }) };
 }
 
 /** Changes the chosen shares, asks for the receipts that are then due, and drops the shares that are done. */
@@ -94,28 +101,30 @@ function giveUp(turn: ClientTurn, due: Due, count: number, reason: string, gain:
 
 /** Notes a server's answer to a step. */
 export function see(turn: ClientTurn, server: NodeId, request: string, work: Work): void {
+  if (reputationOf(turn.state, server).isConvicted) return;
   const isShare = (due: Due): boolean => due.server === server && isSameShare(due, work);
   if (turn.state.shares.some(isShare)) return change(turn, isShare, ({ seen }) => ({ seen: [...seen, work] }));
   const oldest = turn.state.shares.length < sharesMax ? undefined : turn.state.shares.find(({ isEnded }) => isEnded);
   if (oldest !== undefined) giveUp(turn, oldest, oldest.accepted.length, 'tooManyShares', 0);
-  const { session, from, to } = work;
-  const due = { server, request, session, from, to, seen: [work], accepted: [], last: null, exchange: null, isEnded: false };
+  const [{ session, from, to }, salt] = [work, digestOf([turn.state.salt, server, work.session])];
+  const due = { server, request, session, from, to, salt, seen: [work], accepted: [], last: null, exchange: null, isEnded: false };
   turn.set({ shares: [...turn.state.shares, due] });
 }
 
 /** The client relies on the answers that `isGood` chooses, and so owes their servers. */
-export function accept(turn: ClientTurn, request: string, isGood: (work: Work, server: NodeId) => boolean): void {
-  const goodOf = ({ seen, server }: Due): Work[] => seen.filter((work) => isGood(work, server));
+export function accept(turn: ClientTurn, request: string, isGood: (work: Work) => boolean): void {
+  const goodOf = ({ seen }: Due): Work[] => seen.filter(isGood);
   const chosen = turn.state.shares.filter((due) => due.request === request && goodOf(due).length > 0);
   if (chosen.length === 0) return;
   turn.observe('work-accepted', { request, servers: chosen.map(({ server }) => server), units: chosen.map((due) => unitsIn(goodOf(due))) });
   change(turn, (due) => chosen.includes(due), (due) =>
-    ({ seen: due.seen.filter((work) => !isGood(work, due.server)), accepted: [...due.accepted, ...goodOf(due)] }));
+    ({ seen: due.seen.filter((work) => !isGood(work)), accepted: [...due.accepted, ...goodOf(due)] }));
 }
 
 /** The client will never rely on the answers that `isVoid` chooses. */
-export function discard(turn: ClientTurn, request: string, isVoid: (work: Work, server: NodeId) => boolean): void {
-  change(turn, (due) => due.request === request, ({ seen, server }) => ({ seen: seen.filter((work) => !isVoid(work, server)) }));
+export function discard(turn: ClientTurn, request: string, isVoid: (work: Work) => boolean): void {
+  const isHit = (due: Due): boolean => due.request === request && due.seen.some(isVoid);
+  if (turn.state.shares.some(isHit)) change(turn, isHit, ({ seen }) => ({ seen: seen.filter((work) => !isVoid(work)) }));
 }
 
 /** A server that was outvoted forfeits all its answers that are not accepted yet, in every request. */
@@ -164,7 +173,7 @@ export function takeSigned(turn: ClientTurn, server: NodeId, message: ReceiptSig
   else refuseReceipt(turn, question, reason);
 }
 
-export function countersigned(turn: ClientTurn, { server, message }: ClientQuestion, countersignature: Uint8Array): void {
+function countersigned(turn: ClientTurn, { server, message }: ClientQuestion, countersignature: Uint8Array): void {
   const [asked, { receipt, signature }] = [askedOf(turn, server, message.ask), message];
   if (asked === undefined) return;
   const { due, count } = asked;
@@ -177,14 +186,22 @@ export function countersigned(turn: ClientTurn, { server, message }: ClientQuest
   change(turn, (one) => one === due, () => ({ accepted: due.accepted.slice(count), last: receipt, exchange }));
 }
 
+export function clientAnswered(turn: ClientTurn, question: ClientQuestion | null, result: Value): void {
+  if (question === null) turn.set({ salt: result as string });
+  else countersigned(turn, question, result as Uint8Array);
+}
+
 export function takeKept(turn: ClientTurn, server: NodeId, { serial, units }: ReceiptKept): void {
   const isKept = ({ exchange, last }: Due): boolean =>
     exchange?.message.kind === 'ReceiptCountersigned' && last?.server === server && last.serial === serial && last.units === units;
   change(turn, isKept, () => ({ exchange: null }));
 }
 
+export const duesDueAt = ({ shares, forgivenAt, terms }: Dues): Micros =>
+  shares.reduce((at, { exchange }) => Math.min(at, (exchange?.sentAt ?? Infinity) + terms.retryAfter), forgivenAt + terms.forgiveAfter);
+
 export function tickDues(turn: ClientTurn): void {
-  const [{ shares, reputations, forgivenAt, terms }, now] = [turn.state, turn.stamp.mono];
+  const [{ shares, reputations, forgivenAt, terms }, now] = [turn.state, turn.now];
   if (now >= forgivenAt + terms.forgiveAfter) {
     turn.set({ forgivenAt: now });
     for (const server of Object.keys(reputations).sort()) if (reputations[server]!.lost > 0) rate(turn, server, 0, { lost: 0 });

@@ -86,15 +86,22 @@ export function hasCredit(earnings: Earnings, client: NodeId): boolean {
   return unpaidPositions(earnings, client) < terms.credit && unsettledOf(earnings, client).length < unsettledMax;
 }
 
+/** Whether the server takes another step of the client. */
+export function admit(turn: ServerTurn, client: NodeId): boolean {
+  if (hasCredit(turn.state, client)) return true;
+  turn.observe('credit-refused', { client, unpaid: unpaidPositions(turn.state, client) });
+  return false;
+}
+
 /** Notes a step that the server has answered. */
 export function charge(turn: ServerTurn, client: NodeId, work: Work): void {
   const { steps, lost } = debtOf(turn.state, client);
-  const all = [...steps, { ...work, at: turn.stamp.mono, offer: null }];
+  const all = [...steps, { ...work, at: turn.now, offer: null }];
   setDebt(turn, client, { lost: lost + positionsIn(all.splice(0, all.length - stepsOwedMax)), steps: all });
 }
 
 /** The receipt that a new one extends. A long share takes a new serial number before the ledger's window leaves its own behind. */
-function baseOf(turn: ServerTurn, client: NodeId, wanted: ReceiptWanted, offered: number | undefined): Receipt {
+function baseOf(turn: ServerTurn, client: NodeId, wanted: ReceiptWanted, offered: number | undefined, at: Micros): Receipt {
   const { state, terms: { self: server, model } } = turn;
   const last = wanted.after === null ? undefined : heldOf(state, wanted.after.serial)?.receipt;
   if (last?.client === client && isSameShare(last, wanted) && last.units === wanted.after?.units) {
@@ -103,11 +110,12 @@ function baseOf(turn: ServerTurn, client: NodeId, wanted: ReceiptWanted, offered
   }
   if (offered !== undefined && heldOf(state, offered) === undefined) return emptyReceipt({ client, server }, wanted, model, offered);
   // The wall clock keeps the numbers rising where the disk has lost the last one. No payment is repeated if it is wrong.
-  turn.set({ serial: Math.max(state.serial + 1, Math.floor(turn.stamp.at)) });
+  turn.set({ serial: Math.max(state.serial + 1, Math.floor(at)) });
   return emptyReceipt({ client, server }, wanted, model, turn.state.serial);
 }
 
-export function offerReceipt(turn: ServerTurn, client: NodeId, wanted: ReceiptWanted): void {
+/** `at` is the wall clock. */
+export function offerReceipt(turn: ServerTurn, client: NodeId, wanted: ReceiptWanted, at: Micros): void {
   const [{ steps, lost }, { ask }] = [debtOf(turn.state, client), wanted];
   const { named } = splitByNames(steps.filter((step) => isSameShare(step, wanted)), wanted.steps);
   if (named.length === 0) {
@@ -115,7 +123,7 @@ export function offerReceipt(turn: ServerTurn, client: NodeId, wanted: ReceiptWa
     return turn.send(client, { kind: 'WorkUnknown', ask });
   }
   // A repeated question gets the same receipt.
-  const receipt = extended(baseOf(turn, client, wanted, named[0]!.offer?.serial), named, turn.terms.price);
+  const receipt = extended(baseOf(turn, client, wanted, named[0]!.offer?.serial, at), named, turn.terms.price);
   const [offer, covered] = [{ serial: receipt.serial, digest: digestOf(receipt) }, new Set(named)];
   setDebt(turn, client, { lost, steps: steps.map((step) => (covered.has(step) ? { ...step, offer } : step)) });
   const question: ServerQuestion = { client, message: { kind: 'ReceiptSigned', ask, steps: named.map(nameOf), receipt } };
@@ -176,7 +184,7 @@ function hold(turn: ServerTurn, { receipt, signature, countersignature }: Receip
     .map((step) => (step.offer?.serial === serial ? { ...step, offer: null } : step));
   setDebt(turn, client, { steps, lost: lostAfter(debt.lost, positionsIn(debt.steps) - positionsIn(steps)) });
   if (before === undefined && turn.state.held.length >= receiptsHeldMax) forgetOldest(turn);
-  const since = before !== undefined && isUnsettled(before) ? before.since : turn.stamp.mono;
+  const since = before !== undefined && isUnsettled(before) ? before.since : turn.now;
   store(turn, { receipt, signature, countersignature, payer, settled: before?.settled ?? 0, since, isSaved: false });
   turn.set({ serial: Math.max(turn.state.serial, serial) });
   setTotals(turn, { units: turn.state.totals.units + units - (before?.receipt.units ?? 0) });
@@ -213,12 +221,15 @@ export function settlementEnded(turn: ServerTurn, { client, serial, amount }: Re
   const isPaid = reason === null || reason === 'alreadySettled';
   if (!isPaid) turn.observe('receipt-bounced', { client, serial, amount: amount - held.settled, reason });
   if (!isPaid && reason !== 'receiptExpired') return turn.set({ bounced: [...bounced.filter((one) => one !== client), client] });
-  store(turn, { ...held, settled: amount, since: turn.stamp.mono });
+  store(turn, { ...held, settled: amount, since: turn.now });
   if (isPaid) setTotals(turn, { paid: totals.paid + amount - held.settled });
 }
 
+export const earningsDueAt = ({ debts, forgivenAt, terms }: Earnings): Micros =>
+  Object.values(debts).reduce((at, { steps }) => Math.min(at, (steps[0]?.at ?? Infinity) + stepAgeMax), forgivenAt + terms.forgiveAfter);
+
 export function tickEarnings(turn: ServerTurn): void {
-  const [{ debts, forgivenAt, terms }, now] = [turn.state, turn.stamp.mono];
+  const [{ debts, forgivenAt, terms }, now] = [turn.state, turn.now];
   const isForgiving = now >= forgivenAt + terms.forgiveAfter;
   if (isForgiving) turn.set({ forgivenAt: now, bounced: [] });
   for (const [client, { steps, lost }] of Object.entries(debts)) {

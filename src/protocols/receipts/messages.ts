@@ -1,9 +1,9 @@
 /** The four steps of a receipt: the client asks, the server signs, the client countersigns, and the server has it on its disk. */
 import * as Schema from 'effect/Schema';
-import { CountSchema, defineMessage, listOf } from '../define.ts';
+import { CountSchema, defineMessage, DigestSchema, listOf } from '../define.ts';
 import { SignatureSchema } from '../simplex/votes.ts';
 import { ReceiptSchema, shareFields } from './receipt.ts';
-import type { Receipt, Share } from './receipt.ts';
+import type { Receipt, Salted } from './receipt.ts';
 
 /** Steps that one receipt adds to the one before. */
 export const stepsPerReceiptMax = 256;
@@ -11,7 +11,7 @@ export const stepsPerReceiptMax = 256;
 export type ReceiptName = { readonly serial: number; readonly units: number };
 
 /** `after` is the receipt of this share that the client countersigned last. The answer repeats `ask`, which counts a client's questions. */
-export type ReceiptWanted = Share & {
+export type ReceiptWanted = Salted & {
   readonly kind: 'ReceiptWanted'; readonly ask: number; readonly after: ReceiptName | null; readonly steps: readonly string[];
 };
 /** `steps` are those of the question that the server knows. The receipt extends `after`, or begins a new serial number. */
@@ -32,10 +32,11 @@ export type ReceiptMessage = ReceiptWanted | ReceiptSigned | WorkUnknown | Recei
 const inline = { exact: true, blobsMax: 0 };
 const name = { serial: CountSchema, units: CountSchema };
 const steps = listOf(Schema.String.check(Schema.isMaxLength(40)), stepsPerReceiptMax).check(Schema.isMinLength(1));
+const wanted = { ...shareFields, salt: DigestSchema, ask: CountSchema, after: Schema.NullOr(Schema.Struct(name)), steps };
 const signed = { receipt: ReceiptSchema, signature: SignatureSchema };
 
 export const receiptMessages = [
-  defineMessage('ReceiptWanted', { ...shareFields, ask: CountSchema, after: Schema.NullOr(Schema.Struct(name)), steps }, ['ask'], inline),
+  defineMessage('ReceiptWanted', wanted, ['ask'], inline),
   defineMessage('ReceiptSigned', { ask: CountSchema, steps, ...signed }, ['ask'], inline),
   defineMessage('WorkUnknown', { ask: CountSchema }, ['ask'], inline),
   defineMessage('ReceiptCountersigned', { ...signed, countersignature: SignatureSchema }, [], inline),

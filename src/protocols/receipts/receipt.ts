@@ -60,10 +60,11 @@ export function splitByNames<Step extends Work>(steps: readonly Step[], names: r
   return { named, others };
 }
 
-const noSteps = '0'.repeat(64);
+/** The hash chains begin with a `salt` that only the two parties know, so that a reader of the ledger cannot test guesses of the prompt. */
+export type Salted = Share & { readonly salt: string };
 
-export function emptyReceipt({ client, server }: Parties, { session, from, to }: Share, model: string, serial: number): Receipt {
-  const nothing = { first: 0, end: 0, positions: 0, units: 0, amount: 0, inputs: noSteps, outputs: noSteps };
+export function emptyReceipt({ client, server }: Parties, { session, from, to, salt }: Salted, model: string, serial: number): Receipt {
+  const nothing = { first: 0, end: 0, positions: 0, units: 0, amount: 0, inputs: salt, outputs: salt };
   return { client, server, session, from, to, model, serial, ...nothing };
 }
 

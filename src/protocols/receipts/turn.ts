@@ -1,11 +1,13 @@
 /** One input to a server's or a client's receipts: the state, which is replaced and never changed in place, and the commands so far. */
 import type { Value, ValueMap } from '../../kernel/codec.ts';
-import type { RecordCommand, RejectCommand, SaveCommand, SendCommand, Stamp } from '../../kernel/contract.ts';
+import type { RecordCommand, RejectCommand, SaveCommand, SendCommand } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
+import type { Micros } from '../../kernel/time.ts';
 import type { VaultCall, VaultCommand } from '../../kernel/vault.ts';
 import type { NamedKeys } from '../ledger/plan.ts';
 import type { Signable } from './acts.ts';
 import type { ReceiptMessage } from './messages.ts';
+import type { ReceiptObservations } from './observations.ts';
 import type { ReceiptsOptions } from './options.ts';
 import type { Receipt } from './receipt.ts';
 
@@ -17,12 +19,12 @@ export const receiptsTicket = 'receipts';
 
 export class Turn<State extends { readonly terms: Terms }> {
   state: State;
-  readonly stamp: Pick<Stamp, 'at' | 'mono'>;
+  readonly now: Micros;
   readonly commands: (SendCommand | SaveCommand | RecordCommand | RejectCommand | VaultCommand)[] = [];
 
-  constructor(state: State, stamp: Pick<Stamp, 'at' | 'mono'>) {
+  constructor(state: State, now: Micros) {
     this.state = state;
-    this.stamp = stamp;
+    this.now = now;
   }
 
   get terms(): Terms {
@@ -41,7 +43,7 @@ export class Turn<State extends { readonly terms: Terms }> {
     this.commands.push({ type: 'save', key, value, ticket });
   }
 
-  observe(kind: string, data: ValueMap): void {
+  observe<Kind extends keyof ReceiptObservations>(kind: Kind, data: ReceiptObservations[Kind]): void {
     this.commands.push({ type: 'record', kind, data });
   }
 
@@ -50,7 +52,7 @@ export class Turn<State extends { readonly terms: Terms }> {
   }
 
   /** The answer brings `about` back, as the second item of its ticket. */
-  askVault(about: ValueMap, call: VaultCall): void {
+  askVault(about: Value, call: VaultCall): void {
     this.commands.push({ type: 'vault', ticket: [receiptsTicket, about], calls: [call] });
   }
 

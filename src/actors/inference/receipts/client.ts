@@ -1,0 +1,96 @@
+/** A client's part in receipts. It follows no chain: it needs only the chain's name, which its signatures cover. */
+import type { StartInput } from '../../../kernel/contract.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import { openChain } from '../../../protocols/chain/acts.ts';
+import type { Payload } from '../../../protocols/inference/messages.ts';
+import { payloadOf } from '../../../protocols/inference/payloads.ts';
+import { inputsOf } from '../../../protocols/inference/transcript.ts';
+import type { Seat, Stage, Transcript } from '../../../protocols/inference/transcript.ts';
+import { genesisPlanOf } from '../../../protocols/ledger/genesis.ts';
+import type { GenesisPlan } from '../../../protocols/ledger/genesis.ts';
+import { countersignReceipt, drawSalt } from '../../../protocols/receipts/acts.ts';
+import {
+  accept, clientAnswered, convict, discard, duesDueAt, endRequest, firstDues, refuseReceipt, restoreDues, see, takeKept, takeSigned,
+  takeWorkUnknown, tickDues,
+} from '../../../protocols/receipts/dues.ts';
+import type { ClientQuestion, Dues } from '../../../protocols/receipts/dues.ts';
+import type { ReceiptMessage } from '../../../protocols/receipts/messages.ts';
+import { clientStatus } from '../../../protocols/receipts/operations.ts';
+import { forgetServer } from '../../../protocols/receipts/reputation.ts';
+import { answer, decline, reject, vault } from '../../define.ts';
+import type { RoleEvent } from '../../define.ts';
+import type { Part, Turn } from '../turn.ts';
+import { questionIn, termsOf, withReceipts, workOf } from './common.ts';
+
+type Request = Transcript & { readonly id: string };
+/** `genesis` is null once the vault has it, and without a ledger. */
+type Node = { receipts: Dues; genesis: GenesisPlan | null; readonly running: readonly Request[] };
+type Happened<Type> = Extract<RoleEvent<ReceiptMessage>, { readonly type: Type }>;
+
+export const clientReceiptActs = [drawSalt, countersignReceipt, openChain];
+
+export const startClientReceipts = (input: StartInput): Pick<Node, 'receipts' | 'genesis'> =>
+  ({ receipts: firstDues(termsOf(input)), genesis: 'ledger' in input.config ? genesisPlanOf(input.config) : null });
+
+/** Call it before the transcript takes the answer to the seat's pending step. */
+export function noteAnswer(turn: Turn<Node>, request: Request, stage: Stage, seat: Seat, output: Payload): void {
+  const [{ server, session, position }, { count }] = [seat, seat.pending!];
+  const input = payloadOf(inputsOf(request, stage, position, position + count));
+  withReceipts(turn, (own) => see(own, server, request.id, workOf({ session, from: stage.from, to: stage.to, position }, count, input, output)));
+}
+
+export const noteConviction = (turn: Turn<Node>, server: NodeId): void => withReceipts(turn, (own) => convict(own, server));
+
+/** An answer is void once its rows are rolled back, and accepted once its positions are verified in every stage. */
+function review(turn: Turn<Node>, { id, stages }: Request): void {
+  const verified = Math.min(...stages.map((stage) => stage.verified));
+  withReceipts(turn, (own) => {
+    discard(own, id, ({ from, to, end }) => !stages.some((stage) => stage.from === from && stage.to === to && end <= stage.rows.length));
+    accept(own, id, ({ end }) => end <= verified);
+  });
+}
+
+export function noteEnd(turn: Turn<Node>, request: Request): void {
+  review(turn, request);
+  withReceipts(turn, (own) => endRequest(own, request.id));
+}
+
+function restore(turn: Turn<Node>, { records }: Happened<'restored'>): void {
+  const { genesis: plan, receipts: { terms: { self } } } = turn.node;
+  if (plan !== null) turn.commands.push(vault('genesis', openChain.call({ self, plan, withState: false })));
+  turn.node.genesis = null;
+  withReceipts(turn, (own) => restoreDues(own, records));
+}
+
+function operate(turn: Turn<Node>, { id, name, input }: Happened<'operation'>): void {
+  if (name === 'receipts.pardon') {
+    const server = input['server'] as NodeId;
+    if (!Object.hasOwn(turn.node.receipts.reputations, server)) return void turn.commands.push(decline(id, 'unknownServer'));
+    withReceipts(turn, (own) => forgetServer(own, server));
+  }
+  if (name.startsWith('receipts.')) turn.commands.push(answer(id, clientStatus(turn.node.receipts)));
+}
+
+export const clientReceipts: Part<Node> = {
+  on: {
+    restored: restore,
+    ReceiptSigned: (turn, { from, message }: Happened<'ReceiptSigned'>) => withReceipts(turn, (own) => takeSigned(own, from, message)),
+    WorkUnknown: (turn, { from, message }: Happened<'WorkUnknown'>) => withReceipts(turn, (own) => takeWorkUnknown(own, from, message)),
+    ReceiptKept: (turn, { from, message }: Happened<'ReceiptKept'>) => withReceipts(turn, (own) => takeKept(own, from, message)),
+    vaultDone(turn, { ticket, results: [result] }: Happened<'vaultDone'>) {
+      const question = questionIn(ticket) as ClientQuestion | null | undefined;
+      if (question !== undefined) withReceipts(turn, (own) => clientAnswered(own, question, result!));
+    },
+    vaultRefused(turn, { ticket, reason }: Happened<'vaultRefused'>) {
+      const question = questionIn(ticket) as ClientQuestion | null | undefined;
+      if (question) withReceipts(turn, (own) => refuseReceipt(own, question, reason));
+      else turn.commands.push(reject(reason));
+    },
+    operation: operate,
+  },
+  settle(turn) {
+    for (const request of turn.node.running) review(turn, request);
+  },
+  dueAt: ({ receipts }) => duesDueAt(receipts),
+  wake: (turn) => withReceipts(turn, tickDues),
+};

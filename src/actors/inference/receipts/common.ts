@@ -1,0 +1,50 @@
+/** What the receipts of servers and of clients share: their terms, their place in a role, and the digests of a step. */
+import type { Value } from '../../../kernel/codec.ts';
+import type { StartInput } from '../../../kernel/contract.ts';
+import type { LayerStep, Payload } from '../../../protocols/inference/messages.ts';
+import type { PreparedModel } from '../../../protocols/inference/model-options.ts';
+import { ledgerOptionsOf } from '../../../protocols/ledger/options.ts';
+import { creditContexts, receiptsOptionsOf } from '../../../protocols/receipts/options.ts';
+import { receiptsProtocol, settlementProtocol } from '../../../protocols/receipts/protocol.ts';
+import { digestOf } from '../../../protocols/receipts/receipt.ts';
+import type { Work } from '../../../protocols/receipts/receipt.ts';
+import { receiptsTicket, Turn as ReceiptsTurn } from '../../../protocols/receipts/turn.ts';
+import type { Terms } from '../../../protocols/receipts/turn.ts';
+import { clientNeeds } from '../../chain/client/chart.ts';
+import type { Turn } from '../turn.ts';
+
+const onLedger = [...clientNeeds.protocols, settlementProtocol];
+
+/** What both roles add to their definitions. */
+export const receiptNeeds = {
+  protocols: [receiptsProtocol, ...onLedger],
+  onlyBeside: { role: 'validator', protocols: onLedger },
+  knows: clientNeeds.knows,
+} as const;
+
+export function termsOf({ self, config }: StartInput): Terms {
+  const [options, { manifest }] = [receiptsOptionsOf(config), config['inference'] as PreparedModel];
+  const credit = options.credit ?? creditContexts * manifest.shape.contextTokens;
+  return { ...options, credit, self, model: manifest.digest, keys: 'ledger' in config ? ledgerOptionsOf(config).keys : null };
+}
+
+/** Gives an input to the receipts of a node. */
+export function withReceipts<State extends { readonly terms: Terms }, Result>(
+  { node, now, commands }: Turn<{ receipts: State }>, take: (turn: ReceiptsTurn<State>) => Result,
+): Result {
+  const turn = new ReceiptsTurn(node.receipts, now);
+  const result = take(turn);
+  node.receipts = turn.state;
+  commands.push(...turn.commands);
+  return result;
+}
+
+/** What the receipts asked the vault about; undefined for a ticket of the chain's client. */
+export const questionIn = (ticket: Value): Value | undefined => (Array.isArray(ticket) && ticket[0] === receiptsTicket ? ticket[1] : undefined);
+
+const digestOfPayload = ({ tokens, activations }: Payload): string => digestOf([tokens, activations]);
+
+export function workOf(step: Pick<LayerStep, 'session' | 'from' | 'to' | 'position'>, count: number, input: Payload, output: Payload): Work {
+  const { session, from, to, position: first } = step;
+  return { session, from, to, first, end: first + count, input: digestOfPayload(input), output: digestOfPayload(output) };
+}
