@@ -61,7 +61,7 @@ function macOf(name: HashName, key: Uint8Array, bytes: Uint8Array): Uint8Array {
 }
 
 /** Node 24 tells the forms of a key apart by throwing errors, whose stack traces cost as much as an X25519 operation. */
-function withoutStackTraces<Result>(work: () => Result): Result {
+export function withoutStackTraces<Result>(work: () => Result): Result {
   const { stackTraceLimit } = Error;
   Reflect.set(Error, 'stackTraceLimit', undefined);
   try {

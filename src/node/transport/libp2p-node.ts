@@ -20,6 +20,7 @@ import { proxiedTcp } from './proxied-tcp.ts';
 import type { Relaying, TransportLimits, TransportOptions } from './options.ts';
 import { HolePunching } from './hole-punching.ts';
 import type { HolePunchingComponents } from './hole-punching.ts';
+import { batchWindowUpdates, joinWrites } from './lean-frames.ts';
 import type { SharedPorts } from './shared-ports.ts';
 
 /**
@@ -46,15 +47,17 @@ type NoiseParts = Parameters<ReturnType<typeof noise>>[0];
  */
 function unhurriedNoise(parts: NoiseParts): ConnectionEncrypter {
   const inner = noise()(parts);
-  const bounded = <Secured extends { connection: MessageStream }>(secured: Secured): Secured => {
+  const bounded = <Secured extends { connection: MessageStream }>(stream: MessageStream, secured: Secured): Secured => {
+    joinWrites(stream);
+    joinWrites(secured.connection);
     secured.connection.maxWriteBufferLength = unreadBytesMax;
     return secured;
   };
   const unhurried = { skipStreamMuxerNegotiation: true };
   return {
     protocol: inner.protocol,
-    secureInbound: async (stream, options) => bounded(await inner.secureInbound(stream, { ...options, ...unhurried })),
-    secureOutbound: async (stream, options) => bounded(await inner.secureOutbound(stream, { ...options, ...unhurried })),
+    secureInbound: async (stream, options) => bounded(stream, await inner.secureInbound(stream, { ...options, ...unhurried })),
+    secureOutbound: async (stream, options) => bounded(stream, await inner.secureOutbound(stream, { ...options, ...unhurried })),
   };
 }
 
@@ -69,6 +72,7 @@ function patientYamux(): StreamMuxerFactory {
     protocol: inner.protocol,
     createStreamMuxer: (stream) => {
       const muxer = inner.createStreamMuxer(stream);
+      batchWindowUpdates(muxer);
       const abort = muxer.abort.bind(muxer);
       muxer.abort = (error) => {
         try {
