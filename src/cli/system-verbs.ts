@@ -3,9 +3,11 @@ import type { Command } from 'commander';
 import { addFingerprint, addLintTransport } from './capture/commands.ts';
 import { addChain } from './chain/commands.ts';
 import { addInfer } from './infer/command.ts';
+import { addManifest } from './infer/manifest-command.ts';
 import { addMarket } from './market/commands.ts';
 import { addChat, addPeer } from './peer/commands.ts';
 import { addPrivacy } from './privacy/commands.ts';
+import { addServe } from './serve/command.ts';
 import type { Surroundings } from './surroundings.ts';
 import { addTunnel } from './tunnel/commands.ts';
 import { addVm } from './vm/commands.ts';
@@ -15,5 +17,5 @@ type AddVerb = (program: Command, surroundings: Surroundings, end: (exitCode: nu
 
 export const systemVerbs: Readonly<Record<string, AddVerb>> = {
   peer: addPeer, chat: addChat, privacy: addPrivacy, chain: addChain, market: addMarket, vm: addVm, tunnel: addTunnel,
-  fingerprint: addFingerprint, 'lint-transport': addLintTransport, infer: addInfer,
+  fingerprint: addFingerprint, 'lint-transport': addLintTransport, infer: addInfer, manifest: addManifest, serve: addServe,
 };

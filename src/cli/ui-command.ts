@@ -4,7 +4,7 @@ import type { Command } from 'commander';
 import { examples } from './examples.ts';
 import type { Surroundings, UiFlags } from './surroundings.ts';
 
-function parsePort(text: string): number {
+export function parsePort(text: string): number {
   const isValid = /^\d{1,5}$/u.test(text) && Number(text) <= 65_535;
   if (!isValid) throw new InvalidArgumentError('expected a port from 0, which means any free one, to 65535.');
   return Number(text);

@@ -8,6 +8,8 @@ export interface ControlRequest {
   readonly body?: string;
   readonly timeoutMs: number;
   readonly signal?: AbortSignal;
+  /** Keeps connections between requests. */
+  readonly agent?: http.Agent | false;
 }
 
 /** Maximum size of an answer; those of nodes are far shorter. */
@@ -15,12 +17,12 @@ const answerBytesMax = 1_048_576;
 
 /** Uses node:http, because `fetch` refuses ports that browsers block, such as 6000. A `SyntaxError` means that the answer is too large. */
 export function askControl(url: URL, asked: ControlRequest): Promise<{ readonly code: number | undefined; readonly text: string }> {
-  const { token, body, timeoutMs, signal } = asked;
+  const { token, body, timeoutMs, signal, agent = false } = asked;
   const headers = {
     ...(token === undefined ? {} : { authorization: `Bearer ${token}` }),
     ...(body === undefined ? {} : { 'content-type': 'application/json' }),
   };
-  const options = { method: body === undefined ? 'GET' : 'POST', headers, agent: false, signal };
+  const options = { method: body === undefined ? 'GET' : 'POST', headers, agent, signal };
   return new Promise((done, failed) => {
     const request = (url.protocol === 'https:' ? https : http).request(url, options, (response) => {
       let text = '';

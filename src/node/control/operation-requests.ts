@@ -48,7 +48,7 @@ export async function answerOperation(
   // A web page cannot send this type without the server's consent.
   const isJson = /^application\/json\s*(?:;|$)/iu.test(request.headers['content-type'] ?? '');
   if (!isJson) return refusal(415, 'Send the input with Content-Type: application/json.');
-  const body = await bodyOf(request);
+  const body = await bodyOf(request, bodyBytesMax);
   if (body === undefined) return refusal(413, `The input is larger than ${bodyBytesMax} bytes.`);
   const input = inputOf(body, definition);
   if (typeof input === 'string') return refusal(400, input);
@@ -61,13 +61,13 @@ export async function answerOperation(
 }
 
 /** Undefined if it is too long. */
-async function bodyOf(request: IncomingMessage): Promise<Buffer | undefined> {
-  if (Number(request.headers['content-length']) > bodyBytesMax) return undefined;
+export async function bodyOf(request: IncomingMessage, bytesMax: number): Promise<Buffer | undefined> {
+  if (Number(request.headers['content-length']) > bytesMax) return undefined;
   const parts: Buffer[] = [];
   let bytes = 0;
   for await (const part of request.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
     bytes += part.length;
-    if (bytes > bodyBytesMax) return undefined;
+    if (bytes > bytesMax) return undefined;
     parts.push(part);
   }
   return Buffer.concat(parts);
