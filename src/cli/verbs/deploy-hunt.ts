@@ -3,6 +3,7 @@
  *
  * It starts nothing and connects to no cluster. src/deploy/kubernetes-target has the contents of the files.
  */
+import { modelRequestOf } from '../../ml/transformer/model-names.ts';
 import { dataFileNames } from '../../scenario/data/data-files.ts';
 import { kubernetesFiles, objectName } from '../../deploy/kubernetes-target.ts';
 import type { DeploymentFiles } from '../../deploy/kubernetes-target.ts';
@@ -70,7 +71,7 @@ async function readScenarios(scenarios: readonly string[], flags: DeployFlags, s
     const { scenario, registry } = await loadForDeployment(file, flags, surroundings);
     files.push(pathInImage(file));
     names.push(scenario.name);
-    needsData ||= dataFileNames(scenario, registry).length > 0;
+    needsData ||= dataFileNames(scenario, registry).some((name) => modelRequestOf(name)?.model !== 'tiny');
   }
   return { files, firstName: names[0]!, needsData };
 }

@@ -8,7 +8,8 @@
 import { dirname, join, resolve } from 'node:path';
 import type { RoleDefinition } from '../../actors/define.ts';
 import type { RoleDuties } from '../../actors/system.ts';
-import { shownDataFiles } from '../../scenario/data/data-files.ts';
+import { modelRequestOf } from '../../ml/transformer/model-names.ts';
+import { dataFileNames, shownDataFiles } from '../../scenario/data/data-files.ts';
 import { imageFolder } from '../../deploy/image.ts';
 import { objectName } from '../../deploy/kubernetes-target.ts';
 import type { NetworkPlan } from '../../deploy/network-plan.ts';
@@ -43,7 +44,7 @@ export async function deployNetwork(scenarios: readonly string[], flags: DeployF
   if (unsafe !== undefined) throw new CommandRefused(problemText(unsafe));
   const { scenario, registry } = loaded;
   const projectFolder = flags.target === 'systemd' ? process.cwd() : imageFolder;
-  const dataWords = dataWordsOf(shownDataFiles(scenario, registry), flags);
+  const dataWords = [...dataWordsOf(shownDataFiles(scenario, registry), flags), ...modelWordsOf(dataFileNames(scenario, registry))];
   const plan = {
     name: nameOf(scenario),
     scenario: file!,
@@ -79,6 +80,12 @@ function dataWordsOf({ own, published }: ReturnType<typeof shownDataFiles>, { ta
     ...(own.length === 0 ? [] : [`  copy ${own.join(', ')} beside scenario.yaml in each ${join(out, 'HOST')}, keeping relative paths`]),
     ...(published.length === 0 ? [] : [`  get ${published.join(', ')} with orrery data fetch on each host, as the nodes' user`]),
   ];
+}
+
+function modelWordsOf(names: readonly string[]): string[] {
+  return names.flatMap((name) => modelRequestOf(name)?.model ?? []).filter((model) => model !== 'tiny').map((model) =>
+    `The model ${model} is not copied. Every node reads it, unless the scenario names a file from orrery manifest: `
+    + 'then only the nodes that start with the weights do.');
 }
 
 /** Maximum length of a StatefulSet's name: a label of its pods contains it, with a dash and ten more letters. */

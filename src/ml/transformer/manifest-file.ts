@@ -54,6 +54,8 @@ const Content = Schema.Struct({
   tokenizer: Tokenizer,
 });
 
+const Later = Schema.Struct({ format: Schema.Literal(format), version: Int.check(Schema.isGreaterThan(1)) });
+
 /** The content of the blob that the tasks of text read. */
 export const TokenizerBlob = Schema.Struct({ files: Tokenizer, vocabulary: Int });
 
@@ -67,7 +69,8 @@ const parsed = new WeakMap<Uint8Array, Parsed>();
 
 function parse(file: Uint8Array): Parsed {
   const content: unknown = decode(file);
-  if (!Schema.is(Content)(content)) throw new ModelRefused('it is damaged, or no manifest that this version can read');
+  if (Schema.is(Later)(content)) throw new ModelRefused(`it has format ${content.version}, and this version of Orrery reads format 1`);
+  if (!Schema.is(Content)(content)) throw new ModelRefused('it is damaged, or no manifest of a model');
   const { shape, precision, layers, endTokens, tokenizer } = content;
   const problem = shapeProblem(shape, precision);
   if (problem !== null) throw new ModelRefused(`its model cannot be computed: ${problem}`);
