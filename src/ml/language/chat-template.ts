@@ -19,6 +19,8 @@ const stepsMax = 1_000_000;
 const itemsMax = 64_000_000;
 /** An item of a list takes more memory than a character. */
 const itemsPerListItem = 16;
+/** A template may split a text into a list of its characters. */
+const valueCharactersMax = 2_000_000;
 const rangeMax = 10_000;
 
 type Evaluate = Interpreter['evaluate'];
@@ -35,7 +37,8 @@ class BoundedInterpreter extends Interpreter {
     if (typeof value === 'string') this.#items += value.length;
     // Naming a list costs nothing, and templates name the list of messages for every message.
     else if (Array.isArray(value) && parts[0]?.type !== 'Identifier') this.#items += value.length * itemsPerListItem;
-    if (this.#items > itemsMax) refuse('the chat template builds too much text');
+    const isTooLong = typeof value === 'string' && value.length > valueCharactersMax;
+    if (isTooLong || this.#items > itemsMax) refuse('the chat template builds too much text');
     return result;
   }
 }

@@ -1,0 +1,93 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import * as fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { tokenizerOf } from '../../../src/ml/language/tokenizer.ts';
+import type { Tokenizer, TokenizerFiles } from '../../../src/ml/language/tokenizer.ts';
+import { tinyFolder } from '../../scenario/language-models/model-folders.ts';
+import { fixtures, referenceOf } from '../../support/reference-logits.ts';
+
+const tiny: TokenizerFiles = {
+  tokenizer: readFileSync(join(tinyFolder, 'tokenizer.json'), 'utf8'),
+  settings: readFileSync(join(tinyFolder, 'tokenizer_config.json'), 'utf8'),
+  chatTemplate: null,
+};
+const pieces: TokenizerFiles = { ...tiny, tokenizer: readFileSync(join(fixtures, 'sentence-pieces.json'), 'utf8'), settings: '{}' };
+
+function streamed(tokenizer: Tokenizer, tokens: readonly number[], prompt: readonly number[] = []): string[] {
+  const stream = tokenizer.newStream(prompt);
+  return [...tokens.map((token) => stream.push(token)), stream.end()];
+}
+
+describe.each([['tiny', tiny], ['sentence-pieces', pieces]])('%s', (name, files) => {
+  const tokenizer = tokenizerOf(files, 512);
+
+  it('gives the tokens of the reference', () => {
+    const { texts } = referenceOf(name);
+    expect(texts.map(([text]) => [text, tokenizer.encode(text)])).toEqual(texts);
+  });
+
+  it('streams a text in whole characters', () => {
+    fc.assert(fc.property(fc.string({ unit: 'binary' }).map((text) => `a${text.replaceAll(/[\uFFFD▁]/gu, '')}`), (text) => {
+      const parts = streamed(tokenizer, tokenizer.encode(text));
+      expect([parts.join(''), parts.every((part) => part.isWellFormed())]).toEqual([text, true]);
+    }));
+  });
+
+  it('streams any tokens, known or not, to the text that they decode to', () => {
+    fc.assert(fc.property(fc.array(fc.nat(520), { maxLength: 30 }), (tokens) => {
+      expect(streamed(tokenizer, tokens).join('')).toBe(tokenizer.decode(tokens));
+    }));
+  });
+
+  it('keeps the space between a prompt and its continuation', () => {
+    const prompt = tokenizer.encode('Mars 🪐');
+    expect(streamed(tokenizer, tokenizer.encode('Mars 🪐 is red').slice(prompt.length), prompt).join('')).toBe(' is red');
+  });
+});
+
+describe('chat templates', () => {
+  const messages = [{ role: 'user', content: 'Hi' }];
+  const rendered = (files: Partial<TokenizerFiles>): string => {
+    const tokenizer = tokenizerOf({ ...tiny, ...files }, 512);
+    return tokenizer.decode(tokenizer.encodeChat(messages));
+  };
+
+  it('give the tokens of the reference', () => {
+    const [chat, tokens] = referenceOf('tiny').chat!;
+    expect(tokenizerOf(tiny, 512).encodeChat(chat)).toEqual(tokens);
+  });
+
+  it('come from their own file, or else are the default among several', () => {
+    const settings = JSON.stringify({ chat_template: [{ name: 'tools', template: 'a' }, { name: 'default', template: 'b' }] });
+    expect([rendered({ settings }), rendered({ settings, chatTemplate: '{{ range(5, 0, -2) | join }}' })]).toEqual(['b', '531']);
+  });
+
+  it('write the first token themselves, so that it is there once', () => {
+    const files = { ...pieces, settings: '{"bos_token":{"content":"<s>"}}', chatTemplate: '{{ bos_token }}{{ messages[0].content }}' };
+    expect(tokenizerOf(files, 512).encodeChat(messages).filter((token) => token === 0)).toEqual([0]);
+  });
+
+  const doubling = (start: string): string =>
+    `{% set n = namespace(v=${start}) %}{% for i in range(99) %}{% set n.v = n.v + n.v %}{% endfor %}`;
+
+  it.each([
+    ['refuses these messages: no users', '{{ raise_exception("no users") }}'],
+    ['the chat template fails', '{% if %}'],
+    ['the chat template fails', '{% macro f() %}{{ f() }}{% endmacro %}{{ f() }}'],
+    ['more than 10,000 numbers', '{{ range(999999999999) }}'],
+    ['more than 1,000,000 steps', `{% set r = range(9999) %}{% for a in r %}{% set b = [${'1,'.repeat(200)}1] %}{% endfor %}`],
+    ['builds too much text', doubling('"a"')],
+    ['builds too much text', doubling('[1]')],
+    ['more than 100,000 characters', 'a'.repeat(100_001)],
+  ])('are refused: %s', (words, chatTemplate) => {
+    expect(() => rendered({ chatTemplate })).toThrow(words);
+  });
+});
+
+it('refuses too long a text, tokens that the model lacks, and a decoder with a regular expression', () => {
+  expect(() => tokenizerOf(tiny, 512).encode('a'.repeat(1_000_001))).toThrow('more than 1,000,000 characters');
+  expect(() => tokenizerOf(tiny, 256).encode('The Sun')).toThrow('is it from another model?');
+  const tokenizer = pieces.tokenizer.replace('"String":', '"Regex":');
+  expect(() => tokenizerOf({ ...pieces, tokenizer }, 512)).toThrow('a decoder with a regular expression');
+});
