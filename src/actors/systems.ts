@@ -2,6 +2,7 @@
 import { asynchronous } from './asynchronous/system.ts';
 import { chain } from './chain/system.ts';
 import { gossip } from './gossip/system.ts';
+import { inference } from './inference/system.ts';
 import { learning } from './learning/system.ts';
 import { market } from './market/system.ts';
 import { mesh } from './mesh/system.ts';
@@ -11,4 +12,6 @@ import { swarm } from './swarm/system.ts';
 import type { SystemDefinition } from './system.ts';
 import { tunnels } from './tunnels/system.ts';
 
-export const systems: readonly SystemDefinition[] = [learning, gossip, peers, chain, market, tunnels, mixnet, mesh, asynchronous, swarm];
+export const systems: readonly SystemDefinition[] = [
+  learning, gossip, peers, chain, market, tunnels, mixnet, mesh, asynchronous, swarm, inference,
+];

@@ -1,0 +1,146 @@
+/** How a client sends steps, takes their results, and deals with servers that are late. */
+import type { NodeId } from '../../kernel/ids.ts';
+import { afterMiss, afterResult, deadlineUs } from '../../protocols/inference/deadlines.ts';
+import type { InferenceMessage, LayerStep } from '../../protocols/inference/messages.ts';
+import { payloadOf, positionsIn, rowsOf } from '../../protocols/inference/payloads.ts';
+import { accept, inputsOf, prefixOf, reachOf, undrawn } from '../../protocols/inference/transcript.ts';
+import type { Conviction, Row } from '../../protocols/inference/transcript.ts';
+import { hopUs } from '../../protocols/placement/routes.ts';
+import { costFactorOfServer } from '../../protocols/receipts/dues.ts';
+import { reject, send } from '../define.ts';
+import type { RoleEvent } from '../define.ts';
+import {
+  convict, dismiss, dismissEverywhere, doubtServer, experienceOf, involvedIn, isLeaving, learn, placesOf, routeOf, spanOf,
+} from './client-seats.ts';
+import type { Place } from './client-seats.ts';
+import type { Client, ClientTurn, Request } from './client-state.ts';
+import { noteAnswer } from './receipts/client.ts';
+import { note } from './turn.ts';
+import type { Part } from './turn.ts';
+
+type Happened<Type> = Extract<RoleEvent<InferenceMessage>, { readonly type: Type }>;
+
+/** After this share of its patience, a client tells placement that a server is silent, so that others take its layers. */
+const silentShare = 1 / 8;
+/** No deadline is longer than this share, so that a server cannot make a request fail by claiming to be slow. */
+const lateShare = 1 / 2;
+
+export const endsAtToken = ({ options }: Client, { tokens, promptTokens }: Request): boolean =>
+  tokens.length > promptTokens && options.manifest.endTokens.includes(tokens.at(-1)!);
+
+export const isWhole = (client: Client, request: Request): boolean =>
+  request.tokens.length === request.promptTokens + request.tokensMax || endsAtToken(client, request);
+
+/** The step that a seat has under way. */
+function stepOf({ options }: Client, { request, stage, duty }: Place): LayerStep {
+  const { session, steps, position, pending } = stage[duty]!;
+  const end = position + pending!.count;
+  return {
+    kind: 'LayerStep', session, step: steps, model: options.manifest.digest, from: stage.from, to: stage.to, position,
+    prefix: prefixOf(request, end), ...payloadOf(inputsOf(request, stage, position, end)),
+    draw: pending!.drawn === 0 ? null : { sampling: request.sampling, last: pending!.drawn },
+  };
+}
+
+export function sendSteps(turn: ClientTurn, request: Request): void {
+  const { node, now } = turn;
+  const { verifyEvery, chunkTokens, deadlineMin, patience } = node.options;
+  const pace = { window: verifyEvery ?? 1, isWhole: isWhole(node, request), isHurried: request.isHurried };
+  for (const place of placesOf([request])) {
+    const { stage, duty } = place;
+    const seat = stage[duty]!;
+    const count = Math.min(chunkTokens, reachOf(request, stage, duty, pace) - seat.position);
+    if (seat.pending !== null || count <= 0) continue;
+    const drawn = stage === request.stages.at(-1) ? Math.max(0, Math.min(count, seat.position + count + 1 - request.settled)) : 0;
+    // Placement may have lost sight of a server that still answers.
+    const expectedUs = hopUs(node.placement, { server: seat.server, from: stage.from, to: stage.to }, count) || deadlineMin;
+    const lateAt = now + Math.min(deadlineUs(experienceOf(node, seat.server), expectedUs, deadlineMin), Math.ceil(lateShare * patience));
+    Object.assign(seat, { steps: seat.steps + 1, pending: { count, drawn, sentAt: now, expectedUs, lateAt, repeatAt: lateAt } });
+    turn.commands.push(send(seat.server, stepOf(node, place)));
+  }
+}
+
+/** Replaces servers that are late or want to leave, where others can take their layers. Otherwise it repeats a late step. */
+export function relieve(turn: ClientTurn, request: Request): void {
+  const { node, now } = turn;
+  for (const place of placesOf([request])) {
+    const seat = place.stage[place.duty]!;
+    const { server, pending } = seat;
+    const isLate = pending !== null && pending.lateAt <= now;
+    if (costFactorOfServer(node.receipts, server) === Infinity) {
+      dismiss(turn, place, 'unsigned');
+      continue;
+    }
+    if (!isLate && !isLeaving(node, server)) continue;
+    const involved = involvedIn(place.stage);
+    if (routeOf(turn, place.stage, (other) => involved.includes(other) || (!isLate && isLeaving(node, other))) !== null) {
+      if (isLate) learn(turn, server, afterMiss(experienceOf(node, server), pending.expectedUs, now - pending.sentAt));
+      dismiss(turn, place, isLate ? 'slow' : 'leaving');
+    } else if (isLate && pending.repeatAt <= now) {
+      seat.pending = { ...pending, repeatAt: 2 * now - pending.sentAt };
+      turn.commands.push(send(server, stepOf(node, place)));
+      if (now - pending.sentAt >= silentShare * node.options.patience) doubtServer(turn, server, 'silent');
+    }
+  }
+}
+
+/** Undefined for the answer to a step that was rolled back, or answered before. */
+function placeOf({ running }: Client, server: NodeId, { session, step }: Pick<LayerStep, 'session' | 'step'>): Place | undefined {
+  return placesOf(running).find(({ stage, duty }) => {
+    const seat = stage[duty]!;
+    return seat.session === session && seat.server === server && seat.steps === step && seat.pending !== null;
+  });
+}
+
+/** Enters well-formed rows into the transcript. */
+function takeRows(turn: ClientTurn, place: Place, rows: readonly Row[]): readonly Conviction[] {
+  const { request, stage, duty } = place;
+  const seat = stage[duty]!;
+  const guess = request.tokens;
+  const convictions = accept(request, stage, seat, rows, turn.node.options.verifyEvery !== null);
+  const last = request.tokens.length - 1;
+  const isRolledBack = last < guess.length && request.tokens[last] !== guess[last];
+  if (isRolledBack) note(turn, 'inference-rolled-back', { request: request.id, tokens: guess.length - last });
+  if (stage.dissent.some(({ server }) => server === seat.server)) {
+    const servers = [stage.author!, ...stage.dissent.map(({ server }) => server)];
+    note(turn, 'inference-disputed', { ...spanOf(place), position: stage.verified, servers });
+    dismiss(turn, place, 'dissent');
+  }
+  return convictions;
+}
+
+function takeResult(turn: ClientTurn, { from: server, message }: Happened<'LayerStepDone'>): void {
+  const { node, now } = turn;
+  const place = placeOf(node, server, message);
+  if (place === undefined) return;
+  const { request, stage, duty } = place;
+  const { count, drawn, expectedUs, sentAt } = stage[duty]!.pending!;
+  const { shape } = node.options.manifest;
+  const isHead = stage === request.stages.at(-1);
+  if (positionsIn(shape, message, isHead) !== (isHead ? drawn : count)) {
+    turn.commands.push(reject('malformedResult', { server }));
+    return convict(turn, place, { server, reason: 'malformed' });
+  }
+  learn(turn, server, afterResult(experienceOf(node, server), expectedUs, now - sentAt));
+  request.advancedAt = now;
+  noteAnswer(turn, request, stage, stage[duty]!, message);
+  const rows = [...Array.from({ length: isHead ? count - drawn : 0 }, () => undrawn), ...rowsOf(shape, message)];
+  for (const conviction of takeRows(turn, place, rows)) convict(turn, place, conviction);
+}
+
+/** A refusal convicts no server: a false row from an earlier span can make an honest one overflow. */
+function takeRefusal(turn: ClientTurn, { from: server, message }: Happened<'LayerStepRefused'>): void {
+  const place = placeOf(turn.node, server, message);
+  if (place === undefined) return;
+  dismiss(turn, place, message.reason);
+  if (message.reason === 'failed' || message.reason === 'otherModel') doubtServer(turn, server, 'refuses');
+}
+
+export const clientSteps: Part<Client> = {
+  on: {
+    LayerStepDone: takeResult,
+    LayerStepRefused: takeRefusal,
+    linkDown: (turn, { peer }: Happened<'linkDown'>) => dismissEverywhere(turn, peer, 'linkDown'),
+  },
+  dueAt: ({ running }) => Math.min(...placesOf(running).map(({ stage, duty }) => stage[duty]!.pending?.repeatAt ?? Infinity)),
+};

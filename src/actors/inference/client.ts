@@ -1,0 +1,62 @@
+/** The client of a language model whose layers lie on many servers. It holds no weights. */
+import type { StartInput } from '../../kernel/contract.ts';
+import { inferenceTasks } from '../../ml/transformer/tasks.ts';
+import { inferenceOperations } from '../../protocols/inference/operations.ts';
+import { inferenceOptionsOf } from '../../protocols/inference/options.ts';
+import { inferenceProtocol } from '../../protocols/inference/protocol.ts';
+import { draftOf } from '../../protocols/inference/transcript.ts';
+import { placementProtocol } from '../../protocols/placement/protocol.ts';
+import { clientReceiptOperations } from '../../protocols/receipts/operations.ts';
+import { defineRole } from '../define.ts';
+import { clientOperations } from './client-operations.ts';
+import { clientRequests } from './client-requests.ts';
+import type { Client } from './client-state.ts';
+import { clientSteps } from './client-steps.ts';
+import { clientPlacement, startClientPlacement } from './placement.ts';
+import { clientReceiptActs, clientReceipts, startClientReceipts } from './receipts/client.ts';
+import { receiptNeeds } from './receipts/common.ts';
+import { machineOf } from './turn.ts';
+
+function start(input: StartInput): Client {
+  const { self, incarnation, config } = input;
+  const options = inferenceOptionsOf(config);
+  return {
+    self, incarnation, options,
+    placement: startClientPlacement(input),
+    ...startClientReceipts(input),
+    planned: options.requests.filter(({ client }) => client === self),
+    running: [], waiting: [], ended: [], readers: [], decodings: [], named: 0, experience: {}, settledAt: 0,
+  };
+}
+
+/** Where the scenario has no requests, a client stays for those of its owner. Beside a ledger it stays while servers settle. */
+const isDone = ({ options, planned, decodings, receipts }: Client): boolean =>
+  options.requests.length > 0 && planned.length + decodings.length + receipts.shares.length === 0 && receipts.terms.keys === null;
+
+export const inferenceClient = defineRole({
+  name: 'inference-client',
+  about: 'Generates tokens by sending each step through servers of layers, has them checked, and replaces servers that fail.',
+  machine: machineOf<Client>({
+    id: 'inference-client',
+    parts: [
+      clientPlacement,
+      clientSteps,
+      clientRequests,
+      clientOperations,
+      clientReceipts,
+    ],
+    start, isDone,
+    copy: (client) => ({ ...client, running: client.running.map(draftOf) }),
+    busy: 'generating',
+    isBusy: ({ running }) => running.length > 0,
+  }),
+  protocols: [inferenceProtocol, placementProtocol, ...receiptNeeds.protocols],
+  onlyBeside: receiptNeeds.onlyBeside,
+  knows: ['layer-server', ...receiptNeeds.knows],
+  acts: clientReceiptActs,
+  tasks: inferenceTasks,
+  operations: { ...inferenceOperations, ...clientReceiptOperations },
+  confidential: true,
+  concludes: true,
+  ticks: true,
+});

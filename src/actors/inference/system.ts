@@ -1,0 +1,12 @@
+/** One language model on many machines. */
+import type { SystemDefinition } from '../system.ts';
+import { inferenceAdversaries } from './adversaries.ts';
+import { inferenceClient } from './client.ts';
+import { layerServer } from './server.ts';
+
+export const inference: SystemDefinition = {
+  name: 'inference',
+  about: 'Servers each hold some layers of a language model, and clients generate text on them.',
+  roles: [layerServer, inferenceClient],
+  adversaries: [...inferenceAdversaries],
+};
