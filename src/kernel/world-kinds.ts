@@ -2,6 +2,7 @@
 export const worldKinds: Readonly<Record<string, string>> = {
   'world-adversary-started': 'an adversary started an incarnation: `as` says which',
   'world-battery-emptied': 'the battery of a device is empty, and its node stops',
+  'world-device-read': 'the reading of a device has changed: `batteryPercent`, `celsius`, `isThrottled`',
   'world-device-used': 'a device\'s use in the run: `joules`, `batteryJoules`, `meteredBytes`, `throttledSeconds`, `busySeconds`',
   'world-fault-hit': 'a fault changed something: `fault` is its id, `what` what it did',
   'world-frame-fate': 'a frame was not delivered normally: what happened to it',

@@ -49,6 +49,8 @@ export interface NodeConfiguration {
   readonly journalMax: number;
   /** Without it the node trains on the WebAssembly kernels. */
   readonly accelerator?: 'webgpu';
+  /** Without it the scenario's `devices` say whether the link is metered. */
+  readonly link?: { readonly isMetered: boolean; readonly allowanceBytes: number | null };
   /**
    * With `now` the process ends when the actor has finished; with `stay` it goes on; with `demand` a client
    * waits for a request to begin.
@@ -114,7 +116,7 @@ async function openFile(file: string): Promise<OpenedFile> {
 /** Parses the settings; reports a problem and returns undefined if a required one is missing. */
 function configurationOf(words: NodeWords, hostname: string, report: Report): NodeConfiguration | undefined {
   const id = idOf(words, hostname, report);
-  const { scenario, roster } = words;
+  const { scenario, roster, metered } = words;
   if (scenario === undefined) report([], `no scenario is named: ${waysToSay('scenario')}`);
   if (roster === undefined) report([], `no roster is named: ${waysToSay('roster')}`);
   const control = controlAddressOf(words.control ?? '127.0.0.1:7070');
@@ -136,6 +138,7 @@ function configurationOf(words: NodeWords, hostname: string, report: Report): No
     journal: words.journal ?? 'write',
     journalMax: words.journalMax ?? 4 * 1_073_741_824,
     ...(words.accelerator === 'webgpu' && { accelerator: words.accelerator }),
+    ...(metered !== undefined && { link: { isMetered: metered !== 'off', allowanceBytes: typeof metered === 'number' ? metered : null } }),
     start: words.start ?? 'now',
     tokenFile: words.tokenFile,
     log: words.log ?? 'text',

@@ -38,6 +38,7 @@ export const nodeKeys = {
   },
   journalMax: { form: 'text', about: 'the disk space for all journals of the node, at least 64 KiB', default: '4 GiB' },
   accelerator: { form: 'text', about: '"webgpu" trains on a graphics device, with results that are not bit-exact', default: 'off' },
+  metered: { form: 'text', about: 'whether the link is metered: "on", "off", or an allowance such as 2 GiB', default: "the scenario's" },
   start: { form: 'text', about: '"now", "stay" (keep running after finishing) or "demand" (a client awaits a request)', default: 'now' },
   control: { form: 'text', about: 'the HTTP address for status, health and metrics, or "off"', default: '127.0.0.1:7070' },
   tokenFile: { form: 'path', about: 'the file with the API token, required for changes and remote reads', default: 'none' },

@@ -50,6 +50,7 @@ const fields = {
   journal: optional(Schema.Literals(['write', 'fsync', 'off'])),
   journalMax: optional(SizeBytes.check(Schema.isGreaterThanOrEqualTo(65_536, { expected: 'at least 64 KiB' }))),
   accelerator: optional(Schema.Literals(['webgpu', 'off'])),
+  metered: optional(Schema.Union([Schema.Literals(['on', 'off']), SizeBytes])),
   start: optional(Schema.Literals(['now', 'stay', 'demand'])),
   control: optional(
     Schema.String.check(

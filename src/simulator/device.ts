@@ -82,6 +82,12 @@ export class Device {
     };
   }
 
+  /** What charts show. */
+  get gauges(): { batteryPercent: number | null; celsius: number | null; isThrottled: boolean } {
+    const celsius = this.model.throttleCelsius === null ? null : Math.round(this.#state.celsius);
+    return { batteryPercent: this.reading.batteryPercent, celsius, isThrottled: this.#speed < 1 };
+  }
+
   spend(joules: number): void {
     const state = this.#state;
     state.use.joules += joules;

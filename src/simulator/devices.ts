@@ -93,13 +93,14 @@ export class Devices {
     this.#told[index] = null;
   }
 
-  /** Tells a node of its device, unless it knows this reading. */
+  /** Observes the reading of a node's device and tells the node, unless it is the same as the last. */
   tell(node: SimNode): void {
-    const { role, config } = node.hosted;
-    if (!node.up || role.sensesDevice?.(config) !== true) return;
-    const [told, reading] = [this.#told[node.index] ?? null, this.#devices[node.index]?.reading ?? plainDevice];
+    if (!node.up) return;
+    const device = this.#devices[node.index];
+    const [told, reading] = [this.#told[node.index] ?? null, device?.reading ?? plainDevice];
     if (told !== null && isSameReading(told, reading)) return;
     this.#told[node.index] = reading;
+    if (device !== undefined) this.#parts.recorder.observe(node.id, 'world-device-read', device.gauges, true);
     tellDevice(this.#parts, node, reading);
   }
 

@@ -196,7 +196,7 @@ export class Lifecycle {
     const { node: id, incarnation, task, key } = event;
     const node = nodes.get(id)!;
     const later = node.hosted.incarnation === incarnation ? devices?.postponed(node, sourceOfTask(task, key)) : undefined;
-    if (later !== undefined) return timeline.push(later, drawKey, { ...event, isThrottled: true });
+    if (later !== undefined) return void timeline.push(later, drawKey, { ...event, isThrottled: true });
     const job = compute.finish(id, incarnation, task, key);
     if (job === undefined) return; // its node has died since
     const answer = job.answer()!;

@@ -56,6 +56,7 @@ export interface Setting {
   readonly clock?: Partial<Environment['clock']>;
   readonly startStaggerUs?: number;
   readonly radio?: NonNullable<Environment['radio']>;
+  readonly devices?: NonNullable<Environment['devices']>;
   readonly faults?: readonly Fault[];
   readonly reseed?: readonly Reseed[];
   readonly virtualTimeMaxUs?: number;
@@ -133,6 +134,7 @@ export class SimulatedRun {
         network: { ...calmNetwork, ...setting.network }, device: { ...calmDevice, ...setting.device },
         disk: { ...calmDisk, ...setting.disk }, clock: { skewMaxUs: 0, driftMaxPpm: 0, ...setting.clock },
         startStaggerUs: setting.startStaggerUs ?? 0, ...(setting.radio && { radio: setting.radio }),
+        ...(setting.devices && { devices: setting.devices }),
       },
       runner: setting.runnerFor?.(this.blobs) ?? new InlineRunner(this.blobs),
       watcher: { ...this.#watcher(), ...(setting.trace === undefined ? {} : { trace: setting.trace }) },

@@ -9,6 +9,7 @@ import { isPrivate } from '../../protocols/private-training/options.ts';
 import { privateTrainingProtocol } from '../../protocols/private-training/protocol.ts';
 import { trainPrivatelyTask } from '../../protocols/private-training/tasks.ts';
 import { workerActs } from '../../protocols/private-training/worker-acts.ts';
+import { trainingOptionsOf } from '../../protocols/training/options.ts';
 import { trainingProtocol } from '../../protocols/training/protocol.ts';
 import { redirectsAtOnceMax } from '../../protocols/training/rules.ts';
 import { isUnderWay, patienceUs } from '../../protocols/training/transfers.ts';
@@ -20,6 +21,7 @@ import { deviceFailed } from '../../kernel/tasks.ts';
 import { rememberedByText } from '../../protocols/remembered.ts';
 import { defineRole, raise, roleSetup } from '../define.ts';
 import { perhapsLater, perhapsSooner, periodMs, retryDelayMs } from '../delays.ts';
+import { takeReading } from './device-reports.ts';
 import { presenceDelays, presencePoints, presenceRegion } from './presence.ts';
 import { workerTasks } from './tasks.ts';
 import {
@@ -323,7 +325,7 @@ function workerSetup() {
       askWhoServes, askAnother, beat, takeRound, takeServer, train, takeUpdate, recordFailure, giveUpRound, submit, noteLostUpdate,
       noteReceipt, sayGoodbye, refuseStale, restoreTrained, takeTrained, evaluate, takeEvaluation, saveTrained, releaseUpdate,
       restoreEnrolled, saveSealed, openRows, trainOnOpened, noteRefusal, mask, takeMasked, askVaultForAnswer, answerSum,
-      compress, takeCompressed, restoreResidual,
+      compress, takeCompressed, restoreResidual, takeReading,
     },
   });
 }
@@ -334,6 +336,7 @@ function workerChart() {
     type: 'parallel',
     context: ({ input }) => firstContext(input),
     on: {
+      deviceRead: { actions: 'takeReading' },
       SumAsked: { actions: 'askVaultForAnswer' },
       vaultDone: { guard: 'isOfSum', actions: 'answerSum' },
       vaultRefused: { guard: 'isOfSum', actions: 'answerSum' },
@@ -372,6 +375,7 @@ export const worker = defineRole({
   tasks: workerTasks,
   acts: workerActs,
   needsVault: isPrivate,
+  sensesDevice: (config) => trainingOptionsOf(config).selection?.devices !== undefined,
   section: workerSection,
   buggifyPoints: {
     'share dropped': 'a restarted worker ignores the shard on its disk',

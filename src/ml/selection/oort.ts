@@ -51,16 +51,17 @@ export function oortScores({ trials, percentile }: OortHistory, round: number, p
   }));
 }
 
-/** Up to `count` of the candidates. `penalty` is the paper's α. */
+/** Up to `count` of the candidates. `penalty` is the paper's α. `weightOf` multiplies a score, or an untried worker's chance. */
 export function selectByUtility(
   candidates: readonly NodeId[], count: number, key: DrawKey, history: OortHistory, round: number, penalty: number,
+  weightOf: (worker: NodeId) => number = () => 1,
 ): NodeId[] {
   const scores = oortScores(history, round, penalty);
-  const scoreOf = (worker: NodeId): number => scores.get(worker)!;
+  const scoreOf = (worker: NodeId): number => scores.get(worker)! * weightOf(worker);
   const tried = candidates.filter((worker) => scores.has(worker));
   const share = Math.max(exploration.least, exploration.first * pow(exploration.decay, round));
   const untried = candidates.filter((worker) => !scores.has(worker));
-  const explored = sampleWorkers(untried, Math.max(Math.ceil(share * count), count - tried.length), key);
+  const explored = sampleWorkers(untried, Math.max(Math.ceil(share * count), count - tried.length), key, weightOf);
   const places = count - explored.length;
   const threshold = cutOff * (tried.map(scoreOf).sort((a, b) => b - a)[places] ?? 0);
   return [...explored, ...sampleWorkers(tried.filter((worker) => scoreOf(worker) >= threshold), places, key, scoreOf)];

@@ -25,6 +25,8 @@ export interface ArrivalsParts {
   readonly journal: NodeJournal;
   readonly hasBlob: (ref: BlobRef) => boolean;
   readonly transport: () => Transport | undefined;
+  /** Is told the size of each frame from a peer, and of the blobs that are fetched for it. */
+  readonly received?: (bytes: number) => void;
   readonly mailbox: Pick<Mailbox<PendingMessage>, 'full' | 'put'>;
 }
 
@@ -43,6 +45,7 @@ export class Arrivals {
   /** `gone` aborts when the link of the frame has ended; frames of the node to itself have no link. */
   async take(arrived: ArrivedFrame, gone: AbortSignal = never): Promise<void> {
     const { hosted } = this.#parts;
+    if (arrived.from !== hosted.id) this.#parts.received?.(arrived.bytes.length);
     const message = decodeMessage(arrived.bytes);
     if (message === undefined) return this.#refuse({ ...arrived, kind: '' }, 'malformed');
     const frame = { ...arrived, to: hosted.id, message };
@@ -77,6 +80,7 @@ export class Arrivals {
     if (!this.#isHonest(message, missing) || bytes > limits.blobBytesMax) return this.#refuse(refused, 'tooLarge');
     if (!(await this.#budget.enter(from, bytes, gone))) return this.#refuse(refused, 'missingBlob');
     try {
+      this.#parts.received?.(bytes);
       // Where the sender has gone or no longer has them, the frame counts as lost.
       await transport()?.fetch(from, missing).catch(() => {});
       if (missing.every(hasBlob)) await this.#deliver(frame);

@@ -29,6 +29,8 @@ import type { Micros } from '../../kernel/time.ts';
 import { Arrivals } from './arrivals.ts';
 import type { StepName } from './journal-entry.ts';
 import { Mailbox } from './mailbox.ts';
+import { NodeDevice } from './node-device.ts';
+import type { LiveDevice } from './node-device.ts';
 import { NodeJournal } from './node-journal.ts';
 import type { NodeCounters } from './node-journal.ts';
 import { NodeRecords } from './node-records.ts';
@@ -63,6 +65,8 @@ export interface LiveNodeOptions {
   /** Random numbers from the operating system. */
   readonly dice: () => Dice;
   readonly environment: Pick<Environment, 'network' | 'disk'>;
+  /** For a role that senses its device. */
+  readonly device?: LiveDevice;
   /** Identifies the code version in the journal. */
   readonly code: string;
   readonly standing: Standing;
@@ -84,6 +88,7 @@ export class LiveNode {
   readonly #tasks: NodeTasks;
   readonly #sender: SenderPort;
   readonly #arrivals: Arrivals;
+  readonly #device: NodeDevice | undefined;
   readonly #vault: Vault | undefined;
   readonly #operations: NodeOperations;
   readonly #shown: ShownObservations;
@@ -119,7 +124,10 @@ export class LiveNode {
       hosted: this.#hosted, journal, mailbox: this.#mailbox,
       hasBlob: (ref) => blobs.isShared(ref),
       transport: () => this.#transport,
+      received: (bytes) => this.#device?.count(bytes),
     });
+    const sensed = specification.role.sensesDevice?.(specification.config) === true ? options.device : undefined;
+    this.#device = sensed && new NodeDevice(sensed, (device) => this.#inform({ type: 'deviceRead', device }, null));
     for (const order of standing.orders) this.obey(order);
   }
 
@@ -202,6 +210,7 @@ export class LiveNode {
     report({ kind: 'started', incarnation: folder.lives - 1, addresses: this.#transport.addresses });
     void this.#mailbox.put({ kind: 'start' });
     this.#inform(restored, null);
+    void this.#device?.watch();
   }
 
   #stamp(now: Micros): Stamp {
@@ -251,9 +260,10 @@ export class LiveNode {
 
   #launch(frame: Frame): void {
     this.#options.blobs.share(frame.message);
-    if (frame.to === frame.from) void this.#arrivals.take(frame);
+    if (frame.to === frame.from) return void this.#arrivals.take(frame);
+    this.#device?.count(frame.sizeBytes); // With all blobs that it names, also those that its receiver has.
     // A declared key consists of fields of the message, so the envelope of a sealed frame has none.
-    else this.#transport?.send(frame.plain === undefined ? frame : { ...frame, key: '' });
+    this.#transport?.send(frame.plain === undefined ? frame : { ...frame, key: '' });
   }
 
   #refuse({ to, kind }: Frame, reason: string): void {
@@ -345,6 +355,7 @@ export class LiveNode {
   #forgetAll(): void {
     this.#hosted.stop();
     this.#operations.close();
+    this.#device?.close();
     this.#vault?.load([]);
   }
 }

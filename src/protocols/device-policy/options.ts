@@ -3,7 +3,8 @@ import * as Schema from 'effect/Schema';
 import { Off, Share, SizeBytes, described, withDefault } from '../quantities.ts';
 
 const number = (minimum: number, maximum: number) => Schema.Finite.check(Schema.isBetween({ minimum, maximum }));
-const Cost = number(1, 100);
+/** The product of two stays below the cost of a device that declines (rules.ts). */
+const Cost = number(1, 30);
 
 export const DevicePolicyWords = Schema.Struct({
   declineBelow: described(withDefault(Share, '20%'), 'Charge below which an unplugged device takes no new work.'),

@@ -231,6 +231,9 @@ function prepareSums(words: Words, { aggregate, workers, model, vectors }: Train
   if (words.selection?.availability !== undefined) {
     refuse('secure aggregation does not read availability traces: take workers away by faults', 'selection', 'availability');
   }
+  if (words.selection?.devices !== undefined) {
+    refuse('secure aggregation draws its workers without their reports: remove this key', 'selection', 'devices');
+  }
   if (words.trustedWorker !== undefined) refuse('a rule sees only sums of groups, and no single worker: remove this key', 'trustedWorker');
   const given = words.secureAggregation ?? Schema.decodeUnknownSync(SecureSumWords)({});
   const unservable = refusalOf(aggregate, given.groups, 'Byzantine worker');

@@ -12,6 +12,8 @@ import { firstHistory, historyAfter, selectByUtility } from '../../ml/selection/
 import type { OortHistory, Trial } from '../../ml/selection/oort.ts';
 import { sampleWorkers, selectionKey } from '../../ml/selection/sampling.ts';
 import { CountSchema, NodeIdSchema } from '../define.ts';
+import { costFactorOf, fitReport } from '../device-policy/rules.ts';
+import type { DeviceReport } from '../device-policy/rules.ts';
 import { rememberedByIdentity } from '../remembered.ts';
 import type { SelectionOptions } from '../training/participation.ts';
 import { listBytesMax } from './sizes.ts';
@@ -27,6 +29,8 @@ export type SelectInput = {
   readonly earlier: BlobRef | null;
   readonly wanted: number;
   readonly history: BlobRef | null;
+  /** Only with `selection.devices`: what workers have reported. */
+  readonly devices?: readonly { readonly node: NodeId; readonly device: DeviceReport }[];
 };
 /** `away` counts the workers that could be added at another time. */
 export type Drawn = { readonly list: BlobRef; readonly count: number; readonly added: number; readonly away: number };
@@ -71,16 +75,23 @@ export const selectTask: TaskDefinition = {
   version: 1,
   small: () => true,
   work: ({ admitted }: SelectInput) => operationsPerWorker * admitted.length,
-  run({ options, seed, round, atUs, admitted, earlier, wanted, history }: SelectInput, context: TaskContext): Drawn {
+  run({ options, seed, round, atUs, admitted, earlier, wanted, history, devices = [] }: SelectInput, context: TaskContext): Drawn {
     const { by, availability, stragglerPenalty = stragglerPenaltyByDefault } = options;
     const traces = availability === undefined ? undefined : availabilityOf(context.read(availability));
     const taken = new Set(earlier === null ? [] : readSelected(earlier, context));
     const others = admitted.filter((worker) => !taken.has(worker) && (traces === undefined || spansOf(traces, worker).length > 0));
     const candidates = others.filter((worker) => traces === undefined || isAvailable(traces, worker, atUs));
     const key = selectionKey(seed, round);
-    const added = by === 'oort'
-      ? selectByUtility(candidates, wanted, key, readHistory(history, context), round, stragglerPenalty)
-      : sampleWorkers(candidates, wanted, key);
+    const reports = new Map(devices.map(({ node, device }) => [node, device]));
+    const reportOf = (worker: NodeId): DeviceReport => reports.get(worker) ?? fitReport;
+    const weightOf = (worker: NodeId): number => 1 / costFactorOf(reportOf(worker), options.devices ?? null);
+    const willing = candidates.filter((worker) => reportOf(worker).duty === 'serving');
+    const chosen = by === 'oort'
+      ? selectByUtility(willing, wanted, key, readHistory(history, context), round, stragglerPenalty, weightOf)
+      : sampleWorkers(willing, wanted, key, weightOf);
+    // Workers that decline fill the places that are left, so that reports cannot stop a training.
+    const declining = candidates.filter((worker) => reportOf(worker).duty !== 'serving');
+    const added = [...chosen, ...sampleWorkers(declining, wanted - chosen.length, key, weightOf)];
     const rows = inIdOrder([...taken, ...added]).map((worker) => ({ worker }));
     const { list } = selectedLists.write.run({ rows }, context) as { list: BlobRef };
     return { list, count: rows.length, added: added.length, away: others.length - candidates.length };

@@ -9,6 +9,8 @@ import * as Schema from 'effect/Schema';
 import type { BlobRef } from '../../kernel/blobs.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { BlobRefSchema, CountSchema, defineMessage, NodeIdSchema } from '../define.ts';
+import { DeviceReportSchema } from '../device-policy/rules.ts';
+import type { DeviceReport } from '../device-policy/rules.ts';
 import { largestModel, largestShard } from './blob-sizes.ts';
 
 /** Client to aggregator: start the training, or let me follow the one that runs. */
@@ -61,6 +63,8 @@ export type UpdateClaimed = { kind: 'UpdateClaimed'; round: number; digest: stri
 export type UpdateReceived = { kind: 'UpdateReceived'; round: number; late?: true };
 /** Worker to aggregator: announces a graceful departure. */
 export type WorkerLeft = { kind: 'WorkerLeft'; round: number };
+/** Only with `selection.devices`. Worker to its aggregator, and from there to the other members: the state of the worker's device. */
+export type DeviceReported = { kind: 'DeviceReported'; worker: NodeId; device: DeviceReport };
 
 export type TrainingMessage =
   | TrainingRequested
@@ -80,7 +84,8 @@ export type TrainingMessage =
   | UpdateSubmitted
   | UpdateClaimed
   | UpdateReceived
-  | WorkerLeft;
+  | WorkerLeft
+  | DeviceReported;
 
 const BlobNameSchema = Schema.String.check(Schema.isPattern(/^[0-9a-f]{64}$/u));
 const wordsMax = 512;
@@ -131,4 +136,5 @@ export const trainingMessages = [
   defineMessage('UpdateClaimed', { round: CountSchema, digest: BlobNameSchema, samples: CountSchema }, ['round'], { signed: true }),
   defineMessage('UpdateReceived', { round: CountSchema, late: Schema.optionalKey(Schema.Literal(true)) }, ['round']),
   defineMessage('WorkerLeft', { round: CountSchema }, ['round']),
+  defineMessage('DeviceReported', { worker: NodeIdSchema, device: DeviceReportSchema }, ['worker'], { exact: true }),
 ];

@@ -7,6 +7,7 @@ import { DatasetRefused } from '../../ml/data/dataset.ts';
 import { parseAvailability } from '../../ml/selection/availability.ts';
 import { SectionRefused } from '../define.ts';
 import type { PrepareInput } from '../define.ts';
+import { DevicePolicyWords } from '../device-policy/options.ts';
 import { Share, withDefault } from '../quantities.ts';
 import { quorumOf } from './rules.ts';
 
@@ -21,6 +22,8 @@ const SelectionWords = Schema.Struct({
     .annotateKey(about("Oort's α, 2 unless it is set: how much slowness lowers a worker's utility.")),
   availability: Schema.optionalKey(Schema.String.check(Schema.isMinLength(1)))
     .annotateKey(about('A CSV file with the columns worker (or device), from and to: when each worker can be selected.')),
+  devices: Schema.optionalKey(DevicePolicyWords)
+    .annotateKey(about('Spares workers that are low on battery, hot or metered, by their own reports; {} takes the defaults.')),
 });
 
 export const participationWords = {
@@ -40,9 +43,9 @@ export function workersPerRound({ selection }: Words | ParticipationOptions, adm
 export const participationFiles = ({ selection }: Words): readonly string[] =>
   (selection?.availability === undefined ? [] : [selection.availability]);
 
-function refuseIdleWords({ fraction, workers, by, stragglerPenalty, availability }: typeof SelectionWords.Type): void {
+function refuseIdleWords({ fraction, workers, by, stragglerPenalty, availability, devices }: typeof SelectionWords.Type): void {
   if (fraction === 0) throw new SectionRefused('a fraction of 0% selects no worker: give a larger one', ['selection', 'fraction']);
-  if (fraction === undefined && workers === undefined && (availability === undefined || by === 'oort')) {
+  if (fraction === undefined && workers === undefined && (availability === undefined || by === 'oort' || devices !== undefined)) {
     throw new SectionRefused('a selection has to say how many train in a round, as in fraction: 10% or workers: 20', ['selection']);
   }
   if (stragglerPenalty !== undefined && by !== 'oort') {

@@ -43,6 +43,7 @@ export const trainingProtocol = defineProtocol({
     'share-empty': 'there is nothing for a worker to train on, and it is not waited for',
     'worker-left': 'a worker left gracefully',
     'worker-resumed': 'a worker continued with the shard on its disk',
+    'worker-device-changed': 'with selection.devices: a worker has a new report of its device',
     'shard-stored': 'a worker has its shard on disk',
     ...commonRecords,
     'client-trained': 'with clientMetrics: samples, loss and accuracy of a worker on its own data in a round',

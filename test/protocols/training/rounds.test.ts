@@ -12,6 +12,7 @@ import { committeeLog } from '../../../src/protocols/round-commit/committee.ts';
 import type { HeldEntry } from '../../../src/protocols/round-commit/committee.ts';
 import { applyEntry, firstLedger, quorumBaseOf } from '../../../src/protocols/round-commit/ledger.ts';
 import type { CheckpointState, LogCommand } from '../../../src/protocols/round-commit/messages.ts';
+import { fitReport } from '../../../src/protocols/device-policy/rules.ts';
 import { noteTrialsTask, selectTask } from '../../../src/protocols/round-commit/selection-tasks.ts';
 import type { Drawn } from '../../../src/protocols/round-commit/selection-tasks.ts';
 import { earlyEndWords, progressAfter } from '../../../src/protocols/training/early-stopping.ts';
@@ -56,6 +57,18 @@ describe.each(['random', 'oort'])('a draw by %s', (by) => {
     const later = draw({ earlier: draw().list, atUs: 1_500_000 });
     expect(later).toMatchObject({ count: 3, added: 1, away: 0 });
     expect(decode(context.read(later.list))).toEqual([['worker-00'], ['worker-01'], ['worker-02']]);
+  });
+
+  it('spares workers by their devices, and takes those that decline only for places that are left', () => {
+    const sparing = prepared({ selection: { by, workers: 1, devices: {} } })['selection']!;
+    const [fit, dear, low] = ['worker-00', 'worker-01', 'worker-02'];
+    const devices = [{ node: dear, device: { ...fitReport, isMetered: true } }, { node: low, device: { ...fitReport, duty: 'declining' } }];
+    const drawn = (round: number, wanted: number) =>
+      (decode(context.read(draw({ options: sparing, admitted: [fit, dear, low], devices, round, wanted }).list)) as string[][]).flat();
+    const singles = Array.from({ length: 500 }, (_, round) => drawn(round + 1, 1)[0]);
+    // The metered worker costs four times as much, so its chance is a fifth.
+    expect(Math.abs(singles.filter((worker) => worker === dear).length - 100)).toBeLessThan(30);
+    expect([singles.includes(low), drawn(1, 2), drawn(1, 3)]).toEqual([false, [fit, dear], [fit, dear, low]]);
   });
 
   it('is noted with the workers that did not deliver', () => {

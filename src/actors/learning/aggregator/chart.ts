@@ -10,6 +10,7 @@ import { roleSetup } from '../../define.ts';
 import type { ChartAgreement } from '../../define.ts';
 import { perhapsSooner, periodMs, retryDelayMs } from '../../delays.ts';
 import { diskRegion, seatDelays, seatRegion } from '../../raft/seat.ts';
+import { takeDeviceReport } from '../device-reports.ts';
 import { presenceDelays, presenceRegion } from '../presence.ts';
 import {
   askWhereAllStand, beatAsLeader, hearCommittee, isCommitteeSave, noteFailedSave, restartsElectionWait, restoreSeat,
@@ -90,7 +91,7 @@ export function aggregatorSetup() {
       computeFirstWeights, proposeBeginning, takeOffer, requestParts, merge, noteAbandoned, proposeRound, proposeStop,
       noteFollower, welcomeFollower, sendToLeader, tellStarted, evaluate, reportRound, tellAllFinished, tellFinished,
       tellAllStopped, tellStopped, noteStop, noteFailure, noteWrongMerge,
-      select, proposeSelection, noteFruitlessDraw, assess,
+      select, proposeSelection, noteFruitlessDraw, assess, takeDeviceReport,
       beginSum, takeAnswer, noteLateAnswer, takeProgress, timeOutStep,
     },
   });
@@ -317,6 +318,7 @@ export function aggregatorChart() {
       JoinConfirmed: { actions: 'takeConfirmation' },
       HeartbeatSent: { actions: 'hearHeartbeat' },
       WorkerLeft: { actions: 'letGo' },
+      DeviceReported: { actions: 'takeDeviceReport' },
       UpdateSubmitted: { actions: 'takeUpdate' },
       UpdateClaimed: { actions: 'takeClaim' },
       ClaimReported: { actions: 'takeReport' },

@@ -13,6 +13,7 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { leastUpdates } from '../../../ml/rules/aggregation-rule.ts';
 import type { AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
+import type { DeviceReport } from '../../../protocols/device-policy/rules.ts';
 import type { MembershipMessage } from '../../../protocols/membership/messages.ts';
 import type { Pulse } from '../../../protocols/membership/suspicion.ts';
 import type { UnmaskedTotal } from '../../../protocols/private-training/leader-acts.ts';
@@ -165,6 +166,8 @@ export interface AggregatorContext extends WithPresence {
   readonly readingCohort?: (DrawOfRound & { readonly key: string }) | null;
   /** When the first selection of the training was made, on this node's monotonic clock. */
   readonly firstSelectionUs?: Micros;
+  /** Only with `selection.devices`: the last report of each worker. */
+  readonly devices?: RosterTree<{ readonly node: NodeId; readonly device: DeviceReport }>;
 
   // As the leader.
   readonly drawing?: Drawing;

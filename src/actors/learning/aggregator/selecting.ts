@@ -11,6 +11,7 @@ import type { Drawn, SelectInput } from '../../../protocols/round-commit/selecti
 import { workersPerRound } from '../../../protocols/training/participation.ts';
 import { quorumOf } from '../../../protocols/training/rules.ts';
 import { compute, record } from '../../define.ts';
+import { rowsIn } from '../roster-tree.ts';
 import { isProposed, proposeCommand } from './agreement.ts';
 import { patch, step } from './context.ts';
 import type { Step } from './context.ts';
@@ -57,6 +58,7 @@ export const select = step((draft) => {
   const input: SelectInput = {
     options: present(options.selection, 'the options of a selection'), seed: options.seed, round, atUs, admitted: takingPart(ledger),
     earlier: earlier?.list ?? null, wanted: Math.max(1, size - countedIn(offeredParts(context))), history: ledger.carried?.history ?? null,
+    ...(context.devices && { devices: rowsIn(context.devices) }),
   };
   draft.commands.push(compute(selectTask.name, key, input));
 });

@@ -7,6 +7,7 @@ import { rendezvousAvoiding } from '../../../protocols/training/rules.ts';
 import { lostWithLink, paceAfter, sentNow } from '../../../protocols/training/transfers.ts';
 import { act, compute, record, reject, save, send, stampOf } from '../../define.ts';
 import type { Effects, IssuedCommand } from '../../define.ts';
+import { deviceReportOf, repeatedDeviceReport } from '../device-reports.ts';
 import { askForPeers } from '../presence.ts';
 import { holdingOf, isPrivate, shardKey, storedShardOf } from './context.ts';
 import type { StoredShard, WorkerContext, WorkerEvent } from './context.ts';
@@ -49,7 +50,8 @@ export const chooseAggregator = act<WorkerContext, WorkerEvent>(({ context, even
 export const askToJoin = act<WorkerContext, WorkerEvent>(({ context }) => {
   const attempt = context.attempt + 1;
   const holding = holdingOf(context.held);
-  return { context: { attempt, submitted: null }, commands: [send(toAggregator(context), { kind: 'JoinRequested', attempt, holding })] };
+  const request = send(toAggregator(context), { kind: 'JoinRequested', attempt, holding });
+  return { context: { attempt, submitted: null }, commands: [...deviceReportOf(context), request] };
 });
 
 /** The share that was given, which may be the one that is on disk already. */
@@ -108,7 +110,8 @@ const heartbeatOf = ({ heartbeats, round, answered }: WorkerContext) =>
 export const beat = act<WorkerContext, WorkerEvent>(({ context }) => {
   const next = { ...context, heartbeats: context.heartbeats + 1, unheard: context.unheard + 1 };
   const told = tellFailure(next);
-  return { wholeContext: told.context, commands: [send(toAggregator(context), heartbeatOf(context)), ...told.commands] };
+  const heartbeat = send(toAggregator(context), heartbeatOf(context));
+  return { wholeContext: told.context, commands: [heartbeat, ...told.commands, ...repeatedDeviceReport(context)] };
 });
 
 /** Says why there will be no update of the present round. Repeated with each heartbeat, since another aggregator may serve it by now. */

@@ -7,6 +7,7 @@ import type { StartInput } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Kept } from '../../../ml/tasks/local-training.ts';
 import type { SectionDefinition } from '../../../protocols/define.ts';
+import type { DeviceReport } from '../../../protocols/device-policy/rules.ts';
 import type { MembershipMessage } from '../../../protocols/membership/messages.ts';
 import type { Basis, OpenedShard } from '../../../protocols/private-training/worker-acts.ts';
 import { CountOrOff, withDefault } from '../../../protocols/quantities.ts';
@@ -98,6 +99,8 @@ export interface WorkerContext extends WithPresence {
   /** The newest round in which its update was acknowledged. */
   readonly answered: number;
   readonly heartbeats: number;
+  /** Only with `selection.devices`. */
+  readonly device?: DeviceReport;
 }
 
 export type WorkerEvent = RoleEvent<MembershipMessage | TrainingMessage | SecureSumMessage, Leaving | ShardHeld>;
