@@ -31,6 +31,7 @@ export const figures: readonly FigureSource[] = [
   { name: 'cryptography', take: async (repeat) => (await import('./cryptography.ts')).cryptographyFigures(repeat) },
   { name: 'sphinx', take: async (repeat) => (await import('./sphinx.ts')).sphinxFigures(repeat) },
   { name: 'webgpu', take: async (repeat) => (await import('./webgpu.ts')).webGpuFigures(repeat) },
+  { name: 'layer-steps', take: async (repeat) => (await import('./layer-steps.ts')).layerStepFigures(repeat) },
   { name: 'erasure-code', take: async (repeat) => (await import('./erasure-code.ts')).erasureCodeFigures(repeat) },
   { name: 'compression', take: async (repeat) => (await import('./compression.ts')).compressionFigures(repeat) },
   { name: 'htx', take: async (repeat) => (await import('./htx.ts')).htxFigures(repeat) },

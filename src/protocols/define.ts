@@ -140,7 +140,7 @@ export interface SectionDefinition {
   readonly schema: Schema.Codec<unknown, unknown>;
   /** Names of the data files that the decoded section asks for; the caller reads them. */
   readonly files?: (section: ValueMap) => readonly string[];
-  /** The names in `files` that one deployed node reads, if it needs fewer than all. */
+  /** The names in `files` that a deployed node reads if it starts with none of their attached blobs; undefined if it needs all. */
   readonly filesOfNode?: (section: ValueMap, node: NodeId, indices: NonNullable<PrepareInput['indices']>) => readonly string[] | undefined;
   /** The blobs, of those attached to the files (kernel/attached-blobs), that a live node has at every start. */
   readonly startsWith?: (prepared: ValueMap, node: NodeId) => readonly BlobRef[];

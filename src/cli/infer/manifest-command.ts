@@ -34,7 +34,7 @@ async function writeManifest(model: string, { precision, out }: ManifestFlags, t
   ]);
   return withModelErrors(terminal, async () => {
     const { environment, interrupted: signal, words: tell } = terminal;
-    const file = await packModel(model, precision, { environment, signal, tell });
+    const file = await packModel(model, precision, { environment, signal, tell }, false);
     orRefuseAs(CommandRefused, 'write', out, () => writeFileSync(out, file));
     terminal.result(`manifest=${out} bytes=${file.length}`);
     return exitCodes.pass;

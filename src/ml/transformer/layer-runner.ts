@@ -160,7 +160,7 @@ const bytesPerToken = (shape: SpanWeights['shape'], blocks: number): number => b
 
 /** Each sequence may leave most of its last page empty, so their number is bounded too. */
 function limitsFor({ shape, layers }: SpanWeights, cacheTokens: number): SequenceLimits {
-  const sequencesMax = Math.max(64, Math.ceil(cacheTokens / pageTokens));
+  const sequencesMax = Math.max(128, Math.ceil(cacheTokens / pageTokens));
   return { cacheBytesMax: cacheTokens * bytesPerToken(shape, layers.length), sequencesMax };
 }
 

@@ -26,12 +26,13 @@ export interface ModelParts {
 
 const format = 'orrery-model-manifest';
 
-/** The manifest file of a model, with the weights attached. */
-export function modelFile({ shape, precision, endTokens, tokenizer, piecesOf }: ModelParts, sha256: Sha256): Uint8Array {
+/** The manifest file of a model. Unless the weights are attached, only one layer is in memory at a time. */
+export function modelFile(parts: ModelParts, sha256: Sha256, attachesWeights = true): Uint8Array {
+  const { shape, precision, endTokens, tokenizer, piecesOf } = parts;
   const blobs = new Map<string, AttachedBlob>();
   const layers = Array.from({ length: layerCount(shape) }, (_, layer) => piecesOf(layer).map((bytes): WeightPiece => {
     const piece = { sha256: toHex(sha256(bytes)), bytes: bytes.length };
-    if (!blobs.has(piece.sha256)) blobs.set(piece.sha256, [blobOfPiece(piece), bytes]);
+    if (attachesWeights && !blobs.has(piece.sha256)) blobs.set(piece.sha256, [blobOfPiece(piece), bytes]);
     return piece;
   }));
   const file = encode({ format, version: 1, shape, precision, layers, endTokens, tokenizer });

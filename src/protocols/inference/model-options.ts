@@ -54,7 +54,8 @@ export const modelHooks: Pick<SectionDefinition, 'files' | 'filesOfNode' | 'star
   },
   filesOfNode(section, node, indices) {
     const words = section as ModelWords;
-    return words.manifest === undefined || holdersOf(words, indices[serverRole] ?? []).includes(node) ? undefined : [words.manifest];
+    if (holdersOf(words, indices[serverRole] ?? []).includes(node)) return undefined;
+    return [words.manifest ?? modelFileName(words.model, words.precision)];
   },
   startsWith(prepared, node) {
     const { manifest, holders } = prepared as PreparedModel;

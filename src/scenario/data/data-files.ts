@@ -82,7 +82,8 @@ export async function readDataFiles(
     const names = ofNode ?? definition?.files?.(section) ?? [];
     for (const name of names.filter(isModel)) {
       const { readModelFile } = await import('../language-models/model-data-file.ts');
-      const model = await readModelFile(name, { bases: named === undefined ? [own] : [named, own], isForeign, tell, signal: opening.signal });
+      const bases = named === undefined ? [own] : [named, own];
+      const model = await readModelFile(name, ofNode === undefined, { bases, isForeign, tell, signal: opening.signal });
       if (typeof model === 'string') problems.push({ ...place([key]), message: model });
       else files.set(name, model);
     }

@@ -15,14 +15,14 @@ import { openModel } from './open-model.ts';
 import type { OpenOptions } from './open-model.ts';
 
 /** Packs and hashes all layers. Throws as `openModel` does. */
-export async function packModel(name: string, precision: Precision, options: OpenOptions): Promise<Uint8Array> {
+export async function packModel(name: string, precision: Precision, options: OpenOptions, attachesWeights: boolean): Promise<Uint8Array> {
   const { shape, endTokens, tokenizerFiles: tokenizer, weights } = await openModel(name, options);
   const bytes = Array.from({ length: layerCount(shape) }, (_, layer) => layerBytes(shape, precision, layer)).reduce((a, b) => a + b);
-  if (bytes > limits.blobBytesResidentMax) {
+  if (attachesWeights && bytes > limits.blobBytesResidentMax) {
     const most = `a process holds at most ${grouped(limits.blobBytesResidentMax)} bytes of blobs`;
     refuse(`the model ${name} has ${grouped(bytes)} bytes in ${precision}, and ${most}: use a lower precision or a smaller model`);
   }
-  return modelFile({ shape, precision, endTokens, tokenizer, piecesOf: await weights(precision) }, sha256Node);
+  return modelFile({ shape, precision, endTokens, tokenizer, piecesOf: await weights(precision) }, sha256Node, attachesWeights);
 }
 
 export interface ModelPlaces {
@@ -39,7 +39,8 @@ export interface ModelPlaces {
 const tinyFiles = new Map<string, Uint8Array>();
 
 /** The file that `modelFileName` names, or why there is none. */
-export async function readModelFile(name: string, { bases, isForeign, tell, signal }: ModelPlaces): Promise<Uint8Array | string> {
+export async function readModelFile(name: string, attachesWeights: boolean, places: ModelPlaces): Promise<Uint8Array | string> {
+  const { bases, isForeign, tell, signal } = places;
   const { model, precision } = present(modelRequestOf(name), 'the name of a model');
   if (isForeign === true && (isAbsolute(model) || model.split('/').includes('..'))) {
     return `the model ${model} is outside of the scenario's folder: put it there, or name it on the hub and download it on this machine`;
@@ -50,8 +51,8 @@ export async function readModelFile(name: string, { bases, isForeign, tell, sign
       environment: isForeign === true ? { ...process.env, HF_HUB_OFFLINE: '1' } : process.env,
       ...(tell === undefined ? {} : { tell }),
       ...(signal === undefined ? {} : { signal }),
-    });
-    if (model === 'tiny') tinyFiles.set(name, file);
+    }, attachesWeights);
+    if (model === 'tiny' && attachesWeights) tinyFiles.set(name, file);
     return file;
   } catch (error) {
     if (error instanceof DownloadInterrupted) return `the download of the model ${model} was interrupted`;
