@@ -45,6 +45,8 @@ export interface RoleDefinition {
   readonly needsVault?: (config: ValueMap) => boolean;
   /** Whether a node of this configuration gets the event `deviceRead`. The model checker gives none. */
   readonly sensesDevice?: (config: ValueMap) => boolean;
+  /** Why a node of this configuration cannot work with so much memory, or null. `orrery node` then refuses to start. */
+  readonly whyUnfit?: (config: ValueMap, self: NodeId, memoryBytes: number | null) => string | null;
   /** Whether its steps show who talks to whom. A deployed node then keeps no journal, and logs observations only at the level `debug`. */
   readonly confidential?: boolean;
   /** What the owner of a deployed node may ask of it, as `POST /v1/operations/NAME`. Each arrives as the event `operation`. */

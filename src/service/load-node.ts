@@ -15,6 +15,7 @@ import { strangeAddresses } from '../node/strange-addresses.ts';
 import type { TransportOptions } from '../node/transport/options.ts';
 import type { Peer } from '../node/transport/transport.ts';
 import { gunzipData } from '../platform/gunzip.ts';
+import { readMachine } from '../platform/machine-device.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import { SectionRefused } from '../protocols/define.ts';
 import { readDataFiles } from '../scenario/data/data-files.ts';
@@ -101,6 +102,8 @@ export async function loadNode(configuration: NodeConfiguration, options: LoadNo
     const attached = attachedFor(casting, [id], data.files);
     const network: LiveNetwork = { ...casting, attached, medium: 'tcp', now: wallClock(), code: codeId() };
     const specification = castOf(network).get(id)!;
+    const unfit = await whyUnfit(loaded, specification);
+    if (unfit !== null) return refused({ at: { file }, path: '', message: unfit });
     const notes = [...loaded.notes, ...data.notes, ...faultNotes(loaded)];
     const run = networkId(wordsWithoutPaths(loaded.words, registry), scenario.seed, read.peers);
     const code = codeId(roleFilesOf(scenario, file)).slice(0, 12);
@@ -118,6 +121,13 @@ type LoadedScenario = Extract<Loaded, { kind: 'loaded' }>;
 function refusalsOf({ scenario, registry }: LoadedScenario, file: string): Problem[] {
   const refusals = liveRefusals({ ...scenario, world: 'tcp', faults: [] }, registry.adversaries, registry.roles);
   return refusals.map((message) => ({ at: { file }, path: '', message }));
+}
+
+async function whyUnfit({ scenario }: LoadedScenario, { id, role, config }: NodeSpecification): Promise<string | null> {
+  if (role.whyUnfit === undefined) return null;
+  const stated = scenario.weather.devices?.find(({ nodes }) => nodes.includes(id))?.model.memoryBytes ?? Infinity;
+  const memoryBytes = Math.min(stated, (await readMachine()).memoryBytes ?? Infinity);
+  return role.whyUnfit(config, id, memoryBytes === Infinity ? null : memoryBytes);
 }
 
 function faultNotes({ scenario }: LoadedScenario): string[] {

@@ -2,7 +2,6 @@
 import type { Stamp, StartInput } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { cacheBytesPerToken } from '../../ml/transformer/shape.ts';
 import type { InferenceOptions } from '../../protocols/inference/options.ts';
 import { placementMessages, serverRole } from '../../protocols/placement/messages.ts';
 import type { PlacementMessage } from '../../protocols/placement/messages.ts';
@@ -13,6 +12,7 @@ import { layerCostsOf } from '../../protocols/placement/spans.ts';
 import type { Placement } from '../../protocols/placement/state.ts';
 import { startWatch, stepWatch } from '../../protocols/placement/view.ts';
 import type { Stepped, Watch, WatchInput, WatchSetup } from '../../protocols/placement/view.ts';
+import { settingsProblem } from '../../protocols/placement/words.ts';
 import type { Part, Turn } from './turn.ts';
 
 type Configuration = {
@@ -27,11 +27,16 @@ function setupOf({ self, config }: Pick<StartInput, 'self' | 'config'>): WatchSe
 export const startClientPlacement = (input: StartInput): Watch => startWatch(setupOf(input));
 
 export function startServerPlacement(input: StartInput): Placement {
-  const { inference: { manifest, cacheTokens, holders, devicePolicy }, known } = input.config as Configuration;
+  const { inference: { cacheTokens, holders, devicePolicy }, known } = input.config as Configuration;
   return startPlacement({
     ...setupOf(input), incarnation: input.incarnation, clients: known['inference-client'] ?? [], devicePolicy,
-    hasAllWeights: holders.includes(input.self), cacheBytes: cacheTokens * cacheBytesPerToken(manifest.shape),
+    hasAllWeights: holders.includes(input.self), cacheTokens,
   });
+}
+
+export function whyServerUnfit(config: StartInput['config'], self: NodeId, memoryBytes: number | null): string | null {
+  const { options, costs } = setupOf({ self, config });
+  return settingsProblem(options, costs, self, memoryBytes);
 }
 
 function partOf<State extends Watch, Input extends PlacementInput>(

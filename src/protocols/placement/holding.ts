@@ -9,7 +9,7 @@ import { reportAfter } from '../device-policy/rules.ts';
 import { blobsOf, fetchMissing, holdersOf, missingOf } from './fetching.ts';
 import { rateMax } from './messages.ts';
 import { plannedSpan } from './plans.ts';
-import { includes, isSameSpan, layersOf, lengthOf, memoryOf, overlapOf } from './spans.ts';
+import { includes, isSameSpan, layersOf, memoryOf, overlapOf } from './spans.ts';
 import type { Span } from './spans.ts';
 import { beatsOf } from './state.ts';
 import type { Placement, ServerTurn } from './state.ts';
@@ -25,9 +25,8 @@ function begin(turn: ServerTurn, task: string, input: LoadInput | MeasureInput, 
 }
 
 function load(turn: ServerTurn, span: Span | null): void {
-  const { manifest, cacheBytes } = turn.state.setup;
-  const blocks = lengthOf(overlapOf(span, { from: 1, to: manifest.shape.blocks + 1 }));
-  begin(turn, 'inference/load', { span: spanWeights(manifest, span?.from ?? 0, span?.to ?? 0), cacheBytes: blocks * cacheBytes }, span);
+  const { manifest, cacheTokens } = turn.state.setup;
+  begin(turn, 'inference/load', { span: spanWeights(manifest, span?.from ?? 0, span?.to ?? 0), cacheTokens }, span);
 }
 
 function serve(turn: ServerTurn, span: Span | null): void {

@@ -10,7 +10,7 @@ import type { Span } from './spans.ts';
 type Planned = { epoch: number; plan: string; potential: readonly number[] };
 
 /** This is why moves end: see plans.ts. */
-const plansRise: Property<Record<NodeId, Planned & { fact: Fact }>> = {
+const plansRise: Property<Record<NodeId, Planned & { fact: Pick<Fact, keyof Fact> }>> = {
   name: 'while its peers stay the same, a server takes only better plans',
   kind: 'always',
   watches: ['layers-planned', 'world-restored'],
@@ -23,7 +23,7 @@ const plansRise: Property<Record<NodeId, Planned & { fact: Fact }>> = {
       return irrelevant;
     }
     const fact = factOf(observation, `took the plan ${planned.plan}`);
-    last[node] = { ...planned, fact: { ...fact } };
+    last[node] = { ...planned, fact };
     if (before?.epoch !== planned.epoch || comparePlans(planned, before) > 0) return satisfied;
     return violated(`${node} left a plan for one that is no better`, before.fact, fact);
   },

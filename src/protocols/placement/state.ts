@@ -14,8 +14,8 @@ export type PlacementSetup = WatchSetup & {
   /** They get its first offer unasked, because they may not know this server. */
   readonly clients: readonly NodeId[];
   readonly hasAllWeights: boolean;
-  /** The room for keys and values in each block. */
-  readonly cacheBytes: number;
+  /** For how many tokens each block keeps keys and values. */
+  readonly cacheTokens: number;
   readonly devicePolicy: DevicePolicy | null;
 };
 
