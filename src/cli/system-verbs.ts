@@ -7,6 +7,7 @@ import { addManifest } from './infer/manifest-command.ts';
 import { addMarket } from './market/commands.ts';
 import { addChat, addPeer } from './peer/commands.ts';
 import { addPrivacy } from './privacy/commands.ts';
+import { addReceipts } from './receipts/command.ts';
 import { addServe } from './serve/command.ts';
 import type { Surroundings } from './surroundings.ts';
 import { addTunnel } from './tunnel/commands.ts';
@@ -17,5 +18,5 @@ type AddVerb = (program: Command, surroundings: Surroundings, end: (exitCode: nu
 
 export const systemVerbs: Readonly<Record<string, AddVerb>> = {
   peer: addPeer, chat: addChat, privacy: addPrivacy, chain: addChain, market: addMarket, vm: addVm, tunnel: addTunnel,
-  fingerprint: addFingerprint, 'lint-transport': addLintTransport, infer: addInfer, manifest: addManifest, serve: addServe,
+  fingerprint: addFingerprint, 'lint-transport': addLintTransport, infer: addInfer, manifest: addManifest, serve: addServe, receipts: addReceipts,
 };

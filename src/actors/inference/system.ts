@@ -2,11 +2,12 @@
 import type { SystemDefinition } from '../system.ts';
 import { inferenceAdversaries } from './adversaries.ts';
 import { inferenceClient } from './client.ts';
+import { nonPayer, overcharger } from './receipts/adversaries.ts';
 import { layerServer } from './server.ts';
 
 export const inference: SystemDefinition = {
   name: 'inference',
   about: 'Servers each hold some layers of a language model, and clients generate text on them.',
   roles: [layerServer, inferenceClient],
-  adversaries: [...inferenceAdversaries],
+  adversaries: [...inferenceAdversaries, nonPayer, overcharger],
 };

@@ -1,13 +1,12 @@
 /** What the owner of a live server or client may ask about its receipts. */
 import * as Schema from 'effect/Schema';
 import { inIdOrder } from '../../kernel/ids.ts';
-import type { NodeId } from '../../kernel/ids.ts';
-import { NodeIdSchema } from '../define.ts';
+import { CountSchema, NodeIdSchema } from '../define.ts';
 import { costFactorOfServer, unsignedPositions } from './dues.ts';
 import type { Dues } from './dues.ts';
 import { hasCredit, isUnsettled, unpaidPositions } from './earnings.ts';
 import type { Earnings } from './earnings.ts';
-import type { Receipt } from './receipt.ts';
+import { ReceiptSchema } from './receipt.ts';
 
 /** Reading needs the owner's token too (`changes`), because receipts show who uses which server. */
 export const serverReceiptOperations = {
@@ -25,23 +24,24 @@ export const clientReceiptOperations = {
 
 const receiptsShownMax = 32;
 
-export type ServerStatus = {
-  readonly side: 'server';
-  /** Countersigned units, and tokens that clients have paid on the ledger, since the node's disk was new. */
-  readonly units: number;
-  readonly paid: number;
-  readonly clients: readonly { readonly client: NodeId; readonly unpaidPositions: number; readonly hasCredit: boolean }[];
-  /** The latest ones. */
-  readonly receipts: readonly (Receipt & { readonly state: 'kept' | 'waiting' | 'bounced' | 'settled' })[];
-};
+/** `units` and `paid` are totals since the node's disk was new. `receipts` are the latest ones. */
+const ServerStatusSchema = Schema.Struct({
+  side: Schema.Literal('server'), units: CountSchema, paid: CountSchema,
+  clients: Schema.Array(Schema.Struct({ client: NodeIdSchema, unpaidPositions: CountSchema, hasCredit: Schema.Boolean })),
+  receipts: Schema.Array(Schema.Struct({ ...ReceiptSchema.fields, state: Schema.Literals(['kept', 'waiting', 'bounced', 'settled']) })),
+});
 
-export type ClientStatus = {
-  readonly side: 'client';
-  readonly servers: readonly {
-    readonly server: NodeId; readonly score: number; readonly units: number; readonly unsignedPositions: number;
-    readonly standing: 'used' | 'barred' | 'convicted';
-  }[];
-};
+const ClientStatusSchema = Schema.Struct({
+  side: Schema.Literal('client'),
+  servers: Schema.Array(Schema.Struct({
+    server: NodeIdSchema, score: Schema.Int, units: CountSchema, unsignedPositions: CountSchema,
+    standing: Schema.Literals(['used', 'barred', 'convicted']),
+  })),
+});
+
+export const StatusSchema = Schema.Union([ServerStatusSchema, ClientStatusSchema]);
+export type ServerStatus = typeof ServerStatusSchema.Type;
+export type ClientStatus = typeof ClientStatusSchema.Type;
 
 export function serverStatus(earnings: Earnings): ServerStatus {
   const { totals: { units, paid }, debts, held, bounced } = earnings;

@@ -35,7 +35,7 @@ it('all attacks that are known have an adversary that makes them, and the plan h
   expected.push('mesh-flooder', 'mesh-forger', 'dropping-courier', 'active-prober', 'captive-portal', 'frame-garbler');
   expected.push('link-observer', 'curious-mix', 'packet-replayer', 'packet-tagger', 'garbage-sender');
   expected.push('async-sign-flip', 'async-wrong-length', 'async-non-finite', 'async-future-version', 'async-too-late', 'async-stuffing');
-  expected.push('negated-model');
+  expected.push('negated-model', 'overcharger', 'non-payer');
   expected.push('false-shares', 'false-state');
   expected.push('silent-sender', 'silent-reducer', 'wrong-part-length', 'corrupt-parts');
   expect([...builtinAdversaries.keys()]).toEqual([...expected].sort());

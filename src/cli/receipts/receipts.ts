@@ -1,0 +1,87 @@
+/** `orrery receipts PLACE`: asks each layer server and client there. It ends as `stalled` if one gives no answer, and `fail` if one declines. */
+import * as Schema from 'effect/Schema';
+import { parseNodeId } from '../../kernel/ids.ts';
+import { grouped, printable, printableJson } from '../../kernel/plain-words.ts';
+import { operationsPath } from '../../node/control/answers.ts';
+import { jsonToValue } from '../../platform/json-value.ts';
+import { StatusSchema } from '../../protocols/receipts/operations.ts';
+import type { ClientStatus, ServerStatus } from '../../protocols/receipts/operations.ts';
+import { problemText } from '../../scenario/problems.ts';
+import { readControlAddresses } from '../../service/control-addresses.ts';
+import type { ControlledPlace } from '../../service/control-addresses.ts';
+import { askControl } from '../../service/control-client.ts';
+import { readToken } from '../../service/secret-file.ts';
+import { tableLines } from '../chain/outcomes.ts';
+import { CommandRefused } from '../command-refused.ts';
+import { exitCodes } from '../exit-codes.ts';
+import type { Terminal } from '../terminal.ts';
+
+export interface ReceiptsFlags {
+  readonly tokenFile?: string;
+  readonly pardon?: string;
+  readonly json?: boolean;
+}
+
+type Status = ServerStatus | ClientStatus;
+type Failure = { readonly error: string; readonly exitCode: number };
+
+const answerTimeoutMs = 12_000;
+const hasStatus = Schema.is(Schema.Struct({ result: StatusSchema }));
+const isRefusal = Schema.is(Schema.Struct({ message: Schema.String }));
+
+function tokenIn(file: string | undefined, address: string): string {
+  if (file === undefined) throw new CommandRefused(`the node at ${address} needs its token: name the file with --token-file`);
+  const read = readToken(file);
+  if (read.kind === 'refused') throw new CommandRefused(problemText(read.problem));
+  return read.text;
+}
+
+async function ask({ address }: ControlledPlace, token: string, server: string | undefined, signal: AbortSignal): Promise<Status | Failure> {
+  const url = new URL(`${operationsPath}receipts.${server === undefined ? 'status' : 'pardon'}`, address);
+  const answered = await askControl(url, { token, body: JSON.stringify({ server }), timeoutMs: answerTimeoutMs, signal })
+    .catch(({ code, message }: NodeJS.ErrnoException) => code ?? message);
+  if (typeof answered === 'string') return { error: `does not answer (${answered})`, exitCode: exitCodes.stalled };
+  const answer: unknown = jsonToValue(answered.text);
+  if (answered.code === 200 && hasStatus(answer)) return answer.result;
+  const why = answered.code !== 404 && isRefusal(answer) ? `refused: ${answer.message.slice(0, 500)}` : 'has no such operation on receipts';
+  return { error: why, exitCode: exitCodes.fail };
+}
+
+const table = (head: readonly string[], rows: readonly (readonly (string | number)[])[]): string[] =>
+  (rows.length === 0 ? [] : tableLines([head, ...rows]).map((line) => `  ${line}`));
+
+function linesOf(name: string, status: Status): string[] {
+  if (status.side === 'client') {
+    const rows = status.servers.map(({ server, standing, score, units, unsignedPositions }) => [server, standing, score, units, unsignedPositions]);
+    const head = ['server', 'standing', 'score', 'units', 'unsigned positions'];
+    return [`${name}: ${rows.length === 0 ? 'has rated no server' : 'its servers'}`, ...table(head, rows)];
+  }
+  const { units, paid, clients, receipts: latest } = status;
+  return [
+    `${name}: ${grouped(units)} units countersigned, ${grouped(paid)} tokens paid on the ledger`,
+    ...table(['client', 'unpaid positions', 'served'], clients.map((one) => [one.client, one.unpaidPositions, one.hasCredit ? 'yes' : 'no'])),
+    ...table(['receipt', 'client', 'layers', 'positions', 'units', 'amount', 'state'], latest.map((one) =>
+      [one.serial, one.client, `${one.from}-${one.to - 1}`, one.positions, one.units, one.amount, one.state])),
+  ];
+}
+
+export async function receipts(place: string, { tokenFile, pardon, json }: ReceiptsFlags, terminal: Terminal): Promise<number> {
+  if (pardon !== undefined && parseNodeId(pardon)?.role !== 'layer-server') {
+    throw new CommandRefused(`--pardon takes the id of a server, such as layer-server-02, not "${printable(pardon)}"`);
+  }
+  const read = readControlAddresses(place);
+  if (read.kind === 'refused') throw new CommandRefused(read.words);
+  const roles = ['inference-client', ...(pardon === undefined ? ['layer-server'] : [])];
+  const nodes = read.nodes.filter(({ node }) => node === undefined || roles.includes(parseNodeId(node)?.role ?? ''));
+  if (nodes.length === 0) throw new CommandRefused(`${place} has no ${roles.join(' or ')}`);
+  const tokens = nodes.map((node) => tokenIn(tokenFile ?? node.tokenFile ?? read.tokenFile, node.address));
+  const answers = await Promise.all(nodes.map(async (node, index) =>
+    [node.node ?? node.address, await ask(node, tokens[index]!, pardon, terminal.interrupted)] as const));
+  if (terminal.interrupted.aborted) return exitCodes.interrupted;
+  for (const [name, answer] of answers) {
+    if ('error' in answer) terminal.words(printable(`orrery: ${name} ${answer.error}`));
+    else if (json !== true) for (const line of linesOf(name, answer)) terminal.result(line);
+  }
+  if (json === true) terminal.result(printableJson(Object.fromEntries(answers)));
+  return Math.max(...answers.map(([, answer]) => ('error' in answer ? answer.exitCode : exitCodes.pass)));
+}
