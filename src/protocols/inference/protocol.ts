@@ -13,7 +13,7 @@ export const inferenceProtocol = defineProtocol({
   tolerates: {
     crash: 'any servers; a request goes on while each layer has two, or one without verification',
     byzantine: 'with verification, any servers of which no two give the same false result; a request needs two honest ones for each layer',
-    liars: ['layer-server'],
+    liars: ['layer-server', 'inference-client'],
   },
   messages: inferenceMessages,
   records: inferenceRecords,

@@ -12,7 +12,7 @@ export const placementProtocol = defineProtocol({
   tolerates: {
     crash: 'any servers, while the others have the memory for all layers and some server has their weights',
     byzantine: 'servers that offer what they do not serve, once a client reports them. One that keeps changing its offer keeps others moving',
-    liars: [serverRole],
+    liars: [serverRole, 'inference-client'],
   },
   messages: placementMessages,
   records: {
