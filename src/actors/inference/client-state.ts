@@ -7,9 +7,8 @@ import type { Ending } from '../../protocols/inference/observations.ts';
 import type { InferenceOptions } from '../../protocols/inference/options.ts';
 import type { PlannedRequest } from '../../protocols/inference/requests.ts';
 import type { Transcript } from '../../protocols/inference/transcript.ts';
-import type { GenesisPlan } from '../../protocols/ledger/genesis.ts';
-import type { Dues } from '../../protocols/receipts/dues.ts';
 import type { Watch } from '../../protocols/placement/view.ts';
+import type { ClientReceipts } from './receipts/client.ts';
 import type { Turn } from './turn.ts';
 
 export interface Request extends Transcript {
@@ -40,7 +39,7 @@ export type Ended = {
   readonly at: Micros;
 };
 
-export interface Client {
+export interface Client extends ClientReceipts {
   readonly self: NodeId;
   readonly incarnation: number;
   readonly options: InferenceOptions;
@@ -58,8 +57,6 @@ export interface Client {
   /** How many requests and sessions it has named. */
   named: number;
   experience: Readonly<Record<NodeId, Experience>>;
-  receipts: Dues;
-  genesis: GenesisPlan | null;
   /** The time of its latest step. */
   settledAt: Micros;
 }

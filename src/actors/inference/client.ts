@@ -13,7 +13,7 @@ import { clientRequests } from './client-requests.ts';
 import type { Client } from './client-state.ts';
 import { clientSteps } from './client-steps.ts';
 import { clientPlacement, startClientPlacement } from './placement.ts';
-import { clientReceiptActs, clientReceipts, startClientReceipts } from './receipts/client.ts';
+import { areReceiptsDone, clientReceiptActs, clientReceipts, startClientReceipts } from './receipts/client.ts';
 import { receiptNeeds } from './receipts/common.ts';
 import { machineOf } from './turn.ts';
 
@@ -29,9 +29,11 @@ function start(input: StartInput): Client {
   };
 }
 
-/** Where the scenario has no requests, a client stays for those of its owner. Beside a ledger it stays while servers settle. */
-const isDone = ({ options, planned, decodings, receipts }: Client): boolean =>
-  options.requests.length > 0 && planned.length + decodings.length + receipts.shares.length === 0 && receipts.terms.keys === null;
+/** Where the scenario has no requests, a client stays for those of its owner. */
+function isDone(client: Client): boolean {
+  const { options, planned, decodings } = client;
+  return options.requests.length > 0 && planned.length + decodings.length === 0 && areReceiptsDone(client);
+}
 
 export const inferenceClient = defineRole({
   name: 'inference-client',
@@ -57,6 +59,7 @@ export const inferenceClient = defineRole({
   tasks: inferenceTasks,
   operations: { ...inferenceOperations, ...clientReceiptOperations },
   confidential: true,
+  logged: [...Object.keys(placementProtocol.records), 'inference-replaced', 'inference-convicted'],
   concludes: true,
   ticks: true,
 });

@@ -136,6 +136,7 @@ export function convict(turn: ClientTurn, server: NodeId): void {
 }
 
 export function endRequest(turn: ClientTurn, request: string): void {
+  if (!turn.state.shares.some((due) => due.request === request)) return turn.observe('request-receipted', { request });
   change(turn, (due) => due.request === request, () => ({ seen: [], isEnded: true }));
 }
 

@@ -1,6 +1,7 @@
 /** A client's part in receipts. It follows no chain: it needs only the chain's name, which its signatures cover. */
 import type { StartInput } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
+import type { Micros } from '../../../kernel/time.ts';
 import { openChain } from '../../../protocols/chain/acts.ts';
 import type { Payload } from '../../../protocols/inference/messages.ts';
 import { payloadOf } from '../../../protocols/inference/payloads.ts';
@@ -23,14 +24,24 @@ import type { Part, Turn } from '../turn.ts';
 import { questionIn, termsOf, withReceipts, workOf } from './common.ts';
 
 type Request = Transcript & { readonly id: string };
-/** `genesis` is null once the vault has it, and without a ledger. */
-type Node = { receipts: Dues; genesis: GenesisPlan | null; readonly running: readonly Request[] };
+
+export interface ClientReceipts {
+  receipts: Dues;
+  /** Null once the vault has it, and without a ledger. */
+  genesis: GenesisPlan | null;
+  /** A run ends with its clients. So beside a ledger they stay for `giveUpAfter` after their last receipt, while servers settle. */
+  staysUntil: Micros | null;
+}
+
+type Node = ClientReceipts & { readonly running: readonly Request[] };
 type Happened<Type> = Extract<RoleEvent<ReceiptMessage>, { readonly type: Type }>;
 
 export const clientReceiptActs = [drawSalt, countersignReceipt, openChain];
 
-export const startClientReceipts = (input: StartInput): Pick<Node, 'receipts' | 'genesis'> =>
-  ({ receipts: firstDues(termsOf(input)), genesis: 'ledger' in input.config ? genesisPlanOf(input.config) : null });
+export const startClientReceipts = (input: StartInput): ClientReceipts =>
+  ({ receipts: firstDues(termsOf(input)), genesis: 'ledger' in input.config ? genesisPlanOf(input.config) : null, staysUntil: null });
+
+export const areReceiptsDone = ({ receipts, staysUntil }: ClientReceipts): boolean => receipts.shares.length === 0 && staysUntil === null;
 
 /** Call it before the transcript takes the answer to the seat's pending step. */
 export function noteAnswer(turn: Turn<Node>, request: Request, stage: Stage, seat: Seat, output: Payload): void {
@@ -89,8 +100,12 @@ export const clientReceipts: Part<Node> = {
     operation: operate,
   },
   settle(turn) {
-    for (const request of turn.node.running) review(turn, request);
+    const { node, now } = turn;
+    for (const request of node.running) review(turn, request);
+    const { shares, terms } = node.receipts;
+    if (shares.length > 0 && terms.keys !== null) node.staysUntil = now + terms.giveUpAfter;
+    else if (now >= (node.staysUntil ?? Infinity)) node.staysUntil = null;
   },
-  dueAt: ({ receipts }) => duesDueAt(receipts),
+  dueAt: ({ receipts, staysUntil }) => Math.min(duesDueAt(receipts), staysUntil ?? Infinity),
   wake: (turn) => withReceipts(turn, tickDues),
 };
