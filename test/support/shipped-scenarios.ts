@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { systems } from '../../src/actors/systems.ts';
 import type { VerdictFile } from '../../src/run/folder/verdict-file.ts';
+import { readDataFiles } from '../../src/scenario/data/data-files.ts';
 import { loadScenario } from '../../src/scenario/load.ts';
 import type { RunOptions } from '../../src/run/result.ts';
 import { simulateScenario } from '../../src/run/simulate.ts';
@@ -73,8 +74,12 @@ export async function verdictOf(
   const overrides = [...surrogate, ...set];
   const loaded = await loadScenario({ file: path, overrides, systems, seed });
   if (loaded.kind === 'refused') throw new Error(loaded.problems.map(({ message }) => message).join('\n'));
-  const { verdict } = await simulateScenario(loaded.scenario, loaded.registry, {
-    scenarioFile: path, files: new Map(), signal: new AbortController().signal, onProgress: () => {}, twice: false, replayLine: '-', ...how,
+  // Of all data files, a run needs only its language model here.
+  const { scenario, registry, place } = loaded;
+  const read = 'inference' in scenario.sections ? await readDataFiles(scenario, registry, place, undefined) : undefined;
+  const files = read?.kind === 'read' ? read.files : new Map<string, Uint8Array>();
+  const { verdict } = await simulateScenario(scenario, registry, {
+    scenarioFile: path, files, signal: new AbortController().signal, onProgress: () => {}, twice: false, replayLine: '-', ...how,
   });
   return verdict;
 }

@@ -21,7 +21,7 @@ import type { Part } from './turn.ts';
 type Happened<Type> = Extract<RoleEvent<InferenceMessage>, { readonly type: Type }>;
 
 /** After this share of its patience, a client tells placement that a server is silent, so that others take its layers. */
-const silentShare = 1 / 8;
+const silentShare = 1 / 32;
 /** No deadline is longer than this share, so that a server cannot make a request fail by claiming to be slow. */
 const lateShare = 1 / 2;
 
