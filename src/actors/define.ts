@@ -49,6 +49,8 @@ export interface RoleDefinition {
   readonly whyUnfit?: (config: ValueMap, self: NodeId, memoryBytes: number | null) => string | null;
   /** Whether its steps show who talks to whom. A deployed node then keeps no journal, and logs observations only at the level `debug`. */
   readonly confidential?: boolean;
+  /** The observation kinds of a confidential role that its operator needs, and that are logged as usual. */
+  readonly logged?: readonly string[];
   /** What the owner of a deployed node may ask of it, as `POST /v1/operations/NAME`. Each arrives as the event `operation`. */
   readonly operations?: OperationDefinitions;
   /** Makes its node a proxy in the simulator: all connections of the clients lead through it (simulator/proxying). */

@@ -12,7 +12,7 @@ import type { Generation } from './served-model.ts';
 
 /** The fields that are read of each result; a later version of a node may send more. */
 const Described = Schema.Struct({
-  name: Schema.String, shape: Schema.Unknown, ready: Schema.Boolean,
+  name: Schema.String, shape: Schema.Unknown, contextTokens: CountSchema, ready: Schema.Boolean,
   route: Schema.Array(Schema.Struct({ server: NodeIdSchema, from: CountSchema, to: CountSchema })),
 });
 const isDescribed = Schema.is(Described);

@@ -19,6 +19,7 @@ export type Generate = (generation: Generation, signal: AbortSignal) => AsyncIte
 export interface ServedModel {
   /** The value of `model` in requests. */
   readonly name: string;
+  /** The context of a network may be shorter than that of its model. */
   readonly shape: Pick<TransformerShape, 'contextTokens' | 'vocabulary'>;
   readonly tokenizer: Tokenizer;
   readonly generate: Generate;

@@ -18,6 +18,7 @@ export class LogWatcher implements NodeWatcher {
   readonly #log: Pick<NodeLog, 'takes' | 'say'>;
   readonly #node: NodeId;
   readonly #isConfidential: boolean;
+  readonly #logged: readonly string[];
   #incarnation = 0;
   /** The input of the current step. */
   #input: InputTaken | undefined;
@@ -26,7 +27,8 @@ export class LogWatcher implements NodeWatcher {
   /** The number of times that each warning occurred. */
   readonly #warnings = new Map<string, number>();
 
-  constructor(log: Pick<NodeLog, 'takes' | 'say'>, node: NodeId, isConfidential: boolean = false) {
+  constructor(log: Pick<NodeLog, 'takes' | 'say'>, node: NodeId, isConfidential: boolean = false, logged: readonly string[] = []) {
+    this.#logged = logged;
     this.#log = log;
     this.#isConfidential = isConfidential;
     this.#node = node;
@@ -78,13 +80,14 @@ export class LogWatcher implements NodeWatcher {
     this.#log.say('debug', `sent ${kind}`, { frame: frameIdentityText(frame) });
   }
 
-  /** The host's own observations, repeated ones of an actor, and all of a confidential role are logged at level `debug`. */
+  /** The host's own observations, repeated ones of an actor, and private ones of a confidential role are logged at level `debug`. */
   #tellObserved({ kind, data }: Extract<JournalEntry, { entry: 'observed' }>): void {
     if (!this.#log.takes('info')) return;
     const words = valueToJson(data);
     const isNews = this.#noted.get(kind) !== words;
     this.#noted.set(kind, words);
-    const level = kind.startsWith('world-') || !isNews || this.#isConfidential ? 'debug' : 'info';
+    const isPrivate = this.#isConfidential && !this.#logged.includes(kind);
+    const level = kind.startsWith('world-') || !isNews || isPrivate ? 'debug' : 'info';
     if (!this.#log.takes(level)) return;
     const frame = this.#input === undefined ? undefined : frameOfInput(this.#node, this.#input);
     this.#log.say(level, kind, { data, ...(frame === undefined ? {} : { frame }) });

@@ -32,10 +32,10 @@ export interface ServeNodeOptions {
 /** Runs a node until it has ended. Throws `NodeRefused` for errors that the user can fix. */
 export async function serveNode(options: ServeNodeOptions): Promise<LifeEnd> {
   const { configuration, loaded, log, traces, signal } = options;
-  const { id, role: { name, confidential = false } } = loaded.specification;
+  const { id, role: { name, confidential = false, logged } } = loaded.specification;
   if (confidential) log.say('info', `the role ${name} is confidential: this node keeps no journal`);
   // Watchers that are added later get all entries from then on.
-  const watchers: NodeWatcher[] = [new LogWatcher(log, id, confidential)];
+  const watchers: NodeWatcher[] = [new LogWatcher(log, id, confidential, logged)];
   const exporter = traces === undefined ? undefined : await exporterOf(traces, loaded);
   if (exporter !== undefined) watchers.push(new StepSpans(loaded.run, id, exporter.push));
   const work = workOf(loaded.network.registry.systems);

@@ -47,5 +47,6 @@ export const layerServer = defineRole({
   sensesDevice: () => true,
   whyUnfit: whyServerUnfit,
   confidential: true,
+  logged: Object.keys(placementProtocol.records),
   ticks: true,
 });

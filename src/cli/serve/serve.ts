@@ -7,7 +7,7 @@ import { serveEndpoint } from '../../inference/endpoint.ts';
 import { generateHere } from '../../inference/local-model.ts';
 import { parseNodeId } from '../../kernel/ids.ts';
 import { printable } from '../../kernel/plain-words.ts';
-import type { Precision, TransformerShape } from '../../ml/transformer/shape.ts';
+import type { Precision } from '../../ml/transformer/shape.ts';
 import { problemText } from '../../scenario/problems.ts';
 import { PortRefused } from '../../server/loopback.ts';
 import { pageFiles } from '../../server/page-files.ts';
@@ -38,7 +38,14 @@ export function serve(name: string, flags: ServeFlags, terminal: Terminal): Prom
     const key = flags.keyFile === undefined ? undefined : secretIn(flags.keyFile);
     const node = flags.node === undefined ? undefined : clientAt(flags.node, flags.tokenFile);
     const model = await openNamedModel(name, terminal);
-    const { shape, tokenizer, endTokens } = model;
+    const { tokenizer, endTokens } = model;
+    const shape = { ...model.shape };
+    const adopt = (served: NodeModel): void => {
+      if (!isDeepStrictEqual(served.shape, model.shape)) {
+        throw new CommandRefused(`the network serves ${printable(served.name)}, which has another shape than ${name}: name its model`);
+      }
+      shape.contextTokens = served.contextTokens;
+    };
     const generate = node?.generate.bind(node) ?? generateHere(await loadModel(model, flags.precision, terminal), endTokens);
     const endpoint = await serveEndpoint({
       model: { name: flags.name ?? name, shape, tokenizer, generate }, port: flags.port, key, pageFiles: () => pageFiles('chat'),
@@ -47,7 +54,7 @@ export function serve(name: string, flags: ServeFlags, terminal: Terminal): Prom
     try {
       terminal.words(`Serving ${flags.name ?? name}. The chat page is at ${endpoint.address}; press Ctrl-C to stop.`);
       terminal.result(`endpoint=${endpoint.address}/v1`);
-      await (node === undefined ? interruption(terminal.interrupted) : watch(node, name, shape, terminal));
+      await (node === undefined ? interruption(terminal.interrupted) : watch(node, adopt, terminal));
       return exitCodes.pass;
     } finally {
       await endpoint.close();
@@ -72,11 +79,11 @@ function clientAt(place: string, namedTokenFile: string | undefined): ClientNode
 }
 
 /** Says when the node or its route changes, until the user interrupts. A node that does not answer may be starting, and is waited for. */
-async function watch(node: ClientNode, name: string, shape: TransformerShape, { interrupted, words }: Terminal): Promise<void> {
+async function watch(node: ClientNode, adopt: (served: NodeModel) => void, { interrupted, words }: Terminal): Promise<void> {
   for (let said = ''; !interrupted.aborted; await sleep(lookEveryMs, undefined, { signal: interrupted }).catch(() => {})) {
     const news = await node.describe(interrupted).then((model) => {
-      if (isDeepStrictEqual(model.shape, shape)) return routeWords(model);
-      throw new CommandRefused(`the network serves ${printable(model.name)}, which has another shape than ${name}: name its model`);
+      adopt(model);
+      return routeWords(model);
     }, (error: unknown) => {
       if (!(error instanceof NodeFailed)) throw error;
       if ((error.answered ?? 503) < 500 && error.answered !== 409) throw new CommandRefused(error.message);

@@ -1,35 +1,19 @@
 /** A chain of `orrery node` processes on loopback, which a test makes and operates by the real command line. */
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
 import { countLives } from '../../../src/node/storage/journals.ts';
 import { entriesOf } from '../../../src/node/storage/merged-journals.ts';
-import { freePorts } from '../../../src/run/live/run-live.ts';
 import { ended, startOrrery } from '../../end-to-end/orrery-process.ts';
+import { freeRange } from '../../support/free-range.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { command } from './served-ledger.ts';
 import type { Json, Said } from './served-ledger.ts';
 
 /** Only for what hangs. */
 const patienceMs = 300_000;
-
-async function isFree(port: number): Promise<boolean> {
-  const server = createServer().listen(port, '127.0.0.1');
-  const isListening = await once(server, 'listening').then(() => true, () => false);
-  if (isListening) await once(server.close(), 'close');
-  return isListening;
-}
-
-/** The first of ten free ports in a row. */
-async function freeRange(): Promise<number> {
-  for (;;) {
-    const [first] = await freePorts(1) as [number];
-    if ((await Promise.all(Array.from({ length: 10 }, (_, index) => isFree(first + index)))).every(Boolean)) return first;
-  }
-}
 
 export class DeployedChain {
   readonly folder = temporaryFolder();
@@ -43,7 +27,7 @@ export class DeployedChain {
   readonly chain = (...words: readonly string[]): Promise<Said> => command(['chain', ...words, '--json'], { ORRERY_CHAIN: this.folder });
 
   async deploy(...words: readonly string[]): Promise<void> {
-    this.#port ??= await freeRange();
+    this.#port ??= await freeRange(10);
     const flags = ['--target', 'systemd', '--out', this.folder, '--port', String(this.#port), ...words];
     const deployed = await command(['deploy', this.file('chain.yaml'), ...flags]);
     if (deployed.exitCode !== 0) throw new Error(deployed.words);
