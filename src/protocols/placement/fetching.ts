@@ -2,6 +2,7 @@
 import type { BlobRef } from '../../kernel/blobs.ts';
 import { inIdOrder } from '../../kernel/ids.ts';
 import type { NodeId } from '../../kernel/ids.ts';
+import type { Micros } from '../../kernel/time.ts';
 import { weightBlobs } from '../../ml/transformer/manifest.ts';
 import { rateMax } from './messages.ts';
 import { plannedSpan } from './plans.ts';
@@ -51,7 +52,8 @@ export function fetchMissing(turn: ServerTurn, missing: readonly BlobRef[]): voi
     const [holder] = holders.filter((one) => failuresOf(one) === fewest && !(one in fetches) && failures[one]?.beat !== beats)
       .sort((a, b) => distanceOf(a) - distanceOf(b));
     if (holder === undefined) continue;
-    turn.set({ fetches: { ...fetches, [holder]: { sha256: piece.blob, askedAt: turn.now, dueBeat: dueBeatOf(turn.state, piece, fewest) } } });
+    const fetch = { sha256: piece.blob, askedAt: turn.now, dueBeat: dueBeatOf(turn.state, piece, fewest) };
+    turn.set({ fetches: { ...fetches, [holder]: fetch } });
     turn.send(holder, { kind: 'WeightsWanted', sha256: piece.blob });
   }
 }
@@ -59,31 +61,40 @@ export function fetchMissing(turn: ServerTurn, missing: readonly BlobRef[]): voi
 export function failFetch(turn: ServerTurn, holder: NodeId, reason: 'refused' | 'late' | 'lost'): void {
   const { fetches, failures, beats } = turn.state;
   const failure = { count: (failures[holder]?.count ?? 0) + 1, beat: beats };
-  turn.set({ fetches: without(fetches, holder), failures: reason === 'lost' ? without(failures, holder) : { ...failures, [holder]: failure } });
+  turn.set({ fetches: without(fetches, holder), failures: { ...failures, [holder]: failure } });
   turn.observe('weights-not-fetched', { holder, sha256: fetches[holder]!.sha256, reason });
 }
 
-/** A late blob is as good as any: the host has checked its digest. Returns the rate of an answer in time, in bits per second. */
-export function takePiece(turn: ServerTurn, from: NodeId, piece: BlobRef): number | null {
+/** The figure changes only for one that is twice as good. So it changes finitely often, and noise moves no server. */
+function measureLink(turn: ServerTurn, peer: NodeId, { bytes }: BlobRef, begunAt: Micros): void {
+  const roundTripUs = turn.state.view[peer]?.roundTripUs ?? 0;
+  const transferUs = turn.now - begunAt - roundTripUs;
+  // A blob that takes less than a round trip shows too little of the rate.
+  if (transferUs <= roundTripUs) return;
+  const bitsPerSecond = Math.min(rateMax, Math.ceil((8e6 * bytes) / transferUs));
+  if (bitsPerSecond > 2 * (turn.state.bitsPerSecond ?? 0)) turn.set({ bitsPerSecond });
+}
+
+/** A late blob is as good as any: the host has checked its digest. */
+export function takePiece(turn: ServerTurn, from: NodeId, piece: BlobRef): void {
   const { setup, fetches, failures, plan, pieces, view } = turn.state;
   const fetch = fetches[from]?.sha256 === piece.blob ? fetches[from] : undefined;
   const wanted = missingOf(turn.state, plannedSpan(plan, setup.self)).find(({ blob }) => blob === piece.blob);
-  if (wanted !== undefined && wanted.bytes !== piece.bytes) {
-    turn.reject('weightsUnwanted', from);
-    return null;
-  }
+  if (wanted !== undefined && wanted.bytes !== piece.bytes) return turn.reject('weightsUnwanted', from);
   turn.send(from, { kind: 'WeightsTaken', sha256: piece.blob });
   if (fetch !== undefined) turn.set({ fetches: without(fetches, from) });
-  if (wanted === undefined) {
-    if (fetch === undefined) turn.reject('weightsUnwanted', from);
-    return null;
-  }
+  if (wanted === undefined) return fetch === undefined ? turn.reject('weightsUnwanted', from) : undefined;
   turn.set({ pieces: { ...pieces, [wanted.blob]: wanted }, failures: without(failures, from) });
-  turn.observe('weights-fetched', { holder: from, sha256: wanted.blob, bytes: wanted.bytes, isSource: view[from]?.offer.hasAllWeights ?? false });
-  if (fetch === undefined) return null;
-  const elapsedUs = turn.now - fetch.askedAt;
-  const transferUs = Math.max(1, elapsedUs / 10, elapsedUs - (view[from]?.roundTripUs ?? 0));
-  return Math.min(rateMax, Math.ceil((8e6 * wanted.bytes) / transferUs));
+  const isSource = view[from]?.offer.hasAllWeights ?? false;
+  turn.observe('weights-fetched', { holder: from, sha256: wanted.blob, bytes: wanted.bytes, isSource });
+  if (fetch !== undefined) measureLink(turn, from, wanted, fetch.askedAt);
+}
+
+export function endUpload(turn: ServerTurn, asker: NodeId, sha256: string): void {
+  const { uploads } = turn.state;
+  const upload = uploads.find((one) => one.asker === asker && one.piece.blob === sha256);
+  turn.set({ uploads: uploads.filter((one) => one !== upload) });
+  if (upload?.sent) measureLink(turn, asker, upload.piece, upload.sent.at);
 }
 
 export function queueUpload(turn: ServerTurn, asker: NodeId, sha256: string): void {
@@ -99,7 +110,7 @@ export function queueUpload(turn: ServerTurn, asker: NodeId, sha256: string): vo
   const modelBytes = setup.manifest.layers.flat().reduce((sum, one) => sum + one.bytes, 0);
   if (bytes > 2 * modelBytes) return refuse('weightsAskedTooOften');
   const others = uploads.filter((upload) => upload.asker !== asker);
-  turn.set({ uploads: [...others, { asker, piece, dueBeat: null }], givenBytes: { ...givenBytes, [asker]: bytes } });
+  turn.set({ uploads: [...others, { asker, piece, sent: null }], givenBytes: { ...givenBytes, [asker]: bytes } });
 }
 
 /** Ends the transfers that are overdue or whose peer is gone, and begins the uploads whose turn has come. */
@@ -113,12 +124,12 @@ export function tendTransfers(turn: ServerTurn, isBeat: boolean): void {
     turn.set({ givenBytes: {}, failures: Object.fromEntries(Object.entries(failures).filter(([holder]) => holder in view)) });
   }
   if (uploads.length === 0) return;
-  const living = uploads.filter(({ asker, dueBeat }) => asker in view && (dueBeat ?? Infinity) > beats);
+  const living = uploads.filter(({ asker, sent }) => asker in view && (sent?.dueBeat ?? Infinity) > beats);
   turn.set({
     uploads: living.map((upload, place) => {
-      if (place >= transfersMax || upload.dueBeat !== null) return upload;
+      if (place >= transfersMax || upload.sent !== null) return upload;
       turn.send(upload.asker, { kind: 'WeightsGiven', piece: upload.piece });
-      return { ...upload, dueBeat: dueBeatOf(turn.state, upload.piece, 0) };
+      return { ...upload, sent: { at: turn.now, dueBeat: dueBeatOf(turn.state, upload.piece, 0) } };
     }),
   });
 }

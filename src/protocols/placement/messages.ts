@@ -16,7 +16,7 @@ export const layersMax = 258;
 /** The span of each server that has one, in id order. */
 export type Plan = readonly Hop[];
 
-/** What a server says of itself. */
+/** What a server says of itself. Its `roundTripUs` is 0 until another server has answered it. */
 export type Offer = Figures & {
   /** The digest of the manifest. */
   readonly model: string;

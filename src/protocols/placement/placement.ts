@@ -8,7 +8,7 @@ import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { weightBlobs } from '../../ml/transformer/manifest.ts';
 import { fitReport } from '../device-policy/rules.ts';
-import { failFetch, queueUpload, takePiece, tendTransfers } from './fetching.ts';
+import { endUpload, failFetch, queueUpload, takePiece, tendTransfers } from './fetching.ts';
 import { failTask, finishTask, followPlan, readDevice } from './holding.ts';
 import type { LayersAsked, PlacementMessage } from './messages.ts';
 import { promiseOf } from './options.ts';
@@ -53,23 +53,20 @@ function answer(turn: ServerTurn, from: NodeId, { sentAt, doubts }: LayersAsked)
   }
 }
 
-/** A figure of the link changes only for one that is twice as good. So it changes finitely often, and noise moves no server. */
+/** The median over its peers. Like the rate of the link, it changes only for a figure that is twice as good. */
+function measureRoundTrip(turn: ServerTurn): void {
+  const trips = Object.values(turn.state.view).flatMap((sighting) => sighting.roundTripUs ?? []).sort((a, b) => a - b);
+  const medianUs = Math.max(1, trips[(trips.length - 1) >> 1] ?? Infinity);
+  if (2 * medianUs < (turn.state.roundTripUs ?? Infinity)) turn.set({ roundTripUs: medianUs });
+}
+
 function hear(turn: ServerTurn, from: NodeId, message: PlacementMessage): void {
-  const { fetches, uploads, view, bitsPerSecond, roundTripUs } = turn.state;
-  if (message.kind === 'LayersAsked') return answer(turn, from, message);
-  if (message.kind === 'WeightsWanted') return queueUpload(turn, from, message.sha256);
-  if (message.kind === 'WeightsTaken') {
-    turn.set({ uploads: uploads.filter(({ asker, piece }) => asker !== from || piece.blob !== message.sha256) });
-  } else if (message.kind === 'WeightsRefused') {
-    if (fetches[from]?.sha256 === message.sha256) failFetch(turn, from, 'refused');
-  } else if (message.kind === 'WeightsGiven') {
-    const rate = takePiece(turn, from, message.piece);
-    if (rate !== null && rate > 2 * (bitsPerSecond ?? 0)) turn.set({ bitsPerSecond: rate });
-  } else if (hasGathered(turn.state)) {
-    const trips = Object.values(view).flatMap((sighting) => sighting.roundTripUs ?? []).sort((a, b) => a - b);
-    const medianUs = trips[(trips.length - 1) >> 1];
-    if (medianUs !== undefined && 2 * medianUs < (roundTripUs ?? Infinity)) turn.set({ roundTripUs: medianUs });
-  }
+  if (message.kind === 'LayersAsked') answer(turn, from, message);
+  else if (message.kind === 'LayersOffered') measureRoundTrip(turn);
+  else if (message.kind === 'WeightsWanted') queueUpload(turn, from, message.sha256);
+  else if (message.kind === 'WeightsGiven') takePiece(turn, from, message.piece);
+  else if (message.kind === 'WeightsTaken') endUpload(turn, from, message.sha256);
+  else if (turn.state.fetches[from]?.sha256 === message.sha256) failFetch(turn, from, 'refused');
 }
 
 function take(turn: ServerTurn, input: PlacementInput): void {

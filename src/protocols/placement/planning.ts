@@ -31,8 +31,11 @@ export function offerOf(state: Placement): Offer | null {
   };
 }
 
+/** A plan that was made before a server knew its round trip might be replaced a moment later. */
+const isMeasured = ({ view }: Placement, server: NodeId): boolean => (view[server]?.offer.roundTripUs ?? 0) > 0;
+
 function membersOf(state: Placement, own: Offer): Member[] {
-  return inIdOrder([state.setup.self, ...Object.keys(state.view)]).map((server) => {
+  return inIdOrder([state.setup.self, ...Object.keys(state.view).filter((server) => isMeasured(state, server))]).map((server) => {
     const offer = state.view[server]?.offer ?? own;
     const { memoryBytes, flopsPerSecond, bitsPerSecond, roundTripUs, fixed, serving, device } = offer;
     const isReliable = device.duty !== 'leaving' && !isDoubted(state, server, offer);
@@ -45,9 +48,10 @@ const memberText = ({ server, memoryBytes, flopsPerSecond, bitsPerSecond, roundT
 
 /** Until it has heard all servers, or has waited for them, a server takes plans and makes none. */
 export function hasGathered(state: Placement): boolean {
-  const { setup: { servers, self, options }, view, beats } = state;
-  const hasAnswered = (server: NodeId): boolean => server === self || (view[server]?.roundTripUs ?? null) !== null;
-  return state.hasGathered || beats > beatsOf(state, options.gatherFor) || servers.every(hasAnswered);
+  const { setup: { servers, self, options }, roundTripUs, beats } = state;
+  const hasAnswered = (server: NodeId): boolean =>
+    (server === self ? servers.every((one) => one === self) || roundTripUs !== null : isMeasured(state, server));
+  return state.hasGathered || beats > beatsOf(state, options.gatherFor) || [self, ...servers].every(hasAnswered);
 }
 
 export function replan(turn: ServerTurn, own: Offer): void {

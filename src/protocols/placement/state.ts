@@ -20,8 +20,10 @@ export type PlacementSetup = WatchSetup & {
 };
 
 export type Fetch = { readonly sha256: string; readonly askedAt: Micros; readonly dueBeat: number };
-/** `dueBeat` is null while the request waits for its turn. */
-export type Upload = { readonly asker: NodeId; readonly piece: BlobRef; readonly dueBeat: number | null };
+/** `sent` is null while the request waits for its turn. */
+export type Upload = {
+  readonly asker: NodeId; readonly piece: BlobRef; readonly sent: { readonly at: Micros; readonly dueBeat: number } | null;
+};
 
 export type Placement = Watch & {
   readonly setup: PlacementSetup;
