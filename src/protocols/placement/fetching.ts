@@ -49,7 +49,10 @@ export function fetchMissing(turn: ServerTurn, missing: readonly BlobRef[]): voi
     if (Object.values(fetches).some(({ sha256 }) => sha256 === piece.blob)) continue;
     const holders = holdersOf(turn.state, piece);
     const fewest = Math.min(...holders.map(failuresOf));
-    const [holder] = holders.filter((one) => failuresOf(one) === fewest && !(one in fetches) && failures[one]?.beat !== beats)
+    const best = holders.filter((one) => failuresOf(one) === fewest);
+    // A holder on a metered link, or one whose device declines work, gives only what no other does.
+    const free = best.filter((one) => !view[one]!.offer.device.isMetered && view[one]!.offer.device.duty === 'serving');
+    const [holder] = (free.length > 0 ? free : best).filter((one) => !(one in fetches) && failures[one]?.beat !== beats)
       .sort((a, b) => distanceOf(a) - distanceOf(b));
     if (holder === undefined) continue;
     const fetch = { sha256: piece.blob, askedAt: turn.now, dueBeat: dueBeatOf(turn.state, piece, fewest) };
