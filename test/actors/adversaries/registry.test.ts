@@ -18,6 +18,7 @@ const adversaries = [...builtinAdversaries.values()];
 const config = {
   sessions: { handshake: 'hardened', pattern: 'XX' }, mixnet: { format: 'nike', layers: 3, size: 64 },
   asynchronous: { model: { name: 'bowl', dimensions: 4 }, compression: null },
+  inference: { manifest: { shape: { width: 4, vocabulary: 8 } } },
   known: { validator: [], mix: [], 'mix-directory': [] },
 };
 const schemaOf = (name: string) => optionSchemas[name as OptionName] as unknown as Schema.Codec<unknown, unknown>;
@@ -35,7 +36,9 @@ it('all attacks that are known have an adversary that makes them, and the plan h
   expected.push('mesh-flooder', 'mesh-forger', 'dropping-courier', 'active-prober', 'captive-portal', 'frame-garbler');
   expected.push('link-observer', 'curious-mix', 'packet-replayer', 'packet-tagger', 'garbage-sender');
   expected.push('async-sign-flip', 'async-wrong-length', 'async-non-finite', 'async-future-version', 'async-too-late', 'async-stuffing');
-  expected.push('negated-model', 'overcharger', 'non-payer');
+  expected.push('negated-model', 'false-memory', 'overcharger', 'non-payer');
+  expected.push('false-activations', 'rare-false-activations', 'subtle-false-activations', 'false-token', 'malformed-activations');
+  expected.push('colluding-servers');
   expected.push('false-shares', 'false-state');
   expected.push('silent-sender', 'silent-reducer', 'wrong-part-length', 'corrupt-parts');
   expect([...builtinAdversaries.keys()]).toEqual([...expected].sort());
