@@ -6,6 +6,7 @@ import { payloadOf, positionsIn, rowsOf } from '../../protocols/inference/payloa
 import { accept, inputsOf, prefixOf, reachOf, undrawn } from '../../protocols/inference/transcript.ts';
 import type { Conviction, Row } from '../../protocols/inference/transcript.ts';
 import { hopUs } from '../../protocols/placement/routes.ts';
+import { noteDenial } from '../../protocols/placement/view.ts';
 import { costFactorOfServer } from '../../protocols/receipts/dues.ts';
 import { reject, send } from '../define.ts';
 import type { RoleEvent } from '../define.ts';
@@ -133,6 +134,7 @@ function takeRefusal(turn: ClientTurn, { from: server, message }: Happened<'Laye
   const place = placeOf(turn.node, server, message);
   if (place === undefined) return;
   dismiss(turn, place, message.reason);
+  if (message.reason === 'notHeld') turn.node.placement = noteDenial(turn.node.placement, server, place.stage, turn.now);
   if (message.reason === 'failed' || message.reason === 'otherModel') doubtServer(turn, server, 'refuses');
 }
 

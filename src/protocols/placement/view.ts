@@ -8,12 +8,18 @@ import type { Manifest } from '../../ml/transformer/manifest.ts';
 import { roundTripUsMax, serverRole, serversMax } from './messages.ts';
 import type { Doubt, DoubtReason, LayersOffered, Offer, PlacementMessage } from './messages.ts';
 import type { PlacementOptions } from './options.ts';
-import { memoryOf } from './spans.ts';
+import { isSameSpan, memoryOf, overlapOf } from './spans.ts';
 import type { LayerCosts, Span } from './spans.ts';
 import { doubtWords } from './words.ts';
 
-/** `roundTripUs` is null until the server has answered a question. */
-export type Sighting = { readonly offer: Offer; readonly roundTripUs: Micros | null; readonly silentBeats: number };
+export type Sighting = {
+  readonly offer: Offer;
+  /** Null until the server has answered a question. */
+  readonly roundTripUs: Micros | null;
+  readonly silentBeats: number;
+  /** When it said that it lacks a span which its offer still has. */
+  readonly denial?: { readonly span: Span; readonly at: Micros };
+};
 
 /** The servers that are alive. */
 export type View = Readonly<Record<NodeId, Sighting>>;
@@ -27,8 +33,14 @@ export type WatchSetup = {
   readonly costs: LayerCosts;
 };
 
-/** There is at most one doubt about each server. `beatAt` is when the module needs the input `beat`. */
-export type Watch = { readonly setup: WatchSetup; readonly view: View; readonly doubts: readonly Doubt[]; readonly beatAt: Micros };
+export type Watch = {
+  readonly setup: WatchSetup;
+  readonly view: View;
+  /** At most one about each server. */
+  readonly doubts: readonly Doubt[];
+  /** When the module needs the input `beat`. */
+  readonly beatAt: Micros;
+};
 
 export type PlacementCommand = SendCommand | ComputeCommand | RecordCommand | RejectCommand;
 export type Stepped<State> = { readonly state: State; readonly commands: readonly PlacementCommand[] };
@@ -104,6 +116,8 @@ function refusalOf({ setup: { manifest, costs, self }, view }: Watch, from: Node
   return from in view || Object.keys(view).length < serversMax - Number(parseNodeId(self)?.role === serverRole) ? null : 'tooManyServers';
 }
 
+const isOffered = ({ serving }: Offer, span: Span): boolean => isSameSpan(overlapOf(serving, span), span);
+
 function hearOffer(turn: Turn, from: NodeId, { offer, askedAt }: LayersOffered): void {
   const refusal = refusalOf(turn.state, from, offer);
   if (refusal !== null) return turn.reject(refusal, from);
@@ -115,7 +129,11 @@ function hearOffer(turn: Turn, from: NodeId, { offer, askedAt }: LayersOffered):
     roundTripUs = Math.round(Math.min(sampleUs, (3 * (roundTripUs ?? sampleUs) + sampleUs) / 4));
   }
   const isKnown = before?.offer.incarnation === offer.incarnation && before.offer.revision === offer.revision;
-  turn.set({ view: { ...turn.state.view, [from]: { offer: isKnown ? before.offer : offer, roundTripUs, silentBeats: 0 } } });
+  const denial = before?.denial !== undefined && isOffered(offer, before.denial.span) ? { denial: before.denial } : {};
+  turn.set({ view: { ...turn.state.view, [from]: { offer: isKnown ? before.offer : offer, roundTripUs, silentBeats: 0, ...denial } } });
+  // The offer of a server that has just moved may come a little after its denial.
+  const isDenied = denial.denial !== undefined && turn.now - denial.denial.at > turn.state.setup.options.askEvery / 2;
+  if (isDenied && addDoubt(turn, from, offer, 'refuses', turn.state.setup.self)) askAll(turn);
   if (before === undefined && roundTripUs === null) ask(turn, from);
 }
 
@@ -163,4 +181,11 @@ export function doubt(state: Watch, server: NodeId, reason: DoubtReason, now: Mi
   const offer = state.view[server]?.offer;
   if (offer !== undefined && addDoubt(turn, server, offer, reason, state.setup.self)) askAll(turn);
   return turn;
+}
+
+/** A server says that it does not hold a span. It is doubted if it goes on to offer that span. */
+export function noteDenial(state: Watch, server: NodeId, { from, to }: Span, now: Micros): Watch {
+  const sighting = state.view[server];
+  if (sighting === undefined || !isOffered(sighting.offer, { from, to })) return state;
+  return { ...state, view: { ...state.view, [server]: { denial: { span: { from, to }, at: now }, ...sighting } } };
 }

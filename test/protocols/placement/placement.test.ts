@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { PlacementMessage } from '../../../src/protocols/placement/messages.ts';
 import { cheapestRoute, whyNoRoute } from '../../../src/protocols/placement/routes.ts';
-import { doubt } from '../../../src/protocols/placement/view.ts';
+import { doubt, noteDenial } from '../../../src/protocols/placement/view.ts';
 import { client, digest, layerMemory, Network, second, server } from './network.ts';
 
 const fewest = (network: Network, except?: string): number => Math.min(...network.holders(except));
@@ -123,6 +123,13 @@ describe('a node that promises memory that it lacks', () => {
     network.carryOut(client, commands);
     expect(fewest(network.run(second), culprit)).toBe(1);
     expect(wordsOf(network, 'layers-doubted')).toMatch(new RegExp(`^${culprit} offers 6 KiB and serves layers . to ., but ${client}`, 'u'));
+  });
+
+  it('is doubted if it denies a span and goes on offering it, but not if it has just left that span', () => {
+    const network = Network.of(4, [4, 4, 4]).run(second);
+    for (const index of [1, 2]) network.watch = noteDenial(network.watch, server(index), { from: 0, to: 4 }, network.now);
+    network.read(2, { memoryBytes: layerMemory });
+    expect(new Set(network.run(2 * second).seen('layers-doubted').map((one) => one.server))).toEqual(new Set([server(1)]));
   });
 
   it('is covered for when it never loads its span', () => {
