@@ -19,7 +19,10 @@ export async function buildPage(page = ''): Promise<Map<string, Uint8Array>> {
     logLevel: 'warn',
     oxc: { jsx: { runtime: 'automatic', importSource: 'preact' } },
     worker: { format: 'es' },
-    build: { write: false, target: 'es2023', modulePreload: { polyfill: false }, rolldownOptions: { checks: { pluginTimings: false } } },
+    build: {
+      write: false, target: 'es2023', modulePreload: { polyfill: false }, rolldownOptions: { checks: { pluginTimings: false } },
+      assetsInlineLimit: 0, // The page's policy lets it fetch no data URL.
+    },
   })) as Rolldown.RolldownOutput;
   const text = new TextEncoder();
   return new Map(built.output.map((file) => {

@@ -1,18 +1,18 @@
 /** A run in the page's memory, with the same interface as a stored one. */
 import { sha256Pure } from '../../src/crypto/digest.ts';
 import { ed25519Pure } from '../../src/crypto/ed25519.ts';
-import { withoutFiles } from '../../src/browser/simulation.ts';
+import type { withoutFiles } from '../../src/browser/simulation.ts';
 import type { RunInMemory } from '../../src/run/run-in-memory.ts';
 import { simulatedCast } from '../../src/run/simulated-cast.ts';
 import { ShownRun } from '../../src/server/explorer/shown-run.ts';
 import type { ScenarioWithRoles } from '../../src/server/explorer/shown-run.ts';
 
-export function simulatedRun(recorded: RunInMemory, scenarioText: string, roled: ScenarioWithRoles): ShownRun {
+export function simulatedRun(recorded: RunInMemory, scenarioText: string, roled: ScenarioWithRoles, data: typeof withoutFiles): ShownRun {
   const contents = {
     standing: recorded.verdict, scenarioText,
     trace: recorded.chain('trace'), observations: recorded.chain('observations'), events: recorded.events(),
   };
-  const supplies = { ...withoutFiles, sha256: sha256Pure, signatures: ed25519Pure };
+  const supplies = { ...data, sha256: sha256Pure, signatures: ed25519Pure };
   return new ShownRun(contents, {
     systems: roled.registry.systems,
     scenario: async () => roled,

@@ -42,6 +42,7 @@ export class SimulatedRuns implements NamedRuns {
     const opened = this.#simulation.open(text);
     if (opened.kind === 'refused') return opened.messages.join('; ');
     await this.#simulation.warmUp();
+    await this.#simulation.suppliesOf(opened.scenario);
     return null;
   }
 
@@ -93,7 +94,8 @@ export class SimulatedRuns implements NamedRuns {
     }, recorder);
     if (end.kind === 'refused') throw new RequestRefused(422, end.messages.join('; '));
     if (full.signal.aborted) throw new RequestRefused(413, tooLong);
-    return simulatedRun(recorder, text, { scenario: opened.scenario, registry: this.#simulation.registry });
+    const { scenario } = opened;
+    return simulatedRun(recorder, text, { scenario, registry: this.#simulation.registry }, await this.#simulation.suppliesOf(scenario));
   }
 
   #keep(name: string, kept: Kept): void {

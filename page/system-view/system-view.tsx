@@ -7,6 +7,7 @@ import type { RunOnPage } from '../state/run-on-page.ts';
 import { Cell, secondsText, Table } from './cells.tsx';
 import type { Links } from './cells.tsx';
 import { columnWidth, Graph } from './graph.tsx';
+import { Replay } from './replay.tsx';
 
 /** A run in progress is read from its start for each answer, so the page rests several times as long as an answer took. */
 const restMsMin = 1_000;
@@ -81,7 +82,7 @@ export function SystemView({ explorer, run, view: { system, title, menu } }: Sys
       </nav>
       <div ref={body} class="pages" tabIndex={0}>
         {typeof shown === 'object'
-          ? <Page shown={shown} links={links} move={(name, from) => choose({ ...parameters, [name]: from })} />
+          ? <Page shown={shown} explorer={explorer} links={links} move={(name, from) => choose({ ...parameters, [name]: from })} />
           : <p class={shown === undefined ? 'waiting quiet' : 'bad'} role="status">{shown ?? 'Reading the observations of the run…'}</p>}
       </div>
     </div>
@@ -90,17 +91,19 @@ export function SystemView({ explorer, run, view: { system, title, menu } }: Sys
 
 interface PageProps {
   readonly shown: ShownPage;
+  readonly explorer: Explorer;
   readonly links: Links;
   readonly move: (parameter: string, from: number) => void;
 }
 
-function Page({ shown: { page, title, lead, facts, graph, tables, readUntilUs }, links, move }: PageProps): JSX.Element {
+function Page({ shown: { page, title, lead, facts, graph, replay, tables, readUntilUs }, explorer, links, move }: PageProps): JSX.Element {
   return (
     <>
       <h2>{title}</h2>
       <p class="quiet">{lead}</p>
       {readUntilUs === null ? null : <p class="alert">The run is too long for this view, which ends at {secondsText(readUntilUs)}.</p>}
       {graph === null ? null : <Graph graph={graph} page={page} links={links} move={(from) => move('column', from)} />}
+      {replay === undefined ? null : <Replay replay={replay} explorer={explorer} links={links} move={move} />}
       <dl class="facts">{facts.map(([name, cell]) => <div key={name}><dt>{name}</dt><dd><Cell cell={cell} links={links} /></dd></div>)}</dl>
       {tables.map((table, index) => <Table key={table.title} table={table} links={links} move={(from) => move(`from${index}`, from)} />)}
     </>

@@ -105,8 +105,8 @@ export interface ReportChart {
   readonly caption: string;
   /** What the specification calls its data. */
   readonly data: string;
-  /** The measure that it shows, which then needs no curve of its own. */
-  readonly measure?: string;
+  /** The measures that it shows, which then need no curves of their own. */
+  readonly measure?: string | readonly string[];
   /** One value per round, by which two runs are compared. */
   readonly comparison?: { readonly caption: string; readonly values: (table: Table) => readonly RoundValue[] };
 }

@@ -2,8 +2,8 @@
  * Runs scenarios with only what a browser has: the same simulator, charts and training, hence the same
  * traces.
  *
- * A browser lacks what lies outside of a scenario's text: roles from files, and data sets from files. Task
- * results are cached from run to run, so that a run that differs late from the last one trains again only from
+ * A browser lacks what lies outside of a scenario's text: roles from files, data sets from files, and language models but the tiny one.
+ * Task results are cached from run to run, so that a run that differs late from the last one trains again only from
  * there.
  */
 import { systems } from '../actors/systems.ts';
@@ -13,6 +13,7 @@ import type { TaskRunner } from '../host/task-runner.ts';
 import { PlacementTally } from '../judge/acceleration.ts';
 import { BlobStore } from '../kernel/blobs.ts';
 import { BackendUnavailable, DeviceFailure, numerics, startBackend, webGpuNumerics } from '../ml/backend.ts';
+import { modelRequestOf } from '../ml/transformer/model-names.ts';
 import { SectionRefused } from '../protocols/define.ts';
 import { Accelerator } from '../compute/webgpu/accelerator.ts';
 import { HeldDevice } from '../compute/webgpu/held-device.ts';
@@ -29,6 +30,7 @@ import { nodeAt } from '../scenario/source.ts';
 import type { SourceNode } from '../scenario/source.ts';
 import { reportOf, verdictFileOf } from '../run/verdict-of.ts';
 import type { FromSimulator, SimulationEnd, ToSimulator } from './messages.ts';
+import { tinyModelFile } from './tiny-model.ts';
 
 type RunRequest = Extract<ToSimulator, { kind: 'run' }>;
 
@@ -38,7 +40,7 @@ const fileName = 'scenario.yaml';
 /** Maximum size of the cache of task results, in bytes. */
 const cacheBytesMax = 128 * 1024 * 1024;
 
-/** The data files of a scenario in a browser: none. */
+/** The data files of most scenarios in a browser: none. */
 export const withoutFiles = {
   files: new Map<string, Uint8Array>(),
   gunzip: (): never => {
@@ -76,7 +78,8 @@ export class Simulation {
     if (opened.kind === 'refused') return opened;
     const accelerator = request.accelerator && new Accelerator(() => new HeldDevice(gpuOfBrowser));
     try {
-      await accelerator?.open(prepareSections(opened.scenario, this.registry, withoutFiles, new BlobStore(sha256Pure)), this.registry);
+      const supplies = await this.suppliesOf(opened.scenario);
+      await accelerator?.open(prepareSections(opened.scenario, this.registry, supplies, new BlobStore(sha256Pure)), this.registry);
       return await this.#execute(opened.scenario, request, signal, tell, recorder, accelerator);
     } catch (error) {
       if (error instanceof SectionRefused || error instanceof BackendUnavailable) return { kind: 'refused', messages: [error.message] };
@@ -84,6 +87,17 @@ export class Simulation {
     } finally {
       await accelerator?.close();
     }
+  }
+
+  /** The data files of a scenario that was opened. Rejects with `SectionRefused`. */
+  async suppliesOf(scenario: ResolvedScenario): Promise<typeof withoutFiles> {
+    const files = new Map<string, Uint8Array>();
+    for (const name of this.#filesOf(scenario)) files.set(name, await tinyModelFile(modelRequestOf(name)!.precision));
+    return { ...withoutFiles, files };
+  }
+
+  #filesOf({ sections }: ResolvedScenario): string[] {
+    return Object.entries(sections).flatMap(([key, section]) => this.registry.sections.get(key)?.files?.(section) ?? []);
   }
 
   /** Rejects with `BackendUnavailable` where this browser cannot train. The address of a binary is ignored. */
@@ -103,7 +117,7 @@ export class Simulation {
     useStepper('compiled');
     const placements = new PlacementTally(webGpuNumerics);
     const executed = await execute(scenario, this.registry, {
-      ...withoutFiles,
+      ...await this.suppliesOf(scenario),
       runnerFor: (blobs) =>
         accelerator?.beside(this.#runner(blobs), blobs, (placement) => placements.add('browser', placement)) ?? this.#runner(blobs),
       wallSeconds: () => performance.now() / 1_000,
@@ -127,9 +141,10 @@ export class Simulation {
   }
 
   /** Messages that say what the scenario needs and a browser lacks. */
-  #missingHere({ world, sections, recording }: ResolvedScenario): string | undefined {
+  #missingHere(scenario: ResolvedScenario): string | undefined {
+    const { world, recording } = scenario;
     if (world !== 'sim') return `its nodes run in the world ${world}, and a browser has no such network`;
-    const files = Object.entries(sections).flatMap(([key, section]) => this.registry.sections.get(key)?.files?.(section) ?? []);
+    const files = this.#filesOf(scenario).filter((name) => modelRequestOf(name)?.model !== 'tiny');
     if (recording !== undefined || files.length > 0) return 'it reads files, which a browser does not have';
     return undefined;
   }

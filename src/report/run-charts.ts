@@ -13,6 +13,7 @@ import { capitalized } from '../kernel/plain-words.ts';
 import type { PageChart } from './figure.ts';
 import { fieldWords } from './node-metrics-words.ts';
 import { seconds } from './run-tables/reading.ts';
+import { devicesShownMax } from './run-tables/device-readings.ts';
 import type { MeasuredTable } from './run-tables/measures.ts';
 import type { NodeMetrics } from './run-tables/node-metrics.ts';
 import type { RunTables } from './run-tables/run-tables.ts';
@@ -49,7 +50,7 @@ export async function runChartsOf(scenario: StoredScenario, tables: RunTables, c
     rounds: await read(roundPlans(scenario, tables, clock)),
     nodeMetrics: await read(tables.nodeMetrics.flatMap(nodeMetricsPlans)),
     network: await read(networkPlans(tables)),
-    nodes: await read([livesPlan(tables)]),
+    nodes: await read([livesPlan(tables), ...devicePlans(tables)]),
     observations: await read([observationsPlan(tables)]),
   };
 }
@@ -64,7 +65,7 @@ function timelinePlan({ timeline }: RunTables): Plan {
 }
 
 function roundPlans(scenario: StoredScenario, { measures, ofSystems, quality, qualityByTraffic }: RunTables, clock: Clock): Plan[] {
-  const shown = new Set(ofSystems.flatMap(({ chart, table }) => (table.rows.length === 0 ? [] : [chart.measure])));
+  const shown = new Set(ofSystems.flatMap(({ chart, table }) => (table.rows.length === 0 ? [] : chart.measure ?? [])));
   const others = measures.filter(({ measure }) => !shown.has(measure.name) && measure.isFinal !== true);
   return [
     ...others.filter(countsRounds).map((measured) => measurePlan(scenario, measured, 'round', 'round')),
@@ -142,6 +143,15 @@ function livesPlan({ lives, nodesLeftOut }: RunTables): Plan {
     name: 'life-lines', title: 'Life lines', tables: { lives },
     caption: `When each node was up, leading, down, cut off by a partition, paused or slow.${left}`,
   };
+}
+
+function devicePlans({ batteries, temperatures }: RunTables): Plan[] {
+  const caption = `Of up to ${devicesShownMax} devices: those on which it changed most.`;
+  const common = { file: 'device-readings', span: 'half', caption } as const;
+  return [
+    { ...common, name: 'batteries', title: 'Battery charge (%)', tables: { readings: batteries } },
+    { ...common, name: 'temperatures', title: 'Temperature (°C)', tables: { readings: temperatures } },
+  ];
 }
 
 function observationsPlan({ observationsByTime }: RunTables): Plan {

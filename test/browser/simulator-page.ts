@@ -1,6 +1,8 @@
 /** The simulator in a page: both bundled as a page's builder would, and served from this machine alone. */
+import { readdirSync, readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { join } from 'node:path';
 import { build } from 'esbuild';
 import type { BuildOptions } from 'esbuild';
 import { repositoryRoot } from '../tidy/sources.ts';
@@ -27,6 +29,9 @@ export async function serveSimulatorPage(): Promise<{ readonly address: string; 
     ['/page.js', [script, await bundled({ stdin: { contents: pageText, resolveDir: repositoryRoot, loader: 'ts' } })]],
     ['/worker.js', [script, await bundled({ entryPoints: ['src/browser/worker.ts'] })]],
   ]);
+  // esbuild leaves the addresses of the tiny model as they are.
+  const tiny = join(repositoryRoot, 'models', 'tiny');
+  for (const name of readdirSync(tiny)) files.set(`/models/tiny/${name}`, ['application/octet-stream', readFileSync(join(tiny, name))]);
   const server = createServer(({ url }, response) => {
     const file = files.get(url ?? '');
     if (file === undefined) return void response.writeHead(404).end();

@@ -9,6 +9,7 @@ import { messagesByKind, vocabularyOfStored } from '../../scenario/registry.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import { tableOf } from '../../kernel/table.ts';
 import type { Table } from '../../kernel/table.ts';
+import { DeviceReadings } from './device-readings.ts';
 import { FaultTimes } from './fault-times.ts';
 import type { FaultTime } from './fault-times.ts';
 import { FrameLedger } from './frame-ledger.ts';
@@ -50,6 +51,9 @@ export interface RunTables {
   readonly lives: Table;
   /** Number of nodes that the table of lives omits, because they had no events. */
   readonly nodesLeftOut: number;
+  /** The charge in percent and the temperature in °C of devices; see device-readings.ts. */
+  readonly batteries: Table;
+  readonly temperatures: Table;
   readonly observationsByKind: Table;
   readonly observationsByTime: Table;
   readonly faults: readonly FaultTime[];
@@ -86,7 +90,8 @@ export function runTablesOf({ verdict, scenario, trace, observations }: RunSourc
   const counts = new ObservationCounts(vocabulary.records, endUs);
   const ledger = new FrameLedger(messagesByKind(vocabulary), traffic);
   const nodeMetrics = nodeMetricsReaders(systems, byzantine);
-  const readers = [ledger, faultTimes, lives, ...reports.map(({ reader }) => reader), measures, counts, ...nodeMetrics];
+  const devices = new DeviceReadings();
+  const readers = [ledger, faultTimes, lives, devices, ...reports.map(({ reader }) => reader), measures, counts, ...nodeMetrics];
   const { traceReadUntilUs } = readRun({ trace, observations }, readers);
   const faults = faultTimes.inOrder((adversary) => registry.adversaries.get(adversary)?.isCurious === true);
   const spans = lives.spans(faults, faultTimes.lastingHits);
@@ -119,6 +124,8 @@ export function runTablesOf({ verdict, scenario, trace, observations }: RunSourc
     rejected: rejectedTable(verdict),
     lives: lives.table(spans),
     nodesLeftOut: nodes.length - shownNodes(nodes, spans).length,
+    batteries: devices.table('batteryPercent', endUs),
+    temperatures: devices.table('celsius', endUs),
     observationsByKind: counts.byKind(),
     observationsByTime: counts.byTime(),
     faults,

@@ -3,8 +3,7 @@ import { existsSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { createContext, Script } from 'node:vm';
-import { endTokensIn, readConfig } from '../../ml/language/config.ts';
-import type { ModelConfig } from '../../ml/language/config.ts';
+import { readDescription } from '../../ml/language/description.ts';
 import { LanguageModelRefused, refuse } from '../../ml/language/refused.ts';
 import { tensorSources } from '../../ml/language/stored-tensors.ts';
 import type { Deadline, Tokenizer, TokenizerFiles } from '../../ml/language/tokenizer.ts';
@@ -38,7 +37,6 @@ export interface LanguageModel {
 }
 
 const tinyFolder = fileURLToPath(new URL('../../../models/tiny', import.meta.url));
-const endTokensMax = 16;
 
 /** Throws `LanguageModelRefused`, or `DownloadInterrupted` when `signal` aborts. So do `weights` and its result. */
 export async function openModel(name: string, options: OpenOptions): Promise<LanguageModel> {
@@ -48,7 +46,8 @@ export async function openModel(name: string, options: OpenOptions): Promise<Lan
       : error;
   };
   const files = await filesOf(name, options).catch(named);
-  const { config, ...described } = await readDescription(files, deadlineOf(options.tokenizerMsMax ?? 10_000)).catch(named);
+  const within = deadlineOf(options.tokenizerMsMax ?? 10_000);
+  const { config, ...described } = await readDescription((file) => readText(files, file), within).catch(named);
   const { shape } = config;
   const weights = async (precision: Precision): Promise<PackedLayers> => {
     const problem = shapeProblem(shape, precision);
@@ -74,27 +73,6 @@ async function filesOf(name: string, options: OpenOptions): Promise<ModelFiles> 
   const hubName = hubNameOf(name);
   if (hubName !== undefined) return await hubFiles(hubName, options);
   return refuse('there is no such folder; a model is "tiny", a folder, or a name on the hub such as openai-community/gpt2');
-}
-
-type Description = Pick<LanguageModel, 'tokenizer' | 'tokenizerFiles' | 'endTokens'> & { readonly config: ModelConfig };
-
-async function readDescription(files: ModelFiles, within: Deadline): Promise<Description> {
-  const configText = await readText(files, 'config.json') ?? refuse('it has no config.json');
-  const config = readConfig(configText);
-  const { vocabulary } = config.shape;
-  const { tokenizerOf } = await import('../../ml/language/tokenizer.ts');
-  const tokenizerFiles = {
-    tokenizer: await readText(files, 'tokenizer.json')
-      ?? refuse('it has no tokenizer.json; AutoTokenizer of transformers writes one with save_pretrained'),
-    settings: await readText(files, 'tokenizer_config.json') ?? '{}',
-    chatTemplate: await readText(files, 'chat_template.jinja') ?? null,
-  };
-  const tokenizer = tokenizerOf(tokenizerFiles, vocabulary, within);
-  const generation = await readText(files, 'generation_config.json') ?? '{}';
-  const ends = [...endTokensIn('config.json', configText), ...endTokensIn('generation_config.json', generation), tokenizer.endToken ?? -1];
-  const endTokens = [...new Set(ends)].filter((token) => token >= 0 && token < vocabulary);
-  if (endTokens.length > endTokensMax) refuse(`it has ${endTokens.length} end tokens, and at most ${endTokensMax} are supported`);
-  return { config, tokenizer, tokenizerFiles, endTokens };
 }
 
 /** A timeout of node:vm also ends a regular expression that backtracks without end. */

@@ -19,7 +19,7 @@
  *     GET    /runs/:run/charts/:role                                         Chart
  *     GET    /runs/:run/difference?with=RUN                                  Difference
  *     GET    /runs/:run/measures                                             RunMeasures
- *     GET    /runs/:run/views/:system?page&filter&column&columns&from0&…     ShownPage (view-api.ts)
+ *     GET    /runs/:run/views/:system?page&filter&column&columns&text&row&from0&…     ShownPage (view-api.ts)
  *     GET    /runs/:run/scenario                                             ScenarioText
  *     POST   /runs/:run/branches    BranchRequest                            Job
  *     GET    /scenarios                                                      ScenarioList

@@ -34,10 +34,32 @@ export const ShownGraph = Schema.Struct({
 });
 export type ShownGraph = typeof ShownGraph.Type;
 
+const Changes = Schema.Array(Schema.Struct({ at: Schema.Int, text: Schema.String, tone: optional(Tone), share: optional(Schema.Finite) }));
+
+const ShownText = Schema.Struct({
+  title: Schema.String, given: Schema.String, states: Changes,
+  pieces: Schema.Array(Schema.Struct({ at: Schema.Int, event: Schema.Int, text: Schema.String, note: optional(Schema.String) })),
+});
+
+const Bar = Schema.Struct({
+  from: Schema.Int, to: Schema.Int, at: Schema.Int, untilUs: Schema.NullOr(Schema.Int), text: Schema.String, tone: Tone,
+  isSolid: Schema.Boolean,
+});
+
+export const ShownReplay = Schema.Struct({
+  texts: Schema.Struct({ ...part, items: Schema.Array(ShownText) }),
+  map: Schema.Struct({
+    ...part, places: Schema.Array(Schema.String), columns: Schema.Array(Schema.String),
+    rows: Schema.Array(Schema.Struct({ name: Schema.String, bars: Schema.Array(Bar), values: Schema.Array(Changes) })),
+  }),
+});
+export type ShownReplay = typeof ShownReplay.Type;
+
 export const ShownPage = Schema.Struct({
   page: Schema.String, title: Schema.String, lead: Schema.String,
   facts: Schema.Array(Schema.Tuple([Schema.String, ShownCell])),
   graph: Schema.NullOr(ShownGraph),
+  replay: optional(ShownReplay),
   tables: Schema.Array(ShownTable),
   /** The time up to which the run was read; null if all of it was. */
   readUntilUs: Schema.NullOr(Schema.Int),

@@ -1,6 +1,7 @@
 /** The fate of each block of a run, and the tree of all of them: one column for each view. */
 import type { ViewBox, ViewGraph, ViewTone } from '../../system-view.ts';
-import { numberIn, viewKey } from './history.ts';
+import { numberIn } from '../../view-fields.ts';
+import { viewKey } from './history.ts';
 import type { FinalBlock, History, SeenBlock, SeenView } from './history.ts';
 
 /** A block is `repeated` where a later view proposes the last block of an epoch again. `conflict` is a broken promise. */

@@ -5,7 +5,7 @@ import { isUnsigned, toBigInt } from '../../../kernel/integers.ts';
 import { grouped } from '../../../kernel/plain-words.ts';
 import type { ViewCell, ViewObservation } from '../../system-view.ts';
 import { BlockTree, viewName, viewPage } from './block-tree.ts';
-import { numberIn, textIn } from './history.ts';
+import { numberIn, textIn } from '../../view-fields.ts';
 import type { History, Moment } from './history.ts';
 
 export interface Chain {

@@ -7,7 +7,7 @@ import type { ViewCell, ViewPage, ViewTable } from '../../system-view.ts';
 import { fateTones, isNullified } from './block-tree.ts';
 import { accountCell, amountCell, digestCell, heightCell, momentCell, nodeCell, viewCell } from './cells.ts';
 import type { Chain } from './cells.ts';
-import { numberIn, textIn } from './history.ts';
+import { numberIn, textIn } from '../../view-fields.ts';
 import type { SeenBlock, SeenMember, SeenView, SeenVote } from './history.ts';
 import { eventsTable, transactionsTable } from './ledger-pages.ts';
 

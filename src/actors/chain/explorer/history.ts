@@ -8,6 +8,7 @@ import { eventWords } from '../../../protocols/ledger/events.ts';
 import { signersOf, validatorsMax } from '../../../protocols/simplex/votes.ts';
 import type { Digest } from '../../../protocols/simplex/votes.ts';
 import type { ViewObservation } from '../../system-view.ts';
+import { numberIn, textIn } from '../../view-fields.ts';
 
 export type Moment = Pick<ViewObservation, 'at' | 'sequence'>;
 export type SeenMember = { readonly node: NodeId; readonly power: number };
@@ -34,8 +35,6 @@ export type FinalBlock = {
   readonly first: ViewObservation; readonly holders: Set<NodeId>;
 };
 
-export const numberIn = (data: ValueMap, field: string): number => (Number.isSafeInteger(data[field]) ? (data[field] as number) : 0);
-export const textIn = (data: ValueMap, field: string): string => (typeof data[field] === 'string' ? data[field] : '');
 export const viewKey = (epoch: number, view: number): string => `${epoch}/${view}`;
 
 function entryOf<Key, Entry>(map: Map<Key, Entry>, key: Key, make: () => Entry): Entry {

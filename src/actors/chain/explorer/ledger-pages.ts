@@ -4,7 +4,7 @@ import { compareText } from '../../../kernel/ids.ts';
 import type { ViewCell, ViewObservation, ViewPage, ViewTable } from '../../system-view.ts';
 import { accountCell, amountCell, digestCell, heightCell, momentCell, nodeCell, valueText } from './cells.ts';
 import type { Chain } from './cells.ts';
-import { numberIn, textIn } from './history.ts';
+import { numberIn, textIn } from '../../view-fields.ts';
 
 type Events = readonly ViewObservation[];
 
