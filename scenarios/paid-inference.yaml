@@ -1,23 +1,27 @@
 # yaml-language-server: $schema=../scenario.schema.json
 name: paid-inference
 about: >-
-  Clients pay for each share of a request on a ledger. One server forges activations and forfeits its pay, one inflates its receipts, and
-  one restarts while it settles. One client never countersigns, and runs out of credit.
+  Clients pay for each share of a request on a ledger. One server forges its results and forfeits its pay, one inflates its receipts, and
+  one restarts while it settles. One client never countersigns, and runs out of credit. A single validator keeps the run short.
 draws: 2
 nodes: { validator: 1, layer-server: 4, inference-client: 2 }
 inference:
   model: tiny
+  weightsOn: [0, 1, 2, 3]
   cacheTokens: 128
   verifyEvery: 2
   patience: 1s
   requests:
     - { at: 1s, prompt: Mars is, tokensMax: 8 }
     - { at: 1s, prompt: The Sun is, tokensMax: 24 }
-    - { at: 2s, prompt: An orrery is, tokensMax: 4 }
+    - { at: 1200ms, prompt: An orrery is, tokensMax: 4 }
 placement:
   askEvery: 5s
   servers:
-    { layer-server-00: { layers: [0, 8] }, layer-server-01: { layers: [0, 8] }, layer-server-02: { layers: [0, 8] }, layer-server-03: { layers: [0, 8] } }
+    layer-server-00: { layers: [0, 8] }
+    layer-server-01: { layers: [0, 8] }
+    layer-server-02: { layers: [0, 8] }
+    layer-server-03: { layers: [0, 8] }
 receipts: { every: 4, credit: 16, price: 10, retryAfter: 300ms, giveUpAfter: 2s, settleAfter: 500ms }
 chain: { statusEvery: 250ms }
 ledger: { reputationTier: 500 }

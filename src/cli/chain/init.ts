@@ -19,7 +19,7 @@ import { deployedSecret } from '../../protocols/chain/acts.ts';
 import type { KeyUse } from '../../protocols/chain/acts.ts';
 import { SectionRefused } from '../../protocols/define.ts';
 import { genesisOf } from '../../protocols/ledger/genesis.ts';
-import { ledgerOptionsOf, withMarketAccounts } from '../../protocols/ledger/options.ts';
+import { ledgerOptionsOf, withNodeAccounts } from '../../protocols/ledger/options.ts';
 import { checkGenesis, namesIn, planOf } from '../../protocols/ledger/plan.ts';
 import type { GenesisPlan, NamedKeys } from '../../protocols/ledger/plan.ts';
 import { checkMarket } from '../../protocols/market/options.ts';
@@ -84,7 +84,7 @@ async function load({ flags, terminal, engine }: Call, given: string | undefined
 /** Also checks that the genesis adds up. */
 function planIn({ scenario, place }: LoadedScenario, keys?: NamedKeys): GenesisPlan {
   const cast = Object.fromEntries(Object.entries(scenario.nodes).map(([role, indices]) => [role, nodeIdsOf({ [role]: indices })]));
-  const ledger = withMarketAccounts(scenario.sections['ledger']!, cast);
+  const ledger = withNodeAccounts(scenario.sections['ledger']!, cast);
   const options = { ...ledgerOptionsOf({ ledger }), ...(keys === undefined ? {} : { keys }) };
   try {
     if (options.market !== undefined) checkMarket(options.market);

@@ -40,7 +40,8 @@ const LedgerSchema = Schema.Struct({
   stakes: option(Amounts, {}, 'Other stakes, by node.'),
   leaders: option(listOf(NodeIdSchema, leadersMax), [], 'The leaders of the first views. After them, validators take turns.'),
   balance: option(
-    Amount, 1_000_000, `The balance of each node of the chain and its market. Of light clients, the first ${fundedLightClientsMax} get it.`,
+    Amount, 1_000_000,
+    `The balance of each node of the chain, its market and inference. Of light clients, the first ${fundedLightClientsMax} get it.`,
   ),
   balances: option(Amounts, {}, `Other balances and further accounts, by name: ${nameForm}.`),
   supply: described(Schema.optionalKey(Amount), 'If given, balances and stakes must add up to it.'),
@@ -60,7 +61,7 @@ const castOf = (counts: PrepareInput['counts']): Cast =>
   Object.fromEntries(Object.entries(counts).map(([role, length]) => [role, Array.from({ length }, (_, index) => makeNodeId(role, index))]));
 
 /** Validators do not know the nodes of the market or of inference, so the section names their accounts. */
-export function withMarketAccounts(section: ValueMap, cast: Cast): ValueMap {
+export function withNodeAccounts(section: ValueMap, cast: Cast): ValueMap {
   const { market, balance, balances } = section as unknown as LedgerOptions;
   const nodes = [...(market === undefined ? [] : marketRoles), 'layer-server', 'inference-client'].flatMap((role) => cast[role] ?? []);
   if (nodes.length === 0 || BigInt(balance) === 0n) return section;
@@ -77,7 +78,7 @@ function withStandIn({ market }: ValueMap, counts: PrepareInput['counts']): Prep
 
 function prepare(written: ValueMap, input: PrepareInput): ValueMap {
   const counts = withStandIn(written, input.counts);
-  const section = withMarketAccounts(written, castOf(counts));
+  const section = withNodeAccounts(written, castOf(counts));
   const options = section as unknown as LedgerOptions;
   if (options.market !== undefined) checkMarket(options.market);
   for (const key of ['balances', 'keys'] as const) {
@@ -89,7 +90,7 @@ function prepare(written: ValueMap, input: PrepareInput): ValueMap {
 }
 
 function undeployable(section: ValueMap, counts: PrepareInput['counts']): string | undefined {
-  const options = withMarketAccounts(section, castOf(counts)) as unknown as LedgerOptions;
+  const options = withNodeAccounts(section, castOf(counts)) as unknown as LedgerOptions;
   if (options.market?.allowProfitableCheating === true) return '`market.allowProfitableCheating` is for studies: remove it';
   let plan;
   try {

@@ -1,5 +1,5 @@
 /** Properties of receipts. They add up what clients, servers and validators observe, and share no code with any of them. */
-import { factOf, irrelevant, satisfied, violated } from '../../kernel/properties.ts';
+import { factOf, irrelevant, satisfied, unmet, violated } from '../../kernel/properties.ts';
 import type { Outcome, Property } from '../../kernel/properties.ts';
 import type { Events } from '../ledger/events.ts';
 import { sometimes } from '../sometimes.ts';
@@ -96,7 +96,7 @@ export const allSettled: Property<Sums> = {
       if (kind === 'receipt-countersigned') add(sums, 'unpaid', raise(sums, `signed ${receipt}`, amount!));
       else if (`signed ${receipt}` in sums) add(sums, 'unpaid', -raise(sums, `paid ${receipt}`, amount!));
     }
-    return sums['open'] === 0 && sums['unpaid'] === 0 ? satisfied : irrelevant;
+    return sums['open'] === 0 && sums['unpaid'] === 0 ? satisfied : unmet;
   },
 };
 
