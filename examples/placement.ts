@@ -15,7 +15,9 @@ import { spanWords } from '../src/protocols/placement/words.ts';
 /** `heard` has the last plan of each other server, or null for one that it takes for absent. */
 type Server = { readonly life: 'unborn' | 'alive' | 'dead'; readonly plan: Plan; readonly heard: readonly (Plan | null)[] };
 type World = { readonly servers: readonly Server[]; readonly deaths: number };
-type Action = { readonly server: number } & ({ readonly what: 'joins' | 'dies' | 'moves' } | { readonly what: 'hears'; readonly from: number });
+type Action =
+  | { readonly server: number; readonly what: 'joins' | 'dies' | 'moves' }
+  | { readonly server: number; readonly what: 'hears'; readonly from: number };
 type Sizes = { readonly layers: number; readonly holds: number; readonly replicas: number };
 /** The plan that a server would take next. */
 type Rule = (sizes: Sizes, self: number, server: Server) => Plan;

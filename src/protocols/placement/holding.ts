@@ -91,10 +91,11 @@ function mayLeave(state: Placement, kept: Span | null): boolean {
   return (hasHole || hasWaited) && (hasAllWeights || Object.values(view).some(({ offer }) => offer.hasAllWeights));
 }
 
-function dropSparePieces(turn: ServerTurn, aim: Span | null): void {
-  const { setup, serving, pieces } = turn.state;
+export function dropSparePieces(turn: ServerTurn): void {
+  const { setup, serving, pieces, plan, task } = turn.state;
   if (setup.hasAllWeights) return;
-  const kept = [...blobsOf(turn.state, serving), ...blobsOf(turn.state, aim)].filter(({ blob }) => blob in pieces);
+  const kept = [serving, task?.span ?? null, plannedSpan(plan, setup.self)].flatMap((span) => blobsOf(turn.state, span))
+    .filter(({ blob }) => blob in pieces);
   turn.set({ pieces: Object.fromEntries(kept.map((piece) => [piece.blob, piece])) });
 }
 
@@ -106,7 +107,6 @@ export function followPlan(turn: ServerTurn): void {
     return begin(turn, 'inference/measure', { shape, precision, tokens: turn.state.isWarm ? measuredTokens : 1 }, null);
   }
   const aim = plannedSpan(plan, self);
-  dropSparePieces(turn, aim);
   if (isSameSpan(aim, serving)) return;
   const [kept, missing] = [overlapOf(serving, aim), missingOf(turn.state, aim)];
   const hasRoom = memoryOf(costs, serving) + memoryOf(costs, aim) - memoryOf(costs, kept) <= memoryBytes;

@@ -9,7 +9,7 @@ import type { Micros } from '../../kernel/time.ts';
 import { weightBlobs } from '../../ml/transformer/manifest.ts';
 import { fitReport } from '../device-policy/rules.ts';
 import { endUpload, failFetch, queueUpload, takePiece, tendTransfers } from './fetching.ts';
-import { failTask, finishTask, followPlan, readDevice } from './holding.ts';
+import { dropSparePieces, failTask, finishTask, followPlan, readDevice } from './holding.ts';
 import type { LayersAsked, PlacementMessage } from './messages.ts';
 import { promiseOf } from './options.ts';
 import { hasGathered, offerOf, replan, watchProgress } from './planning.ts';
@@ -81,8 +81,10 @@ function take(turn: ServerTurn, input: PlacementInput): void {
   watchProgress(turn);
 }
 
-function hasNewOffer(state: Placement): boolean {
-  return !equalBytes(encode(offerOf(state)), encode(state.offer));
+const offerFields = ['flopsPerSecond', 'bitsPerSecond', 'roundTripUs', 'memoryBytes', 'reading', 'serving', 'plan'] as const;
+
+function hasNewOffer(before: Placement, state: Placement): boolean {
+  return offerFields.some((field) => before[field] !== state[field]) && !equalBytes(encode(offerOf(state)), encode(state.offer));
 }
 
 function announce(turn: ServerTurn): void {
@@ -103,9 +105,10 @@ export function stepPlacement(state: Placement, input: PlacementInput, now: Micr
   if (own !== null) {
     turn.set({ hasGathered: hasGathered(turn.state) });
     const hasNews = turn.state.hasGathered !== state.hasGathered || turn.state.doubts !== state.doubts;
-    if (hasNews || haveOffersChanged(state.view, turn.state.view) || hasNewOffer(turn.state)) replan(turn, own);
+    if (hasNews || haveOffersChanged(state.view, turn.state.view) || hasNewOffer(state, turn.state)) replan(turn, own);
   }
   followPlan(turn);
-  if (hasNewOffer(turn.state)) announce(turn);
+  if (turn.state.plan !== state.plan || turn.state.serving !== state.serving) dropSparePieces(turn);
+  if (hasNewOffer(state, turn.state)) announce(turn);
   return turn;
 }

@@ -106,13 +106,13 @@ function longestSpans(costs: LayerCosts, memoryBytes: number): Span[] {
   return spans;
 }
 
-/** The best move of one server. Among equals it fetches the fewest layers, and then helps the slowest ones. */
-function bestMove(planning: Planning, spans: Spans): Spans | null {
+/** The best move of one of the `movers`. Among equals it fetches the fewest layers, and then helps the slowest ones. */
+function bestMove(planning: Planning, spans: Spans, movers: readonly number[]): Spans | null {
   const { costs, members, replicas, margin } = planning;
   const before = potentialOf(planning, spans);
   let best: { spans: Spans; rank: Potential } | null = null;
-  for (const [index, member] of members.entries()) {
-    if (member.fixed !== null) continue;
+  for (const index of movers) {
+    const member = members[index]!;
     const { holders, reliable, rates, busy } = tallyOf(planning, spans.with(index, null));
     for (const span of longestSpans(costs, member.memoryBytes)) {
       const tally = add({ holders: [...holders], reliable: [...reliable], rates: [...rates], busy }, costs, member, span);
@@ -127,9 +127,16 @@ function bestMove(planning: Planning, spans: Spans): Spans | null {
   return best?.spans ?? null;
 }
 
+/** Places the idle servers, largest first, and then makes the best move until none is worth it. */
 function climb(planning: Planning, start: Spans): Spans {
+  const { members } = planning;
+  const movers = [...members.keys()].filter((index) => members[index]!.fixed === null);
+  const idle = movers.filter((index) => start[index] === null && !members[index]!.isMetered);
   let spans = start;
-  for (let next = bestMove(planning, spans); next !== null; next = bestMove(planning, spans)) spans = next;
+  for (const index of idle.sort((a, b) => members[b]!.memoryBytes - members[a]!.memoryBytes)) {
+    spans = bestMove(planning, spans, [index]) ?? spans;
+  }
+  for (let next = bestMove(planning, spans, movers); next !== null; next = bestMove(planning, spans, movers)) spans = next;
   return spans;
 }
 

@@ -11,7 +11,7 @@ export const placementProtocol = defineProtocol({
   transport: 'stream',
   tolerates: {
     crash: 'any servers, while the others have the memory for all layers and some server has their weights',
-    byzantine: 'servers that offer what they do not serve, once a client reports them. One that keeps changing its offer keeps others moving',
+    byzantine: 'servers that offer what they lack, once a client reports them; one that keeps changing its offer keeps others moving',
     liars: [serverRole, 'inference-client'],
   },
   messages: placementMessages,

@@ -17,10 +17,11 @@ export function spanWords(span: Span | null): string {
   return span.to - span.from === 1 ? `layer ${span.from}` : `layers ${span.from} to ${span.to - 1}`;
 }
 
+const deeds = { silent: 'does not answer', refuses: 'refuses its steps', lies: 'answers falsely', overdue: 'does not load its span' };
+
 export function doubtWords(server: NodeId, { serving, memoryBytes }: Offer, reason: DoubtReason, by: NodeId): string {
-  const deed = { silent: 'does not answer', refuses: 'refuses its steps', lies: 'answers falsely', overdue: 'does not load its span' }[reason];
   const claim = `${server} offers ${memoryBytes === Number.MAX_SAFE_INTEGER ? 'any memory' : sizeWords(memoryBytes)}`;
-  return `${claim} and serves ${spanWords(serving)}, but ${by} reports that it ${deed}. Other servers cover its layers if they have room`;
+  return `${claim} and ${spanWords(serving)}, but ${by} reports that it ${deeds[reason]}. Others cover its layers if they have room`;
 }
 
 /** Why servers with these memories cannot hold the model. */
@@ -31,7 +32,8 @@ export function shortageWords(costs: LayerCosts, memories: readonly number[]): s
   const advice = 'Add a server, raise placement.memory, lower inference.cacheTokens, or choose a smaller precision';
   const sums = `the model needs ${sizeWords(needed)} (its weights twice, and caches), and ${counted(memories.length, 'server')}`;
   if (offered < needed) return `${sums} can hold ${sizeWords(offered)}. ${advice}`;
-  if (most < largest) return `layer ${sizes.indexOf(largest)} needs ${sizeWords(largest)}, and no server has over ${sizeWords(most)}. ${advice}`;
+  const layer = `layer ${sizes.indexOf(largest)} needs ${sizeWords(largest)}`;
+  if (most < largest) return `${layer}, and no server has over ${sizeWords(most)}. ${advice}`;
   return `${sums} can hold ${sizeWords(offered)}, but whole layers and pinned spans do not fit into that. ${advice}`;
 }
 
@@ -47,5 +49,6 @@ export function settingsProblem(options: PlacementOptions, costs: LayerCosts, se
   const pinned = `${server} is pinned to ${spanWords(pin)}`;
   if (pin.to > costs.count) return `${pinned}, but the model has ${spanWords({ from: 0, to: costs.count })}. Correct ${own}.layers`;
   const [needed, available] = [memoryOf(costs, pin), promised ?? deviceBytes ?? Infinity];
-  return needed > available ? `${pinned}, which need ${sizeWords(needed)}, but it has ${sizeWords(available)}. Shorten ${own}.layers` : null;
+  if (needed <= available) return null;
+  return `${pinned}, which need ${sizeWords(needed)}, but it has ${sizeWords(available)}. Shorten ${own}.layers`;
 }

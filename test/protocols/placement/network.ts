@@ -1,6 +1,5 @@
 /** Real placement modules on ordered links with a virtual clock. Tasks take time by a server's speed, and compute nothing. */
 import * as Schema from 'effect/Schema';
-import { expect } from 'vitest';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
 import { plainDevice } from '../../../src/kernel/device.ts';
 import type { DeviceReading } from '../../../src/kernel/device.ts';
@@ -158,7 +157,8 @@ export class Network {
     const observation = { sequence: this.observations.length, at: this.now, node, role: '', honest: true, kind, data };
     this.observations.push(observation);
     for (const { property, state } of this.#judges) {
-      if (property.watches.includes(kind)) expect(property.observe(state, observation).because).toBeUndefined();
+      const because = property.watches.includes(kind) ? property.observe(state, observation).because : undefined;
+      if (because !== undefined) throw new Error(because);
     }
   }
 

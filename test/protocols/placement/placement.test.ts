@@ -7,7 +7,8 @@ import { client, digest, layerMemory, Network, second, server } from './network.
 
 const fewest = (network: Network, except?: string): number => Math.min(...network.holders(except));
 const wordsOf = (network: Network, kind: string): unknown => network.seen(kind).at(-1)?.words;
-const tell = (network: Network, from: string, message: PlacementMessage): void => network.give(server(0), { type: 'message', from, message });
+const tell = (network: Network, from: string, message: PlacementMessage): void =>
+  network.give(server(0), { type: 'message', from, message });
 
 describe('dividing a model', () => {
   it('three equal servers take a third each before the first period ends, and load once', () => {
@@ -27,6 +28,13 @@ describe('dividing a model', () => {
     const slowSpan = network.spanOf(1);
     network.start(2, { holds: 3 });
     expect(network.run(3 * second).spanOf(2)).toBe(slowSpan);
+  });
+
+  it('both ends of a link measure its rate by the weights that it carries', () => {
+    const network = new Network(3, 2);
+    network.delayUs = () => 10_000 + (network.sent.at(-1)!.message.kind === 'WeightsGiven' ? 64_000 : 0);
+    for (const index of [0, 1]) network.start(index, { holds: 3 });
+    expect(Object.values(network.run(second).watch.view).map(({ offer }) => offer.bitsPerSecond)).toEqual([64_000, 64_000]);
   });
 
   it('keeps a pinned server where it is, and fills the rest', () => {
@@ -122,7 +130,7 @@ describe('a node that promises memory that it lacks', () => {
     network.watch = state;
     network.carryOut(client, commands);
     expect(fewest(network.run(second), culprit)).toBe(1);
-    expect(wordsOf(network, 'layers-doubted')).toMatch(new RegExp(`^${culprit} offers 6 KiB and serves layers . to ., but ${client}`, 'u'));
+    expect(wordsOf(network, 'layers-doubted')).toMatch(new RegExp(`^${culprit} offers 6 KiB and layers . to ., but ${client}`, 'u'));
   });
 
   it('is doubted if it denies a span and goes on offering it, but not if it has just left that span', () => {
@@ -141,7 +149,8 @@ describe('a node that promises memory that it lacks', () => {
 
   it('false doubts about all servers cost no layer its holder', () => {
     const network = Network.of(9, [3, 3, 3]).run(second);
-    for (const index of [0, 1, 2]) tell(network, client, { kind: 'LayersAsked', sentAt: 0, doubts: [{ server: server(index), incarnation: index + 1, reason: 'lies' }] });
+    const doubts = [0, 1, 2].map((index) => ({ server: server(index), incarnation: index + 1, reason: 'lies' as const }));
+    tell(network, client, { kind: 'LayersAsked', sentAt: 0, doubts });
     network.run(3 * second, () => expect(fewest(network)).toBe(1));
     expect(network.seen('layers-doubted')).toHaveLength(9);
   });
@@ -152,7 +161,8 @@ describe('a node that promises memory that it lacks', () => {
     const offerFrom = (from: string, changes: object): void =>
       tell(network, from, { kind: 'LayersOffered', askedAt: null, offer: { ...offer, ...changes } });
     offerFrom(client, {});
-    for (const changes of [{ model: digest(1) }, { serving: { from: 4, to: 9 } }, { serving: { from: 0, to: 6 } }]) offerFrom(server(5), changes);
+    offerFrom(server(5), { model: digest(1) });
+    for (const to of [9, 6]) offerFrom(server(5), { serving: { from: 0, to } });
     expect(network.rejections).toEqual(['notALayerServer', 'otherModel', 'badSpan', 'spanExceedsMemory']);
   });
 });

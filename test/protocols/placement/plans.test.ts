@@ -54,7 +54,8 @@ it('says why enough memory in all does not suffice', () => {
 
 it('refuses settings that name no server or no layer, and too many servers', () => {
   const prepare = (servers: Record<string, { layers?: number[] }>, count = 1) => () => placementSection.prepare!({ servers }, {
-    counts: { 'layer-server': count }, files: new Map(), gunzip: (bytes) => bytes, write: () => expect.unreachable(), module: withoutModules,
+    counts: { 'layer-server': count }, files: new Map(), gunzip: (bytes) => bytes,
+    write: () => expect.unreachable(), module: withoutModules,
   });
   expect(prepare({ [server(0)]: { layers: [2, 3] } })).not.toThrow();
   for (const bad of [prepare({ 'worker-00': {} }), prepare({ [server(0)]: { layers: [2, 2] } }), prepare({}, 65)]) {
@@ -77,6 +78,6 @@ it('no route is cheaper than the cheapest, which uses parts of spans and no excl
       least(last + 1) + Math.min(...servers.map((one) => costOf({ server: one, from, to: last + 1 }))))));
     const route = cheapestRoute(watch, { span: { from: start, to: 6 }, isExcluded, factorOf: (one) => factor[servers.indexOf(one)]! });
     expect(route?.reduce((sum, hop) => sum + costOf(hop), 0) ?? Infinity).toBeCloseTo(least(start));
-    if (route !== null) expect(route.flatMap(layersOf)).toEqual(layersOf({ from: start, to: 6 }));
+    expect(route?.flatMap(layersOf) ?? null).toEqual(route && layersOf({ from: start, to: 6 }));
   }), { numRuns: 50 });
 });

@@ -31,5 +31,6 @@ it('the properties of traces find a return to a former plan, a late move, and a 
   expect(failuresOf('servers stop', [20, 'world-killed'], [50, 'layers-served'], [51, 'layers-served'])).toHaveLength(1);
   const served = [0, 'layers-served', { from: 0, to: 2, layers: 2 }] as const;
   expect(failuresOf('honest servers', served, [1, 'world-run-ended'])).toEqual([]);
-  expect(failuresOf('honest servers', served, [1, 'world-killed'], [1, 'world-run-ended'])).toEqual(['no honest server holds the layers 0, 1']);
+  expect(failuresOf('honest servers', served, [1, 'world-killed'], [1, 'world-run-ended']))
+    .toEqual(['no honest server holds the layers 0, 1']);
 });
