@@ -10,6 +10,7 @@ import { csvOf } from '../../src/report/table.ts';
 import { startBackendOnNode } from '../../src/platform/backend.ts';
 import type { LedgerEntry } from '../../src/analysis/results/entry.ts';
 import { createRegistry } from '../../src/scenario/registry.ts';
+import { readDataFiles } from '../../src/scenario/data/data-files.ts';
 import { problemText } from '../../src/scenario/problems.ts';
 import { RunMaker } from '../../src/analysis/processes/make-run.ts';
 import { planStudy } from '../../src/analysis/study/plan.ts';
@@ -26,7 +27,11 @@ export async function smallTable(study: string): Promise<string> {
   const { plan } = planned;
   await startBackendOnNode();
   const maker = new RunMaker();
-  const options = { registry: createRegistry(systems), files: new Map(), measures: plan.measures };
+  const registry = createRegistry(systems);
+  // The tiny language model ships with Orrery, and is read as a data file.
+  const data = await readDataFiles(plan.runs[0]!.scenario, registry, () => ({ at: { file }, path: '' }), undefined);
+  if (data.kind !== 'read') throw new Error(`${study} needs data files`);
+  const options = { registry, files: data.files, measures: plan.measures };
   const entries: LedgerEntry[] = [];
   for (const { scenario, key, id } of plan.runs) entries.push({ ...key, id, attempts: 1, ...(await maker.make(scenario, options)) });
   return csvOf(estimatesTable(summarize(plan, entries)));

@@ -56,6 +56,20 @@ function measured(name: string, parameters: ValueMap = {}, moments: readonly Mom
 }
 
 describe('measures', () => {
+  it('average what honest nodes reported', () => {
+    expect([measured('mean-of', { of: 'accuracy' }), measured('mean-of', { of: 'loss' })]).toEqual([(0.5 + 0.91 + 0.95) / 3, null]);
+    expect(studyMeasures(registry).get('mean-of')!.refuse!({ of: 'acuracy' }, registry)).toMatchObject({ nearest: 'accuracy' });
+  });
+
+  it('add up what the devices of all nodes or of one role have used', () => {
+    const used = (joules: number, busySeconds: number): Moment =>
+      ({ atSeconds: 9, kind: 'world-device-used', data: { joules, batteryJoules: 1, meteredBytes: 7, throttledSeconds: 2, busySeconds } });
+    const moments = [{ atSeconds: 1, kind: 'world-battery-emptied', data: {} }, used(3, 1), used(5, 3)];
+    const names = ['device-joules', 'battery-joules', 'metered-bytes', 'throttled-seconds', 'devices-emptied', 'device-fairness'];
+    expect(names.map((name) => measured(name, {}, moments))).toEqual([8, 2, 14, 4, 1, 16 / 20]);
+    expect(['aggregator', 'worker'].map((role) => measured('device-joules', { role }, moments))).toEqual([8, null]);
+  });
+
   it('of roles are their last values', () => {
     expect(measured('accuracy')).toBe(0.95);
     expect(measured('loss')).toBeNull();

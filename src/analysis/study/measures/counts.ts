@@ -5,6 +5,7 @@
  */
 import * as Schema from 'effect/Schema';
 import { microsPerSecond } from '../../../kernel/time.ts';
+import type { Measure } from '../../../protocols/define.ts';
 import { nearestWord } from '../../../scenario/nearest-word.ts';
 import type { LooseSchema } from '../../../scenario/words.ts';
 import type { MeasureWatch, StudyMeasure } from './define.ts';
@@ -34,6 +35,17 @@ class KindCount implements MeasureWatch {
   }
 }
 
+function meanOf({ kind, field }: Measure): MeasureWatch {
+  let [sum, count] = [0, 0];
+  return {
+    observe(observation) {
+      const value = observation.honest && observation.kind === kind ? observation.data[field] : undefined;
+      if (typeof value === 'number') [sum, count] = [sum + value, count + 1];
+    },
+    end: () => (count === 0 ? null : sum / count),
+  };
+}
+
 /** Checks that the parameter `of` names a kind of observation. */
 export const refuseUnknownKind: NonNullable<StudyMeasure['refuse']> = ({ of }, { records }) => {
   if (records.has(String(of))) return undefined;
@@ -58,6 +70,21 @@ export const countMeasures: readonly StudyMeasure[] = [
     parameters: Schema.Struct({ of: Schema.String }) as unknown as LooseSchema,
     refuse: refuseUnknownKind,
     start: ({ of }) => new KindCount(String(of)),
+  },
+  {
+    name: 'mean-of',
+    about: 'The mean of all values that honest nodes reported for a measure, in its unit: with { of }.',
+    unit: '',
+    isShare: false,
+    bounds: {},
+    parameters: Schema.Struct({ of: Schema.String }),
+    refuse({ of }, { measures }) {
+      const reported = [...measures.values()].filter(({ scorer }) => scorer === undefined).map(({ name }) => name);
+      if (reported.includes(String(of))) return undefined;
+      const nearest = nearestWord(String(of), reported);
+      return { message: `no role reports a measure "${String(of)}"`, ...(nearest === undefined ? {} : { nearest }) };
+    },
+    start: ({ of }, { measures }) => meanOf(measures.get(String(of))!),
   },
   atTheEnd('rejected', 'What nodes rejected: messages that they could not use, for any reason.', 'times', ({ rejected }) =>
     Object.values(rejected).reduce((sum, count) => sum + count, 0)),

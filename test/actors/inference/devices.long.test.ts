@@ -1,0 +1,36 @@
+/** The device policy in a whole network of servers, against the same run without it. */
+import { randomInt } from 'node:crypto';
+import { expect, it } from 'vitest';
+import { inferenceRun } from '../../support/inference-runs.ts';
+
+const seed = randomInt(1, 1_000_000);
+
+async function run(...set: readonly string[]) {
+  const { verdict: { verdict }, observations, of } = await inferenceRun('test/actors/inference/devices.yaml', seed, set);
+  const nodesOf = (kind: string) => [...new Set(observations.filter((one) => one.kind === kind).map(({ node }) => node))];
+  return {
+    verdict,
+    servers: of('inference-assigned').map(({ server }) => server),
+    handsOver: of('inference-replaced').some(({ reason }) => reason === 'leaving'),
+    emptied: nodesOf('world-battery-emptied'),
+    meteredFetches: nodesOf('weights-fetched').includes('layer-server-02'),
+  };
+}
+
+it(`a server hands over before its battery is empty, and a metered one fetches nothing, seed ${seed}`, async () => {
+  expect(await run()).toEqual({
+    verdict: 'pass', servers: ['layer-server-00', 'layer-server-01'], handsOver: true, emptied: [], meteredFetches: false,
+  });
+  expect(await run('inference.devicePolicy=off'))
+    .toMatchObject({ verdict: 'pass', handsOver: false, emptied: ['layer-server-00'], meteredFetches: true });
+});
+
+it.each(['devices.1.charge=15%', 'devices.1.ambient=41', 'devices.0.plugged=true devices.1.plugged=false devices.1.speed=8MFLOP/s'])(
+  `a client takes a slower server where %s, seed ${seed}`,
+  async (set) => expect(await run(...set.split(' '))).toMatchObject({ verdict: 'pass', servers: ['layer-server-01'] }),
+);
+
+it(`a metered server fetches layers that no other can hold, seed ${seed}`, async () => {
+  const halves = 'placement.servers={ layer-server-00: { layers: [0, 2] }, layer-server-01: { layers: [0, 2] } }';
+  expect(await run(halves, 'devices.1.plugged=true')).toMatchObject({ verdict: 'pass', meteredFetches: true });
+});
