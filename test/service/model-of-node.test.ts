@@ -1,5 +1,5 @@
 /** What a deployed node reads of a language model, and which weights it starts with. */
-import { appendFileSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { systems } from '../../src/actors/systems.ts';
@@ -70,7 +70,8 @@ it.each([
 
 it('refuses to start a server that promises more memory than the machine has', async () => {
   const folder = project();
-  appendFileSync(join(folder, 'shared.yaml'), `placement: { servers: { ${fetcher}: { memory: 1000000 GiB } } }\n`);
+  const [file, placement] = [join(folder, 'shared.yaml'), `placement: { servers: { ${fetcher}: { memory: 1000000 GiB } } }`];
+  writeFileSync(file, readFileSync(file, 'utf8').replace(/^placement:.*$/mu, placement));
   expect(await load(folder, fetcher)).toMatch(/^layer-server-00 promises 1000000 GiB of memory, but its device has .* Lower or remove/u);
   expect(await load(folder, holder)).toMatchObject({ blobs: 8 });
 });

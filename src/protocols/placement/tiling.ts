@@ -3,7 +3,7 @@ import type { Member, Planning, Spans } from './plans.ts';
 import { includes, memoryOf, reachOf } from './spans.ts';
 import type { Span } from './spans.ts';
 
-/** Enough for every order of eight servers. With more, the search may miss a cover that fits only just. */
+/** Enough for every order of seven servers. With more, the search may miss a cover that fits only just. */
 const triesMax = 20_000;
 
 type Cover = readonly { readonly index: number; readonly span: Span }[];
