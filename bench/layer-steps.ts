@@ -1,5 +1,5 @@
 /**
- * What a step of `inference/forward` costs beside its arithmetic, with ten blocks of SmolLM2-135M's size and up to 1,024 tokens.
+ * The processor time of a step of `inference/forward` beside its arithmetic, with ten blocks of SmolLM2-135M's size and up to 1,024 tokens.
  * The runner has seen the timed steps before, so it checks, folds and hashes their inputs and computes nothing.
  */
 import { InlineRunner } from '../src/compute/inline-runner.ts';
@@ -25,7 +25,7 @@ const forward = present(inferenceTasks.find(({ name }) => name === 'inference/fo
 
 async function microsPerStep(runner: TaskRunner, span: ForwardInput['span']): Promise<number> {
   let past: Past | null = null;
-  const began = performance.now();
+  const before = process.cpuUsage();
   for (let position = 0; position < tokens; position += 1) {
     const activations = [bytesOfFloats(new Float32Array(shape.width).fill(position))];
     const input: ForwardInput = { span, requests: [{ past, position, prefix: '', input: { activations } }], inlineBytesMax: 60_000 };
@@ -33,7 +33,8 @@ async function microsPerStep(runner: TaskRunner, span: ForwardInput['span']): Pr
     await job.ready();
     past = ((job.answer() as { result: ForwardResult }).result.steps[0] as StepResult).past;
   }
-  return (1_000 * (performance.now() - began)) / tokens;
+  const { user, system } = process.cpuUsage(before);
+  return (user + system) / tokens;
 }
 
 export async function layerStepFigures(repeat: number): Promise<readonly Figure[]> {
