@@ -67,3 +67,12 @@ export function cachedRunners(pool: ThreadPool, cache = taskMemory(singleRunByte
     return { begin: (task, input) => (task.small(input) ? inline : cached).begin(task, input) };
   };
 }
+
+/** The same for a process of one node. A resident task keeps what is worth keeping, so its answers are neither hashed nor cached. */
+export function runnersOfOneNode(pool: ThreadPool): (blobs: BlobStore) => TaskRunner {
+  const cachedOver = cachedRunners(pool);
+  return (blobs) => {
+    const [direct, cached] = [pool.runner(blobs), cachedOver(blobs)];
+    return { begin: (task, input) => (task.isResident === true && !task.small(input) ? direct : cached).begin(task, input) };
+  };
+}

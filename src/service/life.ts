@@ -95,10 +95,14 @@ export async function beginLife(network: LiveNetwork, options: LifeOptions): Pro
   }
 }
 
-/** Random numbers of 53 bits from the operating system. */
+const randomWords = new Uint32Array(512);
+let wordsLeft = 0;
+
+/** Random numbers of 53 bits from the operating system, which is asked for many at once. */
 function diceOfSystem(): Dice {
-  const [high, low] = crypto.getRandomValues(new Uint32Array(2));
-  return (high! >>> 11) * 0x1_0000_0000 + low!;
+  if (wordsLeft === 0) wordsLeft = crypto.getRandomValues(randomWords).length;
+  wordsLeft -= 2;
+  return (randomWords[wordsLeft]! >>> 11) * 0x1_0000_0000 + randomWords[wordsLeft + 1]!;
 }
 
 /** Signs with the node's own key, and knows the keys of the roster. */

@@ -19,7 +19,7 @@ import type { NodeWatcher } from '../node/host/watcher.ts';
 import type { NodeStatus } from '../node/control/answers.ts';
 import { Accelerator } from '../compute/webgpu/accelerator.ts';
 import { DeviceProcess } from '../compute/webgpu/device-process.ts';
-import { cachedRunners, computeThreads } from '../compute/task-runners.ts';
+import { computeThreads, runnersOfOneNode } from '../compute/task-runners.ts';
 import { installNodeTripwires } from '../platform/tripwires.ts';
 import type { ClockWatch } from './clock-watch.ts';
 import { beginLife } from './life.ts';
@@ -69,7 +69,7 @@ export class NodeService {
     // One thread: nodes that share a machine share its processors.
     this.#pool = computeThreads(1, parts.loaded.ownRoles, true);
     this.#program = new ProgramRunner(parts.loaded.program);
-    const exact = this.#program.beside(cachedRunners(this.#pool));
+    const exact = this.#program.beside(runnersOfOneNode(this.#pool));
     const data = { numerics: webGpuNumerics };
     const logChange = (placement: Placement): void =>
       parts.log.say('device' in placement ? 'info' : 'warn', `trains on ${placementWords(placement)}`, { data });

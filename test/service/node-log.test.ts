@@ -33,6 +33,14 @@ it('a value that nobody could read is cut short, and the line stays JSON', () =>
   expect((JSON.parse(line!) as { data: { all: string } }).data.all).toMatch(/… and \d+ characters more$/u);
 });
 
+it('a confidential role logs only the observations that it names', () => {
+  const lines = logged('text', (log) => {
+    const watcher = new LogWatcher(log, 'worker-03', true, ['shown']);
+    for (const kind of ['hidden', 'shown']) watcher.wrote({ at: 0, entry: 'observed', kind, data: {} });
+  });
+  expect(lines).toEqual([expect.stringMatching(/ shown$/u)]);
+});
+
 it('a peer with another version is told of by the transport, with its name, and not once more without', () => {
   const lines = logged('text', (log) => {
     const watcher = new LogWatcher(log, 'worker-03');

@@ -2,7 +2,7 @@
  * Sends the frames of one protocol to one peer, over one stream.
  *
  * They wait here while the stream is being opened and while it is full, so that a peer that does not read
- * costs only a bounded queue. Frames of one turn of the event loop go out in one write.
+ * costs only a bounded queue. Frames of one turn of the event loop go out in at most two writes.
  */
 import type { Stream } from '@libp2p/interface';
 import type { Frame } from '../../host/frames.ts';
@@ -71,10 +71,14 @@ export class OutgoingFrames {
     for (const frame of frames) this.#parts.refused(frame);
   }
 
-  /** Batches writes per event loop iteration: in libp2p the overhead of a write is three times the cost of a frame. */
+  /**
+   * The first frames of a turn of the event loop go out as soon as their step is over, because the peer may be waiting for them. The
+   * others share one write: in libp2p the overhead of a write is three times the cost of a frame.
+   */
   #pumpSoon(): void {
     if (this.#isPumpDue || this.#stream === undefined) return;
     this.#isPumpDue = true;
+    queueMicrotask(() => this.#pump());
     setImmediate(() => {
       this.#isPumpDue = false;
       this.#pump();
