@@ -1,5 +1,6 @@
 /** Generates through the operations of a live `inference-client`, over its control API. Only tokens reach the node, and no text. */
 import { Agent } from 'node:http';
+import { setTimeout as sleep } from 'node:timers/promises';
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../kernel/codec.ts';
 import { printable } from '../kernel/plain-words.ts';
@@ -27,6 +28,9 @@ export type NodeModel = typeof Described.Type;
 const answerTimeoutMs = 12_000;
 /** Shorter than a control server keeps an idle connection. */
 const idleMs = 2_000;
+
+/** A read costs the node as much as a hop, so faster tokens come several at a time. */
+const readEveryMs = 50;
 
 const shown = (text: string): string => printable(text.slice(0, 500).toWellFormed());
 
@@ -64,10 +68,12 @@ export class ClientNode {
     try {
       for (let from = 0; from < tokensMax; ) {
         const { tokens, end, words } = await this.#read(request, from, signal);
+        const pause = sleep(readEveryMs);
         yield* tokens.slice(0, tokensMax - from);
         from += tokens.length;
         if (end === 'end' || end === 'length') return;
         if (end !== null) throw new NodeFailed(`The network could not finish the request (${shown(end)}): ${shown(words)}.`);
+        if (from < tokensMax) await pause;
       }
     } finally {
       // The node drops a request that is not read, so a failure here costs only some work.
@@ -88,7 +94,8 @@ export class ClientNode {
 
   async #ask<Result>(name: string, input: ValueMap, isResult: (value: unknown) => value is Result, signal?: AbortSignal): Promise<Result> {
     const node = `The node at ${this.#address}`;
-    const asked = { token: this.#token, body: valueToJson(input), timeoutMs: answerTimeoutMs, agent: this.#agent, ...(signal && { signal }) };
+    const body = valueToJson(input);
+    const asked = { token: this.#token, body, timeoutMs: answerTimeoutMs, agent: this.#agent, ...(signal && { signal }) };
     const { code, text } = await askControl(new URL(operationsPath + name, this.#address), asked).catch((error: NodeJS.ErrnoException) => {
       throw new NodeFailed(`${node} does not answer (${error.code ?? error.message}).`);
     });
