@@ -14,7 +14,7 @@ import type { Client } from './client-state.ts';
 import { clientSteps } from './client-steps.ts';
 import { clientPlacement, startClientPlacement } from './placement.ts';
 import { areReceiptsDone, clientReceiptActs, clientReceipts, startClientReceipts } from './receipts/client.ts';
-import { receiptNeeds } from './receipts/common.ts';
+import { receiptNeeds } from './receipts/terms.ts';
 import { machineOf } from './turn.ts';
 
 function start(input: StartInput): Client {

@@ -7,7 +7,7 @@ import { placementProtocol } from '../../protocols/placement/protocol.ts';
 import { serverReceiptOperations } from '../../protocols/receipts/operations.ts';
 import { defineRole } from '../define.ts';
 import { serverPlacement, startServerPlacement, whyServerUnfit } from './placement.ts';
-import { receiptNeeds } from './receipts/common.ts';
+import { receiptNeeds } from './receipts/terms.ts';
 import { serverReceiptActs, serverReceipts, startServerReceipts } from './receipts/server.ts';
 import { serverSettling, startSettling } from './receipts/settling.ts';
 import type { Server } from './server-state.ts';

@@ -7,7 +7,7 @@ import type { Receipt } from '../../../protocols/receipts/receipt.ts';
 import { receiptsTicket } from '../../../protocols/receipts/turn.ts';
 import { defineAdversary } from '../../adversaries/define.ts';
 import { vault } from '../../define.ts';
-import { questionIn } from './common.ts';
+import { questionIn } from './terms.ts';
 
 const alone = { tap: 'own', overhears: [], copies: 1, reads: {}, start: () => null } as const;
 
@@ -24,7 +24,8 @@ export const overcharger = defineAdversary<null>({
   roles: ['layer-server'],
   speak(_, command, __, { dice }) {
     if (command.type !== 'vault' || command.calls[0]?.act !== signReceipt.name) return undefined;
-    const [{ client, message }, { receipt: honest, keys }] = [questionIn(command.ticket) as ServerQuestion, command.calls[0].input as Signable];
+    const { client, message } = questionIn(command.ticket) as ServerQuestion;
+    const { receipt: honest, keys } = command.calls[0].input as Signable;
     const receipt = { ...honest, ...inflations[choose(dice, 'inflation', inflations.length)]!(honest) };
     const signing = vault([receiptsTicket, { client, message: { ...message, receipt } }], signReceipt.call({ receipt, keys }));
     return { say: [signing, { type: 'act', what: 'inflated a receipt' }] };

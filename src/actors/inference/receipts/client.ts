@@ -21,7 +21,7 @@ import { forgetServer } from '../../../protocols/receipts/reputation.ts';
 import { answer, decline, reject, vault } from '../../define.ts';
 import type { RoleEvent } from '../../define.ts';
 import type { Part, Turn } from '../turn.ts';
-import { questionIn, termsOf, withReceipts, workOf } from './common.ts';
+import { questionIn, termsOf, withReceipts, workOf } from './terms.ts';
 
 type Request = Transcript & { readonly id: string };
 
@@ -47,7 +47,8 @@ export const areReceiptsDone = ({ receipts, staysUntil }: ClientReceipts): boole
 export function noteAnswer(turn: Turn<Node>, request: Request, stage: Stage, seat: Seat, output: Payload): void {
   const [{ server, session, position }, { count }] = [seat, seat.pending!];
   const input = payloadOf(inputsOf(request, stage, position, position + count));
-  withReceipts(turn, (own) => see(own, server, request.id, workOf({ session, from: stage.from, to: stage.to, position }, count, input, output)));
+  const work = workOf({ session, from: stage.from, to: stage.to, position }, count, input, output);
+  withReceipts(turn, (own) => see(own, server, request.id, work));
 }
 
 export const noteConviction = (turn: Turn<Node>, server: NodeId): void => withReceipts(turn, (own) => convict(own, server));

@@ -13,7 +13,7 @@ import { clientNeeds } from '../../chain/client/chart.ts';
 import { answer, reject } from '../../define.ts';
 import type { RoleEvent } from '../../define.ts';
 import type { Part, Turn } from '../turn.ts';
-import { questionIn, termsOf, withReceipts, workOf } from './common.ts';
+import { questionIn, termsOf, withReceipts, workOf } from './terms.ts';
 
 type Node = { receipts: Earnings };
 type Happened<Type> = Extract<RoleEvent<ReceiptMessage>, { readonly type: Type }>;

@@ -14,7 +14,7 @@ import type { Step } from '../../chain/client/step.ts';
 import { mayOrder, placeAction } from '../../chain/client/wallet.ts';
 import type { IssuedCommand } from '../../define.ts';
 import type { Part, Turn } from '../turn.ts';
-import { questionIn, withReceipts } from './common.ts';
+import { questionIn, withReceipts } from './terms.ts';
 
 export type Settling = { readonly chain: EmbeddedContext; readonly tickAt: Micros } | null;
 type Node = { receipts: Earnings; settling: Settling };
