@@ -44,7 +44,8 @@ export const isLeaving = ({ placement }: Client, server: NodeId): boolean => pla
 function priceOf({ node, now }: ClientTurn, server: NodeId): number {
   const { ratio, restsUntil } = experienceOf(node, server);
   if (restsUntil > now) return Infinity;
-  return ratio * costFactorOfServer(node.receipts, server) * costFactorOf(node.placement.view[server]!.offer.device, node.options.devicePolicy);
+  return ratio * costFactorOfServer(node.receipts, server)
+    * costFactorOf(node.placement.view[server]!.offer.device, node.options.devicePolicy);
 }
 
 export function routeOf(turn: ClientTurn, { from, to }: Pick<Stage, 'from' | 'to'>, isExcluded: (server: NodeId, layer: number) => boolean) {

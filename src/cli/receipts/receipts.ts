@@ -1,4 +1,4 @@
-/** `orrery receipts PLACE`: asks each layer server and client there. It ends as `stalled` if one gives no answer, and `fail` if one declines. */
+/** `orrery receipts PLACE`: asks each layer server and client there. It ends as `stalled` if one is silent, and `fail` if one declines. */
 import * as Schema from 'effect/Schema';
 import { parseNodeId } from '../../kernel/ids.ts';
 import { grouped, printable, printableJson } from '../../kernel/plain-words.ts';
@@ -8,7 +8,6 @@ import { StatusSchema } from '../../protocols/receipts/operations.ts';
 import type { ClientStatus, ServerStatus } from '../../protocols/receipts/operations.ts';
 import { problemText } from '../../scenario/problems.ts';
 import { readControlAddresses } from '../../service/control-addresses.ts';
-import type { ControlledPlace } from '../../service/control-addresses.ts';
 import { askControl } from '../../service/control-client.ts';
 import { readToken } from '../../service/secret-file.ts';
 import { tableLines } from '../chain/outcomes.ts';
@@ -36,7 +35,7 @@ function tokenIn(file: string | undefined, address: string): string {
   return read.text;
 }
 
-async function ask({ address }: ControlledPlace, token: string, server: string | undefined, signal: AbortSignal): Promise<Status | Failure> {
+async function ask(address: string, token: string, server: string | undefined, signal: AbortSignal): Promise<Status | Failure> {
   const url = new URL(`${operationsPath}receipts.${server === undefined ? 'status' : 'pardon'}`, address);
   const answered = await askControl(url, { token, body: JSON.stringify({ server }), timeoutMs: answerTimeoutMs, signal })
     .catch(({ code, message }: NodeJS.ErrnoException) => code ?? message);
@@ -52,14 +51,15 @@ const table = (head: readonly string[], rows: readonly (readonly (string | numbe
 
 function linesOf(name: string, status: Status): string[] {
   if (status.side === 'client') {
-    const rows = status.servers.map(({ server, standing, score, units, unsignedPositions }) => [server, standing, score, units, unsignedPositions]);
+    const rows = status.servers.map((one) => [one.server, one.standing, one.score, one.units, one.unsignedPositions]);
     const head = ['server', 'standing', 'score', 'units', 'unsigned positions'];
     return [`${name}: ${rows.length === 0 ? 'has rated no server' : 'its servers'}`, ...table(head, rows)];
   }
   const { units, paid, clients, receipts: latest } = status;
   return [
     `${name}: ${grouped(units)} units countersigned, ${grouped(paid)} tokens paid on the ledger`,
-    ...table(['client', 'unpaid positions', 'served'], clients.map((one) => [one.client, one.unpaidPositions, one.hasCredit ? 'yes' : 'no'])),
+    ...table(['client', 'unpaid positions', 'served'], clients.map((one) =>
+      [one.client, one.unpaidPositions, one.hasCredit ? 'yes' : 'no'])),
     ...table(['receipt', 'client', 'layers', 'positions', 'units', 'amount', 'state'], latest.map((one) =>
       [one.serial, one.client, `${one.from}-${one.to - 1}`, one.positions, one.units, one.amount, one.state])),
   ];
@@ -76,7 +76,7 @@ export async function receipts(place: string, { tokenFile, pardon, json }: Recei
   if (nodes.length === 0) throw new CommandRefused(`${place} has no ${roles.join(' or ')}`);
   const tokens = nodes.map((node) => tokenIn(tokenFile ?? node.tokenFile ?? read.tokenFile, node.address));
   const answers = await Promise.all(nodes.map(async (node, index) =>
-    [node.node ?? node.address, await ask(node, tokens[index]!, pardon, terminal.interrupted)] as const));
+    [node.node ?? node.address, await ask(node.address, tokens[index]!, pardon, terminal.interrupted)] as const));
   if (terminal.interrupted.aborted) return exitCodes.interrupted;
   for (const [name, answer] of answers) {
     if ('error' in answer) terminal.words(printable(`orrery: ${name} ${answer.error}`));

@@ -15,6 +15,9 @@ import type { Terms, Turn } from './turn.ts';
 /** Beyond this, ended shares are written off, oldest first. The client's limit of requests bounds the others. */
 export const sharesMax = 1_024;
 
+/** No accident makes a false receipt, so this many use up a server's credit, however small they are. */
+const falseReceiptsMax = 4;
+
 /** A message that is repeated until its answer comes. */
 type Exchange = { readonly message: ReceiptWanted | ReceiptCountersigned; readonly since: Micros; readonly sentAt: Micros };
 
@@ -90,7 +93,8 @@ function change(turn: ClientTurn, isChosen: (due: Due) => boolean, changes: (due
 function writeOff(turn: ClientTurn, { server, request }: Due, steps: readonly Work[], reason: string, gain: number): void {
   if (steps.length === 0) return;
   turn.observe('work-written-off', { server, request, units: unitsIn(steps), reason });
-  rate(turn, server, gain, { lost: reputationOf(turn.state, server).lost + positionsIn(steps) });
+  const least = gain === points.falseReceipt ? Math.ceil(turn.terms.credit / falseReceiptsMax) : 0;
+  rate(turn, server, gain, { lost: reputationOf(turn.state, server).lost + Math.max(least, positionsIn(steps)) });
 }
 
 /** Ends the exchange of a share without a receipt for its first `count` steps. */

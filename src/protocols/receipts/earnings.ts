@@ -142,7 +142,8 @@ function setTotals(turn: ServerTurn, changes: Partial<Totals>): void {
   turn.save(totalsRecord, turn.state.totals);
 }
 
-const confirmKept = (turn: ServerTurn, { client, serial, units }: Receipt): void => turn.send(client, { kind: 'ReceiptKept', serial, units });
+const confirmKept = (turn: ServerTurn, { client, serial, units }: Receipt): void =>
+  turn.send(client, { kind: 'ReceiptKept', serial, units });
 
 function refusalOf(earnings: Earnings, client: NodeId, receipt: Receipt): string | undefined {
   if (receipt.client !== client) return 'otherClient';

@@ -48,7 +48,8 @@ export function serverStatus(earnings: Earnings): ServerStatus {
   const clients = inIdOrder([...new Set([...Object.keys(debts), ...held.map(({ receipt }) => receipt.client)])]);
   return {
     side: 'server', units, paid,
-    clients: clients.map((client) => ({ client, unpaidPositions: unpaidPositions(earnings, client), hasCredit: hasCredit(earnings, client) })),
+    clients: clients.map((client) =>
+      ({ client, unpaidPositions: unpaidPositions(earnings, client), hasCredit: hasCredit(earnings, client) })),
     receipts: held.slice(-receiptsShownMax).map((one) => {
       const unsettled = bounced.includes(one.receipt.client) ? 'bounced' : 'waiting';
       return { ...one.receipt, state: one.payer === null ? 'kept' : isUnsettled(one) ? unsettled : 'settled' };

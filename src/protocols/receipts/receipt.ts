@@ -68,17 +68,18 @@ export function emptyReceipt({ client, server }: Parties, { session, from, to, s
   return { client, server, session, from, to, model, serial, ...nothing };
 }
 
+/** `steps` has one step at least. */
 export function extended(receipt: Receipt, steps: readonly Work[], price: number): Receipt {
-  return steps.reduce((before: Receipt, step) => ({
-    ...before,
-    first: before.positions === 0 ? step.first : Math.min(before.first, step.first),
-    end: Math.max(before.end, step.end),
-    positions: before.positions + positionsIn([step]),
-    units: before.units + unitsIn([step]),
-    amount: before.amount + unitsIn([step]) * price,
-    inputs: digestOf([before.inputs, step.first, step.end, step.input]),
-    outputs: digestOf([before.outputs, step.output]),
-  }), receipt);
+  return {
+    ...receipt,
+    first: Math.min(receipt.positions === 0 ? Infinity : receipt.first, ...steps.map(({ first }) => first)),
+    end: Math.max(receipt.end, ...steps.map(({ end }) => end)),
+    positions: receipt.positions + positionsIn(steps),
+    units: receipt.units + unitsIn(steps),
+    amount: receipt.amount + unitsIn(steps) * price,
+    inputs: steps.reduce((chain, { first, end, input }) => digestOf([chain, first, end, input]), receipt.inputs),
+    outputs: steps.reduce((chain, { output }) => digestOf([chain, output]), receipt.outputs),
+  };
 }
 
 /** Why a receipt is not the one that the client has computed from what it saw. */

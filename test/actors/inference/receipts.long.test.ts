@@ -23,7 +23,8 @@ describe(`with a ledger, seed ${seed}`, () => {
     const { verdict, of, rows } = await run(paid, 'nodes.validator=4', 'receipts.giveUpAfter=4s');
     expect(['pass', 'vacuous']).toContain(verdict);
     const accounts = new Map(of('genesis-account').map(({ data }) => [data['name'], data['account']]));
-    const balanceOf = (name: string) => of('balance-changed').findLast(({ data }) => data['account'] === accounts.get(name))?.data['balance'];
+    const balanceOf = (name: string) =>
+      of('balance-changed').findLast(({ data }) => data['account'] === accounts.get(name))?.data['balance'];
     const signed = of('receipt-countersigned').filter(({ node }) => node === client);
     const units = new Map(signed.map(({ data }) => [JSON.stringify([data['server'], data['serial']]), Number(data['units'])]));
     const owed = 10 * [...units.values()].reduce((sum, one) => sum + one, 0);
@@ -47,7 +48,8 @@ describe(`without a ledger, seed ${seed}`, () => {
 
   it('worker and checker get receipts for every position, and the fastest server works on after a restart', async () => {
     const { verdict, of, rows } = await run(file);
-    const positions = of('inference-begun').reduce((sum, { data }) => sum + Number(data['promptTokens']) + Number(data['tokensMax']) - 1, 0);
+    const positions = of('inference-begun')
+      .reduce((sum, { data }) => sum + Number(data['promptTokens']) + Number(data['tokensMax']) - 1, 0);
     expect([verdict, rows.reduce((sum, row) => sum + Number(row['receipted']), 0)]).toEqual(['pass', 2 * 8 * positions]);
     expect(of('inference-assigned').some(({ at, data }) => at > 3e6 && data['server'] === first)).toBe(true);
   });

@@ -10,7 +10,7 @@ inference:
 placement:
   askEvery: 5s
   servers: { layer-server-00: { layers: [0, 8] }, layer-server-01: { layers: [0, 8] }, layer-server-02: { layers: [0, 8] } }
-receipts: { every: 2, credit: 10 }
+receipts: { every: 2, credit: 40 }
 # The first server is by far the fastest, so only its reputation keeps a client from it.
 devices:
   - { nodes: { layer-server: all }, speed: 50 MFLOP/s }

@@ -43,7 +43,8 @@ it('a live server is paid once for a request, although it is killed while it hol
   writeFileSync(join(folder, 'package.json'), '{}');
   expect(await orrery('chain', 'init', 'paid.yaml')).toMatchObject({ exitCode: 0 });
   const port = String(await freeRange(6));
-  expect(await orrery('deploy', 'chain/chain.yaml', '--target', 'systemd', '--out', 'chain', '--port', port)).toMatchObject({ exitCode: 0 });
+  expect(await orrery('deploy', 'chain/chain.yaml', '--target', 'systemd', '--out', 'chain', '--port', port))
+    .toMatchObject({ exitCode: 0 });
   expect(await orrery('receipts', 'chain')).toMatchObject({ exitCode: 22, stderr: expect.stringContaining(`${server} does not answer`) });
   expect(await orrery('receipts', folderOf(validator))).toMatchObject({ exitCode: 2 });
 
@@ -55,7 +56,9 @@ it('a live server is paid once for a request, although it is killed while it hol
   const { signal } = new AbortController();
   await until(() => node.describe(signal).then(({ ready }) => ready, () => false));
   const sampling = { temperature: 0, topK: 0, topP: 1, seed: 0 };
-  expect(await Array.fromAsync(node.generate({ prompt: [5, 6, 7], tokensMax: 4, sampling }, signal))).toHaveLength(4);
+  const tokens: number[] = [];
+  for await (const token of node.generate({ prompt: [5, 6, 7], tokensMax: 4, sampling }, signal)) tokens.push(token);
+  expect(tokens).toHaveLength(4);
   const isIn = (state: string) => async (): Promise<boolean> => {
     const status = JSON.parse((await orrery('receipts', folderOf(server), '--json')).stdout) as Record<string, Partial<ServerStatus>>;
     return status[server]?.receipts?.[0]?.state === state;
@@ -75,6 +78,7 @@ it('a live server is paid once for a request, although it is killed while it hol
   expect(await accountOf(server)).toMatchObject({ balance: `${1_000_000 + 4_560 - 1}`, reputation: 50 });
 
   expect(await orrery('receipts', 'chain', '--pardon', server)).toMatchObject({ exitCode: 0, stdout: `${client}: has rated no server\n` });
-  expect(await orrery('receipts', 'chain', '--pardon', server)).toMatchObject({ exitCode: 20, stderr: expect.stringContaining('unknownServer') });
+  expect(await orrery('receipts', 'chain', '--pardon', server))
+    .toMatchObject({ exitCode: 20, stderr: expect.stringContaining('unknownServer') });
   expect(await orrery('receipts', 'chain', '--pardon', 'alice')).toMatchObject({ exitCode: 2 });
 });

@@ -64,7 +64,8 @@ describe.each([['the roster', null], ['accounts', {}]])('with the keys of %s', (
     const changed = (changes: Partial<Receipt>) => ({ ...good, receipt: { ...good.receipt, ...changes } });
     pair.deliver(good, 'inference-client-01');
     for (const bad of [
-      changed({ model: other }), changed({ server: 'layer-server-01' }), changed({ amount: 1 }), { ...good, countersignature: good.signature },
+      changed({ model: other }), changed({ server: 'layer-server-01' }), changed({ amount: 1 }),
+      { ...good, countersignature: good.signature },
       { ...good, countersignature: flipped(good.countersignature) }, { ...good, signature: flipped(good.signature) },
     ]) pair.deliver(bad);
     expect(pair.rejected.splice(0)).toEqual(['otherClient', 'otherModel', 'otherServer', ...Array<string>(4).fill('forgedSignature')]);
@@ -144,7 +145,8 @@ it('a client that does not countersign gets its credit and no more, until it is 
   };
   let served = 0;
   for (; admits(); served += 1) pair.compute(1);
-  expect([served, pair.of('credit-refused'), hasCredit(pair.earnings, 'inference-client-01')]).toEqual([40, [{ client, unpaid: 40 }], true]);
+  expect([served, pair.of('credit-refused'), hasCredit(pair.earnings, 'inference-client-01')])
+    .toEqual([40, [{ client, unpaid: 40 }], true]);
   pair.wait(stepAgeMax);
   expect([admits(), pair.earnings.debts[client]]).toEqual([false, { steps: [], lost: 40 }]);
   pair.wait(3_600 * second);
@@ -223,7 +225,8 @@ describe('limits', () => {
     pair.work(1);
     pair.flush();
     pair.deliver(first);
-    expect([pair.earnings.held.length, pair.disks[server]!['receipt-1'], pair.rejected]).toEqual([receiptsHeldMax, undefined, ['replayedReceipt']]);
+    expect([pair.earnings.held.length, pair.disks[server]!['receipt-1'], pair.rejected])
+      .toEqual([receiptsHeldMax, undefined, ['replayedReceipt']]);
     const work = workAt(0);
     pair.onServer((turn) => {
       for (let step = 0; step <= stepsOwedMax; step += 1) charge(turn, client, work);

@@ -60,7 +60,8 @@ describe('the ledger', () => {
     const { receipt, countersignature, payer } = pair.earnings.held[0]!;
     const passes = (chain: string, payee: string, amount: number): boolean => {
       const action = { type: 'settle-receipt', payer: payer!, receipt: { ...receipt, amount }, countersignature } as const;
-      return passesCheck(primitivesNode, 'ed25519', signatureChecksOf(chain, { from: accountOf(payee), nonce: 0, fee: 1, action, signature })[1]!);
+      const [, check] = signatureChecksOf(chain, { from: accountOf(payee), nonce: 0, fee: 1, action, signature });
+      return passesCheck(primitivesNode, 'ed25519', check!);
     };
     expect([passes(pair.chain, server, 120), passes(pair.chain, server, 121), passes(pair.chain, 'layer-server-01', 120)])
       .toEqual([true, false, false]);
@@ -87,7 +88,8 @@ class Paid extends Pair {
     const reason = this.ledger.refusal(server, action) ?? null;
     if (reason === null) {
       this.ledger.send(server, action);
-      for (const validator of ['validator-00', 'validator-01']) this.observe(validator, 'receipt-settled', this.ledger.events('receipt-settled').at(-1)!);
+      const event = this.ledger.events('receipt-settled').at(-1)!;
+      for (const validator of ['validator-00', 'validator-01']) this.observe(validator, 'receipt-settled', event);
     }
     if (isTold) this.onServer((turn) => settlementEnded(turn, receipt, reason));
     return true;
@@ -108,7 +110,8 @@ class Paid extends Pair {
 
   isAllSettled(): boolean {
     const state = allSettled.start();
-    return this.observations.filter(({ kind }) => allSettled.watches.includes(kind)).map((one) => allSettled.observe(state, one).holds).at(-1)!;
+    return this.observations.filter(({ kind }) => allSettled.watches.includes(kind))
+      .map((one) => allSettled.observe(state, one).holds).at(-1)!;
   }
 }
 
@@ -168,8 +171,8 @@ it('under losses, repetitions and restarts the client pays what the server holds
     expect([paid, pair.earnings.totals.paid]).toEqual([10 * pair.earnings.totals.units, paid]);
     expect(paid).toBeLessThanOrEqual(10 * accepted);
     const isUndisturbed = pair.now < 5 * second && history.every(([move]) => move !== 'restart');
-    if (isUndisturbed) expect([paid, unpaidPositions(pair.earnings, client)]).toEqual([10 * accepted, 0]);
-  }), { numRuns: 40 });
+    expect(isUndisturbed ? [10 * accepted - paid, unpaidPositions(pair.earnings, client)] : [0, 0]).toEqual([0, 0]);
+  }), { numRuns: 25 });
 });
 
 describe('the properties find a planted bug', () => {

@@ -27,7 +27,8 @@ export class ReceiptsByServer {
 
   #add(server: unknown, column: (typeof columns)[number], more: number): Row | undefined {
     if (typeof server !== 'string' || (!this.#rows.has(server) && this.#rows.size === serversMax)) return undefined;
-    const row = this.#rows.get(server) ?? { accepted: 0, receipted: 0, unsigned: 0, forfeited: 0, paid: 0, scores: new Map(), account: null };
+    const row = this.#rows.get(server)
+      ?? { accepted: 0, receipted: 0, unsigned: 0, forfeited: 0, paid: 0, scores: new Map(), account: null };
     this.#rows.set(server, row);
     row[column] += more;
     return row;

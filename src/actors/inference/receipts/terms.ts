@@ -40,11 +40,13 @@ export function withReceipts<State extends { readonly terms: Terms }, Result>(
 }
 
 /** What the receipts asked the vault about; undefined for a ticket of the chain's client. */
-export const questionIn = (ticket: Value): Value | undefined => (Array.isArray(ticket) && ticket[0] === receiptsTicket ? ticket[1] : undefined);
+export const questionIn = (ticket: Value): Value | undefined =>
+  (Array.isArray(ticket) && ticket[0] === receiptsTicket ? ticket[1] : undefined);
 
 const digestOfPayload = ({ tokens, activations }: Payload): string => digestOf([tokens, activations]);
 
-export function workOf(step: Pick<LayerStep, 'session' | 'from' | 'to' | 'position'>, count: number, input: Payload, output: Payload): Work {
-  const { session, from, to, position: first } = step;
+type Place = Pick<LayerStep, 'session' | 'from' | 'to' | 'position'>;
+
+export function workOf({ session, from, to, position: first }: Place, count: number, input: Payload, output: Payload): Work {
   return { session, from, to, first, end: first + count, input: digestOfPayload(input), output: digestOfPayload(output) };
 }
