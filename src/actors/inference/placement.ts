@@ -27,10 +27,10 @@ function setupOf({ self, config }: Pick<StartInput, 'self' | 'config'>): WatchSe
 export const startClientPlacement = (input: StartInput): Watch => startWatch(setupOf(input));
 
 export function startServerPlacement(input: StartInput): Placement {
-  const { inference: { cacheTokens, holders, devicePolicy }, known } = input.config as Configuration;
+  const { inference: { cacheTokens, holders, devicePolicy, verifyEvery }, known } = input.config as Configuration;
   return startPlacement({
     ...setupOf(input), incarnation: input.incarnation, clients: known['inference-client'] ?? [], devicePolicy,
-    hasAllWeights: holders.includes(input.self), cacheTokens,
+    hasAllWeights: holders.includes(input.self), cacheTokens, needsTwo: verifyEvery !== null,
   });
 }
 

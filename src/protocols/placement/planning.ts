@@ -55,12 +55,12 @@ export function hasGathered(state: Placement): boolean {
 }
 
 export function replan(turn: ServerTurn, own: Offer): void {
-  const { setup: { costs, options: { replicas, margin } }, view, plan: before, shortage } = turn.state;
+  const { setup: { costs, needsTwo, options: { replicas, margin } }, view, plan: before, shortage } = turn.state;
   const members = membersOf(turn.state, own);
   const text = members.map(memberText).join(' ');
   const epoch = turn.state.epoch + Number(text !== turn.state.members);
   const plans = [before, ...Object.values(view).map(({ offer }) => offer.plan)];
-  const { plan, potential } = (turn.state.hasGathered ? nextPlan : highestPlan)({ costs, members, replicas, margin }, plans);
+  const { plan, potential } = (turn.state.hasGathered ? nextPlan : highestPlan)({ costs, members, replicas, margin, needsTwo }, plans);
   const isShort = turn.state.hasGathered && potential[0]! < costs.count;
   const words = isShort ? shortageWords(costs, members.map(({ memoryBytes }) => memoryBytes)) : null;
   turn.set({ plan, members: text, epoch, shortage: words });

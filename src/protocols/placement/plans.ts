@@ -29,6 +29,8 @@ export type Member = Figures & {
 /** `members` are in id order. */
 export type Planning = {
   readonly costs: LayerCosts; readonly members: readonly Member[]; readonly replicas: number; readonly margin: number;
+  /** Whether clients verify, so that a layer with only one reliable holder is a hole too. */
+  readonly needsTwo?: boolean | undefined;
 };
 
 /** The span of each member. */
@@ -108,7 +110,8 @@ function longestSpans(costs: LayerCosts, memoryBytes: number): Span[] {
 
 /** The best move of one of the `movers`. Among equals it fetches the fewest layers, and then helps the slowest ones. */
 function bestMove(planning: Planning, spans: Spans, movers: readonly number[]): Spans | null {
-  const { costs, members, replicas, margin } = planning;
+  const { costs, members, replicas, margin, needsTwo = false } = planning;
+  const holeTerms = coverageTerms + Number(needsTwo);
   const before = potentialOf(planning, spans);
   let best: { spans: Spans; rank: Potential } | null = null;
   for (const index of movers) {
@@ -117,7 +120,7 @@ function bestMove(planning: Planning, spans: Spans, movers: readonly number[]): 
     for (const span of longestSpans(costs, member.memoryBytes)) {
       const tally = add({ holders: [...holders], reliable: [...reliable], rates: [...rates], busy }, costs, member, span);
       const after = potentialOfTally(tally, replicas);
-      if (member.isMetered ? comparePotentials(after, before, coverageTerms) <= 0 : !isWorthMoving(after, before, margin)) continue;
+      if (member.isMetered ? comparePotentials(after, before, holeTerms) <= 0 : !isWorthMoving(after, before, margin)) continue;
       const fetched = lengthOf(span) - lengthOf(overlapOf(span, member.serving));
       const slowness = tally.rates.reduce((sum, rate) => sum + (rate > 0 ? 1 / rate : 0), 0);
       const rank = [...after.slice(0, countTerms), -Number(member.isMetered), after[countTerms]!, -fetched, -slowness];

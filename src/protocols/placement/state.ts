@@ -17,6 +17,8 @@ export type PlacementSetup = WatchSetup & {
   /** For how many tokens each block keeps keys and values. */
   readonly cacheTokens: number;
   readonly devicePolicy: DevicePolicy | null;
+  /** Whether requests need two holders of each layer. */
+  readonly needsTwo?: boolean;
 };
 
 export type Fetch = { readonly sha256: string; readonly askedAt: Micros; readonly dueBeat: number };

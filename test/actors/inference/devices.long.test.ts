@@ -34,3 +34,8 @@ it(`a metered server fetches layers that no other can hold, seed ${seed}`, async
   const halves = 'placement.servers={ layer-server-00: { layers: [0, 2] }, layer-server-01: { layers: [0, 2] } }';
   expect(await run(halves, 'devices.1.plugged=true')).toMatchObject({ verdict: 'pass', meteredFetches: true });
 });
+
+it(`a metered server becomes the second holder that verification needs, seed ${seed}`, async () => {
+  const fleet = ['nodes.layer-server=[0, 2]', 'placement.servers={}', 'devices.1.plugged=true', 'inference.requests.0.tokensMax=8'];
+  expect(await run(...fleet, 'inference.verifyEvery=4')).toMatchObject({ verdict: 'pass', meteredFetches: true });
+});
