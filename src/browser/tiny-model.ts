@@ -1,6 +1,6 @@
 /** The tiny language model in a browser. A bundler copies the files that these addresses name, and the first run with it fetches them. */
 import { sha256Pure } from '../crypto/digest.ts';
-import { readDescription } from '../ml/language/description.ts';
+import { describingFiles, readDescription } from '../ml/language/description.ts';
 import { checkpointTypes, tensorSources } from '../ml/language/stored-tensors.ts';
 import { headerExtent, headerOf, placedTensors } from '../ml/models/safetensors-reader.ts';
 import { modelFile } from '../ml/transformer/manifest-file.ts';
@@ -29,7 +29,8 @@ const packed = new Map<Precision, Uint8Array>();
 export async function tinyModelFile(precision: Precision): Promise<Uint8Array> {
   const known = packed.get(precision);
   if (known !== undefined) return known;
-  const { config, endTokens, tokenizerFiles: tokenizer } = await readDescription(async (name) => (await fetched(name))?.text());
+  const texts = new Map(await Promise.all(describingFiles.map(async (name) => [name, await (await fetched(name))?.text()] as const)));
+  const { config, endTokens, tokenizerFiles: tokenizer } = readDescription((name) => texts.get(name));
   const bytes = new Uint8Array(await (await fetched('model.safetensors'))!.arrayBuffer());
   const data = bytes.subarray(headerExtent(bytes));
   const tensors = placedTensors(headerOf(bytes), data.length, checkpointTypes)

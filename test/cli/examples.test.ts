@@ -18,7 +18,7 @@ function verbOf(line: string): string[] {
     command.exitOverride().configureOutput({ writeErr: () => {} });
     if (command.commands.length === 0) command.action(() => void (selected = pathOf(command)));
   }
-  program.parse(line.split(' | ')[0]!.trim().split(' ').slice(1), { from: 'user' });
+  program.parse(line.split(' | ')[0]!.match(/"[^"]*"|\S+/gu)!.slice(1), { from: 'user' });
   return selected;
 }
 

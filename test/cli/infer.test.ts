@@ -48,7 +48,8 @@ it('samples the same tokens for the same seed only', async () => {
   const first = await sampled('--seed', '1');
   expect(await sampled('--seed', '1')).toEqual(first);
   expect(await sampled('--seed', '2')).not.toEqual(first);
-  for (const narrow of [['--top-k', '1'], ['--top-p', '.001']]) expect(await sampled(...narrow)).toEqual(await sampled('--temperature', '0'));
+  const likeliest = await sampled('--temperature', '0');
+  expect([await sampled('--top-k', '1'), await sampled('--top-p', '.001')]).toEqual([likeliest, likeliest]);
 });
 
 it('continues a prompt of several chunks until the context is full', async () => {

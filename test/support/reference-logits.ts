@@ -21,7 +21,9 @@ export interface Reference {
   readonly perplexity: number;
 }
 
-export const referenceOf = (name: string): Reference => JSON.parse(readFileSync(join(fixtures, `${name}.reference.json`), 'utf8'));
+export function referenceOf(name: string): Reference {
+  return JSON.parse(readFileSync(join(fixtures, `${name.toLowerCase()}.reference.json`), 'utf8'));
+}
 
 /** The logits after each token. */
 export async function logitsOf(model: LanguageModel, precision: Precision, tokens: readonly number[]): Promise<Float32Array[]> {

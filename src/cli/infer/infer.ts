@@ -40,7 +40,8 @@ export function infer(name: string, text: string, flags: InferFlags, terminal: T
     const limit = tokensMax === maxTokens ? 'length' : 'context';
     const end = wasStopped ? 'interrupted' : tokens.length < tokensMax ? 'end' : limit;
     if (flags.json === true) {
-      terminal.result(printableJson({ model: name, precision, text: generated, tokens, promptTokens: prompt, end, promptSeconds, seconds }));
+      const result = { model: name, precision, text: generated, tokens, promptTokens: prompt, end, promptSeconds, seconds };
+      terminal.result(printableJson(result));
     } else if (!generated.endsWith('\n')) await write('\n', terminal);
     // The first token follows from the prompt's logits, and an end token takes a step although it is not shown.
     const stepCount = tokens.length - (end === 'end' ? 0 : 1);

@@ -38,8 +38,9 @@ export async function loadModel({ shape, weights }: LanguageModel, precision: Pr
   const memoryBytes = Math.min(totalmem(), process.constrainedMemory() || Infinity);
   if (bytes > memoryBytes) {
     const advice = `${precision === 'float32' ? 'use --precision int8, or ' : ''}spread its layers over several nodes`;
-    throw new CommandRefused(`the model needs ${megabytes(bytes)} in ${precision}, and this machine has ${megabytes(memoryBytes)}: ${advice}`);
+    const sizes = `the model needs ${megabytes(bytes)} in ${precision}, and this machine has ${megabytes(memoryBytes)}`;
+    throw new CommandRefused(`${sizes}: ${advice}`);
   }
-  if (precision === 'ternary') terminal.words('Ternary rounding ruins a model that was not trained for it: expect nonsense from any other.');
+  if (precision === 'ternary') terminal.words('Ternary rounding ruins a model that was not trained for it.');
   return new Transformer(shape, precision, await weights(precision));
 }

@@ -23,20 +23,27 @@ const itemsPerListItem = 16;
 const valueCharactersMax = 2_000_000;
 const rangeMax = 10_000;
 
-type Evaluate = Interpreter['evaluate'];
+type Statement = { readonly type: string };
+type Evaluated = { readonly value: unknown };
 
-class BoundedInterpreter extends Interpreter {
+/** The library's declarations import each other without file endings, so TypeScript does not find them. */
+const LibraryInterpreter: new (environment: unknown) => {
+  run(program: unknown): Evaluated;
+  evaluate(statement: Statement | undefined, environment: unknown): Evaluated;
+} = Interpreter;
+
+class BoundedInterpreter extends LibraryInterpreter {
   #steps = 0;
   #items = 0;
 
-  override evaluate(...parts: Parameters<Evaluate>): ReturnType<Evaluate> {
+  override evaluate(statement: Statement | undefined, environment: unknown): Evaluated {
     this.#steps += 1;
     if (this.#steps > stepsMax) refuse(`the chat template takes more than ${grouped(stepsMax)} steps`);
-    const result = super.evaluate(...parts);
+    const result = super.evaluate(statement, environment);
     const { value } = result;
     if (typeof value === 'string') this.#items += value.length;
     // Naming a list costs nothing, and templates name the list of messages for every message.
-    else if (Array.isArray(value) && parts[0]?.type !== 'Identifier') this.#items += value.length * itemsPerListItem;
+    else if (Array.isArray(value) && statement?.type !== 'Identifier') this.#items += value.length * itemsPerListItem;
     const isTooLong = typeof value === 'string' && value.length > valueCharactersMax;
     if (isTooLong || this.#items > itemsMax) refuse('the chat template builds too much text');
     return result;

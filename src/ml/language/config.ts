@@ -66,7 +66,7 @@ function requireValues(json: JsonObject, supported: Readonly<Record<string, read
   for (const [key, values] of Object.entries(supported)) {
     const value = json[key] ?? values[0];
     if (values.some((one) => one === value)) continue;
-    const shown = typeof value === 'object' ? 'this value' : String(value).slice(0, 60);
+    const shown = typeof value === 'object' ? 'a list or an object' : typeof value === 'string' ? quotedName(value) : String(value);
     refuse(`${file}: ${key} is ${shown}, and Orrery supports only ${values.join(', ')}`);
   }
 }
@@ -112,6 +112,7 @@ function llamaConfig(type: string, json: JsonObject): ModelConfig {
 
 /** `shapeProblem` refuses heads long before they have this many frequencies. */
 const frequenciesMax = 4_096;
+const twoPi = 6.283185307179586;
 
 /** Su et al. 2021, §3.3. They are rounded to float32 where `transformers` rounds them. */
 function rotaryFrequencies(keys: Llama, headWidth: number): number[] {
@@ -135,7 +136,7 @@ function scalingOf(rope: typeof Rope.Type): (frequency: number) => number {
   if (type === 'linear') return (frequency) => frequency / factor;
   const [low, high, trainedTokens] = [needed('low_freq_factor'), needed('high_freq_factor'), needed('original_max_position_embeddings')];
   return (frequency) => {
-    const turns = (trainedTokens * frequency) / (2 * Math.PI);
+    const turns = (trainedTokens * frequency) / twoPi;
     const kept = Math.min(1, Math.max(0, (turns - low) / (high - low)));
     return ((1 - kept) * frequency) / factor + kept * frequency;
   };

@@ -2,6 +2,7 @@
 import { endTokensIn, readConfig } from './config.ts';
 import type { ModelConfig } from './config.ts';
 import { refuse } from './refused.ts';
+import { tokenizerOf } from './tokenizer.ts';
 import type { Deadline, Tokenizer, TokenizerFiles } from './tokenizer.ts';
 
 interface Description {
@@ -13,20 +14,21 @@ interface Description {
 
 const endTokensMax = 16;
 
-/** `textOf` gives one of the model's files, if it has it. Throws `LanguageModelRefused`. */
-export async function readDescription(textOf: (name: string) => Promise<string | undefined>, within?: Deadline): Promise<Description> {
-  const configText = await textOf('config.json') ?? refuse('it has no config.json');
+export const describingFiles = ['config.json', 'tokenizer.json', 'tokenizer_config.json', 'chat_template.jinja', 'generation_config.json'];
+
+/** `textOf` gives one of `describingFiles`, if the model has it. Throws `LanguageModelRefused`. */
+export function readDescription(textOf: (name: string) => string | undefined, within?: Deadline): Description {
+  const configText = textOf('config.json') ?? refuse('it has no config.json');
   const config = readConfig(configText);
   const { vocabulary } = config.shape;
-  const { tokenizerOf } = await import('./tokenizer.ts');
   const tokenizerFiles = {
-    tokenizer: await textOf('tokenizer.json')
+    tokenizer: textOf('tokenizer.json')
       ?? refuse('it has no tokenizer.json; AutoTokenizer of transformers writes one with save_pretrained'),
-    settings: await textOf('tokenizer_config.json') ?? '{}',
-    chatTemplate: await textOf('chat_template.jinja') ?? null,
+    settings: textOf('tokenizer_config.json') ?? '{}',
+    chatTemplate: textOf('chat_template.jinja') ?? null,
   };
   const tokenizer = tokenizerOf(tokenizerFiles, vocabulary, within);
-  const generation = await textOf('generation_config.json') ?? '{}';
+  const generation = textOf('generation_config.json') ?? '{}';
   const ends = [...endTokensIn('config.json', configText), ...endTokensIn('generation_config.json', generation), tokenizer.endToken ?? -1];
   const endTokens = [...new Set(ends)].filter((token) => token >= 0 && token < vocabulary);
   if (endTokens.length > endTokensMax) refuse(`it has ${endTokens.length} end tokens, and at most ${endTokensMax} are supported`);

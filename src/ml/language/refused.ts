@@ -1,4 +1,7 @@
-/** A language model, or a text for it, that cannot be used. The message says what is wrong and what to do. */
+/** The error for a language model, or a text for it, that cannot be used. */
+import { printable } from '../../kernel/plain-words.ts';
+
+/** Its message says what is wrong and what to do. */
 export class LanguageModelRefused extends Error {
   static override readonly name = 'LanguageModelRefused';
   override readonly name = 'LanguageModelRefused';
@@ -17,6 +20,6 @@ export function refusingAs<Result>(what: string, run: () => Result): Result {
     return run();
   } catch (error) {
     if (error instanceof LanguageModelRefused) throw error;
-    return refuse(`${what}: ${(error as Error).message.slice(0, reasonMax)}`);
+    return refuse(`${what}: ${printable((error as Error).message.slice(0, reasonMax).replaceAll(/\s+/gu, ' '))}`);
   }
 }

@@ -1,4 +1,4 @@
-/** A model's tokenizer and chat template, from its files in the format of Hugging Face. Import it late: it loads two libraries. */
+/** A model's tokenizer and chat template, from its files in the format of Hugging Face. */
 import { Tokenizer as LibraryTokenizer } from '@huggingface/tokenizers';
 import * as Schema from 'effect/Schema';
 import { grouped } from '../../kernel/plain-words.ts';
@@ -40,6 +40,15 @@ export interface Tokenizer {
 /** Runs work whose duration a model's files decide, such as their regular expressions, and may end it by throwing. */
 export type Deadline = <Result>(work: () => Result) => Result;
 
+/** What is used of the library's class, whose declarations TypeScript does not find. */
+interface Inner {
+  encode(text: string, options: { add_special_tokens: boolean }): { ids: number[] };
+  decode(tokens: readonly number[], options: { clean_up_tokenization_spaces: boolean }): string;
+  id_to_token(token: number): string | undefined;
+  token_to_id(text: string): number | undefined;
+  get_added_tokens_decoder(): ReadonlyMap<number, { special: boolean }>;
+}
+
 const textCharactersMax = 1_000_000;
 
 const NamedToken = maybe(Schema.Union([Schema.String, Schema.Struct({ content: Schema.String })]));
@@ -58,8 +67,7 @@ export function tokenizerOf(files: TokenizerFiles, vocabulary: number, within: D
   const template = files.chatTemplate
     ?? (typeof templates === 'string' ? templates : templates?.find(({ name }) => name === 'default')?.template);
   const definition = parseJsonObject('tokenizer.json', files.tokenizer);
-  requirePlainDecoder(definition);
-  const inner = refusingAs('tokenizer.json cannot be used', () => within(() => new LibraryTokenizer(definition, specialTokens)));
+  const inner = refusingAs('tokenizer.json cannot be used', () => within(() => innerOf(definition, specialTokens)));
   const added = inner.get_added_tokens_decoder();
   const hasText = (token: number): boolean => inner.id_to_token(token) !== undefined && added.get(token)?.special !== true;
 
@@ -86,8 +94,12 @@ export function tokenizerOf(files: TokenizerFiles, vocabulary: number, within: D
   };
 }
 
-/** Decoding runs for every token, without a deadline. The decoders of real models replace fixed texts only. */
-function requirePlainDecoder({ decoder }: JsonObject): void {
-  const text = refusingAs('tokenizer.json cannot be used', () => JSON.stringify(decoder ?? null));
-  if (text.includes('"Regex":')) refuse('tokenizer.json: a decoder with a regular expression is not supported');
+function innerOf(definition: JsonObject, specialTokens: JsonObject): Inner {
+  // Decoding runs for every token, without a deadline. The decoders of real models replace fixed texts only.
+  if (JSON.stringify(definition['decoder'] ?? null).includes('"Regex":')) throw new Error('its decoder has a regular expression');
+  const inner: Inner = new LibraryTokenizer(definition, specialTokens);
+  // The library drops what a vocabulary lacks, such as the mark for a space after an editor has re-encoded the file.
+  const text = inner.decode(inner.encode('a b', { add_special_tokens: false }).ids, { clean_up_tokenization_spaces: false });
+  if (text.trim() !== 'a b') throw new Error('it does not give back the text "a b" that it encoded, so it is probably damaged');
+  return inner;
 }

@@ -3,7 +3,7 @@ import { existsSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { createContext, Script } from 'node:vm';
-import { readDescription } from '../../ml/language/description.ts';
+import { describingFiles, readDescription } from '../../ml/language/description.ts';
 import { LanguageModelRefused, refuse } from '../../ml/language/refused.ts';
 import { tensorSources } from '../../ml/language/stored-tensors.ts';
 import type { Deadline, Tokenizer, TokenizerFiles } from '../../ml/language/tokenizer.ts';
@@ -47,7 +47,9 @@ export async function openModel(name: string, options: OpenOptions): Promise<Lan
   };
   const files = await filesOf(name, options).catch(named);
   const within = deadlineOf(options.tokenizerMsMax ?? 10_000);
-  const { config, ...described } = await readDescription((file) => readText(files, file), within).catch(named);
+  const { config, ...described } = await readTexts(files)
+    .then((texts) => readDescription((file) => texts.get(file), within))
+    .catch(named);
   const { shape } = config;
   const weights = async (precision: Precision): Promise<PackedLayers> => {
     const problem = shapeProblem(shape, precision);
@@ -62,6 +64,12 @@ export async function openModel(name: string, options: OpenOptions): Promise<Lan
     };
   };
   return { shape, ...described, weights: (precision) => weights(precision).catch(named) };
+}
+
+async function readTexts(files: ModelFiles): Promise<ReadonlyMap<string, string | undefined>> {
+  const texts = new Map<string, string | undefined>();
+  for (const name of describingFiles) texts.set(name, await readText(files, name));
+  return texts;
 }
 
 async function filesOf(name: string, options: OpenOptions): Promise<ModelFiles> {

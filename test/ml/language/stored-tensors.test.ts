@@ -13,7 +13,8 @@ it('widens every F16 number exactly', () => {
   const sizes = { num_hidden_layers: 1, hidden_size: 4, intermediate_size: 4, num_attention_heads: 1, vocab_size: 16_384 };
   const config = readConfig(JSON.stringify({ model_type: 'llama', tie_word_embeddings: true, ...sizes }));
   const halves = Uint16Array.from({ length: 65_536 }, (_, bits) => bits);
-  const tensor = (name: string, ...shape: number[]) => ({ name: `${name}.weight`, type: 'F16', shape, read: () => new Uint8Array(halves.buffer) });
+  const read = (): Uint8Array => new Uint8Array(halves.buffer);
+  const tensor = (name: string, ...shape: number[]) => ({ name: `${name}.weight`, type: 'F16', shape, read });
   const values = tensorSources(config, [
     tensor('embed_tokens', 16_384, 4),
     ...['norm', 'layers.0.input_layernorm', 'layers.0.post_attention_layernorm'].map((name) => tensor(name, 4)),

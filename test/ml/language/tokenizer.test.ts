@@ -85,9 +85,10 @@ describe('chat templates', () => {
   });
 });
 
-it('refuses too long a text, tokens that the model lacks, and a decoder with a regular expression', () => {
+it('refuses too long a text, tokens that the model lacks, a decoder with a regular expression, and a damaged vocabulary', () => {
   expect(() => tokenizerOf(tiny, 512).encode('a'.repeat(1_000_001))).toThrow('more than 1,000,000 characters');
   expect(() => tokenizerOf(tiny, 256).encode('The Sun')).toThrow('is it from another model?');
   const tokenizer = pieces.tokenizer.replace('"String":', '"Regex":');
-  expect(() => tokenizerOf({ ...pieces, tokenizer }, 512)).toThrow('a decoder with a regular expression');
+  expect(() => tokenizerOf({ ...pieces, tokenizer }, 512)).toThrow('its decoder has a regular expression');
+  expect(() => tokenizerOf({ ...tiny, tokenizer: tiny.tokenizer.normalize('NFD') }, 512)).toThrow('probably damaged');
 });

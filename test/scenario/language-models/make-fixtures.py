@@ -102,4 +102,4 @@ OUT.mkdir()
 random_models()
 write_json("sentence-pieces.reference.json", sentence_pieces())
 for source in [TINY, Path(sys.argv[1]) / "distilgpt2", Path(sys.argv[1]) / "SmolLM2-135M-Instruct"]:
-    write_json(f"{source.name}.reference.json", reference(source))
+    write_json(f"{source.name.lower()}.reference.json", reference(source))

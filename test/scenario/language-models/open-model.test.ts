@@ -1,4 +1,4 @@
-import { closeSync, ftruncateSync, openSync, readFileSync, writeSync } from 'node:fs';
+import { closeSync, openSync, readFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { LanguageModelRefused } from '../../../src/ml/language/refused.ts';
@@ -72,17 +72,18 @@ it('reads tensors that lie beyond 4 GiB, behind a causal mask that it skips', as
     .map(([name, entry]) => [name, { ...entry, data_offsets: entry.data_offsets.map((offset) => offset + maskBytes) }]);
   const mask = { dtype: 'BOOL', shape: [maskBytes], data_offsets: [0, maskBytes] };
   const text = Buffer.from(JSON.stringify({ 'h.0.attn.bias': mask, ...Object.fromEntries(moved) }));
-  const folder = modelFolder('gpt2', { 'model.safetensors': Buffer.concat([Buffer.from(BigUint64Array.of(BigInt(text.length)).buffer), text]) });
+  const length = Buffer.from(BigUint64Array.of(BigInt(text.length)).buffer);
+  const folder = modelFolder('gpt2', { 'model.safetensors': Buffer.concat([length, text]) });
   // The mask is a hole in the file, and takes no space.
   const descriptor = openSync(join(folder, 'model.safetensors'), 'r+');
-  ftruncateSync(descriptor, 8 + text.length + maskBytes);
-  writeSync(descriptor, file.subarray(8 + header.bytes), { position: 8 + text.length + maskBytes });
+  writeSync(descriptor, file.subarray(8 + header.bytes), 0, null, 8 + text.length + maskBytes);
   closeSync(descriptor);
   expect(await packedLayers(folder)).toEqual(await packedLayers(modelFolder('gpt2')));
 });
 
 const config = (keys: Readonly<Record<string, unknown>>): Changes => ({ 'config.json': keys });
 const weights = readFileSync(join(tinyFolder, 'model.safetensors'));
+const integers = Buffer.from(weights.toString('latin1').replace('"BF16"', ' "I16"'), 'latin1');
 const index = 'model.safetensors.index.json';
 const zeros = new Float32Array(table.values.length);
 
@@ -91,11 +92,11 @@ it.each<[string, string, Changes]>([
   ['"LlamaForSequenceClassification" is not supported', 'tiny', config({ architectures: ['LlamaForSequenceClassification'] })],
   ['has a quantization_config', 'tiny', config({ quantization_config: { bits: 4 } })],
   ['has an auto_map', 'tiny', config({ auto_map: { AutoModel: 'own.Model' } })],
-  ['hidden_act is gelu', 'tiny', config({ hidden_act: 'gelu' })],
+  ['hidden_act is "gelu"', 'tiny', config({ hidden_act: 'gelu' })],
   ['partial_rotary_factor is 0.5', 'tiny', config({ rope_parameters: { partial_rotary_factor: 0.5 } })],
-  ['rope_type is yarn', 'tiny', config({ rope_scaling: { type: 'yarn', factor: 4 } })],
+  ['rope_type is "yarn"', 'tiny', config({ rope_scaling: { type: 'yarn', factor: 4 } })],
   ['llama3 needs the key low_freq_factor', 'tiny', config({ rope_scaling: { rope_type: 'llama3', factor: 4 } })],
-  ['activation_function is gelu,', 'gpt2', config({ activation_function: 'gelu' })],
+  ['activation_function is "gelu",', 'gpt2', config({ activation_function: 'gelu' })],
   ['scale_attn_by_inverse_layer_idx is true', 'gpt2', config({ scale_attn_by_inverse_layer_idx: true })],
   ['hidden_size', 'tiny', config({ hidden_size: '64' })],
   ['its blocks is 1000000000', 'tiny', config({ num_hidden_layers: 1e9 })],
@@ -113,7 +114,7 @@ it.each<[string, string, Changes]>([
   ['0 bytes are fewer than', 'tiny', { 'model.safetensors': '' }],
   ['this is a zip archive', 'tiny', { 'model.safetensors': 'PK\u0003\u0004 of torch.save' }],
   ['run "git lfs pull"', 'tiny', { 'model.safetensors': 'version https://git-lfs.github.com/spec/v1\n' }],
-  ['holds I16; only F32, F16 and BF16', 'tiny', { 'model.safetensors': Buffer.from(weights.toString('latin1').replace('"BF16"', ' "I16"'), 'latin1') }],
+  ['holds I16; only F32, F16 and BF16', 'tiny', { 'model.safetensors': integers }],
   ['lack the tensor "layers.6.input_layernorm.weight"', 'tiny', config({ num_hidden_layers: 7 })],
   ['lack the tensor "lm_head.weight"', 'tiny', config({ tie_word_embeddings: false })],
   ['for which config.json has no place', 'llama-biases', config({ mlp_bias: false })],
@@ -138,7 +139,8 @@ it('says what a model is when the name is a file or nothing', async () => {
 
 it('ends a tokenizer whose regular expression backtracks without end', async () => {
   const split = { type: 'Split', pattern: { Regex: '(a+)+b' }, behavior: 'Isolated', invert: false };
-  const folder = modelFolder('tiny', { 'tokenizer.json': { pre_tokenizer: split } });
+  const pretokenizers = [split, { type: 'ByteLevel', add_prefix_space: false }];
+  const folder = modelFolder('tiny', { 'tokenizer.json': { pre_tokenizer: { type: 'Sequence', pretokenizers } } });
   const opening = openModel(folder, { ...offline, tokenizerMsMax: 100 });
   await expect(opening.then(({ tokenizer }) => tokenizer.encode('a'.repeat(60)))).rejects.toThrow('took more than 0.1 s');
 });
