@@ -55,8 +55,8 @@ export function fetchMissing(turn: ServerTurn, missing: readonly BlobRef[]): voi
     const [holder] = (free.length > 0 ? free : best).filter((one) => !(one in fetches) && failures[one]?.beat !== beats)
       .sort((a, b) => distanceOf(a) - distanceOf(b));
     if (holder === undefined) continue;
-    const fetch = { sha256: piece.blob, askedAt: turn.now, dueBeat: dueBeatOf(turn.state, piece, fewest) };
-    turn.set({ fetches: { ...fetches, [holder]: fetch } });
+    const asked = { sha256: piece.blob, askedAt: turn.now, dueBeat: dueBeatOf(turn.state, piece, fewest) };
+    turn.set({ fetches: { ...fetches, [holder]: asked } });
     turn.send(holder, { kind: 'WeightsWanted', sha256: piece.blob });
   }
 }
@@ -81,16 +81,16 @@ function measureLink(turn: ServerTurn, peer: NodeId, { bytes }: BlobRef, begunAt
 /** A late blob is as good as any: the host has checked its digest. */
 export function takePiece(turn: ServerTurn, from: NodeId, piece: BlobRef): void {
   const { setup, fetches, failures, plan, pieces, view } = turn.state;
-  const fetch = fetches[from]?.sha256 === piece.blob ? fetches[from] : undefined;
+  const asked = fetches[from]?.sha256 === piece.blob ? fetches[from] : undefined;
   const wanted = missingOf(turn.state, plannedSpan(plan, setup.self)).find(({ blob }) => blob === piece.blob);
   if (wanted !== undefined && wanted.bytes !== piece.bytes) return turn.reject('weightsUnwanted', from);
   turn.send(from, { kind: 'WeightsTaken', sha256: piece.blob });
-  if (fetch !== undefined) turn.set({ fetches: without(fetches, from) });
-  if (wanted === undefined) return fetch === undefined ? turn.reject('weightsUnwanted', from) : undefined;
+  if (asked !== undefined) turn.set({ fetches: without(fetches, from) });
+  if (wanted === undefined) return asked === undefined ? turn.reject('weightsUnwanted', from) : undefined;
   turn.set({ pieces: { ...pieces, [wanted.blob]: wanted }, failures: without(failures, from) });
   const isSource = view[from]?.offer.hasAllWeights ?? false;
   turn.observe('weights-fetched', { holder: from, sha256: wanted.blob, bytes: wanted.bytes, isSource });
-  if (fetch !== undefined) measureLink(turn, from, wanted, fetch.askedAt);
+  if (asked !== undefined) measureLink(turn, from, wanted, asked.askedAt);
 }
 
 export function endUpload(turn: ServerTurn, asker: NodeId, sha256: string): void {

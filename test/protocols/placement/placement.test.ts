@@ -190,6 +190,14 @@ describe('fetching', () => {
     expect(network.seen('weights-not-fetched')).toMatchObject([{ holder: server(1), reason }]);
   });
 
+  it('goes to another holder at once when one dies', () => {
+    const network = Network.of(4, [4, 4]).run(2 * second);
+    network.tamper = (from, message) => (from === server(1) && message.kind === 'WeightsGiven' ? null : message);
+    network.start(2, { holds: 4 });
+    network.run(0.5 * second).kill(1);
+    expect(network.run(0.2 * second).spanOf(2)).toBe('0-4');
+  });
+
   it('gives only blobs of the manifest, only to servers, four at a time, and twice the model a minute', () => {
     const network = Network.of(3, [3, 0, 0, 0, 0, 0]).run(second);
     const given = (): number => network.sent.filter(({ message }) => message.kind === 'WeightsGiven').length;
