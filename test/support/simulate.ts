@@ -7,6 +7,7 @@ import * as Schema from 'effect/Schema';
 import { gunzipSync } from 'node:zlib';
 import type { Wrapping } from '../../src/actors/adversaries/define.ts';
 import { chain } from '../../src/actors/chain/system.ts';
+import { inference } from '../../src/actors/inference/system.ts';
 import { market } from '../../src/actors/market/system.ts';
 import { builtinRoles } from '../../src/actors/registry.ts';
 import type { RoleDefinition } from '../../src/actors/define.ts';
@@ -112,10 +113,11 @@ export function decodeSection(
 function rolesOf({ roles = [], counts }: Simulation): RoleDefinition[] {
   // Peers need no committee, whose section would be refused without aggregators.
   if ('peer' in counts) return [[...roles, ...builtinRoles].find(({ name }) => name === 'peer')!];
-  // The section of a ledger would be refused without validators.
+  // The section of a ledger would be refused without validators, and that of inference without its model.
   // So would those of the other ways of training without their nodes.
   const learnsOtherwise = ({ protocols }: RoleDefinition): boolean => protocols.some(({ records }) => 'round-finished' in records);
-  return builtinRoles.filter((role) => ![...chain.roles, ...market.roles].includes(role) && (role.name in counts || !learnsOtherwise(role)))
+  const unused = [...chain.roles, ...market.roles, ...inference.roles];
+  return builtinRoles.filter((role) => !unused.includes(role) && (role.name in counts || !learnsOtherwise(role)))
     .map((role) => roles.find(({ name }) => name === role.name) ?? role);
 }
 
