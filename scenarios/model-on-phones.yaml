@@ -25,6 +25,7 @@ devices:
   # One lies in the sun, and one is nearly empty.
   - { nodes: { layer-server: 4..4 }, ambient: 39 }
   - { nodes: { layer-server: 5..5 }, charge: 21% }
+receipts: { giveUpAfter: 1s }
 network: { latency: 15ms }
 wrap:
   layer-server: { ids: [layer-server-01], as: false-activations }

@@ -6,11 +6,14 @@ const idsOf = (indices: readonly number[]): string => `[${indices.map(server).jo
 
 export const story = (set: readonly string[], seed = 1) => inferenceRun('test/protocols/inference/two-halves.yaml', seed, set);
 
+export const asking = (tokens: number): string => `inference.requests=[{ at: 500ms, prompt: An orrery is, tokensMax: ${tokens} }]`;
+
 export const wrapped = (adversary: string, ...indices: readonly number[]): string =>
   `wrap={ layer-server: { ids: ${idsOf(indices)}, as: ${adversary} } }`;
 
 /** A fault that begins when the fifth token is released. */
-export const midway = (effect: string): string => `faults=[{ id: fault, at: { observe: inference-token, where: { index: 4 } }, ${effect} }]`;
+export const midway = (effect: string): string =>
+  `faults=[{ id: fault, at: { observe: inference-token, where: { index: 4 } }, ${effect} }]`;
 
 export const killed = (...indices: readonly number[]): string => midway(`kill: { ids: ${idsOf(indices)} }`);
 

@@ -18,12 +18,13 @@ const ownRequest = ({ running, waiting }: Client, name: string): Request | undef
 function beginOwn(turn: ClientTurn, id: string, { prompt, tokensMax, sampling }: InputOf<'inference.begin'>): void {
   const { node, commands } = turn;
   const { manifest: { shape }, cacheTokens } = node.options;
-  if (prompt.length + tokensMax > shape.contextTokens || prompt.length >= cacheTokens) return void commands.push(decline(id, 'contextTooLong'));
+  const roomTokens = cacheTokens - prompt.length;
+  if (prompt.length + tokensMax > shape.contextTokens || roomTokens <= 0) return void commands.push(decline(id, 'contextTooLong'));
   if (prompt.some((token) => token >= shape.vocabulary)) return void commands.push(decline(id, 'badToken'));
   if (!hasRoom(node)) return void commands.push(decline(id, 'busy'));
   const { temperature, topK, topP, seed } = sampling;
   const request = begin(turn, {
-    prompt, tokensMax: Math.min(tokensMax, cacheTokens - prompt.length), sampling: { temperature, topK, topP, seed }, text: null, expected: null,
+    prompt, tokensMax: Math.min(tokensMax, roomTokens), sampling: { temperature, topK, topP, seed }, text: null, expected: null,
   });
   commands.push(answer(id, { request } satisfies BeginAnswer));
 }
@@ -47,7 +48,8 @@ function describe(turn: ClientTurn, id: string): void {
   const { model: name, manifest: { digest, shape, endTokens }, verifyEvery, cacheTokens } = turn.node.options;
   const all = { from: 0, to: layerCount(shape) };
   const route = routeOf(turn, all, () => false) ?? [];
-  const works = (server: string, layer: number): boolean => route.some((hop) => hop.server === server && hop.from <= layer && layer < hop.to);
+  const works = (server: string, layer: number): boolean =>
+    route.some((hop) => hop.server === server && hop.from <= layer && layer < hop.to);
   const ready = route.length > 0 && (verifyEvery === null || routeOf(turn, all, works) !== null);
   const contextTokens = Math.min(shape.contextTokens, cacheTokens);
   turn.commands.push(answer(id, { name, digest, shape, contextTokens, endTokens, ready, route } satisfies ModelAnswer));
@@ -69,7 +71,9 @@ function answerReaders({ node, commands }: ClientTurn): void {
 }
 
 export const clientOperations: Part<Client> = {
-  on: { operation: (turn, { id, name, input }: { id: string; name: string; input: ValueMap }) => operations[name]?.(turn, id, input as never) },
+  on: {
+    operation: (turn, { id, name, input }: { id: string; name: string; input: ValueMap }) => operations[name]?.(turn, id, input as never),
+  },
   settle(turn) {
     answerReaders(turn);
     turn.node.ended = turn.node.ended.filter(({ at }) => at + endedKeptUs > turn.now).slice(-endedMax);

@@ -21,7 +21,8 @@ import type { Part } from './turn.ts';
 /** A request fails once it has lost this many servers without releasing a token. */
 const setbacksMax = 100;
 
-export const hasRoom = ({ running, waiting, options }: Client): boolean => running.length + waiting.length < options.concurrency + options.queue;
+export const hasRoom = ({ running, waiting, options }: Client): boolean =>
+  running.length + waiting.length < options.concurrency + options.queue;
 
 /** `text` is null for a request of the owner. Returns the request's name. */
 export function begin(turn: ClientTurn, asked: Omit<PlannedRequest, 'at' | 'client' | 'text'> & { readonly text: string | null }): string {
@@ -68,7 +69,8 @@ function release(turn: ClientTurn, request: Request, end: number): void {
   if (isPrivate) return;
   const [key, index] = [`text ${id} ${settled}`, settled - promptTokens];
   node.decodings = [...node.decodings, { key, request: id, index }];
-  turn.commands.push(compute('inference/decode', key, { tokenizer: node.options.tokenizer, tokens: request.tokens.slice(0, end), from: settled }));
+  const input = { tokenizer: node.options.tokenizer, tokens: request.tokens.slice(0, end), from: settled };
+  turn.commands.push(compute('inference/decode', key, input));
 }
 
 const layersOf = ({ from, to }: Stage): string => (to === from + 1 ? `layer ${from}` : `layers ${from} to ${to - 1}`);

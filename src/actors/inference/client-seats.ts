@@ -8,7 +8,7 @@ import { discredit, duties, split } from '../../protocols/inference/transcript.t
 import type { Conviction, Stage } from '../../protocols/inference/transcript.ts';
 import type { DoubtReason } from '../../protocols/placement/messages.ts';
 import { cheapestRoute } from '../../protocols/placement/routes.ts';
-import type { Hop } from '../../protocols/placement/spans.ts';
+import type { Hop, Span } from '../../protocols/placement/spans.ts';
 import { doubt } from '../../protocols/placement/view.ts';
 import { costFactorOfServer } from '../../protocols/receipts/dues.ts';
 import { send } from '../define.ts';
@@ -20,8 +20,8 @@ import { note } from './turn.ts';
 /** Where a session belongs. */
 export type Place = { readonly request: Request; readonly stage: Stage; readonly duty: Duty };
 
-export const placesOf = (requests: readonly Request[]): Place[] =>
-  requests.flatMap((request) => request.stages.flatMap((stage) => duties.flatMap((duty) => (stage[duty] ? [{ request, stage, duty }] : []))));
+export const placesOf = (requests: readonly Request[]): Place[] => requests.flatMap((request) =>
+  request.stages.flatMap((stage) => duties.flatMap((duty) => (stage[duty] ? [{ request, stage, duty }] : []))));
 
 export const spanOf = ({ request, stage: { from, to } }: Omit<Place, 'duty'>) => ({ request: request.id, from, to });
 
@@ -48,7 +48,7 @@ function priceOf({ node, now }: ClientTurn, server: NodeId): number {
     * costFactorOf(node.placement.view[server]!.offer.device, node.options.devicePolicy);
 }
 
-export function routeOf(turn: ClientTurn, { from, to }: Pick<Stage, 'from' | 'to'>, isExcluded: (server: NodeId, layer: number) => boolean) {
+export function routeOf(turn: ClientTurn, { from, to }: Span, isExcluded: (server: NodeId, layer: number) => boolean): Hop[] | null {
   return cheapestRoute(turn.node.placement, { span: { from, to }, isExcluded, factorOf: (server) => priceOf(turn, server) });
 }
 

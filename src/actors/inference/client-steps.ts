@@ -1,10 +1,11 @@
 /** How a client sends steps, takes their results, and deals with servers that are late. */
 import type { NodeId } from '../../kernel/ids.ts';
+import type { Micros } from '../../kernel/time.ts';
 import { afterMiss, afterResult, deadlineUs } from '../../protocols/inference/deadlines.ts';
 import type { InferenceMessage, LayerStep } from '../../protocols/inference/messages.ts';
 import { payloadOf, positionsIn, rowsOf } from '../../protocols/inference/payloads.ts';
 import { accept, inputsOf, prefixOf, reachOf, undrawn } from '../../protocols/inference/transcript.ts';
-import type { Conviction, Row } from '../../protocols/inference/transcript.ts';
+import type { Conviction, Row, Stage } from '../../protocols/inference/transcript.ts';
 import { hopUs } from '../../protocols/placement/routes.ts';
 import { noteDenial } from '../../protocols/placement/view.ts';
 import { costFactorOfServer } from '../../protocols/receipts/dues.ts';
@@ -25,6 +26,8 @@ type Happened<Type> = Extract<RoleEvent<InferenceMessage>, { readonly type: Type
 const silentShare = 1 / 32;
 /** No deadline is longer than this share, so that a server cannot make a request fail by claiming to be slow. */
 const lateShare = 1 / 2;
+/** A replacement must replay the context, so it pays only against a server that is this many times slower. */
+const spareFactor = 8;
 
 export const endsAtToken = ({ options }: Client, { tokens, promptTokens }: Request): boolean =>
   tokens.length > promptTokens && options.manifest.endTokens.includes(tokens.at(-1)!);
@@ -43,9 +46,18 @@ function stepOf({ options }: Client, { request, stage, duty }: Place): LayerStep
   };
 }
 
+/** Bounds a server's own deadline, which grows as the server slows down little by little, by what spare servers would take. */
+function allowedUs(turn: ClientTurn, stage: Stage, count: number, ownUs: Micros): Micros {
+  const { node } = turn;
+  const { deadlineMin, patience } = node.options;
+  const spare = ownUs > deadlineMin ? routeOf(turn, stage, (server) => involvedIn(stage).includes(server)) : null;
+  const spareUs = spare?.reduce((sum, hop) => sum + experienceOf(node, hop.server).ratio * hopUs(node.placement, hop, count), 0);
+  return Math.ceil(Math.min(ownUs, lateShare * patience, Math.max(deadlineMin, spareFactor * (spareUs ?? Infinity))));
+}
+
 export function sendSteps(turn: ClientTurn, request: Request): void {
   const { node, now } = turn;
-  const { verifyEvery, chunkTokens, deadlineMin, patience } = node.options;
+  const { verifyEvery, chunkTokens, deadlineMin } = node.options;
   const pace = { window: verifyEvery ?? 1, isWhole: isWhole(node, request), isHurried: request.isHurried };
   for (const place of placesOf([request])) {
     const { stage, duty } = place;
@@ -55,7 +67,7 @@ export function sendSteps(turn: ClientTurn, request: Request): void {
     const drawn = stage === request.stages.at(-1) ? Math.max(0, Math.min(count, seat.position + count + 1 - request.settled)) : 0;
     // Placement may have lost sight of a server that still answers.
     const expectedUs = hopUs(node.placement, { server: seat.server, from: stage.from, to: stage.to }, count) || deadlineMin;
-    const lateAt = now + Math.min(deadlineUs(experienceOf(node, seat.server), expectedUs, deadlineMin), Math.ceil(lateShare * patience));
+    const lateAt = now + allowedUs(turn, stage, count, deadlineUs(experienceOf(node, seat.server), expectedUs, deadlineMin));
     Object.assign(seat, { steps: seat.steps + 1, pending: { count, drawn, sentAt: now, expectedUs, lateAt, repeatAt: lateAt } });
     turn.commands.push(send(seat.server, stepOf(node, place)));
   }

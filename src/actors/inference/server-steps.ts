@@ -74,7 +74,8 @@ function takeStep(turn: ServerTurn, { from: client, message: step }: Happened<'L
   const reason = reasonToRefuse(node, job, session) ?? (admitsClient(turn, client) ? null : 'noCredit');
   if (reason !== null) return refuse(turn, client, step, reason);
   const { session: id, from, to, position } = step;
-  keep(turn, { client, id, from, to, step: step.step, tokens: position + job.count, past: session?.past ?? null, result: null, heardAt: now });
+  const past = session?.past ?? null;
+  keep(turn, { client, id, from, to, step: step.step, tokens: position + job.count, past, result: null, heardAt: now });
   node.queue = [...node.queue.filter((other) => other.step.session !== id || other.client !== client), job];
 }
 

@@ -55,7 +55,8 @@ const rightTokens = following('every released token is what one machine computes
   if (expected === null) return irrelevant;
   if (kind === 'inference-token') {
     const { index, token } = data as Data<'token'>;
-    return token === expected[index] ? satisfied : `got ${token} as its token ${index}, where one machine gives ${expected[index] ?? 'none'}`;
+    const right = expected[index] ?? 'none';
+    return token === right ? satisfied : `got ${token} as its token ${index}, where one machine gives ${right}`;
   }
   if (kind !== 'inference-ended' || !isComplete((data as Data<'ended'>).end)) return irrelevant;
   return request!.released === expected.length ? satisfied : `ended after ${request!.released} tokens of ${expected.length}`;
@@ -99,7 +100,8 @@ const justConvictions: Property<Record<NodeId, true>> = {
   },
 };
 
-const replaced = (name: string, reason: Data<'replaced'>['reason']) => sometimes(name, 'inference-replaced', (data) => data['reason'] === reason);
+const replaced = (name: string, reason: Data<'replaced'>['reason']) =>
+  sometimes(name, 'inference-replaced', (data) => data['reason'] === reason);
 
 export const inferenceInvariants: readonly Property[] = [rightTokens, orderedTokens, justConvictions];
 

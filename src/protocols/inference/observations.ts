@@ -14,7 +14,9 @@ export type Dismissal = 'linkDown' | 'slow' | 'convicted' | 'dissent' | 'leaving
 type OfSpan = { request: string; from: number; to: number };
 
 export type InferenceObservations = {
-  'inference-begun': { request: string; promptTokens: number; tokensMax: number; prompt: string | null; expected: readonly number[] | null };
+  'inference-begun': {
+    request: string; promptTokens: number; tokensMax: number; prompt: string | null; expected: readonly number[] | null;
+  };
   'inference-assigned': OfSpan & { server: NodeId; duty: Duty };
   'inference-replaced': OfSpan & { server: NodeId; reason: Dismissal };
   'inference-split': OfSpan & { cuts: readonly number[] };

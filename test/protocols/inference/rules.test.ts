@@ -42,7 +42,9 @@ describe('a deadline', () => {
 
   it('doubles with each miss, so that a server that is a thousand times slower than predicted misses at most ten', () => {
     let [experience, misses] = [noExperience, 0];
-    for (; deadlineUs(experience, 1_000, 1) < 1_000_000; misses += 1) experience = afterMiss(experience, 1_000, deadlineUs(experience, 1_000, 1));
+    for (; deadlineUs(experience, 1_000, 1) < 1_000_000; misses += 1) {
+      experience = afterMiss(experience, 1_000, deadlineUs(experience, 1_000, 1));
+    }
     expect(misses).toBeLessThanOrEqual(10);
   });
 

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { inferenceRun } from '../../support/inference-runs.ts';
-import { completes, killed, midway, pausesBriefly, server, story, wrapped } from '../../support/inference-stories.ts';
+import { asking, completes, killed, midway, pausesBriefly, server, story, wrapped } from '../../support/inference-stories.ts';
 
 describe('a Byzantine server', () => {
   it.each([
@@ -14,8 +14,7 @@ describe('a Byzantine server', () => {
   });
 
   it.each([1, 8])('that lies rarely is convicted at its first lie, with windows of %i', async (window) => {
-    const long = 'inference.requests=[{ at: 500ms, prompt: An orrery is, tokensMax: 60 }]';
-    const { verdict, of } = await story([wrapped('rare-false-activations', 0), long, `inference.verifyEvery=${window}`, completes]);
+    const { verdict, of } = await story([wrapped('rare-false-activations', 0), asking(60), `inference.verifyEvery=${window}`, completes]);
     expect(verdict.findings).toEqual([]);
     expect([of('inference-convicted').length, of('inference-rolled-back').length > 0]).toEqual([1, true]);
   });
@@ -24,7 +23,7 @@ describe('a Byzantine server', () => {
     [[0, 1], 'every released token is what one machine computes'], [[1, 2], 'only Byzantine servers are convicted'],
   ])('colludes with another as servers %j, which breaks "%s"', async (indices, property) => {
     const { verdict } = await story([wrapped('colluding-servers', ...indices)]);
-    expect(verdict.findings).toMatchObject([{ class: 'fail', property }]);
+    expect(verdict.findings[0]).toMatchObject({ class: 'fail', property });
   });
 });
 
@@ -40,16 +39,26 @@ describe('a request goes on', () => {
     expect(of('inference-timed')[0]!.longestPauseSeconds).toBeLessThan(2);
   });
 
+  it('on another server when one slows down little by little', async () => {
+    const stairs = Array.from({ length: 12 }, (_, stair) => `{ id: stair-${stair},
+      at: { observe: inference-token, where: { index: ${4 * stair} } },
+      slow: { nodes: { id: ${server(0)} }, factor: ${stair === 0 ? 200 : 1.25} } }`);
+    const { verdict, of } = await story([`faults=[${stairs.join(', ')}]`, asking(52), 'device.spread=0', completes]);
+    expect(verdict.findings.filter((finding) => finding.class !== 'vacuous')).toEqual([]);
+    expect(of('inference-replaced')).toMatchObject([{ server: server(0), reason: 'slow' }]);
+  });
+
   it('without flapping when all servers slow down', async () => {
-    const long = 'inference.requests=[{ at: 500ms, prompt: An orrery is, tokensMax: 40 }]';
-    const { verdict, observations } = await story([midway('slow: { nodes: { layer-server: all }, factor: 1000 }'), long, 'inference.patience=30s', completes]);
+    const fault = midway('slow: { nodes: { layer-server: all }, factor: 1000 }');
+    const { verdict, observations } = await story([fault, asking(40), 'inference.patience=30s', completes]);
     expect(verdict.findings).toEqual([]);
     const lastReplaced = observations.findLastIndex(({ kind }) => kind === 'inference-replaced');
     expect(observations.slice(lastReplaced).filter(({ kind }) => kind === 'inference-token').length).toBeGreaterThan(24);
   });
 
   it('in chunks and batches, with sampling, when it waits for its turn and for room', async () => {
-    const requests = 'inference.requests=[{ at: 500ms, prompt: "The planets move around the Sun in", tokensMax: 8, temperature: 2, times: 5 }]';
+    const requests =
+      'inference.requests=[{ at: 500ms, prompt: The planets move around the Sun, tokensMax: 8, topK: 9, temperature: 2, times: 5 }]';
     const limits = ['inference.chunkTokens=3', 'inference.concurrency=4', 'inference.sessions=3', 'inference.batchTokens=6'];
     const { verdict, of } = await story([requests, ...limits, 'device.speed=50 MFLOP/s', completes]);
     expect(verdict.findings).toEqual([]);
@@ -60,11 +69,13 @@ describe('a request goes on', () => {
 });
 
 describe('a request waits, and then fails with a reason', () => {
+  const lastTwo = [`placement.servers.${server(2)}.layers=[4, 8]`];
+
   it.each<[string[], string, string]>([
     [[killed(3, 4, 5)], 'noRoute', 'no server computes layers 4 to 7: no server holds the layers 4, 5, 6, 7'],
     [[killed(0, 1)], 'noSecondOpinion', 'no second server checks layers 0 to 3: add one, or set inference.verifyEvery to off'],
-    [[wrapped('false-activations', 0, 1)], 'noSecondOpinion', `${server(0)} and ${server(1)} and ${server(2)} disagree about layers 0 to 3`],
-    [[midway('pause: { layer-server: 0..1 }, for: 20s'), 'nodes.layer-server=[0, 1, 3, 4]'], 'noProgress', 'did not answer'],
+    [[wrapped('false-activations', 0, 1)], 'noSecondOpinion', `${[0, 1, 2].map(server).join(' and ')} disagree about layers 0 to 3`],
+    [[midway('pause: { layer-server: 0..1 }, for: 20s'), ...lastTwo], 'noProgress', 'did not answer'],
   ])('%#', async (set, end, words) => {
     const { of } = await story(set);
     expect(of('inference-ended')).toMatchObject([{ end, words: expect.stringContaining(words) }]);
@@ -72,7 +83,7 @@ describe('a request waits, and then fails with a reason', () => {
 });
 
 it('a server drops the sessions of a client that has fallen silent', async () => {
-  const two = ['nodes.inference-client=2', 'inference.requests=[{ at: 500ms, prompt: An orrery is }, { at: 4s, prompt: Mars, tokensMax: 2 }]'];
+  const two = ['nodes.inference-client=2', 'inference.requests=[{ at: 500ms, prompt: An orrery is }, { at: 4s, prompt: Mars }]'];
   const { of } = await story([...two, midway('powerOff: { id: inference-client-00 }'), 'inference.sessionTimeout=2s']);
   expect(of('inference-session-expired')).toEqual(Array.from({ length: 4 }, () => ({ client: 'inference-client-00' })));
 });

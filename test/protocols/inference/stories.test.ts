@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { killed, pausesBriefly, server, story, wrapped } from '../../support/inference-stories.ts';
+import { asking, killed, pausesBriefly, server, story, wrapped } from '../../support/inference-stories.ts';
 
 describe('a network of layer servers', () => {
   it('replaces a dead server by two with other boundaries, and convicts a Byzantine one, without changing the text', async () => {
@@ -17,7 +17,6 @@ describe('a network of layer servers', () => {
   });
 
   it('refuses a request that is too long', async () => {
-    const asking = (tokens: number): string => `inference.requests=[{ prompt: An orrery is, tokensMax: ${tokens} }]`;
     await expect(story([asking(126)])).rejects.toThrow('its prompt of 3 tokens and 126 new ones exceed inference.cacheTokens, 128');
     await expect(story([asking(510), 'inference.cacheTokens=600'])).rejects.toThrow("exceed the model's context of 512: shorten either");
   });

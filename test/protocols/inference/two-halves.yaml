@@ -19,6 +19,7 @@ devices:
   # The client prefers servers 0 and 3 as workers, and 1 and 4 as checkers.
   - { nodes: { ids: [layer-server-01, layer-server-04] }, battery: 1000 }
   - { nodes: { ids: [layer-server-02, layer-server-05] }, battery: 1000, metered: true }
+receipts: { giveUpAfter: 1s }
 network: { latency: 10ms }
 expect:
   - sometimes: inference-ended
