@@ -24,7 +24,11 @@ placement:
     layer-server-03: { layers: [0, 8] }
 receipts: { every: 4, credit: 16, price: 10, retryAfter: 300ms, giveUpAfter: 2s, settleAfter: 500ms }
 chain: { statusEvery: 250ms }
-ledger: { reputationTier: 500 }
+ledger: { reputationTier: 100 }
+# Clients try the two cheats first, because they are the fastest.
+devices:
+  - { nodes: { layer-server: 0..1 }, speed: 10 GFLOP/s }
+  - { nodes: { layer-server: 3..3 }, speed: 200 MFLOP/s }
 network: { profile: lan }
 wrap:
   layer-server:

@@ -12,7 +12,9 @@ import { ledgerProtocol } from '../../../src/protocols/ledger/protocol.ts';
 import { withChanges } from '../../../src/protocols/ledger/state-tree.ts';
 import { marketEventWords } from '../../../src/protocols/market/events.ts';
 import { observed } from '../../support/observations.ts';
-import { digest, doubleVote, register, stake, TestChain, transfer, unstake, v0, v1, v2, v3, v4, violationsOf } from './test-chain.ts';
+import {
+  cheque, digest, doubleVote, register, stake, TestChain, transfer, unstake, v0, v1, v2, v3, v4, violationsOf,
+} from './test-chain.ts';
 
 /** A history in which everything happens. */
 function story(): TestChain {
@@ -37,6 +39,7 @@ function story(): TestChain {
   chain.down.add(v2);
   chain.until(20);
   chain.send(v2, { type: 'unjail' });
+  chain.send(v1, cheque(v0, 1, 100));
   return chain;
 }
 

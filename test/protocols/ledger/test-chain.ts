@@ -19,6 +19,7 @@ import { ledgerSection } from '../../../src/protocols/ledger/options.ts';
 import { ledgerProtocol } from '../../../src/protocols/ledger/protocol.ts';
 import { transactionId } from '../../../src/protocols/ledger/transactions.ts';
 import type { Action, CouncilOrder, Transaction } from '../../../src/protocols/ledger/transactions.ts';
+import { emptyReceipt } from '../../../src/protocols/receipts/receipt.ts';
 import { leaderOf } from '../../../src/protocols/simplex/votes.ts';
 import type { Evidence } from '../../../src/protocols/simplex/votes.ts';
 import { observed } from '../../support/observations.ts';
@@ -44,6 +45,12 @@ export const transfer = (to: string, amount: Unsigned): Action => ({ type: 'tran
 export const stake = (amount: Unsigned): Action => ({ type: 'stake', amount });
 export const unstake = (amount: Unsigned): Action => ({ type: 'unstake', amount });
 export const register = (node: string, key = keysOf.vote(node)): Action => ({ type: 'register', node, key, possession: signature });
+
+export function cheque(payer: string, serial: number, amount: number): Action {
+  const share = { session: 'session', from: 0, to: 1, salt: digest('salt') };
+  const receipt = emptyReceipt({ client: 'inference-client-00', server: 'layer-server-00' }, share, digest('model'), serial);
+  return { type: 'settle-receipt', payer: digest(payer), receipt: { ...receipt, amount }, countersignature: signature };
+}
 
 export function doubleVote(node: string, epoch: number, view = 1): Evidence {
   const signed = (block: string) => ({ ballot: { vote: 'notarize' as const, epoch, view, parent: 0, digest: digest(block) }, signature });

@@ -12,15 +12,12 @@ import { accept, convict } from '../../../src/protocols/receipts/dues.ts';
 import { hasCredit, nextToSettle, settlementEnded, unpaidPositions } from '../../../src/protocols/receipts/earnings.ts';
 import { allSettled, paidOnce, receiptInvariants } from '../../../src/protocols/receipts/invariants.ts';
 import { serverStatus } from '../../../src/protocols/receipts/operations.ts';
-import { digestOf, emptyReceipt } from '../../../src/protocols/receipts/receipt.ts';
+import { digestOf } from '../../../src/protocols/receipts/receipt.ts';
 import { passesCheck } from '../../../src/protocols/simplex/signatures.ts';
-import { digest, signature, TestChain, violationsOf } from '../ledger/test-chain.ts';
-import { client, counts, Pair, request, second, server, workAt } from './pair.ts';
+import { cheque as chequeOf, digest, signature, TestChain, violationsOf } from '../ledger/test-chain.ts';
+import { client, counts, Pair, request, second, server } from './pair.ts';
 
-function cheque(serial: number, amount: number, payer = client): Action {
-  const receipt = emptyReceipt({ client, server }, { ...workAt(0), salt: digestOf('salt') }, digestOf('model'), serial);
-  return { type: 'settle-receipt', payer: digest(payer), receipt: { ...receipt, amount }, countersignature: signature };
-}
+const cheque = (serial: number, amount: number, payer = client): Action => chequeOf(payer, serial, amount);
 
 describe('the ledger', () => {
   it('pays what a receipt adds to those before, and burns a twentieth', () => {

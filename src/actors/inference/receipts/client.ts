@@ -46,6 +46,9 @@ export const areReceiptsDone = ({ receipts, staysUntil }: ClientReceipts): boole
 /** Call it before the transcript takes the answer to the seat's pending step. */
 export function noteAnswer(turn: Turn<Node>, request: Request, stage: Stage, seat: Seat, output: Payload): void {
   const [{ server, session, position }, { count }] = [seat, seat.pending!];
+  // The transcript does not compare a token that was released meanwhile. A false one earns nothing all the same.
+  const released = request.tokens.slice(position + count + 1 - output.tokens.length, request.settled);
+  if (output.tokens.some((token, index) => token !== (released[index] ?? token))) return;
   const input = payloadOf(inputsOf(request, stage, position, position + count));
   const work = workOf({ session, from: stage.from, to: stage.to, position }, count, input, output);
   withReceipts(turn, (own) => see(own, server, request.id, work));
