@@ -1,7 +1,7 @@
 /** Reads the body of a request for a completion or a chat completion, as OpenAI's API reference defines them. */
 import { randomInt } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
-import { capitalized, printable } from '../kernel/plain-words.ts';
+import { capitalized, counted, printable } from '../kernel/plain-words.ts';
 import { LanguageModelRefused } from '../ml/language/refused.ts';
 import type { ChatMessage } from '../ml/language/tokenizer.ts';
 import { ApiError } from './api-error.ts';
@@ -66,7 +66,8 @@ export function readRequest(kind: CompletionKind, body: unknown, model: ServedMo
   const prompt = promptIn(body, param, model);
   if (prompt.length === 0) throw invalid(param, 'at least one token long');
   const room = model.shape.contextTokens - prompt.length;
-  if (room < (asked ?? 1)) throw tooLong(model, param, `${prompt.length} tokens in ${param} and ${asked ?? 'at least 1'} to generate`);
+  const sizes = `${counted(prompt.length, 'token')} in ${param} and ${asked ?? 'at least 1'} to generate`;
+  if (room < (asked ?? 1)) throw tooLong(model, param, sizes);
   return { prompt, sampling, ...delivery, tokensMax: asked ?? (kind === 'chat' ? room : Math.min(room, textTokensUsual)) };
 }
 

@@ -29,6 +29,7 @@ export interface ServeFlags {
 }
 
 const lookEveryMs = 1_000;
+const ready = 'Ready.';
 
 export function serve(name: string, flags: ServeFlags, terminal: Terminal): Promise<number> {
   return withModelErrors(terminal, async () => {
@@ -78,7 +79,7 @@ function clientAt(place: string, namedTokenFile: string | undefined): ClientNode
   return new ClientNode(client.address, secretIn(tokenFile));
 }
 
-/** Says when the node or its route changes, until the user interrupts. A node that does not answer may be starting, and is waited for. */
+/** Says when the network becomes ready or unready, until the user interrupts. A node that does not answer may be starting. */
 async function watch(node: ClientNode, adopt: (served: NodeModel) => void, { interrupted, words }: Terminal): Promise<void> {
   for (let said = ''; !interrupted.aborted; await sleep(lookEveryMs, undefined, { signal: interrupted }).catch(() => {})) {
     const news = await node.describe(interrupted).then((model) => {
@@ -89,12 +90,14 @@ async function watch(node: ClientNode, adopt: (served: NodeModel) => void, { int
       if ((error.answered ?? 503) < 500 && error.answered !== 409) throw new CommandRefused(error.message);
       return `Not ready. ${error.message}`;
     });
-    if (news !== said && !interrupted.aborted) words(news);
+    // The cheapest route changes with every measurement.
+    const isSame = news === said || (news.startsWith(ready) && said.startsWith(ready));
+    if (!isSame && !interrupted.aborted) words(news);
     said = news;
   }
 }
 
-function routeWords({ ready, route }: NodeModel): string {
-  if (!ready) return 'Not ready. Some layers have too few servers.';
-  return `Ready. Layers: ${route.map(({ server, from, to }) => `${from}-${to - 1} on ${server}`).join(', ')}.`;
+function routeWords({ ready: isReady, route }: NodeModel): string {
+  if (!isReady) return 'Not ready. Some layers have too few servers.';
+  return `${ready} Layers: ${route.map(({ server, from, to }) => `${from}-${to - 1} on ${server}`).join(', ')}.`;
 }
