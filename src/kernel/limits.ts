@@ -15,6 +15,8 @@ export const limits = {
   blobBytesBeforeCollection: 64 * 1024 * 1024,
   /** The same for one live node, of which a machine may have fifty. */
   liveBlobBytesBeforeCollection: 4 * 1024 * 1024,
+  /** A live node that drops this many bytes of blobs at one time returns their memory without waiting for V8. */
+  liveBlobBytesReturnedAtOnce: 64 * 1024 * 1024,
   /** Resident blob bytes that are in use; past it the run ends as `crash`. */
   blobBytesResidentMax: 4 * 1024 * 1024 * 1024,
   /** Blobs that messages to one live node name, and that it has yet to fetch or to handle; a peer that names more has to wait. */

@@ -24,8 +24,10 @@ import { encode } from '../../kernel/codec.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { Stamp } from '../../kernel/contract.ts';
 import type { Dice, DrawKey } from '../../kernel/draws.ts';
+import { limits } from '../../kernel/limits.ts';
 import type { TaskDefinition } from '../../kernel/tasks.ts';
 import type { Micros } from '../../kernel/time.ts';
+import { collectGarbage } from '../../platform/memory.ts';
 import { Arrivals } from './arrivals.ts';
 import type { StepName } from './journal-entry.ts';
 import { Mailbox } from './mailbox.ts';
@@ -253,9 +255,15 @@ export class LiveNode {
   #settled(): void {
     if (this.#ended) return;
     this.#journal.settled();
-    const { blobs } = this.#options;
-    if (blobs.collectionDue) blobs.collect(this.#roots());
+    if (this.#options.blobs.collectionDue) this.#collectBlobs();
     if (this.#hosted.finished) void this.stop('finished');
+  }
+
+  #collectBlobs(): void {
+    const { blobs } = this.#options;
+    const before = blobs.residentBytes;
+    blobs.collect(this.#roots());
+    if (before - blobs.residentBytes >= limits.liveBlobBytesReturnedAtOnce) collectGarbage();
   }
 
   #launch(frame: Frame): void {
