@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { ShownReplay } from '../../src/server/explorer/view-api.ts';
-import type { Explorer } from '../state/explorer.ts';
+import type { RunOnPage } from '../state/run-on-page.ts';
 import { PartHead, secondsText } from './cells.tsx';
 import type { Links } from './cells.tsx';
 import { usePlayhead } from './playhead.ts';
@@ -14,18 +14,18 @@ const placeLabelsMax = 16;
 
 interface ReplayProps {
   readonly replay: ShownReplay;
-  readonly explorer: Explorer;
+  readonly run: RunOnPage;
+  /** The time of the selected event, to which the replay moves. */
+  readonly selectedUs: number | undefined;
   readonly links: Links;
   readonly move: (parameter: string, from: number) => void;
 }
 
-export function Replay({ replay: { texts, map }, explorer, links, move }: ReplayProps): JSX.Element {
-  const run = explorer.run.value!;
+export function Replay({ replay: { texts, map }, run, selectedUs, links, move }: ReplayProps): JSX.Element {
   // Of a run in progress, the summary may know a later time than this answer does.
   const endUs = run.hasEnded ? run.summary.endUs : lastChangeUs({ texts, map });
   const { nowUs, speed, play, stopAt } = usePlayhead(endUs, !run.hasEnded);
   const [chosen, choose] = useState(1);
-  const selectedUs = explorer.selectedAt();
   useEffect(() => {
     if (selectedUs !== undefined) stopAt(selectedUs);
   }, [selectedUs]);

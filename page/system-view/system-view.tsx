@@ -47,7 +47,10 @@ interface SystemViewProps {
   readonly view: OfferedView;
 }
 
-export function SystemView({ explorer, run, view: { system, title, menu } }: SystemViewProps): JSX.Element {
+export function SystemView({ explorer, run: first, view: { system, title, menu } }: SystemViewProps): JSX.Element {
+  const [showsSecond, showSecond] = useState(false);
+  const second = explorer.beside.value;
+  const run = showsSecond ? second ?? first : first;
   const page = explorer.tab.value?.page ?? menu[0]!.page;
   const body = useRef<HTMLDivElement>(null);
   const [columns, setColumns] = useState<number>();
@@ -66,6 +69,7 @@ export function SystemView({ explorer, run, view: { system, title, menu } }: Sys
     toPage: (to) => explorer.openTab({ system, page: to }),
     toEvent: (event, atUs) => explorer.select(run, event, atUs),
   };
+  const move = (name: string, from: number): void => choose({ ...parameters, [name]: from });
   return (
     <div class="system-view" role="region" aria-label={title}>
       <nav aria-label={`Pages of ${title}`}>
@@ -75,6 +79,11 @@ export function SystemView({ explorer, run, view: { system, title, menu } }: Sys
           </button>
         ))}
         <span class="space" />
+        {second === undefined ? null : (
+          <select aria-label="Shown run" onChange={({ currentTarget }) => showSecond(currentTarget.selectedIndex === 1)}>
+            {[first, second].map((one, index) => <option key={index} selected={one === run}>{one.summary.run}</option>)}
+          </select>
+        )}
         <input
           type="search" aria-label="Filter rows" placeholder="Filter rows" value={parameters['filter'] ?? ''}
           onInput={({ currentTarget }) => choose({ page, filter: currentTarget.value })}
@@ -82,7 +91,7 @@ export function SystemView({ explorer, run, view: { system, title, menu } }: Sys
       </nav>
       <div ref={body} class="pages" tabIndex={0}>
         {typeof shown === 'object'
-          ? <Page shown={shown} explorer={explorer} links={links} move={(name, from) => choose({ ...parameters, [name]: from })} />
+          ? <Page shown={shown} run={run} selectedUs={explorer.selectedAt()} links={links} move={move} />
           : <p class={shown === undefined ? 'waiting quiet' : 'bad'} role="status">{shown ?? 'Reading the observations of the run…'}</p>}
       </div>
     </div>
@@ -91,19 +100,21 @@ export function SystemView({ explorer, run, view: { system, title, menu } }: Sys
 
 interface PageProps {
   readonly shown: ShownPage;
-  readonly explorer: Explorer;
+  readonly run: RunOnPage;
+  readonly selectedUs: number | undefined;
   readonly links: Links;
   readonly move: (parameter: string, from: number) => void;
 }
 
-function Page({ shown: { page, title, lead, facts, graph, replay, tables, readUntilUs }, explorer, links, move }: PageProps): JSX.Element {
+function Page({ shown, run, selectedUs, links, move }: PageProps): JSX.Element {
+  const { page, title, lead, facts, graph, replay, tables, readUntilUs } = shown;
   return (
     <>
       <h2>{title}</h2>
       <p class="quiet">{lead}</p>
       {readUntilUs === null ? null : <p class="alert">The run is too long for this view, which ends at {secondsText(readUntilUs)}.</p>}
       {graph === null ? null : <Graph graph={graph} page={page} links={links} move={(from) => move('column', from)} />}
-      {replay === undefined ? null : <Replay replay={replay} explorer={explorer} links={links} move={move} />}
+      {replay === undefined ? null : <Replay replay={replay} run={run} selectedUs={selectedUs} links={links} move={move} />}
       <dl class="facts">{facts.map(([name, cell]) => <div key={name}><dt>{name}</dt><dd><Cell cell={cell} links={links} /></dd></div>)}</dl>
       {tables.map((table, index) => <Table key={table.title} table={table} links={links} move={(from) => move(`from${index}`, from)} />)}
     </>

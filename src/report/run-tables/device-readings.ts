@@ -37,5 +37,7 @@ export class DeviceReadings implements RunReader {
   }
 }
 
-const rangeOf = (curve: Curve): number =>
-  curve.reduce((most, { value }) => Math.max(most, value), -Infinity) - curve.reduce((least, { value }) => Math.min(least, value), Infinity);
+function rangeOf(curve: Curve): number {
+  const values = Float64Array.from(curve, ({ value }) => value).sort();
+  return values.at(-1)! - values[0]!;
+}

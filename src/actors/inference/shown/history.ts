@@ -136,7 +136,8 @@ export class InferenceHistory {
       this.#relieve(request, at, (duty) => duty.server === server && overlaps(duty.stint));
       interrupt('replaced', 'alert', server, `it lost ${spanWords(span)}, because ${dismissals.get(reason) ?? `it refused: ${reason}`}`);
     } else if (kind === 'inference-disputed') {
-      this.#note(seen, 'disputed', 'alert', '', `${request.name}: results of ${spanWords(span)} differ at position ${numberIn(data, 'position')}`);
+      const position = numberIn(data, 'position');
+      this.#note(seen, 'disputed', 'alert', '', `${request.name}: results of ${spanWords(span)} differ at position ${position}`);
     } else if (kind === 'inference-convicted') {
       this.#server(server).isConvicted = true;
       setState(this.#server(server).states, { at, text: 'convicted', tone: 'bad' });

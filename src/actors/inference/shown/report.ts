@@ -38,11 +38,15 @@ function paceRow(request: SeenRequest): Record<string, Cell> {
 
 /** A row with a `request` is a point of its curve, and any other row an incident. */
 function tokensTable({ requests, incidents }: InferenceHistory): Table {
-  const points = requests.slice(0, requestsMax).flatMap(({ name, begun, tokens }) => [begun, ...tokens]
+  const shown = requests.slice(0, requestsMax);
+  const points = shown.flatMap(({ name, begun, tokens }) => [begun, ...tokens]
     .map(({ at }, count) => ({ time_s: secondsOf(at), request: name, tokens: count }))
     .filter((_, count) => count <= 1 || (tokens.length - count) % Math.ceil(tokens.length / pointsMax) === 0));
-  const marks = incidents.filter(({ what, tone }) => tone === 'bad' || what === 'replaced').slice(0, points.length === 0 ? 0 : incidentsMax)
-    .map(({ at, what, server, words }) => ({ time_s: secondsOf(at), incident: what, details: lineOf(`${server} ${what}: ${words}`.trim()) }));
+  const fromUs = shown[0]?.begun.at ?? Infinity;
+  const toUs = Math.max(...shown.map(({ end, states }) => (end === null ? Infinity : states.at(-1)!.at)));
+  const marks = incidents.filter(({ at, what, tone }) => fromUs <= at && at <= toUs && (tone === 'bad' || what === 'replaced'))
+    .slice(0, incidentsMax)
+    .map(({ at, what, server, words }) => ({ time_s: secondsOf(at), incident: what, details: lineOf(`${server || what}: ${words}`) }));
   return tableOf(['time_s', 'request', 'tokens', 'incident', 'details'], [...points, ...marks]);
 }
 
@@ -62,7 +66,8 @@ function serversTable({ servers, layers, readings }: InferenceHistory): Table {
     const covers = (layer: number): boolean => held !== null && held.from <= layer && layer < held.to;
     const map = Array.from({ length: width }, (_, place) => (covers((place * layers) / width) ? '█' : '░')).join('');
     const battery_percent = readings.get(name)?.at(-1)?.batteryPercent ?? null;
-    return { server: printable(name), map, held: spanWords(held), state: states.at(-1)?.text ?? '', fetched_bytes: fetchedBytes, battery_percent };
+    const state = states.at(-1)?.text ?? '';
+    return { server: printable(name), map, held: spanWords(held), state, fetched_bytes: fetchedBytes, battery_percent };
   });
   const battery = rows.some(({ battery_percent }) => battery_percent !== null) ? ['battery_percent'] : [];
   return tableOf(['server', 'map', 'held', 'state', 'fetched_bytes', ...battery], rows);
@@ -95,14 +100,15 @@ export const inferenceReport: ReportDefinition = {
   facts: { section: 'inference', keys: ['model', 'precision'] },
   charts: [
     {
-      name: 'tokens-by-time', title: 'Tokens by time', data: 'tokens', measure: ['firstTokenSeconds', 'longestPauseSeconds', 'tokensPerSecond'],
+      name: 'tokens-by-time', title: 'Tokens by time', data: 'tokens',
+      measure: ['firstTokenSeconds', 'longestPauseSeconds', 'tokensPerSecond'],
       caption: 'The released tokens of each request. A dashed line is a server that stopped or was convicted, a dotted one a replacement.',
     },
     { name: 'layers-by-time', title: 'Layers by time', data: 'holdings', caption: 'The first and last layer that each server held.' },
   ],
   read,
   listings: [
-    { title: 'Generated text', data: 'texts', isInSummary: true, lead: `The first ${requestsMax} requests, with their prompts in brackets.` },
+    { title: 'Generated text', data: 'texts', isInSummary: true, lead: `The first ${requestsMax} requests; prompts are in brackets.` },
     { title: 'Requests', data: 'requests', isInSummary: true, lead: 'A token counts from the moment at which its client releases it.' },
     {
       title: 'Layers by server', data: 'servers', isInSummary: true,

@@ -72,7 +72,9 @@ function requestsPage({ requests }: InferenceHistory): ViewPage {
       replacements,
     ];
   });
-  const columns = ['request', 'client', 'begun', 'state', 'prompt', 'tokens', 'first token (s)', 'longest pause (s)', 'tokens/s', 'replaced'];
+  const columns = [
+    'request', 'client', 'begun', 'state', 'prompt tokens', 'tokens', 'first token (s)', 'longest pause (s)', 'tokens/s', 'replaced',
+  ];
   return {
     title: 'Requests', lead: 'A token counts from the moment at which its client releases it.',
     facts: [
@@ -90,6 +92,9 @@ export const inferenceView: ViewDefinition = {
   menu: menu.map(({ page, title }) => ({ page, title })),
   read(byzantine) {
     const history = new InferenceHistory();
-    return { observation: (seen) => history.observe(seen), page: (path) => menu.find(({ page }) => page === path)?.make(history, byzantine) };
+    return {
+      observation: (seen) => history.observe(seen),
+      page: (path) => menu.find(({ page }) => page === path)?.make(history, byzantine),
+    };
   },
 };
