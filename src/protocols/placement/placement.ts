@@ -8,6 +8,7 @@ import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { weightBlobs } from '../../ml/transformer/manifest.ts';
 import { fitReport } from '../device-policy/rules.ts';
+import { easePenalties, noteOffers } from './damping.ts';
 import { endUpload, failFetch, queueUpload, takePiece, tendTransfers } from './fetching.ts';
 import { dropSparePieces, failTask, finishTask, followPlan, readDevice } from './holding.ts';
 import type { LayersAsked, PlacementMessage } from './messages.ts';
@@ -15,7 +16,7 @@ import { promiseOf } from './options.ts';
 import { hasGathered, offerOf, replan, watchProgress } from './planning.ts';
 import type { Span } from './spans.ts';
 import type { Placement, PlacementSetup, ServerTurn } from './state.ts';
-import { addDoubt, haveOffersChanged, Turn, watch } from './view.ts';
+import { addDoubt, Turn, watch } from './view.ts';
 import type { Stepped, WatchInput } from './view.ts';
 
 export type PlacementInput =
@@ -34,7 +35,7 @@ export function startPlacement(setup: PlacementSetup): Placement {
     setup, view: {}, doubts: [], beatAt: 0, beats: 0, listeners: {}, offer: null,
     reading: null, device: fitReport, memoryBytes: promiseOf(options, self) ?? Number.MAX_SAFE_INTEGER,
     flopsPerSecond: null, bitsPerSecond: null, roundTripUs: null,
-    plan: [], members: '', epoch: 0, hasGathered: false, lateSince: {}, shortage: null,
+    plan: [], members: '', epoch: 0, hasGathered: false, searched: '', penalties: {}, offersInBeat: {}, lateSince: {}, shortage: null,
     serving: null, pieces: Object.fromEntries(pieces.map((piece) => [piece.blob, piece])),
     task: null, tasksBegun: 0, isWarm: false, restsUntil: 0,
     fetches: {}, failures: {}, uploads: [], givenBytes: {},
@@ -78,6 +79,7 @@ function take(turn: ServerTurn, input: PlacementInput): void {
   if (input.type === 'message') hear(turn, input.from, input.message);
   if (input.type !== 'beat') return;
   turn.set({ beats: beats + 1, listeners: Object.fromEntries(Object.entries(listeners).filter(([, at]) => beats - at < listeningBeats)) });
+  easePenalties(turn);
   watchProgress(turn);
 }
 
@@ -101,11 +103,12 @@ export function stepPlacement(state: Placement, input: PlacementInput, now: Micr
   const turn = new Turn(state, now);
   take(turn, input);
   tendTransfers(turn, input.type === 'beat');
+  const isDue = noteOffers(turn, state.view) || input.type === 'beat';
   const own = offerOf(turn.state);
   if (own !== null) {
     turn.set({ hasGathered: hasGathered(turn.state) });
     const hasNews = turn.state.hasGathered !== state.hasGathered || turn.state.doubts !== state.doubts;
-    if (hasNews || haveOffersChanged(state.view, turn.state.view) || hasNewOffer(state, turn.state)) replan(turn, own);
+    if (isDue || hasNews || hasNewOffer(state, turn.state)) replan(turn, own);
   }
   followPlan(turn);
   if (turn.state.plan !== state.plan || turn.state.serving !== state.serving) dropSparePieces(turn);

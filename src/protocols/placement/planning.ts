@@ -2,11 +2,12 @@
 import { inIdOrder } from '../../kernel/ids.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { mayFetch } from '../device-policy/rules.ts';
+import { isFlapping } from './damping.ts';
 import { assumedBitsPerSecond } from './fetching.ts';
 import type { Offer } from './messages.ts';
 import { pinOf } from './options.ts';
-import { highestPlan, nextPlan, plannedSpan, planText } from './plans.ts';
-import type { Member } from './plans.ts';
+import { highestPlan, isHeld, nextPlan, plannedSpan, planText } from './plans.ts';
+import type { Member, RankedPlan } from './plans.ts';
 import { includes, isSameSpan, layersOf, memoryOf } from './spans.ts';
 import { beatsOf } from './state.ts';
 import type { Placement, ServerTurn } from './state.ts';
@@ -54,16 +55,38 @@ export function hasGathered(state: Placement): boolean {
   return state.hasGathered || beats > beatsOf(state, options.gatherFor) || [self, ...servers].every(hasAnswered);
 }
 
+const membersText = (members: readonly Member[]): string => members.map(memberText).join(' ');
+
+/** The next plan and its members, or null if there is nothing new to search. Servers that flap count only if the others leave a hole. */
+function choosePlan(state: Placement, own: Offer): (RankedPlan & { readonly members: readonly Member[] }) | null {
+  const { setup: { costs, needsTwo, options: { replicas, margin } }, view, plan: before } = state;
+  const everyone = membersOf(state, own);
+  const steady = everyone.filter(({ server }) => !isFlapping(state, server));
+  const planWith = (members: readonly Member[], choose = state.hasGathered ? nextPlan : highestPlan) => {
+    const heard = Object.keys(view).filter((server) => members === everyone || !isFlapping(state, server));
+    const planning = { costs, members, replicas: Math.max(replicas, needsTwo === true ? 2 : 1), margin, needsTwo };
+    const chosen = choose(planning, [before, ...heard.map((server) => view[server]!.offer.plan)]);
+    return { ...chosen, members, isHeld: isHeld(planning, chosen) };
+  };
+  const counted = membersText(steady) === state.members ? steady : everyone;
+  if (searchText(state, own) === state.searched && planText(planWith(counted, highestPlan).plan) === planText(before)) return null;
+  const first = planWith(steady);
+  return first.isHeld || steady.length === everyone.length ? first : planWith(everyone);
+}
+
+const searchText = (state: Placement, own: Offer): string =>
+  [state.hasGathered, ...membersOf(state, own).map((one) => [memberText(one), one.isMetered, isFlapping(state, one.server)])].join();
+
 export function replan(turn: ServerTurn, own: Offer): void {
-  const { setup: { costs, needsTwo, options: { replicas, margin } }, view, plan: before, shortage } = turn.state;
-  const members = membersOf(turn.state, own);
-  const text = members.map(memberText).join(' ');
+  const chosen = choosePlan(turn.state, own);
+  if (chosen === null) return;
+  const { setup: { costs }, plan: before, shortage } = turn.state;
+  const { plan, potential, members } = chosen;
+  const text = membersText(members);
   const epoch = turn.state.epoch + Number(text !== turn.state.members);
-  const plans = [before, ...Object.values(view).map(({ offer }) => offer.plan)];
-  const { plan, potential } = (turn.state.hasGathered ? nextPlan : highestPlan)({ costs, members, replicas, margin, needsTwo }, plans);
   const isShort = turn.state.hasGathered && potential[0]! < costs.count;
   const words = isShort ? shortageWords(costs, members.map(({ memoryBytes }) => memoryBytes)) : null;
-  turn.set({ plan, members: text, epoch, shortage: words });
+  turn.set({ plan, members: text, epoch, shortage: words, searched: searchText(turn.state, own) });
   if (planText(plan) !== planText(before)) turn.observe('layers-planned', { epoch, plan: planText(plan), potential });
   if (words !== null && words !== shortage) turn.observe('layers-lack-memory', { covered: potential[0]!, layers: costs.count, words });
 }
@@ -76,7 +99,7 @@ export function watchProgress(turn: ServerTurn): void {
   const offerBy = (server: NodeId): Offer => view[server]?.offer ?? own;
   const canBeHad = (layer: number): boolean => servers.some((one) => offerBy(one).hasAllWeights || includes(offerBy(one).serving, layer));
   const late = layersOf({ from: 0, to: costs.count }).every(canBeHad)
-    ? servers.filter((server) => !isSameSpan(offerBy(server).serving, plannedSpan(plan, server)))
+    ? servers.filter((server) => !isFlapping(turn.state, server) && !isSameSpan(offerBy(server).serving, plannedSpan(plan, server)))
     : [];
   const lateSince = Object.fromEntries(late.map((server) => [server, turn.state.lateSince[server] ?? beats]));
   turn.set({ lateSince });

@@ -41,8 +41,9 @@ export type Spans = readonly (Span | null)[];
  * servers with a span; the tokens per second of the slowest layer. A false doubt thus never costs a layer its only holder.
  */
 type Potential = readonly number[];
-const coverageTerms = 2;
 const countTerms = 7;
+/** The first terms, which fall short if requests find no route. */
+const holeTermsOf = ({ needsTwo }: Planning): number => (needsTwo === true ? 3 : 2);
 
 /** By layer: its holders, its reliable holders, and their tokens per second together. */
 type Tally = { holders: number[]; reliable: number[]; rates: number[]; busy: number };
@@ -110,8 +111,8 @@ function longestSpans(costs: LayerCosts, memoryBytes: number): Span[] {
 
 /** The best move of one of the `movers`. Among equals it fetches the fewest layers, and then helps the slowest ones. */
 function bestMove(planning: Planning, spans: Spans, movers: readonly number[]): Spans | null {
-  const { costs, members, replicas, margin, needsTwo = false } = planning;
-  const holeTerms = coverageTerms + Number(needsTwo);
+  const { costs, members, replicas, margin } = planning;
+  const holeTerms = holeTermsOf(planning);
   const before = potentialOf(planning, spans);
   let best: { spans: Spans; rank: Potential } | null = null;
   for (const index of movers) {
@@ -147,17 +148,18 @@ function climb(planning: Planning, start: Spans): Spans {
 function improve(planning: Planning, spans: Spans): Spans {
   const { costs, members, margin } = planning;
   const isFirst = members.every(({ fixed }, index) => fixed !== null || spans[index] === null);
+  const holeTerms = holeTermsOf(planning);
   let best = climb(planning, spans);
   const tried = new Set<number>();
   for (const admits of [(one: Member) => one.isReliable && !one.isMetered, (one: Member) => one.isReliable, () => true]) {
     const [before, admitted] = [potentialOf(planning, best), members.filter(admits).length];
-    if (tried.has(admitted) || (before[1] === costs.count && (!isFirst || tried.size > 0))) continue;
+    if (tried.has(admitted) || (before[holeTerms - 1] === costs.count && (!isFirst || tried.size > 0))) continue;
     tried.add(admitted);
     const tiled = tile(planning, spans, admits);
     if (tiled === null) continue;
     const fresh = climb(planning, tiled);
     const after = potentialOf(planning, fresh);
-    if (comparePotentials(after, before, coverageTerms) > 0 || (isFirst && isWorthMoving(after, before, margin))) best = fresh;
+    if (comparePotentials(after, before, holeTerms) > 0 || (isFirst && isWorthMoving(after, before, margin))) best = fresh;
   }
   return best;
 }
@@ -165,6 +167,10 @@ function improve(planning: Planning, spans: Spans): Spans {
 export const planText = (plan: Plan): string => plan.map(({ server, from, to }) => `${server}:${from}-${to}`).join(' ');
 
 export type RankedPlan = { readonly plan: Plan; readonly potential: Potential };
+
+/** Whether every layer has the holders that requests need, reliable or not. */
+export const isHeld = ({ costs, needsTwo }: Planning, { potential }: RankedPlan): boolean =>
+  potential[needsTwo === true ? 4 : 0] === costs.count;
 
 function ranked(planning: Planning, spans: Spans): RankedPlan {
   const plan = spans.flatMap((span, index) => (span === null ? [] : [{ server: planning.members[index]!.server, ...span }]));

@@ -11,7 +11,7 @@ export const placementProtocol = defineProtocol({
   transport: 'stream',
   tolerates: {
     crash: 'any servers, while the others have the memory for all layers and some server has their weights',
-    byzantine: 'servers that offer what they lack, once a client reports them; one that keeps changing its offer keeps others moving',
+    byzantine: 'servers that offer what they lack, once a client reports them, and servers that keep changing their figures',
     liars: [serverRole, 'inference-client'],
   },
   messages: placementMessages,
@@ -23,6 +23,7 @@ export const placementProtocol = defineProtocol({
     'layers-not-loaded': 'a `server` failed to load its span, as `words` say, and offers less memory',
     'layers-doubted': 'a node learned that a `server` does not serve its layers: `reason`, reported `by` whom, and `words`',
     'layer-server-lost': 'a node no longer hears a `server`',
+    'layer-server-flaps': 'a `server` changes its figures so often that plans leave it out, unless the model needs it',
     'weights-fetched': 'a server got the blob `sha256` of so many `bytes` from a `holder`; `isSource` if that started with all weights',
     'weights-not-fetched': 'a `holder` did not give the blob `sha256`; `reason` is refused, late or lost',
   },

@@ -48,6 +48,11 @@ export type Placement = Watch & {
   readonly members: string;
   readonly epoch: number;
   readonly hasGathered: boolean;
+  /** All that its last search for a better plan depended on, except the plan, as text. */
+  readonly searched: string;
+  /** By server: the changes of its figures that are not yet forgotten, and its new offers in this beat. */
+  readonly penalties: Readonly<Record<NodeId, number>>;
+  readonly offersInBeat: Readonly<Record<NodeId, number>>;
   /** Since which beat each server, this one included, has not served its planned span. */
   readonly lateSince: Readonly<Record<NodeId, number>>;
   /** What it last said was lacking. */

@@ -160,12 +160,6 @@ export function watch(turn: Turn, input: WatchInput): void {
   }
 }
 
-/** Whether a server came or went, or changed its offer. */
-export function haveOffersChanged(before: View, after: View): boolean {
-  const servers = Object.keys(after);
-  return servers.length !== Object.keys(before).length || servers.some((server) => before[server]?.offer !== after[server]!.offer);
-}
-
 export const startWatch = (setup: WatchSetup): Watch => ({ setup, view: {}, doubts: [], beatAt: 0 });
 
 /** A client's step. `now` is the input's `mono`. */

@@ -1,6 +1,6 @@
 /** Servers of the real module divide a model, repair holes, and survive peers that promise too much. */
 import { describe, expect, it } from 'vitest';
-import type { PlacementMessage } from '../../../src/protocols/placement/messages.ts';
+import type { Offer, PlacementMessage } from '../../../src/protocols/placement/messages.ts';
 import { cheapestRoute, whyNoRoute } from '../../../src/protocols/placement/routes.ts';
 import { doubt, noteDenial } from '../../../src/protocols/placement/view.ts';
 import { client, digest, layerMemory, Network, second, server } from './network.ts';
@@ -164,6 +164,69 @@ describe('a node that promises memory that it lacks', () => {
     offerFrom(server(5), { model: digest(1) });
     for (const to of [9, 6]) offerFrom(server(5), { serving: { from: 0, to } });
     expect(network.rejections).toEqual(['notALayerServer', 'otherModel', 'badSpan', 'spanExceedsMemory']);
+  });
+});
+
+describe('a server that keeps changing its offer', () => {
+  const hostile = server(9);
+  /** Says to the servers 0 to 2 that it holds the first half, and at the next turn the second. */
+  function flap(network: Network, turn: number, changes: Partial<Offer> = {}): void {
+    const span = { from: 3 * (turn % 2), to: 3 + 3 * (turn % 2) };
+    const offer = { ...network.servers.get(server(1))!.offer!, revision: turn, serving: span, fixed: { span }, plan: [], ...changes };
+    const message = { kind: 'LayersOffered', askedAt: null, offer } as const;
+    for (const index of [0, 1, 2]) network.give(server(index), { type: 'message', from: hostile, message });
+  }
+  const movesIn = (network: Network, turns: number, act: (turn: number) => void): number => {
+    const before = network.seen('layers-served').length;
+    for (let turn = 0; turn < turns; turn += 1) {
+      act(turn);
+      network.run(second / 2);
+    }
+    return network.seen('layers-served').length - before;
+  };
+
+  it.each<[string, (network: Network, turn: number) => void]>([
+    ['its span', flap],
+    ['whether it is measured', (network, turn) => flap(network, 2 * turn + ((turn >> 1) % 2), { roundTripUs: turn % 2 })],
+    ['its link', (network, turn) => {
+      for (const index of [0, 1, 2]) network.give(server(index), { type: 'linkDown', peer: hostile });
+      flap(network, turn);
+    }],
+  ])('moves the others only for a while by changing %s', (_what, change) => {
+    const network = Network.of(6, [3, 3, 3]).run(second);
+    expect(movesIn(network, 40, (turn) => change(network, turn))).toBeGreaterThan(8);
+    expect(network.seen('layer-server-flaps')).toMatchObject([{ server: hostile }, { server: hostile }, { server: hostile }]);
+    expect(movesIn(network, 90, (turn) => change(network, turn))).toBe(0);
+    expect(fewest(network)).toBe(1);
+  });
+
+  it('causes eight plans in a period at most, and its last offer counts in the next', () => {
+    const network = Network.of(6, [3, 3, 3]).run(1.5 * second);
+    const epoch = (): number => network.servers.get(server(0))!.epoch;
+    const before = epoch();
+    for (let turn = 0; turn < 21; turn += 1) flap(network, turn);
+    expect(epoch() - before).toBe(8);
+    expect(network.run(second).servers.get(server(0))!.plan).toContainEqual({ server: hostile, from: 0, to: 3 });
+  });
+
+  it('counts while the model needs it, and again after it has been steady', () => {
+    const network = Network.of(6, [3, 3, 3]).run(second);
+    const isPlanned = (): boolean => network.servers.get(server(0))!.plan.some((hop) => hop.server === server(2));
+    for (let restarts = 0; restarts < 20; restarts += 1) {
+      network.kill(2);
+      network.run(0.1 * second).start(2, { holds: 3 });
+      network.run(0.4 * second);
+    }
+    // It has used up its allowance of weights, and then finds a span by itself.
+    network.run(55 * second);
+    expect([isPlanned(), network.spanOf(2) === 'none']).toEqual([false, false]);
+    network.kill(1);
+    expect([fewest(network.run(second)), isPlanned()]).toEqual([1, true]);
+    network.start(1, { holds: 3 });
+    network.run(second);
+    expect(isPlanned()).toBe(false);
+    network.run(180 * second);
+    expect(isPlanned()).toBe(true);
   });
 });
 

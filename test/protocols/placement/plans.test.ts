@@ -36,6 +36,14 @@ it('from any plan, also a hostile one, covers unequal layers whenever some order
   }), { numRuns: 300 });
 });
 
+it('finds the second holders that verification needs, also where no single move adds one', () => {
+  const members = [3, 3, 3, 3, 3, 3].map(memberOf);
+  const plan = [0, 3, 6, 0, 2, 5].map((from, index) => ({ server: server(index), from, to: from + 3 }));
+  const twice = (needsTwo: boolean): number =>
+    nextPlan({ costs: costsOf(Array.from({ length: 9 }, () => 1)), members, replicas: 2, margin: 1, needsTwo }, [plan]).potential[2]!;
+  expect([twice(false), twice(true)]).toEqual([8, 9]);
+});
+
 it.each([[1.2, 0], [1.5, 1]])('a move that makes the slowest layer %f times as fast is made %i times', (speed, moves) => {
   const members = [speed - 1, 2, 1].map((flopsPerSecond, index) => ({ ...memberOf(1, index), flopsPerSecond }));
   const plan = [0, 0, 1].map((from, index) => ({ server: server(index), from, to: from + 1 }));
