@@ -62,6 +62,7 @@ export async function beginLife(network: LiveNetwork, options: LifeOptions): Pro
     forEachBlobRef(pinned, (ref) => void blobs.put(shared.get(ref)));
     const starting = startingBlobsOf(network, specification.id);
     for (const ref of starting) blobs.putHashed(ref, present(network.attached?.(ref), `the blob ${ref.blob} of ${specification.id}`));
+    const group = scenario.weather.devices?.find(({ nodes }) => nodes.includes(specification.id));
     const node = new LiveNode({
       specification, folder, blobs, now, code, standing, report, isDeployed,
       ...(watcher === undefined ? {} : { watcher }),
@@ -73,9 +74,7 @@ export async function beginLife(network: LiveNetwork, options: LifeOptions): Pro
       root: seedKey(scenario.seed, scenario.salt),
       dice: diceOfSystem,
       environment: scenario.weather,
-      device: {
-        ...scenario.weather.devices?.find(({ nodes }) => nodes.includes(specification.id))?.model, ...options.deviceLimits, read: readMachine,
-      },
+      device: { ...group?.model, ...options.deviceLimits, read: readMachine },
       startTransport: (events, mayTalk) =>
         startTransport({
           id: specification.id, secret: folder.secret, peers, medium, events, blobs, mayTalk,

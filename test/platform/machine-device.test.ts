@@ -27,7 +27,7 @@ it('reads the battery, and the zone that is nearest to throttling', async () => 
   expect(await readMachine(folder)).toMatchObject({ batteryPercent: 17, isPlugged: false, headroomCelsius: 8 });
 });
 
-it.each([[0, totalmem()], [2 ** 64, totalmem()], [4_096, 4_096]])('a bare machine whose control group allows %d bytes', async (limit, bytes) => {
+it.each([[0, totalmem()], [2 ** 64, totalmem()], [4_096, 4_096]])('a control group of %d bytes', async (limit, bytes) => {
   const spy = vi.spyOn(process, 'constrainedMemory').mockReturnValue(limit);
   onTestFinished(() => spy.mockRestore());
   expect(await readMachine(folderOf({}))).toEqual({ memoryBytes: bytes, batteryPercent: null, isPlugged: true, headroomCelsius: null });

@@ -74,7 +74,8 @@ it('a task that heats its own device is lengthened while it runs', () => {
 
 it('both ends of a metered link count a frame, and the allowance shrinks', () => {
   const model = { ...bare, isMetered: true, allowanceBytes: 100, sendJoulesPerByte: 2, receiveJoulesPerByte: 1 };
-  const run = simulated(settingOf({}, { lives: [[{ afterMs: 1, commands: [send(b, said(1))] }]] }, { devices: [{ nodes: [a, b], model }] }));
+  const part = { lives: [[{ afterMs: 1, commands: [send(b, said(1))] }]] };
+  const run = simulated(settingOf({}, part, { devices: [{ nodes: [a, b], model }] }));
   const bytes = [...run.world.counters.bytesByKind.values()][0]!;
   expect([useOf(run), useOf(run, 1)]).toMatchObject([{ meteredBytes: bytes, joules: 2 * bytes }, { meteredBytes: bytes, joules: bytes }]);
   expect(readingsOf(run).map(({ allowanceBytes }) => allowanceBytes)).toEqual([100, Math.max(0, 100 - bytes)]);

@@ -21,7 +21,9 @@ it.each([
 
 it('a device at the edge of heat does not flap, and an unchanged report is the same object', () => {
   const reports = [fitReport];
-  for (const headroomCelsius of [2, 1, 2, 1, 3, 4, 2]) reports.push(reportAfter(reports.at(-1)!, { ...plainDevice, headroomCelsius }, policy));
+  for (const headroomCelsius of [2, 1, 2, 1, 3, 4, 2]) {
+    reports.push(reportAfter(reports.at(-1)!, { ...plainDevice, headroomCelsius }, policy));
+  }
   expect([...new Set(reports)].map(({ duty }) => duty)).toEqual(['serving', 'declining', 'serving']);
 });
 
