@@ -29,7 +29,8 @@ export class Completion {
 
   /** The whole completion as one object. */
   async whole(signal: AbortSignal): Promise<object> {
-    const text = (await Array.fromAsync(this.#pieces(signal))).join('');
+    let text = '';
+    for await (const piece of this.#pieces(signal)) text += piece;
     const content = this.#kind === 'chat' ? { message: { role: 'assistant', content: text, refusal: null } } : { text };
     return { ...this.#object('chat.completion', content, this.#reason), usage: this.#usage() };
   }

@@ -38,6 +38,12 @@ function expected(prompt: readonly number[], tokensMax: number, sampling = greed
   return [...generate(transformer, { prompt, tokensMax, sampling, endTokens })].filter((token) => token !== null);
 }
 
+async function allOf<Item>(items: AsyncIterable<Item>): Promise<Item[]> {
+  const all: Item[] = [];
+  for await (const item of items) all.push(item);
+  return all;
+}
+
 const json = { 'content-type': 'application/json' };
 const prompt = 'An orrery is';
 const promptTokens = tokenizer.encode(prompt);
@@ -78,7 +84,7 @@ describe('completions', () => {
   it('streams chunks that the library joins to the same answer', async () => {
     const { client } = await served();
     const stream = client.chat.completions.stream({ ...chat, max_completion_tokens: 5, stream_options: { include_usage: true } });
-    const chunks = await Array.fromAsync(stream);
+    const chunks = await allOf(stream);
     expect(chunks.map(({ choices }) => choices[0]?.finish_reason)).toEqual([null, null, null, null, null, 'length', undefined]);
     expect(await stream.finalChatCompletion()).toMatchObject({
       choices: [{ message: { role: 'assistant', content: tokenizer.decode(answer.slice(0, 5)) } }], usage: { completion_tokens: 5 },
@@ -88,7 +94,7 @@ describe('completions', () => {
   it('ends before a stop string that spans tokens', async () => {
     const { client } = await served();
     const whole = tokenizer.decode(expected(promptTokens, 16));
-    const chunks = await Array.fromAsync(await client.completions.create({ ...continued, stop: ['?!', whole.slice(9, 22)], stream: true }));
+    const chunks = await allOf(await client.completions.create({ ...continued, stop: ['?!', whole.slice(9, 22)], stream: true }));
     expect(chunks.map(({ choices }) => choices[0]!.text).join('')).toBe(whole.slice(0, 9));
     expect(chunks.at(-1)!.choices[0]!.finish_reason).toBe('stop');
   });
@@ -171,7 +177,8 @@ describe('refusals', () => {
   it('stops a model in this process when the caller leaves', async () => {
     const leaving = new AbortController();
     const tokens = generateHere(transformer, [])({ prompt: promptTokens, tokensMax: 9, sampling: greedy }, leaving.signal);
-    await expect(Array.fromAsync(tokens, () => leaving.abort())).rejects.toMatchObject({ name: 'AbortError' });
+    leaving.abort();
+    await expect(allOf(tokens)).rejects.toMatchObject({ name: 'AbortError' });
   });
 
   it('reports a failure by its status before the first token, and as an event after it', async () => {
@@ -182,7 +189,7 @@ describe('refusals', () => {
     });
     const begin = (tokensMax: number) => client.chat.completions.create({ ...chat, max_tokens: tokensMax, stream: true });
     await expect(begin(1)).rejects.toMatchObject({ status: 503, type: 'server_error' });
-    await expect(Array.fromAsync(await begin(2))).rejects.toThrow('No server is left.');
+    await expect(allOf(await begin(2))).rejects.toThrow('No server is left.');
     await expect(begin(3)).rejects.toThrow('500 The server failed. Its log says why.');
     expect(bugs).toEqual([new TypeError('a secret')]);
   });
@@ -196,7 +203,7 @@ describe('refusals', () => {
         ended.resolve();
       }
     });
-    await expect(client.chat.completions.create({ ...chat, stream: true }).then(Array.fromAsync)).rejects.toThrow(/Connection|terminated/u);
+    await expect(client.chat.completions.create({ ...chat, stream: true }).then(allOf)).rejects.toThrow(/Connection|terminated/u);
     await ended.promise;
   });
 });
