@@ -1,7 +1,8 @@
 name: training-on-devices
 about: >-
   What twenty rounds cost on 24 phones when the selection of workers uses their reports of battery, heat and link, and when it does not.
-  In the mixed fleet a quarter each is plugged in, in the sun or on a metered link. In the other all are cool, on batteries and on free links.
+  In the mixed fleet a quarter each is plugged in, in the sun or on a metered link. In the other all are cool, on batteries and on
+  free links.
   The data are split by Dirichlet 0.3. The figures of the devices are assumptions.
 scenario: common/mixed-phones.yaml
 axes:
