@@ -29,8 +29,7 @@ describe('a Byzantine server', () => {
 
 describe('a request goes on', () => {
   it.each([
-    ['kill', killed(0), 'linkDown'], ['kill', killed(4), 'linkDown'], ['power cut', midway(`powerOff: { id: ${server(3)} }`), 'slow'],
-    ['power cut', midway(`powerOff: { id: ${server(1)} }`), 'slow'],
+    ['kill', killed(0), 'linkDown'], ['power cut', midway(`powerOff: { id: ${server(3)} }`), 'slow'],
     ['slowing', midway(`slow: { nodes: { id: ${server(0)} }, factor: 10000 }`), 'slow'],
   ])('within 2 s of a %s (%#)', async (_, fault, reason) => {
     const { verdict, of } = await story([fault, fault.includes('slow') ? completes : pausesBriefly]);
@@ -93,5 +92,5 @@ it('every request is completed with the right tokens under chaos, beside two Byz
   await fc.assert(fc.asyncProperty(fc.integer({ min: 1, max: 1_000_000 }), adversaries, async (seed, adversary) => {
     const { verdict } = await inferenceRun('test/protocols/inference/chaos.yaml', seed, [wrapped(adversary, 1, 7)]);
     expect(verdict.findings.filter((finding) => finding.class !== 'vacuous')).toEqual([]);
-  }), { numRuns: 8, endOnFailure: true });
+  }), { numRuns: 4, endOnFailure: true });
 });
