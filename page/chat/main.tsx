@@ -69,7 +69,9 @@ function KeyForm(): JSX.Element {
   };
   return (
     <form class="row" onSubmit={submit}>
-      <label class="key">The key in the server's key file <input ref={field} type="password" autocomplete="off" pattern="[ -~]+" required /></label>
+      <label class="key">
+        The key in the server's key file <input ref={field} type="password" autocomplete="off" pattern="[ -~]+" required />
+      </label>
       <button class="primary">Use the key</button>
     </form>
   );

@@ -39,7 +39,9 @@ async function opened({ key, hasChatTemplate = true }: { key?: string; hasChatTe
     await expect.poll(() => calls.length, patience).toBe(count + 1);
     return calls[count]!;
   };
-  const shows = (selector: string, text: string) => expect.poll(() => page.locator(selector).last().textContent(), patience).toContain(text);
+  const shows = async (selector: string, text: string): Promise<void> => {
+    await expect.poll(() => page.locator(selector).last().textContent(), patience).toContain(text);
+  };
   return { page, say, shows };
 }
 
