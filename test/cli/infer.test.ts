@@ -73,6 +73,12 @@ it('stops when the reader closes the output, and with 130 when the user interrup
   expect([stopped.exitCode, stopped.stderr]).toEqual([130, expect.stringContaining('generated: 1 token; interrupted')]);
 });
 
+it('stops with 130 when the user interrupts while it waits for standard input', async () => {
+  const interruption = new AbortController();
+  const input = (): Readable => new Readable({ read: () => interruption.abort() });
+  expect(await infer(['tiny', '-'], { interrupted: interruption.signal, input })).toMatchObject({ exitCode: 130, stdout: '' });
+});
+
 const huge = { hidden_size: 8_192, intermediate_size: 28_672, num_hidden_layers: 256, head_dim: 512, num_attention_heads: 16 };
 
 it.each([

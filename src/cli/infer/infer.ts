@@ -1,5 +1,6 @@
 /** `orrery infer MODEL TEXT`: the generated text goes to standard output as it comes, and the speed to standard error. */
 import { isUtf8 } from 'node:buffer';
+import { addAbortSignal, Readable } from 'node:stream';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { counted, grouped, printableJson, printableLines } from '../../kernel/plain-words.ts';
 import { generate } from '../../ml/language/generation.ts';
@@ -25,7 +26,9 @@ export function infer(name: string, text: string, flags: InferFlags, terminal: T
   return withModelErrors(terminal, async () => {
     const { precision, maxTokens, temperature, topK, topP, seed } = flags;
     const model = await openNamedModel(name, terminal);
-    const prompt = promptOf(model, text === '-' ? await readInput(terminal) : text, flags);
+    const given = text === '-' ? await readInput(terminal) : text;
+    if (given === undefined) return exitCodes.interrupted;
+    const prompt = promptOf(model, given, flags);
     const transformer = await loadModel(model, precision, terminal);
     const tokensMax = Math.min(maxTokens, model.shape.contextTokens - prompt.length);
     const steps = generate(transformer, { prompt, tokensMax, sampling: { temperature, topK, topP, seed }, endTokens: model.endTokens });
@@ -71,14 +74,20 @@ function promptOf({ tokenizer, shape }: LanguageModel, text: string, flags: Infe
   throw new CommandRefused(`${sizes}, including the answer: shorten the text`);
 }
 
-/** Drops the line break that `echo` and editors put at the end. */
-async function readInput(terminal: Terminal): Promise<string> {
+/** Drops the line break that `echo` and editors put at the end. Undefined if the user interrupts. */
+async function readInput({ input, interrupted }: Terminal): Promise<string | undefined> {
   const chunks: Buffer[] = [];
   let bytes = 0;
-  for await (const chunk of terminal.input?.() ?? []) {
-    chunks.push(Buffer.from(chunk));
-    bytes += chunk.length;
-    if (bytes > inputBytesMax) throw new CommandRefused(`standard input has more than ${grouped(inputBytesMax)} bytes`);
+  const stream = input?.() ?? [];
+  try {
+    for await (const chunk of stream instanceof Readable ? addAbortSignal(interrupted, stream) : stream) {
+      chunks.push(Buffer.from(chunk));
+      bytes += chunk.length;
+      if (bytes > inputBytesMax) throw new CommandRefused(`standard input has more than ${grouped(inputBytesMax)} bytes`);
+    }
+  } catch (error) {
+    if (interrupted.aborted) return undefined;
+    throw error;
   }
   if (!isUtf8(Buffer.concat(chunks))) throw new CommandRefused('standard input is not UTF-8 text');
   return new TextDecoder().decode(Buffer.concat(chunks)).replace(/\r?\n$/u, '');

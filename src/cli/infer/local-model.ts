@@ -1,7 +1,6 @@
 /** A language model in this process, for the verbs that run one. */
 import { totalmem } from 'node:os';
 import { grouped } from '../../kernel/plain-words.ts';
-import { LanguageModelRefused } from '../../ml/language/refused.ts';
 import { ModelRefused } from '../../ml/models/model-refused.ts';
 import { Transformer } from '../../ml/transformer/transformer.ts';
 import { layerBytes, layerCount } from '../../ml/transformer/shape.ts';
@@ -18,7 +17,7 @@ export async function withModelErrors(terminal: Terminal, verb: () => Promise<nu
   try {
     return await verb();
   } catch (error) {
-    if (error instanceof LanguageModelRefused || error instanceof ModelRefused) throw new CommandRefused(error.message);
+    if (error instanceof ModelRefused) throw new CommandRefused(error.message);
     if (!(error instanceof DownloadInterrupted)) throw error;
     terminal.words('Interrupted; the same command continues the download where it stopped.');
     return exitCodes.interrupted;

@@ -68,7 +68,7 @@ export function renderChat(template: string, messages: readonly ChatMessage[], s
   if (template.length > templateCharactersMax) refuse(`the chat template has more than ${grouped(templateCharactersMax)} characters`);
   return refusingAs('the chat template fails', () => {
     const environment = new Environment();
-    const variables = { ...globals, ...specialTokens, messages, add_generation_prompt: true };
+    const variables = { ...globals, ...specialTokens, messages, tools: null, documents: null, add_generation_prompt: true };
     for (const [name, value] of Object.entries(variables)) environment.set(name, value);
     return String(new BoundedInterpreter(environment).run(new Template(template).parsed).value);
   });

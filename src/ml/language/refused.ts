@@ -1,10 +1,15 @@
 /** The error for a language model, or a text for it, that cannot be used. */
 import { printable } from '../../kernel/plain-words.ts';
+import { ModelRefused } from '../models/model-refused.ts';
 
 /** Its message says what is wrong and what to do. */
-export class LanguageModelRefused extends Error {
+export class LanguageModelRefused extends ModelRefused {
   static override readonly name = 'LanguageModelRefused';
   override readonly name = 'LanguageModelRefused';
+
+  constructor(message: string) {
+    super(message, []);
+  }
 }
 
 export function refuse(reason: string): never {

@@ -1,7 +1,7 @@
 /** A user's model that cannot be used, and why. `path` is the key under `model` that is wrong. */
 export class ModelRefused extends Error {
-  static override readonly name = 'ModelRefused';
-  override readonly name = 'ModelRefused';
+  static override readonly name: string = 'ModelRefused';
+  override readonly name: string = 'ModelRefused';
   readonly path: readonly string[];
 
   constructor(message: string, path: readonly string[] = []) {

@@ -61,7 +61,11 @@ export async function hubFiles({ repository, revision }: HubName, options: HubOp
     if (hub === undefined) refuse(`${name} is not in the cache, and HF_HUB_OFFLINE forbids downloads`);
     const url = `${hub.url}/resolve/${commit}/${name}`;
     const headers = await describe(hub, url);
-    if (headers === undefined) return void writeWhole(`${path}.absent`, '');
+    if (headers === undefined) {
+      // A hub that has not given config.json may not know the commit at all, so its answer is not remembered.
+      if (existsSync(join(cache, commit, 'config.json'))) writeWhole(`${path}.absent`, '');
+      return undefined;
+    }
     await fetchFile(hub, { url, path, bytesMax, digest: digestIn(headers, name) });
     return path;
   };

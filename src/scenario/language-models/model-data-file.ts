@@ -42,7 +42,7 @@ const tinyFiles = new Map<string, Uint8Array>();
 export async function readModelFile(name: string, attachesWeights: boolean, places: ModelPlaces): Promise<Uint8Array | string> {
   const { bases, isForeign, tell, signal } = places;
   const { model, precision } = present(modelRequestOf(name), 'the name of a model');
-  if (isForeign === true && (isAbsolute(model) || model.split('/').includes('..'))) {
+  if (isForeign === true && (isAbsolute(model) || model.split(/[/\\]/u).includes('..'))) {
     return `the model ${model} is outside of the scenario's folder: put it there, or name it on the hub and download it on this machine`;
   }
   try {

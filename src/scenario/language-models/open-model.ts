@@ -41,9 +41,7 @@ const tinyFolder = fileURLToPath(new URL('../../../models/tiny', import.meta.url
 /** Throws `LanguageModelRefused`, or `DownloadInterrupted` when `signal` aborts. So do `weights` and its result. */
 export async function openModel(name: string, options: OpenOptions): Promise<LanguageModel> {
   const named = (error: unknown): never => {
-    throw error instanceof LanguageModelRefused || error instanceof ModelRefused
-      ? new LanguageModelRefused(`the model ${name} cannot be used: ${error.message}`)
-      : error;
+    throw error instanceof ModelRefused ? new LanguageModelRefused(`the model ${name} cannot be used: ${error.message}`) : error;
   };
   const files = await filesOf(name, options).catch(named);
   const within = deadlineOf(options.tokenizerMsMax ?? 10_000);

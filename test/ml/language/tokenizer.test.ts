@@ -4,6 +4,7 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { tokenizerOf } from '../../../src/ml/language/tokenizer.ts';
 import type { Tokenizer, TokenizerFiles } from '../../../src/ml/language/tokenizer.ts';
+import { ModelRefused } from '../../../src/ml/models/model-refused.ts';
 import { tinyFolder } from '../../scenario/language-models/model-folders.ts';
 import { fixtures, referenceOf } from '../../support/reference-logits.ts';
 
@@ -28,7 +29,7 @@ describe.each([['tiny', tiny], ['sentence-pieces', pieces]])('%s', (name, files)
   });
 
   it('streams a text in whole characters', () => {
-    fc.assert(fc.property(fc.string({ unit: 'binary' }).map((text) => `a${text.replaceAll(/[\uFFFD▁]/gu, '')}`), (text) => {
+    fc.assert(fc.property(fc.string({ unit: 'binary' }).map((text) => `a${text.replaceAll(/[\uFEFF\uFFFD▁]/gu, '')}`), (text) => {
       const parts = streamed(tokenizer, tokenizer.encode(text));
       expect([parts.join(''), parts.every((part) => part.isWellFormed())]).toEqual([text, true]);
     }));
@@ -68,6 +69,10 @@ describe('chat templates', () => {
     expect(tokenizerOf(files, 512).encodeChat(messages).filter((token) => token === 0)).toEqual([0]);
   });
 
+  it('see that there are no tools or documents, as in transformers', () => {
+    expect(rendered({ chatTemplate: '{% if tools is none and documents is none %}b{% endif %}' })).toBe('b');
+  });
+
   const doubling = (start: string): string =>
     `{% set n = namespace(v=${start}) %}{% for i in range(99) %}{% set n.v = n.v + n.v %}{% endfor %}`;
 
@@ -82,6 +87,10 @@ describe('chat templates', () => {
     ['more than 100,000 characters', 'a'.repeat(100_001)],
   ])('are refused: %s', (words, chatTemplate) => {
     expect(() => rendered({ chatTemplate })).toThrow(words);
+  });
+
+  it('that are missing give the error that a scenario reports as a problem of its model', () => {
+    expect(() => rendered({ settings: '{}' })).toThrow(ModelRefused);
   });
 });
 

@@ -84,6 +84,15 @@ it('uses its cache: with the hub, offline, and when the hub fails', async () => 
   expect(told.at(-1)).toMatch(/cannot be reached: .*; using the cached copy$/u);
 });
 
+it('does not remember that files are missing on a hub that lacks the commit', async () => {
+  const { behaviour, options } = await mockHub(file(weights, storedTag));
+  const { answer } = behaviour;
+  behaviour.answer = status(404);
+  await expect(firstBlock(options(), `some/model@${commit}`)).rejects.toThrow('it has no config.json');
+  behaviour.answer = answer;
+  expect(await firstBlock(options(), `some/model@${commit}`)).toBe(expected);
+});
+
 it('deletes a file whose digest is not the one that the hub names', async () => {
   const { options, weightFiles } = await mockHub(file(Uint8Array.from(weights).with(9_000, weights[9_000]! ^ 1), storedTag));
   await expect(firstBlock(options())).rejects.toThrow('model.safetensors arrived damaged and was deleted');
