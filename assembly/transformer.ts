@@ -190,7 +190,8 @@ export function prepare(x: usize, columns: usize, tokens: usize, levels: f32, in
       v128.store32_lane(to + step, pairs, 1);
     }
     store<f32>(notes, most / levels);
-    store<i32>(notes, i32x4.extract_lane(sums, 0) + i32x4.extract_lane(sums, 1) + i32x4.extract_lane(sums, 2) + i32x4.extract_lane(sums, 3), 4);
+    store<i32>(notes, i32x4.extract_lane(sums, 0) + i32x4.extract_lane(sums, 1)
+      + i32x4.extract_lane(sums, 2) + i32x4.extract_lane(sums, 3), 4);
   }
 }
 
@@ -246,7 +247,7 @@ export function multiplyTernary(
   finish(y, rows, tokens, notes, load<f32>(w, 60), w + 64);
 }
 
-/** LayerNorm (Ba et al. 2016) if `isCentred`, else RMSNorm (Zhang and Sennrich 2019). The bias follows the weight at the distance `line`. */
+/** LayerNorm (Ba et al. 2016) if `isCentred`, else RMSNorm (Zhang and Sennrich 2019). The bias lies `line` bytes after the weight. */
 export function normalise(x: usize, width: usize, line: usize, tokens: usize, w: usize, epsilon: f32, isCentred: bool, y: usize): void {
   const bytes = width << 2;
   for (const end = x + tokens * line; x < end; x += line, y += line) {

@@ -15,10 +15,12 @@ export function randomFloats(length: number, seed: number, bound = 1): Float32Ar
   });
 }
 
+type Entry = [TensorName, Float32Array];
+
 export function randomTensors(shape: TransformerShape, layer: number, seed: number): Map<TensorName, Float32Array> {
-  return new Map(sectionsOf(shape, 'float32', layer).flat().flatMap(({ name, rows, columns }, at): [TensorName, Float32Array][] => [
+  return new Map(sectionsOf(shape, 'float32', layer).flat().flatMap(({ name, rows, columns }, at): Entry[] => [
     [`${name}.weight`, randomFloats(rows * (columns ?? 1), seed + 2 * at, 2 / Math.sqrt(columns ?? 1))],
-    ...(layer === 0 || name === 'embedding' ? [] : [[`${name}.bias`, randomFloats(rows, seed + 2 * at + 1, 0.1)] as [TensorName, Float32Array]]),
+    ...(layer === 0 || name === 'embedding' ? [] : [[`${name}.bias`, randomFloats(rows, seed + 2 * at + 1, 0.1)] satisfies Entry]),
   ]));
 }
 

@@ -52,7 +52,7 @@ function mostLikely(logits: Float32Array): number {
   return best;
 }
 
-/** The most likely tokens, until they are enough. It sorts those above a falling bound, since sorting all takes as long as a small model. */
+/** The most likely tokens, until they are enough. It sorts those above a falling bound, as sorting all takes as long as a small model. */
 function leading(tokens: readonly number[], weights: Float64Array, isEnough: (count: number, sum: number) => boolean): number[] {
   const taken: number[] = [];
   let sum = 0;

@@ -62,7 +62,8 @@ export function sectionsOf(shape: TransformerShape, precision: Precision, layer:
   const matrix = (name: MatrixName, rows: number, columns: number, kept = precision): Part => ({ name, rows, columns, precision: kept });
   const norm = (name: NormName): Part => ({ name, rows: width, columns: null });
   const table = (name: MatrixName): Part[] => [matrix(name, shape.vocabulary, width, precision === 'ternary' ? 'int8' : precision)];
-  if (layer === 0) return [table('embedding'), ...(family === 'gpt2' ? [[matrix('positions', shape.contextTokens, width, 'float32')]] : [])];
+  const positions = family === 'gpt2' ? [[matrix('positions', shape.contextTokens, width, 'float32')]] : [];
+  if (layer === 0) return [table('embedding'), ...positions];
   if (layer > shape.blocks) return [table(shape.isHeadTied ? 'embedding' : 'head'), [norm('finalNorm')]];
   const [queryWidth, keyWidth] = [shape.heads * headWidth, shape.keyValueHeads * headWidth];
   return [[
