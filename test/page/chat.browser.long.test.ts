@@ -21,7 +21,7 @@ async function opened({ key, hasChatTemplate = true }: { key?: string; hasChatTe
   }
   const { address, close } = await serveEndpoint({
     model: { name: 'tiny', shape, tokenizer: { ...tokenizer, hasChatTemplate }, generate }, port: 0, key,
-    pageFiles: () => pageFiles('chat'), failed: expect.unreachable,
+    pageFiles: () => pageFiles('chat'), failed: (error) => expect.unreachable(String(error)),
   });
   const page = await openPage(browser);
   const faults: string[] = [];

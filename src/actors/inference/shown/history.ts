@@ -48,7 +48,7 @@ const notesMax = 6;
 const dismissals: ReadonlyMap<string, string> = new Map(Object.entries({
   linkDown: 'its link went down', slow: 'it was too slow', unsigned: 'it did not sign for its work',
   convicted: 'it was convicted', dissent: 'it disagreed with the others',
-  leaving: 'its device asked to leave', unsigned: 'it signed no receipt', notHeld: 'it did not hold them', full: 'it was full',
+  leaving: 'its device asked to leave', notHeld: 'it did not hold them', full: 'it was full',
 }));
 
 const endings: ReadonlyMap<string, string> = new Map(Object.entries({ end: 'complete', length: 'complete', cancelled: 'cancelled' }));
