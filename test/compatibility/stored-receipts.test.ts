@@ -4,13 +4,14 @@ import { expect, test } from 'vitest';
 import { decode } from '../../src/kernel/codec.ts';
 import type { ValueMap } from '../../src/kernel/codec.ts';
 import { clientStatus, serverStatus } from '../../src/protocols/receipts/operations.ts';
-import { client, Pair, server } from '../protocols/receipts/pair.ts';
+import { client, Pair, second, server } from '../protocols/receipts/pair.ts';
 
 test('both read their records, and the stored signatures still verify', () => {
   const pair = new Pair({ keys: {} });
   Object.assign(pair.disks, decode(new Uint8Array(readFileSync(new URL('stored/receipts/records.cbor', import.meta.url)))) as ValueMap);
-  pair.restartClient();
+  pair.restartClient(60 * second);
   pair.restartServer();
+  expect(pair.dues.forgivenAt).toBe(-59 * second);
   expect(clientStatus(pair.dues).servers).toMatchObject([{ server, score: 10, units: 12 }, { standing: 'convicted' }]);
   expect(serverStatus(pair.earnings)).toMatchObject({ units: 12, receipts: [{ client, amount: 120, state: 'waiting' }] });
   const [{ receipt, signature, countersignature }, fresh] = [pair.earnings.held[0]!, new Pair({ keys: {} })];

@@ -59,7 +59,7 @@ export const inferenceClient = defineRole({
   tasks: inferenceTasks,
   operations: { ...inferenceOperations, ...clientReceiptOperations },
   confidential: true,
-  logged: [...Object.keys(placementProtocol.records), 'inference-replaced', 'inference-convicted'],
+  logged: [...Object.keys(placementProtocol.records), 'inference-replaced', 'inference-convicted', 'receipt-refused'],
   concludes: true,
   ticks: true,
 });

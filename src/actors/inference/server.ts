@@ -47,6 +47,6 @@ export const layerServer = defineRole({
   sensesDevice: () => true,
   whyUnfit: whyServerUnfit,
   confidential: true,
-  logged: Object.keys(placementProtocol.records),
+  logged: [...Object.keys(placementProtocol.records), 'receipt-bounced'],
   ticks: true,
 });

@@ -36,6 +36,8 @@ type Due = Salted & {
 export type Dues = {
   readonly terms: Terms; readonly shares: readonly Due[]; readonly reputations: Reputations; readonly asks: number;
   readonly forgivenAt: Micros;
+  /** What the wall clock showed when this incarnation began. */
+  readonly startedAt: Micros;
   /** The salts of all shares derive from it. */
   readonly salt: string;
 };
@@ -44,10 +46,22 @@ export type ClientTurn = Turn<Dues>;
 /** What the vault is asked about. */
 export type ClientQuestion = { readonly server: NodeId; readonly message: ReceiptSigned };
 
-export const firstDues = (terms: Terms): Dues => ({ terms, shares: [], reputations: {}, asks: 0, forgivenAt: 0, salt: '' });
+export const firstDues = (terms: Terms): Dues => ({ terms, shares: [], reputations: {}, asks: 0, forgivenAt: 0, startedAt: 0, salt: '' });
 
-export function restoreDues(turn: ClientTurn, records: ValueMap): void {
-  turn.set({ reputations: reputationsIn(records) });
+/** When the client last forgave, by the wall clock. Without it, one that restarts often would bar a server for ever. */
+const forgivenRecord = 'receipts-forgiven';
+
+function noteForgiving(turn: ClientTurn): void {
+  turn.set({ forgivenAt: turn.now });
+  turn.save(forgivenRecord, { version: 1, at: turn.state.startedAt + turn.now });
+}
+
+/** `at` is the wall clock. */
+export function restoreDues(turn: ClientTurn, records: ValueMap, at: Micros): void {
+  const last = records[forgivenRecord] as { readonly at: Micros } | undefined;
+  turn.set({ reputations: reputationsIn(records), startedAt: at - turn.now });
+  if (last === undefined || last.at > at) noteForgiving(turn);
+  else turn.set({ forgivenAt: turn.now - Math.min(at - last.at, turn.terms.forgiveAfter) });
   turn.askVault(null, drawSalt.call({}));
 }
 
@@ -208,8 +222,13 @@ export const duesDueAt = ({ shares, forgivenAt, terms }: Dues): Micros =>
 export function tickDues(turn: ClientTurn): void {
   const [{ shares, reputations, forgivenAt, terms }, now] = [turn.state, turn.now];
   if (now >= forgivenAt + terms.forgiveAfter) {
-    turn.set({ forgivenAt: now });
-    for (const server of Object.keys(reputations).sort()) if (reputations[server]!.lost > 0) rate(turn, server, 0, { lost: 0 });
+    noteForgiving(turn);
+    for (const server of Object.keys(reputations).sort()) {
+      // Routes avoid a server with a bad score, so it cannot earn a better one. Half of that score is forgiven.
+      const { lost, score, isConvicted } = reputations[server]!;
+      const gain = isConvicted || score >= 0 ? 0 : Math.ceil(-score / 2);
+      if (lost > 0 || gain > 0) rate(turn, server, gain, { lost: 0 });
+    }
   }
   for (const due of shares) {
     const { exchange, server, accepted } = due;

@@ -215,15 +215,34 @@ export function nextToSettle(earnings: Earnings, now: Micros, isWorthFee: (amoun
   });
 }
 
+/** The ledger will never pay up to `amount`. The client still owes those positions, or it could gain by countersigning too late. */
+function writeOff(turn: ServerTurn, held: Held, amount: number): void {
+  const { client } = held.receipt;
+  const [before, debt] = [unpaidPositions(turn.state, client), debtOf(turn.state, client)];
+  store(turn, { ...held, settled: amount, since: turn.now });
+  setDebt(turn, client, { ...debt, lost: debt.lost + before - unpaidPositions(turn.state, client) });
+}
+
+/** Gives up the receipts that have not grown to be worth the fee, so that they do not use up a client's credit for ever. */
+export function writeOffSmall(turn: ServerTurn, isWorthFee: (amount: number) => boolean): void {
+  for (const held of turn.state.held) {
+    const { receipt: { client, serial, amount }, since, settled } = held;
+    if (!isUnsettled(held) || turn.now < since + stepAgeMax || isWorthFee(amount - settled)) continue;
+    turn.observe('receipt-bounced', { client, serial, amount: amount - settled, reason: 'belowFee' });
+    writeOff(turn, held, amount);
+  }
+}
+
 /** `reason` is why the ledger refused the receipt; null if it paid. Either may be told twice. */
 export function settlementEnded(turn: ServerTurn, { client, serial, amount }: Receipt, reason: string | null): void {
   const [held, { bounced, totals }] = [heldOf(turn.state, serial), turn.state];
   if (held === undefined || held.settled >= amount) return;
   const isPaid = reason === null || reason === 'alreadySettled';
   if (!isPaid) turn.observe('receipt-bounced', { client, serial, amount: amount - held.settled, reason });
-  if (!isPaid && reason !== 'receiptExpired') return turn.set({ bounced: [...bounced.filter((one) => one !== client), client] });
+  if (reason === 'receiptExpired') return writeOff(turn, held, amount);
+  if (!isPaid) return turn.set({ bounced: [...bounced.filter((one) => one !== client), client] });
   store(turn, { ...held, settled: amount, since: turn.now });
-  if (isPaid) setTotals(turn, { paid: totals.paid + amount - held.settled });
+  setTotals(turn, { paid: totals.paid + amount - held.settled });
 }
 
 export const earningsDueAt = ({ debts, forgivenAt, terms }: Earnings): Micros =>

@@ -23,7 +23,7 @@ export const receiptRecords: Readonly<Record<keyof ReceiptObservations, string>>
   'receipt-signed': 'a server signed a receipt for a `client`; its `units` include those of earlier receipts of its `serial` number',
   'receipt-refused': 'a client refused the receipt of a `server`, for a `reason`',
   'receipt-countersigned': 'a client countersigned the receipt of a `server` for the layers `from` to before `to` of a `request`',
-  'receipt-bounced': 'the ledger refused to pay a server for a receipt, for a `reason`',
+  'receipt-bounced': 'a server got no pay for a receipt: the `reason` is a refusal of the ledger, or `belowFee`',
   'request-receipted': 'a client has ended a `request`, and waits for none of its receipts',
   'server-rated': 'the `score` of a `server` in the eyes of a client, from −1,000 to 1,000',
   'credit-refused': 'a server refused a step, because the `client` has too many `unpaid` positions',

@@ -45,8 +45,11 @@ export const isSameShare = (a: Share, b: Share): boolean => a.session === b.sess
 export const positionsIn = (steps: readonly Work[]): number => steps.reduce((sum, { first, end }) => sum + end - first, 0);
 export const unitsIn = (steps: readonly Work[]): number => steps.reduce((sum, one) => sum + (one.end - one.first) * (one.to - one.from), 0);
 
-/** How a client names a step to its server. The hash chains, not this name, bind the contents. */
-export const nameOf = ({ first, end, input }: Work): string => `${first}-${end}-${input.slice(0, 16)}`;
+/**
+ * How a client names a step to its server. After a rollback, the same input may have given two outputs at one position.
+ * The hash chains, not this name, bind the contents.
+ */
+export const nameOf = ({ first, end, input, output }: Work): string => `${first}-${end}-${input.slice(0, 8)}${output.slice(0, 8)}`;
 
 /** Splits items into those that the names mean, one for each name and in their order, and the others. */
 export function splitByNames<Step extends Work>(steps: readonly Step[], names: readonly string[]): { named: Step[]; others: Step[] } {

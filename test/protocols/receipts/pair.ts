@@ -113,9 +113,10 @@ export class Pair {
     }
   }
 
-  restartClient(): void {
+  /** `at` is the wall clock. */
+  restartClient(at = this.now): void {
     this.dues = dues.firstDues(this.dues.terms);
-    this.onClient((turn) => dues.restoreDues(turn, this.disks[client]!));
+    this.onClient((turn) => dues.restoreDues(turn, this.disks[client]!, at));
   }
 
   restartServer(): void {

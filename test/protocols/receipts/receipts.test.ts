@@ -90,6 +90,18 @@ it('a client countersigns a step once, whether the server repeats its answer or 
   expect([pair.rejected, pair.of('receipt-countersigned').length]).toEqual([['replayedReceipt', 'otherWork'], 1]);
 });
 
+it('a step that is computed again with the same input, after a rollback before it, gets its own receipt', () => {
+  const pair = new Pair();
+  pair.compute(1);
+  pair.onClient((turn) => discard(turn, request, () => true));
+  const again = { ...workAt(0), output: other };
+  pair.onServer((turn) => charge(turn, client, again));
+  pair.onClient((turn) => see(turn, server, request, again));
+  pair.work(3);
+  pair.flush();
+  expect([pair.rejected, pair.earnings.totals.units]).toEqual([[], 12]);
+});
+
 it('a client cannot clear its debt with two receipts that extend the same one', () => {
   const pair = new Pair();
   pair.work(4);
@@ -163,7 +175,19 @@ it('a server that does not sign is barred after the credit, also across a restar
   pair.restartClient();
   expect(clientStatus(pair.dues).servers).toMatchObject([{ standing: 'barred', unsignedPositions: 40, score: points.writeOff }]);
   pair.wait(3_600 * second);
-  expect(costFactorOfServer(pair.dues, server)).toBeCloseTo(1.15);
+  expect(costFactorOfServer(pair.dues, server)).toBeCloseTo(1.075);
+});
+
+it('a client that never runs for a whole period forgives all the same, until the server is as good as a stranger', () => {
+  const pair = new Pair();
+  pair.onClient((turn) => rate(turn, server, -1_000, { lost: 40 }));
+  const factors = Array.from({ length: 20 }, (_, index) => {
+    pair.now = 0;
+    pair.restartClient(index * 1_800 * second);
+    pair.wait(1_800 * second);
+    return costFactorOfServer(pair.dues, server);
+  });
+  expect([factors[0], factors[1], factors[2], factors.at(-1)]).toEqual([Infinity, 2.5, 2.5, 1]);
 });
 
 it('receipts make up for an eighth of their positions that were written off', () => {

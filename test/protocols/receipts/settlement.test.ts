@@ -9,7 +9,9 @@ import { withChanges } from '../../../src/protocols/ledger/state-tree.ts';
 import { signatureChecksOf } from '../../../src/protocols/ledger/transactions.ts';
 import type { Action } from '../../../src/protocols/ledger/transactions.ts';
 import { accept, convict } from '../../../src/protocols/receipts/dues.ts';
-import { hasCredit, nextToSettle, settlementEnded, unpaidPositions } from '../../../src/protocols/receipts/earnings.ts';
+import {
+  hasCredit, nextToSettle, settlementEnded, stepAgeMax, unpaidPositions, writeOffSmall,
+} from '../../../src/protocols/receipts/earnings.ts';
 import { allSettled, paidOnce, receiptInvariants } from '../../../src/protocols/receipts/invariants.ts';
 import { serverStatus } from '../../../src/protocols/receipts/operations.ts';
 import { digestOf } from '../../../src/protocols/receipts/receipt.ts';
@@ -144,6 +146,38 @@ it('a long share is paid in full, although many later ones pass through the wind
   expect([pair.of('receipt-bounced'), 1_000_000 - Number(pair.ledger.balance(client))]).toEqual([[], (serialsKept + 8) * 120]);
 });
 
+it('a client that holds a countersignature back until the ledger takes it no more still owes the work', () => {
+  const pair = new Paid();
+  pair.work(32, 'late');
+  const late = pair.intercept('ReceiptCountersigned');
+  for (let index = 0; index <= serialsKept; index += 1) {
+    pair.work(4, `short-${index}`);
+    pair.flush();
+    pair.now += second;
+    pair.settle();
+  }
+  pair.deliver(late);
+  pair.finish();
+  expect([pair.of('receipt-bounced'), unpaidPositions(pair.earnings, client)]).toMatchObject([[{ reason: 'receiptExpired' }], 32]);
+});
+
+it('receipts that are not worth their fee do not use up the credit for ever', () => {
+  const pair = new Paid();
+  const writeOff = (): void => pair.onServer((turn) => writeOffSmall(turn, (amount) => amount > 120));
+  for (let index = 0; hasCredit(pair.earnings, client); index += 1) {
+    pair.work(index === 0 ? 8 : 4, `session-${index}`);
+    pair.flush();
+    writeOff();
+  }
+  expect(pair.of('receipt-bounced')).toEqual([]);
+  pair.wait(stepAgeMax);
+  writeOff();
+  expect([pair.of('receipt-bounced').length, unpaidPositions(pair.earnings, client)]).toEqual([8, 40]);
+  pair.wait(3_600 * second);
+  pair.restartServer();
+  expect([unpaidPositions(pair.earnings, client), pair.earnings.totals.paid]).toEqual([8, 0]);
+});
+
 const moves: Record<string, (pair: Paid, pick: number) => void> = {
   work: (pair, pick) => pair.work(1 + (pick % 5), `session-${pick % 2}`),
   deliver: (pair, pick) => pair.wire.length > 0 && pair.deliver(pair.wire.splice(pick % pair.wire.length, 1)[0]!),
@@ -153,7 +187,11 @@ const moves: Record<string, (pair: Paid, pick: number) => void> = {
   wait: (pair) => pair.wait(second),
   settle: (pair) => pair.settle(),
   settleUnnoticed: (pair) => pair.settle(false),
-  restart: (pair) => pair.restartServer(),
+  // A restart takes time. With a wall clock that stood still, the server would offer a serial number twice.
+  restart(pair) {
+    pair.wait(1_000);
+    pair.restartServer();
+  },
 };
 const histories = fc.array(fc.tuple(fc.constantFrom('work', ...Object.keys(moves)), fc.nat(20)), { minLength: 10, maxLength: 30 });
 

@@ -70,11 +70,11 @@ export function noteEnd(turn: Turn<Node>, request: Request): void {
   withReceipts(turn, (own) => endRequest(own, request.id));
 }
 
-function restore(turn: Turn<Node>, { records }: Happened<'restored'>): void {
+function restore(turn: Turn<Node>, { records, at }: Happened<'restored'>): void {
   const { genesis: plan, receipts: { terms: { self } } } = turn.node;
   if (plan !== null) turn.commands.push(vault('genesis', openChain.call({ self, plan, withState: false })));
   turn.node.genesis = null;
-  withReceipts(turn, (own) => restoreDues(own, records));
+  withReceipts(turn, (own) => restoreDues(own, records, at));
 }
 
 function operate(turn: Turn<Node>, { id, name, input }: Happened<'operation'>): void {

@@ -5,7 +5,7 @@
 import type { Stamp, StartInput } from '../../../kernel/contract.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { isLess } from '../../../protocols/ledger/amounts.ts';
-import { nextToSettle, settlementEnded } from '../../../protocols/receipts/earnings.ts';
+import { nextToSettle, settlementEnded, writeOffSmall } from '../../../protocols/receipts/earnings.ts';
 import type { Earnings } from '../../../protocols/receipts/earnings.ts';
 import { embeddedClient } from '../../chain/client/chart.ts';
 import type { EmbeddedContext } from '../../chain/client/chart.ts';
@@ -39,10 +39,12 @@ function takeEndedOrders(turn: Turn<Node>, { notices, context: { accounts: [acco
   }
 }
 
-function orderNext({ node, now }: Turn<Node>, step: Step): void {
+function orderNext(turn: Turn<Node>, step: Step): void {
   const { accounts: [account], fee } = step.context;
   if (account === undefined || !mayOrder(account)) return;
-  const held = nextToSettle(node.receipts, now, (amount) => !isLess(amount, fee));
+  const isWorthFee = (amount: number): boolean => !isLess(amount, fee);
+  withReceipts(turn, (own) => writeOffSmall(own, isWorthFee));
+  const held = nextToSettle(turn.node.receipts, turn.now, isWorthFee);
   if (held === undefined) return;
   const { receipt, countersignature, payer } = held;
   placeAction(step, account.name, { number: account.purse.taken, label: null }, {
