@@ -7,7 +7,6 @@
 import { MessageChannel, receiveMessageOnPort } from 'node:worker_threads';
 import type { MessagePort } from 'node:worker_threads';
 import type { BlobRef } from '../kernel/blobs.ts';
-import { TaskRefused } from '../kernel/tasks.ts';
 
 /** One end of the line between two threads. `answered[0]` is 1 once the answer is in the port. */
 export interface BlobLine {
@@ -41,5 +40,5 @@ export function demandBlob({ port, answered }: BlobLine, ref: BlobRef, ask: () =
   while (Atomics.load(answered, 0) === 0) Atomics.wait(answered, 0, 0);
   const bytes: unknown = receiveMessageOnPort(port)?.message;
   if (bytes instanceof Uint8Array) return bytes;
-  throw new TaskRefused(`not enough memory for a copy of a blob of ${ref.bytes} bytes`);
+  throw new RangeError(`there is no memory for a copy of a blob of ${ref.bytes} bytes`);
 }

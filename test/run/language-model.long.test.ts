@@ -1,13 +1,15 @@
 /** A scenario with a language model from a folder, through the verbs that store and repeat runs. */
-import { globSync, statSync } from 'node:fs';
-import { join } from 'node:path';
-import { expect, it } from 'vitest';
+import { createHash } from 'node:crypto';
+import { existsSync, globSync, readFileSync, statSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { systems } from '../../src/actors/systems.ts';
 import { modelFileName } from '../../src/ml/transformer/model-names.ts';
 import { trialEnd, TrialRunner } from '../../src/run/trial.ts';
 import { readDataFiles } from '../../src/scenario/data/data-files.ts';
 import { readModelFile } from '../../src/scenario/language-models/model-data-file.ts';
 import { loadScenario } from '../../src/scenario/load.ts';
+import { file, serve, status } from '../scenario/data/fetch/file-server.ts';
 import { alterModel, modelProject } from '../support/model-project.ts';
 import { orreryHere } from '../support/orrery-here.ts';
 
@@ -27,6 +29,25 @@ it.each(['sim', 'tcp'])('a run in the world %s stores no weights, replays, and n
   alterModel(folder);
   const replay = await orreryHere(['replay', 'kept'], { folder });
   expect(replay.stdout + replay.stderr).toContain('the model own-model has changed since this run was made');
+});
+
+it('a run downloads a model that is named on the hub, and its replay needs only the cache', async () => {
+  const folder = modelProject();
+  const hub = await serve((request, response) => {
+    const path = join(folder, 'own-model', basename(request.url!));
+    if (!existsSync(path)) return status(404, { 'x-error-code': 'EntryNotFound' })(request, response);
+    const bytes = readFileSync(path);
+    response.setHeader('x-repo-commit', 'c'.repeat(40));
+    file(bytes, `"${createHash('sha256').update(bytes).digest('hex')}"`)(request, response);
+  });
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const environment = { HF_ENDPOINT: hub.url, HF_HUB_OFFLINE: '0', HF_TOKEN: '', XDG_CACHE_HOME: join(folder, 'cache') };
+  for (const [name, value] of Object.entries(environment)) vi.stubEnv(name, value);
+  const run = await orreryHere(['run', 'shared.yaml', '--out', 'kept', '--no-report', '--set', 'inference.model=some/model'], { folder });
+  expect(run.stdout, run.stderr).toMatch(/^verdict=pass /mu);
+  expect(globSync('cache/**/model.safetensors', { cwd: folder })).toHaveLength(1);
+  vi.stubEnv('HF_HUB_OFFLINE', '1');
+  expect((await orreryHere(['replay', 'kept'], { folder })).stdout).toMatch(/^verdict=pass /mu);
 });
 
 it('a run from a restored checkpoint of the world has the weights, and ends as one from the start', async () => {

@@ -26,7 +26,7 @@ export type RunnerLimits = LayerLimits & SequenceLimits;
 
 /** What is loaded may exceed these by one span, and by the caches of one batch. */
 const defaultLimits: RunnerLimits = {
-  layerBytesMax: 4 * 1024 * 1024 * 1024, layersMax: 512, cacheBytesMax: 256 * 1024 * 1024, sequencesMax: 256,
+  layerBytesMax: 4 * 1024 * 1024 * 1024, layersMax: 512, cacheBytesMax: 256 * 1024 * 1024, sequencesMax: 256, pagesPerBlockMax: Infinity,
 };
 
 /** Rows whose logits exist at one time. One row's take up to 4 MiB. */
@@ -97,8 +97,7 @@ export class LayerRunner {
         inUse.add(sequence);
         return sequence;
       });
-      const coming = sequences.reduce((sum, one, at) => sum + (open[at]!.past.tokens - one.rows.length) * one.bytesPerToken, 0);
-      this.sequences.makeRoom(coming, inUse);
+      this.sequences.makeRoom(new Map(sequences.map((sequence, at) => [sequence, open[at]!.past.tokens])));
       const inputs = open.map((step, at) => inputsFrom(sequences[at]!.rows.length, step, context));
       throughLayers(layers, sequences, inputs).forEach((output, at) => {
         const rows = rowsOf(output, span.shape.width);
@@ -158,10 +157,13 @@ function newSequence({ shape }: SpanWeights, layers: readonly LoadedLayer[]): Se
 /** Keys and values, the row that comes out, and the key of the step. */
 const bytesPerToken = (shape: SpanWeights['shape'], blocks: number): number => blocks * cacheBytesPerToken(shape) + 4 * shape.width + 512;
 
-/** Each sequence may leave most of its last page empty, so their number is bounded too. */
+/** Beyond the promised tokens, because a sequence leaves half of its last page empty on average. */
+const sparePages = 16;
+
 function limitsFor({ shape, layers }: SpanWeights, cacheTokens: number): SequenceLimits {
-  const sequencesMax = Math.max(128, Math.ceil(cacheTokens / pageTokens));
-  return { cacheBytesMax: cacheTokens * bytesPerToken(shape, layers.length), sequencesMax };
+  const pagesPerBlockMax = Math.ceil(cacheTokens / pageTokens) + sparePages;
+  const sequencesMax = Math.max(128, pagesPerBlockMax);
+  return { cacheBytesMax: cacheTokens * bytesPerToken(shape, layers.length), sequencesMax, pagesPerBlockMax };
 }
 
 /** The inputs of a step from the first token that its cache lacks. */
@@ -201,8 +203,9 @@ function drawTokens(head: Head, steps: readonly Step[], failed: Set<Step>): void
   }
 }
 
+/** Copies, because a view would keep the rows that a rollback drops. */
 function rowsOf(values: Float32Array, width: number): Float32Array[] {
-  return Array.from({ length: values.length / width }, (_, row) => values.subarray(row * width, (row + 1) * width));
+  return Array.from({ length: values.length / width }, (_, row) => values.slice(row * width, (row + 1) * width));
 }
 
 function joined(rows: readonly Float32Array[]): Uint8Array {

@@ -57,7 +57,7 @@ const Content = Schema.Struct({
 
 const Later = Schema.Struct({ format: Schema.Literal(format), version: Int.check(Schema.isGreaterThan(1)) });
 
-/** The content of the blob that the tasks of text read. */
+/** The content of the tokenizer's blob. */
 export const TokenizerBlob = Schema.Struct({ files: Tokenizer, vocabulary: Int });
 
 interface Parsed {

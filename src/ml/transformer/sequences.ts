@@ -4,6 +4,7 @@
  * A sequence holds the caches of one request in the blocks of one span, and the rows that came out. It is found under a key for each
  * step that it has taken, so simulated nodes that compute the same tokens one after another share it, and only the first does the work.
  */
+import { pageTokens } from './key-value-cache.ts';
 import type { KeyValueCache } from './key-value-cache.ts';
 import type { LoadedLayer } from './loaded-layers.ts';
 
@@ -27,7 +28,11 @@ export class Sequence {
 export interface SequenceLimits {
   readonly cacheBytesMax: number;
   readonly sequencesMax: number;
+  /** A block never returns pages to the system, so a bound on the sum over all blocks is not enough. */
+  readonly pagesPerBlockMax: number;
 }
+
+const pagesOf = (tokens: number): number => Math.ceil(tokens / pageTokens);
 
 export class Sequences {
   limits: SequenceLimits;
@@ -88,12 +93,27 @@ export class Sequences {
     for (const sequence of this.#all) if (sequence.layers.includes(layer)) this.drop(sequence);
   }
 
-  /** Drops the least recently used sequences until `comingBytes` more fit, but none of those in use. */
-  makeRoom(comingBytes: number, inUse: ReadonlySet<Sequence>): void {
+  /** Drops the least recently used other sequences until these, which are of one span, can grow to the given numbers of tokens. */
+  makeRoom(growing: ReadonlyMap<Sequence, number>): void {
     const { cacheBytesMax, sequencesMax } = this.limits;
+    const comingBytes = [...growing].reduce((sum, [{ rows, bytesPerToken }, tokens]) => sum + (tokens - rows.length) * bytesPerToken, 0);
     for (const sequence of this.#all) {
-      if (this.#bytes + comingBytes <= cacheBytesMax && this.#all.size <= sequencesMax) return;
-      if (!inUse.has(sequence)) this.drop(sequence);
+      if (this.#bytes + comingBytes <= cacheBytesMax && this.#all.size <= sequencesMax) break;
+      if (!growing.has(sequence)) this.drop(sequence);
+    }
+    if (this.limits.pagesPerBlockMax === Infinity) return;
+    const needsPages = [...growing].find(([{ rows }, tokens]) => pagesOf(tokens) > pagesOf(rows.length));
+    for (const layer of needsPages?.[0].layers ?? []) this.#freePages(layer, growing);
+  }
+
+  #freePages(layer: LoadedLayer, growing: ReadonlyMap<Sequence, number>): void {
+    const users = [...this.#all].filter(({ layers }) => layers.includes(layer));
+    let pages = users.reduce((sum, user) => sum + pagesOf(growing.get(user) ?? user.rows.length), 0);
+    for (const user of users) {
+      if (pages <= this.limits.pagesPerBlockMax) return;
+      if (growing.has(user)) continue;
+      pages -= pagesOf(user.rows.length);
+      this.drop(user);
     }
   }
 }

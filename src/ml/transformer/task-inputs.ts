@@ -72,12 +72,6 @@ export type LoadInput = {
 export type MeasureInput = { readonly shape: TransformerShape; readonly precision: Precision; readonly tokens: number };
 export type MeasureResult = { readonly flops: number };
 
-export type PromptMessage = { readonly role: string; readonly content: string };
-
-/** `inference/encode`: the tokens of a text, or of chat messages in the model's template with the opening of the reply. */
-export type EncodeInput = { readonly tokenizer: BlobRef } & ({ readonly text: string } | { readonly messages: readonly PromptMessage[] });
-export type EncodeResult = { readonly tokens: readonly number[] };
-
 /** `inference/decode`: the text that each token from index `from` on adds. A token that ends inside a character adds none. */
 export type DecodeInput = { readonly tokenizer: BlobRef; readonly tokens: readonly number[]; readonly from: number };
 export type DecodeResult = { readonly texts: readonly string[] };

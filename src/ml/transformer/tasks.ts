@@ -5,7 +5,6 @@ import { decode } from '../../kernel/codec.ts';
 import type { Value } from '../../kernel/codec.ts';
 import { TaskRefused } from '../../kernel/tasks.ts';
 import type { TaskContext, TaskDefinition } from '../../kernel/tasks.ts';
-import { LanguageModelRefused } from '../language/refused.ts';
 import { tokenizerOf } from '../language/tokenizer.ts';
 import type { Tokenizer } from '../language/tokenizer.ts';
 import { ModelRefused } from '../models/model-refused.ts';
@@ -15,15 +14,16 @@ import type { SpanWeights } from './manifest.ts';
 import { layerFlops } from './shape.ts';
 import type { TransformerShape } from './shape.ts';
 import { newTokensOf, refusalOf } from './step-rows.ts';
-import type {
-  DecodeInput, DecodeResult, EncodeInput, EncodeResult, ForwardInput, LoadInput, MeasureInput, MeasureResult, StepRequest,
-} from './task-inputs.ts';
+import type { DecodeInput, DecodeResult, ForwardInput, LoadInput, MeasureInput, MeasureResult, StepRequest } from './task-inputs.ts';
 
 interface InferenceTask<Input extends Value> {
   work(input: Input): number;
   small(input: Input): boolean;
   run(input: Input, context: TaskContext): Value;
 }
+
+const isOutOfMemory = (error: unknown): boolean =>
+  (error instanceof RangeError || error instanceof ModelRefused) && /allocation failed|no memory/u.test(error.message);
 
 /** A role builds the input from messages that its schemas have passed, so only its meaning is checked here. */
 function defineTask<Input extends Value>(verb: string, task: InferenceTask<Input>): TaskDefinition {
@@ -37,9 +37,12 @@ function defineTask<Input extends Value>(verb: string, task: InferenceTask<Input
       try {
         return task.run(input as Input, context);
       } catch (error) {
-        if (error instanceof ModelRefused || error instanceof LanguageModelRefused) throw new TaskRefused(error.message);
-        const isOutOfMemory = error instanceof RangeError && error.message.includes('allocation failed');
-        throw isOutOfMemory ? new TaskRefused(`not enough memory for inference/${verb}: give this node fewer layers or requests`) : error;
+        if (isOutOfMemory(error)) {
+          if (context.ownThread !== undefined) throw new TaskRefused('not enough memory: give this node fewer layers or requests');
+          // An answer that depends on the machine, or on what earlier runs left in the runner, would change a simulated run.
+          throw new Error('not enough memory on this machine: use a lower precision or a smaller model', { cause: error });
+        }
+        throw error instanceof ModelRefused ? new TaskRefused(error.message) : error;
       }
     },
   };
@@ -108,26 +111,15 @@ function tokenizerIn(ref: BlobRef, context: TaskContext): Tokenizer {
   return latest.tokenizer;
 }
 
-const hasSmallTokenizer = ({ tokenizer }: EncodeInput | DecodeInput): boolean => tokenizer.bytes <= 128 * 1024;
-
-/** A nominal cost of a character or a token. */
+/** A nominal cost of a token. */
 const textFlops = 1_000;
-
-const encodeTask = defineTask<EncodeInput>('encode', {
-  work: (input) => textFlops * ('text' in input ? input.text.length : input.messages.reduce((sum, { content }) => sum + content.length, 0)),
-  small: hasSmallTokenizer,
-  run(input, context): EncodeResult {
-    const tokenizer = tokenizerIn(input.tokenizer, context);
-    return { tokens: 'text' in input ? tokenizer.encode(input.text) : tokenizer.encodeChat(input.messages) };
-  },
-});
 
 /** Enough earlier tokens to hold back an unfinished character, as a stream from the first token would. */
 const leadingTokens = 8;
 
 const decodeTask = defineTask<DecodeInput>('decode', {
   work: ({ tokens, from }) => textFlops * Math.max(0, tokens.length - from),
-  small: hasSmallTokenizer,
+  small: ({ tokenizer }) => tokenizer.bytes <= 128 * 1024,
   run({ tokenizer, tokens, from }, context): DecodeResult {
     const start = Math.max(0, from - leadingTokens);
     const stream = tokenizerIn(tokenizer, context).newStream(tokens.slice(0, start));
@@ -136,4 +128,4 @@ const decodeTask = defineTask<DecodeInput>('decode', {
 });
 
 /** All tasks of inference. Each thread has one runner. */
-export const inferenceTasks: readonly TaskDefinition[] = [...Object.values(layerTasks(new LayerRunner())), encodeTask, decodeTask];
+export const inferenceTasks: readonly TaskDefinition[] = [...Object.values(layerTasks(new LayerRunner())), decodeTask];

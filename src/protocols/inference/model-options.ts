@@ -35,7 +35,7 @@ type ModelWords = Schema.Struct<typeof modelWords>['Type'];
 
 export type PreparedModel = {
   readonly manifest: Manifest;
-  /** For `inference/encode` and `inference/decode`. */
+  /** For prompts, and for `inference/decode`. */
   readonly tokenizer: BlobRef;
   /** The servers that have all blobs of the weights at every start. */
   readonly holders: readonly NodeId[];

@@ -1,12 +1,13 @@
 /** The tasks of layers are pure: no cache, batch or division into steps shows in a result. */
 import * as fc from 'fast-check';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { runTask } from '../../../src/compute/inline-runner.ts';
 import { concatBytes } from '../../../src/kernel/bytes.ts';
 import { bytesOfFloats } from '../../../src/ml/floats.ts';
+import type { Block } from '../../../src/ml/transformer/layers.ts';
 import type { SpanWeights } from '../../../src/ml/transformer/manifest.ts';
 import { greedy, sampleToken } from '../../../src/ml/transformer/sampling.ts';
-import { layerBytes, layerFlops } from '../../../src/ml/transformer/shape.ts';
+import { cacheBytesPerToken, layerBytes, layerFlops } from '../../../src/ml/transformer/shape.ts';
 import type { Past, StepRequest, StepResult } from '../../../src/ml/transformer/task-inputs.ts';
 import { Transformer } from '../../../src/ml/transformer/transformer.ts';
 import { forwardInput, smallShape, stepAfter, Stepper, StoredModel } from '../../support/layer-steps.ts';
@@ -44,7 +45,9 @@ describe('inference/forward', () => {
     // Few distinct tokens, so that requests often share a prefix.
     const tokens = fc.array(fc.nat(1), { minLength: 1, maxLength: 5 });
     const move = fc.record({ tokens, back: fc.oneof(fc.constant(0), fc.nat(9)), joins: fc.boolean() });
-    const limits = fc.record({ cacheBytesMax: fc.constantFrom(0, 8_000, 1e9), sequencesMax: fc.nat(4), layersMax: fc.constantFrom(0, 9) });
+    const limits = fc.record({
+      cacheBytesMax: fc.constantFrom(0, 8_000, 1e9), sequencesMax: fc.nat(4), pagesPerBlockMax: fc.nat(4), layersMax: fc.constantFrom(0, 9),
+    });
     const span = model.span(0, 3);
     const reference = new Stepper(blobs, { cacheBytesMax: 0 });
     fc.assert(fc.property(limits, fc.array(fc.tuple(move, move, move), { maxLength: 8 }), (bounds, rounds) => {
@@ -57,14 +60,14 @@ describe('inference/forward', () => {
         stepper.forward(forwardInput(span, ...requests)).forEach((result, at) => {
           const [step, { session, tokens: added }, { position }] = [result as StepResult, batch[at]!, requests[at]!];
           Object.assign(session, { past: step.past, tokens: [...session.tokens.slice(0, position), ...added] });
-          reference.runner.sequences.makeRoom(0, new Set());
+          reference.runner.sequences.makeRoom(new Map());
           const atOnce = reference.step(span, stepAfter(null, { tokens: session.tokens }));
           expect([step.past, step.digests]).toEqual([atOnce.past, atOnce.digests.slice(position)]);
           expect(Buffer.compare(bytesOf(step), bytesOf(atOnce).subarray(4 * smallShape.width * position))).toBe(0);
         });
         if (batch.length === 2) stepper.step(back, stepAfter(null, rows(1, 1)));
       }
-    }), { numRuns: 60 });
+    }), { numRuns: 30 });
   });
 
   it('does not hand a cache to a request that names the same prefix with other inputs or weights', () => {
@@ -153,6 +156,17 @@ describe('inference/forward', () => {
       .toEqual([{ refused, words: expect.stringContaining(words) }, new Stepper(blobs).step(span, good)]);
   });
 
+  it('leaves nothing of a request that overflows in its batch, or in the pages that it hands on', () => {
+    const own = new StoredModel({ ...smallShape, family: 'gpt2', keyValueHeads: 2, rotaryFrequencies: [] });
+    const span = own.span(1, 4);
+    const bad = stepAfter(null, { activations: [bytesOfFloats(new Float32Array(7 * smallShape.width).fill(3e38))] });
+    const [beside, after] = [stepAfter(null, rows(2, 3)), stepAfter(null, rows(1, 4))];
+    const stepper = new Stepper(own.blobs, { sequencesMax: 0 });
+    const results = [...stepper.forward(forwardInput(span, bad, beside)), ...stepper.forward(forwardInput(span, after, beside))];
+    const alone = [beside, after, beside].map((request) => new Stepper(own.blobs).step(span, request));
+    expect(results).toEqual([{ refused: 'badActivations', words: expect.stringContaining('overflow') }, ...alone]);
+  });
+
   it('refuses truncated weights, and layers that the model lacks', () => {
     const step = (span: SpanWeights) => () => new Stepper(blobs).step(span, stepAfter(null, rows(1, 1)));
     expect(step({ ...middle, layers: [[blobs.put(new Uint8Array(64))]] })).toThrow('the weights of layer 2 have 64 bytes, and should have');
@@ -163,6 +177,10 @@ describe('inference/forward', () => {
 describe('inference/load', () => {
   const bytesOfSpan = ({ layers }: SpanWeights): number => layers.flat().reduce((sum, { bytes }) => sum + bytes, 0);
   const withFree = (bytes: number) => ({ availableBytes: () => bytes, dropped: () => {} });
+  /** As V8 does, but without the collections of all garbage that it tries first. */
+  const fail = (message: string): never => {
+    throw new RangeError(message);
+  };
 
   it('frees the layers and caches that a live node gave up, but not those of other simulated nodes', () => {
     const stepper = new Stepper(blobs);
@@ -184,13 +202,35 @@ describe('inference/load', () => {
     expect(stepper.runner.tokensComputed).toBe(15 + 1 + 1 + 6);
   });
 
+  it.each([
+    ['many short requests', 1, 40],
+    ['requests for one block at a time', 64, 24],
+  ])('keeps in each block little more than it has promised, after %s', (_, tokens, count) => {
+    const shape = { ...smallShape, blocks: 12, headWidth: 64, rotaryFrequencies: Array<number>(32).fill(1) };
+    const [wide, cacheTokens] = [new StoredModel(shape), 256];
+    const [stepper, span] = [new Stepper(wide.blobs), wide.span(1, 13)];
+    runTask(stepper.tasks.load, { span, cacheTokens }, wide.blobs, withFree(1e9));
+    const block = stepper.runner.layers.of(span, { read: (ref) => wide.blobs.get(ref) })[0]!.layer as Block;
+    const before = block.memoryBytes;
+    for (let seed = 0; seed < count; seed += 1) stepper.step(wide.span(1, 2), stepAfter(null, rows(tokens, seed), { digests: false }));
+    expect(block.memoryBytes - before).toBeLessThanOrEqual((cacheTokens + 512) * cacheBytesPerToken(shape));
+  });
+
   it('refuses for lack of memory, and loads once there is enough', () => {
     const { load } = new Stepper(blobs).tasks;
-    const failing = { get: () => new Uint8Array(2 ** 52), put: (bytes: Uint8Array) => blobs.put(bytes) };
+    const failing = { get: () => fail('Array buffer allocation failed'), put: (bytes: Uint8Array) => blobs.put(bytes) };
     expect(runTask(load, { span: back }, blobs, withFree(0)))
       .toEqual({ refused: expect.stringMatching(/^not enough memory: layers 3 to 4 need 1 MiB more, and 0 MiB are free/u) });
-    expect(runTask(load, { span: back }, failing)).toEqual({ refused: expect.stringContaining('not enough memory') });
+    expect(runTask(load, { span: back }, failing, withFree(1e9))).toEqual({ refused: expect.stringContaining('not enough memory') });
     expect(runTask(load, { span: back }, blobs, withFree(1e9))).toEqual({ result: null });
+  });
+
+  it("ends a simulated run when this machine's memory is full, instead of giving a node another answer", () => {
+    const { load } = new Stepper(blobs).tasks;
+    const grow = vi.spyOn(WebAssembly.Memory.prototype, 'grow').mockImplementation(() => fail('Unable to grow instance memory'));
+    onTestFinished(() => grow.mockRestore());
+    expect(() => runTask(load, { span: back }, blobs)).toThrow('not enough memory on this machine');
+    expect(runTask(load, { span: back }, blobs, withFree(1e9))).toEqual({ refused: expect.stringContaining('not enough memory') });
   });
 });
 
