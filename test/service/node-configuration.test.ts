@@ -92,6 +92,15 @@ describe('the configuration of a node', () => {
     expect((await configured({ environment: { ORRERY_NODE_CONFIG: file } })).scenario).toBe(join(folder, 'calm.yaml'));
   });
 
+  it('learns that its link is metered, and with what allowance', async () => {
+    const flags = { id: 'worker-03', ...least };
+    expect((await configured({ flags: { ...flags, metered: '2 KiB' } })).link).toEqual({ isMetered: true, allowanceBytes: 2_048 });
+    expect((await configured({ flags, text: 'metered: on' })).link).toEqual({ isMetered: true, allowanceBytes: null });
+    const environment = { ORRERY_NODE_METERED: 'off' };
+    expect((await configured({ flags, environment })).link).toEqual({ isMetered: false, allowanceBytes: null });
+    expect(await refusal({ flags, text: 'metered: maybe' })).toEqual([expect.stringContaining('metered: unknown word "maybe"')]);
+  });
+
   it('takes its number from the host name where it is asked to', async () => {
     const flags = { role: 'worker', index: 'hostname', ...least };
     expect((await configured({ flags, hostname: 'calm-worker-3' })).id).toBe('worker-03');

@@ -80,9 +80,10 @@ export class Arrivals {
     if (!this.#isHonest(message, missing) || bytes > limits.blobBytesMax) return this.#refuse(refused, 'tooLarge');
     if (!(await this.#budget.enter(from, bytes, gone))) return this.#refuse(refused, 'missingBlob');
     try {
-      this.#parts.received?.(bytes);
       // Where the sender has gone or no longer has them, the frame counts as lost.
       await transport()?.fetch(from, missing).catch(() => {});
+      // Only what has come counts: otherwise a peer could use up an allowance by naming blobs that it never sends.
+      this.#parts.received?.(missing.reduce((sum, ref) => sum + (hasBlob(ref) ? ref.bytes : 0), 0));
       if (missing.every(hasBlob)) await this.#deliver(frame);
       else this.#refuse(refused, 'missingBlob');
     } finally {

@@ -35,9 +35,11 @@ test('strangers who knock without end do not fill the disk, and are all counted'
 function connectionGaterOf(blobsOf: HostedNode['blobsOf'], fetch: Transport['fetch'] = async () => {}) {
   const { journal } = countedJournal();
   const fetched: BlobRef[] = [];
+  const [stored, received]: [Set<string>, number[]] = [new Set(), []];
   const arrivals = new Arrivals({
     journal, hosted: { id: 'worker-00', refusalOf: () => 'missingBlob', isSealed: () => false, blobsOf } as unknown as HostedNode,
-    hasBlob: () => false,
+    hasBlob: ({ blob }) => stored.has(blob),
+    received: (bytes) => received.push(bytes),
     transport: () => ({
       fetch: (peer, refs) => {
         fetched.push(...refs);
@@ -48,7 +50,7 @@ function connectionGaterOf(blobsOf: HostedNode['blobsOf'], fetch: Transport['fet
   });
   const hear = (from: NodeId, message: Message): Promise<void> =>
     arrivals.take({ from, incarnation: 0, protocol: 'training', key: '', occurrence: 0, cause: 0, bytes: encode(message) }, stays);
-  return { hear, fetched, rejected: journal.counters.rejected };
+  return { hear, fetched, stored, received, rejected: journal.counters.rejected };
 }
 
 const stays = new AbortController().signal;
@@ -63,6 +65,14 @@ test('nothing is fetched for a message whose blobs together are larger than one 
   await hear('worker-01', { kind: 'UpdatesGiven', blobs: [one, other, blobOf(-limits.blobBytesMax, 'c')] });
   expect(fetched).toEqual([]);
   expect(rejected).toEqual(new Map([['tooLarge', 2]]));
+});
+
+test('a metered link counts the frame and the blobs that came, and none that a peer only names', async () => {
+  const [sent, named] = [blobOf(5_000), blobOf(1_000_000, 'b')];
+  const { hear, stored, received } = connectionGaterOf(() => anything, async () => void stored.add(sent.blob));
+  const message = { kind: 'UpdatesGiven', blobs: [sent, named] };
+  await hear('worker-01', message);
+  expect(received).toEqual([encode(message).length, sent.bytes]);
 });
 
 test('nothing is fetched that is larger than what honest nodes of a training name', async () => {
