@@ -2,7 +2,8 @@ name: inference-on-devices
 about: >-
   What twelve requests of 24 tokens cost on ten phones that share a language model, with the device policy and without it. Four phones are
   plugged in, or nearly empty, or put into the sun after 15 s. In the mixed fleet charges differ, and three phones each are plugged in, warm
-  or on a metered link. Every token is computed twice. The figures of the devices are assumptions, scaled to a tiny model.
+  or on a metered link. It was studied first; the other three were added to show each cause alone. Every token is computed twice.
+  The figures of the devices are assumptions, scaled to a tiny model, without idle power.
 scenario: common/ten-servers.yaml
 axes:
   fleet:

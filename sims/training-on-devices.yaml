@@ -2,7 +2,7 @@ name: training-on-devices
 about: >-
   What twenty rounds cost on 24 phones when the selection of workers uses their reports of battery, heat and link, and when it does not.
   In the mixed fleet a quarter each is plugged in, in the sun or on a metered link. In the other all are cool, on batteries and on
-  free links.
+  free links. Rounds have no time-out, and the energy includes the idle power of all phones until the training ends.
   The data are split by Dirichlet 0.3. The figures of the devices are assumptions.
 scenario: common/mixed-phones.yaml
 axes:

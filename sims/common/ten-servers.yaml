@@ -10,7 +10,7 @@ inference:
 placement: { askEvery: 2s }
 network: { latency: 5ms }
 devices:
-  # Idle power is left out: no policy changes it.
+  # Idle power is left out, so that the energy is that of the requests alone.
   - { nodes: { layer-server: all }, profile: phone, memory: 1400 KiB, speed: 5 MFLOP/s, idle: 0, battery: 150, cooling: 10s }
   # Three draws of phones, which the cells make different.
   - { nodes: { layer-server: 4 } }

@@ -42,7 +42,7 @@ export function reportAfter(before: DeviceReport, device: DeviceReading, policy:
   return (Object.keys(after) as (keyof DeviceReport)[]).every((key) => after[key] === before[key]) ? before : after;
 }
 
-/** Large enough that any choice of serving devices is cheaper. It is finite, so that work goes on where there is no other device. */
+/** Above the highest cost of a serving device. They are finite, so that work goes on where there is no other device. */
 const dutyCosts = { serving: 1, declining: 1_000, leaving: 1_000_000 } as const;
 
 /** How many times dearer work is on this device than on a fit one; at least 1. */
