@@ -18,5 +18,6 @@ type AddVerb = (program: Command, surroundings: Surroundings, end: (exitCode: nu
 
 export const systemVerbs: Readonly<Record<string, AddVerb>> = {
   peer: addPeer, chat: addChat, privacy: addPrivacy, chain: addChain, market: addMarket, vm: addVm, tunnel: addTunnel,
-  fingerprint: addFingerprint, 'lint-transport': addLintTransport, infer: addInfer, manifest: addManifest, serve: addServe, receipts: addReceipts,
+  fingerprint: addFingerprint, 'lint-transport': addLintTransport,
+  infer: addInfer, manifest: addManifest, serve: addServe, receipts: addReceipts,
 };
