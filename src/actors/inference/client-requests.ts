@@ -46,6 +46,7 @@ export function endRequest(turn: ClientTurn, request: Request, end: Ending, word
   const tokens = releasedOf(request);
   for (const place of placesOf([request])) closeSeat(turn, place);
   noteEnd(turn, request);
+  if (node.running.includes(request)) node.isCrowded = false;
   node.running = node.running.filter((other) => other !== request);
   node.waiting = node.waiting.filter((other) => other !== request);
   if (request.isPrivate) node.ended = [...node.ended, { id, tokens, end, words, at: now }];
@@ -89,7 +90,9 @@ function failureOf(turn: ClientTurn, request: Request): readonly [Ending, string
     return ['noSecondOpinion', `${servers} disagree about ${layersOf(unchecked)}, and no other server can decide: add one`];
   }
   if (unchecked !== undefined) {
-    return ['noSecondOpinion', `no second server checks ${layersOf(unchecked)}: add one, or set inference.verifyEvery to off`];
+    const isOffered = routeOf({ ...turn, now: Infinity }, unchecked, (server) => server === unchecked.worker?.server) !== null;
+    const why = isOffered ? 'the others that hold them refuse or fail' : 'add one, or set inference.verifyEvery to off';
+    return ['noSecondOpinion', `no second server checks ${layersOf(unchecked)}: ${why}`];
   }
   const silent = new Set(placesOf([request]).flatMap(({ stage, duty }) => (stage[duty]!.pending === null ? [] : [stage[duty]!.server])));
   const why = request.setbacks >= setbacksMax ? `it lost ${setbacksMax} servers in a row` : `${[...silent].join(' and ')} did not answer`;
@@ -120,7 +123,7 @@ function settle(turn: ClientTurn): void {
     begin(turn, node.planned[0]!);
     node.planned = node.planned.slice(1);
   }
-  while (node.waiting.length > 0 && node.running.length < node.options.concurrency) {
+  while (node.waiting.length > 0 && !node.isCrowded && node.running.length < node.options.concurrency) {
     const request = { ...draftOf(node.waiting[0]!), advancedAt: now };
     Object.assign(node, { waiting: node.waiting.slice(1), running: [...node.running, request] });
     advance(turn, request);

@@ -25,10 +25,16 @@ export const placesOf = (requests: readonly Request[]): Place[] => requests.flat
 
 export const spanOf = ({ request, stage: { from, to } }: Omit<Place, 'duty'>) => ({ request: request.id, from, to });
 
-export const experienceOf = ({ experience }: Client, server: NodeId): Experience => experience[server] ?? noExperience;
+/** A server that counts as slow gets no steps that could show otherwise. So a client forgets what it has not confirmed for this long. */
+const rememberedUs = 300_000_000;
 
-export function learn({ node }: ClientTurn, server: NodeId, experience: Experience): void {
-  node.experience = { ...node.experience, [server]: experience };
+export function experienceOf({ experience, settledAt }: Client, server: NodeId): Experience {
+  const known = experience[server];
+  return known !== undefined && settledAt < known.learnedAt + rememberedUs ? known : noExperience;
+}
+
+export function learn({ node, now }: ClientTurn, server: NodeId, experience: Experience): void {
+  node.experience = { ...node.experience, [server]: { ...experience, learnedAt: now } };
 }
 
 /** Tells the servers to cover the layers of one of them with others. */
@@ -83,6 +89,16 @@ export function dismiss(turn: ClientTurn, place: Place, reason: Dismissal): void
   const experience = experienceOf(turn.node, server);
   if (reason !== 'dissent' && experience.restsUntil <= turn.now) learn(turn, server, afterFailure(experience, turn.now));
   note(turn, 'inference-replaced', { ...spanOf(place), server, reason });
+}
+
+/** Requests that do not fit into the caches together would push each other out for ever. So the youngest goes back to the queue. */
+export function deferYoungest(turn: ClientTurn): void {
+  const { node } = turn;
+  const youngest = node.running.at(-1)!;
+  for (const place of placesOf([youngest])) closeSeat(turn, place);
+  for (const request of node.running) request.setbacks = 0;
+  Object.assign(node, { running: node.running.slice(0, -1), waiting: [youngest, ...node.waiting], isCrowded: true });
+  note(turn, 'inference-deferred', { request: youngest.id });
 }
 
 export function dismissEverywhere(turn: ClientTurn, server: NodeId, reason: Dismissal): void {

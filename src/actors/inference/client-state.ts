@@ -56,7 +56,9 @@ export interface Client extends ClientReceipts {
   decodings: readonly { readonly key: string; readonly request: string; readonly index: number }[];
   /** How many requests and sessions it has named. */
   named: number;
-  experience: Readonly<Record<NodeId, Experience>>;
+  experience: Readonly<Record<NodeId, Experience & { readonly learnedAt: Micros }>>;
+  /** From a lack of room on the servers to the next end of a request, no waiting request begins. */
+  isCrowded: boolean;
   /** The time of its latest step. */
   settledAt: Micros;
 }

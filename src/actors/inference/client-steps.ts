@@ -12,7 +12,7 @@ import { costFactorOfServer } from '../../protocols/receipts/dues.ts';
 import { reject, send } from '../define.ts';
 import type { RoleEvent } from '../define.ts';
 import {
-  convict, dismiss, dismissEverywhere, doubtServer, experienceOf, involvedIn, isLeaving, learn, placesOf, routeOf, spanOf,
+  convict, deferYoungest, dismiss, dismissEverywhere, doubtServer, experienceOf, involvedIn, isLeaving, learn, placesOf, routeOf, spanOf,
 } from './client-seats.ts';
 import type { Place } from './client-seats.ts';
 import type { Client, ClientTurn, Request } from './client-state.ts';
@@ -24,10 +24,14 @@ type Happened<Type> = Extract<RoleEvent<InferenceMessage>, { readonly type: Type
 
 /** After this share of its patience, a client tells placement that a server is silent, so that others take its layers. */
 const silentShare = 1 / 32;
+/** After this share, it takes the server for gone. */
+const goneShare = 1 / 4;
 /** No deadline is longer than this share, so that a server cannot make a request fail by claiming to be slow. */
 const lateShare = 1 / 2;
 /** A replacement must replay the context, so it pays only against a server that is this many times slower. */
 const spareFactor = 8;
+/** A request that is refused as `full` tries other servers. After this many setbacks, the client runs fewer requests. */
+const crowdedSetbacks = 4;
 
 export const endsAtToken = ({ options }: Client, { tokens, promptTokens }: Request): boolean =>
   tokens.length > promptTokens && options.manifest.endTokens.includes(tokens.at(-1)!);
@@ -46,13 +50,21 @@ function stepOf({ options }: Client, { request, stage, duty }: Place): LayerStep
   };
 }
 
-/** Bounds a server's own deadline, which grows as the server slows down little by little, by what spare servers would take. */
-function allowedUs(turn: ClientTurn, stage: Stage, count: number, ownUs: Micros): Micros {
+/**
+ * Bounds a server's own deadline, which grows as the server slows down little by little, by what spare servers would take. A spare may
+ * lie about its speed to push honest servers out. So one that has just failed does not count, and each setback doubles the least bound.
+ */
+function allowedUs(turn: ClientTurn, { request, stage }: Place, count: number, ownUs: Micros): Micros {
   const { node } = turn;
   const { deadlineMin, patience } = node.options;
-  const spare = ownUs > deadlineMin ? routeOf(turn, stage, (server) => involvedIn(stage).includes(server)) : null;
+  const leastUs = deadlineMin * (1 << Math.min(request.setbacks, 30));
+  const isNoSpare = (server: NodeId): boolean => {
+    const { failures, restsUntil } = experienceOf(node, server);
+    return involvedIn(stage).includes(server) || (failures > 0 && turn.now < restsUntil + lateShare * patience);
+  };
+  const spare = ownUs > leastUs ? routeOf(turn, stage, isNoSpare) : null;
   const spareUs = spare?.reduce((sum, hop) => sum + experienceOf(node, hop.server).ratio * hopUs(node.placement, hop, count), 0);
-  return Math.ceil(Math.min(ownUs, lateShare * patience, Math.max(deadlineMin, spareFactor * (spareUs ?? Infinity))));
+  return Math.ceil(Math.min(ownUs, lateShare * patience, Math.max(leastUs, spareFactor * (spareUs ?? Infinity))));
 }
 
 export function sendSteps(turn: ClientTurn, request: Request): void {
@@ -67,7 +79,7 @@ export function sendSteps(turn: ClientTurn, request: Request): void {
     const drawn = stage === request.stages.at(-1) ? Math.max(0, Math.min(count, seat.position + count + 1 - request.settled)) : 0;
     // Placement may have lost sight of a server that still answers.
     const expectedUs = hopUs(node.placement, { server: seat.server, from: stage.from, to: stage.to }, count) || deadlineMin;
-    const lateAt = now + allowedUs(turn, stage, count, deadlineUs(experienceOf(node, seat.server), expectedUs, deadlineMin));
+    const lateAt = now + allowedUs(turn, place, count, deadlineUs(experienceOf(node, seat.server), expectedUs, deadlineMin));
     Object.assign(seat, { steps: seat.steps + 1, pending: { count, drawn, sentAt: now, expectedUs, lateAt, repeatAt: lateAt } });
     turn.commands.push(send(seat.server, stepOf(node, place)));
   }
@@ -86,7 +98,9 @@ export function relieve(turn: ClientTurn, request: Request): void {
     }
     if (!isLate && !isLeaving(node, server)) continue;
     const involved = involvedIn(place.stage);
-    if (routeOf(turn, place.stage, (other) => involved.includes(other) || (!isLate && isLeaving(node, other))) !== null) {
+    // A server that wants to leave would soon hand the layers back, so it replaces only one that seems gone.
+    const isGone = isLate && (!(server in node.placement.view) || now - pending.sentAt >= goneShare * node.options.patience);
+    if (routeOf(turn, place.stage, (other) => involved.includes(other) || (!isGone && isLeaving(node, other))) !== null) {
       if (isLate) learn(turn, server, afterMiss(experienceOf(node, server), pending.expectedUs, now - pending.sentAt));
       dismiss(turn, place, isLate ? 'slow' : 'leaving');
     } else if (isLate && pending.repeatAt <= now) {
@@ -146,6 +160,7 @@ function takeRefusal(turn: ClientTurn, { from: server, message }: Happened<'Laye
   const place = placeOf(turn.node, server, message);
   if (place === undefined) return;
   dismiss(turn, place, message.reason);
+  if (message.reason === 'full' && place.request.setbacks >= crowdedSetbacks && turn.node.running.length > 1) deferYoungest(turn);
   if (message.reason === 'notHeld') turn.node.placement = noteDenial(turn.node.placement, server, place.stage, turn.now);
   if (message.reason === 'failed' || message.reason === 'otherModel') doubtServer(turn, server, 'refuses');
 }

@@ -25,7 +25,7 @@ function start(input: StartInput): Client {
     placement: startClientPlacement(input),
     ...startClientReceipts(input),
     planned: options.requests.filter(({ client }) => client === self),
-    running: [], waiting: [], ended: [], readers: [], decodings: [], named: 0, experience: {}, settledAt: 0,
+    running: [], waiting: [], ended: [], readers: [], decodings: [], named: 0, experience: {}, isCrowded: false, settledAt: 0,
   };
 }
 

@@ -33,7 +33,7 @@ export interface Server {
   receipts: Earnings;
   settling: Settling;
   sessions: readonly Session[];
-  /** In the order of arrival; at most one for each session. */
+  /** At most one for each session. */
   queue: readonly Job[];
   /** What is being computed, and how many batches have begun. */
   batch: readonly Job[];

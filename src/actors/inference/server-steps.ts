@@ -8,7 +8,7 @@ import { layerCount } from '../../ml/transformer/shape.ts';
 import type { ForwardResult, StepRequest, StepResult } from '../../ml/transformer/task-inputs.ts';
 import { stepBytesMax } from '../../protocols/inference/messages.ts';
 import type { Chunks, InferenceMessage, LayerStep, LayerStepDone, RefusalReason } from '../../protocols/inference/messages.ts';
-import { positionsIn } from '../../protocols/inference/payloads.ts';
+import { positionsIn, stepTokensOf } from '../../protocols/inference/payloads.ts';
 import { servedSpan } from '../../protocols/placement/placement.ts';
 import { compute, reject, send } from '../define.ts';
 import type { RoleEvent } from '../define.ts';
@@ -58,7 +58,8 @@ function reasonToRefuse(server: Server, { client, step, count }: Job, session: S
   if (!isHeld(server, step)) return 'notHeld';
   if (session === undefined && step.position > 0) return 'unknownSession';
   const mostDrawn = step.to === layerCount(shape) ? count : 0;
-  const isSound = count > 0 && step.from < step.to && (step.draw?.last ?? 0) <= mostDrawn && step.position + count <= shape.contextTokens;
+  const fits = count > 0 && count <= stepTokensOf(shape) && step.position + count <= shape.contextTokens;
+  const isSound = fits && step.from < step.to && (step.draw?.last ?? 0) <= mostDrawn;
   if (!isSound || (session !== undefined && (session.from !== step.from || session.to !== step.to))) return 'badStep';
   return hasRoom(server, client, step, step.position + count) ? null : 'full';
 }
@@ -85,7 +86,7 @@ function requestOf(server: Server, { client, step }: Job): StepRequest {
   return { past, position, prefix, input: from === 0 ? { tokens } : { activations }, ...(draw === null ? {} : { draw }) };
 }
 
-/** A batch is the oldest step, and those of the same layers that fit beside it. */
+/** A batch is the first step of the queue, and those of the same layers that fit beside it. */
 function beginBatch(turn: ServerTurn): void {
   const { node } = turn;
   if (node.batch.length > 0) return;
@@ -124,6 +125,9 @@ function endBatch(turn: ServerTurn, key: string, steps: ForwardResult['steps'] |
     if (result === undefined || 'refused' in result) refuse(turn, job.client, job.step, result === undefined ? 'failed' : 'badStep');
     else answerStep(turn, job, session, result);
   }
+  // Clients take turns, so that one with many sessions delays the others by one batch.
+  const wasFirst = ({ client }: Job): boolean => client === node.batch[0]?.client;
+  node.queue = [...node.queue.filter((job) => !wasFirst(job)), ...node.queue.filter(wasFirst)];
   node.batch = [];
 }
 

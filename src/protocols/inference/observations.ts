@@ -19,6 +19,7 @@ export type InferenceObservations = {
   };
   'inference-assigned': OfSpan & { server: NodeId; duty: Duty };
   'inference-replaced': OfSpan & { server: NodeId; reason: Dismissal };
+  'inference-deferred': { request: string };
   'inference-split': OfSpan & { cuts: readonly number[] };
   'inference-disputed': OfSpan & { position: number; servers: readonly NodeId[] };
   'inference-convicted': OfSpan & { server: NodeId; reason: 'outvoted' | 'malformed' | 'inconsistent' };
@@ -35,6 +36,7 @@ export const inferenceRecords: Readonly<Record<keyof InferenceObservations, stri
   'inference-begun': 'a client took a `request`; one of the scenario has its `prompt`, and the tokens `expected` of one machine',
   'inference-assigned': 'a client gave a `server` the `duty` of worker or checker for the layers `from` to before `to`',
   'inference-replaced': 'a client took the layers `from` to before `to` away from a `server`, for a `reason`',
+  'inference-deferred': 'a client put a running `request` back into its queue, because the servers lack room for all',
   'inference-split': 'a client divided the layers `from` to before `to` at `cuts`, to fit the spans that servers hold',
   'inference-disputed': '`servers` disagreed about a `position` of a request',
   'inference-convicted': 'a client found that a `server` gave a false result, and does not use it again',

@@ -19,7 +19,7 @@ import { SteppedActor } from '../../support/stepped-actor.ts';
 const [server, client] = ['layer-server-00', 'inference-client-00'];
 const limits = 'sessions: 3, sessionsPerClient: 2, cacheTokens: 20, concurrency: 1, queue: 1, verifyEvery: off';
 const file = fileURLToPath(new URL('../../protocols/inference/two-halves.yaml', import.meta.url));
-const loaded = await loadScenario({ file, overrides: [`inference={ ${limits} }`], systems });
+const loaded = await loadScenario({ file, overrides: [`inference={ ${limits} }`, 'placement.askEvery=1h'], systems });
 if (loaded.kind === 'refused') throw new Error(loaded.problems[0]!.message);
 const data = await readDataFiles(loaded.scenario, loaded.registry, loaded.place, undefined);
 if (data.kind === 'refused') throw new Error(data.problems[0]!.message);
@@ -56,6 +56,8 @@ describe('a server', () => {
     [{ tokens: [512] }, 'badStep'], [{ from: 3, to: 2, tokens: [], activations: [new Uint8Array(256)] }, 'badStep'],
     [{ from: 1, tokens: [], activations: [nan] }, 'badStep'], [{ from: 1, tokens: [], activations: [new Uint8Array(255)] }, 'badStep'],
     [{ tokens: Array<number>(21).fill(1) }, 'full'],
+    // The result of 241 tokens would not fit into a frame.
+    [{ tokens: Array<number>(240).fill(1) }, 'full'], [{ tokens: Array<number>(241).fill(1) }, 'badStep'],
   ])('refuses bad step %# without computing it', (changes, reason) => {
     const actor = serving().hear(client, stepOf(changes));
     expect([actor.sent, actor.rejected, actor.asked]).toMatchObject([[{ message: { kind: 'LayerStepRefused', reason } }], [reason], []]);
@@ -68,6 +70,14 @@ describe('a server', () => {
     expect(['0.1', '0.2'].map((session) => open('inference-client-01', session))).toEqual(['open', 'full']);
     actor.tell({ type: 'linkDown', peer: client, reason: 'reset' });
     expect(open('inference-client-01', '0.2')).toBe('open');
+  });
+
+  it('takes clients in turn', () => {
+    const actor = serving();
+    const { task, key } = taskOf(actor.hear(client, stepOf()))!;
+    actor.hear(client, stepOf({ session: '0.2', to: 3 })).hear('inference-client-01', stepOf({ to: 2 }));
+    actor.tell({ type: 'computeFailed', task, key, reason: 'no memory' });
+    expect((taskOf(actor)!.input as ForwardInput).span.layers).toHaveLength(2);
   });
 
   it('batches the steps that came during a batch, and computes a repeated step once', () => {
@@ -92,13 +102,43 @@ describe('a client', () => {
   const operate = (actor: SteppedActor, verb: string, input: ValueMap): Value[] =>
     outcomes(actor.tell({ type: 'operation', id: verb, name: `inference.${verb}`, input }));
   const begin = (actor: SteppedActor, prompt: readonly number[], tokensMax = 2) => operate(actor, 'begin', { prompt, tokensMax, sampling });
-  const offered: Message = {
+  const offering = (roundTripUs: number): Message => ({
     kind: 'LayersOffered', askedAt: null,
     offer: {
-      model, incarnation: 0, revision: 1, memoryBytes: 1e9, flopsPerSecond: 1e9, bitsPerSecond: 1e9, roundTripUs: 1_000, device: fitReport,
+      model, incarnation: 0, revision: 1, memoryBytes: 1e9, flopsPerSecond: 1e9, bitsPerSecond: 1e9, roundTripUs, device: fitReport,
       hasAllWeights: true, serving: { from: 0, to: 8 }, fixed: null, plan: [],
     },
-  };
+  });
+  const [offered, other] = [offering(1_000), 'layer-server-01'];
+  const stepsOf = ({ sent }: SteppedActor) =>
+    sent.flatMap(({ to, message }) => (message.kind === 'LayerStep' ? [{ ...(message as LayerStep), server: to }] : []));
+
+  it('finishes on a slow server, although another claims to be fast and refuses every step', () => {
+    const actor = started(client).hear(server, offering(1_000_000)).hear(other, offered);
+    begin(actor, [1], 3);
+    let [underWay, ticks, dismissals] = [{ ...stepsOf(actor)[0]!, sentAt: 0 }, 0, 0];
+    for (; ticks < 200 && actor.isIn('generating'); ticks += 1) {
+      const { server: asked, session, step, sentAt } = underWay;
+      actor.wait(100_000);
+      if (asked === other) actor.hear(other, { kind: 'LayerStepRefused', session, step, reason: 'full' });
+      else if (ticks - sentAt < 10) actor.hear(other, offered);
+      else actor.hear(server, { kind: 'LayerStepDone', session, step, tokens: [7], activations: [] });
+      dismissals += Number(actor.recorded.includes('inference-replaced'));
+      for (const next of stepsOf(actor)) underWay = { ...next, sentAt: ticks };
+    }
+    expect([actor.recorded.includes('inference-timed'), dismissals]).toEqual([true, 1]);
+  });
+
+  it('returns to a fast server some minutes after it was late', () => {
+    const actor = started(client).hear(server, offered).hear(other, offering(5_000));
+    const chosenAfter = (waitUs: number): string => {
+      const request = begin(actor.wait(waitUs), [1])[0] as ValueMap;
+      const chosen = stepsOf(actor)[0]!.server;
+      operate(actor.wait(waitUs === 0 ? 400_000 : 0).hear(server, offered), 'cancel', request);
+      return chosen;
+    };
+    expect([0, 10_000_000, 300_000_000].map(chosenAfter)).toEqual([server, other, server]);
+  });
 
   it('declines what is too long, unknown or too much, and runs the next request when one is cancelled', () => {
     const actor = started(client).hear(server, offered);

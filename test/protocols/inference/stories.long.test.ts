@@ -65,6 +65,14 @@ describe('a request goes on', () => {
     expect(Math.max(...of('inference-batch').map(({ tokens }) => tokens))).toBe(6);
     expect(verdict.rejected['full']).toBeGreaterThan(0);
   });
+
+  it('beside others with which it does not fit into the caches, because the youngest waits', async () => {
+    const requests = 'inference.requests=[{ at: 500ms, prompt: The planets move around the Sun, tokensMax: 50, times: 4, every: 100ms }]';
+    const limits = ['inference.cacheTokens=64', 'inference.chunkTokens=4', 'inference.patience=30s'];
+    const { verdict, of } = await story([requests, ...limits, completes]);
+    expect(verdict.findings).toEqual([]);
+    expect(of('inference-deferred').length).toBeGreaterThan(0);
+  });
 });
 
 describe('a request waits, and then fails with a reason', () => {
@@ -79,6 +87,14 @@ describe('a request waits, and then fails with a reason', () => {
     const { of } = await story(set);
     expect(of('inference-ended')).toMatchObject([{ end, words: expect.stringContaining(words) }]);
   });
+});
+
+it('model-on-phones convicts, loses and replaces the phones that it names, and its newcomer fetches layers and computes', async () => {
+  const { observations, of } = await inferenceRun('scenarios/model-on-phones.yaml', 1);
+  const replaced = of('inference-replaced').map(({ server: name, reason }) => `${name} ${reason}`);
+  expect(replaced).toEqual(expect.arrayContaining([`${server(1)} convicted`, `${server(2)} linkDown`, `${server(3)} slow`]));
+  expect(observations.filter(({ node, kind }) => node === server(6) && kind === 'weights-fetched')).not.toEqual([]);
+  expect(observations.filter(({ kind }) => kind === 'work-accepted').flatMap(({ data }) => data['servers'])).toContain(server(6));
 });
 
 it('a server drops the sessions of a client that has fallen silent', async () => {
