@@ -26,7 +26,7 @@ it.each([
   const { scenario } = await scenarioOf(smallLive, { set: { devices } });
   const [read, ended] = [Promise.withResolvers<DeviceReading>(), Promise.withResolvers<void>()];
   const tell = act<object, RoleEvent>(({ event }) => {
-    if (event.type === 'deviceRead') read.resolve(event.device);
+    if ('device' in event) read.resolve(event.device);
     return {};
   });
   const reader = roleOf(roleSetup<object, RoleEvent>().createMachine({
