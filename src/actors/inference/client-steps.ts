@@ -5,7 +5,7 @@ import { afterMiss, afterResult, deadlineUs } from '../../protocols/inference/de
 import type { InferenceMessage, LayerStep } from '../../protocols/inference/messages.ts';
 import { payloadOf, positionsIn, rowsOf } from '../../protocols/inference/payloads.ts';
 import { accept, inputsOf, prefixOf, reachOf, undrawn } from '../../protocols/inference/transcript.ts';
-import type { Conviction, Row, Stage } from '../../protocols/inference/transcript.ts';
+import type { Conviction, Row } from '../../protocols/inference/transcript.ts';
 import { hopUs } from '../../protocols/placement/routes.ts';
 import { noteDenial } from '../../protocols/placement/view.ts';
 import { costFactorOfServer } from '../../protocols/receipts/dues.ts';
