@@ -125,9 +125,9 @@ describe('the packed package', () => {
     expect(run('replay', '--quiet').status).toBe(0);
   });
 
-  test("brings the explorer's page built, since nobody has vite there", async () => {
+  test.each([['explorer', ''], ['chat', 'chat']])('brings the page of the %s built, since a project has no vite', async (_, folder) => {
     const module = (await import(join(installed, 'dist', 'server', 'page-files.js'))) as { pageFiles: typeof pageFiles };
-    const files = await module.pageFiles();
+    const files = await module.pageFiles(folder);
     const page = new TextDecoder().decode(files.get('/index.html')?.bytes);
     const [, script] = /src="\.(\/assets\/[^"]+\.js)"/u.exec(page)!;
     expect(files.get(script!)?.type).toBe('text/javascript; charset=utf-8');

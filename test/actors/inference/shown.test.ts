@@ -61,6 +61,20 @@ it('ends the bars of a server when it stops, and a shared one with its last requ
   expect(rows[0]!.values.map((changes) => changes.at(-1)!.text)).toEqual(['battery empty', '0 %', '45 °C, slowed']);
 });
 
+it.each<[string, ValueMap, string[], string]>([
+  ['inference-deferred', {}, [], 'waiting'],
+  ['inference-split', { ...whole, cuts: [2] }, [], 'streaming'],
+  ['inference-assigned', { ...whole, server: second, duty: 'worker' }, ['computes'], 'streaming'],
+])('shows no duty that %s has ended', (kind, data, duties, state) => {
+  const { map, texts } = shown([
+    ...story.filter(([seconds]) => seconds <= 2),
+    [2, client, 'inference-assigned', { request: 'a', server: second, duty: 'checker', ...whole }],
+    [3, client, kind, { request: 'a', ...data }],
+  ]).replay;
+  const lasting = map.rows.flatMap(({ bars }) => bars).filter(({ text, untilUs }) => text !== 'holds' && untilUs === null);
+  expect([lasting.map(({ text }) => text), texts.items[0]!.states.at(-1)!.text]).toEqual([duties, state]);
+});
+
 it('reports the text without control characters, the pace, and the readings of devices', () => {
   const { tables, devices } = shown(story);
   expect(tables['texts']!.rows).toEqual([['request 1', '[Say] \uFFFD[2Jone↵\uFFFDtwo'], ['request 2', 'private: 1 token']]);

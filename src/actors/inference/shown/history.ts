@@ -129,12 +129,19 @@ export class InferenceHistory {
       }
     } else if (kind === 'inference-assigned') {
       const what = data['duty'] === 'checker' ? 'checks' : 'computes';
-      this.#relieve(request, at, ({ stint }) => stint.what === what && overlaps(stint));
+      // A checker that becomes the worker checks no more.
+      this.#relieve(request, at, (duty) => (duty.stint.what === what || duty.server === server) && overlaps(duty.stint));
       request.duties.push({ server, stint: this.#open(this.#server(server), what, span, at) });
     } else if (kind === 'inference-replaced') {
       request.replacements += 1;
       this.#relieve(request, at, (duty) => duty.server === server && overlaps(duty.stint));
       interrupt('replaced', 'alert', server, `it lost ${spanWords(span)}, because ${dismissals.get(reason) ?? `it refused: ${reason}`}`);
+    } else if (kind === 'inference-split') {
+      this.#relieve(request, at, ({ stint }) => overlaps(stint));
+    } else if (kind === 'inference-deferred') {
+      this.#relieve(request, at, () => true);
+      this.#note(seen, 'deferred', 'alert', '', `${request.name}: it went back into the queue, because the servers lack room`);
+      setState(request.states, { at, text: 'waiting', tone: 'quiet' });
     } else if (kind === 'inference-disputed') {
       const position = numberIn(data, 'position');
       this.#note(seen, 'disputed', 'alert', '', `${request.name}: results of ${spanWords(span)} differ at position ${position}`);

@@ -102,7 +102,7 @@ export const inferenceReport: ReportDefinition = {
     {
       name: 'tokens-by-time', title: 'Tokens by time', data: 'tokens',
       measure: ['firstTokenSeconds', 'longestPauseSeconds', 'tokensPerSecond'],
-      caption: 'The released tokens of each request. A dashed line is a server that stopped or was convicted, a dotted one a replacement.',
+      caption: 'Released tokens by request. Dashed: a server stopped or was convicted, or a request failed. Dotted: a replacement.',
     },
     { name: 'layers-by-time', title: 'Layers by time', data: 'holdings', caption: 'The first and last layer that each server held.' },
   ],
