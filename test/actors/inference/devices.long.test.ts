@@ -39,3 +39,12 @@ it(`a metered server becomes the second holder that verification needs, seed ${s
   const fleet = ['nodes.layer-server=[0, 2]', 'placement.servers={}', 'devices.1.plugged=true', 'inference.requests.0.tokensMax=8'];
   expect(await run(...fleet, 'inference.verifyEvery=4')).toMatchObject({ verdict: 'pass', meteredFetches: true });
 });
+
+it.each([
+  ['slow: { nodes: { id: layer-server-00 }, factor: 30 }, for: 3s', ['layer-server-00']],
+  ['pause: { id: layer-server-00 }, for: 1m', ['layer-server-00', 'layer-server-01']],
+])(`a server that is leaving replaces one that is gone, and none that is only late: %s, seed ${seed}`, async (fault, servers) => {
+  const fleet = ['nodes.layer-server=2', 'devices.1.plugged=true', 'devices.2={ nodes: { layer-server: 1..1 }, charge: 3% }'];
+  expect(await run(...fleet, 'inference.requests.0.tokensMax=24', `faults=[{ id: late, at: 4200ms, ${fault} }]`))
+    .toMatchObject({ verdict: 'pass', servers });
+});
