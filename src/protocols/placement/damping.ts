@@ -17,7 +17,7 @@ function figuresOf(offer: Offer | undefined): string {
   if (offer === undefined) return 'absent';
   const { incarnation, memoryBytes, flopsPerSecond, bitsPerSecond, roundTripUs, fixed, device: { duty, isMetered } } = offer;
   const span = fixed === null ? 'free' : [fixed.span?.from, fixed.span?.to];
-  return [incarnation, memoryBytes, flopsPerSecond, bitsPerSecond, roundTripUs, span, duty === 'leaving', isMetered].join();
+  return [incarnation, memoryBytes, flopsPerSecond, bitsPerSecond, roundTripUs, span, duty === 'serving', isMetered].join();
 }
 
 export const isFlapping = ({ penalties }: Placement, server: NodeId): boolean => (penalties[server] ?? 0) > changesMax;

@@ -39,7 +39,7 @@ function membersOf(state: Placement, own: Offer): Member[] {
   return inIdOrder([state.setup.self, ...Object.keys(state.view).filter((server) => isMeasured(state, server))]).map((server) => {
     const offer = state.view[server]?.offer ?? own;
     const { memoryBytes, flopsPerSecond, bitsPerSecond, roundTripUs, fixed, serving, device } = offer;
-    const isReliable = device.duty !== 'leaving' && !isDoubted(state, server, offer);
+    const isReliable = device.duty === 'serving' && !isDoubted(state, server, offer);
     return { server, memoryBytes, flopsPerSecond, bitsPerSecond, roundTripUs, fixed, serving, isReliable, isMetered: device.isMetered };
   });
 }

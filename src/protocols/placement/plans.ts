@@ -19,7 +19,7 @@ export type Member = Figures & {
   readonly server: NodeId;
   readonly memoryBytes: number;
   readonly fixed: { readonly span: Span | null } | null;
-  /** False if it is doubted or leaving. */
+  /** False if it is doubted, or if its device declines or leaves. */
   readonly isReliable: boolean;
   /** These two guide the search, and do not affect the order of plans. A metered server moves only to fill a hole. */
   readonly isMetered: boolean;

@@ -53,7 +53,7 @@ export function whyNoRoute({ setup: { costs }, view }: Watch): string {
   if (holes.length === 0) return 'every server of some layer has failed or is barred. Add or restart a server';
   const missing = `no server holds ${holes.length === 1 ? 'layer' : 'the layers'} ${holes.join(', ')}`;
   const isPlanned = (layer: number): boolean => offers.some(({ plan }) => plan.some((hop) => hop.server in view && includes(hop, layer)));
-  if (!holes.every(isPlanned)) return `${missing}: ${shortageWords(costs, offers.map(({ memoryBytes }) => memoryBytes))}`;
+  if (!holes.every(isPlanned)) return shortageWords(costs, offers.map(({ memoryBytes }) => memoryBytes));
   if (offers.some(({ hasAllWeights }) => hasAllWeights)) return `${missing} yet: servers are fetching and loading the weights`;
   return `${missing}, and no server has their weights. Start a server that has the model's files`;
 }

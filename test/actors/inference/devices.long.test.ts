@@ -48,3 +48,8 @@ it.each([
   expect(await run(...fleet, 'inference.requests.0.tokensMax=24', `faults=[{ id: late, at: 4200ms, ${fault} }]`))
     .toMatchObject({ verdict: 'pass', servers });
 });
+
+it(`a metered server takes over from holders that all decline, seed ${seed}`, async () => {
+  const fleet = ['devices.0.charge=15%', 'devices.1.charge=15%', 'devices.2.plugged=true', 'inference.requests.0.tokensMax=8'];
+  expect(await run(...fleet)).toMatchObject({ verdict: 'pass', servers: ['layer-server-02'] });
+});

@@ -72,7 +72,7 @@ describe('holes', () => {
     const network = Network.of(9, [3, 3]).run(second);
     const words = 'the model needs 18 KiB (its weights twice, and caches), and 2 servers can hold 12 KiB. Add a server';
     expect(wordsOf(network, 'layers-lack-memory')).toContain(words);
-    expect(whyNoRoute(network.watch)).toContain(`no server holds the layers 3, 4, 5: ${words}`);
+    expect(whyNoRoute(network.watch)).toContain(words);
   });
 
   it('says when the weights are gone, and recovers when their source returns', () => {
