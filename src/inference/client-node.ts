@@ -13,7 +13,7 @@ import type { Generation } from './served-model.ts';
 
 /** The fields that are read of each result; a later version of a node may send more. */
 const Described = Schema.Struct({
-  name: Schema.String, shape: Schema.Unknown, contextTokens: CountSchema, ready: Schema.Boolean,
+  name: Schema.String, shape: Schema.Unknown, contextTokens: CountSchema, endTokens: Schema.Array(CountSchema), ready: Schema.Boolean,
   route: Schema.Array(Schema.Struct({ server: NodeIdSchema, from: CountSchema, to: CountSchema })),
 });
 const isDescribed = Schema.is(Described);
@@ -71,12 +71,14 @@ export class ClientNode {
         const pause = sleep(readEveryMs);
         yield* tokens.slice(0, tokensMax - from);
         from += tokens.length;
+        // The node shortens a request that exceeds its servers' caches. That must not look like the end of the text.
+        if (end === 'length' && from < tokensMax) throw this.#tooLong();
         if (end === 'end' || end === 'length') return;
         if (end !== null) throw new NodeFailed(`The network could not finish the request (${shown(end)}): ${shown(words)}.`);
         if (from < tokensMax) await pause;
       }
     } finally {
-      // The node drops a request that is not read, so a failure here costs only some work.
+      // If this fails, the node finishes the request and then forgets it.
       void this.#ask('inference.cancel', { request }, Schema.is(Schema.Unknown)).catch(() => {});
     }
   }
@@ -103,9 +105,12 @@ export class ClientNode {
     if (code === 200 && hasResult(answer) && isResult(answer.result)) return answer.result;
     if (code === 404 || !isRefusal(answer)) throw new NodeFailed(`${node} does not answer as an inference-client of this version.`, code);
     if (answer.declined === 'busy') throw new ApiError('rate_limit_exceeded', `${node} has as many requests as it takes. Try again soon.`);
-    if (code === 413 || answer.declined === 'contextTooLong') {
-      throw new ApiError('context_length_exceeded', `${node} takes no request of this length. Shorten it, or ask for fewer tokens.`);
-    }
+    if (code === 413 || answer.declined === 'contextTooLong') throw this.#tooLong();
     throw new NodeFailed(`${node} refused: ${shown(answer.message)}`, code);
+  }
+
+  #tooLong(): ApiError {
+    const message = `The node at ${this.#address} takes no request of this length. Shorten it, or ask for fewer tokens.`;
+    return new ApiError('context_length_exceeded', message);
   }
 }

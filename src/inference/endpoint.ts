@@ -60,15 +60,19 @@ export async function serveEndpoint(options: EndpointOptions): Promise<Endpoint>
   const timeouts = { requestTimeout: receiveMs, headersTimeout: receiveMs, connectionsCheckingInterval: receiveMs / 10 };
   const server = createServer(timeouts, (request, response) => void api.answer(request, response));
   server.maxConnections = connections;
+  server.on('drop', () => api.count('too_many_connections'));
   const port = await listening(server, options.port);
   server.on('error', () => {}); // An error while accepting a connection loses only that connection.
   return { address: `http://127.0.0.1:${port}`, close: () => ended(server) };
 }
 
+/** A connection past the limit is closed without an answer. */
+type Reason = ErrorCode | 'too_many_connections';
+
 class Api {
   readonly #options: EndpointOptions;
   readonly #created = Math.floor(Date.now() / 1_000);
-  readonly #refused = new Map<ErrorCode, number>();
+  readonly #refused = new Map<Reason, number>();
   #running = 0;
   #tokens = 0;
 
@@ -86,10 +90,14 @@ class Api {
     }
   }
 
+  count(reason: Reason): void {
+    this.#refused.set(reason, (this.#refused.get(reason) ?? 0) + 1);
+  }
+
   #refuse(error: unknown, request: IncomingMessage, response: ServerResponse): void {
     if (!(error instanceof ApiError)) this.#options.failed(error);
     const refusal = error instanceof ApiError ? error : new ApiError('internal_error', 'The server failed. Its log says why.');
-    this.#refused.set(refusal.code, (this.#refused.get(refusal.code) ?? 0) + 1);
+    this.count(refusal.code);
     if (response.headersSent) return void response.end(`data: ${JSON.stringify(refusal)}\n\n`);
     if (refusal.status === 429 || refusal.status === 503) response.setHeader('Retry-After', 1);
     if (!request.readableEnded) response.setHeader('Connection', 'close');

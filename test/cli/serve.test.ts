@@ -12,10 +12,11 @@ import { ended, listening } from '../../src/server/loopback.ts';
 import { orreryHere } from '../support/orrery-here.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
-const { shape, tokenizer } = await openModel('tiny', { environment: {} });
+const { shape, tokenizer, endTokens } = await openModel('tiny', { environment: {} });
 const secret = 'a-secret-of-enough-characters';
 const asked = { model: 'tiny', prompt: 'Mars is', temperature: 0, max_tokens: 4 };
-const described = { name: 'tiny', shape, contextTokens: 64, ready: true, route: [{ server: 'layer-server-00', from: 0, to: 8 }] };
+const route = [{ server: 'layer-server-00', from: 0, to: 8 }];
+const described = { name: 'tiny', shape, endTokens, contextTokens: 64, ready: true, route };
 
 function secretFile(mode = 0o600): string {
   const file = join(temporaryFolder(), 'secret');
@@ -78,6 +79,7 @@ it('repeats a read that timed out, and tells the node to forget the request', as
 
 it.each<[Answer[], RegExp]>([
   [[[409, { declined: 'busy', message: '' }]], /^429 /u],
+  [[begun, read([40], 'length')], /^400 .*no request of this length/u],
   [[begun, read([], 'noRoute', 'no server computes layer 3')], /^503 .*no server computes layer 3/u],
   [[begun, [200, { result: { tokens: 'none' } }]], /^503 .*does not answer as an inference-client/u],
 ])('passes on the failure %# of the node', async (answers, message) => {
@@ -87,9 +89,11 @@ it.each<[Answer[], RegExp]>([
 
 it('refuses what cannot work, and says why', async () => {
   const other = await clientNode([], [200, { result: { ...described, name: 'large', shape: { ...shape, blocks: 9 } } }]);
+  const base = await clientNode([], [200, { result: { ...described, name: 'base', endTokens: [99] } }]);
   const locked = await clientNode([], [401, { message: "send this node's token" }]);
   for (const [words, message] of [
     [other.words, 'the network serves large, which has another shape than tiny'],
+    [base.words, 'the network serves base, which has other end tokens than tiny'],
     [locked.words, "send this node's token"],
     [other.words.slice(0, 2), 'needs its token'],
     [['--key-file', secretFile(0o644)], 'chmod 600'],

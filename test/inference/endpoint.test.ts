@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import { request } from 'node:http';
 import type { IncomingMessage, OutgoingHttpHeaders } from 'node:http';
+import { connect } from 'node:net';
 import { text as textOf } from 'node:stream/consumers';
 import OpenAI from 'openai';
 import { describe, expect, it, onTestFinished } from 'vitest';
@@ -172,6 +173,15 @@ describe('refusals', () => {
     streams[0]!.controller.abort();
     await cancelled.promise;
     await expect(begin()).resolves.toBeDefined();
+  });
+
+  it('closes a connection past its limit, counts it, and serves those that it has', async () => {
+    const { address } = await served();
+    const open = () => connect(Number(new URL(address).port), '127.0.0.1').on('error', () => {});
+    const [first] = Array.from({ length: endpointLimits.connections }, open);
+    await once(open().resume(), 'close');
+    first!.write('GET /metrics HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n');
+    expect(await textOf(first!)).toContain('orrery_endpoint_refused_total{reason="too_many_connections"} 1\n');
   });
 
   it('stops a model in this process when the caller leaves', async () => {

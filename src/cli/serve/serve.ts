@@ -42,9 +42,12 @@ export function serve(name: string, flags: ServeFlags, terminal: Terminal): Prom
     const { tokenizer, endTokens } = model;
     const shape = { ...model.shape };
     const adopt = (served: NodeModel): void => {
-      if (!isDeepStrictEqual(served.shape, model.shape)) {
-        throw new CommandRefused(`the network serves ${printable(served.name)}, which has another shape than ${name}: name its model`);
-      }
+      const refuse = (what: string): never => {
+        throw new CommandRefused(`the network serves ${printable(served.name)}, which has ${what} than ${name}: name its model`);
+      };
+      if (!isDeepStrictEqual(served.shape, model.shape)) refuse('another shape');
+      // A chat model has the shape of its base model.
+      if (!isDeepStrictEqual(served.endTokens, endTokens)) refuse('other end tokens');
       shape.contextTokens = served.contextTokens;
     };
     const generate = node?.generate.bind(node) ?? generateHere(await loadModel(model, flags.precision, terminal), endTokens);
