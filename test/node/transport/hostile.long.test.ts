@@ -42,8 +42,12 @@ const told = (child: ChildProcess): Promise<unknown> => new Promise((resolve) =>
 /** Sends a question from one node to another and waits for it, many times. */
 async function talk(from: LiveNode, to: LiveNode, times: number): Promise<void> {
   for (let index = 0; index < times; index += 1) {
-    const isIn = to.arrived.length;
-    const hasCome = (): boolean => to.arrived.slice(isIn).some((frame) => frame.from === from.id);
+    // Each frame is looked at once. This runs for every frame of a flood.
+    let next = to.arrived.length;
+    const hasCome = (): boolean => {
+      while (next < to.arrived.length && to.arrived[next]!.from !== from.id) next += 1;
+      return next < to.arrived.length;
+    };
     while (!hasCome()) {
       // On a busy machine so many wait for their handshake that an honest peer may be refused as well. It is told, and tries again.
       const known = from.happened.length;
@@ -87,7 +91,8 @@ describe.skipIf(process.platform !== 'linux')('a node under attack', () => {
     // So many connections are let in that every attack gets as far as it can.
     const many = { perSecond: 1_000, burst: 1_000 };
     const limits = { connectionsOfPeer: many, connectionsOfAddress: many, streamsOfPeer: many, handshakesOfAddressMax: 20 };
-    const a = await nodes.start(0, { limits });
+    // One turn of the event loop takes in 2 MB of a flood. On a busy machine that lasts seconds, and a handshake needs several turns.
+    const a = await nodes.start(0, { limits: { ...limits, handshakeTimeoutMs: 120_000 } });
     const proxy = await LoopbackProxy.to(portOf(a.transport.addresses[0]!));
     onTestFinished(() => proxy.stop());
     const b = await nodes.start(1, { peers: [{ ...nodes.peers[0]!, addresses: [proxy.address] }] });
@@ -104,7 +109,7 @@ describe.skipIf(process.platform !== 'linux')('a node under attack', () => {
     for (const name of attackNames) {
       const enough = told(child);
       child.send(name);
-      const c = await nodes.start(2);
+      const c = await nodes.start(2, { limits: { dialTimeoutMs: 240_000, questionTimeoutMs: 120_000, keepAliveTimeoutMs: 120_000 } });
       await talk(c, a, 10);
       await talk(b, a, 10);
       await enough;
