@@ -13,6 +13,8 @@ export function frameOfInput(node: NodeId, { input: { event }, frame }: InputTak
 
 /** Maximum number of different warnings that are counted; further ones are texts that a hostile peer invents. */
 const warningsMax = 1_000;
+/** Maximum number of peers whose lost connection is remembered. */
+const lostPeersMax = 1_000;
 
 export class LogWatcher implements NodeWatcher {
   readonly #log: Pick<NodeLog, 'takes' | 'say'>;
@@ -26,6 +28,7 @@ export class LogWatcher implements NodeWatcher {
   readonly #noted = new Map<string, string>();
   /** The number of times that each warning occurred. */
   readonly #warnings = new Map<string, number>();
+  readonly #lostPeers = new Set<string>();
 
   constructor(log: Pick<NodeLog, 'takes' | 'say'>, node: NodeId, isConfidential: boolean = false, logged: readonly string[] = []) {
     this.#logged = logged;
@@ -63,15 +66,24 @@ export class LogWatcher implements NodeWatcher {
 
   #tellInput(entry: InputTaken): void {
     const { event } = entry.input;
-    if (event.type === 'linkUp') return this.#log.say('info', `connected to ${String(event['peer'])}`);
-    if (event.type === 'linkDown') {
-      return this.#log.say('info', `no connection to ${String(event['peer'])} any more: ${String(event['reason'])}`);
+    if (event.type === 'linkUp') {
+      this.#lostPeers.delete(String(event['peer']));
+      return this.#log.say('info', `connected to ${String(event['peer'])}`);
     }
+    if (event.type === 'linkDown') return this.#tellLost(String(event['peer']), String(event['reason']));
     if (event.type === 'saveFailed') return this.#warn(`a record was not saved: ${String(event['reason'])}`);
     if (event.type === 'computeFailed') return this.#warn(`${String(event['task'])} was not computed: ${String(event['reason'])}`);
     if (!this.#log.takes('debug')) return;
     const frame = frameOfInput(this.#node, entry);
     this.#log.say('debug', `took ${event.type}`, frame === undefined ? {} : { frame });
+  }
+
+  /** Until the link is up again, further failures are logged at level `debug`. */
+  #tellLost(peer: string, reason: string): void {
+    const level = this.#lostPeers.has(peer) ? 'debug' : 'info';
+    if (this.#lostPeers.size >= lostPeersMax) this.#lostPeers.clear();
+    this.#lostPeers.add(peer);
+    this.#log.say(level, `no connection to ${peer} any more: ${reason}`);
   }
 
   #tellSent({ to, key, occurrence, message: { kind } }: Extract<JournalEntry, { entry: 'sent' }>): void {

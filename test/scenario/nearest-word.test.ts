@@ -17,6 +17,7 @@ describe('nearest word', () => {
 
   it('names the nearest candidate, or none when nothing is near', () => {
     expect(nearestWord('datset', ['rounds', 'dataset', 'model'])).toBe('dataset');
+    expect(nearestWord('maxTokens', ['cacheTokens', 'tokensMax'])).toBe('tokensMax');
     expect(nearestWord('Loss', ['loss', 'boss'])).toBe('loss');
     expect(nearestWord('zebra', ['dataset', 'roundTimeout'])).toBeUndefined();
     expect(nearestWord('anything', [])).toBeUndefined();

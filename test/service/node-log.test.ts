@@ -48,3 +48,15 @@ it('a peer with another version is told of by the transport, with its name, and 
   });
   expect(lines).toEqual([expect.stringMatching(/turned away: stranger times=1$/u)]);
 });
+
+it('a lost connection is logged once until the link is up again', () => {
+  const lines = logged('text', (log) => {
+    const watcher = new LogWatcher(log, 'worker-03');
+    for (const type of ['linkDown', 'linkDown', 'linkUp', 'linkDown', 'linkDown']) {
+      const event = { type, peer: 'worker-04', reason: 'refused' };
+      watcher.wrote({ at: 0, entry: 'input', number: 0, input: { at: 0, mono: 0, dice: 0, event }, cause: null });
+    }
+  });
+  const lost = expect.stringMatching(/no connection to worker-04 any more: refused$/u);
+  expect(lines).toEqual([lost, expect.stringMatching(/connected to worker-04$/u), lost]);
+});

@@ -82,7 +82,7 @@ function failureOf(turn: ClientTurn, request: Request): readonly [Ending, string
   if (unserved !== undefined) {
     const isOffered = routeOf({ ...turn, now: Infinity }, unserved, () => false) !== null;
     const why = isOffered ? 'the servers that hold them refuse or fail' : whyNoRoute(placement);
-    return ['noRoute', `no server computes ${layersOf(unserved)}: ${why}`];
+    return ['noRoute', `no route leads through ${layersOf(unserved)}: ${why}`];
   }
   const unchecked = request.stages.find(({ checker }) => checker === null && options.verifyEvery !== null);
   if (unchecked !== undefined && unchecked.dissent.length > 0) {

@@ -50,6 +50,8 @@ export function serve(name: string, flags: ServeFlags, terminal: Terminal): Prom
       if (!isDeepStrictEqual(served.endTokens, endTokens)) refuse('other end tokens');
       shape.contextTokens = served.contextTokens;
     };
+    // If the node does not answer yet, `watch` says why, and compares the models later.
+    await node?.describe(terminal.interrupted).then(adopt, () => {});
     const generate = node?.generate.bind(node) ?? generateHere(await loadModel(model, flags.precision, terminal), endTokens);
     const endpoint = await serveEndpoint({
       model: { name: flags.name ?? name, shape, tokenizer, generate }, port: flags.port, key, pageFiles: () => pageFiles('chat'),

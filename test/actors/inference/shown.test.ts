@@ -83,6 +83,19 @@ it('reports the text without control characters, the pace, and the readings of d
   expect(devices.table('batteryPercent', 7e6).rows).toEqual([[0, first, 50], [3, first, 0], [7, first, 0]]);
 });
 
+it('reports a misconfigured server, and the client, the whole reason and the last refusal of a failed request', () => {
+  const words = 'the model needs more memory. '.repeat(10);
+  const { tables } = shown([
+    [0, first, 'layers-misconfigured', { server: first, words: 'it promises 500 GiB' }],
+    ...story.slice(0, -1),
+    [7, client, 'inference-replaced', { request: 'b', server: second, reason: 'noCredit', ...whole }],
+    [7, client, 'inference-ended', { request: 'b', end: 'noRoute', words }],
+  ]);
+  expect(tables['problems']!.rows).toEqual([
+    [first, 'layers-misconfigured: it promises 500 GiB'], [client, `request 2 failed: ${words} (last refusal: noCredit)`],
+  ]);
+});
+
 it('makes a valid map and printable tables of any observations', () => {
   const value = fc.oneof(fc.constantFrom('a', first, null, true), fc.nat(9), fc.double(), fc.string({ unit: 'binary-ascii' }));
   const fields = ['server', 'from', 'to', 'layers', 'prompt', 'reason', 'end', 'words', 'index', 'batteryPercent', 'celsius'];

@@ -79,7 +79,7 @@ describe('a request waits, and then fails with a reason', () => {
   const lastTwo = [`placement.servers.${server(2)}.layers=[4, 8]`];
 
   it.each<[string[], string, string]>([
-    [[killed(3, 4, 5)], 'noRoute', 'no server computes layers 4 to 7: '],
+    [[killed(3, 4, 5)], 'noRoute', 'no route leads through layers 4 to 7: '],
     [[killed(0, 1)], 'noSecondOpinion', 'no second server checks layers 0 to 3: add one, or set inference.verifyEvery to off'],
     [[wrapped('false-activations', 0, 1)], 'noSecondOpinion', `${[0, 1, 2].map(server).join(' and ')} disagree about layers 0 to 3`],
     [[midway('pause: { layer-server: 0..1 }, for: 20s'), ...lastTwo], 'noProgress', 'did not answer'],

@@ -81,7 +81,7 @@ describe('holes', () => {
     expect(whyNoRoute(network.watch)).toContain('no layer server answers');
     network.run(4 * second).kill(0);
     network.start(2, { holds: 3 });
-    expect(whyNoRoute(network.run(5 * second).watch)).toContain('no server has their weights');
+    expect(whyNoRoute(network.run(5 * second).watch)).toContain('has their weights. Start a server of inference.weightsOn');
     network.start(0, { holds: 3 });
     expect(fewest(network.run(second))).toBe(1);
   });

@@ -24,6 +24,9 @@ export interface SeenRequest {
   readonly tokens: (Moment & { text?: string; readonly note?: string })[];
   readonly states: ViewChange[];
   end: string | null;
+  /** Why it failed, and the last reason for which a server refused it. */
+  failure?: string;
+  refusal?: string;
   replacements: number;
   notes: string[];
   duties: { readonly server: NodeId; readonly stint: Stint }[];
@@ -134,6 +137,7 @@ export class InferenceHistory {
       request.duties.push({ server, stint: this.#open(this.#server(server), what, span, at) });
     } else if (kind === 'inference-replaced') {
       request.replacements += 1;
+      if (!dismissals.has(reason)) request.refusal = reason;
       this.#relieve(request, at, (duty) => duty.server === server && overlaps(duty.stint));
       interrupt('replaced', 'alert', server, `it lost ${spanWords(span)}, because ${dismissals.get(reason) ?? `it refused: ${reason}`}`);
     } else if (kind === 'inference-split') {
@@ -153,7 +157,10 @@ export class InferenceHistory {
       this.#note(seen, 'rolled back', 'alert', '', `${request.name}: tokens dropped before their release: ${numberIn(data, 'tokens')}`);
     } else if (kind === 'inference-ended') {
       const end = endings.get(textIn(data, 'end')) ?? 'failed';
-      if (end === 'failed') this.#note(seen, 'failed', 'bad', '', `${request.name}: ${textIn(data, 'words')}`);
+      if (end === 'failed') {
+        request.failure = textIn(data, 'words');
+        this.#note(seen, 'failed', 'bad', '', `${request.name}: ${request.failure}`);
+      }
       this.#end(request, end, at);
     }
   }

@@ -14,6 +14,7 @@ const serversMax = 40;
 const charactersMax = 400;
 const pointsMax = 300;
 const incidentsMax = 200;
+const misconfiguredMax = 6;
 const drawnLayersMax = 64;
 
 /** A model writes what it likes, so its text gets one line without control characters. */
@@ -34,6 +35,16 @@ function paceRow(request: SeenRequest): Record<string, Cell> {
     request: name, end: end ?? 'unfinished', tokens: tokens.length, first_token_s: firstSeconds, longest_pause_s: pauseSeconds,
     tokens_per_s: tokensPerSecond, replaced: replacements,
   };
+}
+
+function problemsTable({ requests, incidents }: InferenceHistory): Table {
+  const settings = incidents.filter(({ what }) => what === 'misconfigured').slice(0, misconfiguredMax)
+    .map(({ server, words }) => ({ node: lineOf(server), problem: lineOf(`layers-misconfigured: ${words}`) }));
+  const failures = requests.filter(({ failure }) => failure !== undefined).slice(0, requestsMax).map((request) => {
+    const refusal = request.refusal === undefined ? '' : ` (last refusal: ${request.refusal})`;
+    return { node: lineOf(request.client), problem: lineOf(`${request.name} failed: ${request.failure}${refusal}`) };
+  });
+  return tableOf(['node', 'problem'], [...settings, ...failures]);
 }
 
 /** A row with a `request` is a point of its curve, and any other row an incident. */
@@ -89,7 +100,7 @@ function read(): ReportReader {
       return {
         texts: tableOf(['request', 'text'], requests.map(textRow)), requests: tableOf(paces, requests.map(paceRow)),
         servers: serversTable(history), 'tokens-by-time': tokensTable(history), 'layers-by-time': holdingsTable(history, endUs),
-        receipts: receipts.table(),
+        problems: problemsTable(history), receipts: receipts.table(),
       };
     },
     spans: () => [],
@@ -110,6 +121,10 @@ export const inferenceReport: ReportDefinition = {
   listings: [
     { title: 'Generated text', data: 'texts', isInSummary: true, lead: `The first ${requestsMax} requests; prompts are in brackets.` },
     { title: 'Requests', data: 'requests', isInSummary: true, lead: 'A token counts from the moment at which its client releases it.' },
+    {
+      title: 'Problems', data: 'problems', isInSummary: true,
+      lead: `The first ${misconfiguredMax} misconfigured servers, and the first ${requestsMax} requests that failed.`,
+    },
     {
       title: 'Layers by server', data: 'servers', isInSummary: true,
       lead: `The last span of each of the first ${serversMax} servers. Layer 0 is the embedding, and the last one is the head.`,
