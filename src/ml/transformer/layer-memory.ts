@@ -78,16 +78,19 @@ export class LayerMemory {
     this.#spread = this.allocate(32 * columnsMax);
   }
 
+  /** The bytes in use. */
   get bytes(): number {
-    return this.floats.byteLength;
+    return this.#end;
   }
 
   /** The address of zeroed room that begins at a cache line. Throws `ModelRefused` when the machine has no memory left. */
   allocate(bytes: number): number {
     const address = this.#end;
     const end = address + Math.ceil(bytes / 64) * 64;
-    if (end > this.bytes) {
-      orRefused(end, () => this.#memory.grow(Math.ceil((end - this.bytes) / wasmPageBytes)));
+    if (end > this.floats.byteLength) {
+      // V8 counts each growth as an allocation of the whole memory, and soon collects all garbage. Untouched pages cost nothing.
+      const wanted = Math.max(end, Math.min(1.5 * end, layerMemoryBytesMax));
+      orRefused(end, () => this.#memory.grow(Math.ceil((wanted - this.floats.byteLength) / wasmPageBytes)));
       this.floats = new Float32Array(this.#memory.buffer);
       this.words = new Uint32Array(this.#memory.buffer);
     }
