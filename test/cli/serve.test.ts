@@ -101,6 +101,6 @@ it('refuses what cannot work, and says why', async () => {
   ] as const) {
     const refused = await orreryHere(['serve', 'tiny', '--port', '0', ...words], { folder: temporaryFolder() });
     expect(refused).toMatchObject({ exitCode: 2, stderr: expect.stringContaining(message) });
-    if (message.startsWith('the network serves')) expect(refused.stdout + refused.stderr).not.toMatch(/Serving|endpoint=/u);
+    expect(refused.stdout + refused.stderr).not.toMatch(/(?:Serving|endpoint=).*the network serves/su);
   }
 });

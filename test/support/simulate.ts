@@ -116,8 +116,8 @@ function rolesOf({ roles = [], counts }: Simulation): RoleDefinition[] {
   // The section of a ledger would be refused without validators, and that of inference without its model.
   // So would those of the other ways of training without their nodes.
   const learnsOtherwise = ({ protocols }: RoleDefinition): boolean => protocols.some(({ records }) => 'round-finished' in records);
-  const unused = [...chain.roles, ...market.roles, ...inference.roles];
-  return builtinRoles.filter((role) => !unused.includes(role) && (role.name in counts || !learnsOtherwise(role)))
+  const unused = new Set([...chain.roles, ...market.roles, ...inference.roles]);
+  return builtinRoles.filter((role) => !unused.has(role) && (role.name in counts || !learnsOtherwise(role)))
     .map((role) => roles.find(({ name }) => name === role.name) ?? role);
 }
 
