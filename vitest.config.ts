@@ -1,5 +1,5 @@
 /**
- * How the tests run: three workers, files and tests in a shuffled order, one quiet reporter.
+ * How the tests run: two workers, files and tests in a shuffled order, one quiet reporter.
  *
  * The seed of the order is printed first; `npm test -- --sequence.seed=N` takes the same order again.
  * A worker keeps what it has loaded from one file to the next, since to load and to compile the same
@@ -29,8 +29,7 @@ export default defineConfig({
       { extends: true, test: { name: 'other folders', include: ['test/**/*.test.ts'], exclude: [...exclude, ...pureFolders] } },
     ],
     alias: [{ find: /^orrery$/u, replacement: fileURLToPath(new URL('src/index.ts', import.meta.url)) }],
-    // One more than two processors can serve, because tests of live nodes mostly wait.
-    maxWorkers: 3,
+    maxWorkers: 2,
     isolate: false,
     sequence: { shuffle: true },
     // No test is about speed, so these limits only end what hangs: a machine that has twenty other processes to serve
