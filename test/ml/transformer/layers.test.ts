@@ -94,7 +94,7 @@ describe('a block', () => {
     }), { numRuns: 12 });
   });
 
-  it('gives the same bits however a text is cut, whatever shares its batch, and after a cache is cut back', () => {
+  it('gives the same bits for any chunks of a text, in any batch, and after a cache is cut back', () => {
     const cut = fc.record({ tokens: fc.integer({ min: 1, max: 40 }), beside: fc.nat(3), isRepeated: fc.boolean() });
     const bounds = fc.constantFrom(1, 3e38, Number.NaN);
     fc.assert(fc.property(shapes, anyPrecision, seeds, fc.array(cut, { minLength: 6 }), bounds, (shape, precision, seed, steps, bound) => {
