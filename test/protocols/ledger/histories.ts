@@ -9,7 +9,7 @@ import { genesisPlanOf } from '../../../src/protocols/ledger/genesis.ts';
 import { choices } from '../../../src/protocols/ledger/transactions.ts';
 import type { Action, Transaction } from '../../../src/protocols/ledger/transactions.ts';
 import { Oracle } from './oracle.ts';
-import { configOf, digest, doubleVote, register, stake, TestChain, transfer, unstake, v0, v1, v2, v3, v4 } from './test-chain.ts';
+import { cheque, configOf, digest, doubleVote, register, stake, TestChain, transfer, unstake, v0, v1, v2, v3, v4 } from './test-chain.ts';
 
 const names = [v0, v1, v2, v3, v4, 'validator-05'];
 const pick = <Item>(items: readonly Item[], number: number): Item | undefined => items[number % items.length];
@@ -39,6 +39,7 @@ function actionsOf(chain: TestChain, name: string, scale: bigint, a: number, b: 
     { type: 'propose', ...motion }, vote, vote, vote, vote, contribute, contribute, close, close,
     chain.council(b % 2 === 0 ? { type: 'cancel', proposal } : { type: 'schedule', ...motion }),
     { type: 'post-job', model: digest('first'), rounds: 1 + (b % 2), reward: amount, deadline: chain.height + (a % 14) },
+    cheque(pick(names, a)!, b % 3, 1 + a),
   ];
 }
 
@@ -96,4 +97,5 @@ export function checkHistories(numRuns: number, blocks: number): Set<string> {
 
 export const actionTypes: readonly Action['type'][] = [
   'transfer', 'stake', 'unstake', 'register', 'unjail', 'propose', 'vote', 'council', 'post-job', 'contribute', 'close-round',
+  'settle-receipt',
 ];

@@ -30,6 +30,8 @@ export class Oracle {
   readonly #sets: ValidatorSet[] = [];
   readonly #jobs = new Map<string, { sponsor: string; reward: bigint; escrow: bigint; deadline: number }>();
   readonly #samples: Amounts = {};
+  /** What was paid, for each receipt and for each pair of accounts. */
+  readonly #paid: Amounts = {};
   readonly #polls = new Map<string, Poll>();
   readonly #motions = new Map<string, { changes: readonly ParameterChange[]; at: number | null }>();
   #height = 0;
@@ -109,6 +111,14 @@ export class Oracle {
       for (const [index, account] of action.accepted.entries()) add(this.free, account, pays[index]!);
       add(this.totals, 'treasury', job.reward - sum(pays));
       job.escrow -= job.reward;
+    } else if (action.type === 'settle-receipt') {
+      const [pair, receipt] = [`${action.payer}/${from}`, `${action.payer}/${from}/${action.receipt.serial}`];
+      const [due, before] = [BigInt(action.receipt.amount) - (this.#paid[receipt] ?? 0n), this.#paid[pair] ?? 0n];
+      const burned = bps(before + due, 500) - bps(before, 500);
+      for (const key of [pair, receipt]) add(this.#paid, key, due);
+      add(this.free, action.payer, -due);
+      add(this.free, from, due - burned);
+      add(this.totals, 'burned', burned);
     }
   }
 
