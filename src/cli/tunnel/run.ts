@@ -2,7 +2,7 @@
 import { mkdirSync } from 'node:fs';
 import { counted, printable, printableJson } from '../../kernel/plain-words.ts';
 import { lockFolder } from '../../node/storage/open-node-folder.ts';
-import { TokenBucket } from '../../node/transport/token-bucket.ts';
+import { TokenBucket } from '../../kernel/token-bucket.ts';
 import { orRefuse } from '../../platform/refused.ts';
 import { parseAddress } from '../../tunnel/carriers/carrier.ts';
 import { connectTunnel } from '../../tunnel/client.ts';

@@ -8,8 +8,8 @@ import type { ConnectionGater, MultiaddrConnection, PeerId } from '@libp2p/inter
 import type { TransportLimits } from './options.ts';
 import type { Roster } from './roster.ts';
 import type { Stillness } from './stillness.ts';
-import { TokenBuckets } from './token-bucket.ts';
-import type { Clock } from './token-bucket.ts';
+import { TokenBuckets } from '../../kernel/token-bucket.ts';
+import type { Clock } from '../../kernel/token-bucket.ts';
 import type { MayTalk, TransportEvents } from './transport.ts';
 
 export interface GaterParts {

@@ -4,7 +4,7 @@ import { limits } from '../../kernel/limits.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Proxy } from '../proxy/proxy.ts';
 import type { HearReach } from './reach.ts';
-import type { Clock, Rate } from './token-bucket.ts';
+import type { Clock, Rate } from '../../kernel/token-bucket.ts';
 import type { WallClock } from './wall-clock.ts';
 import type { MayTalk, Peer, TransportEvents } from './transport.ts';
 

@@ -18,8 +18,8 @@ import { dialAgain, directOnes } from './dial-back.ts';
 import type { TransportLimits } from './options.ts';
 import { ask } from './questions.ts';
 import type { SharedPorts } from './shared-ports.ts';
-import { TokenBuckets } from './token-bucket.ts';
-import type { Clock } from './token-bucket.ts';
+import { TokenBuckets } from '../../kernel/token-bucket.ts';
+import type { Clock } from '../../kernel/token-bucket.ts';
 
 export const reachStreamName = '/orrery/reach/1';
 

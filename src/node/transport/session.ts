@@ -16,7 +16,7 @@ import { OutgoingFrames } from './outgoing-frames.ts';
 import { piecesOf, PieceTooLong } from './framing.ts';
 import { Pulse, pulseStreamName } from './pulse.ts';
 import type { Stillness } from './stillness.ts';
-import type { Clock, TokenBucket } from './token-bucket.ts';
+import type { Clock, TokenBucket } from '../../kernel/token-bucket.ts';
 import type { TransportEvents } from './transport.ts';
 import { OtherVersion, streamNameOf, whyNotTaken } from './versions.ts';
 import type { Versions } from './versions.ts';

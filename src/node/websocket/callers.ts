@@ -1,8 +1,8 @@
 /** Limits and timed bans for the network addresses that call a node, in bounded memory. */
 import { isIPv4 } from 'node:net';
 import { isLoopback } from '../control/loopback.ts';
-import { TokenBucket } from '../transport/token-bucket.ts';
-import type { Clock } from '../transport/token-bucket.ts';
+import { TokenBucket } from '../../kernel/token-bucket.ts';
+import type { Clock } from '../../kernel/token-bucket.ts';
 import type { WebSocketLimits } from './options.ts';
 
 export const callersMax = 4_096;

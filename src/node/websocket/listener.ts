@@ -8,7 +8,7 @@ import type { WebSocket } from 'ws';
 import { isLoopback } from '../control/loopback.ts';
 import { endpointText } from '../proxy/proxy.ts';
 import type { Endpoint } from '../proxy/proxy.ts';
-import type { Clock } from '../transport/token-bucket.ts';
+import type { Clock } from '../../kernel/token-bucket.ts';
 import { Callers, networkOf } from './callers.ts';
 import type { Caller } from './callers.ts';
 import { socketOptions } from './connection.ts';

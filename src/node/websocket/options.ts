@@ -4,7 +4,7 @@ import type { BlobStore } from '../../kernel/blobs.ts';
 import { limits } from '../../kernel/limits.ts';
 import type { Endpoint, Proxy } from '../proxy/proxy.ts';
 import type { SpokenProtocol } from '../transport/options.ts';
-import type { Clock, Rate } from '../transport/token-bucket.ts';
+import type { Clock, Rate } from '../../kernel/token-bucket.ts';
 import type { TransportEvents } from '../transport/transport.ts';
 import type { WireFormat } from './packets.ts';
 

@@ -18,7 +18,7 @@ import type { Proxy } from '../proxy/proxy.ts';
 import { BlobsMissing } from '../transport/blob-exchange.ts';
 import { hushable } from '../transport/transport.ts';
 import type { HushedEvents, Transport } from '../transport/transport.ts';
-import type { Clock } from '../transport/token-bucket.ts';
+import type { Clock } from '../../kernel/token-bucket.ts';
 import type { Caller } from './callers.ts';
 import { Connection } from './connection.ts';
 import { dial, urlOf } from './dial.ts';

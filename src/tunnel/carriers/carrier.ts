@@ -3,7 +3,7 @@
  * `dial` (dial.ts) and `listen` (listen.ts) make its two ends.
  */
 import type { Duplex } from 'node:stream';
-import type { Rate } from '../../node/transport/token-bucket.ts';
+import type { Rate } from '../../kernel/token-bucket.ts';
 
 export const carrierNames = ['http1', 'h2', 'websocket', 'sse', 'dns', 'h3'] as const;
 export type CarrierName = (typeof carrierNames)[number];

@@ -1,6 +1,6 @@
 /** What every listener admits: connections and sessions, within limits in all and for each network. */
 import { isLoopback } from '../../node/control/loopback.ts';
-import { TokenBuckets } from '../../node/transport/token-bucket.ts';
+import { TokenBuckets } from '../../kernel/token-bucket.ts';
 import { sourcePrefix } from '../../protocols/htx/admission.ts';
 import { CarrierFailure, ticketBytesMax } from './carrier.ts';
 import type { Limited, ListenOptions, Refusal } from './carrier.ts';

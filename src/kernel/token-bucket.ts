@@ -27,6 +27,12 @@ export class TokenBucket {
     return this.#tokens >= this.#rate.burst;
   }
 
+  /** The milliseconds until there is a token, or 0. */
+  get waitMs(): number {
+    this.#fill();
+    return this.#tokens >= 1 ? 0 : ((1 - this.#tokens) / this.#rate.perSecond) * 1_000;
+  }
+
   #fill(): void {
     const now = this.#now();
     this.#tokens = Math.min(this.#rate.burst, this.#tokens + ((now - this.#countedAt) / 1_000) * this.#rate.perSecond);

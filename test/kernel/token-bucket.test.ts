@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { TokenBucket, TokenBuckets } from '../../../src/node/transport/token-bucket.ts';
+import { TokenBucket, TokenBuckets } from '../../src/kernel/token-bucket.ts';
 
 it('gives a burst at once and then as much as comes back', () => {
   let now = 0;
