@@ -22,6 +22,7 @@ import { addStatus } from './status-command.ts';
 import { addStudy } from './study-command.ts';
 import { systemVerbs } from './system-verbs.ts';
 import { addUi } from './ui-command.ts';
+import { addVerify } from './verify-command.ts';
 import { version } from './version.ts';
 import { addWhy } from './why-command.ts';
 import type { DoctorFlags, ReplayFlags, RunFlags, Surroundings } from './surroundings.ts';
@@ -114,6 +115,7 @@ export function createProgram(surroundings: Surroundings, end: (exitCode: number
   addCheck(program, surroundings, end);
   addUi(program, surroundings, end);
   addData(program, surroundings, end);
+  addVerify(program, surroundings, end);
   addDoctor(program, surroundings, end);
   addCompletion(program, surroundings, end);
   return program;

@@ -11,7 +11,7 @@ const hosts = [...pure, 'src/host', 'src/faults'];
 const worlds = ['src/simulator', 'src/checker', 'src/node'];
 const upToScenario = [...hosts, 'src/platform', ...worlds, 'src/judge', 'src/scenario'];
 const upToRun = [...upToScenario, 'src/compute', 'src/service', 'src/run'];
-const upToAnalysis = [...upToRun, 'src/analysis'];
+const upToAnalysis = [...upToRun, 'src/release', 'src/analysis'];
 const liveSides = ['src/peer', 'src/capture', 'src/tunnel', 'src/inference'];
 const everySource = [...upToAnalysis, ...liveSides, 'src/report', 'src/server', 'src/deploy', 'src/browser', 'src/testing', 'src/cli'];
 
@@ -40,6 +40,8 @@ export const folders: ReadonlyMap<string, readonly string[]> = new Map([
   ['src/capture', ['src/kernel', 'src/crypto', 'src/platform']],
   // The live side of the system `tunnels`: carriers, and the two ends of a tunnel.
   ['src/tunnel', [...upToScenario, 'src/compute', 'src/service', 'src/capture']],
+  // Verifies a release against its signed manifest.
+  ['src/release', ['src/kernel', 'src/platform']],
   ['src/run', upToRun],
   ['src/analysis', upToRun],
   ['src/report', upToAnalysis],
