@@ -118,6 +118,21 @@ describe('a peer', () => {
     expect(of('swarm-state-taken')).toMatchObject([{ node: peerOf(1), data: { from: 'disk', round: 8 } }]);
   });
 
+  it('that cannot save the last state keeps the others from leaving, and takes it from them after a crash', async () => {
+    const { of } = await passing(
+      '{ id: full, at: round 8, disk: { nodes: { swarm-peer: 1..1 }, full: true }, for: 3s }, '
+      + '{ id: end, at: { observe: swarm-stepped, where: { round: 8 }, after: 500ms }, kill: { swarm-peer: 1..1 }, restart: 3s }',
+      'swarm.linger=20s',
+    );
+    const finished = of('swarm-finished');
+    expect([nodesOf(finished).length, new Set(finished.map(({ data }) => data['digest'])).size]).toEqual([4, 1]);
+  });
+
+  it.each([[1, '1..1'], [4, '0..3']])('finishes although the disks of %i stay full', async (_, indices) => {
+    const { of } = await passing(`{ id: full, at: round 8, disk: { nodes: { swarm-peer: ${indices} }, full: true } }`);
+    expect(nodesOf(of('swarm-finished'))).toHaveLength(4);
+  });
+
   it('whose device fails for a while says so, is not waited for, and returns', async () => {
     const { of } = await passing(
       '{ id: gpu, at: round 3, compute: { nodes: { swarm-peer: 0..0 }, fail: 100% }, for: 2s }', 'swarm.rounds=20',

@@ -19,7 +19,7 @@ import { evaluate, finishEvaluation } from './evaluation.ts';
 import { announce, forget, noteStanding, othersOf, peersAhead, silentPeers } from './presence.ts';
 import { isStranded, retreatIfStranded } from './retreats.ts';
 import { match, proceed, reduce, rest, reviseSearch } from './rounds.ts';
-import { finishSaving, finishTask, lastStateKey, missState, restore, resume, stepShares } from './states.ts';
+import { finishSaving, finishTask, lastStateKey, missState, restore, resume, saveIfLast, stepShares } from './states.ts';
 import { hearWanted, openIfVouched, receiveState, serveWanted } from './transfers.ts';
 import { enter, rankOf } from './turn.ts';
 import type { Peer, Turn } from './turn.ts';
@@ -38,7 +38,8 @@ export function handle(turn: Turn, event: PeerEvent): void {
   const ofCheckpoints = checkpointInputOf(event);
   if (ofCheckpoints !== null) stepShares(turn, ofCheckpoints);
   if (event.type === 'restored') restore(turn, event.records);
-  else if ((event.type === 'saved' || event.type === 'saveFailed') && event.key === lastStateKey) finishSaving(turn, event.ticket);
+  else if (event.type === 'saved' && event.key === lastStateKey) finishSaving(turn, event.ticket, false);
+  else if (event.type === 'saveFailed' && event.key === lastStateKey) finishSaving(turn, event.ticket, true);
   else if (event.type === 'linkDown') loseLink(turn, event.peer);
   else if (event.type === 'computed' || event.type === 'computeFailed') takeResult(turn, event);
   else if ('message' in event && ofCheckpoints === null) hear(turn, event.from, event.message);
@@ -88,6 +89,7 @@ function lose(turn: Turn, gone: NodeId): void {
 export function beat(turn: Turn): void {
   for (const gone of silentPeers(turn)) lose(turn, gone);
   retreatIfStranded(turn);
+  if (turn.peer.mustSave === true) saveIfLast(turn);
   announce(turn, othersOf(turn.peer));
   serveWanted(turn);
 }

@@ -56,14 +56,21 @@ function hold(turn: Turn, held: Held, steps: number): void {
   const { peer } = turn;
   Object.assign(peer, { held, steps, update: null, unheard: [], strandedSince: null });
   serveWanted(turn);
-  if (held.round >= peer.options.rounds) turn.commands.push(save(lastStateKey, held, held.state.blob));
+  saveIfLast(turn);
   if (peer.options.byzantine > 0) announce(turn);
 }
 
-/** A disk that fails does not keep the peer from finishing. */
-export function finishSaving(turn: Turn, ticket: string): void {
+export function saveIfLast({ peer, commands }: Turn): void {
+  const { held, options } = peer;
+  if (peer.mustSave === true) peer.mustSave = false;
+  if (held !== null && held.round >= options.rounds) commands.push(save(lastStateKey, held, held.state.blob));
+}
+
+/** The others leave once all say that they have finished, so a peer gives a failing disk the time of one `linger` before it says so. */
+export function finishSaving(turn: Turn, ticket: string, hasFailed: boolean): void {
   const { peer } = turn;
   if (ticket !== peer.held?.state.blob) return;
+  if (hasFailed && peer.lingers === 0) return void (peer.mustSave = true);
   peer.saved = peer.held.state;
   announce(turn, othersOf(peer));
 }

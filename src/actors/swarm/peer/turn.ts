@@ -60,6 +60,8 @@ export interface Peer {
   retreats: number;
   /** The state of the last round, once the disk has answered. */
   saved: BlobRef | null;
+  /** The disk refused that state, and the next heartbeat tries again. */
+  mustSave?: boolean;
   optimizerState: OptimizerState | null;
   /** What compression has held back. */
   residual: BlobRef | null;
