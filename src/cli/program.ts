@@ -18,6 +18,7 @@ import { addList } from './list-command.ts';
 import { addNode } from './node-command.ts';
 import { addReport } from './report-command.ts';
 import { addShrink } from './shrink-command.ts';
+import { addSoak } from './soak-command.ts';
 import { addStatus } from './status-command.ts';
 import { addStudy } from './study-command.ts';
 import { systemVerbs } from './system-verbs.ts';
@@ -108,6 +109,7 @@ export function createProgram(surroundings: Surroundings, end: (exitCode: number
   addDeploy(program, surroundings, end);
   addNode(program, surroundings, end);
   addStatus(program, surroundings, end);
+  addSoak(program, surroundings, end, parseSeed);
   for (const [verb, add] of Object.entries(systemVerbs)) {
     add(program, surroundings, end, argv === undefined || argv.includes(verb) || argv.includes('completion'));
   }

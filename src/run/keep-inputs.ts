@@ -25,7 +25,8 @@ function hasModelBeside({ dataFolder: named = '.' }: ResolvedScenario, scenarioF
 
 /** Writes these inputs, and returns notes on what a replay on another machine would lack. */
 export function keepInputs(
-  folder: RunFolder, scenario: ResolvedScenario, registry: Registry, { scenarioFile, files }: Pick<RunOptions, 'scenarioFile' | 'files'>,
+  folder: Pick<RunFolder, 'path' | 'writtenPath' | 'writeInput' | 'writeRecording' | 'writeScenario'>,
+  scenario: ResolvedScenario, registry: Registry, { scenarioFile, files }: Pick<RunOptions, 'scenarioFile' | 'files'>,
 ): readonly string[] {
   const roleFiles = Object.entries(scenario.roles).map(([name, path]) => [name, resolve(dirname(scenarioFile), path)] as const);
   const roles = copiesOfRoles(Object.fromEntries(roleFiles), folder.path, scenarioFile);

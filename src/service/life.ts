@@ -13,6 +13,7 @@ import { openNodeFolder } from '../node/storage/open-node-folder.ts';
 import type { NodeFolderOptions } from '../node/storage/open-node-folder.ts';
 import type { NodeFolder } from '../node/storage/node-folder.ts';
 import { LiveNode } from '../node/host/live-node.ts';
+import type { JournalEntry } from '../node/host/journal-entry.ts';
 import type { DeviceLimits } from '../node/host/node-device.ts';
 import type { NodeReport, Standing } from '../node/host/orders.ts';
 import type { NodeWatcher } from '../node/host/watcher.ts';
@@ -36,6 +37,8 @@ export interface LifeOptions {
   /** Overrides the scenario's `devices` for this node. */
   readonly deviceLimits?: DeviceLimits | undefined;
   readonly watcher?: NodeWatcher;
+  /** Which entries the journal keeps; all by default. The watcher gets all. */
+  readonly isJournaled?: (entry: JournalEntry) => boolean;
   readonly report: (report: NodeReport) => void;
   /** The addresses to listen on, and other options of the transport. */
   readonly transportOptions: Pick<TransportOptions, 'listen'> & Partial<TransportOptions>;
@@ -66,6 +69,7 @@ export async function beginLife(network: LiveNetwork, options: LifeOptions): Pro
     const node = new LiveNode({
       specification, folder, blobs, now, code, standing, report, isDeployed,
       ...(watcher === undefined ? {} : { watcher }),
+      isJournaled: options.isJournaled,
       pinned: [...Object.values(sections), starting],
       tasks: registry.tasks,
       runner: runnerFor(blobs),

@@ -29,7 +29,7 @@ import type { TaskDefinition } from '../../kernel/tasks.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { collectGarbage } from '../../platform/memory.ts';
 import { Arrivals } from './arrivals.ts';
-import type { StepName } from './journal-entry.ts';
+import type { JournalEntry, StepName } from './journal-entry.ts';
 import { Mailbox } from './mailbox.ts';
 import { NodeDevice } from './node-device.ts';
 import type { LiveDevice } from './node-device.ts';
@@ -75,6 +75,7 @@ export interface LiveNodeOptions {
   /** Whether it runs outside of a test, so that its vault refuses keys that anyone can derive. */
   readonly isDeployed?: boolean;
   readonly watcher?: NodeWatcher;
+  readonly isJournaled?: ((entry: JournalEntry) => boolean) | undefined;
   readonly report: (report: NodeReport) => void;
 }
 
@@ -139,7 +140,7 @@ export class LiveNode {
     const configuration = toHex(sha256(encode(config)));
     const incarnation = folder.lives;
     const life = { entry: 'life', node: id, role: role.name, incarnation, configuration, code } as const;
-    return new NodeJournal(folder.beginLife(), now, life, watcher);
+    return new NodeJournal(folder.beginLife(), now, life, watcher, this.#options.isJournaled);
   }
 
   /** Passes an event of the node's own host to its actor. */

@@ -36,10 +36,15 @@ export class NodeJournal {
   readonly #writer: JournalWriter;
   readonly #now: () => Micros;
   readonly #watcher: NodeWatcher;
+  readonly #isKept: (entry: JournalEntry) => boolean;
   #number = -1;
   #isOpen = true;
 
-  constructor(writer: JournalWriter, now: () => Micros, life: LifeBegun, watcher: NodeWatcher = unwatched) {
+  constructor(
+    writer: JournalWriter, now: () => Micros, life: LifeBegun, watcher: NodeWatcher = unwatched,
+    isKept: (entry: JournalEntry) => boolean = () => true,
+  ) {
+    this.#isKept = isKept;
     this.#writer = writer;
     this.#now = now;
     this.#watcher = watcher;
@@ -50,7 +55,7 @@ export class NodeJournal {
   #append(entry: WithoutTime<JournalEntry>, at = this.#now()): void {
     if (!this.#isOpen) return;
     const written = { at, ...entry } as JournalEntry;
-    this.#writer.append(written as unknown as Value);
+    if (this.#isKept(written)) this.#writer.append(written as unknown as Value);
     this.#watcher.wrote(written);
   }
 

@@ -27,7 +27,7 @@ export const RequestWords = Schema.Struct({
   prompt: described(Schema.String.check(Schema.isMinLength(1)), 'The text to continue.'),
   chat: key(Schema.Boolean, false, "Whether the prompt is a user's message in the model's chat template."),
   at: key(DurationUs, '0s', 'When it begins, counted from the start of its client.'),
-  times: key(between(1, 100), 1, 'How often it is made.'),
+  times: key(between(1, 10_000), 1, 'How often it is made.'),
   every: key(DurationUs, '0s', 'The time between these.'),
   tokensMax: key(between(1, 1_048_576), 32, 'The most tokens to generate.'),
   temperature: key(samplingFields.temperature, 0, '0 takes the likeliest token; more makes the text more random.'),

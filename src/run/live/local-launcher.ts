@@ -11,7 +11,7 @@ import type { HearReport, Launcher } from './fault-injection/launcher.ts';
 import { NodeFolderRefused } from '../../node/storage/refused.ts';
 import type { NodeOrder, NodeReport, Standing } from '../../node/host/orders.ts';
 import { beginLife } from '../../service/life.ts';
-import type { Life } from '../../service/life.ts';
+import type { Life, LifeOptions } from '../../service/life.ts';
 import { castOf } from '../../service/live-network.ts';
 import type { LiveNetwork } from '../../service/live-network.ts';
 
@@ -23,6 +23,7 @@ export interface LocalLauncherOptions {
   readonly secrets: ReadonlyMap<NodeId, Uint8Array>;
   readonly runnerFor: (blobs: BlobStore) => TaskRunner;
   readonly hear: HearReport;
+  readonly journaling?: Pick<LifeOptions, 'watcher' | 'isJournaled'>;
   /** Called when all nodes have ended. */
   readonly closed?: () => Promise<void>;
 }
@@ -58,7 +59,7 @@ export class LocalLauncher implements Launcher {
       specification: present(this.#cast.get(id), `the node ${id}`),
       folder: join(folder, id),
       keeping: { secret: present(secrets.get(id), `the key of ${id}`) },
-      runnerFor, standing,
+      runnerFor, standing, ...this.#options.journaling,
       report: (report) => {
         if (report.kind === 'started') started = report;
         else hear(id, report.kind === 'ended' ? this.#ended(id, report) : report);

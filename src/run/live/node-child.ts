@@ -17,6 +17,7 @@ const leaveMsMax = 8_000;
 
 export interface ChildEvents {
   readonly said: (message: Extract<FromNodeProcess, { kind: 'report' }>) => void;
+  readonly measured?: (message: Extract<FromNodeProcess, { kind: 'measured' }>) => void;
   /** The process ended unexpectedly; `words` says how, with its last lines of output. */
   readonly died: (words: string) => void;
 }
@@ -71,6 +72,7 @@ export class NodeChild {
     this.#process.on('message', (message: FromNodeProcess) => {
       if (message.kind === 'ready') this.#begun();
       else if (message.kind === 'report') events.said(message);
+      else if (message.kind === 'measured') events.measured?.(message);
       else this.#answers.get(message.node)?.(message.words);
     });
     this.tell({ kind: 'host', ...setting });

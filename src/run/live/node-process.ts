@@ -16,15 +16,17 @@ import type { FromNodeProcess, ToNodeProcess } from './process-messages.ts';
 import { spareMemory } from '../../service/spare-memory.ts';
 import { ProgramRunner } from '../../compute/program-runner.ts';
 import { programOfNodes } from '../../scenario/programs.ts';
+import { isJudged, VitalsWatcher } from './vitals.ts';
 
 let launcher: LocalLauncher | undefined;
+let measure: ((collects: boolean) => void) | undefined;
 const secrets = new Map<NodeId, Uint8Array>();
 
 function say(message: FromNodeProcess): void {
   process.send?.(message);
 }
 
-async function host({ networkFile, folder, pack }: Extract<ToNodeProcess, { kind: 'host' }>): Promise<void> {
+async function host({ networkFile, folder, pack, isSoaked }: Extract<ToNodeProcess, { kind: 'host' }>): Promise<void> {
   installNodeTripwires();
   const { network, scenarioFile } = await readNetwork(networkFile, systems);
   spareMemory();
@@ -32,8 +34,11 @@ async function host({ networkFile, folder, pack }: Extract<ToNodeProcess, { kind
   const pool = computeThreads(1, ownRolesOf(network.scenario, scenarioFile), pack === 1);
   // Several nodes must not wait for one that trains.
   const runnerFor = pack === 1 ? ownThreadRunners(pool) : cachedRunners(pool);
+  const watcher = isSoaked ? new VitalsWatcher(network.now) : undefined;
+  measure = watcher && ((collects) => say({ kind: 'measured', heardAt: network.now(), vitals: watcher.sample(collects) }));
   launcher = new LocalLauncher({
     network, folder, secrets,
+    ...(watcher === undefined ? {} : { journaling: { watcher, isJournaled: isJudged } }),
     runnerFor: program.beside(runnerFor),
     closed: () => program.close(),
     hear: (node, report) => say({ kind: 'report', node, report }),
@@ -41,7 +46,7 @@ async function host({ networkFile, folder, pack }: Extract<ToNodeProcess, { kind
   say({ kind: 'ready' });
 }
 
-async function carryOut(message: Exclude<ToNodeProcess, { kind: 'host' | 'leave' | 'order' }>): Promise<void> {
+async function carryOut(message: Exclude<ToNodeProcess, { kind: 'host' | 'leave' | 'order' | 'measure' }>): Promise<void> {
   const here = present(launcher, 'the network');
   const { node } = message;
   if (message.kind === 'kill') return here.kill(node);
@@ -53,6 +58,7 @@ async function carryOut(message: Exclude<ToNodeProcess, { kind: 'host' | 'leave'
 process.on('message', (message: ToNodeProcess) => {
   if (message.kind === 'host') void host(message);
   else if (message.kind === 'order') launcher?.order(message.node, message.order);
+  else if (message.kind === 'measure') measure?.(message.collects);
   else if (message.kind === 'leave') void (launcher?.close() ?? Promise.resolve()).then(() => process.exit(0));
   else {
     const { node } = message;

@@ -12,6 +12,7 @@ import type { NodeId } from '../../kernel/ids.ts';
 import type { HearReport, Launcher } from './fault-injection/launcher.ts';
 import type { NodeOrder, Standing } from '../../node/host/orders.ts';
 import { NodeChild } from './node-child.ts';
+import type { FromNodeProcess } from './process-messages.ts';
 
 export interface ProcessLauncherOptions {
   readonly networkFile: string;
@@ -25,6 +26,8 @@ export interface ProcessLauncherOptions {
   readonly pack: number;
   readonly faults: readonly Fault[];
   readonly hear: HearReport;
+  /** In a soak, where each node has its own process: receives the answers to `measure`. */
+  readonly measured?: (node: NodeId, answer: Extract<FromNodeProcess, { kind: 'measured' }>) => void;
 }
 
 export class ProcessLauncher implements Launcher {
@@ -67,9 +70,10 @@ export class ProcessLauncher implements Launcher {
   }
 
   #fork(place: number): NodeChild {
-    const { networkFile, folder, hear } = this.#options;
+    const { networkFile, folder, hear, measured } = this.#options;
     const hosted = this.#hosted(place);
-    return new NodeChild({ networkFile, folder, pack: hosted.length }, {
+    return new NodeChild({ networkFile, folder, pack: hosted.length, isSoaked: measured !== undefined }, {
+      measured: (answer) => measured?.(hosted[0]!, answer),
       said: ({ node, report }) => {
         // Its only node has ended, so the process is no longer needed.
         if (report.kind === 'ended' && hosted.length === 1) void this.#children.get(place)?.leave();
@@ -83,6 +87,11 @@ export class ProcessLauncher implements Launcher {
 
   order(node: NodeId, order: NodeOrder): void {
     this.#childOf(node)?.tell({ kind: 'order', node, order });
+  }
+
+  /** Asks the process of a node for its vitals. A paused one answers late, and a dead one never. */
+  measure(node: NodeId, collects: boolean): void {
+    this.#childOf(node)?.tell({ kind: 'measure', collects });
   }
 
   async kill(node: NodeId, how: 'kill' | 'powerOff'): Promise<void> {

@@ -80,6 +80,27 @@ export async function runLive(scenario: ResolvedScenario, registry: Registry, op
   }
 }
 
+/** A network with new keys, and their secret seeds. `ports` has one for each node in the world `tcp`. */
+export function networkOnThisMachine(
+  scenario: ResolvedScenario, registry: Registry, options: Pick<RunOptions, 'files' | 'webGpu'>, ports: readonly number[], originNs: bigint,
+): { readonly network: LiveNetwork; readonly secrets: ReadonlyMap<NodeId, Uint8Array> } {
+  const shared = new BlobStore(sha256Node);
+  const sections = prepareSections(scenario, registry, { files: options.files, gunzip: gunzipData }, shared);
+  const secrets = new Map(nodeIdsOf(scenario.nodes).map((id) => [id, crypto.getRandomValues(new Uint8Array(secretBytes))]));
+  const medium = scenario.world === 'tcp' ? 'tcp' : 'memory';
+  // Runs in one process share the memory transport, so each needs its own addresses.
+  const addressOf = (id: NodeId, index: number): string =>
+    medium === 'tcp' ? `/ip4/127.0.0.1/tcp/${ports[index]}` : `/memory/${originNs}-${id}`;
+  const peers = [...secrets].map(([id, secret], index): Peer => {
+    const { publicKey } = ed25519Node.signerOf(secret);
+    return { id, publicKey, addresses: [addressOf(id, index)] };
+  });
+  const { webGpu = [] } = options;
+  const casting = { scenario, registry, sections, peers };
+  const attached = attachedFor(casting, [...secrets.keys()], options.files);
+  return { secrets, network: { ...casting, shared, attached, medium, webGpu, now: runClock(originNs), code: codeId() } };
+}
+
 /** How a live run ended, or why it was ended. */
 type LiveEnd = InjectedEnd | { readonly kind: 'interrupted' } | { readonly kind: 'time' };
 
@@ -97,21 +118,9 @@ class LiveRun {
   constructor(scenario: ResolvedScenario, registry: Registry, options: RunOptions, folder: RunFolder, ports: readonly number[]) {
     this.#options = options;
     this.#folder = folder;
-    const shared = new BlobStore(sha256Node);
-    const sections = prepareSections(scenario, registry, { files: options.files, gunzip: gunzipData }, shared);
-    this.#secrets = new Map(nodeIdsOf(scenario.nodes).map((id) => [id, crypto.getRandomValues(new Uint8Array(secretBytes))]));
-    const medium = scenario.world === 'tcp' ? 'tcp' : 'memory';
-    // Runs in one process share the memory transport, so each needs its own addresses.
-    const addressOf = (id: NodeId, index: number): string =>
-      medium === 'tcp' ? `/ip4/127.0.0.1/tcp/${ports[index]}` : `/memory/${this.#originNs}-${id}`;
-    const peers = [...this.#secrets].map(([id, secret], index): Peer => {
-      const { publicKey } = ed25519Node.signerOf(secret);
-      return { id, publicKey, addresses: [addressOf(id, index)] };
-    });
-    const { webGpu = [] } = options;
-    const casting = { scenario, registry, sections, peers };
-    const attached = attachedFor(casting, [...this.#secrets.keys()], options.files);
-    this.#network = { ...casting, shared, attached, medium, webGpu, now: runClock(this.#originNs), code: codeId() };
+    const { network, secrets } = networkOnThisMachine(scenario, registry, options, ports, this.#originNs);
+    this.#network = network;
+    this.#secrets = secrets;
   }
 
   async run(): Promise<FinishedRun> {

@@ -1,0 +1,122 @@
+/** `orrery soak`: runs a soak or opens a stored one, writes its verdict and report, and prints the verdict. */
+import { randomInt } from 'node:crypto';
+import { readdirSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import type { SystemDefinition } from '../../actors/system.ts';
+import { counted, shellWord } from '../../kernel/plain-words.ts';
+import { dimensions, writeQuantity } from '../../kernel/units.ts';
+import { FolderRefused } from '../../platform/refused.ts';
+import { SectionRefused } from '../../protocols/define.ts';
+import { runSoak } from '../../run/soak/run-soak.ts';
+import type { SoakRequest } from '../../run/soak/run-soak.ts';
+import { drawSoakFaults } from '../../run/soak/soak-faults.ts';
+import type { SoakLine } from '../../run/soak/soak-files.ts';
+import { readDataFiles } from '../../scenario/data/data-files.ts';
+import { dataFoldersOf } from '../../scenario/data/data-folders.ts';
+import { shippedFolder } from '../../scenario/find-scenarios.ts';
+import { loadScenario } from '../../scenario/load.ts';
+import { problemText } from '../../scenario/problems.ts';
+import type { Problem } from '../../scenario/problems.ts';
+import { liveRefusals } from '../../service/honoured.ts';
+import { nodeIdsOf } from '../../service/roster.ts';
+import { CommandRefused } from '../command-refused.ts';
+import { scenarioFile, shownPath } from '../scenario-names.ts';
+import type { SoakFlags } from '../soak-command.ts';
+import type { LoadedScenario, Surroundings } from '../surroundings.ts';
+import type { Terminal } from '../terminal.ts';
+
+const shippedSoaks = join(shippedFolder, '..', 'soaks');
+const [defaultDurationUs, defaultFaultEveryUs] = [7_200_000_000, 90_000_000];
+
+interface Asked {
+  readonly flags: SoakFlags;
+  readonly seed: number;
+  readonly durationUs: number;
+  readonly systems: readonly SystemDefinition[];
+  readonly terminal: Terminal;
+}
+
+/** Returns the exit code of the verdict. */
+export async function soak(scenarios: readonly string[], flags: SoakFlags, { terminal, engine }: Surroundings): Promise<number> {
+  if (flags.judge !== undefined && scenarios.length > 0) throw new CommandRefused('--judge takes no scenario: the folder has its own');
+  const { systems } = await engine();
+  const { seed = randomInt(1, 1_000_000), for: durationUs = defaultDurationUs } = flags;
+  const folder = resolve(flags.judge ?? flags.out ?? join('runs', 'soak', String(seed)));
+  try {
+    if (flags.judge === undefined) await run(scenarios, folder, { flags, seed, durationUs, systems, terminal });
+    return 0;
+  } catch (error) {
+    throw error instanceof FolderRefused || error instanceof SectionRefused ? new CommandRefused(error.message) : error;
+  }
+}
+
+async function run(scenarios: readonly string[], folder: string, asked: Asked): Promise<void> {
+  const { flags, seed, durationUs, terminal } = asked;
+  const shipped = readdirSync(shippedSoaks).map((file) => file.replace(/\.yaml$/u, '')).sort();
+  const networks: SoakRequest['networks'][number][] = [];
+  for (const name of scenarios.length > 0 ? scenarios : shipped) {
+    networks.push(await networkOf(shipped.includes(name) ? join(shippedSoaks, `${name}.yaml`) : await scenarioFile(name), asked));
+  }
+  const names = networks.map(({ scenario }) => scenario.name);
+  const twice = names.find((name, index) => names.indexOf(name) < index);
+  if (twice !== undefined) throw new CommandRefused(`two of the scenarios are named ${twice}; give each its own name`);
+  const unknown = flags.work.find((kind) => !networks.some(({ work }) => work.includes(kind)));
+  if (unknown !== undefined) throw new CommandRefused(`--work ${unknown}: no role of these scenarios records this observation`);
+  const nodes = networks.flatMap(({ scenario }) => nodeIdsOf(scenario.nodes)).length;
+  const faults = networks.flatMap(({ scenario }) => scenario.faults).filter(({ drawn }) => drawn).length;
+  const size = [counted(networks.length, 'network'), counted(nodes, 'node'), counted(faults, 'drawn fault')].join(', ');
+  terminal.words(`Soaking for ${writeQuantity(durationUs, dimensions.duration)} with seed ${seed}: ${size}.`);
+  terminal.words(`To look at it meanwhile: npx orrery soak --judge ${shellWord(shownPath(folder))}`);
+  const onLine = flags.quiet === true ? () => {} : progressOf(asked);
+  await runSoak({ networks, seed, durationUs, folder, onLine, signal: terminal.interrupted });
+}
+
+async function networkOf(file: string, { flags, seed, durationUs, systems, terminal }: Asked): Promise<SoakRequest['networks'][number]> {
+  const refused = (problems: readonly Problem[]): CommandRefused => new CommandRefused(problems.map(problemText).join('\n'));
+  const loaded = await loadScenario({ file, seed, systems, overrides: flags.set, variables: terminal.environment, world: 'tcp' });
+  if (loaded.kind === 'refused') throw refused(loaded.problems);
+  const { scenario, registry } = loaded;
+  const [refusal] = liveRefusals(scenario, registry.adversaries, registry.roles);
+  if (refusal !== undefined) throw new CommandRefused(`${file}: ${refusal}`);
+  const work = workOf(loaded, flags.work, systems);
+  if (work.length === 0) {
+    const advice = 'name an observation that its work records, by --work KIND or by "sometimes: KIND" under expect';
+    throw new CommandRefused(`${file}: a network that stands still is flat too, so a soak must see its progress; ${advice}`);
+  }
+  const reading = { fresh: true, signal: terminal.interrupted, tell: terminal.words };
+  const data = await readDataFiles(scenario, registry, loaded.place, dataFoldersOf(terminal.environment), reading);
+  if (data.kind === 'refused') throw refused(data.problems);
+  const { faultEvery = defaultFaultEveryUs } = flags;
+  const drawn = faultEvery === 'off' ? [] : drawSoakFaults({ ...scenario, seed }, durationUs, faultEvery);
+  return { file, registry, work, files: data.files, scenario: { ...scenario, faults: [...scenario.faults, ...drawn] } };
+}
+
+/** The observations that show a network's progress: those of `--work`, else those under `sometimes`, else the ends of rounds. */
+function workOf({ scenario, registry }: LoadedScenario, given: readonly string[], systems: readonly SystemDefinition[]): string[] {
+  const expected = scenario.expect.flatMap((one) => (one.kind === 'sometimes' && 'phrase' in one ? [one.phrase] : []));
+  const rounds = systems.filter(({ roles }) => roles.some(({ name }) => name in scenario.nodes)).flatMap((one) => one.progress?.closed ?? []);
+  const recorded = [given, expected, rounds].map((kinds) => [...new Set(kinds)].filter((kind) => registry.records.has(kind)));
+  return recorded.find((kinds) => kinds.length > 0) ?? [];
+}
+
+/** Prints a line after each twenty-fourth of the soak, and at once when a network ends. */
+function progressOf({ durationUs, terminal }: Asked): (line: SoakLine) => void {
+  const residentBytes = new Map<string, number>();
+  let [begunAt, shown] = [0, 0];
+  return (line) => {
+    if (line.kind === 'begun') {
+      begunAt = line.at;
+      terminal.words(`The nodes started in ${Math.round(line.at / 1e6)} s.`);
+    } else if (line.kind === 'network-ended') {
+      terminal.words(`${line.network} has ended: ${line.how === 'crashed' ? `${line.node} crashed: ${line.words}` : 'its work is done'}`);
+    } else if (line.kind === 'node') {
+      residentBytes.set(`${line.network} ${line.node}`, line.residentBytes);
+    } else if (line.kind === 'supervisor' && (line.at - begunAt) * 24 >= (shown + 1) * durationUs) {
+      shown += 1;
+      const mebibytes = Math.round(residentBytes.values().reduce((sum, bytes) => sum + bytes, 0) / 1_048_576);
+      const minutes = ((line.at - begunAt) / 6e7).toFixed(1);
+      terminal.words(`${minutes} min: ${counted(residentBytes.size, 'node')} answered, with ${mebibytes} MiB of memory.`);
+      residentBytes.clear();
+    }
+  };
+}

@@ -1,0 +1,123 @@
+/**
+ * Supervises a soak: runs networks side by side, each node in a process of its own, and appends samples to the soak's folder.
+ *
+ * It keeps no history in memory and judges nothing; judge-soak.ts reads the files.
+ */
+import { fork } from 'node:child_process';
+import { appendFileSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Micros } from '../../kernel/time.ts';
+import { FolderRefused, orRefuse } from '../../platform/refused.ts';
+import { codeId } from '../../scenario/identity.ts';
+import { runClock } from '../../service/live-network.ts';
+import { nodeIdsOf } from '../../service/roster.ts';
+import { freePorts } from '../live/run-live.ts';
+import { processVitals } from '../live/vitals.ts';
+import type { StoredScenario } from '../stored-scenario.ts';
+import type { ReferenceAnswer } from './reference-process.ts';
+import { networkFolder, soakFiles } from './soak-files.ts';
+import type { SoakLine, SoakPlan } from './soak-files.ts';
+import { SoakedNetwork } from './soaked-network.ts';
+
+export interface SoakRequest {
+  /** Their scenarios have the drawn faults already. */
+  readonly networks: readonly (StoredScenario & { readonly work: readonly string[] })[];
+  readonly seed: number;
+  readonly durationUs: Micros;
+  /** New or empty. */
+  readonly folder: string;
+  readonly signal: AbortSignal;
+  /** Gets each line after it was written. */
+  readonly onLine: (line: SoakLine) => void;
+}
+
+/** Each node is sampled this often, whatever the duration, so that files and judging stay small; but never twice in 100 ms. */
+const [samplesPerNode, samplePeriodUsMin] = [480, 100_000];
+
+/** A full collection costs too much for every sample. */
+const samplesPerCollection = 8;
+
+/** The reference is probed after every so many nodes, so that it meets the same load as they do. */
+const nodesPerReference = 8;
+
+/** Resolves when the soak is over and its processes have left. Throws `FolderRefused` or `SectionRefused`. */
+export async function runSoak(request: SoakRequest): Promise<void> {
+  const { folder, signal } = request;
+  const originNs = process.hrtime.bigint();
+  const now = runClock(originNs);
+  const samples = join(folder, soakFiles.samples);
+  const write = (line: SoakLine): void => {
+    orRefuse('write', samples, () => appendFileSync(samples, `${JSON.stringify(line)}\n`));
+    request.onLine(line);
+  };
+  writePlan(request);
+  const counts = request.networks.map(({ scenario }) => nodeIdsOf(scenario.nodes).length);
+  const ports = await freePorts(counts.reduce((sum, count) => sum + count, 0));
+  const running = new Set<SoakedNetwork>();
+  const all: SoakedNetwork[] = [];
+  try {
+    for (const [index, one] of request.networks.entries()) {
+      const place = networkFolder(folder, one.scenario.name);
+      all.push(new SoakedNetwork({ ...one, folder: place, ports: ports.splice(0, counts[index]), originNs, write }));
+    }
+    for (const network of all) {
+      if (signal.aborted) break;
+      running.add(network);
+      void network.injector.ended.then((end) => {
+        if (signal.aborted || !running.delete(network)) return;
+        const { node = '', words = '' } = end.kind === 'crashed' ? end : {};
+        write({ kind: 'network-ended', at: now(), network: network.name, how: end.kind, node, words });
+        return network.close();
+      });
+      await network.start();
+    }
+    write({ kind: 'begun', at: now() });
+    for (const network of running) network.injector.begin();
+    await sample(running, request, now, write);
+    write({ kind: 'ended', at: now(), how: signal.aborted ? 'interrupted' : running.size === 0 ? 'no network left' : 'time' });
+  } finally {
+    running.clear();
+    await Promise.all(all.map((network) => network.close()));
+  }
+}
+
+function writePlan({ folder, networks, seed, durationUs }: SoakRequest): void {
+  orRefuse('make', folder, () => mkdirSync(folder, { recursive: true }));
+  if (readdirSync(folder).length > 0) throw new FolderRefused(`${folder} is not empty: delete it, or name another folder with --out`, folder);
+  const plan: SoakPlan = {
+    format: 1, seed, durationUs, code: codeId(), startedAt: new Date().toISOString(),
+    networks: networks.map(({ scenario, work }) => ({ name: scenario.name, work })),
+  };
+  orRefuse('write', folder, () => writeFileSync(join(folder, soakFiles.plan), `${JSON.stringify(plan, null, 2)}\n`));
+}
+
+/** Samples the nodes in turn, spread over each period so that probes do not wait for each other, until the soak is over. */
+async function sample(
+  running: ReadonlySet<SoakedNetwork>, { durationUs, signal }: SoakRequest, now: () => Micros, write: (line: SoakLine) => void,
+): Promise<void> {
+  const entry = new URL(import.meta.url.endsWith('.ts') ? './reference-process.ts' : './reference-process.js', import.meta.url);
+  const reference = fork(entry, [], { serialization: 'advanced', stdio: ['ignore', 'ignore', 'ignore', 'ipc'] });
+  reference.on('error', () => {}); // Without its samples, latencies are judged as inconclusive.
+  reference.on('message', ({ probeNs, stepNs }: ReferenceAnswer) =>
+    write({ kind: 'reference', at: now(), probeUs: Math.round(probeNs / 1_000), stepUs: Math.round(stepNs / 1_000) }));
+  const turns = [...running].flatMap((network) => network.nodes.map((node) => ({ network, node })))
+    .flatMap(({ network, node }, index): ((round: number) => void)[] => [
+      (round) => running.has(network) && network.measure(node, (round + index) % samplesPerCollection === 0),
+      ...(index % nodesPerReference === 0 ? [() => void reference.send(process.hrtime.bigint())] : []),
+    ]);
+  turns.push((round) => write({ kind: 'supervisor', at: now(), ...processVitals(round % samplesPerCollection === 0) }));
+  const turnUs = Math.max(samplePeriodUsMin, durationUs / samplesPerNode) / turns.length;
+  const begunAt = now();
+  try {
+    for (let turn = 0; running.size > 0 && now() < begunAt + durationUs; turn += 1) {
+      // After a delay it catches up at no more than twice the usual rate.
+      await sleep(Math.max(turnUs / 2, begunAt + (turn + 1) * turnUs - now()) / 1_000, undefined, { signal });
+      turns[turn % turns.length]!(Math.floor(turn / turns.length));
+    }
+  } catch (error) {
+    if (!signal.aborted) throw error;
+  } finally {
+    reference.removeAllListeners('message').kill();
+  }
+}
