@@ -171,6 +171,7 @@ export const libraryRules: readonly LibraryRule[] = [
   },
   { pattern: /^sodium-native$/u, allowedIn: ['src/platform/sodium.ts'], instead: 'load it there, because it may be absent' },
   { pattern: /^webgpu$/u, allowedIn: ['src/platform/webgpu.ts'], instead: 'load it there, because it may be absent' },
+  { pattern: /^undici$/u, allowedIn: ['src/platform/outgoing-http.ts'], instead: 'call `fetchOutside` of src/platform/outgoing-http.ts' },
   { pattern: /^socks$/u, allowedIn: ['src/node/'], instead: 'dial through src/node/proxy' },
   { pattern: /^vega(?:-lite)?$/u, allowedIn: ['src/report/'], instead: 'draw in src/report' },
   {

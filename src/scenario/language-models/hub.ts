@@ -8,6 +8,7 @@ import { createHash, randomUUID } from 'node:crypto';
 import { createReadStream, existsSync, mkdirSync, readFileSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { LanguageModelRefused, refuse } from '../../ml/language/refused.ts';
+import { fetchOutside } from '../../platform/outgoing-http.ts';
 import { orRefuseAs } from '../../platform/system-words.ts';
 import { fetchedDataFolder } from '../data/data-folders.ts';
 import { download, DownloadInterrupted, DownloadRefused, reasonOf } from '../data/fetch/download.ts';
@@ -118,7 +119,7 @@ async function head({ authorization, signal, patience = usualPatience }: Hub, ur
   const headers = { 'accept-encoding': 'identity', ...(authorization === undefined ? {} : { authorization }) };
   const signals = [AbortSignal.timeout(patience.silenceMsMax), ...(signal === undefined ? [] : [signal])];
   try {
-    return await fetch(url, { method: 'HEAD', headers, redirect: 'manual', signal: AbortSignal.any(signals) });
+    return await fetchOutside(url, { method: 'HEAD', headers, redirect: 'manual', signal: AbortSignal.any(signals) });
   } catch (error) {
     if (signal?.aborted === true) throw new DownloadInterrupted('interrupted');
     throw new HubUnreachable(`the hub ${url.origin} cannot be reached: ${reasonOf(error)}`);

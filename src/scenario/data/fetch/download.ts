@@ -9,6 +9,7 @@
 import { open, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { setTimeout as wait } from 'node:timers/promises';
 import { printable } from '../../../kernel/plain-words.ts';
+import { fetchOutside } from '../../../platform/outgoing-http.ts';
 
 /** A download that cannot succeed, or did not in all attempts: words for the user. */
 export class DownloadRefused extends Error {
@@ -117,7 +118,7 @@ function answerTo({ url, authorization }: DownloadRequest, { bytes, etag }: Know
   const headers: Record<string, string> = { 'accept-encoding': 'identity' };
   if (authorization !== undefined) headers['authorization'] = authorization;
   if (etag !== undefined) Object.assign(headers, { range: `bytes=${bytes}-`, 'if-range': etag });
-  return fetch(url, { headers, signal, redirect: 'follow' });
+  return fetchOutside(url, { headers, signal, redirect: 'follow' });
 }
 
 /** Statuses after which it is worth asking again (RFC 9110 §15.5.9, §15.6; RFC 6585 §4). */
