@@ -33,6 +33,9 @@ const streamBufferBytesMax = 2 * streamWindowBytesMax;
 /** Maximum number of streams, of all kinds, that a peer may have open at once. */
 const streamsMax = 64;
 
+/** Each relayed connection is one more stream between a node and its relay, and a pair may have two while both dial. */
+const circuitsMaxOf = (peers: number): number => 2 * peers;
+
 /**
  * Maximum number of unread bytes of a peer that sends requests and does not read the answers; then its
  * connection ends.
@@ -65,9 +68,10 @@ function unhurriedNoise(parts: NoiseParts): ConnectionEncrypter {
  * Yamux whose connections can be aborted at any time. Its own `abort` sends a goodbye over a connection that
  * may be closed already, and throws; libp2p does not catch that error, and the socket stays open.
  */
-function patientYamux(): StreamMuxerFactory {
+function patientYamux(circuitsMax: number): StreamMuxerFactory {
   const streamOptions = { maxStreamWindowSize: streamWindowBytesMax, maxReadBufferLength: streamBufferBytesMax };
-  const inner = yamux({ maxInboundStreams: streamsMax, streamOptions })();
+  // 1,000 is yamux's own limit for the streams that this end opens.
+  const inner = yamux({ maxInboundStreams: streamsMax + circuitsMax, maxOutboundStreams: 1_000 + circuitsMax, streamOptions })();
   return {
     protocol: inner.protocol,
     createStreamMuxer: (stream) => {
@@ -116,12 +120,24 @@ function protectorOf(networkKey: Uint8Array): NonNullable<Libp2pOptions['connect
  */
 function relayingOf({ serves }: Relaying, peers: number, { ports, limits, over }: NodeParts): NonNullable<Libp2pOptions['services']> {
   const reservations = { applyDefaultLimit: false, maxReservations: peers };
+  const streams = { maxInboundHopStreams: circuitsMaxOf(peers), maxOutboundStopStreams: circuitsMaxOf(peers) };
   return {
     identify: identify(),
-    ...(serves ? { relay: circuitRelayServer({ reservations }) } : {}),
+    ...(serves ? { relay: circuitRelayServer({ reservations, ...streams }) } : {}),
     ...(ports === undefined ? {} : {
       punching: (components: HolePunchingComponents) => new HolePunching(components, { ports, limits, over }),
     }),
+  };
+}
+
+/** The transport through relays. It has no setting for the connections that it dials, of which libp2p allows 64 unless a dial says more. */
+function relayedTransport(circuitsMax: number): ReturnType<typeof circuitRelayTransport> {
+  const streams = { maxOutboundStreams: circuitsMax };
+  return (components) => {
+    const transport = circuitRelayTransport({ maxInboundStopStreams: circuitsMax })(components);
+    const dial = transport.dial.bind(transport);
+    transport.dial = (address, options) => dial(address, { ...options, ...streams });
+    return transport;
   };
 }
 
@@ -142,13 +158,13 @@ export function createNode(options: TransportOptions, parts: NodeParts): Promise
       announce: [...announce],
       ...(proxy === undefined ? {} : { announceFilter: (addresses: Multiaddr[]) => addresses.filter(hidesLocation) }),
     },
-    transports: relaying === undefined ? [wire] : [wire, circuitRelayTransport()],
+    transports: relaying === undefined ? [wire] : [wire, relayedTransport(circuitsMaxOf(peers.length))],
     services: {
       ...(medium === 'tcp' ? { publicAddresses } : {}),
       ...(relaying === undefined ? {} : relayingOf(relaying, peers.length, parts)),
     },
     connectionEncrypters: [unhurriedNoise],
-    streamMuxers: [patientYamux],
+    streamMuxers: [() => patientYamux(relaying === undefined ? 0 : circuitsMaxOf(peers.length))],
     ...(networkKey === undefined ? {} : { connectionProtector: protectorOf(networkKey) }),
     // RFC 7686 §2: an onion name must not reach the DNS.
     connectionGater: { ...gater, denyDialMultiaddr: (address) => proxy === undefined && isOnionAddress(address.toString()) },
