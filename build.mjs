@@ -1,5 +1,5 @@
 /**
- * Builds what the package ships into dist: code and declarations, the pages, and the examples.
+ * Builds what the package ships into dist: code and declarations, the pages, the examples, the SBOM and the notices.
  *
  * npm runs this as `prepare --when-installed` on three occasions. After `npm ci` in a checkout there is nothing to do, because a
  * checkout runs from its sources. `npm pack` and `npm publish` have built already, by `prepack`. A git dependency, and a folder
@@ -23,13 +23,13 @@ async function build() {
     return 1;
   }
   rmSync('dist', { recursive: true, force: true });
-  const others = ['peer', 'chat'].map((page) => [join('dist', 'pages', page), page]);
-  const pages = [[join('dist', 'page')], ...others].map((words) => [join('page', 'build.ts'), ...words]);
-  for (const step of [[compiler, '-p', 'tsconfig.build.json'], ...pages]) {
-    const { status } = spawnSync(process.execPath, step, { stdio: 'inherit' });
+  await buildExamples(join('dist', 'examples'), join('dist', 'compiled-examples'));
+  // With another NODE_ENV, vite builds for development, with the paths of the sources.
+  const env = { ...process.env, NODE_ENV: 'production' };
+  for (const step of [[compiler, '-p', 'tsconfig.build.json'], [join('release', 'finish-build.ts')]]) {
+    const { status } = spawnSync(process.execPath, step, { stdio: 'inherit', env });
     if (status !== 0) return status ?? 1;
   }
-  await buildExamples(join('dist', 'examples'), join('dist', 'compiled-examples'));
   return 0;
 }
 

@@ -38,7 +38,7 @@ export function withoutPasswords(text: string): string {
 export function endUsage(argv: readonly string[], message: string, terminal: Terminal): void {
   const [verb] = argv;
   if (verb === undefined || verb.startsWith('-') || otherVerbs.has(verb)) return;
-  if (Object.hasOwn(systemVerbs, verb)) {
+  if (verb === 'verify' || Object.hasOwn(systemVerbs, verb)) {
     if (argv.includes('--json')) terminal.result(printableJson({ error: 'invalid', message }));
     return;
   }

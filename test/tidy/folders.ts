@@ -9,7 +9,7 @@
 const pure = ['src/kernel', 'src/crypto', 'src/ml', 'src/protocols', 'src/actors'];
 const hosts = [...pure, 'src/host', 'src/faults'];
 const worlds = ['src/simulator', 'src/checker', 'src/node'];
-const upToScenario = [...hosts, 'src/platform', ...worlds, 'src/judge', 'src/scenario'];
+const upToScenario = [...hosts, 'src/platform', ...worlds, 'src/client', 'src/judge', 'src/scenario'];
 const upToRun = [...upToScenario, 'src/compute', 'src/service', 'src/run'];
 const upToAnalysis = [...upToRun, 'src/release', 'src/analysis'];
 const liveSides = ['src/peer', 'src/capture', 'src/tunnel', 'src/inference'];
@@ -28,6 +28,8 @@ export const folders: ReadonlyMap<string, readonly string[]> = new Map([
   ['src/simulator', hosts],
   ['src/checker', hosts],
   ['src/node', [...hosts, 'src/platform']],
+  // The clients of a live node's control API.
+  ['src/client', [...hosts, 'src/platform', 'src/node']],
   // Only the former places of three modules that models import.
   ['src/worlds', ['src/checker']],
   ['src/judge', ['src/kernel']],
@@ -57,11 +59,12 @@ export const folders: ReadonlyMap<string, readonly string[]> = new Map([
   ['page/chat', ['src/kernel', 'page']],
   ['page/peer', ['src/kernel', 'src/peer', 'page']],
   ['bin', ['src/cli']],
+  ['release', ['src/release', 'src/cli', 'page']],
   ['examples', everySource],
   ['canaries', [...everySource, 'examples']],
   ['bench', [...everySource, 'page', 'test/support', 'examples']],
-  ['test', [...everySource, 'page', 'test/support', 'bench', 'examples', 'canaries', 'bin']],
-  ['test/support', [...everySource, 'test', 'examples']],
+  ['test', [...everySource, 'page', 'test/support', 'bench', 'examples', 'canaries', 'release', 'bin']],
+  ['test/support', [...everySource, 'test', 'release', 'examples']],
 ]);
 
 /** The folder of a path, or undefined for a file at the root. */

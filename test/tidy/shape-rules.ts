@@ -53,7 +53,7 @@ const emptyNames = /(?:^|[-.])(?:utils?|common|helpers?|misc|stuff)(?:[-.]|$)/u;
 const kebabCase = /^[a-z0-9]+(?:-[a-z0-9]+)*(?:\.[a-z0-9]+(?:-[a-z0-9]+)*)+$/u;
 
 function checkFileName({ path }: SourceFile): Finding[] {
-  if (!/^(?:src|page|test|bench|examples|canaries|bin|scenarios)\//u.test(path)) return [];
+  if (!/^(?:src|page|test|bench|release|examples|canaries|bin|scenarios)\//u.test(path)) return [];
   const findings: Finding[] = [];
   for (const part of path.split('/')) {
     if (!emptyNames.test(part)) continue;

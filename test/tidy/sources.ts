@@ -14,7 +14,7 @@ export interface SourceFile {
 
 export const repositoryRoot = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 
-const folders = ['src', 'page', 'test', 'bench', 'examples', 'canaries', 'templates', 'bin', 'scenarios', 'docs', '.ci'];
+const folders = ['src', 'page', 'test', 'bench', 'release', 'examples', 'canaries', 'templates', 'bin', 'scenarios', 'docs', '.ci'];
 /** What an earlier version wrote, or is compared with, and is never edited. */
 const kept: ReadonlySet<string> = new Set(['test/compatibility/stored', 'test/compatibility/promised.json']);
 

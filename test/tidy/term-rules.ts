@@ -13,6 +13,7 @@ const checkedPaths: readonly string[] = [
   'bench',
   'docs',
   'page',
+  'release',
   'src',
 ];
 

@@ -55,7 +55,9 @@ export class ProgramProcess {
   constructor(command: string, folder: string) {
     const PYTHONPATH = [process.env['PYTHONPATH'] ?? '', pythonPackage].filter((path) => path !== '').join(delimiter);
     // As torchrun does: OpenMP's threads spin while they wait, which stalls a machine that runs several processes.
-    const env = { OMP_NUM_THREADS: '1', ...process.env, PYTHONPATH, ORRERY_TRAINER_SHARED: this.#files.folder };
+    // Python would add compiled files to the installed package, which `orrery verify` must report.
+    const defaults = { OMP_NUM_THREADS: '1', PYTHONDONTWRITEBYTECODE: '1' };
+    const env = { ...defaults, ...process.env, PYTHONPATH, ORRERY_TRAINER_SHARED: this.#files.folder };
     const child = spawn(command, { shell: true, cwd: folder, env, detached: true });
     this.#child = child;
     const release = guardProcess(child.pid === undefined ? undefined : -child.pid);
