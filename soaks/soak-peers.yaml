@@ -4,7 +4,7 @@ about: Three peers chat in a group over ratcheting sessions, and train together.
 draws: 2
 nodes: { peer: 3 }
 chat: { groups: 1, members: 3, messages: 100000, every: 10s, retryAfter: 8s }
-peerWork: { rounds: 10000, authorizing: 2, samples: 50 }
+peerWork: { rounds: 10000, authorizing: 2, samples: 50, timeoutSeconds: 30 }
 sessions: { limits: { timeout: 30s } }
 faults:
   - { id: pace, at: 0s, link: { from: { peer: all }, to: { peer: all }, delay: 2s } }

@@ -10,6 +10,7 @@ const Workload = Schema.Struct({
   authorizing: described(withDefault(between(1, 100), 100), 'How many of the following peers authorise the first.'),
   workers: described(withDefault(between(1, trainingLimits.workersMax), 8), 'How many of them it chooses, nearest first.'),
   samples: described(withDefault(between(40, 8_000), 200), 'Training images of the built-in digits.'),
+  timeoutSeconds: Schema.optionalKey(described(between(1, 600), 'How long a round waits for a worker. Default: 3.')),
   control: described(
     withDefault(Schema.Boolean, false),
     'Whether each peer also tries to pause, stop or query another once a second, authorised or not.',

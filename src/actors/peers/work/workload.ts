@@ -34,11 +34,11 @@ const tick = continuation<null>('tick', (node) => {
   continueWorkload(node);
 });
 
-function coordinate(node: WorkNode, { rounds, workers, samples }: Workload): void {
+function coordinate(node: WorkNode, { rounds, workers, samples, timeoutSeconds = 3 }: Workload): void {
   const { dataset, training, isPreparing, absent } = node.state;
   if (isPreparing || training?.phase === 'finished') return;
   if (dataset === null) return node.operate('dataset.distribute', { workers, samples });
-  if (training?.phase !== 'running') return node.operate('training.start', { rounds, timeoutSeconds: 3 });
+  if (training?.phase !== 'running') return node.operate('training.start', { rounds, timeoutSeconds });
   for (const { key } of remoteShards(node)) {
     if (key in absent && node.isConnected(nameOf(node, key))) node.operate('work.start', { peer: nameOf(node, key) });
   }
