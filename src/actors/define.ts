@@ -17,6 +17,7 @@ import type {
 } from '../kernel/contract.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import type { Property } from '../kernel/properties.ts';
+import type { RecoveryRule } from '../kernel/recovery.ts';
 import type { TaskDefinition } from '../kernel/tasks.ts';
 import { sealedKind } from '../kernel/vault.ts';
 import type { VaultCall, VaultCommand } from '../kernel/vault.ts';
@@ -43,6 +44,8 @@ export interface RoleDefinition {
   readonly ciphers?: readonly SessionCipher[];
   /** Whether a node of this configuration calls any of those; by default it does. */
   readonly needsVault?: (config: ValueMap) => boolean;
+  /** How a node is restored from a backup. A role without a rule is neither backed up nor restored. */
+  readonly recovery?: RecoveryRule;
   /** Whether a node of this configuration gets the event `deviceRead`. The model checker gives none. */
   readonly sensesDevice?: (config: ValueMap) => boolean;
   /** Why a node of this configuration cannot work with so much memory, or null. `orrery node` then refuses to start. */
@@ -85,6 +88,8 @@ export interface OperationDefinition {
   readonly changes: boolean;
   /** It only validates: the actor gets the input as it was sent. */
   readonly input: Schema.Struct<Schema.Struct.Fields>;
+  /** What the actor answers. The API's description shows it, and clients check it. Without it, a result may be any value. */
+  readonly result?: Schema.Top;
 }
 
 export type OperationDefinitions = Readonly<Record<string, OperationDefinition>>;

@@ -9,7 +9,7 @@ import type { ProtocolDefinition } from '../protocols/define.ts';
 import type { Attacker, AttackerWorld } from './attacker.ts';
 import type { DeviceFault } from './device-model.ts';
 import type { DrawnKind } from './drawn-kind.ts';
-import type { ComputeFault, DiskFault, FrameVerdict, LinkFault, Selection } from './faults.ts';
+import type { ComputeFault, DiskFault, FrameVerdict, LinkFault, RestoreFault, Selection } from './faults.ts';
 import type { SelectorWords } from './selector-words.ts';
 
 /** Fields common to all effects: the kind and an optional duration. */
@@ -132,6 +132,10 @@ export interface NodeFaults {
   faultDisk(node: NodeId, fault: string, disk: DiskFault | null): void;
   /** Begins a fault of a node's simulated device; null ends it. */
   faultDevice?(node: NodeId, fault: string, device: DeviceFault | null): boolean;
+  /** Copies a node's storage, if its role can be restored. */
+  backUpNode?(node: NodeId, fault: string, restore: RestoreFault): void;
+  /** Kills the node, and starts it again from that copy, which is the hit. */
+  restoreNode?(node: NodeId, fault: string, restore: RestoreFault): void;
   /** Lets the fault's attacker strike a node; only the simulator can. */
   attack?(node: NodeId, fault: string): boolean;
 }

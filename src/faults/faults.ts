@@ -129,3 +129,10 @@ export type FrameVerdict =
   | { readonly kind: 'corrupt' }
   | { readonly kind: 'tamper' }
   | { readonly kind: 'break' };
+
+/** How a node is restored from a backup (kinds/restore). */
+export interface RestoreFault {
+  readonly down?: Micros;
+  readonly how?: 'rewind' | 'plainCopy';
+  readonly recoversWithin?: Micros;
+}

@@ -17,12 +17,13 @@ import { partition } from './kinds/partition.ts';
 import { pause } from './kinds/pause.ts';
 import { powerOff } from './kinds/power-off.ts';
 import { restart } from './kinds/restart.ts';
+import { restore } from './kinds/restore.ts';
 import { slow } from './kinds/slow.ts';
 import { steal } from './kinds/steal.ts';
 import { surroundings } from './kinds/surroundings.ts';
 
 const builtinKinds = [
-  kill, powerOff, restart, pause, slow, compute, clock, disk, partition, gate, link, frame, intrude, steal, surroundings,
+  kill, powerOff, restart, pause, slow, compute, clock, disk, partition, gate, link, frame, intrude, steal, surroundings, restore,
 ] as const;
 
 type EffectOf<Kind> = Kind extends FaultKind<infer Effect, infer _Words> ? Effect : never;

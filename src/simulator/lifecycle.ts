@@ -12,7 +12,8 @@ import type { NodeId } from '../kernel/ids.ts';
 import { deviceFailed } from '../kernel/tasks.ts';
 import type { Micros } from '../kernel/time.ts';
 import { vaultRecord } from '../kernel/vault.ts';
-import type { DiskFault } from '../faults/faults.ts';
+import { fromBackup, ruleFor, storedAfter } from '../faults/backups.ts';
+import type { DiskFault, RestoreFault } from '../faults/faults.ts';
 import type { Chance } from './chance.ts';
 import type { SimCompute } from './compute.ts';
 import { tellDevice } from './devices.ts';
@@ -80,8 +81,9 @@ export class Lifecycle {
     for (const _ of rotten) for (const fault of node.diskFaultsThat((disk) => (disk.bitRot ?? 0) > 0)) recorder.hit(fault, 'bitRot', id);
     if (rotten.includes(vaultRecord)) node.secrets?.vault.load([]);
     if (incarnation > 0 || Object.keys(records).length > 0) {
-      recorder.observe(id, 'world-restored', { incarnation, revisions, removed, damaged, lost }, true);
+      recorder.observe(id, 'world-restored', { incarnation, revisions, removed, damaged, lost, ...node.disk.fromBackup }, true);
     }
+    node.disk.fromBackup = null;
     if (!node.hosted.honest) recorder.observe(id, 'world-adversary-started', { as: node.hosted.wrapping!.definition.name }, true);
     devices?.turn(node, true);
     node.start(key, timeline.now, serviceUs, playback?.begin(id, incarnation, timeline.now)?.stamp);
@@ -267,7 +269,29 @@ export class Lifecycle {
       },
       faultDevice: (id, fault, device) => this.#parts.devices?.fault(get(id), fault, device) === true,
       faultDisk: (id, fault, disk) => this.#faultDisk(get(id), fault, disk),
+      backUpNode: (id, fault) => {
+        const { disk, secrets } = get(id);
+        disk.backups = { ...disk.backups, [fault]: { records: disk.settledRecords(), vault: secrets?.settledEntries() ?? {} } };
+      },
+      restoreNode: (id, fault, restore) => this.#restore(get(id), fault, restore),
     };
+  }
+
+  #restore(node: SimNode, fault: string, restore: RestoreFault): void {
+    const { disk, secrets, hosted, clock } = node;
+    const { [fault]: backup, ...others } = disk.backups;
+    disk.backups = others;
+    const rule = ruleFor(hosted.role.recovery, restore);
+    if (backup === undefined || rule === undefined || node.status === 'left' || node.status === 'waiting') return;
+    this.#parts.recorder.hit(fault, 'restore', node.id);
+    if (node.up) this.#end(node, 'closed', 'kill');
+    const stored = storedAfter(rule, backup, restore, clock.wall(this.#parts.timeline.now));
+    // A torn record and the vault's own one are lost too.
+    const lost = [...Object.keys(disk.settledRecords()), ...disk.damagedKeys, ...(secrets === undefined ? [] : [vaultRecord])];
+    disk.fromBackup = fromBackup([...lost, ...(disk.fromBackup?.lost ?? [])], stored, restore);
+    disk.replace(stored.records);
+    secrets?.vault.load(Object.entries(stored.vault).map(([handle, value]) => ({ handle, value, keep: 'disk' })));
+    this.#restartAfter(node, restore.down ?? 1);
   }
 
   #restartAfter(node: SimNode, delayUs: Micros): void {

@@ -12,7 +12,7 @@ import type { MarkedSecret } from '../faults/attacker.ts';
 import type { Frame } from '../host/frames.ts';
 import type { Peer, TransportPort } from '../host/ports.ts';
 import { seededBytes } from '../host/vault-ports.ts';
-import type { Value } from '../kernel/codec.ts';
+import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { SaveCommand } from '../kernel/contract.ts';
 import { numberedKey } from '../kernel/draws.ts';
 import type { DrawKey } from '../kernel/draws.ts';
@@ -109,6 +109,16 @@ export class SimVault implements TransportPort {
     const durable = (this.#disk.settled(vaultRecord) ?? 0) as number;
     const { undoable } = this.#state;
     while (undoable.length > 0 && undoable[0]!.number <= durable) undoable.shift();
+  }
+
+  /** The entries that no crash can undo. */
+  settledEntries(): ValueMap {
+    const entries = new Map(this.vault.entries('disk').map(({ handle, value }) => [handle, value]));
+    for (const { handle, before } of this.#state.undoable.flatMap(({ undo }) => undo).toReversed()) {
+      if (before?.keep === 'disk') entries.set(handle, before.value);
+      else entries.delete(handle);
+    }
+    return Object.fromEntries(entries);
   }
 
   /** Call it after the disk has crashed. */

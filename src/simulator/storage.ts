@@ -6,15 +6,17 @@
  * may lose what it has acknowledged. Each loss that a declared fault caused is named, so that the
  * built-in invariant can tell it from a bug.
  */
+import type { FromBackup } from '../faults/backups.ts';
 import type { DiskFault } from '../faults/faults.ts';
 import type { DiskEnvironment } from '../faults/environment.ts';
 import { assert } from '../kernel/assert.ts';
 import { encode } from '../kernel/codec.ts';
-import type { Value } from '../kernel/codec.ts';
+import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { SaveCommand } from '../kernel/contract.ts';
 import { childKey, drawUniform, numberedKey, purposes } from '../kernel/draws.ts';
 import type { DrawKey } from '../kernel/draws.ts';
 import { limits } from '../kernel/limits.ts';
+import type { Stored } from '../kernel/recovery.ts';
 import type { Micros } from '../kernel/time.ts';
 import { compareText } from '../kernel/ids.ts';
 import { vaultRecord } from '../kernel/vault.ts';
@@ -61,6 +63,10 @@ export class Disk {
   #nextFree: Micros = 0;
   #usedBytes = 0;
   #liveRecords = 0;
+  /** By fault, the backups that wait for their restore. */
+  backups: { readonly [fault: string]: Stored } = {};
+  /** Set from a restore until the next start. */
+  fromBackup: FromBackup | null = null;
 
   constructor(environment: DiskEnvironment, hasVault: boolean = false) {
     this.#vaultKey = hasVault ? vaultRecord : undefined;
@@ -198,7 +204,29 @@ export class Disk {
     return { records, revisions, removed, damaged, lost: [...this.#lost, ...damaged].sort(compareText), rotten };
   }
 
+  get damagedKeys(): readonly string[] {
+    return [...this.#damaged, ...this.#lost];
+  }
+
+  /** The records that no crash can undo. */
+  settledRecords(): ValueMap {
+    const live = [...this.#records].filter(([key, { value }]) => value !== null && key !== this.#vaultKey);
+    return Object.fromEntries(live.sort(([a], [b]) => compareText(a, b)).map(([key, { value }]) => [key, value]));
+  }
+
+  /** Makes these the only records of a disk that has crashed. */
+  replace(records: ValueMap): void {
+    for (const key of this.#records.keys()) this.#tear(key);
+    this.#damaged.clear();
+    this.#lost.clear();
+    for (const [key, value] of Object.entries(records)) {
+      const [revision, sizeBytes] = [(this.#revision += 1), encode(value).length + key.length];
+      this.#settle({ key, value, revision, sizeBytes, ticket: '', acknowledged: true, lie: '' });
+    }
+  }
+
   *values(): Generator<Value> {
+    yield* Object.values(this.backups);
     for (const record of this.#records.values()) yield record.value;
     for (const save of this.#unsettled) yield save.value;
   }
@@ -213,6 +241,8 @@ export class Disk {
       nextFree: this.#nextFree,
       usedBytes: this.#usedBytes,
       liveRecords: this.#liveRecords,
+      backups: this.backups,
+      fromBackup: this.fromBackup,
     };
   }
 
@@ -226,6 +256,8 @@ export class Disk {
       nextFree: number;
       usedBytes: number;
       liveRecords: number;
+      backups: Disk['backups'];
+      fromBackup: FromBackup | null;
     };
     this.#records = new Map(state.records.map(({ key, value, revision, sizeBytes }) => [key, { value, revision, sizeBytes }]));
     this.#unsettled = [...state.unsettled];
@@ -235,5 +267,7 @@ export class Disk {
     this.#nextFree = state.nextFree;
     this.#usedBytes = state.usedBytes;
     this.#liveRecords = state.liveRecords;
+    this.backups = state.backups;
+    this.fromBackup = state.fromBackup;
   }
 }

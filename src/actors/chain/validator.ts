@@ -15,6 +15,7 @@ import type { ChainMessage } from '../../protocols/chain/messages.ts';
 import { chainOperations } from '../../protocols/chain/operations.ts';
 import { chainOptionsOf } from '../../protocols/chain/options.ts';
 import { chainProtocol } from '../../protocols/chain/protocol.ts';
+import { validatorRecovery } from '../../protocols/chain/recovery.ts';
 import { validatorActs } from '../../protocols/chain/validator-acts.ts';
 import { openLog, voteLogActs } from '../../protocols/chain/vote-log.ts';
 import type { OpenedLog } from '../../protocols/chain/vote-log.ts';
@@ -199,6 +200,7 @@ export const validator: RoleDefinition = defineRole({
   machine: validatorChart(),
   protocols: [simplexProtocol, chainProtocol, ledgerProtocol],
   knows: ['validator', 'light-client', 'sponsor', 'contributor'],
+  recovery: validatorRecovery,
   tasks: [],
   acts: [openChain, trustSet, ...voteLogActs, ...validatorActs],
   operations: chainOperations,

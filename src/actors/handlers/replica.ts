@@ -7,6 +7,7 @@ import { acceptanceOf } from '../../protocols/acceptance.ts';
 import { defineProtocol } from '../../protocols/define.ts';
 import { raftInvariants, raftObservations, raftPhrases } from '../../protocols/raft/invariants.ts';
 import { raftOptionFields } from '../../protocols/raft/options.ts';
+import { raftRecovery } from '../../protocols/raft/recovery.ts';
 import { replicated } from '../../protocols/raft/state-machine.ts';
 import { defineRole } from '../define.ts';
 import type { IssuedCommand, RoleDefinition } from '../define.ts';
@@ -78,7 +79,7 @@ export function replica<Messages extends Kinds, Observations extends Kinds, Stat
   const checked = commandsOf(protocol);
   return defineRole({
     name, about: parts.about ?? 'Replicates a state machine with Raft.', protocols: [protocol, raft], knows: [name], tasks: [],
-    ticks: true, buggifyPoints: seatPoints, ...byStanding(parts.properties),
+    ticks: true, recovery: raftRecovery, buggifyPoints: seatPoints, ...byStanding(parts.properties),
     machine: replicaChart<Message, ValueMap, Message>({
       machine,
       section: 'raft',

@@ -10,6 +10,7 @@ import type { ValueMap } from '../../kernel/codec.ts';
 import type { HostEvent, Stamp, StartInput } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Property } from '../../kernel/properties.ts';
+import type { RecoveryRule } from '../../kernel/recovery.ts';
 import { act, defineRole, roleSetup } from '../define.ts';
 import type { IssuedCommand, RoleDefinition } from '../define.ts';
 import { asyncHandler, checkCall, checkHandlers, checkKeys, explained, frozen } from './mistakes.ts';
@@ -58,6 +59,8 @@ export interface RoleParts<
   /** The records that it saves, each with the value that `start` gets while the disk has none. */
   readonly disk?: Disk;
   readonly properties?: readonly Property[];
+  /** How a node is restored from a backup. */
+  readonly recovery?: RecoveryRule;
   /** Runs first, at every start and restart. `damaged` names the records that could not be read. */
   readonly start?: NoInfer<(node: RoleNode<T>, disk: Frozen<Disk>, damaged: readonly string[]) => Nothing>;
   /** A message without a handler is ignored. */
@@ -72,7 +75,7 @@ type Handle = (node: RoleNode<RoleTypes>, event: AnyEvent, draft: Draft) => unkn
 
 const partNames = [
   'protocol', 'knows', 'options', 'state', 'disk', 'properties', 'start', 'on', 'timers', 'about', 'concludes', 'tasks', 'ticks',
-  'adversaries', 'acts', 'ciphers', 'operations',
+  'adversaries', 'acts', 'ciphers', 'operations', 'recovery',
 ];
 
 /** Defines a role by its handlers. A role with states of its own writes a chart and calls `defineRole`. */
@@ -88,7 +91,7 @@ export function role<
     name, about, protocols: [protocol], knows, tasks, concludes, ticks, adversaries, machine: chartOf(name, parts),
     ...sectionOf(name, parts.options), ...byStanding(parts.properties),
     ...(parts.acts && { acts: parts.acts }), ...(parts.ciphers && { ciphers: parts.ciphers }),
-    ...(parts.operations && { operations: parts.operations }),
+    ...(parts.operations && { operations: parts.operations }), ...(parts.recovery && { recovery: parts.recovery }),
     ...(parts.on?.deviceRead && { sensesDevice: () => true }),
   });
 }

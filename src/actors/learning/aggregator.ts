@@ -2,6 +2,7 @@
 import { membershipProtocol } from '../../protocols/membership/protocol.ts';
 import { leaderActs } from '../../protocols/private-training/leader-acts.ts';
 import { privateTrainingProtocol } from '../../protocols/private-training/protocol.ts';
+import { raftRecovery } from '../../protocols/raft/recovery.ts';
 import { roundCommitProtocol } from '../../protocols/round-commit/protocol.ts';
 import { trainingOptionsOf } from '../../protocols/training/options.ts';
 import { trainingProtocol } from '../../protocols/training/protocol.ts';
@@ -19,6 +20,7 @@ export const aggregator = defineRole({
   machine: aggregatorChart(),
   protocols: [membershipProtocol, trainingProtocol, workSharingProtocol, roundCommitProtocol, privateTrainingProtocol],
   knows: ['bootstrap', 'aggregator'],
+  recovery: raftRecovery,
   knowsKeysOf: ['worker'],
   tasks: aggregatorTasks,
   records: { 'leakage-measured': 'a curious aggregator scored membership inference and gradient inversion on what it saw' },

@@ -10,6 +10,7 @@
 import type { StartInput } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
+import { asItWas } from '../../kernel/recovery.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { MembershipMessage, PeerEntry } from '../../protocols/membership/messages.ts';
 import { membershipOptionsOf } from '../../protocols/membership/options.ts';
@@ -168,6 +169,7 @@ export const bootstrap = defineRole({
   machine: bootstrapChart(),
   protocols: [membershipProtocol],
   knows: ['bootstrap'],
+  recovery: asItWas,
   tasks: [],
   buggifyPoints: { 'exchanged early': 'a bootstrap compares its view after an eighth of the time' },
 });

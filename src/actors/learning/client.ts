@@ -10,6 +10,7 @@ import { present } from '../../kernel/assert.ts';
 import type { StartInput } from '../../kernel/contract.ts';
 import { parseNodeId } from '../../kernel/ids.ts';
 import type { NodeId } from '../../kernel/ids.ts';
+import { asItWas } from '../../kernel/recovery.ts';
 import type { SectionDefinition } from '../../protocols/define.ts';
 import type { MembershipMessage } from '../../protocols/membership/messages.ts';
 import { membershipProtocol } from '../../protocols/membership/protocol.ts';
@@ -245,6 +246,7 @@ export const client = defineRole({
   machine: clientChart(),
   protocols: [membershipProtocol, trainingProtocol],
   knows: ['bootstrap'],
+  recovery: asItWas,
   tasks: [],
   concludes: true,
   buggifyPoints: { 'asked again early': 'a request is repeated after an eighth of the time', ...presencePoints },

@@ -7,6 +7,7 @@
 import { membershipProtocol } from '../../protocols/membership/protocol.ts';
 import { isPrivate } from '../../protocols/private-training/options.ts';
 import { privateTrainingProtocol } from '../../protocols/private-training/protocol.ts';
+import { workerRecovery } from '../../protocols/private-training/recovery.ts';
 import { trainPrivatelyTask } from '../../protocols/private-training/tasks.ts';
 import { workerActs } from '../../protocols/private-training/worker-acts.ts';
 import { trainingOptionsOf } from '../../protocols/training/options.ts';
@@ -371,6 +372,7 @@ export const worker = defineRole({
   machine: workerChart(),
   protocols: [membershipProtocol, trainingProtocol, privateTrainingProtocol],
   knows: ['bootstrap'],
+  recovery: workerRecovery,
   ticks: true,
   tasks: workerTasks,
   acts: workerActs,

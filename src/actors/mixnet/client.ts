@@ -9,7 +9,7 @@ import type { Value } from '../../kernel/codec.ts';
 import type { StartInput } from '../../kernel/contract.ts';
 import { choose } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { keyName, turnKeys, verifyKeys } from '../../protocols/mixnet/key-acts.ts';
+import { keyName, sphinxKeyRecovery, turnKeys, verifyKeys } from '../../protocols/mixnet/key-acts.ts';
 import type { Pieces } from '../../protocols/mixnet/messages.ts';
 import { workloadSection } from '../../protocols/mixnet/options.ts';
 import type { Workload } from '../../protocols/mixnet/options.ts';
@@ -235,6 +235,7 @@ export const mixClient = defineRole({
   section: workloadSection,
   knows: ['mix', 'mix-client', 'mix-directory'],
   tasks: [],
+  recovery: sphinxKeyRecovery,
   acts: [turnKeys, verifyKeys, unwrapPacket, wrapLetter, wrapAnswer, forgetReplies],
   ticks: true,
   confidential: true,

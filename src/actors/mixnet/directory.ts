@@ -4,6 +4,7 @@
  */
 import type { StartInput } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
+import { asItWas } from '../../kernel/recovery.ts';
 import { verifyKeys } from '../../protocols/mixnet/key-acts.ts';
 import { revisionOf } from '../../protocols/mixnet/messages.ts';
 import type { Announcement, MixKeysPublished } from '../../protocols/mixnet/messages.ts';
@@ -132,6 +133,7 @@ export const mixDirectory = defineRole({
   machine,
   protocols: [mixnetProtocol],
   knows: ['mix', 'mix-client', 'mix-directory'],
+  recovery: asItWas,
   tasks: [],
   acts: [verifyKeys],
   ticks: true,

@@ -7,7 +7,7 @@
 import type { Value } from '../../kernel/codec.ts';
 import type { StartInput } from '../../kernel/contract.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { keyName, turnKeys, verifyKeys } from '../../protocols/mixnet/key-acts.ts';
+import { keyName, sphinxKeyRecovery, turnKeys, verifyKeys } from '../../protocols/mixnet/key-acts.ts';
 import { unwrapPacket, wrapLetter } from '../../protocols/mixnet/packet-acts.ts';
 import type { Opened, Outgoing } from '../../protocols/mixnet/packet-acts.ts';
 import { mixnetProtocol } from '../../protocols/mixnet/protocol.ts';
@@ -176,6 +176,7 @@ export const mixWith = (steps: typeof mixSteps): RoleDefinition => defineRole({
   protocols: [mixnetProtocol],
   knows: ['mix', 'mix-client', 'mix-directory'],
   tasks: [],
+  recovery: sphinxKeyRecovery,
   acts: [turnKeys, verifyKeys, unwrapPacket, wrapLetter],
   ticks: true,
   confidential: true,

@@ -1,4 +1,5 @@
 /** The role `gossip-learner`. Its rounds are in protocols/gossip-averaging/learner; the chart adds the two timers. */
+import { asItWas } from '../../kernel/recovery.ts';
 import { deviceFailed } from '../../kernel/tasks.ts';
 import { acceptanceOf } from '../../protocols/acceptance.ts';
 import { gossipDifferenceTask } from '../../protocols/gossip-averaging/differences.ts';
@@ -69,6 +70,7 @@ export const gossipLearner = defineRole({
   machine,
   protocols: [gossipAveragingProtocol],
   knows: ['gossip-learner'],
+  recovery: asItWas,
   tasks: [...learnerTasks, gossipDifferenceTask.checkedBy(acceptanceOf), gossipMixTask.checkedBy(acceptanceOf)],
   concludes: true,
 });

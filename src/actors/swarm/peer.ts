@@ -1,5 +1,6 @@
 /** The peer of a swarm. Its chart follows the phase that the functions in peer/ decide, and keeps the timers. */
 import type { StartInput } from '../../kernel/contract.ts';
+import { asItWas } from '../../kernel/recovery.ts';
 import { idleAllReduce } from '../../protocols/all-reduce/all-reduce.ts';
 import { allReduceProtocol } from '../../protocols/all-reduce/protocol.ts';
 import { allReduceTasks } from '../../protocols/all-reduce/tasks.ts';
@@ -127,6 +128,7 @@ export const swarmPeer = defineRole({
     swarmProtocol, matchmakingProtocol, allReduceProtocol, sharedCheckpointsProtocol((config) => stateBytes(swarmOptionsOf(config))),
   ],
   knows: ['swarm-peer'],
+  recovery: asItWas,
   tasks: [...learnerTasks, ...stateTasks, ...allReduceTasks, cutTask, joinTask],
   concludes: true,
   ticks: true,

@@ -208,7 +208,7 @@ export class LiveNode {
     }, this.#sender.mayTalk);
     const { folder, report, now } = this.#options;
     this.#clock.restart(now());
-    const restored = this.#records.restore(this.#hosted.incarnation + 1);
+    const restored = this.#records.restore(this.#hosted.incarnation + 1, this.#options.standing.fromBackup);
     this.#journal.flush(); // The fault injector may end the node as soon as it sees the start, and the judge needs both.
     report({ kind: 'started', incarnation: folder.lives - 1, addresses: this.#transport.addresses });
     void this.#mailbox.put({ kind: 'start' });

@@ -4,6 +4,7 @@
  * Each record is stored with its revision, so that a judge can compare restored records with acknowledged
  * ones. A removal leaves a tombstone for the same reason, until the journal has its acknowledgement.
  */
+import type { FromBackup } from '../../faults/backups.ts';
 import type { DiskFault } from '../../faults/faults.ts';
 import type { BlobStore } from '../../kernel/blobs.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
@@ -52,7 +53,7 @@ export class NodeRecords {
   }
 
   /** The records from the disk, as the first input after the start. */
-  restore(incarnation: number): InputEvent {
+  restore(incarnation: number, fromBackup?: FromBackup): InputEvent {
     const { blobs, journal } = this.#parts;
     const lost: string[] = [];
     this.#store.bitRot = (key) => this.#rots(key, incarnation) && lost.push(key) > 0;
@@ -71,7 +72,7 @@ export class NodeRecords {
     }
     const { damaged } = kept;
     if (incarnation > 0 || Object.keys(records).length > 0) {
-      journal.observed('world-restored', { incarnation, revisions, removed, damaged, lost });
+      journal.observed('world-restored', { incarnation, revisions, removed, damaged, lost, ...fromBackup });
     }
     for (const key of Object.keys(removed)) this.#forget(key);
     return { type: 'restored', records, damaged };

@@ -3,6 +3,7 @@
  * pass between processes of one machine. A node without a fault injector gets no orders, and its reports are
  * dropped.
  */
+import type { FromBackup } from '../../faults/backups.ts';
 import type { ComputeFault, DiskFault } from '../../faults/faults.ts';
 import type { FrameRule, NamedFrame } from '../../faults/rules.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
@@ -41,6 +42,8 @@ export interface Standing {
   /** Whether the fault injector needs the states of the node's chart. */
   readonly showsStates: boolean;
   readonly orders: readonly NodeOrder[];
+  /** Set if a fault has restored the node's folder since its last life. */
+  readonly fromBackup?: FromBackup;
 }
 
 export const unconducted: Standing = { awaited: [], showsStates: false, orders: [] };

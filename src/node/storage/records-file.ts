@@ -74,6 +74,19 @@ export function openRecordsFile(path: string, bytesMax: number, hasLived: boolea
   }
 }
 
+/** Reads a file that a running node may be writing to. Throws `RecordsRefused`. */
+export function readRecordsFile<Result>(path: string, read: (database: DatabaseSync) => Result): Result {
+  if (!holdsRecords(path)) throw damagedFile(path, 'it is empty');
+  const database = new (loadSqlite().DatabaseSync)(path, { readOnly: true, timeout: busyMs });
+  try {
+    return read(database);
+  } catch (error) {
+    throw (error as NodeJS.ErrnoException).code === 'ERR_SQLITE_ERROR' ? damagedFile(path, (error as Error).message, error) : error;
+  } finally {
+    database.close();
+  }
+}
+
 /** Whether a file has the tables of this version; false where a process was killed before it made them. */
 function holdsRecords(path: string): boolean {
   const { DatabaseSync: Database } = loadSqlite();

@@ -45,3 +45,9 @@ export class VaultFileRefused extends NodeFolderRefused {
   static override readonly name = 'VaultFileRefused';
   override readonly name = 'VaultFileRefused';
 }
+
+/** Thrown where a backup is incomplete, damaged, of a later format or of another node. */
+export class BackupRefused extends NodeFolderRefused {
+  static override readonly name = 'BackupRefused';
+  override readonly name = 'BackupRefused';
+}

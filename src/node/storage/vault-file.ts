@@ -32,8 +32,8 @@ export function readVaultFile(folder: string): readonly VaultEntry[] {
   return peekVaultFile(folder);
 }
 
-/** The same without a lock, while the node may be running: it changes no file. */
-export function peekVaultFile(folder: string): readonly VaultEntry[] {
+/** The same without a lock, while the node may be running: it changes no file. `opened` is a descriptor of the vault's file. */
+export function peekVaultFile(folder: string, opened?: number): readonly VaultEntry[] {
   const path = join(folder, fileName);
   if (!existsSync(path)) return [];
   const damaged = (why: string): Error =>
@@ -43,7 +43,7 @@ export function peekVaultFile(folder: string): readonly VaultEntry[] {
   if (process.platform !== 'win32' && (stat.mode & 0o077) !== 0) {
     throw new VaultFileRefused(`${path} holds secret keys, and other users have access to it: run chmod 600 ${path}`, path);
   }
-  const bytes = orRefuseAs(VaultFileRefused, 'read', path, () => readFileSync(path));
+  const bytes = orRefuseAs(VaultFileRefused, 'read', path, () => readFileSync(opened ?? path));
   if (bytes.length < offsets.body || bytes.toString('latin1', 0, magic.length) !== magic) throw damaged('it is not a vault');
   const found = bytes.readUInt32LE(offsets.version);
   if (found !== version) {

@@ -3,6 +3,7 @@ import type { NodeId } from '../../kernel/ids.ts';
 import { factOf, irrelevant, satisfied, violated } from '../../kernel/properties.ts';
 import type { Fact, Property } from '../../kernel/properties.ts';
 import { sometimes } from '../sometimes.ts';
+import { chainRecoveryPhrases } from './recovery.ts';
 
 type Reached = { readonly height: number; readonly fact: { [Field in keyof Fact]: Fact[Field] } };
 
@@ -43,4 +44,5 @@ export const chainInvariants: readonly Property[] = [noFinalBlockLost, finalBloc
 export const chainPhrases: readonly Property[] = [
   sometimes('a validator synced from a snapshot', 'state-synced'),
   sometimes('a validator caught up by blocks', 'blocks-synced'),
+  ...chainRecoveryPhrases,
 ];

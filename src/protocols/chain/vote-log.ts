@@ -26,9 +26,11 @@ export type LogEntry = Slot & {
 
 /**
  * Nothing is signed up to the slot number `floor`, nor while `isSuspended`. `abstainedUntil` is the last slot that the validator may
- * have used before it lost its log.
+ * have used before it lost its log. `isRewound` holds from a restore of the whole chain until signing resumes.
  */
-export type Signer = { readonly floor: number; readonly isSuspended: boolean; readonly abstainedUntil: Slot | null };
+export type Signer = {
+  readonly floor: number; readonly isSuspended: boolean; readonly abstainedUntil: Slot | null; readonly isRewound?: boolean;
+};
 
 type Keys = { readonly secret: Uint8Array; readonly key: Uint8Array };
 
@@ -108,8 +110,9 @@ export const compareVote = defineAct('chain/compare-vote', (input: OfCopy & Sign
 export const resumeAfter = defineAct('chain/resume-after', (input: OfCopy & { readonly slot: Slot | null }, vault): Signer => {
   const { slot } = input;
   if (slot === null) return changeSigner(vault, input, { isSuspended: true });
-  const floor = Math.max(signerIn(vault, input).floor, slotNumber(slot));
-  return changeSigner(vault, input, { floor, isSuspended: false, abstainedUntil: slot });
+  const before = signerIn(vault, input);
+  const resumed = { floor: Math.max(before.floor, slotNumber(slot)), isSuspended: false, abstainedUntil: slot };
+  return changeSigner(vault, input, before.isRewound === true ? { ...resumed, isRewound: false } : resumed);
 });
 
 /** Lets an account register this validator's vote key. */

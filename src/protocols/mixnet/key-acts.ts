@@ -4,12 +4,16 @@ import type { ActContext } from '../../crypto/acts.ts';
 import { keyBytes } from '../../crypto/primitives.ts';
 import { statementBytes } from '../../crypto/statements.ts';
 import type { NodeId } from '../../kernel/ids.ts';
+import type { RecoveryRule } from '../../kernel/recovery.ts';
 import { epochMax } from './messages.ts';
 import type { Announcement } from './messages.ts';
 
 type Entry = { readonly secret: Uint8Array; readonly announcement: Announcement };
 
 const prefix = 'mixnet/key/';
+
+/** With an old key and old replay tags a mix would forward a packet twice. A key in a backup would also outlive its epoch. */
+export const sphinxKeyRecovery: RecoveryRule = { about: 'makes new keys, and cannot open packets under its former ones', omits: [prefix] };
 
 /** No two keys of one node ever have the same name: `serial` is the incarnation that made the key, and in it epochs only rise. */
 export const keyName = ({ epoch, serial }: Pick<Announcement, 'epoch' | 'serial'>): string => `${epoch}.${serial}`;

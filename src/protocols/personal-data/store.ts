@@ -8,6 +8,7 @@ import { ActRefused } from '../../crypto/acts.ts';
 import type { ActContext } from '../../crypto/acts.ts';
 import { keyBytes, nonceBytes } from '../../crypto/primitives.ts';
 import { decode, encode } from '../../kernel/codec.ts';
+import type { ValueMap } from '../../kernel/codec.ts';
 import { compareText } from '../../kernel/ids.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { budgetFaults, budgetOf, epsilonOf, faultOfBudget, isWithin, withCharge } from './budget.ts';
@@ -30,12 +31,16 @@ const format = 1;
 
 export const personalHandles = {
   format: 'personal/format',
+  /** When the worker was restored from a backup, which holds no persons. */
+  restored: 'personal/restored',
   key: ({ subject }: Pick<Person, 'subject'>): string => `personal/key/${subject}`,
   consent: ({ subject, dataProduct }: Person): string => `personal/consent/${subject}/${dataProduct}`,
   /** The revoked consents that later ones have replaced. */
   revoked: ({ subject, dataProduct }: Person): string => `personal/revoked/${subject}/${dataProduct}`,
   budget: ({ subject, dataProduct }: Person): string => `personal/budget/${subject}/${dataProduct}`,
 } as const;
+
+export const entriesAfterRestore = (at: string): ValueMap => ({ [personalHandles.format]: format, [personalHandles.restored]: at });
 
 /** Why rows are left out of a training. */
 export const exclusions = {
@@ -76,9 +81,12 @@ export function enrolledPersons(vault: ActContext, only?: string): Person[] {
 /**
  * Stores a consent, and makes a key. Only a person's first consent to a data product opens a budget, so enrolling again refunds
  * nothing and replaces no lost record. Throws `ActRefused` for a consent that was revoked, or began before a revocation.
+ * A restored worker has forgotten both revocations and charges: it takes only consents that begin after the restore, and opens no budget.
  */
 export function enrolPerson(vault: ActContext, node: NodeId, consent: Consent, limit: Limit | null): void {
   if (!hasPersonalData(vault)) vault.put(personalHandles.format, format, 'disk');
+  const restoredAt = vault.get(personalHandles.restored) as string | undefined;
+  if (restoredAt !== undefined && consent.retention.from <= restoredAt) throw new ActRefused('revoked');
   const earlier = vault.get(personalHandles.consent(consent));
   const kept = (vault.get(personalHandles.revoked(consent)) ?? []) as readonly Consent[];
   const revoked = isConsent(earlier) && earlier.revocation !== null ? [...kept, earlier] : kept;
@@ -89,7 +97,7 @@ export function enrolPerson(vault: ActContext, node: NodeId, consent: Consent, l
   if (revoked !== kept) vault.put(personalHandles.revoked(consent), revoked, 'disk');
   if (vault.get(personalHandles.key(consent)) === undefined) vault.put(personalHandles.key(consent), vault.random(keyBytes), 'disk');
   vault.put(personalHandles.consent(consent), consent, 'disk');
-  if (earlier !== undefined || limit === null || vault.get(personalHandles.budget(consent)) !== undefined) return;
+  if ((earlier ?? restoredAt) !== undefined || limit === null || vault.get(personalHandles.budget(consent)) !== undefined) return;
   vault.put(personalHandles.budget(consent), budgetOf(vault.primitives, { owner: ownerOf(node, consent), limit, charges: [] }), 'disk');
 }
 
@@ -132,12 +140,18 @@ export function deleteExpired(vault: ActContext, at: string): ReadonlySet<string
   return expired;
 }
 
+/** The plaintext of rows under any consent, for their own person. Undefined without the key, or if they are damaged. */
+export function unsealRows(vault: ActContext, rows: SealedRows): Uint8Array | undefined {
+  const key = keyOf(vault, rows);
+  return key && vault.primitives.open('AESGCM', key, rows.nonce, boundTo(rows), rows.sealed);
+}
+
 /** The plaintext of rows that a valid consent covers. */
 export function openRows(vault: ActContext, rows: SealedRows, use: Use): Uint8Array | Exclusion {
   const fault = faultOfConsent(vault.get(personalHandles.consent(rows)), rows.subject, use);
   const key = keyOf(vault, rows);
   if (fault !== undefined || key === undefined) return key === undefined && fault !== 'expired' ? 'deleted' : fault!;
-  return vault.primitives.open('AESGCM', key, rows.nonce, boundTo(rows), rows.sealed) ?? 'damagedRows';
+  return unsealRows(vault, rows) ?? 'damagedRows';
 }
 
 /** A person's state at a worker. A budget that has a fault is not shown, because nothing in it can be trusted. */

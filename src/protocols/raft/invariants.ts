@@ -12,6 +12,7 @@ import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Observation, Property } from '../../kernel/properties.ts';
 import { factOf, irrelevant, satisfied, violated } from '../../kernel/properties.ts';
+import { raftRecoveryPhrases } from './recovery.ts';
 import { majorityOf } from './rules.ts';
 
 const nameOfTerm = (term: number): string => `term ${term}`;
@@ -220,6 +221,7 @@ export const raftInvariants: readonly Property[] = [
 
 export const raftPhrases: readonly Property[] = [
   leaderElectedAgain, leaderSteppedDown, restoredFromDisk, restoredFromPeers, checkpointInstalled, checkpointTaken,
+  ...raftRecoveryPhrases,
 ];
 
 /** The former name of `oneEntryAtEachIndex`. */

@@ -50,6 +50,9 @@ function refuse(reason: keyof typeof sumRefusals): never {
 
 const handles = { session: 'secure-sum/session', lastMasked: 'secure-sum/last-masked' } as const;
 
+/** The entry of a client that does not know which rounds it has masked. */
+export const everyRoundMasked = { [handles.lastMasked]: Number.MAX_SAFE_INTEGER } as const;
+
 /** `receivingKey` opens the share that this neighbour deals. */
 type Neighbour = Commitment & { readonly seat: number; readonly receivingKey: Uint8Array };
 

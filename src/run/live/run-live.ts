@@ -42,6 +42,7 @@ import { conductedFile, noteConducted } from './conducted-file.ts';
 import { FaultInjector } from './fault-injection/fault-injector.ts';
 import type { InjectedEnd, InjectorEvent } from './fault-injection/fault-injector.ts';
 import type { HearReport, Launcher } from './fault-injection/launcher.ts';
+import { NodeBackups } from './fault-injection/node-backups.ts';
 import { LocalLauncher } from './local-launcher.ts';
 import { ProcessLauncher } from './process-launcher.ts';
 import { ToldRun } from './told-run.ts';
@@ -169,7 +170,8 @@ class LiveRun {
       this.#events.push(event);
       noteConducted(conducted, event);
     };
-    return new FaultInjector({ nodes, concluding, faults: scenario.faults, root, now, launcher, note });
+    const backups = new NodeBackups(join(this.#folder.writtenPath, nodesFolder), (id) => registry.roles.get(parseNodeId(id)!.role)!.recovery);
+    return new FaultInjector({ nodes, concluding, faults: scenario.faults, root, now, launcher, backups, note });
   }
 
   /** Starts all nodes, and waits for the end. */

@@ -4,6 +4,9 @@
  *
  * To vote in view v + 1 it needed a certificate of v, so a quorum had reached v. A quorum of the *other* validators therefore includes
  * an honest one that reports v or more. The validator catches up with all those reports, and signs again two views later.
+ *
+ * After a rewind all validators are suspended, and the votes after their backups are given up. Each waits for *all* the others, because
+ * any one may hold the newest final block, and signs from the view after that block.
  */
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { ChainStatus } from '../../../protocols/chain/messages.ts';
@@ -67,6 +70,11 @@ export function finishGreeting(step: Step): void {
     const slot = sync.claims[node]?.slot ?? Infinity;
     return node === profile.self ? !signer.isSuspended : slot <= slotNumber(context.voter);
   };
+  if (signer.isRewound === true) {
+    if (!step.set.members.every(({ node }) => !profile.peers.includes(node) || isReached(node))) return;
+    context.isSigningPaused = true;
+    return step.ask(changingSigner, null, resumeAfter.call({ slot: { epoch, view: view - 1 } }));
+  }
   if (step.set.members.reduce((sum, { node, power }) => sum + (isReached(node) ? power : 0), 0) < context.quorum) return;
   if (signer.isSuspended) {
     context.isSigningPaused = true;

@@ -4,7 +4,8 @@
  * Triggers, selections and rules are those of the simulator's fault engine. A fault that waits for an observation strikes while the
  * node that made it is blocked, before any of its later commands take effect.
  */
-import type { Fault } from '../../../faults/faults.ts';
+import type { FromBackup } from '../../../faults/backups.ts';
+import type { Fault, RestoreFault } from '../../../faults/faults.ts';
 import { assert } from '../../../kernel/assert.ts';
 import type { DrawKey } from '../../../kernel/draws.ts';
 import { inIdOrder, parseNodeId } from '../../../kernel/ids.ts';
@@ -15,6 +16,7 @@ import type { FaultMoment, FaultWorld } from '../../../faults/fault-engine.ts';
 import type { NodeReport, Standing } from '../../../node/host/orders.ts';
 import { afterWorkingTime } from '../../../node/working-time.ts';
 import type { Launcher } from './launcher.ts';
+import type { NodeBackups } from './node-backups.ts';
 import { StandingFaults } from './standing-faults.ts';
 
 export interface InjectorOptions {
@@ -27,6 +29,8 @@ export interface InjectorOptions {
   readonly root: DrawKey;
   readonly now: () => Micros;
   readonly launcher: Launcher;
+  /** Without it the fault `restore` hits nothing. */
+  readonly backups?: NodeBackups;
   /** Called for everything that the injector does to nodes, for the judge. */
   readonly note: (event: InjectorEvent) => void;
 }
@@ -55,6 +59,8 @@ interface Conducted {
   death: Promise<void>;
   /** Faults that hit the node while it was starting, deferred until it is up. Processes take time to start; simulated nodes do not. */
   readonly onceUp: (() => void)[];
+  /** Set from a restore until the next start. */
+  fromBackup?: FromBackup;
 }
 
 const unborn = (): Conducted =>
@@ -126,7 +132,8 @@ export class FaultInjector {
     node.status = 'starting';
     node.restarting = false;
     node.pausedBy.clear();
-    const standing = this.#standing.of(id);
+    const standing: Standing = { ...this.#standing.of(id), ...(node.fromBackup && { fromBackup: node.fromBackup }) };
+    delete node.fromBackup;
     const waiting: Standing = { ...standing, orders: [...standing.orders, { kind: 'pause' }] };
     try {
       await this.#options.launcher.start(id, this.#hasBegun ? standing : waiting);
@@ -236,6 +243,8 @@ export class FaultInjector {
         return this.#isExpected(id);
       },
       faultDisk: (id, fault, disk) => standing().put(id, { kind: 'disk', fault, disk }),
+      backUpNode: (id, fault, restore) => this.#backUp(id, fault, restore),
+      restoreNode: (id, fault, restore) => this.#restore(id, fault, restore),
       cutsChanged: () => {},
       release: (fault) => standing().release(fault),
       hit: (fault, what, node) => note({ kind: 'hit', at: now(), node, fault, what }),
@@ -263,6 +272,27 @@ export class FaultInjector {
     }).catch((error: unknown) => this.#failed(id, error));
     this.#lookForEnd();
     return true;
+  }
+
+  #backUp(id: NodeId, fault: string, restore: RestoreFault): void {
+    try {
+      this.#options.backups?.take(id, fault, restore);
+    } catch (error) {
+      this.#failed(id, error);
+    }
+  }
+
+  #restore(id: NodeId, fault: string, restore: RestoreFault): void {
+    const { backups, note, now } = this.#options;
+    const node = this.#node(id);
+    if (backups?.has(id, fault) !== true || node.status === 'left') return;
+    if (node.status === 'starting') return void node.onceUp.push(() => this.#restore(id, fault, restore));
+    note({ kind: 'hit', at: now(), node: id, fault, what: 'restore' });
+    this.#kill(id, 'kill', restore.down ?? 1);
+    node.death = node.death.then(async () => {
+      if (node.status === 'down') node.fromBackup = await backups.restore(id, fault, restore, now());
+    }).catch((error: unknown) => this.#failed(id, error));
+    if (!node.restarting) this.#restartAfter(id, restore.down ?? 1);
   }
 
   /** A node could not be started or ended as the scenario wants it. */

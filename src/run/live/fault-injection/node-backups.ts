@@ -1,0 +1,40 @@
+/** The fault `restore` on the folders of live nodes, with the code of `orrery backup` and `orrery restore`. */
+import { join } from 'node:path';
+import { fromBackup, ruleFor, storedAfter } from '../../../faults/backups.ts';
+import type { FromBackup } from '../../../faults/backups.ts';
+import type { RestoreFault } from '../../../faults/faults.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import type { RecoveryRule } from '../../../kernel/recovery.ts';
+import { copyStorage, replaceStorage } from '../../../node/storage/node-copy.ts';
+import type { StorageCopy } from '../../../node/storage/node-copy.ts';
+
+export class NodeBackups {
+  readonly #folder: string;
+  readonly #ruleOf: (node: NodeId) => RecoveryRule | undefined;
+  readonly #taken = new Map<string, StorageCopy & { readonly rule: RecoveryRule }>();
+
+  /** `folder` is the parent of the nodes' folders. */
+  constructor(folder: string, ruleOf: (node: NodeId) => RecoveryRule | undefined) {
+    this.#folder = folder;
+    this.#ruleOf = ruleOf;
+  }
+
+  take(node: NodeId, fault: string, restore: RestoreFault): void {
+    const rule = ruleFor(this.#ruleOf(node), restore);
+    if (rule !== undefined) this.#taken.set(`${node} ${fault}`, { ...copyStorage(join(this.#folder, node)), rule });
+  }
+
+  has(node: NodeId, fault: string): boolean {
+    return this.#taken.has(`${node} ${fault}`);
+  }
+
+  /** The node must be down. Its journals stay, because the judge needs them. */
+  async restore(node: NodeId, fault: string, restore: RestoreFault, atUs: number): Promise<FromBackup> {
+    const { rule, blobs, stored: backup } = this.#taken.get(`${node} ${fault}`)!;
+    this.#taken.delete(`${node} ${fault}`);
+    const folder = join(this.#folder, node);
+    const [lost, stored] = [Object.keys(copyStorage(folder).stored.records), storedAfter(rule, backup, restore, atUs)];
+    await replaceStorage(folder, { stored, blobs });
+    return fromBackup(lost, stored, restore);
+  }
+}
