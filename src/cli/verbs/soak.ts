@@ -1,16 +1,18 @@
 /** `orrery soak`: runs a soak or opens a stored one, writes its verdict and report, and prints the verdict. */
 import { randomInt } from 'node:crypto';
-import { readdirSync } from 'node:fs';
+import { readdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { SystemDefinition } from '../../actors/system.ts';
-import { counted, shellWord } from '../../kernel/plain-words.ts';
+import { counted, printableJson, shellWord } from '../../kernel/plain-words.ts';
 import { dimensions, writeQuantity } from '../../kernel/units.ts';
-import { FolderRefused } from '../../platform/refused.ts';
+import { FolderRefused, orRefuse } from '../../platform/refused.ts';
 import { SectionRefused } from '../../protocols/define.ts';
 import { runSoak } from '../../run/soak/run-soak.ts';
 import type { SoakRequest } from '../../run/soak/run-soak.ts';
 import { drawSoakFaults } from '../../run/soak/soak-faults.ts';
+import { soakFiles } from '../../run/soak/soak-files.ts';
 import type { SoakLine } from '../../run/soak/soak-files.ts';
+import { soakExitCodes } from '../../run/soak/soak-verdict.ts';
 import { readDataFiles } from '../../scenario/data/data-files.ts';
 import { dataFoldersOf } from '../../scenario/data/data-folders.ts';
 import { shippedFolder } from '../../scenario/find-scenarios.ts';
@@ -44,10 +46,30 @@ export async function soak(scenarios: readonly string[], flags: SoakFlags, { ter
   const folder = resolve(flags.judge ?? flags.out ?? join('runs', 'soak', String(seed)));
   try {
     if (flags.judge === undefined) await run(scenarios, folder, { flags, seed, durationUs, systems, terminal });
-    return 0;
+    return await judge(folder, flags, systems, terminal);
   } catch (error) {
     throw error instanceof FolderRefused || error instanceof SectionRefused ? new CommandRefused(error.message) : error;
   }
+}
+
+async function judge(folder: string, { json }: SoakFlags, systems: Asked['systems'], terminal: Terminal): Promise<number> {
+  const [{ judgeSoak }, { networksTable, soakReport, steepestTable }, { alignedLines }] = await Promise.all([
+    import('../../run/soak/judge-soak.ts'), import('../../report/soak-report.ts'), import('../../report/table.ts'),
+  ]);
+  const judged = await judgeSoak(folder, systems, dataFoldersOf(terminal.environment));
+  const { verdict } = judged;
+  const write = (name: string, text: string): void => orRefuse('write', join(folder, name), () => writeFileSync(join(folder, name), text));
+  write(soakFiles.verdict, `${JSON.stringify(verdict, null, 2)}\n`);
+  write(soakFiles.report, await soakReport(judged));
+  if (json !== true) {
+    const findings = verdict.findings.map((one) => `${one.class}: ${one.network === '' ? '' : `${one.network}: `}${one.message}`);
+    const tables = [networksTable(verdict), steepestTable(verdict)].filter(({ rows }) => rows.length > 0);
+    for (const line of [...tables.flatMap((table) => [...alignedLines(table), '']), ...findings]) terminal.words(line);
+    terminal.words(`The charts are in ${shownPath(join(folder, soakFiles.report))}`);
+  }
+  const line = `verdict=${verdict.verdict} seed=${verdict.seed} networks=${verdict.networks.length} wall=${verdict.seconds}`;
+  terminal.result(json === true ? printableJson(verdict) : line);
+  return soakExitCodes[verdict.verdict];
 }
 
 async function run(scenarios: readonly string[], folder: string, asked: Asked): Promise<void> {

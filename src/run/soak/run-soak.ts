@@ -104,7 +104,7 @@ async function sample(
   const turns = [...running].flatMap((network) => network.nodes.map((node) => ({ network, node })))
     .flatMap(({ network, node }, index): ((round: number) => void)[] => [
       (round) => running.has(network) && network.measure(node, (round + index) % samplesPerCollection === 0),
-      ...(index % nodesPerReference === 0 ? [() => void reference.send(process.hrtime.bigint())] : []),
+      ...(index % nodesPerReference === 0 ? [() => void reference.send({ askedNs: process.hrtime.bigint() })] : []),
     ]);
   turns.push((round) => write({ kind: 'supervisor', at: now(), ...processVitals(round % samplesPerCollection === 0) }));
   const turnUs = Math.max(samplePeriodUsMin, durationUs / samplesPerNode) / turns.length;

@@ -1,0 +1,118 @@
+/**
+ * Judges the properties of one network over its whole soak, and counts its work.
+ *
+ * The journals are streamed, so memory holds only what the properties themselves remember.
+ */
+import { join } from 'node:path';
+import type { SystemDefinition } from '../../actors/system.ts';
+import { Evaluation } from '../../judge/evaluate.ts';
+import { TraceWriter } from '../../judge/trace.ts';
+import type { Finding } from '../../judge/verdict.ts';
+import type { Observation } from '../../kernel/properties.ts';
+import type { Micros } from '../../kernel/time.ts';
+import { mergedJournals } from '../../node/storage/merged-journals.ts';
+import type { PlacedEntry } from '../../node/storage/merged-journals.ts';
+import { sha256Node } from '../../platform/sha256.ts';
+import { evaluationOptions } from '../../scenario/evaluation-options.ts';
+import type { ResolvedScenario } from '../../scenario/resolved.ts';
+import { castOf } from '../../service/live-network.ts';
+import { nodesFolder } from '../folder/place.ts';
+import { conductedFile, readConducted } from '../live/conducted-file.ts';
+import { castingAgain } from '../live/replay-live.ts';
+import { ToldRun } from '../live/told-run.ts';
+import { loadAgain } from '../stored-scenario.ts';
+import { warmUpShare, windowCount } from './trend.ts';
+
+/** Work is counted in this many equal parts of a soak. The warm-up and each window consist of whole parts. */
+export const workParts = (3 * windowCount) / (1 - warmUpShare);
+
+/** How often one kind of observation came. Times count from the beginning of the soak. */
+export class WorkTally {
+  readonly kind: string;
+  readonly counts: number[] = Array.from({ length: workParts }, () => 0);
+  readonly #durationUs: Micros;
+  #lastAt: Micros = 0;
+  #gap = { from: 0, us: 0 };
+
+  constructor(kind: string, durationUs: Micros) {
+    this.kind = kind;
+    this.#durationUs = durationUs;
+  }
+
+  add(at: Micros): void {
+    this.counts[Math.min(workParts - 1, Math.floor((at * workParts) / Math.max(1, this.#durationUs)))]! += 1;
+    this.#gap = this.#gapUntil(at);
+    this.#lastAt = at;
+  }
+
+  #gapUntil(at: Micros): { from: Micros; us: Micros } {
+    return at - this.#lastAt > this.#gap.us ? { from: this.#lastAt, us: at - this.#lastAt } : this.#gap;
+  }
+
+  /** The longest time without it, which may last to the end. */
+  get longestGap(): { readonly from: Micros; readonly us: Micros } {
+    return this.#gapUntil(this.#durationUs);
+  }
+}
+
+export interface NetworkHistory {
+  readonly scenario: ResolvedScenario;
+  readonly findings: readonly Finding[];
+  readonly work: readonly WorkTally[];
+  /** Ids of the drawn faults that changed something. */
+  readonly hitFaults: readonly string[];
+  readonly kills: number;
+  readonly observations: number;
+  readonly exercised: number;
+}
+
+export interface HistoryRequest {
+  readonly folder: string;
+  readonly work: readonly string[];
+  readonly begunAt: Micros;
+  readonly durationUs: Micros;
+  /** Whether the network ran to the planned end, so that what never happened counts against it. */
+  readonly complete: boolean;
+  readonly systems: readonly SystemDefinition[];
+  readonly dataFolder: string | undefined;
+}
+
+/** Throws `FolderRefused`. */
+export async function readHistory(request: HistoryRequest): Promise<NetworkHistory> {
+  const { folder, begunAt, durationUs, complete } = request;
+  const stored = await loadAgain({ path: folder }, request.systems, request.dataFolder);
+  const { scenario, registry } = stored;
+  const cast = castOf(await castingAgain({ path: folder }, stored));
+  const options = evaluationOptions(scenario, registry);
+  const evaluation = new Evaluation(options);
+  const work = new Map(request.work.map((kind) => [kind, new WorkTally(kind, durationUs)]));
+  let sequence = 0;
+  const observe = (observation: Observation): void => {
+    // The journals of a soak have no inputs, which would number the observations.
+    evaluation.observe({ ...observation, sequence: (sequence += 1) });
+    if (observation.honest) work.get(observation.kind)?.add(Math.max(0, observation.at - begunAt));
+  };
+  const header = { scenario: scenario.name, seed: scenario.seed, nodes: [...cast.keys()], data: {} };
+  const trace = new TraceWriter({ header, format: 3, sha256: sha256Node });
+  // Journals that are still being written agree with each other only up to a common time.
+  const endAt = begunAt + durationUs;
+  const events = readConducted(join(folder, nodesFolder, conductedFile)).filter(({ at }) => at <= endAt);
+  new ToldRun({ trace, observe, watches: (kind) => evaluation.watches(kind) }, cast)
+    .tell(until(endAt, mergedJournals(join(folder, nodesFolder))), events);
+  const { findings, faultHits, unexercised } = evaluation.finish({ sequence, at: endAt, complete, because: 'the soak was over' });
+  const names = new Set([...options.invariants, ...options.expectations.map(({ property }) => property)].map(({ name }) => name));
+  return {
+    scenario,
+    findings: findings.map((finding) => ({ ...finding, at: Math.max(0, finding.at - begunAt) })),
+    work: [...work.values()],
+    hitFaults: scenario.faults.filter(({ id, drawn }) => drawn && faultHits[id]! > 0).map(({ id }) => id),
+    kills: events.filter(({ kind }) => kind === 'killed').length,
+    observations: sequence,
+    exercised: names.size - unexercised.length,
+  };
+}
+
+/** Reads to the end, so that every file is closed. */
+function* until(endAt: Micros, entries: Iterable<PlacedEntry>): Generator<PlacedEntry> {
+  for (const placed of entries) if (placed.entry.at <= endAt) yield placed;
+}
