@@ -16,6 +16,7 @@ import { addHuntWorker } from './hunt-worker-command.ts';
 import { addInit } from './init-command.ts';
 import { addList } from './list-command.ts';
 import { addNode } from './node-command.ts';
+import { addRecovery } from './recovery-commands.ts';
 import { addReport } from './report-command.ts';
 import { addShrink } from './shrink-command.ts';
 import { addSoak } from './soak-command.ts';
@@ -109,6 +110,7 @@ export function createProgram(surroundings: Surroundings, end: (exitCode: number
   addDeploy(program, surroundings, end);
   addNode(program, surroundings, end);
   addStatus(program, surroundings, end);
+  addRecovery(program, surroundings, end);
   addSoak(program, surroundings, end, parseSeed);
   for (const [verb, add] of Object.entries(systemVerbs)) {
     add(program, surroundings, end, argv === undefined || argv.includes(verb) || argv.includes('completion'));

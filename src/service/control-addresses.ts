@@ -51,24 +51,43 @@ function ofFolder(folder: string): ControlAddressesRead {
 type Words = Readonly<Record<string, unknown>> | null;
 
 interface ComposeWords {
-  readonly services?: Readonly<Record<string, { readonly ports?: readonly unknown[] }>>;
+  readonly services?: Readonly<Record<string, { readonly ports?: readonly unknown[]; readonly environment?: Words }>>;
 }
 
-/** Services whose ports are published on this machine, as `127.0.0.1:7070:7070`. */
-function publishedIn(file: string): ControlledPlace[] {
+type ComposeService = { readonly name: string; readonly ports: readonly string[]; readonly environment: Readonly<Record<string, string>> };
+
+/** The services of a Compose file. A port is published on this machine, as `127.0.0.1:7070:7070`. */
+export function composeServices(file: string): ComposeService[] {
   const { services = {} } = (parse(readFileSync(file, 'utf8'), { merge: true }) ?? {}) as ComposeWords;
-  return Object.entries(services).flatMap(([node, { ports = [] }]) =>
-    ports.map((port) => ({ address: `http://${String(port).replace(/:\d+$/u, '')}`, node })));
+  return Object.entries(services).map(([name, { ports = [], environment }]) => ({
+    name, ports: ports.map(String),
+    environment: Object.fromEntries(Object.entries(environment ?? {}).map(([key, one]) => [key, String(one)])),
+  }));
 }
 
-/** Addresses in the node configurations of a folder. */
-function configuredIn(folder: string, depth: number): ControlledPlace[] {
+const publishedIn = (file: string): ControlledPlace[] => composeServices(file)
+  .flatMap(({ name: node, ports }) => ports.map((port) => ({ address: `http://${port.replace(/:\d+$/u, '')}`, node })));
+
+type Configured = { readonly path: string; readonly words: NonNullable<Words> };
+
+function configurationsUnder(folder: string, depth: number): Configured[] {
   return readdirSync(folder, { withFileTypes: true }).flatMap((entry) => {
     const path = join(folder, entry.name);
-    if (entry.isDirectory()) return depth > 1 ? configuredIn(path, depth - 1) : [];
+    if (entry.isDirectory()) return depth > 1 ? configurationsUnder(path, depth - 1) : [];
     if (!entry.name.endsWith('.yaml')) return [];
     const words = parse(readFileSync(path, 'utf8')) as Words;
-    if (typeof words !== 'object' || words === null || !('roster' in words)) return [];
+    return typeof words === 'object' && words !== null && 'roster' in words ? [{ path, words }] : [];
+  });
+}
+
+/** The files of a folder that configure one node each. */
+export const configurationsIn = (folder: string): string[] =>
+  configurationsUnder(folder, depthMax).filter(({ words }) => 'id' in words).map(({ path }) => path);
+
+/** Addresses in the node configurations of a folder. */
+function configuredIn(place: string, depth: number): ControlledPlace[] {
+  return configurationsUnder(place, depth).flatMap(({ path, words }) => {
+    const folder = dirname(path);
     const { control, id, data, tokenFile } = words;
     if (typeof control !== 'string' || control === 'off') return [];
     return [{

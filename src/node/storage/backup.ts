@@ -34,7 +34,7 @@ const BackedUpNode = Schema.Struct({
   scenario: Schema.String,
   publicKey: Hex,
   /** Milliseconds since 1970. */
-  takenAtMs: Count,
+  takenAtMs: Count.check(Schema.isLessThanOrEqualTo(8.64e15)),
   lives: Count,
   sha256: Hex,
 });

@@ -79,8 +79,8 @@ export function copyNode(folder: string, publicKey: Uint8Array): NodeCopy {
 export async function replaceStorage(folder: string, { stored: { records, vault }, blobs }: StorageCopy): Promise<void> {
   const [path, draft] = [recordsPath(folder), `${recordsPath(folder)}.new`];
   orRefuseAs(NodeFolderRefused, 'write', path, () => {
-    for (const old of [path, `${path}-wal`, `${path}-shm`, join(folder, 'vault'), join(folder, 'vault.new')]) rmSync(old, { force: true });
     writeFileSync(path, '', { mode: 0o600, flush: true });
+    for (const old of [`${path}-wal`, `${path}-shm`, join(folder, 'vault'), join(folder, 'vault.new')]) rmSync(old, { force: true });
     syncFolder(folder);
   });
   const entries = Object.entries(vault).map(([handle, value]) => ({ handle, value, keep: 'disk' as const }));
@@ -100,7 +100,7 @@ export async function replaceStorage(folder: string, { stored: { records, vault 
 /** What a folder may have although no node has stored anything there. A container's key is mounted into it. */
 const harmless: readonly string[] = [identityFileName, 'prepared.cbor', 'node.lock', lockFileName, 'lost+found'];
 
-/** Makes a folder if necessary, and locks it. Gives the function that unlocks it. Throws `NodeFolderRefused` if it is in use or not empty. */
+/** Makes a folder if necessary, locks it, and gives the function that unlocks it. Throws `NodeFolderRefused` unless it is free and empty. */
 export function lockEmptyFolder(folder: string): () => void {
   orRefuseAs(NodeFolderRefused, 'make', folder, () => mkdirSync(folder, { recursive: true, mode: 0o700 }));
   const unlock = lockFolder(folder);
@@ -110,9 +110,10 @@ export function lockEmptyFolder(folder: string): () => void {
   throw new NodeFolderRefused(`${folder} is not empty (it has ${found}), and may be newer than the backup: move it away first`, folder);
 }
 
-/** Fills a folder that `lockEmptyFolder` has locked. The node's next life has the number `copy.lives`, at least 1. */
-export async function fillFolder(folder: string, copy: NodeCopy): Promise<void> {
-  openIdentity(folder, { secret: copy.secret }, false);
-  beginJournal(folder, copy.lives - 1, true).close();
+/** Fills a folder that `lockEmptyFolder` has locked. `nextLife` is at least 1. */
+export async function fillFolder(folder: string, copy: StorageCopy, nextLife: number): Promise<void> {
+  // A node refuses an empty file of records once it has a journal, so an interrupted restore starts no node.
+  orRefuseAs(NodeFolderRefused, 'write', folder, () => writeFileSync(recordsPath(folder), '', { mode: 0o600 }));
+  beginJournal(folder, nextLife - 1, true).close();
   await replaceStorage(folder, copy);
 }

@@ -1,0 +1,57 @@
+/** `orrery backup`: copies nodes one after another, each as it was at one instant, or verifies a backup. */
+import { fromHex } from '../../kernel/bytes.ts';
+import { counted, printable, printableJson } from '../../kernel/plain-words.ts';
+import { backedUp } from '../../kernel/recovery.ts';
+import { describeBackup, writeBackup } from '../../node/storage/backup.ts';
+import type { NodeToBackUp } from '../../node/storage/backup.ts';
+import { copyNode, hasRecords } from '../../node/storage/node-copy.ts';
+import { CommandRefused } from '../command-refused.ts';
+import { exitCodes } from '../exit-codes.ts';
+import type { BackupFlags } from '../recovery-commands.ts';
+import type { Surroundings } from '../surroundings.ts';
+import type { Terminal } from '../terminal.ts';
+import { configuredNodes, refusingFiles, withoutRule } from './configured-nodes.ts';
+import type { ConfiguredNode } from './configured-nodes.ts';
+
+function whyLeftOut({ rule, role, data }: ConfiguredNode): string | undefined {
+  if (rule === undefined) return withoutRule(role);
+  return hasRecords(data) ? undefined : `it has not run in ${data}`;
+}
+
+function* copiesOf(nodes: readonly ConfiguredNode[]): Generator<NodeToBackUp> {
+  for (const { node, scenario, publicKey, data, rule } of nodes) {
+    const takenAtMs = Date.now();
+    const copy = copyNode(data, fromHex(publicKey));
+    yield { node, scenario, publicKey, takenAtMs, copy: { ...copy, stored: backedUp(rule!, copy.stored) } };
+  }
+}
+
+export async function backup(places: readonly string[], flags: BackupFlags, { terminal }: Surroundings): Promise<number> {
+  const { out, verify, json = false } = flags;
+  if (verify !== undefined && places.length > 0) throw new CommandRefused('--verify reads only the backup: leave out the other places');
+  if (verify !== undefined) return showBackup(verify, json, terminal);
+  if (out === undefined) throw new CommandRefused('give --out with a new folder for the backup, or --verify with an existing one');
+  const nodes = (await configuredNodes(places, flags.node, terminal.environment)).filter((node) => {
+    const why = whyLeftOut(node);
+    if (why !== undefined && flags.node !== undefined) throw new CommandRefused(`${node.node} cannot be backed up: ${why}`);
+    if (why !== undefined) terminal.words(`${node.node} is left out: ${why}`);
+    return why === undefined;
+  });
+  if (nodes.length === 0) throw new CommandRefused('there is no node to back up');
+  await refusingFiles(() => writeBackup(out, copiesOf(nodes)));
+  return showBackup(out, json, terminal);
+}
+
+/** Reads the backup from the disk, so a new one is verified too. */
+function showBackup(folder: string, json: boolean, terminal: Terminal): number {
+  const described = describeBackup(folder);
+  if (described.kind === 'refused') throw new CommandRefused(described.words);
+  const { nodes, ageMs, isPrivate } = described;
+  for (const { node, scenario, takenAtMs } of nodes) {
+    const takenAt = new Date(takenAtMs).toISOString();
+    terminal.result(json ? printableJson({ node, scenario, takenAt }) : `${node.padEnd(14)}  ${printable(scenario)}  ${takenAt}`);
+  }
+  terminal.words(`${folder} is intact: ${counted(nodes.length, 'node')}, ${Math.round(ageMs / 1_000)} s old. It holds their secret keys.`);
+  if (!isPrivate) terminal.words(`Other users have access to it: run chmod 700 ${folder}`);
+  return exitCodes.pass;
+}

@@ -1,0 +1,88 @@
+/** The nodes that a command means, each with its folder, its key in the roster, and the rule of its role. */
+import { statSync } from 'node:fs';
+import { hostname } from 'node:os';
+import { systems } from '../../actors/systems.ts';
+import { present } from '../../kernel/assert.ts';
+import { toHex } from '../../kernel/bytes.ts';
+import { compareText, parseNodeId } from '../../kernel/ids.ts';
+import type { NodeId } from '../../kernel/ids.ts';
+import type { RecoveryRule } from '../../kernel/recovery.ts';
+import { NodeFolderRefused } from '../../node/storage/refused.ts';
+import { loadScenario } from '../../scenario/load.ts';
+import { problemText } from '../../scenario/problems.ts';
+import type { Problem } from '../../scenario/problems.ts';
+import { configurationsIn } from '../../service/control-addresses.ts';
+import { readNodeConfiguration } from '../../service/node-configuration.ts';
+import type { NodeConfiguration } from '../../service/node-configuration.ts';
+import type { Environment } from '../../service/node-layers.ts';
+import { readRoster } from '../../service/roster.ts';
+import { CommandRefused } from '../command-refused.ts';
+
+export interface ConfiguredNode {
+  readonly node: NodeId;
+  readonly role: string;
+  readonly data: string;
+  /** The name of the scenario, and the node's key as hexadecimal digits. */
+  readonly scenario: string;
+  readonly publicKey: string;
+  readonly rule: RecoveryRule | undefined;
+  /** All nodes of its role in the roster. */
+  readonly nodesOfRole: number;
+}
+
+const refusalOf = ({ problems }: { readonly problems: readonly Problem[] }): Error => new CommandRefused(problems.map(problemText).join('\n'));
+
+async function networkOf({ scenario: file, set, seed, roster }: NodeConfiguration, variables: Environment): Promise<ConfiguredNode[]> {
+  const loaded = await loadScenario({ file, overrides: set, systems, variables, ...(seed === undefined ? {} : { seed }) });
+  if (loaded.kind === 'refused') throw refusalOf(loaded);
+  const read = await readRoster(roster, loaded.scenario.nodes);
+  if (read.kind === 'refused') throw refusalOf(read);
+  const roles = read.peers.map(({ id }) => parseNodeId(id)!.role);
+  const counts = Map.groupBy(roles, (role) => role);
+  return read.peers.map(({ id, publicKey }, index) => {
+    const role = roles[index]!;
+    const rule = present(loaded.registry.roles.get(role), `the role ${role}`).recovery;
+    return { node: id, role, data: '', scenario: loaded.scenario.name, publicKey: toHex(publicKey), rule, nodesOfRole: counts.get(role)!.length };
+  });
+}
+
+function filesOf(place: string): readonly string[] {
+  if (statSync(place, { throwIfNoEntry: false })?.isDirectory() !== true) return [place];
+  const files = configurationsIn(place);
+  if (files.length > 0) return files;
+  throw new CommandRefused(`${place} has no configuration of a node; for a node in a container, run the command there with its node.yaml`);
+}
+
+/** In id order. With `only`, exactly those nodes. Throws `CommandRefused`. */
+export async function configuredNodes(
+  places: readonly string[], only: readonly string[] | undefined, environment: Environment,
+): Promise<readonly ConfiguredNode[]> {
+  const networks = new Map<string, readonly ConfiguredNode[]>();
+  const found = new Map<NodeId, ConfiguredNode>();
+  for (const file of places.length === 0 ? [undefined] : places.flatMap(filesOf)) {
+    const read = await readNodeConfiguration({ file, flags: {}, environment, hostname: hostname() });
+    if (read.kind === 'refused') throw refusalOf(read);
+    const { id, data, scenario, set, roster } = read.configuration;
+    if (only?.includes(id) === false) continue;
+    if (found.has(id)) throw new CommandRefused(`${file} configures ${id} a second time: name one deployment, and each node once`);
+    const key = JSON.stringify([scenario, set, roster]);
+    if (!networks.has(key)) networks.set(key, await networkOf(read.configuration, environment));
+    const node = networks.get(key)!.find((one) => one.node === id);
+    if (node === undefined) throw new CommandRefused(`${roster} has no ${id}`);
+    found.set(id, { ...node, data });
+  }
+  const missing = only?.find((id) => !found.has(id));
+  if (missing !== undefined) throw new CommandRefused(`no configuration there is that of ${missing}: correct --node`);
+  return [...found.values()].sort((a, b) => compareText(a.node, b.node));
+}
+
+export const withoutRule = (role: string): string => `its role ${role} has no rule of recovery, and an old copy could sign or spend twice`;
+
+/** Problems with the files of a node or a backup are the user's to mend. */
+export async function refusingFiles<Result>(work: () => Result | Promise<Result>): Promise<Result> {
+  try {
+    return await work();
+  } catch (error) {
+    throw error instanceof NodeFolderRefused ? new CommandRefused(error.message) : error;
+  }
+}

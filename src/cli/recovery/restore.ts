@@ -1,0 +1,76 @@
+/** `orrery restore`: checks the backup and every folder, and only then fills the folders by the rules of the nodes' roles. */
+import { fromHex } from '../../kernel/bytes.ts';
+import { printable, printableJson } from '../../kernel/plain-words.ts';
+import { restoredFrom } from '../../kernel/recovery.ts';
+import { describeBackup, readBackedUp } from '../../node/storage/backup.ts';
+import type { BackedUpNode } from '../../node/storage/backup.ts';
+import { openIdentity } from '../../node/storage/identity.ts';
+import { fillFolder, lockEmptyFolder } from '../../node/storage/node-copy.ts';
+import { CommandRefused } from '../command-refused.ts';
+import { exitCodes } from '../exit-codes.ts';
+import type { RestoreFlags } from '../recovery-commands.ts';
+import type { Surroundings } from '../surroundings.ts';
+import { configuredNodes, refusingFiles, withoutRule } from './configured-nodes.ts';
+import type { ConfiguredNode } from './configured-nodes.ts';
+
+type Chosen = ConfiguredNode & { readonly backedUp: BackedUpNode };
+
+function whyRefused({ role, rule, scenario, publicKey, backedUp }: Chosen, nowMs: number): string | undefined {
+  if (backedUp.publicKey !== publicKey) return 'the backup is of another network: its key is not the one in the roster';
+  if (backedUp.scenario !== scenario) return `the backup is of the scenario ${printable(backedUp.scenario)}, not of ${scenario}`;
+  if (backedUp.takenAtMs > nowMs) return 'the clock of this machine is earlier than the backup: set it';
+  return rule === undefined ? withoutRule(role) : undefined;
+}
+
+function check(chosen: readonly Chosen[], rewinds: boolean, nowMs: number): void {
+  for (const one of chosen) {
+    const why = whyRefused(one, nowMs);
+    if (why !== undefined) throw new CommandRefused(`${one.node} cannot be restored: ${why}`);
+  }
+  for (const [role, nodes] of rewinds ? [] : Map.groupBy(chosen, (one) => one.role)) {
+    const { rule, nodesOfRole } = nodes[0]!;
+    const most = rule!.atOnceMax?.(nodesOfRole) ?? Infinity;
+    if (nodes.length <= most) continue;
+    const words = `${most} of ${nodesOfRole} nodes of the role ${role} can be restored at one time without loss, and these are ${nodes.length}`;
+    throw new CommandRefused(`${words}: choose fewer with --node, or restore all with --rewind and lose what they decided after the backup`);
+  }
+}
+
+/**
+ * Peers tell incarnations apart by their numbers, and the backup lacks those that came after it. A node starts less than once a second,
+ * so it skips one number for each second since. A later restore of the same backup skips more.
+ */
+const livesAt = ({ lives, takenAtMs }: BackedUpNode, nowMs: number): number => lives + 1 + Math.ceil((nowMs - takenAtMs) / 1_000);
+
+export async function restore(folder: string, places: readonly string[], flags: RestoreFlags, { terminal }: Surroundings): Promise<number> {
+  const described = describeBackup(folder);
+  if (described.kind === 'refused') throw new CommandRefused(described.words);
+  const chosen = (await configuredNodes(places, flags.node, terminal.environment)).flatMap((node): Chosen[] => {
+    const backedUp = described.nodes.find((one) => one.node === node.node);
+    if (backedUp !== undefined) return [{ ...node, backedUp }];
+    if (flags.node !== undefined) throw new CommandRefused(`${folder} has no ${node.node}`);
+    terminal.words(`${node.node} is left out: the backup does not have it`);
+    return [];
+  });
+  if (chosen.length === 0) throw new CommandRefused(`${folder} has none of these nodes`);
+  const [nowMs, rewinds] = [Date.now(), flags.rewind === true];
+  check(chosen, rewinds, nowMs);
+  const unlocks: (() => void)[] = [];
+  try {
+    await refusingFiles(async () => {
+      for (const { data } of chosen) unlocks.push(lockEmptyFolder(data));
+      for (const { node, data, rule, publicKey, backedUp } of chosen) {
+        const copy = readBackedUp(folder, backedUp);
+        const stored = restoredFrom(rule!, copy.stored, { atUs: nowMs * 1_000, rewinds });
+        openIdentity(data, { secret: copy.secret, publicKey: fromHex(publicKey) }, false);
+        await fillFolder(data, { ...copy, stored }, livesAt(backedUp, nowMs));
+        const [takenAt, { about }] = [new Date(backedUp.takenAtMs).toISOString(), rule!];
+        const words = `${node} is restored in ${data} as of ${takenAt}. It ${about}.`;
+        terminal.result(flags.json === true ? printableJson({ node, data, takenAt, rewinds, about }) : words);
+      }
+    });
+  } finally {
+    for (const unlock of unlocks) unlock();
+  }
+  return exitCodes.pass;
+}
