@@ -1,19 +1,18 @@
 /**
  * Serves a language model on 127.0.0.1 through OpenAI's HTTP API, with a chat page.
  *
- * Other users of the machine and every web page can reach this port. Host (against DNS rebinding), Origin, key and the number of
+ * Other users of the machine and every web page can reach this port. Host (against DNS rebinding), Origin, key and the rate of
  * requests are therefore checked before a body is read.
  */
-import { createHash, timingSafeEqual } from 'node:crypto';
-import { createServer } from 'node:http';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { unescape } from 'node:querystring';
 import { isAskedByLoopbackName } from '../node/control/loopback.ts';
 import { bodyOf } from '../node/control/operation-requests.ts';
+import { Door, bearerOf, callerByToken, challengeFor } from '../platform/doors/door.ts';
+import type { Caller, DoorOptions, DoorReason, DoorRefusal } from '../platform/doors/door.ts';
 import { ended, listening, send } from '../server/loopback.ts';
 import type { Content } from '../server/loopback.ts';
 import { ApiError } from './api-error.ts';
-import type { ErrorCode } from './api-error.ts';
 import { Completion } from './completion.ts';
 import { modelNotFound, readRequest } from './requests.ts';
 import type { CompletionKind } from './requests.ts';
@@ -27,6 +26,7 @@ export interface EndpointOptions {
   readonly key: string | undefined;
   /** The files of the chat page, by path. */
   readonly pageFiles: () => Promise<ReadonlyMap<string, Content>>;
+  readonly door?: Omit<DoorOptions, 'count'>;
   /** Receives errors that are bugs. */
   readonly failed: (error: unknown) => void;
 }
@@ -38,7 +38,7 @@ export interface Endpoint {
 }
 
 export const endpointLimits = {
-  completionsAtOnce: 16, connections: 128, bodyBytes: 1_048_576, receiveMs: 10_000,
+  completionsAtOnce: 16, bodyBytes: 1_048_576,
   /** A stream ends when this much waits for a caller that does not read. */
   unreadBytes: 1_048_576,
 } as const;
@@ -49,30 +49,35 @@ const policy = "default-src 'none'; script-src 'self'; style-src 'self'; connect
 const kinds: ReadonlyMap<string, CompletionKind> = new Map([['/v1/completions', 'text'], ['/v1/chat/completions', 'chat']]);
 const modelsPath = '/v1/models';
 
-const digestOf = (text: string): Buffer => createHash('sha256').update(text).digest();
+const pathOf = ({ url = '' }: IncomingMessage): string => url.split('?', 1)[0]!;
 const sendJson = (response: ServerResponse, status: number, value: object): void =>
   send(response, status, { type: 'application/json', bytes: JSON.stringify(value) }, policy);
+
+const errorsOfCodes = { RATE_LIMITED: 'rate_limit_exceeded', QUOTA_EXCEEDED: 'quota_exceeded', BACKPRESSURE: 'backpressure' } as const;
+
+/** The door's refusals that have no error object, by their names in the metrics. */
+const bareReasons: Readonly<Partial<Record<DoorReason, string>>> = {
+  connections: 'too_many_connections', pipelining: 'too_many_pipelined', slow: 'request_too_slow', malformed: 'malformed_request',
+  headerSize: 'header_too_large',
+};
 
 /** Throws `PortRefused`. */
 export async function serveEndpoint(options: EndpointOptions): Promise<Endpoint> {
   const api = new Api(options);
-  const { receiveMs, connections } = endpointLimits;
-  const timeouts = { requestTimeout: receiveMs, headersTimeout: receiveMs, connectionsCheckingInterval: receiveMs / 10 };
-  const server = createServer(timeouts, (request, response) => void api.answer(request, response));
-  server.maxConnections = connections;
-  server.on('drop', () => api.count('too_many_connections'));
+  const { server } = new Door({
+    limits: { bodyBytes: endpointLimits.bodyBytes },
+    callerOf: (request) => api.callerOf(request), isJob: (request) => kinds.has(pathOf(request)),
+    answer: (request, response) => void api.answer(request, response), refuse: (response, refusal) => api.turnAway(response, refusal),
+  }, { ...options.door, count: (reason) => api.count(bareReasons[reason]) });
   const port = await listening(server, options.port);
   server.on('error', () => {}); // An error while accepting a connection loses only that connection.
   return { address: `http://127.0.0.1:${port}`, close: () => ended(server) };
 }
 
-/** A connection past the limit is closed without an answer. */
-type Reason = ErrorCode | 'too_many_connections';
-
 class Api {
   readonly #options: EndpointOptions;
   readonly #created = Math.floor(Date.now() / 1_000);
-  readonly #refused = new Map<Reason, number>();
+  readonly #refused = new Map<string, number>();
   #running = 0;
   #tokens = 0;
 
@@ -90,8 +95,19 @@ class Api {
     }
   }
 
-  count(reason: Reason): void {
-    this.#refused.set(reason, (this.#refused.get(reason) ?? 0) + 1);
+  callerOf(request: IncomingMessage): Caller {
+    const [{ key }, path] = [this.#options, pathOf(request)];
+    return key !== undefined && (path.startsWith('/v1/') || path === '/metrics') ? callerByToken(bearerOf(request), key) : 'guest';
+  }
+
+  count(reason: string | undefined): void {
+    if (reason !== undefined) this.#refused.set(reason, (this.#refused.get(reason) ?? 0) + 1);
+  }
+
+  turnAway(response: ServerResponse, { code, message }: DoorRefusal): void {
+    const refusal = new ApiError(code === undefined ? 'request_too_large' : errorsOfCodes[code], message);
+    this.count(refusal.code);
+    sendJson(response, refusal.status, refusal);
   }
 
   #refuse(error: unknown, request: IncomingMessage, response: ServerResponse): void {
@@ -100,36 +116,38 @@ class Api {
     this.count(refusal.code);
     if (response.headersSent) return void response.end(`data: ${JSON.stringify(refusal)}\n\n`);
     if (refusal.status === 429 || refusal.status === 503) response.setHeader('Retry-After', 1);
+    if (refusal.status === 401) response.setHeader('WWW-Authenticate', challengeFor(bearerOf(request)));
     if (!request.readableEnded) response.setHeader('Connection', 'close');
     sendJson(response, refusal.status, refusal);
   }
 
   async #route(request: IncomingMessage, response: ServerResponse, left: AbortSignal): Promise<void> {
     const { method, headers: { host, origin } } = request;
-    const [path = ''] = (request.url ?? '').split('?', 1);
+    const path = pathOf(request);
     if (!isAskedByLoopbackName(request)) throw new ApiError('foreign_host', 'This server answers at 127.0.0.1 and localhost alone.');
     if (origin !== undefined && origin !== `http://${host}`) throw new ApiError('foreign_origin', 'Other web pages may not ask here.');
-    if (path.startsWith('/v1/') || path === '/metrics') this.#checkKey(request);
+    this.#checkKey(request);
     const kind = kinds.get(path);
     if (kind === undefined && method === 'GET') return this.#read(path, response);
     if (kind === undefined) throw unknownUrl();
     if (method !== 'POST') throw new ApiError('method_not_allowed', `${path} takes a POST.`);
+    // The body comes first, so that a caller who sends it slowly holds no place.
+    const body = await jsonOf(request);
     const { completionsAtOnce } = endpointLimits;
     if (this.#running >= completionsAtOnce) {
       throw new ApiError('rate_limit_exceeded', `${completionsAtOnce} completions are under way, which is the limit. Try again soon.`);
     }
     this.#running += 1;
     try {
-      await this.#complete(kind, await jsonOf(request), response, left);
+      await this.#complete(kind, body, response, left);
     } finally {
       this.#running -= 1;
     }
   }
 
-  #checkKey({ headers: { authorization = '' } }: IncomingMessage): void {
-    const { key } = this.#options;
-    const [, shown = ''] = /^Bearer (.*)$/iu.exec(authorization) ?? [];
-    if (key === undefined || timingSafeEqual(digestOf(shown), digestOf(key))) return;
+  #checkKey(request: IncomingMessage): void {
+    const caller = this.callerOf(request);
+    if (caller === 'owner' || caller === 'guest') return;
     throw new ApiError('invalid_api_key', "The key is missing or wrong. Send that of the server's --key-file: Authorization: Bearer KEY");
   }
 

@@ -4,7 +4,7 @@
  * A gate has no clock and draws nothing. Its decisions follow from its limits and from the requests and times that it was given.
  */
 import { TokenBucket } from './token-bucket.ts';
-import type { Rate } from './token-bucket.ts';
+import type { BucketState, Rate } from './token-bucket.ts';
 
 export interface GateLimits {
   /** Null means no limit, here and below. */
@@ -135,6 +135,18 @@ class Callers {
 const listingOf = ({ listed }: Caller, nowMs: number): Refused | undefined =>
   (listed !== undefined && nowMs < listed.untilMs ? refused(listed.as, listed.untilMs - nowMs) : undefined);
 
+type CallerState = Pick<Caller, 'visits' | 'seenMs'> & {
+  readonly requests: BucketState | null;
+  readonly offences: BucketState | null;
+  readonly listed: NonNullable<Caller['listed']> | null;
+};
+
+/** Rates and listings as a plain value, for the simulator's checkpoints. Jobs and pressure are left out. */
+export type GateState = readonly { readonly overflow: CallerState; readonly known: readonly (readonly [string, CallerState])[] }[];
+
+const stateOf = ({ requests, offences, listed, visits, seenMs }: Caller): CallerState =>
+  ({ requests: requests?.save() ?? null, offences: offences?.save() ?? null, listed: listed ?? null, visits, seenMs });
+
 export class Gate {
   readonly #limits: GateLimits;
   readonly #addresses: Callers;
@@ -155,7 +167,7 @@ export class Gate {
     return this.#addresses.known.size + this.#identities.known.size + this.#trusted.known.size;
   }
 
-  /** `nowMs` is a monotonic time from 0. A refused request uses up no rate. */
+  /** `nowMs` is a monotonic time from 0. A request that is refused for pressure or jobs still uses up its rate. */
   admit(request: GateRequest, nowMs: number): Admitted | Refused {
     const { own, address } = this.#visit(request, nowMs);
     const { jobs, waitMs: waitMsMax } = this.#limits;
@@ -168,6 +180,7 @@ export class Gate {
       if (request.isForgiven !== true) this.#offend(own);
       return listingOf(own, this.#nowMs) ?? tooMany;
     }
+    const waitMs = Math.max(own.requests?.borrow() ?? 0, address?.requests?.borrow() ?? 0);
     const pressed = this.#pressedBucket(request, address ?? own);
     if (pressed === 'none' || (pressed?.waitMs ?? 0) > waitMsMax) return refused(request.pressure!, retryMs.pressure);
     let held = request.isJob === true ? 1 : 0;
@@ -177,8 +190,7 @@ export class Gate {
       own.jobs -= held;
       held = 0;
     };
-    const waitMs = Math.max(own.requests?.borrow() ?? 0, address?.requests?.borrow() ?? 0, pressed?.borrow() ?? 0);
-    return { kind: 'admitted', waitMs, release };
+    return { kind: 'admitted', waitMs: Math.max(waitMs, pressed?.borrow() ?? 0), release };
   }
 
   /** Counts an offence that the gate cannot see, such as a wrong token or a bad signature. Returns the caller's listing, if it has one. */
@@ -186,6 +198,24 @@ export class Gate {
     const { own } = this.#visit(request, nowMs);
     this.#offend(own);
     return listingOf(own, this.#nowMs);
+  }
+
+  save(): GateState {
+    return [this.#addresses, this.#identities, this.#trusted].map(({ overflow, known }) =>
+      ({ overflow: stateOf(overflow), known: Array.from(known, ([name, caller]) => [name, stateOf(caller)]) }));
+  }
+
+  /** Call it on a new gate with the same limits. */
+  load(state: GateState): void {
+    const restore = (caller: Caller, { requests, offences, listed, visits, seenMs }: CallerState): void => {
+      Object.assign(caller, { visits, seenMs }, listed && { listed });
+      if (requests !== null) caller.requests?.load(requests);
+      if (offences !== null) (caller.offences = new TokenBucket(this.#limits.offences!, this.#now)).load(offences);
+    };
+    for (const [index, callers] of [this.#addresses, this.#identities, this.#trusted].entries()) {
+      restore(callers.overflow, state[index]!.overflow);
+      for (const [name, caller] of state[index]!.known) restore(callers.visit(name, 0), caller);
+    }
   }
 
   /** `own` is the identity, or else the address. `address` is there if it counts besides. */

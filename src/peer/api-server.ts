@@ -4,15 +4,13 @@
  * Other users of the machine and every web page can reach this port. Host (against DNS rebinding), Origin, token, rate, concurrency
  * and size are therefore checked before a body is read. Requests without the token have their own budget, and cannot use up the owner's.
  */
-import { createHash, timingSafeEqual } from 'node:crypto';
 import { once } from 'node:events';
-import { createServer } from 'node:http';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { OperationDefinition } from '../actors/peers/part.ts';
 import { isAskedByLoopbackName } from '../node/control/loopback.ts';
-import { TokenBuckets } from '../kernel/token-bucket.ts';
-import type { Clock } from '../kernel/token-bucket.ts';
+import { Door, bearerOf, callerByToken, challengeFor } from '../platform/doors/door.ts';
+import type { Caller, DoorOptions, DoorRefusal } from '../platform/doors/door.ts';
 import { decodeText } from '../scenario/load.ts';
 import { openApiOf } from './openapi.ts';
 import { OperationRefused, refusals } from './refused.ts';
@@ -31,7 +29,7 @@ export interface ApiOptions {
   readonly operations: readonly OperationDefinition[];
   readonly call: Call;
   readonly pageFiles: () => Promise<ReadonlyMap<string, Content>>;
-  readonly now: Clock;
+  readonly door?: DoorOptions;
   /** Receives errors that are bugs. */
   readonly failed: (error: unknown) => void;
 }
@@ -41,7 +39,7 @@ export interface ApiServer {
   close(): Promise<void>;
 }
 
-export const apiLimits = { rate: { perSecond: 200, burst: 400 }, operationsAtOnce: 32, connections: 128, receiveMs: 30_000 } as const;
+export const apiLimits = { rate: { perSecond: 200, burst: 400 }, operationsAtOnce: 32, receiveMs: 30_000 } as const;
 
 const headers = {
   'Content-Security-Policy': "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src data:; "
@@ -54,14 +52,25 @@ const headers = {
 };
 
 const json = (value: unknown): Content => ({ type: 'application/json', bytes: JSON.stringify(value) });
-const digestOf = (text: string): Buffer => createHash('sha256').update(text).digest();
+
+function send(response: ServerResponse, status: number, { type, bytes }: Content): void {
+  response.writeHead(status, { ...headers, 'Content-Type': type, 'Content-Length': Buffer.byteLength(bytes) }).end(bytes);
+}
+
+const kindsOfCodes = { RATE_LIMITED: 'busy', QUOTA_EXCEEDED: 'declined', BACKPRESSURE: 'unavailable' } as const;
+
+const refuse = (response: ServerResponse, { status, code, message }: DoorRefusal): void =>
+  send(response, status, json({ error: code === undefined ? 'tooLarge' : kindsOfCodes[code], code, message }));
 
 /** Rejects with the system's error if it cannot listen. */
 export async function serveApi(options: ApiOptions): Promise<ApiServer> {
   const api = new Api(options);
-  const timeouts = { requestTimeout: apiLimits.receiveMs, headersTimeout: apiLimits.receiveMs };
-  const server = createServer(timeouts, (request, response) => void api.answer(request, response));
-  server.maxConnections = apiLimits.connections;
+  const { rate, receiveMs } = apiLimits;
+  const { server } = new Door({
+    limits: { perAddress: rate, perIdentity: rate, waitMs: 0, receiveMs, bodyBytes: bodyBytesMax }, refuse,
+    callerOf: (request) => api.callerOf(request), isJob: (request) => api.isJob(request),
+    answer: (request, response) => void api.answer(request, response),
+  }, options.door);
   await once(server.listen(options.port, '127.0.0.1'), 'listening');
   server.on('error', () => {}); // An error while accepting a connection loses only that connection.
   return {
@@ -73,40 +82,45 @@ export async function serveApi(options: ApiOptions): Promise<ApiServer> {
 class Api {
   readonly #options: ApiOptions;
   readonly #routes: ReadonlyMap<string, OperationDefinition>;
-  readonly #buckets: TokenBuckets;
   #running = 0;
 
   constructor(options: ApiOptions) {
     this.#options = options;
     this.#routes = new Map(options.operations.map((operation) => [pathOf(operation.name), operation]));
-    this.#buckets = new TokenBuckets(apiLimits.rate, options.now);
+  }
+
+  callerOf(request: IncomingMessage): Caller {
+    const caller = callerByToken(bearerOf(request), this.#options.token);
+    return caller === 'tokenless' ? 'guest' : caller;
+  }
+
+  isJob({ url = '' }: IncomingMessage): boolean {
+    const operation = this.#routes.get(url);
+    return operation !== undefined && operation.readOnly !== true;
   }
 
   async answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const gone = new AbortController();
     response.once('close', () => gone.abort());
-    const send = (status: number, { type, bytes }: Content): void =>
-      void response.writeHead(status, { ...headers, 'Content-Type': type, 'Content-Length': Buffer.byteLength(bytes) }).end(bytes);
     try {
-      send(200, await this.#route(request, gone.signal));
+      send(response, 200, await this.#route(request, gone.signal));
     } catch (error) {
       if (gone.signal.aborted) return;
       if (!(error instanceof OperationRefused)) this.#options.failed(error);
       const { kind, message } = error instanceof OperationRefused ? error : new OperationRefused('broken', "a bug: see the node's output");
       if (kind === 'busy') response.setHeader('Retry-After', 1);
-      if (kind === 'unauthorized') response.setHeader('WWW-Authenticate', 'Bearer');
+      if (kind === 'unauthorized') response.setHeader('WWW-Authenticate', challengeFor(bearerOf(request)));
       if (kind === 'wrongMethod') response.setHeader('Allow', 'POST');
-      send(refusals[kind][0], json({ error: kind, message }));
+      send(response, refusals[kind][0], json({ error: kind, ...(kind === 'busy' && { code: 'RATE_LIMITED' }), message }));
     }
   }
 
   async #route(request: IncomingMessage, gone: AbortSignal): Promise<Content> {
-    const { method, url = '/', headers: { host, origin, authorization = '' } } = request;
-    const { token, operations, pageFiles, call } = this.#options;
+    const { method, url = '/', headers: { host, origin } } = request;
+    const { operations, pageFiles, call } = this.#options;
     if (!isAskedByLoopbackName(request)) throw new OperationRefused('misdirected', 'this server answers only at 127.0.0.1 and localhost');
     if (origin !== undefined && origin !== `http://${host}`) throw new OperationRefused('forbidden', 'other origins may not use this node');
-    const isOwner = timingSafeEqual(digestOf(/^bearer +(.*)$/iu.exec(authorization)?.[1] ?? ''), digestOf(token));
-    if (!this.#buckets.take(isOwner ? 'owner' : 'others')) throw new OperationRefused('busy', 'too many requests: try again in a second');
+    const isOwner = this.callerOf(request) === 'owner';
     const [path = '', query] = url.split('?');
     if (method === 'GET' && (path === '/' || path.startsWith('/assets/'))) {
       const file = (await pageFiles()).get(path === '/' ? '/index.html' : path);

@@ -1,11 +1,15 @@
 /** Describes the operations of a peer in OpenAPI 3.1. */
 import * as Schema from 'effect/Schema';
 import type { OperationDefinition } from '../actors/peers/part.ts';
+import { refusalStatuses } from '../kernel/admission.ts';
 import { refusals } from './refused.ts';
 import { pathOf } from './routes.ts';
 import type { Json } from './routes.ts';
 
-const refusal = Schema.Struct({ error: Schema.Literals(Object.keys(refusals)), message: Schema.String });
+const refusal = Schema.Struct({
+  error: Schema.Literals(Object.keys(refusals)), message: Schema.String,
+  code: Schema.optionalKey(Schema.Literals(Object.keys(refusalStatuses))),
+});
 
 export function openApiOf(operations: readonly OperationDefinition[]): Json {
   const schemas: Record<string, unknown> = {};

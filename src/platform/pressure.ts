@@ -1,4 +1,5 @@
 /** Measures whether this process is short of processor time or memory. */
+import { performance } from 'node:perf_hooks';
 import { getHeapStatistics } from 'node:v8';
 import { nextPressure } from '../kernel/admission.ts';
 import type { Load, Pressure } from '../kernel/admission.ts';

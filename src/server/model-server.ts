@@ -5,7 +5,6 @@
  * made to point here (DNS rebinding) sends another Host and is refused. The server keeps no state between
  * requests; every page is made by following its path again.
  */
-import { createServer } from 'node:http';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { pathNumbers } from '../checker/path.ts';
 import { firstStatesPage, modelPage, refusalPage } from '../report/model-page.ts';
@@ -15,6 +14,8 @@ import { messageOf } from '../analysis/check/conduct.ts';
 import type { LoadedModel } from '../analysis/check/load-model.ts';
 import { firstStatesOf, viewModel } from '../analysis/check/model-view.ts';
 import { isAskedByLoopbackName } from '../node/control/loopback.ts';
+import { Door } from '../platform/doors/door.ts';
+import type { DoorOptions } from '../platform/doors/door.ts';
 import { ended, listening, send } from './loopback.ts';
 
 /** The longest path that a page may have. */
@@ -29,8 +30,10 @@ export interface ModelServer {
 }
 
 /** Serves the model on a port of 127.0.0.1; 0 takes any free one. Throws `PortRefused`. */
-export async function serveModel(loaded: LoadedModel, of: CheckedFile, port: number): Promise<ModelServer> {
-  const server = createServer((request, response) => answer(request, response, loaded, of));
+export async function serveModel(loaded: LoadedModel, of: CheckedFile, port: number, door?: DoorOptions): Promise<ModelServer> {
+  const { server } = new Door({
+    limits: { bodyBytes: 0 }, callerOf: () => 'guest', answer: (request, response) => answer(request, response, loaded, of),
+  }, door);
   const taken = await listening(server, port);
   return { address: `http://127.0.0.1:${taken}/`, close: () => ended(server) };
 }

@@ -42,6 +42,7 @@ export const nodeKeys = {
   start: { form: 'text', about: '"now", "stay" (keep running after finishing) or "demand" (a client awaits a request)', default: 'now' },
   control: { form: 'text', about: 'the HTTP address for status, health and metrics, or "off"', default: '127.0.0.1:7070' },
   tokenFile: { form: 'path', about: 'the file with the API token, required for changes and remote reads', default: 'none' },
+  httpLimits: { form: 'text', about: 'the limits of the HTTP server: standard, published or off, then changes', default: 'standard' },
   log: { form: 'text', about: 'the log format: json or text', default: 'text' },
   logLevel: { form: 'text', about: 'debug, info, warn or error', default: 'info' },
 } as const satisfies Readonly<Record<string, NodeKey>>;

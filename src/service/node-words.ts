@@ -60,6 +60,7 @@ const fields = {
     ),
   ),
   tokenFile: optional(FilledText),
+  httpLimits: optional(FilledText),
   log: optional(Schema.Literals(['json', 'text'])),
   logLevel: optional(Schema.Literals(['debug', 'info', 'warn', 'error'])),
 } satisfies Readonly<Record<NodeKeyName, Schema.Top>>;

@@ -76,7 +76,7 @@ async function exporterOf({ url, headers }: TraceSettings, { specification, run,
 }
 
 async function controlOf(
-  { configuration: { control, data }, loaded, log, token }: ServeNodeOptions,
+  { configuration: { control, data, httpLimits }, loaded, log, token }: ServeNodeOptions,
   shown: Omit<WatchedParts, 'loaded' | 'folder'>,
   watchers: NodeWatcher[],
 ): Promise<ControlServer | undefined> {
@@ -84,12 +84,13 @@ async function controlOf(
   const [{ serveControl }, { watchMetrics }] = await Promise.all([
     import('../node/control/control-server.ts'), import('./watched-node.ts'),
   ]);
-  const { node, watcher, close } = watchMetrics({ ...shown, loaded, folder: data });
+  const { node, watcher, countRefusal, close } = watchMetrics({ ...shown, loaded, folder: data });
   watchers.push(watcher);
   const { operations: definitions } = loaded.specification.role;
   const operations = definitions && { definitions, operate: shown.service.operate.bind(shown.service) };
   try {
-    const server = await serveControl(node, { ...control, token, work: shown.work, operations });
+    const door = { settings: httpLimits, count: countRefusal, log: (line: string) => log.say('warn', line) };
+    const server = await serveControl(node, { ...control, token, work: shown.work, operations, door });
     log.say('info', `status, health and metrics at ${server.address}`);
     return { address: server.address, close: () => server.close().finally(close) };
   } catch (error) {

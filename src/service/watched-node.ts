@@ -30,6 +30,8 @@ export interface WatchedParts {
 export interface WatchedByMetrics {
   readonly node: ControlledNode;
   readonly watcher: NodeWatcher;
+  /** Counts a refusal of the control server. */
+  readonly countRefusal: (reason: string) => void;
   readonly close: () => void;
 }
 
@@ -40,6 +42,7 @@ export function watchMetrics(parts: WatchedParts): WatchedByMetrics {
   return {
     node: new WatchedNode({ ...parts, metrics, ofProcess }),
     watcher: new MetricWatcher(metrics, parts.loaded.specification.role.name),
+    countRefusal: (reason) => metrics.count('orrery_http_refused_total', reason),
     close: () => ofProcess.close(),
   };
 }

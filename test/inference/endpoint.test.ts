@@ -13,6 +13,7 @@ import type { Generate } from '../../src/inference/served-model.ts';
 import { generate } from '../../src/ml/language/generation.ts';
 import { greedy } from '../../src/ml/transformer/sampling.ts';
 import { Transformer } from '../../src/ml/transformer/transformer.ts';
+import { standardLimits } from '../../src/platform/doors/limits.ts';
 import { openModel } from '../../src/scenario/language-models/open-model.ts';
 
 const { shape, tokenizer, endTokens, weights } = await openModel('tiny', { environment: {} });
@@ -175,13 +176,14 @@ describe('refusals', () => {
     await expect(begin()).resolves.toBeDefined();
   });
 
-  it('closes a connection past its limit, counts it, and serves those that it has', async () => {
+  it('closes the oldest idle connection past its limit, counts it, and serves the new one', async () => {
     const { address } = await served();
     const open = () => connect(Number(new URL(address).port), '127.0.0.1').on('error', () => {});
-    const [first] = Array.from({ length: endpointLimits.connections }, open);
-    await once(open().resume(), 'close');
-    first!.write('GET /metrics HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n');
-    expect(await textOf(first!)).toContain('orrery_endpoint_refused_total{reason="too_many_connections"} 1\n');
+    const [first] = Array.from({ length: standardLimits.connections }, open);
+    const last = open();
+    await once(first!.resume(), 'close');
+    last.write('GET /metrics HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n');
+    expect(await textOf(last)).toContain('orrery_endpoint_refused_total{reason="too_many_connections"} 1\n');
   });
 
   it('stops a model in this process when the caller leaves', async () => {

@@ -1,7 +1,9 @@
 /** Declares `orrery peer` and `orrery chat`. Their implementations are imported when they are needed. */
 import { InvalidArgumentError, Option } from 'commander';
 import type { Command } from 'commander';
+import type { DoorSettings } from '../../platform/doors/limits.ts';
 import { examples } from '../examples.ts';
+import { httpLimitsOption } from '../http-limits-option.ts';
 import type { Example } from '../examples.ts';
 import type { Surroundings } from '../surroundings.ts';
 import { areas } from './operation-table.ts';
@@ -18,6 +20,7 @@ export interface StartFlags extends PeerFlags {
   readonly proxy?: string;
   readonly journal?: boolean;
   readonly controlPort?: number;
+  readonly httpLimits?: DoorSettings;
 }
 
 type End = (exitCode: number) => void;
@@ -55,7 +58,8 @@ function withStartFlags(command: Command): Command {
     .option('--announce <host:port>', 'the address in the invitation, behind a router or an onion service', parseAnnounce)
     .option('--proxy <url>', 'dial only through this SOCKS5 proxy from now on, or "off"')
     .option('--journal', "record the actor's inputs for debugging; they show who talked to whom")
-    .option('--control-port <n>', 'port of the page and the HTTP API on 127.0.0.1 (default: a free one)', parsePort);
+    .option('--control-port <n>', 'port of the page and the HTTP API on 127.0.0.1 (default: a free one)', parsePort)
+    .addOption(httpLimitsOption());
 }
 
 export function addChat(program: Command, { terminal }: Surroundings, end: End): void {

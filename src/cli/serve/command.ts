@@ -3,6 +3,7 @@ import { Option } from 'commander';
 import type { Command } from 'commander';
 import { precisions } from '../../ml/transformer/shape.ts';
 import { examples } from '../examples.ts';
+import { httpLimitsOption } from '../http-limits-option.ts';
 import type { Surroundings } from '../surroundings.ts';
 import { parsePort } from '../ui-command.ts';
 import type { ServeFlags } from './serve.ts';
@@ -16,6 +17,7 @@ export function addServe(program: Command, { terminal }: Surroundings, end: (exi
     .addOption(new Option('--port <n>', 'port on 127.0.0.1; 0 means any free port').argParser(parsePort).default(8_080))
     .option('--name <name>', 'what requests call the model (default: MODEL as given)')
     .option('--key-file <file>', 'a file of mode 0600 with the API key that requests must send')
+    .addOption(httpLimitsOption())
     .addHelpText('after', examples(
       ['serve the tiny model from this process', 'orrery serve tiny'],
       ['serve a model whose layers run on the nodes of a deployment', 'orrery serve openai-community/gpt2 --node cluster'],

@@ -44,9 +44,10 @@ async function run<Configuration extends TunnelConfiguration>(
   orRefuse('make', folder, () => mkdirSync(folder, { recursive: true, mode: 0o700 }));
   const closers: (() => unknown)[] = [lockFolder(folder)];
   try {
-    const end = await start(configuration, boundedLog(terminal));
+    const log = boundedLog(terminal);
+    const end = await start(configuration, log);
     closers.push(end.close);
-    closers.push(await serveStatus(folder, end.status));
+    closers.push(await serveStatus(folder, end.status, { log }));
     const view = await end.status();
     for (const { name, address, label } of view.routes) terminal.words(`Route ${name}: ${address}; ${label}.`);
     terminal.words(`The ${view.end} is running; press Ctrl-C to stop.`);

@@ -1,13 +1,15 @@
 /** `orrery tunnel status`, and the loopback server that answers it. Port and token lie in the end's state folder, as a peer's do. */
-import { hash, randomBytes, timingSafeEqual } from 'node:crypto';
+import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
-import { createServer } from 'node:http';
+import type { IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { printableJson, shellWord } from '../../kernel/plain-words.ts';
 import { livingOwner } from '../../node/storage/lock.ts';
 import { readControl, removeControl, writeControl } from '../../peer/folder.ts';
+import { Door, bearerOf, callerByToken, challengeFor } from '../../platform/doors/door.ts';
+import type { Caller, DoorOptions } from '../../platform/doors/door.ts';
 import type { ClientView } from '../../tunnel/client.ts';
 import { fileAt, stateFolderOf } from '../../tunnel/configuration.ts';
 import type { ServerView } from '../../tunnel/server.ts';
@@ -18,21 +20,20 @@ import type { JsonFlags } from './commands.ts';
 export type View = ClientView | ServerView;
 
 const timeoutMs = 5_000;
-const connectionsMax = 16;
 /** As for `orrery peer`. */
 const unavailableExitCode = 4;
 
-const digestOf = (text: string): Buffer => hash('sha256', text, 'buffer');
-
 /** Returns the function that stops the server. */
-export async function serveStatus(folder: string, view: () => Promise<View>): Promise<() => void> {
+export async function serveStatus(folder: string, view: () => Promise<View>, door?: DoorOptions): Promise<() => void> {
   const token = randomBytes(32).toString('hex');
-  const server = createServer({ requestTimeout: timeoutMs, headersTimeout: timeoutMs }, ({ headers }, response) => {
-    const hasToken = timingSafeEqual(digestOf(headers.authorization ?? ''), digestOf(`Bearer ${token}`));
-    if (!hasToken) response.writeHead(401, { connection: 'close' }).end();
-    else view().then((told) => response.end(JSON.stringify(told)), () => response.writeHead(503).end());
-  });
-  server.maxConnections = connectionsMax;
+  const callerOf = (request: IncomingMessage): Caller => callerByToken(bearerOf(request), token);
+  const { server } = new Door({
+    limits: { receiveMs: timeoutMs, bodyBytes: 0 }, callerOf,
+    answer: (request, response) => {
+      if (callerOf(request) === 'owner') view().then((told) => response.end(JSON.stringify(told)), () => response.writeHead(503).end());
+      else response.writeHead(401, { 'WWW-Authenticate': challengeFor(bearerOf(request)), Connection: 'close' }).end();
+    },
+  }, door);
   await once(server.listen(0, '127.0.0.1').unref(), 'listening');
   server.on('error', () => {}); // An error while accepting a connection loses only that connection.
   writeControl(folder, { port: (server.address() as AddressInfo).port, token });

@@ -4,16 +4,17 @@
  * Only operations have a body. On loopback the server answers only requests whose Host names this
  * machine: a web page that uses DNS rebinding sends its own host name.
  */
-import { createServer } from 'node:http';
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { WorkDefinition } from '../../actors/system.ts';
+import { Door, bearerOf, callerByToken, challengeFor } from '../../platform/doors/door.ts';
+import type { Caller, DoorOptions } from '../../platform/doors/door.ts';
 import { valueToJson } from '../../platform/json-value.ts';
 import { operationsPath } from './answers.ts';
 import type { ControlledNode } from './answers.ts';
 import { controlHandler, tokenRefusal } from './control-handler.ts';
 import { isAskedByLoopbackName, isLoopback } from './loopback.ts';
-import { answerOperation } from './operation-requests.ts';
+import { answerOperation, bodyBytesMax } from './operation-requests.ts';
 import type { OperationAnswer, ServedOperations } from './operation-requests.ts';
 
 export interface ControlOptions {
@@ -25,6 +26,7 @@ export interface ControlOptions {
   readonly work: WorkDefinition;
   /** Those of the node's role, if it has any. */
   readonly operations?: ServedOperations | undefined;
+  readonly door?: DoorOptions;
 }
 
 export interface ControlServer {
@@ -33,28 +35,32 @@ export interface ControlServer {
   close(): Promise<void>;
 }
 
-/** Maximum number of connections at a time: probes, a metrics scraper and a few people. */
-const connectionsMax = 64;
-
-/** Time limit for receiving a request, in ms. */
-const requestTimeoutMs = 10_000;
+const probePaths: ReadonlySet<string | undefined> = new Set(['/healthz', '/readyz']);
 
 /** Starts the server. Rejects with the system's error where it cannot listen. */
 export async function serveControl(node: ControlledNode, options: ControlOptions): Promise<ControlServer> {
   const { host, port, token, work, operations } = options;
   const isOpen = !isLoopback(host);
   const { handler, dispose } = controlHandler(node, work, { token, guardsReading: isOpen }, operations?.definitions);
-  const server = createServer({ requestTimeout: requestTimeoutMs, headersTimeout: requestTimeoutMs }, (request, response) => {
+  const isJob = ({ method, url = '' }: IncomingMessage): boolean => (url.startsWith(operationsPath)
+    ? operations?.definitions[url.slice(operationsPath.length)]?.changes === true
+    : method !== 'GET' && method !== 'HEAD');
+  const callerOf = (request: IncomingMessage): Caller => {
+    if (probePaths.has(request.url?.split('?', 1)[0])) return 'probe';
+    const caller = callerByToken(bearerOf(request), token);
+    return caller === 'owner' || isOpen || isJob(request) ? caller : 'guest';
+  };
+  const route = (request: IncomingMessage, response: ServerResponse): void => {
     if (!isOpen && !isAskedByLoopbackName(request)) return refuse(response, 421, 'This server answers at 127.0.0.1 and localhost alone.');
     if (operations !== undefined && request.url?.startsWith(operationsPath) === true) {
-      const [, shown = ''] = /^Bearer (.*)$/iu.exec(request.headers.authorization ?? '') ?? [];
+      const shown = bearerOf(request);
       const unauthorized = (changes: boolean): string | undefined => (changes || isOpen ? tokenRefusal(token, shown) : undefined);
       return void send(response, answerOperation(request, request.url.slice(operationsPath.length), operations, unauthorized));
     }
     if (hasBody(request)) return refuse(response, 413, 'Requests must not have a body.');
     void answer(request, response, handler);
-  });
-  server.maxConnections = connectionsMax;
+  };
+  const { server } = new Door({ limits: { bodyBytes: bodyBytesMax }, callerOf, isJob, answer: route }, options.door);
   await listening(server, host, port);
   const { address, family, port: taken } = server.address() as AddressInfo;
   return {
@@ -92,6 +98,7 @@ function refuse(response: ServerResponse, status: number, message: string): void
 async function send(response: ServerResponse, answered: Promise<OperationAnswer>): Promise<void> {
   try {
     const { status, body } = await answered;
+    if (status === 401) response.setHeader('WWW-Authenticate', challengeFor(bearerOf(response.req)));
     const headers = { 'Content-Type': 'application/json', 'Cache-Control': 'no-store', 'X-Content-Type-Options': 'nosniff' };
     response.writeHead(status, status === 200 ? headers : { ...headers, Connection: 'close' }).end(valueToJson(body));
   } catch {
@@ -107,6 +114,7 @@ async function answer(request: IncomingMessage, response: ServerResponse, handle
     const answered = await handler(new Request(new URL(url, 'http://node'), { method, headers }));
     const body = Buffer.from(await answered.arrayBuffer());
     response.setHeaders(answered.headers);
+    if (answered.status === 401) response.setHeader('WWW-Authenticate', challengeFor(bearerOf(request)));
     response.writeHead(answered.status, { 'Cache-Control': 'no-store', 'X-Content-Type-Options': 'nosniff' });
     response.end(body);
   } catch {

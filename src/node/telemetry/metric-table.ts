@@ -18,6 +18,7 @@ export const metricTable = {
   orrery_frames_sent_bytes_total: { type: 'counter', about: 'Bytes of those frames, with the blobs that they name.' },
   orrery_frames_hindered_total: { type: 'counter', label: 'reason', about: 'Frames that did not simply arrive, such as lost ones.' },
   orrery_rejected_total: { type: 'counter', label: 'reason', about: 'Input from peers that was rejected.' },
+  orrery_http_refused_total: { type: 'counter', label: 'reason', about: 'Requests and connections that the control server refused.' },
   orrery_step_duration_seconds: { type: 'histogram', about: 'Time from an input to its last command.' },
   orrery_save_duration_seconds: { type: 'histogram', about: 'Time from a save command to the answer of the disk.' },
   orrery_saves_failed_total: { type: 'counter', label: 'reason', about: 'Saves that failed.' },

@@ -5,10 +5,11 @@
  * user of the machine can read a run or start one. Requests whose Host does not name this machine are refused
  * (DNS rebinding).
  */
-import { createHash, randomBytes, timingSafeEqual } from 'node:crypto';
-import { createServer } from 'node:http';
+import { randomBytes } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { TraceRefused } from '../../judge/trace-format.ts';
+import { Door, bearerOf, callerByToken, challengeFor } from '../../platform/doors/door.ts';
+import type { Caller, DoorOptions } from '../../platform/doors/door.ts';
 import { FolderRefused } from '../../platform/refused.ts';
 import { isAskedByLoopbackName } from '../../node/control/loopback.ts';
 import { ended, listening, send } from '../loopback.ts';
@@ -32,30 +33,32 @@ export interface ExplorerServerOptions {
   readonly pageFiles: () => Promise<ReadonlyMap<string, PageFile>>;
   /** 0 takes any free port. */
   readonly port: number;
+  readonly door?: DoorOptions;
 }
 
 const bodyBytesMax = 1_048_576;
 
-const requestTimeoutMs = 10_000;
-
 /** Starts the server. Throws `PortRefused`. */
-export async function serveExplorer({ explorer, pageFiles, port }: ExplorerServerOptions): Promise<ExplorerServer> {
+export async function serveExplorer({ explorer, pageFiles, port, door: options }: ExplorerServerOptions): Promise<ExplorerServer> {
   const token = randomBytes(24).toString('base64url');
-  const right = digestOf(token);
-  const isToken = (text: string): boolean => timingSafeEqual(digestOf(text), right);
+  const callerOf = (request: IncomingMessage): Caller =>
+    (askedOf(request)?.pathname.startsWith('/api/') === true ? callerByToken(tokenIn(request), token) : 'guest');
   const files = pageFiles();
   files.catch(() => {}); // Requests for the page report the error.
-  const server = createServer({ requestTimeout: requestTimeoutMs, headersTimeout: requestTimeoutMs }, (request, response) => {
-    void answer(request, response, (path, query) => {
+  const door = new Door({
+    limits: { bodyBytes: bodyBytesMax }, callerOf,
+    answer: (request, response) => void answer(request, response, (path, query) => {
       if (!path.startsWith('/api/')) return filesAnswer(files, path, request.method);
-      if (!isToken(tokenIn(request))) throw new RequestRefused(401, 'open the whole address that orrery ui printed, with its token');
+      if (callerOf(request) !== 'owner') throw new RequestRefused(401, 'open the whole address that orrery ui printed, with its token');
       return apiAnswer(explorer, request, path, query);
-    });
-  });
+    }),
+  }, options);
+  const { server } = door;
   const taken = await listening(server, port);
   const closeLive = serveLive(server, explorer, (request) => {
     const asked = askedOf(request);
-    return asked?.pathname === '/api/live' && isAskedByLoopbackName(request) && isToken(asked.searchParams.get('token') ?? '');
+    const shown = asked?.pathname === '/api/live' && isAskedByLoopbackName(request) ? asked.searchParams.get('token') : null;
+    return door.admitsUpgrade(request, shown ?? '', token);
   });
   return {
     address: `http://127.0.0.1:${taken}/?token=${token}`,
@@ -66,9 +69,7 @@ export async function serveExplorer({ explorer, pageFiles, port }: ExplorerServe
   };
 }
 
-const digestOf = (text: string): Buffer => createHash('sha256').update(text).digest();
-
-const tokenIn = ({ headers: { authorization = '' } }: IncomingMessage): string => authorization.replace(/^Bearer /u, '');
+const tokenIn = (request: IncomingMessage): string => bearerOf(request) || (request.headers.authorization ?? '');
 
 /** Path and parameters; null for an invalid address, such as `//`. */
 const askedOf = ({ url = '/' }: IncomingMessage): URL | null => URL.parse(url, 'http://explorer');
@@ -86,6 +87,7 @@ async function answer(
   } catch (error) {
     const [status, message] = refusalOf(error);
     if (response.headersSent) return;
+    if (status === 401) response.setHeader('WWW-Authenticate', challengeFor(tokenIn(request)));
     const refusal: Refusal = { message };
     // Errors of page requests are plain text; those of the API are JSON.
     const isForProgram = request.url?.startsWith('/api/') === true;

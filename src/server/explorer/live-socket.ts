@@ -6,14 +6,12 @@ import type { Explorer } from './explorer.ts';
 /** Unsent bytes of a page that does not read, above which its connection is closed. */
 const waitingBytesMax = 16 * 1_048_576;
 
-/** Accepts websockets for which `isAuthorized` is true; returns the function that ends them all. */
-export function serveLive(server: Server, { jobs }: Explorer, isAuthorized: (request: IncomingMessage) => boolean): () => void {
+/** Accepts websockets that pass `admits`, which answers all others; returns the function that ends them all. */
+export function serveLive(server: Server, { jobs }: Explorer, admits: (request: IncomingMessage) => boolean): () => void {
   const sockets = new WebSocketServer({ noServer: true, maxPayload: 1_024, perMessageDeflate: false });
   server.on('upgrade', (request, stream, head) => {
     stream.on('error', () => {}); // An error of a closed connection needs no action.
-    if (!isAuthorized(request)) {
-      return void stream.end('HTTP/1.1 401 Unauthorized\r\nConnection: close\r\nContent-Length: 0\r\n\r\n');
-    }
+    if (!admits(request)) return;
     sockets.handleUpgrade(request, stream, head, (socket) => {
       const end = jobs.subscribe((message) => {
         if (socket.bufferedAmount > waitingBytesMax) socket.terminate();

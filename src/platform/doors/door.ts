@@ -1,0 +1,232 @@
+/**
+ * An HTTP server behind a gate: limits on connections, sizes, time and rates, with refusals that are counted and sparsely logged.
+ *
+ * Each kind of caller has its own budget, so an abuser cannot use up that of the token's holder or of a probe at the same address.
+ */
+import { hash, timingSafeEqual } from 'node:crypto';
+import { STATUS_CODES, createServer } from 'node:http';
+import type { IncomingMessage, Server, ServerResponse } from 'node:http';
+import type { Socket } from 'node:net';
+import { Gate, refusalStatuses } from '../../kernel/admission.ts';
+import type { Admitted, GateReason, Pressure, RefusalCode, Refused } from '../../kernel/admission.ts';
+import { TokenBucket } from '../../kernel/token-bucket.ts';
+import type { Clock } from '../../kernel/token-bucket.ts';
+import { pressureGauge } from '../pressure.ts';
+import { Connections } from './connections.ts';
+import type { Connection } from './connections.ts';
+import { standardLimits } from './limits.ts';
+import type { DoorLimits, DoorSettings } from './limits.ts';
+
+/**
+ * An `owner` shows the token, and a `guest` needs none. Where one is needed, an `impostor` shows a wrong one, and a `tokenless` caller
+ * none: it always gets its 401, because clients send their token only then. A `probe` always gets its answer.
+ */
+export type Caller = 'owner' | 'guest' | 'impostor' | 'tokenless' | 'probe';
+
+export type DoorReason =
+  | GateReason | 'wrongToken' | 'noToken' | 'connections' | 'pipelining' | 'slow' | 'malformed' | 'headerSize' | 'bodySize';
+
+export interface DoorRefusal {
+  readonly status: number;
+  /** Undefined for a body that is too large. */
+  readonly code: RefusalCode | undefined;
+  readonly message: string;
+}
+
+/** What the program that starts a server may choose. */
+export interface DoorOptions {
+  readonly settings?: DoorSettings | undefined;
+  readonly count?: (reason: DoorReason) => void;
+  readonly log?: (line: string) => void;
+  readonly now?: Clock;
+  readonly pressure?: () => Pressure | undefined;
+}
+
+export interface DoorService {
+  /** Where it differs from the standard. `bodyBytes` is the limit at which the service stops reading. */
+  readonly limits: DoorSettings & Pick<DoorLimits, 'bodyBytes'>;
+  readonly callerOf: (request: IncomingMessage) => Caller;
+  readonly isJob?: (request: IncomingMessage) => boolean;
+  readonly answer: (request: IncomingMessage, response: ServerResponse) => void;
+  /** Sends a refusal in the service's own format; by default as JSON with `code` and `message`. */
+  readonly refuse?: (response: ServerResponse, refusal: DoorRefusal) => void;
+}
+
+const messages: Readonly<Record<GateReason, string>> = {
+  addressRate: 'Too many requests come from this address.',
+  identityRate: 'Too many requests come with this token.',
+  greylisted: 'This address is on the greylist for wrong tokens or too many requests. Requests with the right token are served.',
+  banned: 'This address is banned for wrong tokens or too many requests. Requests with the right token are served.',
+  jobs: 'Too many jobs of this caller are under way.',
+  processor: 'The server is short of processor time.',
+  memory: 'The server is short of memory.',
+};
+
+/** A listed caller waits this long for its refusal: answering at once would cost as much as serving it. */
+const listedWaitMs = 1_000;
+
+/** Callers that are never refused wait `waitMs` once their kind exceeds this rate. Kubernetes gives a probe one second. */
+const neverRefused = { perSecond: 200, burst: 400, waitMs: 250 } as const;
+
+const pipelinedMax = 32;
+const loggedEveryMs = 60_000;
+
+const clientErrors: Readonly<Record<string, readonly [DoorReason, status: number]>> = {
+  ERR_HTTP_REQUEST_TIMEOUT: ['slow', 408], HPE_HEADER_OVERFLOW: ['headerSize', 431], HPE_CHUNK_EXTENSIONS_OVERFLOW: ['bodySize', 413],
+};
+
+/** The token of `Authorization: Bearer TOKEN` (RFC 6750, 2.1), or the empty text. */
+export const bearerOf = ({ headers: { authorization = '' } }: IncomingMessage): string =>
+  /^Bearer +(.*)$/iu.exec(authorization)?.[1] ?? '';
+
+/** Digests have equal lengths, so their comparison reveals nothing about the token. */
+export function callerByToken(shown: string, token: string | undefined): 'owner' | 'impostor' | 'tokenless' {
+  if (shown === '' || token === undefined) return 'tokenless';
+  return timingSafeEqual(hash('sha256', shown, 'buffer'), hash('sha256', token, 'buffer')) ? 'owner' : 'impostor';
+}
+
+/** The value of WWW-Authenticate for a 401. A request without a token gets no error code (RFC 6750, 3.1). */
+export const challengeFor = (shown: string): string => `Bearer realm="orrery"${shown === '' ? '' : ', error="invalid_token"'}`;
+
+function refuseInJson(response: ServerResponse, { status, code, message }: DoorRefusal): void {
+  const headers = { 'Content-Type': 'application/json', 'Cache-Control': 'no-store', 'X-Content-Type-Options': 'nosniff' };
+  response.writeHead(status, headers).end(JSON.stringify({ code, message }));
+}
+
+const bareAnswer = (status: number, headers = ''): string =>
+  `HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\n${headers}Connection: close\r\nContent-Length: 0\r\n\r\n`;
+
+export class Door {
+  /** It does not listen yet. */
+  readonly server: Server;
+  readonly #service: DoorService;
+  readonly #options: DoorOptions;
+  readonly #limits: DoorLimits;
+  readonly #gate: Gate;
+  readonly #now: Clock;
+  readonly #pressure: () => Pressure | undefined;
+  readonly #neverRefused: Readonly<Record<'probe' | 'tokenless', TokenBucket>>;
+  readonly #connections = new Connections();
+  readonly #logged = new Map<DoorReason, { atMs: number; since: number }>();
+
+  constructor(service: DoorService, options: DoorOptions = {}) {
+    this.#service = service;
+    this.#options = options;
+    this.#limits = { ...standardLimits, ...service.limits, ...options.settings };
+    this.#gate = new Gate(this.#limits);
+    this.#now = options.now ?? (() => performance.now());
+    this.#pressure = options.pressure ?? pressureGauge(this.#limits);
+    this.#neverRefused = { probe: new TokenBucket(neverRefused, this.#now), tokenless: new TokenBucket(neverRefused, this.#now) };
+    const { receiveMs, headerBytes: maxHeaderSize } = this.#limits;
+    const timeouts = { requestTimeout: receiveMs, headersTimeout: receiveMs, connectionsCheckingInterval: Math.ceil(receiveMs / 10) };
+    this.server = createServer({ ...timeouts, maxHeaderSize }, (request, response) => this.#take(request, response))
+      .on('connection', (socket) => this.#connect(socket))
+      .on('clientError', (error, socket) => this.#fail(error, socket as Socket));
+  }
+
+  /** Whether a request for a websocket shows the token. If not, it has been answered. */
+  admitsUpgrade({ socket }: IncomingMessage, shown: string, token: string): boolean {
+    const connection = this.#connections.use(socket);
+    if (connection === undefined) return false;
+    const caller = callerByToken(shown, token);
+    if (caller === 'owner') return (connection.isOwners = connection.isUpgraded = true);
+    this.#count(caller === 'impostor' ? 'wrongToken' : 'noToken', connection);
+    socket.end(bareAnswer(401, `WWW-Authenticate: ${challengeFor(shown)}\r\n`), () => socket.destroy());
+    return false;
+  }
+
+  #connect(socket: Socket): void {
+    const newest = this.#connections.add(socket);
+    if (this.#connections.size <= this.#limits.connections) return;
+    this.#drop(this.#limits.evicts ? this.#connections.leastDeserving(newest) : newest, 'connections');
+  }
+
+  #drop(connection: Connection, reason: DoorReason): void {
+    this.#count(reason, connection);
+    this.#connections.close(connection);
+  }
+
+  #fail({ code = '' }: NodeJS.ErrnoException, socket: Socket): void {
+    const connection = this.#connections.use(socket);
+    if (connection === undefined) return;
+    const [reason, status] = clientErrors[code] ?? [code.startsWith('HPE_') ? 'malformed' : undefined, 400];
+    // Browsers open connections that they never use.
+    if (reason === undefined || socket.bytesRead === 0) return this.#connections.close(connection);
+    if (socket.writable && connection.served?.response.headersSent !== true) socket.write(bareAnswer(status));
+    this.#drop(connection, reason);
+  }
+
+  #take(request: IncomingMessage, response: ServerResponse): void {
+    const connection = this.#connections.use(request.socket);
+    if (connection === undefined) return;
+    if (connection.endings.size >= pipelinedMax) return this.#drop(connection, 'pipelining');
+    const caller = this.#service.callerOf(request);
+    connection.isOwners = caller === 'owner';
+    const decision = this.#decide(caller, request, connection.address);
+    const isListed = decision.kind === 'refused' && (decision.reason === 'greylisted' || decision.reason === 'banned');
+    const waitMs = decision.kind === 'admitted' ? decision.waitMs : Number(isListed) * listedWaitMs;
+    const go = (): void =>
+      (decision.kind === 'admitted' ? this.#serve(request, response, connection) : this.#refuse(decision, response, connection));
+    const timer = waitMs > 0 ? setTimeout(go, waitMs) : undefined;
+    const end = (): void => {
+      if (!connection.endings.delete(end)) return;
+      clearTimeout(timer);
+      if (decision.kind === 'admitted') decision.release();
+      if (connection.served?.response === response) connection.served = undefined;
+      if (response.statusCode === 401) this.#count(caller === 'impostor' ? 'wrongToken' : 'noToken', connection);
+      if (response.statusCode === 413) this.#count('bodySize', connection);
+    };
+    connection.endings.add(end);
+    response.once('close', end);
+    if (timer === undefined) go();
+  }
+
+  #decide(caller: Caller, request: IncomingMessage, address: string): Admitted | Refused {
+    if (caller === 'probe' || caller === 'tokenless') {
+      const isInTime = this.#limits.perAddress === null || this.#neverRefused[caller].take();
+      return { kind: 'admitted', waitMs: isInTime ? 0 : neverRefused.waitMs, release: () => {} };
+    }
+    const nowMs = this.#now();
+    if (caller === 'impostor') {
+      const asked = { address: `${address} impostor`, isForgiven: true };
+      return this.#gate.offend(asked, nowMs) ?? this.#gate.admit(asked, nowMs);
+    }
+    const asked = { address, isJob: this.#service.isJob?.(request) === true, pressure: this.#pressure() };
+    const who = caller === 'owner' ? { identity: 'owner', isTrusted: true, isForgiven: true } : { isForgiven: !this.#limits.listsGuests };
+    return this.#gate.admit({ ...asked, ...who }, nowMs);
+  }
+
+  #serve(request: IncomingMessage, response: ServerResponse, connection: Connection): void {
+    const { answer, refuse = refuseInJson, limits } = this.#service;
+    const { bodyBytes } = this.#limits;
+    const { 'content-length': length = 0, 'transfer-encoding': chunked } = request.headers;
+    connection.served = { request, response };
+    // The service holds its own limit while it reads. A lower one can be checked only by the declared length.
+    if (bodyBytes >= limits.bodyBytes || (chunked === undefined && Number(length) <= bodyBytes)) return answer(request, response);
+    response.setHeader('Connection', 'close');
+    refuse(response, { status: 413, code: undefined, message: `Send a body of at most ${bodyBytes} bytes, with Content-Length.` });
+  }
+
+  #refuse({ reason, code, retryAfterMs }: Refused, response: ServerResponse, connection: Connection): void {
+    const seconds = Math.ceil(retryAfterMs / 1_000);
+    this.#count(reason, connection);
+    response.setHeader('Retry-After', seconds);
+    // Otherwise Node would read the rest of the body.
+    if (reason === 'banned' || Number(response.req.headers['content-length']) > this.#limits.headerBytes) {
+      response.setHeader('Connection', 'close');
+    }
+    const { refuse = refuseInJson } = this.#service;
+    refuse(response, { status: refusalStatuses[code], code, message: `${messages[reason]} Try again in ${seconds} s.` });
+  }
+
+  /** Logs the first refusal of each reason, and then one line a minute at most. */
+  #count(reason: DoorReason, { address }: Connection): void {
+    const { count, log } = this.#options;
+    count?.(reason);
+    if (log === undefined || reason === 'noToken') return;
+    const { atMs, since } = this.#logged.get(reason) ?? { atMs: -Infinity, since: 0 };
+    if (this.#now() - atMs < loggedEveryMs) return void this.#logged.set(reason, { atMs, since: since + 1 });
+    this.#logged.set(reason, { atMs: this.#now(), since: 0 });
+    log(`refused an HTTP caller at ${address}: ${reason}${since === 0 ? '' : ` (and ${since} more since the last such line)`}`);
+  }
+}
