@@ -109,7 +109,7 @@ async function networkOf(file: string, { flags, seed, durationUs, systems, termi
   const data = await readDataFiles(scenario, registry, loaded.place, dataFoldersOf(terminal.environment), reading);
   if (data.kind === 'refused') throw refused(data.problems);
   const { faultEvery = defaultFaultEveryUs } = flags;
-  const drawn = faultEvery === 'off' ? [] : drawSoakFaults({ ...scenario, seed }, durationUs, faultEvery);
+  const drawn = faultEvery === 'off' ? [] : drawSoakFaults({ ...scenario, seed }, registry, durationUs, faultEvery);
   return { file, registry, work, files: data.files, scenario: { ...scenario, faults: [...scenario.faults, ...drawn] } };
 }
 

@@ -92,6 +92,11 @@ export class LocalLauncher implements Launcher {
     this.#lives.get(id)?.node.obey(order);
   }
 
+  /** Makes each node drop its unused blobs after its next step. */
+  expectGarbage(): void {
+    for (const { blobs } of this.#lives.values()) blobs.expectGarbage();
+  }
+
   async kill(id: NodeId): Promise<void> {
     const dead = this.#lives.get(id)?.node.kill();
     this.#forget(id);

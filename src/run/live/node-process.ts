@@ -35,7 +35,10 @@ async function host({ networkFile, folder, pack, isSoaked }: Extract<ToNodeProce
   // Several nodes must not wait for one that trains.
   const runnerFor = pack === 1 ? ownThreadRunners(pool) : cachedRunners(pool);
   const watcher = isSoaked ? new VitalsWatcher(network.now) : undefined;
-  measure = watcher && ((collects) => say({ kind: 'measured', heardAt: network.now(), vitals: watcher.sample(collects) }));
+  measure = watcher && ((collects) => {
+    say({ kind: 'measured', heardAt: network.now(), vitals: watcher.sample(collects) });
+    launcher?.expectGarbage(); // At a slow pace, the blobs that wait for their collection would look like a leak.
+  });
   launcher = new LocalLauncher({
     network, folder, secrets,
     ...(watcher === undefined ? {} : { journaling: { watcher, isJournaled: isJudged } }),

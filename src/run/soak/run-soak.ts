@@ -32,8 +32,11 @@ export interface SoakRequest {
   readonly onLine: (line: SoakLine) => void;
 }
 
-/** Each node is sampled this often, whatever the duration, so that files and judging stay small; but never twice in 100 ms. */
-const [samplesPerNode, samplePeriodUsMin] = [480, 100_000];
+/** Each node is sampled this often in a soak of any duration, so that files and judging stay small. */
+const samplesPerNode = 480;
+
+/** The least time between two samples, so that measuring does not load the machine. A short soak of many nodes has fewer samples. */
+const turnUsMin = 60_000;
 
 /** A full collection costs too much for every sample. */
 const samplesPerCollection = 8;
@@ -107,7 +110,7 @@ async function sample(
       ...(index % nodesPerReference === 0 ? [() => void reference.send({ askedNs: process.hrtime.bigint() })] : []),
     ]);
   turns.push((round) => write({ kind: 'supervisor', at: now(), ...processVitals(round % samplesPerCollection === 0) }));
-  const turnUs = Math.max(samplePeriodUsMin, durationUs / samplesPerNode) / turns.length;
+  const turnUs = Math.max(turnUsMin, durationUs / samplesPerNode / turns.length);
   const begunAt = now();
   try {
     for (let turn = 0; running.size > 0 && now() < begunAt + durationUs; turn += 1) {

@@ -10,6 +10,7 @@ import { makeNodeId } from '../../kernel/ids.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { ChaosDraws } from '../../scenario/chaos/draw.ts';
+import type { Registry } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 
 /** A longer soak has its faults further apart, so that its stored scenario stays within the limits of a scenario. */
@@ -22,6 +23,7 @@ interface Strike {
   readonly who: Selection;
   readonly rest: Selection;
   readonly forUs: Micros;
+  readonly hasStreams: boolean;
 }
 
 interface SoakKind {
@@ -38,15 +40,16 @@ const kinds: readonly SoakKind[] = [
   { name: 'gate', needs: 'a peer', effect: ({ who, rest, forUs }) => ({ kind: 'gate', from: who, to: rest, forUs }) },
   {
     name: 'bad-link', needs: 'a peer',
-    effect: ({ who, rest, forUs }) => ({ kind: 'link', from: who, to: rest, link: { loss: 0.2, break: 0.1 }, forUs }),
+    effect: ({ who, rest, forUs, hasStreams }) =>
+      ({ kind: 'link', from: who, to: rest, link: { loss: 0.2, ...(hasStreams ? { break: 0.1 } : {}) }, forUs }),
   },
   { name: 'full-disk', effect: ({ who, forUs }) => ({ kind: 'disk', who, disk: { full: true }, forUs }) },
 ];
 
 /** One fault in each period of `everyUs`. The last period is calm, so that the network can recover before it is judged. */
-export function drawSoakFaults(
-  { name, seed, salt, nodes: cast }: Pick<ResolvedScenario, 'name' | 'seed' | 'salt' | 'nodes'>, durationUs: Micros, everyUs: Micros,
-): Fault[] {
+export function drawSoakFaults(scenario: ResolvedScenario, { protocols }: Registry, durationUs: Micros, everyUs: Micros): Fault[] {
+  const { name, seed, salt, nodes: cast } = scenario;
+  const hasStreams = protocols.values().some(({ transport }) => transport === 'stream');
   const draws = new ChaosDraws(childKey(seedKey(seed, salt), `soak ${name}`));
   const roles = Object.entries(cast).map(([role, indices]) => indices.map((index) => makeNodeId(role, index)));
   const [all, mortal] = [roles.flat(), roles.flatMap((nodes) => nodes.slice(1))];
@@ -59,7 +62,7 @@ export function drawSoakFaults(
     const victim = draws.pick(`${period} victim`, kind.needs === 'a node to kill' ? mortal : all);
     const atUs = (period * periodMs + draws.between(`${period} at`, Math.ceil(periodMs / 6), Math.ceil(periodMs / 2))) * 1_000;
     const forUs = draws.between(`${period} for`, Math.ceil(longestMs / 15), longestMs) * 1_000;
-    const effect = kind.effect({ who: chosen([victim]), rest: chosen(all.filter((node) => node !== victim)), forUs });
+    const effect = kind.effect({ who: chosen([victim]), rest: chosen(all.filter((node) => node !== victim)), forUs, hasStreams });
     return { id: `soak-${kind.name}-${period + 1}`, drawn: true, trigger: { kind: 'time', atUs }, effect };
   });
 }
