@@ -110,7 +110,9 @@ async function networkOf(file: string, { flags, seed, durationUs, systems, termi
   if (data.kind === 'refused') throw refused(data.problems);
   const { faultEvery = defaultFaultEveryUs } = flags;
   const drawn = faultEvery === 'off' ? [] : drawSoakFaults({ ...scenario, seed }, registry, durationUs, faultEvery);
-  return { file, registry, work, files: data.files, scenario: { ...scenario, faults: [...scenario.faults, ...drawn] } };
+  // The soak alone decides the duration, but a stored scenario is valid only if its faults lie within its limit.
+  const soaked = { ...scenario, faults: [...scenario.faults, ...drawn], virtualTimeMaxUs: Math.max(scenario.virtualTimeMaxUs, durationUs) };
+  return { file, registry, work, files: data.files, scenario: soaked };
 }
 
 /** The observations that show a network's progress: those of `--work`, else those under `sometimes`, else the ends of rounds. */
