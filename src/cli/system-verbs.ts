@@ -4,6 +4,7 @@ import { addFingerprint, addLintTransport } from './capture/commands.ts';
 import { addChain } from './chain/commands.ts';
 import { addInfer } from './infer/command.ts';
 import { addManifest } from './infer/manifest-command.ts';
+import { addReady } from './launch/command.ts';
 import { addMarket } from './market/commands.ts';
 import { addChat, addPeer } from './peer/commands.ts';
 import { addPrivacy } from './privacy/commands.ts';
@@ -19,5 +20,5 @@ type AddVerb = (program: Command, surroundings: Surroundings, end: (exitCode: nu
 export const systemVerbs: Readonly<Record<string, AddVerb>> = {
   peer: addPeer, chat: addChat, privacy: addPrivacy, chain: addChain, market: addMarket, vm: addVm, tunnel: addTunnel,
   fingerprint: addFingerprint, 'lint-transport': addLintTransport,
-  infer: addInfer, manifest: addManifest, serve: addServe, receipts: addReceipts,
+  infer: addInfer, manifest: addManifest, serve: addServe, receipts: addReceipts, ready: addReady,
 };

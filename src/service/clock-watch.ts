@@ -9,7 +9,7 @@ import { counted } from '../kernel/plain-words.ts';
 import type { NodeLog } from './node-log.ts';
 
 /** The largest tolerated offset; clocks synchronized by NTP agree much more closely. */
-const toleratedMs = 2_000;
+export const toleratedMs = 2_000;
 
 export class ClockWatch {
   readonly #log: Pick<NodeLog, 'say'>;

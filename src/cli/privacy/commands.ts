@@ -2,7 +2,10 @@
 import { Option } from 'commander';
 import type { Command } from 'commander';
 import { examples } from '../examples.ts';
+import type { InventoryFlags } from '../launch/inventory.ts';
+import type { NoticeFlags } from '../launch/notices.ts';
 import type { Surroundings } from '../surroundings.ts';
+import type { AccessFlags } from './access.ts';
 import type { ArtifactFlags, VerifyFlags } from './artifacts.ts';
 import type { ConsentFlags } from './consents.ts';
 import type { EnrolFlags } from './enrol.ts';
@@ -30,7 +33,7 @@ export function addPrivacy(program: Command, surroundings: Surroundings, end: En
     .description('plan and account for differential privacy, and manage personal data')
     .helpCommand(false)
     .addHelpText('after', planExamples);
-  for (const add of [addPlan, addSpent, addEnrolling, addWithdrawing, addArtifacts]) add(privacy, surroundings, end);
+  for (const add of [addPlan, addSpent, addEnrolling, addInforming, addWithdrawing, addArtifacts]) add(privacy, surroundings, end);
 }
 
 function addPlan(privacy: Command, surroundings: Surroundings, end: End): void {
@@ -104,6 +107,54 @@ function addEnrolling(privacy: Command, surroundings: Surroundings, end: End): v
     ))
     .action(async (scenario: string, folder: string, flags: EnrolFlags) => {
       end(await (await import('./enrol.ts')).enrol(scenario, folder, flags, surroundings));
+    });
+}
+
+function addInforming(privacy: Command, surroundings: Surroundings, end: End): void {
+  privacy
+    .command('access')
+    .description("write a person's consents, budgets and rows at a stopped worker, as JSON")
+    .argument('<subject>', 'the pseudonym of the person')
+    .argument('<scenario>', 'the scenario that the worker runs')
+    .argument('<folder>', 'the folder of the worker')
+    .option('--out <file>', 'write them into a new file that only you can read (default: standard output)')
+    .option(...idFlag)
+    .addOption(setOption())
+    .addHelpText('after', examples(
+      ['answer a request of access', 'orrery privacy access ada clinic.yaml nodes/worker-00 --out ada.json'],
+      ['look at what is left after a deletion', 'orrery privacy access ada clinic.yaml nodes/worker-00'],
+    ))
+    .action(async (subject: string, scenario: string, folder: string, flags: AccessFlags) => {
+      end(await (await import('./access.ts')).access(subject, scenario, folder, flags, surroundings));
+    });
+  privacy
+    .command('inventory')
+    .description('list what nodes store, why, for how long, and how it is deleted')
+    .argument('[network]', 'a scenario, or the folder of a deployment (default: all roles)')
+    .addOption(setOption())
+    .option('--json', 'print the inventory as one line of JSON')
+    .addHelpText('after', examples(
+      ['of a deployment', 'orrery privacy inventory deploy/clinic'],
+      ['of all roles, as JSON', 'orrery privacy inventory --json'],
+    ))
+    .action(async (network: string | undefined, flags: InventoryFlags) => {
+      end(await (await import('../launch/inventory.ts')).inventory(network, flags, surroundings));
+    });
+  privacy
+    .command('notice')
+    .description('fill the templates of a privacy notice and of terms; they are not legal advice')
+    .argument('<network>', 'a scenario, or the folder of a deployment')
+    .option('--operator <file>', 'a YAML file with your details; those that it lacks are marked TO FILL')
+    .option('--out <folder>', 'where to write privacy-notice.md and terms.md', 'notices')
+    .option('--replace', 'replace these files if they exist')
+    .addOption(setOption())
+    .option('--json', 'print the files and the unfilled fields as one line of JSON')
+    .addHelpText('after', examples(
+      ['for a deployment', 'orrery privacy notice deploy/clinic --operator operator.yaml'],
+      ['see which details are needed', 'orrery privacy notice clinic.yaml --out draft'],
+    ))
+    .action(async (network: string, flags: NoticeFlags) => {
+      end(await (await import('../launch/notices.ts')).notice(network, flags, surroundings));
     });
 }
 

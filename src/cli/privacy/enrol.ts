@@ -15,7 +15,7 @@ import { budgetFaults } from '../../protocols/personal-data/budget.ts';
 import type { Limit } from '../../protocols/personal-data/budget.ts';
 import { consentFaults, faultOfConsent } from '../../protocols/personal-data/consent.ts';
 import type { Consent, Use } from '../../protocols/personal-data/consent.ts';
-import { readPersonalRows, rowFormOf } from '../../protocols/personal-data/rows.ts';
+import { readPersonalRows } from '../../protocols/personal-data/rows.ts';
 import { accountsOf, enrolPerson, openRows, personalHandles, personsMax, sealRows } from '../../protocols/personal-data/store.ts';
 import type { Account, SealedRows } from '../../protocols/personal-data/store.ts';
 import type { TrainingOptions } from '../../protocols/training/options.ts';
@@ -24,7 +24,7 @@ import { exitCodes } from '../exit-codes.ts';
 import type { Surroundings } from '../surroundings.ts';
 import { checkedConsent, now, readBytes, readDocuments } from './document-files.ts';
 import { numberOf } from './flag-values.ts';
-import { loadTraining } from './training-scenario.ts';
+import { loadTraining, rowFormIn } from './training-scenario.ts';
 import type { LoadedTraining } from './training-scenario.ts';
 import { blobOfRows, requireNodeFolder, StoppedWorker, workerOf } from './worker-folder.ts';
 
@@ -68,17 +68,16 @@ function readConsents(path: string, use: Use): Map<string, Consent> {
 }
 
 function readRows(
-  { words, options, files }: LoadedTraining, subjects: ReadonlySet<string>, flags: EnrolFlags, say: (line: string) => void,
+  training: LoadedTraining, subjects: ReadonlySet<string>, flags: EnrolFlags, say: (line: string) => void,
 ): Map<string, Uint8Array> {
   const { rows: name, subjectColumn } = flags;
-  if (options['train'] === null) {
+  if (training.options['train'] === null) {
     if (name !== undefined) refuse('the quadratic model learns from no rows: leave --rows out');
     return new Map(Array.from(subjects, (subject) => [subject, new Uint8Array(0)]));
   }
   if (name === undefined) return new Map();
   try {
-    const form = rowFormOf(words as unknown as Parameters<typeof rowFormOf>[0], { files, gunzip: gunzipData });
-    const { persons, notes } = readPersonalRows({ name, bytes: readBytes(name, 512) }, form, subjectColumn, gunzipData);
+    const { persons, notes } = readPersonalRows({ name, bytes: readBytes(name, 512) }, rowFormIn(training), subjectColumn, gunzipData);
     if (persons.has('') && (subjects.size > 1 || subjectColumn !== 'subject')) {
       refuse(`${name} has no column "${subjectColumn}" that says whose each row is: add it, or name another with --subject-column`);
     }

@@ -4,6 +4,8 @@ import type { ValueMap } from '../../kernel/codec.ts';
 import { gunzipData } from '../../platform/gunzip.ts';
 import { sha256Node } from '../../platform/sha256.ts';
 import { SectionRefused } from '../../protocols/define.ts';
+import { rowFormOf } from '../../protocols/personal-data/rows.ts';
+import type { RowForm } from '../../protocols/personal-data/rows.ts';
 import { trainingSection } from '../../protocols/training/options.ts';
 import { readDataFiles } from '../../scenario/data/data-files.ts';
 import { dataFoldersOf } from '../../scenario/data/data-folders.ts';
@@ -49,6 +51,9 @@ export async function loadTraining(
     throw error instanceof SectionRefused ? refused([{ ...place(error.path), message: error.message }]) : error;
   }
 }
+
+export const rowFormIn = ({ words, files }: LoadedTraining): RowForm =>
+  rowFormOf(words as unknown as Parameters<typeof rowFormOf>[0], { files, gunzip: gunzipData });
 
 export const withoutPrivacy = (file: string): CommandRefused => new CommandRefused(
   `${file} has no training.privacy, so its training adds no noise and has no ε: add one, such as { mechanism: dp-sgd, epsilon: 4 }`,

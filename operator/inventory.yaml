@@ -1,0 +1,295 @@
+# What live nodes store. `orrery privacy inventory` prints it, and `orrery privacy notice` fills a privacy notice from it.
+#
+#   kind      file: in the node's folder; record: in records.sqlite; vault: in the file vault; log: on standard error
+#   names     `*` stands for any text
+#   roles     left out for all roles
+#   when      the entry applies only to a scenario that has this setting
+#   personal  yes, no, or derived: it is personal data if the training data is
+format: 1
+entries:
+  - kind: file
+    names: [identity.pem, identity.pem.*]
+    holds: The node's secret signing key
+    personal: no
+    purpose: It proves the node's identity to other nodes.
+    retention: As long as the node exists.
+    deletion: Remove the node's folder, and its key in the deployment's keys folder.
+  - kind: file
+    names: [records.sqlite, records.sqlite-*, vault, vault.new]
+    holds: The records and the vault entries that are listed here
+    personal: no
+    purpose: A node resumes from them after a restart.
+    retention: That of each entry.
+    deletion: That of each entry.
+  - kind: file
+    names: [journal/*]
+    holds: A journal of the messages and requests that a node handled, with their senders and times
+    personal: yes
+    purpose: Operators replay it to find the cause of a failure.
+    retention: Until the journals reach their size limit; the oldest goes first. Mixes, inference nodes and their clients keep none.
+    deletion: Restart the node, and remove all journal files but the newest. Single entries cannot be removed.
+  - kind: file
+    names: [node.lock, run.lock, probe]
+    holds: The id and machine of the node's process, and a test of the disk
+    personal: no
+    purpose: They keep a second process out of the folder, and show that it can be written.
+    retention: While the node runs.
+    deletion: Remove them when the node is stopped.
+  - kind: file
+    names: [prepared.cbor, prepared.cbor.unfinished]
+    holds: A cache of the scenario's data set and first model
+    personal: derived
+    purpose: It shortens the start of a node.
+    retention: Until the scenario or the code changes.
+    deletion: Remove the file. The node makes it again from the scenario's data set.
+  - kind: file
+    names: [model.safetensors, model.safetensors.unfinished]
+    roles: [aggregator, parameter-server, swarm-peer, gossip-learner]
+    holds: The trained model
+    personal: derived
+    purpose: It is the result of the training.
+    retention: Until the operator removes it.
+    deletion: Remove the file. What it learned from one person cannot be removed.
+  - kind: log
+    names: [standard error]
+    holds: Log lines with the ids and network addresses of nodes and callers
+    personal: yes
+    purpose: Operators watch the service and limit abuse.
+    retention: The service manager or the container runtime decides.
+    deletion: Delete the logs there.
+
+  - kind: record
+    names: [log/*, checkpoint-even/*, checkpoint-odd/*, vote-even, vote-odd]
+    roles: [aggregator]
+    holds: The committee's log, with the models of rounds and the workers that took part
+    personal: derived
+    purpose: The committee agrees on one model for each round.
+    retention: Later checkpoints replace earlier entries. The last model stays.
+    deletion: Remove the folders of all aggregators.
+  - kind: record
+    names: [shard]
+    roles: [worker]
+    holds: A worker's share of the scenario's data set
+    personal: derived
+    purpose: The worker trains on it.
+    retention: Until the worker is reset.
+    deletion: Run orrery privacy reset.
+  - kind: record
+    names: [trained]
+    roles: [worker]
+    holds: A worker's last update, and the state that it carries between rounds
+    personal: derived
+    purpose: A restarted worker sends the same update again.
+    retention: Until the next round replaces it.
+    deletion: Run orrery privacy reset.
+  - kind: record
+    names: [personal-rows]
+    roles: [worker]
+    when: training.consent
+    holds: The rows that each person gave, encrypted under that person's key
+    personal: yes
+    purpose: The worker trains on them while a consent stands.
+    retention: Until the consent's retention ends. A worker notices that at its next round.
+    deletion: Run orrery privacy delete.
+  - kind: vault
+    names: [personal/key/*]
+    roles: [worker]
+    when: training.consent
+    holds: The key of each person's rows
+    personal: yes
+    purpose: Destroying it makes the rows unreadable in every copy.
+    retention: Until the consent's retention ends. A worker notices that at its next round.
+    deletion: Run orrery privacy delete.
+  - kind: vault
+    names: [personal/consent/*, personal/revoked/*, personal/budget/*, personal/format, personal/restored]
+    roles: [worker]
+    when: training.consent
+    holds: Each person's pseudonym, consents and spent privacy budget
+    personal: yes
+    purpose: They show what the person allowed, and keep a second enrolment from refunding the budget.
+    retention: As long as the worker's folder exists, also after a deletion.
+    deletion: Remove the worker's folder.
+  - kind: vault
+    names: [secure-sum/last-masked]
+    roles: [worker]
+    holds: The last round whose update the worker masked
+    personal: no
+    purpose: The worker masks only one update in a round.
+    retention: Until the next round replaces it.
+    deletion: Run orrery privacy reset.
+
+  - kind: record
+    names: [async-model/*, async-entry/*, async-result/*]
+    roles: [parameter-server, async-worker]
+    holds: The model, and the updates that wait to be merged
+    personal: derived
+    purpose: The training resumes from them.
+    retention: Until later ones replace them.
+    deletion: Remove the node's folder.
+  - kind: record
+    names: [gossip-model/*, shared-checkpoint/*, swarm/last-state]
+    roles: [gossip-learner, swarm-peer]
+    holds: The model, and shares of its checkpoints
+    personal: derived
+    purpose: The training resumes from them.
+    retention: Until later ones replace them.
+    deletion: Remove the folders of all peers.
+
+  - kind: record
+    names: [block/*, snapshot/*, handover/*, chain]
+    roles: [validator]
+    holds: The public ledger, with accounts, balances, transactions and registered consents
+    personal: yes
+    purpose: Validators agree on one history, and prove it to anyone who asks.
+    retention: A validator drops old blocks, but accounts stay in the state, and anyone may keep a copy.
+    deletion: A finalized transaction cannot be deleted.
+  - kind: vault
+    names: [chain/log/*, chain/signer]
+    roles: [validator]
+    holds: The validator's recent votes, with the blocks that they name
+    personal: yes
+    purpose: A restarted validator never contradicts a vote.
+    retention: Until later blocks are final.
+    deletion: The validator removes them. Do not remove them yourself.
+  - kind: record
+    names: [checkpoint/*]
+    roles: [light-client, sponsor, contributor, requester, provider, auditor, layer-server]
+    holds: The last header of the chain that the node verified
+    personal: no
+    purpose: The node verifies later headers from it.
+    retention: Until a later one replaces it.
+    deletion: Remove the node's folder.
+  - kind: vault
+    names: [wallet/*]
+    roles: [light-client, sponsor, contributor, requester, provider, auditor, layer-server]
+    holds: The node's account, with its transactions that are not final
+    personal: yes
+    purpose: The node repeats a transaction until it is final.
+    retention: As long as the node exists.
+    deletion: Remove the node's folder.
+  - kind: record
+    names: [model/*, market/model/*]
+    roles: [sponsor, requester]
+    holds: The models of recent rounds and jobs
+    personal: derived
+    purpose: The sponsor hands them to those who train next.
+    retention: Until later ones replace them.
+    deletion: Remove the node's folder.
+  - kind: record
+    names: [market/item/*]
+    roles: [requester, provider, auditor]
+    holds: The data, models and checkpoints of open jobs
+    personal: derived
+    purpose: The parties compute, audit and dispute a job.
+    retention: Until the node is done with the job.
+    deletion: The node removes them.
+  - kind: record
+    names: [head]
+    roles: [marketplace]
+    holds: The digest and the results of a market of made-up parties
+    personal: no
+    purpose: A study compares strategies.
+    retention: Until a later one replaces it.
+    deletion: Remove the node's folder.
+
+  - kind: record
+    names: [receipt-*, receipts-totals]
+    roles: [layer-server]
+    holds: Signed receipts with the payer and the amount of work, but no prompt or reply
+    personal: yes
+    purpose: The server is paid for them.
+    retention: The latest 256.
+    deletion: Remove the node's folder. A settled receipt stays on the ledger.
+  - kind: record
+    names: [reputation-*, receipts-forgiven]
+    roles: [inference-client]
+    holds: A score for each server
+    personal: no
+    purpose: The client prefers servers that served it well.
+    retention: At most 1,024 scores.
+    deletion: Run orrery receipts --pardon.
+
+  - kind: record
+    names: [mix-tags/*, mix-epoch/*]
+    roles: [mix, mix-directory]
+    holds: The current epoch, and a tag of each packet without its sender or receiver
+    personal: no
+    purpose: A mix drops packets that are replayed.
+    retention: Until the key of their epoch is erased.
+    deletion: The node removes them.
+  - kind: vault
+    names: [mixnet/key/*]
+    roles: [mix, mix-client]
+    holds: The secret keys of current epochs
+    personal: no
+    purpose: They open packets.
+    retention: Until their epoch is over.
+    deletion: The node removes them.
+
+  - kind: file
+    names: [settings.json, control.json, settings.json.*, control.json.*]
+    roles: [peer]
+    holds: A peer's address, the password of its proxy, and the token of its API
+    personal: yes
+    purpose: The peer starts with the same settings, and its owner operates it.
+    retention: The token while the peer runs; the settings until they are changed.
+    deletion: Remove the files when the peer is stopped.
+  - kind: vault
+    names: [identity, prekeys/*, signed/*, chat-format]
+    roles: [peer]
+    holds: A peer's own keys
+    personal: yes
+    purpose: Contacts recognise the peer and encrypt for it.
+    retention: As long as the peer exists.
+    deletion: Remove the peer's folder.
+  - kind: vault
+    names: [chats/*, chat/*, chat-farewells/*, private/chat/*]
+    roles: [peer]
+    holds: The members and keys of open chats, and texts that are not delivered or read yet
+    personal: yes
+    purpose: Messages survive a restart.
+    retention: A text until it is delivered and read; the rest until the chat is closed.
+    deletion: Run orrery peer chat close.
+  - kind: record
+    names: [sessions/contact/*, sessions/encryption, work/authorized/*, work/rating/*, work/stopped]
+    roles: [peer]
+    holds: Contacts, with their keys, addresses, permissions and ratings
+    personal: yes
+    purpose: The peer admits and reaches them.
+    retention: Until the owner removes them.
+    deletion: Run orrery peer peers remove, or remove the peer's folder.
+  - kind: record
+    names: [work/bundle/*, work/shard/*, work/point/*, work/dataset, work/training]
+    roles: [peer]
+    holds: Bundles, data sets and models that peers sent each other, unencrypted
+    personal: derived
+    purpose: Peers train together.
+    retention: Until the owner removes or replaces them.
+    deletion: Remove the peer's folder.
+  - kind: record
+    names: ['*/finished', joules, mesh-shown/*]
+    roles: [peer, tunnel-client, phone]
+    holds: The progress of simulated users
+    personal: no
+    purpose: A scenario's workload resumes after a restart.
+    retention: Until the run ends.
+    deletion: Remove the run's folder.
+
+# What leaves a node, and who learns it.
+disclosures:
+  - says: Nodes see the network addresses of the nodes and callers that connect to them.
+  - roles: [worker]
+    says: Workers send updates of a model to aggregators. An update, and the trained model, can reveal something about the training data.
+  - roles: [worker]
+    when: training.privacy
+    says: The training adds noise, and a privacy budget bounds what it reveals about one person.
+  - roles: [async-worker, swarm-peer, gossip-learner, contributor]
+    says: Nodes exchange updates and models without noise. These can reveal the training data.
+  - roles: [validator]
+    says: Transactions are public and permanent. Anyone can link those of one account.
+  - roles: [requester]
+    says: The provider and the auditors of a job receive its data.
+  - roles: [layer-server]
+    says: The servers that compute a reply can read its prompt and the reply. They do not store them.
+  - roles: [peer]
+    says: The members of a chat keep what they receive, and a worker sees its share of a data set.

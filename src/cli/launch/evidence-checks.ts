@@ -1,0 +1,96 @@
+/** The checks of what other commands have shown: the simulator, a backup, a soak and a release. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import * as Schema from 'effect/Schema';
+import { toHex } from '../../kernel/bytes.ts';
+import { parseNodeId } from '../../kernel/ids.ts';
+import { counted } from '../../kernel/plain-words.ts';
+import { describeBackup } from '../../node/storage/backup.ts';
+import { SectionRefused } from '../../protocols/define.ts';
+import { readSmallFile } from '../../release/folder-files.ts';
+import { ownPackageFolder, verifyRelease } from '../../release/verify.ts';
+import { timeWords } from '../../run/soak/soak-verdict.ts';
+import { readDataFiles } from '../../scenario/data/data-files.ts';
+import { dataFoldersOf } from '../../scenario/data/data-folders.ts';
+import { codeId } from '../../scenario/identity.ts';
+import { loadScenario } from '../../scenario/load.ts';
+import { problemText } from '../../scenario/problems.ts';
+import type { Surroundings } from '../surroundings.ts';
+import type { Deployment } from './deployment.ts';
+import { failed, passed, someOf, unchecked, unless } from './outcome.ts';
+import type { Outcome } from './outcome.ts';
+
+/** `set` changes only this rehearsal: a deployed scenario may lack the users and the end that a simulation needs. */
+export async function checkSimulation(
+  { nodes: [node] }: Deployment, { seeds, set }: { seeds: number; set: readonly string[] }, { engine, terminal }: Surroundings,
+): Promise<Outcome> {
+  const [{ scenario: file, set: own }, { systems, executeScenario }] = [node!.configuration, await engine()];
+  const remedy = `find the cause with \`orrery run ${file}\`; --set gives the rehearsal other users, limits or expectations`;
+  for (let seed = 1; seed <= seeds; seed += 1) {
+    const loaded = await loadScenario({ file, overrides: [...own, ...set, 'world=sim', `seed=${seed}`], systems });
+    if (loaded.kind === 'refused') return failed(loaded.problems.map(problemText), remedy);
+    const { scenario, registry, place } = loaded;
+    const data = await readDataFiles(scenario, registry, place, dataFoldersOf(terminal.environment));
+    if (data.kind === 'refused') return failed(data.problems.map(problemText), 'put the data files where the nodes look for them');
+    try {
+      const { verdict: { verdict, findings } } = await executeScenario(scenario, registry, {
+        scenarioFile: file, files: data.files, signal: terminal.interrupted, onProgress: () => {}, twice: false, replayLine: '',
+      });
+      const found = findings.slice(0, 3).map(({ property, message }) => `${property}: ${message}`);
+      if (verdict !== 'pass') return failed([`seed ${seed} ends as ${verdict}`, ...found], remedy);
+    } catch (error) {
+      if (!(error instanceof SectionRefused)) throw error;
+      return failed([problemText({ ...place(error.path), message: error.message })], remedy);
+    }
+  }
+  return passed(`the scenario passes with ${counted(seeds, 'seed')}${set.length === 0 ? '' : `, changed by ${set.join(', ')}`}`);
+}
+
+export function checkBackups({ peers, loaded: { registry } }: Deployment, folders: readonly string[], ageUsMax: number): Outcome {
+  const remedy = 'run `orrery backup`, and name its folder with --backup; give one for each machine';
+  if (folders.length === 0) return unchecked('no backup was named', remedy);
+  const backups = folders.map((folder) => ({ folder, ...describeBackup(folder) }));
+  const keys = new Set(backups.flatMap((backup) => (backup.kind === 'valid' ? backup.nodes.map(({ publicKey }) => publicKey) : [])));
+  const [able, unable] = [true, false]
+    .map((has) => peers.filter(({ id }) => (registry.roles.get(parseNodeId(id)!.role)?.recovery !== undefined) === has));
+  const lacking = able!.filter(({ publicKey }) => !keys.has(toHex(publicKey))).map(({ id }) => id);
+  return unless([
+    ...backups.flatMap((backup) => (backup.kind === 'refused' ? [backup.words] : [
+      ...(backup.ageMs * 1_000 > ageUsMax ? [`${backup.folder} is older than ${timeWords(ageUsMax)}`] : []),
+      ...(backup.isPrivate ? [] : [`${backup.folder} holds keys, and other users may enter it`]),
+    ])),
+    ...(lacking.length === 0 ? [] : [`no backup holds ${someOf(lacking)} with the key of this roster`]),
+  ], remedy, unable!.length === 0 ? passed(`all ${peers.length} nodes are in backups that are whole, private and recent`) : unchecked(
+    `the roles of ${someOf(unable!.map(({ id }) => id))} have no backups`, 'keep a copy of their keys, and waive this check',
+  ));
+}
+
+const soakIn = Schema.decodeUnknownOption(Schema.fromJsonString(Schema.Struct({
+  format: Schema.Literal(1), kind: Schema.Literal('soak'), verdict: Schema.String, code: Schema.NonEmptyString, seconds: Schema.Finite,
+})));
+
+export function checkSoak(folder: string | undefined, timeUsMin: number): Outcome {
+  const remedy = 'run `orrery soak` with this version, and name its folder with --soak';
+  if (folder === undefined) return unchecked('no soak was named', remedy);
+  const file = join(folder, 'verdict.json');
+  const read = existsSync(file) ? soakIn(readSmallFile(file).toString()) : undefined;
+  if (read?._tag !== 'Some') return failed([`${folder} holds no verdict of a soak`], remedy);
+  const { verdict, code, seconds } = read.value;
+  return unless([
+    ...(verdict === 'flat' ? [] : [`the soak ended as ${verdict}`]),
+    ...(seconds * 1e6 < timeUsMin ? [`the soak lasted ${timeWords(seconds * 1e6)}, less than ${timeWords(timeUsMin)}`] : []),
+    ...(codeId().startsWith(code) ? [] : ['the soak ran another version of the code']),
+  ], remedy, passed(`this version stayed flat for ${timeWords(seconds * 1e6)}`));
+}
+
+export function checkRelease(release: string | undefined, keyFile: string | undefined, installed: string = ownPackageFolder): Outcome {
+  const remedy = "install a signed release, and name its folder with --release and its publisher's key with --key";
+  if (release === undefined || keyFile === undefined) return unchecked('no release and key were named', remedy);
+  const found = verifyRelease({ release, keyFile, installed });
+  if (found.verdict === 'not-signed') return failed([`the key ${found.key} did not sign ${release}`], remedy);
+  const { differences, unlisted, version, key } = found;
+  return unless([
+    ...(differences.length === 0 ? [] : [`this Orrery differs from the release in ${someOf(differences.map(({ path }) => path))}`]),
+    ...(unlisted.length === 0 ? [] : [`the release does not list the installed ${someOf(unlisted)}`]),
+  ], remedy, passed(`this Orrery is release ${version}, signed by ${key}`));
+}
