@@ -33,11 +33,24 @@ export const moduleRecorder = (record: (module: string) => void): Plugin => ({
 /** Vite's file goes on with the licences of what its command line contains, none of which gets into a page. */
 const ownPartOf = (text: string): string => text.split('# Licenses of bundled dependencies')[0]!;
 
+/** A package's licence files; without any, its README from the heading of the licence on. */
+function licenceTextsIn(folder: string): string[] {
+  const read = (pattern: RegExp): string[] => readdirSync(folder).filter((name) => pattern.test(name)).sort()
+    .map((name) => readFileSync(join(folder, name), 'utf8').replaceAll('\r\n', '\n'));
+  const files = read(/^(?:licen[cs]e|copying|notice)/iu).map(ownPartOf);
+  const texts = files.length > 0 ? files : read(/^readme/iu).flatMap((text) => /^#* *licen[cs]e\b.*copyright.*/imsu.exec(text) ?? []);
+  return texts.map((text) => text.trim());
+}
+
+/** Bundled files that begin with the notice of another author, which minifying removes. */
+const filesWithNotices: Readonly<Record<string, readonly string[]>> = { 'node_modules/seedrandom': ['lib/alea.js'] };
+const openingCommentOf = (path: string): string => /^(?:\/\/.*\n|\n)*/u.exec(readFileSync(path, 'utf8'))![0].trim();
+
 export function noticesOf(root: string, lock: Lock, bundled: Bundled): string {
   const sections = [...bundled.keys()].sort().map((folder) => {
-    const files = readdirSync(join(root, folder)).filter((name) => /^(?:licen[cs]e|copying|notice)/iu.test(name)).sort();
-    if (files.length === 0) throw new Error(`${idAt(lock, folder)} is bundled, but has no licence file to pass on.`);
-    const texts = files.map((name) => ownPartOf(readFileSync(join(root, folder, name), 'utf8')).replaceAll('\r\n', '\n').trim());
+    const texts = licenceTextsIn(join(root, folder));
+    if (texts.length === 0) throw new Error(`${idAt(lock, folder)} is bundled, but has no licence text to pass on.`);
+    texts.push(...(filesWithNotices[folder] ?? []).map((name) => openingCommentOf(join(root, folder, name))));
     return [`${idAt(lock, folder)} (${lock[folder]!.license}), in ${bundled.get(folder)!.join(', ')}`, ...texts].join('\n\n');
   });
   return `${['The files of Orrery contain code of these packages.', ...sections].join(`\n\n${'='.repeat(80)}\n`)}\n`;
