@@ -14,6 +14,7 @@ import { nodeIdsOf } from '../service/roster.ts';
 import { dataFolder } from './image.ts';
 import { configurationFolder, controlPort, nodesOf, nodesWith, sharedFiles, stopSeconds } from './network-plan.ts';
 import type { NetworkPlan } from './network-plan.ts';
+import { portableText } from './portable-yaml.ts';
 
 export interface ComposePlan extends NetworkPlan {
   /** The owner of the key files, as `UID:GID`: they are mounted unchanged, and only their owner can read them. */
@@ -57,7 +58,7 @@ export function composeText(plan: ComposePlan): string {
     if (!isLaterThanBootstraps || bootstraps.includes(String(key))) continue;
     value!.set('depends_on', document.createAlias(document.get('x-after-bootstraps') as YAMLMap, 'after-bootstraps'));
   }
-  return document.toString({ lineWidth: 0 });
+  return portableText(document);
 }
 
 /** Checks the node from within its container. */
@@ -80,8 +81,8 @@ function common({ image, memoryMib, user }: ComposePlan) {
       interval: '20s',
       timeout: '10s',
       retries: 3,
+      // No `start_interval`: engines before Docker 25 refuse it, and later ones check every 5 s in this period by themselves.
       start_period: '2m',
-      start_interval: '2s',
     },
     configs: sharedFiles.map((file) => ({ source: file, target: `${configurationFolder}/${file}` })),
     // A node may write a large log; the oldest lines are removed.

@@ -1,5 +1,6 @@
 /** The target `compose` of a deployment: all of its files, as names and texts. The keys are made elsewhere. */
 import { parseNodeId } from '../kernel/ids.ts';
+import { shellWord } from '../kernel/plain-words.ts';
 import { nodeIdsOf } from '../service/roster.ts';
 import { composeText, publishedPorts } from './compose-network.ts';
 import type { ComposePlan } from './compose-network.ts';
@@ -32,7 +33,7 @@ function readme(plan: ComposePlan): string {
     ...dataParagraph(plan),
     '',
     nodesWith('entrance', plan).length === 0 ? 'Start it:' : 'Start it; the others wait until the bootstraps are healthy:',
-    `  export COMPOSE_FILE=${folder}/compose.yaml`,
+    `  export COMPOSE_FILE=${shellWord(folder)}/compose.yaml`,
     '  docker compose up --detach',
     '',
     'Show its status and the log of a node:',
@@ -62,6 +63,6 @@ function statusWords(plan: ComposePlan): string[] {
   const { role } = parseNodeId(client)!;
   return [
     `Ask the ${role}s themselves; ${client} answers at port ${port}, further ones at the next, and none to other machines:`,
-    `  npx orrery status ${plan.folder}`,
+    `  npx orrery status ${shellWord(plan.folder)}`,
   ];
 }

@@ -5,6 +5,7 @@
  * Coordinator and workers of a hunt, and the nodes of a live network, must have the same code and the same
  * files, so all of them run one image. This file does not build it.
  */
+import { shellWord } from '../kernel/plain-words.ts';
 
 /** The working folder in the image. */
 export const imageFolder = '/srv/orrery';
@@ -61,7 +62,7 @@ export function imageWords({ image, folder, needsData }: ImageUse, isPushed: boo
   ];
   return [
     `Build the image in the folder with package.json${where}:`,
-    `  docker build -f ${folder}/Dockerfile -t ${image} .${push}`,
+    `  docker build -f ${shellWord(folder)}/Dockerfile -t ${image} .${push}`,
     ...(needsData ? data : []),
   ];
 }

@@ -84,7 +84,9 @@ function coordinatorJob(hunt: KubernetesHunt): Readonly<Record<string, Value>> {
 }
 
 function huntWords({ scenarios, seeds, overrides }: KubernetesHunt): string[] {
-  return [...scenarios, '--seeds', seeds, ...overrides.flatMap((one) => ['--set', one]), '--ledger', ledger];
+  const words = [...scenarios, '--seeds', seeds, ...overrides.flatMap((one) => ['--set', one]), '--ledger', ledger];
+  // In arguments, Kubernetes replaces `$(NAME)` by a variable and `$$` by `$`.
+  return words.map((word) => word.replaceAll('$', () => '$$'));
 }
 
 const indexed = ({ completions, parallelism }: KubernetesHunt) => ({

@@ -6,6 +6,7 @@
  */
 import type { Value } from '../kernel/codec.ts';
 import { makeNodeId } from '../kernel/ids.ts';
+import { shellWord } from '../kernel/plain-words.ts';
 import { keyFileOf, tokenFile } from '../service/key-files.ts';
 import { nodeIdsOf } from '../service/roster.ts';
 import { imageWords } from './image.ts';
@@ -19,9 +20,9 @@ import {
   sharedName,
 } from './kubernetes-network.ts';
 import type { KubernetesPlan } from './kubernetes-network.ts';
-import { yamlText } from './kubernetes-target.ts';
 import type { DeploymentFiles } from './kubernetes-target.ts';
 import { controlPort, countWords, dataParagraph, filesOfContainers, keyWords, sharedFiles } from './network-plan.ts';
+import { portableYaml } from './portable-yaml.ts';
 
 /** All files of the target. */
 export function kubernetesNetworkFiles(plan: KubernetesPlan): DeploymentFiles {
@@ -33,8 +34,8 @@ export function kubernetesNetworkFiles(plan: KubernetesPlan): DeploymentFiles {
   const settings = { ...asked, journalMax: halfOf(plan.storage) };
   return new Map([
     ...filesOfContainers(plan, (node) => hostOf(plan.name, node), settings),
-    ...objects.map(({ file, object }): [string, string] => [file, heading + yamlText(object)]),
-    ['kustomization.yaml', heading + yamlText(kustomization(plan, objects.map(({ file }) => file)))],
+    ...objects.map(({ file, object }): [string, string] => [file, heading + portableYaml(object)]),
+    ['kustomization.yaml', heading + portableYaml(kustomization(plan, objects.map(({ file }) => file)))],
     ['README.txt', readme(plan)],
   ]);
 }
@@ -84,23 +85,23 @@ function readme(plan: KubernetesPlan): string {
     ...dataParagraph(plan),
     '',
     'Start it. The server has to merge, because the keys of many nodes are too long for an annotation:',
-    `  kubectl apply --server-side -k ${folder}`,
+    `  kubectl apply --server-side -k ${shellWord(folder)}`,
     '',
     'Show its status and the logs of its nodes:',
     `  kubectl get pods ${selector}`,
     `  kubectl logs ${pod} --follow --tail=20`,
     `  kubectl port-forward ${pod} ${controlPort} &`,
-    `  npx orrery status 127.0.0.1:${controlPort} --token-file ${folder}/keys/${tokenFile}`,
+    `  npx orrery status 127.0.0.1:${controlPort} --token-file ${shellWord(folder)}/keys/${tokenFile}`,
     '',
     'Stop it; records and journals stay in the volumes, and the next start goes on from there:',
-    `  kubectl delete -k ${folder}`,
+    `  kubectl delete -k ${shellWord(folder)}`,
     'Delete them too:',
     `  kubectl delete pvc ${selector}`,
     '',
     `Rolling upgrade: build and push a new image, run orrery deploy again with --image and its name (now ${image}),`,
     'and apply the folder again. Committees and bootstraps are replaced one node after the other, each when the one before is',
     'ready; of others a tenth at a time (Kubernetes 1.35 or later; before that, one after the other too):',
-    `  kubectl apply --server-side -k ${folder}`,
+    `  kubectl apply --server-side -k ${shellWord(folder)}`,
     `  kubectl get pods ${selector} --watch`,
     '',
     'A network policy blocks all other traffic to the nodes: a monitor that reads /metrics has to be added to network-policy.yaml.',

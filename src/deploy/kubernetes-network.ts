@@ -12,7 +12,7 @@ import type { NodeId } from '../kernel/ids.ts';
 import { nodeEnvironment } from '../service/node-environment.ts';
 import { dataFolder } from './image.ts';
 import type { KubernetesFile } from './kubernetes-job.ts';
-import { configurationFolder, controlPort, nodePort, stopSeconds } from './network-plan.ts';
+import { configurationFolder, controlPort, nodePort, sharedFiles, stopSeconds } from './network-plan.ts';
 import type { NetworkPlan } from './network-plan.ts';
 
 export interface KubernetesPlan extends NetworkPlan {
@@ -40,12 +40,15 @@ export function podOf(name: string, node: NodeId): string {
 /** The host name of a node within its namespace. */
 export const hostOf = (name: string, node: NodeId): string => `${podOf(name, node)}.${name}-${parseNodeId(node)!.role}`;
 
+/** Files of the folder whose names a role could have. */
+const otherFiles = new Set([...sharedFiles, 'kustomization.yaml', 'network-policy.yaml', 'disruption-budget.yaml']);
+
 /** All objects except those that kustomize makes. */
 export function kubernetesNetwork(plan: KubernetesPlan): readonly KubernetesFile[] {
   const roles = Object.keys(plan.nodes).filter((role) => plan.nodes[role]!.length > 0);
   const files = roles.flatMap((role) => [
     { file: `${role}-service.yaml`, object: headlessService(plan, role) },
-    { file: `${role}.yaml`, object: statefulSet(plan, role) },
+    { file: `${otherFiles.has(`${role}.yaml`) ? `${role}.set` : role}.yaml`, object: statefulSet(plan, role) },
   ]);
   const committee = plan.duties.map((duty) => duty.committee).filter((role) => roles.includes(role))
     .map((role, index) => ({ file: `${index === 0 ? '' : `${role}-`}disruption-budget.yaml`, object: disruptionBudget(plan, role) }));

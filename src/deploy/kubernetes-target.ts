@@ -4,11 +4,12 @@
  * kubernetes-job.ts defines the Jobs and image.ts the image; this file turns them into text and adds a
  * README.txt with the commands to type. It writes no file, and none of the texts contains a secret.
  */
-import { stringify } from 'yaml';
+import { shellWord } from '../kernel/plain-words.ts';
 import { imageFiles, imageWords } from './image.ts';
 import type { ImageUse } from './image.ts';
 import { kubernetesJobs } from './kubernetes-job.ts';
-import type { KubernetesFile, KubernetesHunt } from './kubernetes-job.ts';
+import type { KubernetesHunt } from './kubernetes-job.ts';
+import { portableYaml } from './portable-yaml.ts';
 
 /** File names with their texts. */
 export type DeploymentFiles = ReadonlyMap<string, string>;
@@ -33,7 +34,7 @@ export function kubernetesFiles(target: KubernetesTarget): DeploymentFiles {
   const heading = '# Written by orrery deploy; README.txt beside it says what to do with it.\n';
   const jobs = kubernetesJobs(target);
   return new Map([
-    ...jobs.map(({ file, object }): [string, string] => [file, heading + yamlText(object)]),
+    ...jobs.map(({ file, object }): [string, string] => [file, heading + portableYaml(object)]),
     ['Dockerfile', dockerfile],
     // The name under which BuildKit looks for the list of excluded files.
     ['Dockerfile.dockerignore', ignored],
@@ -41,11 +42,9 @@ export function kubernetesFiles(target: KubernetesTarget): DeploymentFiles {
   ]);
 }
 
-export const yamlText = (object: KubernetesFile['object']): string => stringify(object, { lineWidth: 0, aliasDuplicateObjects: false });
-
 function readme(target: KubernetesTarget, files: readonly string[]): string {
   const { name, folder, completions, queueSecret } = target;
-  const apply = files.map((file) => `  kubectl apply -f ${folder}/${file}`);
+  const apply = files.map((file) => `  kubectl apply -f ${shellWord(folder)}/${file}`);
   const lines = [
     `A hunt of ${target.scenarios.join(', ')}, seeds ${target.seeds}, as Kubernetes Jobs (Kubernetes 1.33 or later).`,
     '',
@@ -54,7 +53,7 @@ function readme(target: KubernetesTarget, files: readonly string[]): string {
     ...(queueSecret === undefined ? sliceWords(name, completions, apply) : queueWords(name, queueSecret, apply)),
     '',
     'Delete it:',
-    ...files.map((file) => `  kubectl delete -f ${folder}/${file}`),
+    ...files.map((file) => `  kubectl delete -f ${shellWord(folder)}/${file}`),
   ];
   return `${lines.join('\n')}\n`;
 }

@@ -7,6 +7,7 @@
  */
 import { stringify } from 'yaml';
 import type { NodeId } from '../kernel/ids.ts';
+import { shellWord } from '../kernel/plain-words.ts';
 import type { NodePlace } from '../node/node-address.ts';
 import { addressAt } from '../node/node-address.ts';
 import { tokenFile } from '../service/key-files.ts';
@@ -27,6 +28,8 @@ export interface SystemdPlan extends NetworkPlan {
   readonly wholeFolder: string;
   /** The path of Orrery's program from the project's folder. */
   readonly entry: string;
+  /** The absolute path of Node: systemd does not know the PATH of a shell, where nvm puts it. */
+  readonly node: string;
 }
 
 /** The address of each node. */
@@ -76,15 +79,27 @@ function ownWords(id: NodeId, place: NodePlace): NodeWords {
   };
 }
 
+/** Escapes what systemd reads as a specifier (systemd.unit(5)). */
+const withoutSpecifiers = (text: string): string => text.replaceAll('%', '%%');
+
+/** Text for a word in double quotes of a command line, where `\` begins an escape and `$` a variable (systemd.service(5)). */
+const inQuotes = (text: string): string => withoutSpecifiers(text).replaceAll(/["\\]/gu, '\\$&').replaceAll('$', () => '$$');
+
+/** systemd refuses quotes and backslashes in the path of a program, and does not read `$$` there, so a shell starts such a program. */
+const programWords = (path: string): string => `${/['"\\$]/u.test(path) ? `/bin/sh -c 'exec "$$@"' sh ` : ''}"${inQuotes(path)}"`;
+
+/** This setting takes no quotes; a slash keeps a last space, and keeps a last backslash from continuing the line. */
+const folderWords = (path: string): string => withoutSpecifiers(path).replace(/[ \\]$/u, '$&/');
+
 /** A template: `orrery-node@worker-03` runs the node with that name. */
-function unit({ projectFolder, wholeFolder, entry, memoryMib }: SystemdPlan, host: string): string {
+function unit({ projectFolder, wholeFolder, entry, node, memoryMib }: SystemdPlan, host: string): string {
   return `[Unit]
 Description=Orrery node %i
 
 [Service]
-WorkingDirectory=${projectFolder}
+WorkingDirectory=${folderWords(projectFolder)}
 Environment=${Object.entries(nodeEnvironment).map(([name, value]) => `${name}=${value}`).join(' ')}
-ExecStart=/usr/bin/env node ${entry} node --config "${wholeFolder}/${host}/%i/node.yaml"
+ExecStart=${programWords(node)} ${entry} node --config "${inQuotes(wholeFolder)}/${host}/%i/node.yaml"
 Restart=on-failure
 RestartSec=2
 TimeoutStopSec=${stopSeconds}
@@ -97,14 +112,15 @@ WantedBy=default.target
 }
 
 function readme(plan: SystemdPlan, hosts: readonly string[], places: ReadonlyMap<NodeId, NodePlace>): string {
-  const { scenario, nodes, folder, wholeFolder, projectFolder, entry } = plan;
+  const { scenario, nodes, folder, projectFolder, entry, node } = plan;
+  const wholeFolder = shellWord(plan.wholeFolder);
   const [[first, place]] = [...places] as [[NodeId, NodePlace]];
   const others = hosts.filter((host) => !host.startsWith('127.'));
   const travel = [
     '',
     `Every machine has the project in ${projectFolder}, with its packages installed. Bring each one its folder, which has the`,
     'keys of its own nodes and no others:',
-    ...others.map((host) => `  rsync --archive --mkpath ${wholeFolder}/${host}/ ${host}:${wholeFolder}/${host}/`),
+    ...others.map((host) => `  rsync --archive --mkpath --protect-args ${wholeFolder}/${host}/ ${host}:${wholeFolder}/${host}/`),
   ];
   const lines = [
     `A live network of ${scenario} on ${hosts.join(', ')}: ${countWords(nodes)}.`,
@@ -112,9 +128,10 @@ function readme(plan: SystemdPlan, hosts: readonly string[], places: ReadonlyMap
     ...(others.length === 0 ? [] : travel),
     '',
     'Run one node in a terminal:',
-    `  node ${entry} node --config ${folder}/${place.host}/${first}/node.yaml`,
+    `  node ${entry} node --config ${shellWord(folder)}/${place.host}/${first}/node.yaml`,
     '',
     'Or all nodes of a machine as services of your user, which stay when you log out and come back after a restart.',
+    `They run ${node}; where Node has another path, change ExecStart in orrery-node@.service.`,
     `There, in ${wholeFolder}/HOST:`,
     '  mkdir -p ~/.config/systemd/user && cp orrery-node@.service ~/.config/systemd/user/ && systemctl --user daemon-reload',
     '  loginctl enable-linger',

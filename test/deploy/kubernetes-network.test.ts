@@ -130,7 +130,7 @@ describe('a live network as objects of Kubernetes', () => {
   it('upgrades a committee one by one, and many workers faster', () => {
     const files = filesFor({ aggregator: 3, worker: 2 });
     expect(files.get('aggregator.yaml')).toContain('maxUnavailable: 1\n');
-    expect(files.get('worker.yaml')).toContain('maxUnavailable: 10%\n');
+    expect(files.get('worker.yaml')).toContain('maxUnavailable: "10%"\n');
   });
 
   it('protects a committee from being moved away, and numbers nodes only without gaps', () => {

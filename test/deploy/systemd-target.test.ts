@@ -7,13 +7,14 @@ import { describe, expect, it } from 'vitest';
 import { nodePlaces, systemdFiles } from '../../src/deploy/systemd-target.ts';
 import { readNodeConfiguration } from '../../src/service/node-configuration.ts';
 import { readRoster } from '../../src/service/roster.ts';
+import { outputOf, programOrSkip } from '../support/outside-programs.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { expectDistinct, expectNoSecret, networkPlan, someCounts } from './network-plan.ts';
 
 const someHosts = fc.uniqueArray(fc.constantFrom('a.example.org', 'b.example.org', '192.0.2.7', '192.0.2.8'), { minLength: 1 });
 
 const filesFor = (counts: Readonly<Record<string, number>>, hosts: readonly string[]) => {
-  const folders = { projectFolder: '/srv/orrery', wholeFolder: '/srv/network', entry: 'bin/orrery.mjs' };
+  const folders = { projectFolder: '/srv/orrery', wholeFolder: '/srv/network', entry: 'bin/orrery.mjs', node: '/opt/node' };
   return systemdFiles({ ...networkPlan(counts), ...folders, hosts });
 };
 
@@ -60,19 +61,29 @@ describe('a live network as services of some machines', () => {
     expect(files.get('127.0.0.1/orrery-node@.service')).toContain('--config "/srv/network/127.0.0.1/%i/node.yaml"');
   });
 
-  it.skipIf(!hasSystemd())('is understood by systemd, where that is installed', () => {
-    const folder = temporaryFolder();
-    const unit = join(folder, 'orrery-node@.service');
-    const text = filesFor({ worker: 1 }, ['127.0.0.1']).get('127.0.0.1/orrery-node@.service')!;
-    // It looks for the working folder, too, which is that of a machine to come.
-    writeFileSync(unit, text.replaceAll('/srv/orrery', folder));
-    const { status, stderr } = spawnSync('systemd-analyze', ['--user', 'verify', unit], {
-      encoding: 'utf8', env: { ...process.env, XDG_RUNTIME_DIR: folder },
-    });
-    expect([stderr, status]).toEqual(['', 0]);
-  });
+  it.for(['plain', 'my projects', '100%h', '$HOME ${USER}', `o'brien "b"`, 'a\\nb;#ü', 'last ', 'last\\'])(
+    'is read by systemd as it is meant, in a folder named <%s>',
+    (name, context) => {
+      const analyze = programOrSkip(context, 'systemd-analyze');
+      const folder = temporaryFolder();
+      const [projectFolder, unit] = [join(folder, name), join(folder, 'orrery-node@worker-00.service')];
+      const paths = { projectFolder, wholeFolder: join(projectFolder, 'net'), node: join(projectFolder, 'node'), entry: 'bin/orrery.mjs' };
+      mkdirSync(projectFolder);
+      writeFileSync(paths.node, '#!/bin/sh\nprintf "%s\\n" "$@"\n', { mode: 0o755 });
+      const files = systemdFiles({ ...networkPlan({ worker: 1 }), ...paths, hosts: ['127.0.0.1'] });
+      writeFileSync(unit, files.get('127.0.0.1/orrery-node@.service')!);
+      const verify = (env: Readonly<Record<string, string>>) =>
+        spawnSync(analyze, ['--user', 'verify', unit], { encoding: 'utf8', env: { HOME: folder, XDG_RUNTIME_DIR: folder, ...env } });
+      expect(verify({})).toMatchObject({ stderr: '', status: 0 });
+      // At this level it prints the unit as it has parsed it, with the command in the quotes of a shell.
+      const { stdout } = verify({ SYSTEMD_LOG_LEVEL: 'debug' });
+      expect(/WorkingDirectory: (.*)/u.exec(stdout)![1]).toBe(projectFolder);
+      const parsed = outputOf('sh', ['-c', `printf '%s\\n' ${/Command Line: (.*)/u.exec(stdout)![1]}`]).trimEnd().split('\n');
+      // systemd replaces variables only when it starts the command; no `$` may be left for it but as `$$`.
+      expect(parsed.join().replaceAll('$$', '')).not.toContain('$');
+      const [program, ...words] = parsed.map((word) => word.replaceAll('$$', '$'));
+      const configuration = `${paths.wholeFolder}/127.0.0.1/worker-00/node.yaml`;
+      expect(outputOf(program!, words, { env: {} })).toBe(`bin/orrery.mjs\nnode\n--config\n${configuration}\n`);
+    },
+  );
 });
-
-function hasSystemd(): boolean {
-  return spawnSync('systemd-analyze', ['--version'], { stdio: 'ignore' }).status === 0;
-}

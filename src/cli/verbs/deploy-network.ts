@@ -46,7 +46,7 @@ export async function deployNetwork(scenarios: readonly string[], flags: DeployF
   const projectFolder = flags.target === 'systemd' ? process.cwd() : imageFolder;
   const dataWords = [...dataWordsOf(shownDataFiles(scenario, registry), flags), ...modelWordsOf(dataFileNames(scenario, registry))];
   const plan = {
-    name: nameOf(scenario),
+    name: nameOf(scenario, flags),
     scenario: file!,
     image: imageOf(flags, 'orrery-node:latest'),
     memoryMib: mebibytesOf(flags.memory ?? '1Gi'),
@@ -93,10 +93,13 @@ const setLettersMax = 52;
 const roleLettersMax = 40;
 
 /** A name that is short enough for every object's name to be a DNS label, with any of the roles in it. */
-function nameOf({ name, nodes }: ResolvedScenario): string {
+function nameOf({ name, nodes }: ResolvedScenario, { target }: DeployFlags): string {
   const longest = Object.keys(nodes).reduce((one, other) => (other.length > one.length ? other : one), '');
   if (longest.length > roleLettersMax) throw new CommandRefused(`the role ${longest} has a name of more than ${roleLettersMax} letters`);
-  return objectName(name, setLettersMax - 1 - longest.length);
+  const lettersMax = setLettersMax - 1 - longest.length;
+  const label = objectName(name, lettersMax);
+  // The name of a Service begins with a letter (RFC 1035).
+  return target === 'kubernetes' && /^\d/u.test(label) ? objectName(`orrery-${label}`, lettersMax) : label;
 }
 
 function mebibytesOf(memory: string): number {
@@ -116,7 +119,11 @@ async function textOf(file: string): Promise<string> {
  * absolute ones.
  */
 function rolesIn(folder: string, { roles }: ResolvedScenario, file: string): string[] {
-  return Object.entries(roles).map(([role, path]) => `roles.${role}=${folder}/${pathInImage(resolve(dirname(file), path))}`);
+  return Object.entries(roles).map(([role, path]) => {
+    const whole = `${folder}/${pathInImage(resolve(dirname(file), path))}`;
+    // The value is read as YAML, where ` #` and `: ` have a meaning.
+    return `roles.${role}=${/\s/u.test(whole) ? JSON.stringify(whole) : whole}`;
+  });
 }
 
 function keysOf(scenario: ResolvedScenario, folder: string, { terminal }: Surroundings): NetworkPlan['publicKeys'] {

@@ -82,9 +82,11 @@ function systemdTarget(plan: PlanWithoutKeys, { host, out, port: firstPort }: De
   // A node's control server has the port after its own.
   const last = Math.max(...[...places.values()].map(({ port }) => port + 1));
   if (last > 65_535) throw new CommandRefused(`${places.size} nodes need more ports than there are: add machines with --host`);
-  const folders = { projectFolder: process.cwd(), wholeFolder: resolve(out), entry: entryOf(plan.isCheckout) };
+  const paths = { projectFolder: process.cwd(), wholeFolder: resolve(out), entry: entryOf(plan.isCheckout), node: process.execPath };
+  const unwritable = Object.values(paths).find((path) => /\p{Cc}/u.test(path));
+  if (unwritable !== undefined) throw new CommandRefused(`a unit cannot name ${JSON.stringify(unwritable)}: it has a control character`);
   return {
-    files: (publicKeys) => systemdFiles({ ...plan, ...folders, hosts, firstPort, publicKeys }),
+    files: (publicKeys) => systemdFiles({ ...plan, ...paths, hosts, firstPort, publicKeys }),
     installKeys(keys) {
       for (const [id, place] of places) {
         const folder = join(out, dataFolderOf(id, place));
