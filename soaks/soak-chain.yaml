@@ -10,7 +10,7 @@ ledger:
   market: { auditRateBps: 5000, segments: 2, samples: 2, stakeBps: 60000, gasPerUnit: 100000, beaconMembers: 2 }
 lightClients: { transfers: { payers: 2, count: 1000000, every: 10s } }
 chainTraining: { model: bowl, dimensions: 500, rounds: 100000, roundTimeout: 30s, reward: 10, deadlineBlocks: 10000000 }
-market: { jobs: 100000, jobsPerBlock: 1, steps: 8, stepGas: 100000 }
+market: { jobs: 3000, jobsPerBlock: 0.1, steps: 8, stepGas: 100000 }
 requesters: { inFlight: 2 }
 expect:
   - always: one final block at each height

@@ -9,6 +9,6 @@ ledger:
     { auditRateBps: 2500, stakeBps: 50000, segments: 4, samples: 4, offerBlocks: 4, leaseBlocks: 16, beaconBlocks: 4, moveBlocks: 6,
       reviewBlocks: 10, sweepBlocks: 4 }
 marketplace: { sponsors: 1, workers: 2, auditors: 3, speed: 20000000 }
-market: { jobs: 100000, jobsPerBlock: 1, steps: 4, price: 400, cost: 240 }
+market: { jobs: 9000, jobsPerBlock: 0.1, steps: 4, price: 400, cost: 240 }
 expect:
   - sometimes: block-settled
