@@ -1,17 +1,25 @@
 /**
  * Orrery installed by npm into an empty folder, as users do it, and the steps of docs/getting-started.md there: from a tarball on the
- * oldest supported Node, and from a git address on the newest. Each is installed once, and its tests share the project.
+ * oldest supported Node, and from a git address on the newest. Each is installed once, and its tests share the project. The tarball
+ * is that of `npm run release`, and the tests of docs/releases.md share it.
  *
  * What npm's cache holds is not fetched again; the rest comes from the registry that npm is configured with.
  */
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
+import { hash } from 'node:crypto';
 import { once } from 'node:events';
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync, cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, realpathSync, rmSync, symlinkSync, writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
+import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { exitCodes } from '../src/cli/exit-codes.ts';
+import type { Manifest } from '../src/release/manifest.ts';
+import { verifyRelease } from '../src/release/verify.ts';
+import { hasSshKeygen, makeSshKey, writeFiles } from './support/signed-release.ts';
 import { repositoryRoot } from './tidy/sources.ts';
 
 /** What npm and git are told: nothing of the npm or the git hook that may have started this test, but whom to trust. */
@@ -24,26 +32,42 @@ const environment = {
 const execute = (folder: string, command: string, ...words: string[]) =>
   execFileSync(command, words, { cwd: folder, env: environment, encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'] });
 
-function tarball(folder: string): string {
-  execute(repositoryRoot, 'npm', 'pack', '--silent', '--pack-destination', folder);
-  return join(folder, readdirSync(folder).find((name) => name.endsWith('.tgz'))!);
-}
+const scratch = mkdtempSync(join(realpathSync(tmpdir()), 'orrery-install-'));
+afterAll(() => rmSync(scratch, { recursive: true, force: true }), 300_000);
+
+const [repository, release, secretFile] = [join(scratch, 'orrery'), join(scratch, 'release'), join(scratch, 'key')];
+const keyFile = `${secretFile}.pub`;
+const tarballIn = (folder: string): string => join(folder, readdirSync(folder).find((name) => name.endsWith('.tgz'))!);
 
 /** A repository of the files as they are now, committed or not. */
-function gitAddress(folder: string): string {
-  const repository = join(folder, 'orrery');
-  const listed = execute(repositoryRoot, 'git', 'ls-files', '-z', '--cached', '--others', '--exclude-standard');
-  for (const path of new Set(listed.split('\0').filter((name) => name !== ''))) {
-    cpSync(join(repositoryRoot, path), join(repository, path), { errorOnExist: false });
+function gitAddress(): string {
+  if (!existsSync(repository)) {
+    const listed = execute(repositoryRoot, 'git', 'ls-files', '-z', '--cached', '--others', '--exclude-standard');
+    for (const path of new Set(listed.split('\0').filter((name) => name !== ''))) {
+      cpSync(join(repositoryRoot, path), join(repository, path), { errorOnExist: false });
+    }
+    execute(repository, 'git', 'init', '--quiet');
+    execute(repository, 'git', 'add', '--all');
+    execute(repository, 'git', '-c', 'user.name=test', '-c', 'user.email=test@localhost', 'commit', '--quiet', '-m', 'Everything');
+    symlinkSync(join(repositoryRoot, 'node_modules'), join(repository, 'node_modules'));
   }
-  execute(repository, 'git', 'init', '--quiet');
-  execute(repository, 'git', 'add', '--all');
-  execute(repository, 'git', '-c', 'user.name=test', '-c', 'user.email=test@localhost', 'commit', '--quiet', '-m', 'Everything');
   return `git+file://${repository}`;
 }
 
-const scratch = mkdtempSync(join(realpathSync(tmpdir()), 'orrery-install-'));
-afterAll(() => rmSync(scratch, { recursive: true, force: true }), 300_000);
+/** That of a release; without ssh-keygen, that of `npm pack`. */
+function tarball(): string {
+  if (existsSync(release)) return tarballIn(release);
+  if (hasSshKeygen) {
+    gitAddress();
+    if (!existsSync(keyFile)) makeSshKey(secretFile);
+    writeFiles(repository, { 'docs/untracked.md': 'This must not be packed.' });
+    execute(repository, 'npm', 'run', 'release', '--', '--key', secretFile, '--out', release);
+  } else {
+    mkdirSync(release);
+    execute(repositoryRoot, 'npm', 'pack', '--silent', '--pack-destination', release);
+  }
+  return tarballIn(release);
+}
 
 const nodes = { oldest: '20.19.0', oldestWithoutWarnings: '22.12.0', bundled: process.versions.node, newest: '26.10.0' };
 const nodeFolders = new Map([[nodes.bundled, dirname(process.execPath)]]);
@@ -108,7 +132,7 @@ function applyFixOfGuide(path: string): void {
 describe.each([
   ['a tarball', nodes.oldest, tarball, { template: 'learning', name: 'averaging', cause: 'Update' }],
   ['a git address', nodes.newest, gitAddress, { template: 'raft', name: 'bank', cause: 'Deposit' }],
-])('from %s on Node %s', (_, version, sourceIn, { template, name, cause }) => {
+])('from %s on Node %s', (_, version, source, { template, name, cause }) => {
   const project = join(scratch, `project-${version}`);
   const shell = shellIn(project, version);
   let [installed, tested] = ['', ''];
@@ -116,7 +140,7 @@ describe.each([
   beforeAll(() => {
     mkdirSync(project);
     // Without --prefix, npm would install into a folder above that happens to have a package.json or node_modules.
-    installed = shell(`npm install --prefix . "${sourceIn(scratch)}"`);
+    installed = shell(`npm install --prefix . "${source()}"`);
     shell('npx --no-install orrery init --with-bug');
     shell('npm install');
     // Else npm's scripts and npx would run on the Node that Orrery brings.
@@ -161,8 +185,87 @@ describe.each([
     expect(shellIn(project, nodes.oldest)('npm ci --dry-run --engine-strict', 1)).toContain('EBADENGINE');
   });
 
+  test.skipIf(!hasSshKeygen)('the installed files are those of the release', () => {
+    tarball();
+    expect(shell(`${launcher} verify ${release} --key ${keyFile} --installed`)).toContain('verify=intact');
+  });
+
   test('a copy of an example runs', () => {
     cpSync(join(project, 'node_modules', 'orrery', 'dist', 'examples', 'ring'), join(project, 'ring'), { recursive: true });
     expect(shell('npx --no-install orrery run ring/lossy-ring.yaml --quiet')).toMatch(/^verdict=pass scenario=lossy-ring /u);
+  });
+});
+
+/** Root packs as the user 65534, if that user can reach the dependencies. */
+function otherUser(): { readonly uid?: number; readonly gid?: number } {
+  const user = { uid: 65_534, gid: 65_534 };
+  return spawnSync('test', ['-r', join(repositoryRoot, 'node_modules', 'vite', 'package.json')], user).status === 0 ? user : {};
+}
+
+/** `npm pack` in a clone that shares as little with the release's as one machine allows. Gives the folder of the tarball. */
+function packElsewhere(): string {
+  const [home, tools, user] = [join(scratch, 'another höme'), join(scratch, 'npm-10'), otherUser()];
+  const clone = join(home, 'deep', 'er');
+  writeFiles(tools, { 'package.json': '{}' });
+  execute(tools, 'npm', 'install', 'npm@10.9.4');
+  execute(scratch, 'sh', '-c', 'umask 077 && git clone --quiet --no-hardlinks --config core.autocrlf=true "$0" "$1"', repository, clone);
+  writeFiles(clone, { 'dist/stale.js': '' });
+  chmodSync(join(clone, 'README.md'), 0o700);
+  symlinkSync(join(repositoryRoot, 'node_modules'), join(clone, 'node_modules'));
+  chmodSync(scratch, 0o755);
+  if (user.uid !== undefined) execute(scratch, 'chown', '-hR', `${user.uid}:${user.gid}`, home);
+  const env = {
+    PATH: [join(tools, 'node_modules', '.bin'), environmentWith(nodes.newest)['PATH']].join(delimiter),
+    HOME: home, TZ: 'Pacific/Kiritimati', LC_ALL: 'tr_TR.UTF-8', NODE_ENV: 'development', npm_config_update_notifier: 'false',
+  };
+  execFileSync('sh', ['-c', 'umask 077 && npm pack --silent --pack-destination "$HOME"'], { cwd: clone, env, stdio: 'pipe', ...user });
+  return home;
+}
+
+describe.skipIf(!hasSshKeygen)('a release (skipped without ssh-keygen)', () => {
+  beforeAll(() => void tarball(), 1_200_000);
+  const manifest = (): Manifest => JSON.parse(readFileSync(join(release, 'manifest.json'), 'utf8')) as Manifest;
+
+  test('npm pack gives the same digest with another path, user, umask, zone, locale, Node and npm', () => {
+    const folder = packElsewhere();
+    execute(folder, 'tar', '-xzf', tarballIn(folder));
+    // From the inside out, so that a failure names the file or the layer.
+    expect(verifyRelease({ release, keyFile, installed: join(folder, 'package') })).toMatchObject({ differences: [] });
+    const bytes = readFileSync(tarballIn(folder));
+    expect(hash('sha256', gunzipSync(bytes))).toBe(manifest().predicate.tar.sha256);
+    expect(hash('sha256', bytes)).toBe(hash('sha256', readFileSync(tarball())));
+  });
+
+  test('OpenSSH and sha256sum verify it by the commands of the manual', () => {
+    const folder = join(scratch, 'downloads');
+    cpSync(release, join(folder, 'orrery-0.1.0'), { recursive: true });
+    cpSync(keyFile, join(folder, 'publisher.pub'));
+    const [, script] = /```sh\n(echo "publisher .*?)```/su.exec(readFileSync(join(repositoryRoot, 'docs', 'releases.md'), 'utf8'))!;
+    expect(execute(folder, 'sh', '-ec', script!)).toMatch(/^Good "orrery-release" signature.*\.tgz: OK.*sbom\.cdx\.json: OK/su);
+    expect(manifest().predicate.commit).toBe(execute(repository, 'git', 'rev-parse', 'HEAD').trim());
+  });
+
+  test('npm ci in its folder installs what the SBOM lists for this platform, and nothing else', () => {
+    const folder = join(scratch, 'pinned');
+    cpSync(release, folder, { recursive: true });
+    const shell = shellIn(folder, nodes.bundled);
+    shell('npm ci --ignore-scripts');
+    expect(shell(`${launcher} verify . --key ${keyFile} && ${launcher} verify . --key ${keyFile} --installed --locked`))
+      .toMatch(/^(?:verify=intact .*\n){2}$/u);
+
+    type Component = { readonly purl: string; readonly properties: readonly { readonly name: string; readonly value: string }[] };
+    const { components } = JSON.parse(readFileSync(join(folder, 'sbom.cdx.json'), 'utf8')) as { readonly components: Component[] };
+    const purlsWith = (name: string, value?: string): string[] => components
+      .filter(({ properties }) => properties.some((one) => one.name === `orrery:${name}` && one.value === (value ?? one.value)))
+      .map(({ purl }) => decodeURIComponent(purl));
+    const packages = JSON.parse(execute(folder, 'npm', 'query', '#orrery *')) as { readonly name: string; readonly version: string }[];
+    const found = new Set(packages.map(({ name, version }) => `pkg:npm/${name}@${version}`));
+    const listed = purlsWith('installed', 'true').filter((purl) => found.has(purl) || !purlsWith('os').includes(purl));
+    expect([...found].sort()).toEqual(listed.sort());
+
+    // The explorer has xstate only in its worker, which is a bundle of its own.
+    const notices = readFileSync(join(folder, 'node_modules', 'orrery', 'dist', 'THIRD-PARTY-NOTICES.txt'), 'utf8');
+    expect(purlsWith('bundled-in', 'dist/page').join()).toMatch(/@preact\/signals@.*xstate@/u);
+    for (const purl of purlsWith('bundled-in')) expect(notices).toContain(purl.slice('pkg:npm/'.length));
   });
 });
