@@ -14,6 +14,7 @@ import { invalidVerdict, verdictLine } from './verdict-line.ts';
 /** Verbs that print no verdict. */
 const otherVerbs: ReadonlySet<string> = new Set([
   'list', 'init', 'report', 'export', 'study', 'data', 'privacy', 'doctor', 'ui', 'deploy', 'node', 'status', 'completion',
+  'backup', 'restore',
 ]);
 
 /** The last line of a check that could not begin, as analysis/check/check-text writes it, which --help does not load. */
