@@ -9,7 +9,7 @@ import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { repositoryRoot } from './tidy/sources.ts';
 
-const scripts = ['test/run.mjs', 'test/support/reporter.ts'];
+const scripts = ['test/run.mjs', 'test/support/reporter.ts', 'test/operator/threat-table.ts'];
 const settings = ['vitest.config.ts', 'vitest.long.config.ts', 'tsconfig.json', '.oxlintrc.json'];
 let folder = '';
 
@@ -18,6 +18,7 @@ beforeEach(() => {
   for (const path of [...scripts, ...settings]) cpSync(join(repositoryRoot, path), join(folder, path));
   symlinkSync(join(repositoryRoot, 'node_modules'), join(folder, 'node_modules'));
   write('package.json', '{ "type": "module" }');
+  write('operator/threats.yaml', 'boundaries: []');
 });
 
 afterEach(() => {
@@ -74,4 +75,12 @@ test('type errors, failing tests, files that cannot be loaded and pure code that
   expect(output).toContain('cannot be loaded');
   expect(output).toMatch(/Coverage for lines \(0%\) does not meet global threshold \(95%\)/u);
   expect(output).toMatch(/skipped test\/skipped\.test\.ts > waits: no data here/u);
+});
+
+test('a test that a threat cites must be known to the runner', () => {
+  write('operator/threats.yaml', 'boundaries: [{ threats: [{ id: theft, tests: { test/a.long.test.ts: [runs, hides] } }] }]');
+  write('test/a.long.test.ts', `${importVitest}test('runs', () => expect(1).toBe(1));\nif (Date.now() < 0) test('hides', () => {});\n`);
+  const { status, output, lastLine } = runTests('--long');
+  expect({ status, lastLine }).toEqual({ status: 1, lastLine: '1 passed, 1 failed' });
+  expect(output).toContain('threat theft: test/a.long.test.ts > hides did not run');
 });

@@ -8,6 +8,7 @@
 import type { SerializedError } from 'vitest';
 import { MinimalReporter } from 'vitest/node';
 import type { TestModule, TestRunEndReason } from 'vitest/node';
+import { readThreats, unconfirmed } from '../operator/threat-table.ts';
 
 export interface TestCounts {
   passed: number;
@@ -44,9 +45,18 @@ export class CountingReporter extends MinimalReporter {
     super.onTestRunEnd(modules, unhandledErrors, reason);
     for (const module of modules) this.#nameSkipped(module);
     const counts = countTests(modules, unhandledErrors.length);
-    if (process.send !== undefined) process.send(counts);
+    if (process.send !== undefined) process.send({ ...counts, failed: counts.failed + this.#nameUnconfirmed(modules) });
     // Coverage is printed after this moment, so the last line waits for the end of the process.
     else process.once('exit', () => process.stdout.write(`${countsLine(counts)}\n`));
+  }
+
+  /** Names the tests that threats cite and that did not run. One that the runner did not even know is a failure. */
+  #nameUnconfirmed(modules: readonly TestModule[]): number {
+    const results = new Map(modules.filter((module) => module.errors().length === 0).map((module) =>
+      [module.relativeModuleId, Array.from(module.children.allTests(), (test) => ({ name: test.name, state: test.result().state }))]));
+    const found = unconfirmed(readThreats(), results);
+    for (const { words } of found) this.log(words);
+    return found.filter(({ isAbsent }) => isAbsent).length;
   }
 
   #nameSkipped(module: TestModule): void {
