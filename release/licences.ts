@@ -4,7 +4,7 @@ import { idAt, nameAt } from './lock.ts';
 import type { Lock } from './lock.ts';
 
 /** Permissive licences, which ask for no more than a notice. */
-const allowed: readonly string[] = ['0BSD', 'Apache-2.0', 'BSD-2-Clause', 'BSD-3-Clause', 'CC0-1.0', 'ISC', 'MIT', 'Unlicense'];
+const allowed: ReadonlySet<string> = new Set(['0BSD', 'Apache-2.0', 'BSD-2-Clause', 'BSD-3-Clause', 'CC0-1.0', 'ISC', 'MIT', 'Unlicense']);
 
 export interface Exception {
   readonly names: RegExp;
@@ -20,7 +20,7 @@ const knownExceptions: readonly Exception[] = [
 ];
 
 function isSatisfied(expression: parse.Info): boolean {
-  if ('license' in expression) return expression.exception === undefined && allowed.includes(expression.license);
+  if ('license' in expression) return expression.exception === undefined && allowed.has(expression.license);
   const sides = [expression.left, expression.right];
   return expression.conjunction === 'or' ? sides.some(isSatisfied) : sides.every(isSatisfied);
 }

@@ -9,7 +9,7 @@ const purlAt = (lock: Lock, folder: string): string =>
 
 function componentAt(lock: Lock, folder: string): object {
   const { version, license, integrity } = lock[folder]!;
-  const [name, group] = nameAt(lock, folder).split('/').reverse();
+  const [name, group] = nameAt(lock, folder).split('/').toReversed();
   const purl = purlAt(lock, folder);
   const digest = /sha512-(\S+)/u.exec(integrity ?? '')?.[1];
   const hashes = digest === undefined ? undefined : [{ alg: 'SHA-512', content: Buffer.from(digest, 'base64').toString('hex') }];
@@ -38,7 +38,8 @@ export function sbomOf(lock: Lock, bundled: Bundled): string {
     const isInstalled = folders.some((folder) => installed.has(folder));
     const places = distinct(folders.flatMap((folder) => bundled.get(folder) ?? []));
     const isRequired = places.length > 0 || folders.some((folder) => installed.get(folder)?.isOptional === false);
-    const facts = { installed: [String(isInstalled)], 'bundled-in': places, os, cpu, libc, 'install-script': hasInstallScript ? ['true'] : [] };
+    const script = hasInstallScript ? ['true'] : [];
+    const facts = { installed: [String(isInstalled)], 'bundled-in': places, os, cpu, libc, 'install-script': script };
     const properties = Object.entries(facts).flatMap(([name, values]) => values.map((value) => ({ name: `orrery:${name}`, value })));
     return { ...componentAt(lock, folders[0]!), scope: isRequired ? 'required' : 'optional', properties };
   });

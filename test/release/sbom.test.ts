@@ -25,8 +25,8 @@ test('the SBOM is valid against the official schema of CycloneDX 1.6', async () 
 }, 120_000);
 
 test('its bytes depend on no order and on no development tool, and its serial number on its contents', () => {
-  const reversed = Object.fromEntries(Object.entries(lock).reverse());
-  expect(sbomOf({ ...reversed, 'node_modules/vitest': { version: '0.0.0' } }, new Map([...bundled].reverse()))).toBe(text);
+  const reversed = Object.fromEntries(Object.entries(lock).toReversed());
+  expect(sbomOf({ ...reversed, 'node_modules/vitest': { version: '0.0.0' } }, new Map([...bundled].toReversed()))).toBe(text);
   const upgraded = sbomOf({ ...lock, 'node_modules/yaml': { ...lock['node_modules/yaml']!, version: '9.9.9' } }, bundled);
   expect(upgraded).not.toContain(/urn:uuid:[^"]+/u.exec(text)![0]);
 });
