@@ -291,6 +291,8 @@ export interface ProtocolDefinition {
   readonly messages: readonly MessageDefinition[];
   /** The observation kinds that its roles emit, each with a description. */
   readonly records: Readonly<Record<string, string>>;
+  /** The fields of those that have a schema. The catalogue of events is made from them. */
+  readonly recordFields?: Readonly<Record<string, Schema.Struct.Fields>>;
   readonly section?: SectionDefinition;
   /** Properties that hold in every scenario that uses the protocol. */
   readonly invariants: readonly Property[];

@@ -68,6 +68,7 @@ export function protocol<Messages extends Kinds, Observations extends Kinds = No
       defineMessage(kind, fields, keys[kind], { sealed: sealed.includes(kind), private: privateFieldOf(kind, fields) })),
     records: Object.fromEntries(Object.entries(observations).map(([kind, fields]) => [kind, aboutOf(fields)])),
     invariants: [], phrases: [], measures: [], ...sectionOf(name, options), ...others,
+    recordFields: observations,
     fields: { messages, observations, options: options ?? {} },
   };
   return defineProtocol(definition) as Protocol<Messages, Observations, Options>;

@@ -1,68 +1,82 @@
 /** What blocks report. A validator observes each event with the `height` of its block; `index` is its place among that block's events. */
-import type { NodeId } from '../../kernel/ids.ts';
-import type { Unsigned } from '../../kernel/integers.ts';
-import { marketEventWords } from '../market/events.ts';
-import type { MarketEvents } from '../market/events.ts';
-import type { Digest } from '../simplex/votes.ts';
-import type { Poll, ProposalStatus } from './entries.ts';
-import type { Action, Choice, CouncilOrder } from './transactions.ts';
+import * as Schema from 'effect/Schema';
+import { CountSchema as Count, DigestSchema as Digest, NodeIdSchema as Node } from '../define.ts';
+import { marketEventFields, marketEventWords } from '../market/events.ts';
+import { VoteKeySchema } from '../simplex/votes.ts';
+import { AmountSchema as Amount } from './amounts.ts';
+import { ActionSchema, choices, CouncilOrderSchema } from './transactions.ts';
 
-export type LockPurpose = 'unbonding' | 'escrow' | 'deposit';
-export type Offence = 'doubleVote' | 'downtime';
+const { Array: List, Literals, NullOr, String: Text } = Schema;
+const Account = Digest;
 
-type Who = { account: string; node: NodeId };
-type Lock = { lock: Digest; purpose: LockPurpose; account: string };
+export type LockPurpose = Events['lock-opened']['purpose'];
+export type Offence = Events['validator-slashed']['offence'];
 
-/** The data of each kind of event. */
-export type Events = MarketEvents & {
-  'genesis-account': { account: string; name: string; balance: Unsigned; bonded: Unsigned };
+const ActionType = Literals(ActionSchema.members.map(({ fields }) => fields.type.literal));
+const OrderType = Literals(CouncilOrderSchema.members.map(({ fields }) => fields.type.literal));
+const ProposalStatus = Literals(['active', 'defeated', 'queued', 'cancelled', 'executed']);
+const Poll = Schema.Struct({ snapshot: Count, deadline: Count, quorum: Amount, for: Amount, against: Amount, abstain: Amount });
+const who = { account: Account, node: Node };
+const lock = { lock: Digest, purpose: Literals(['unbonding', 'escrow', 'deposit']), account: Account };
+
+/** The fields of each kind of event. A change needs a new version in the catalogue (docs/events.md). */
+const eventFields = {
+  'genesis-account': { account: Account, name: Text, balance: Amount, bonded: Amount },
   /** `to` is that of a transfer; `amount` is that of a transfer, stake or unstake. */
   'transaction-finalized': {
-    id: Digest; from: string; nonce: number; type: Action['type']; fee: Unsigned; to: string | null; amount: Unsigned | null;
-  };
-  'balance-changed': { account: string; before: Unsigned; balance: Unsigned };
-  'stake-changed': { account: string; before: Unsigned; bonded: Unsigned };
+    id: Digest, from: Account, nonce: Count, type: ActionType, fee: Amount, to: NullOr(Account), amount: NullOr(Amount),
+  },
+  'balance-changed': { account: Account, before: Amount, balance: Amount },
+  'stake-changed': { account: Account, before: Amount, bonded: Amount },
   /** `before` and `after` sum the tokens in the entries that the block wrote, and `minted` is what it added to the supply. */
-  'block-settled': { proposer: string; fees: Unsigned; minted: Unsigned; before: Unsigned; after: Unsigned };
-  'lock-opened': Lock & { amount: Unsigned };
+  'block-settled': { proposer: Account, fees: Amount, minted: Amount, before: Amount, after: Amount },
+  'lock-opened': { ...lock, amount: Amount },
   /** `spent` was slashed, paid or forfeited. */
-  'lock-ended': Lock & { returned: Unsigned; spent: Unsigned };
-  'validator-registered': Who & { key: string };
+  'lock-ended': { ...lock, returned: Amount, spent: Amount },
+  'validator-registered': { ...who, key: VoteKeySchema },
   /** `stake` voted in the epoch of the offence. `bonded` and `unbonding` are what the account held before the slash. */
-  'validator-slashed': Who & {
-    offence: Offence; epoch: number; view: number; stake: Unsigned; rateBps: number; bonded: Unsigned; unbonding: Unsigned;
-    amount: Unsigned;
-  };
-  'validator-jailed': Who & { until: number };
-  'validator-unjailed': Who;
-  'validators-changed': { epoch: number; nodes: NodeId[]; powers: number[]; joined: NodeId[]; left: NodeId[] };
-  'reputation-changed': { account: string; score: number };
+  'validator-slashed': {
+    ...who, offence: Literals(['doubleVote', 'downtime']), epoch: Count, view: Count, stake: Amount, rateBps: Count, bonded: Amount,
+    unbonding: Amount, amount: Amount,
+  },
+  'validator-jailed': { ...who, until: Count },
+  'validator-unjailed': who,
+  'validators-changed': { epoch: Count, nodes: List(Node), powers: List(Count), joined: List(Node), left: List(Node) },
+  'reputation-changed': { account: Account, score: Count },
   /** `timelock` is the parameter at that height. */
   'proposal-moved': {
-    proposal: Digest; title: string; from: ProposalStatus | null; to: ProposalStatus; poll: Poll | null; executesAt: number | null;
-    timelock: number;
-  };
-  'proposal-voted': { proposal: Digest; account: string; choice: Choice; weight: Unsigned };
-  'proposal-extended': { proposal: Digest; before: number; deadline: number };
-  'parameter-changed': { proposal: Digest; parameter: string; before: Unsigned; value: Unsigned };
+    proposal: Digest, title: Text, from: NullOr(ProposalStatus), to: ProposalStatus, poll: NullOr(Poll), executesAt: NullOr(Count),
+    timelock: Count,
+  },
+  'proposal-voted': { proposal: Digest, account: Account, choice: Literals(choices), weight: Amount },
+  'proposal-extended': { proposal: Digest, before: Count, deadline: Count },
+  'parameter-changed': { proposal: Digest, parameter: Text, before: Amount, value: Amount },
   /** `proposal` is the one that the order cancels or schedules. */
-  'council-acted': { order: CouncilOrder['type']; nonce: number; signers: string[]; threshold: number; proposal: Digest | null };
-  'job-posted': { job: Digest; sponsor: string; model: Digest; rounds: number; reward: Unsigned; deadline: number };
-  'contribution-recorded': { job: Digest; round: number; account: string; update: Digest; samples: number };
-  'job-round-closed': { job: Digest; round: number; model: Digest; base: Digest; evidence: Digest; contributors: number; paid: Unsigned };
-  'contributor-paid': { job: Digest; round: number; account: string; update: Digest; samples: number; pay: Unsigned };
-  'job-ended': { job: Digest; status: 'finished' | 'expired'; round: number; model: Digest; refund: Unsigned };
+  'council-acted': { order: OrderType, nonce: Count, signers: List(Account), threshold: Count, proposal: NullOr(Digest) },
+  'job-posted': { job: Digest, sponsor: Account, model: Digest, rounds: Count, reward: Amount, deadline: Count },
+  'contribution-recorded': { job: Digest, round: Count, account: Account, update: Digest, samples: Count },
+  'job-round-closed': { job: Digest, round: Count, model: Digest, base: Digest, evidence: Digest, contributors: Count, paid: Amount },
+  'contributor-paid': { job: Digest, round: Count, account: Account, update: Digest, samples: Count, pay: Amount },
+  'job-ended': { job: Digest, status: Literals(['finished', 'expired']), round: Count, model: Digest, refund: Amount },
   /** `amount` is that of the receipt. The payer lost `paid`, the part of it that was still due, and the payee got that less `burned`. */
   'receipt-settled': {
-    payer: string; payee: string; client: NodeId; server: NodeId; serial: number; units: number; amount: number; paid: number;
-    burned: Unsigned;
-  };
+    payer: Account, payee: Account, client: Node, server: Node, serial: Count, units: Count, amount: Count, paid: Count, burned: Amount,
+  },
   /** `overdue` counts locks whose end has passed. `parameters` is their digest. It has no `index`. */
   'ledger-audited': {
-    minted: Unsigned; free: Unsigned; locked: Unsigned; treasury: Unsigned; burned: Unsigned; bonded: Unsigned; staked: Unsigned;
-    accounts: number; locks: number; overdue: number; parameters: Digest;
-  };
+    minted: Amount, free: Amount, locked: Amount, treasury: Amount, burned: Amount, bonded: Amount, staked: Amount, accounts: Count,
+    locks: Count, overdue: Count, parameters: Digest,
+  },
+  ...marketEventFields,
 };
+
+/** The data of each kind of event. */
+export type Events = { [Kind in keyof typeof eventFields]: Schema.Struct<(typeof eventFields)[Kind]>['Type'] };
+
+/** The fields of each kind as a validator observes it. */
+export const observedEventFields: Readonly<Record<string, Schema.Struct.Fields>> = Object.fromEntries(
+  Object.entries(eventFields).map(([kind, own]) => [kind, { ...own, height: Count, ...(kind !== 'ledger-audited' && { index: Count }) }]),
+);
 
 export const eventWords: Readonly<Record<keyof Events, string>> = {
   'genesis-account': 'an account of the genesis: its name, balance and stake',

@@ -3,7 +3,7 @@ import { toBigInt } from '../../kernel/integers.ts';
 import type { Property } from '../../kernel/properties.ts';
 import { defineProtocol } from '../define.ts';
 import { sometimes as sometimesObserved } from '../sometimes.ts';
-import { eventWords } from './events.ts';
+import { eventWords, observedEventFields } from './events.ts';
 import type { Events } from './events.ts';
 import { ledgerInvariants } from './invariants.ts';
 import { ledgerSection } from './options.ts';
@@ -50,6 +50,7 @@ export const ledgerProtocol = defineProtocol({
   },
   messages: [],
   records: eventWords,
+  recordFields: observedEventFields,
   section: ledgerSection,
   invariants: ledgerInvariants,
   phrases,

@@ -1,63 +1,82 @@
 /** What blocks report of the market. Like the ledger's other events, each is observed with its `height` and `index`. */
-import type { NodeId } from '../../kernel/ids.ts';
-import type { Unsigned } from '../../kernel/integers.ts';
-import type { Digest } from '../simplex/votes.ts';
-import type { AuditCause, EndStatus, Finding, JobStatus, Member, Standing, Subject } from './entries.ts';
-import type { MarketParameters } from './parameters.ts';
+import * as Schema from 'effect/Schema';
+import { CountSchema as Count, DigestSchema as Digest, NodeIdSchema as Node } from '../define.ts';
+import { AmountSchema as Amount } from '../ledger/amounts.ts';
+import { marketParameterNames } from './parameters.ts';
+import type { MarketParameterName } from './parameters.ts';
+
+const { Array: List, Literals, NullOr, String: Text } = Schema;
+const Account = Digest;
 
 /**
  * `silent`: no commitment, or no reveal where no audit was due. `unrevealed`: no reveal where one was. `withheld`: auditors or the sponsor
  * got no data. `refuted`: a dispute about the work was lost. `void`: no check could be made, and the worker loses nothing.
  */
-export type LeaseOutcome = 'paid' | 'silent' | 'unrevealed' | 'withheld' | 'refuted' | 'void';
+const Outcome = Literals(['paid', 'silent', 'unrevealed', 'withheld', 'refuted', 'void']);
+export type LeaseOutcome = typeof Outcome.Type;
 
-export type Earning = 'work' | 'audit' | 'beacon' | 'bounty' | 'defence';
-export type Charge = 'baseFee' | 'silence' | 'fraud' | 'falseAttestation' | 'deposit';
+export type Earning = MarketEvents['market-paid']['for'];
+export type Charge = MarketEvents['market-charged']['for'];
 
-type OfLease = { job: Digest; lease: number };
+const EndStatus = Literals(['settled', 'expired', 'cancelled', 'failed']);
+const JobStatus = Literals([
+  'draft', 'funded', 'assigned', 'committed', 'revealed', 'accepted', 'disputed', 'resolved', ...EndStatus.literals,
+]);
+const Standing = Literals(['active', 'paused', 'left', 'banned']);
+const Subject = Literals(['segment', 'lease', 'delivery']);
+const ofLease = { job: Digest, lease: Count };
 
-export type MarketEvents = {
-  'market-opened': MarketParameters;
-  'consent-registered': { consent: Digest; owner: string; sponsor: string; data: Digest; purpose: string; until: number };
-  'consent-cancelled': { consent: Digest; owner: string };
+export const marketEventFields = {
+  'market-opened': Object.fromEntries(marketParameterNames.map((name) => [name, Count])) as Record<MarketParameterName, typeof Count>,
+  'consent-registered': { consent: Digest, owner: Account, sponsor: Account, data: Digest, purpose: Text, until: Count },
+  'consent-cancelled': { consent: Digest, owner: Account },
   /** `ticket` and `target` are null for an auditor. */
-  'member-joined': { account: string; node: NodeId; role: Member['role']; stake: Unsigned; ticket: Digest | null; target: Digest | null };
-  'member-moved': { account: string; from: Standing; to: Standing; freeAt: number | null };
-  'member-staked': { account: string; amount: Unsigned };
-  'member-withdrew': { account: string; amount: Unsigned };
+  'member-joined': {
+    account: Account, node: Node, role: Literals(['worker', 'auditor']), stake: Amount, ticket: NullOr(Digest), target: NullOr(Digest),
+  },
+  'member-moved': { account: Account, from: Standing, to: Standing, freeAt: NullOr(Count) },
+  'member-staked': { account: Account, amount: Amount },
+  'member-withdrew': { account: Account, amount: Amount },
   'job-drafted': {
-    job: Digest; sponsor: string; steps: number; stepGas: number; units: number; reward: Unsigned; consent: Digest; purpose: string;
-    data: Digest; artifact: Digest;
-  };
+    job: Digest, sponsor: Account, steps: Count, stepGas: Count, units: Count, reward: Amount, consent: Digest, purpose: Text,
+    data: Digest, artifact: Digest,
+  },
   /** `by` sent the call that moved it, and is null if the ledger did. */
-  'job-moved': { job: Digest; from: JobStatus | null; to: JobStatus; deadline: number; by: string | null };
+  'job-moved': { job: Digest, from: NullOr(JobStatus), to: JobStatus, deadline: Count, by: NullOr(Account) },
   'job-closed': {
-    job: Digest; sponsor: string; status: EndStatus; reason: string; done: number; steps: number; artifact: Digest; spent: Unsigned;
-    refund: Unsigned;
-  };
-  'lease-offered': { job: Digest; offer: number; worker: string; steps: number; speed: number };
-  'lease-begun': OfLease & {
-    worker: string; consent: Digest; artifact: Digest; first: number; steps: number; gas: number; pay: Unsigned; stake: Unsigned;
-  };
-  'lease-committed': OfLease & { worker: string; root: Digest };
-  'beacon-opened': { round: number; members: string[] };
+    job: Digest, sponsor: Account, status: EndStatus, reason: Text, done: Count, steps: Count, artifact: Digest, spent: Amount,
+    refund: Amount,
+  },
+  'lease-offered': { job: Digest, offer: Count, worker: Account, steps: Count, speed: Count },
+  'lease-begun': {
+    ...ofLease, worker: Account, consent: Digest, artifact: Digest, first: Count, steps: Count, gas: Count, pay: Amount, stake: Amount,
+  },
+  'lease-committed': { ...ofLease, worker: Account, root: Digest },
+  'beacon-opened': { round: Count, members: List(Account) },
   /** `value` is null if all members withheld their secrets. */
-  'beacon-closed': { round: number; value: Digest | null; withheld: string[] };
+  'beacon-closed': { round: Count, value: NullOr(Digest), withheld: List(Account) },
   /** `candidates` counts the auditors from which it drew. */
-  'challenge-drawn': OfLease & { round: number; cause: AuditCause | null; segments: number[]; auditors: string[]; candidates: number };
-  'lease-revealed': OfLease & { worker: string; result: Digest };
-  'lease-attested': OfLease & { auditor: string; finding: Finding };
+  'challenge-drawn': {
+    ...ofLease, round: Count, cause: NullOr(Literals(['rate', 'probation', 'withheldSecret'])), segments: List(Count),
+    auditors: List(Account), candidates: Count,
+  },
+  'lease-revealed': { ...ofLease, worker: Account, result: Digest },
+  'lease-attested': { ...ofLease, auditor: Account, finding: Literals(['sound', 'unavailable', 'disputed', 'silent']) },
   /** `speed` is the worker's after this lease. */
-  'lease-ended': OfLease & { worker: string; outcome: LeaseOutcome; steps: number; pay: Unsigned; slashed: Unsigned; speed: number };
-  'dispute-opened': OfLease & { challenger: string; subject: Subject; first: number; steps: number; deposit: Unsigned };
-  'dispute-narrowed': OfLease & { first: number; steps: number };
+  'lease-ended': { ...ofLease, worker: Account, outcome: Outcome, steps: Count, pay: Amount, slashed: Amount, speed: Count },
+  'dispute-opened': { ...ofLease, challenger: Account, subject: Subject, first: Count, steps: Count, deposit: Amount },
+  'dispute-narrowed': { ...ofLease, first: Count, steps: Count },
   /** `found` is null for a false witness. */
-  'step-refereed': OfLease & { defender: string; step: number; claimed: Digest; found: Digest | null };
-  'dispute-resolved': OfLease & { challenger: string; subject: Subject; winner: string; by: 'referee' | 'deadline' };
-  'market-paid': { account: string; for: Earning; amount: Unsigned; job: Digest | null };
-  'market-charged': { account: string; for: Charge; amount: Unsigned; job: Digest | null };
-  'base-fee-moved': { before: Unsigned; baseFee: Unsigned; used: number };
+  'step-refereed': { ...ofLease, defender: Account, step: Count, claimed: Digest, found: NullOr(Digest) },
+  'dispute-resolved': { ...ofLease, challenger: Account, subject: Subject, winner: Account, by: Literals(['referee', 'deadline']) },
+  'market-paid': { account: Account, for: Literals(['work', 'audit', 'beacon', 'bounty', 'defence']), amount: Amount, job: NullOr(Digest) },
+  'market-charged': {
+    account: Account, for: Literals(['baseFee', 'silence', 'fraud', 'falseAttestation', 'deposit']), amount: Amount, job: NullOr(Digest),
+  },
+  'base-fee-moved': { before: Amount, baseFee: Amount, used: Count },
 };
+
+export type MarketEvents = { [Kind in keyof typeof marketEventFields]: Schema.Struct<(typeof marketEventFields)[Kind]>['Type'] };
 
 export const marketEventWords: Readonly<Record<keyof MarketEvents, string>> = {
   'market-opened': 'the first block of a chain with a market: its parameters',

@@ -5,7 +5,7 @@ import { always, forgetJob, leaseWords, short, take } from './history.ts';
 import type { ById } from './history.ts';
 
 /** `drawn` are the auditors that have no finding yet, and `rights` names an account once for each dispute that it may still open. */
-type Rights = { sponsor: string; drawn: string[]; rights: string[] };
+type Rights = { sponsor: string; drawn: readonly string[]; rights: string[] };
 
 export const challengersHaveStanding = always('a challenger is the sponsor or an auditor of the lease', (): ById<Rights> => ({}), {
   'job-drafted'({ job, sponsor }, jobs) {
