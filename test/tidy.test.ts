@@ -79,7 +79,8 @@ test('every file of src is reached from the command line, and every file of the 
   ];
   // What roles of others import, and lists of what ships.
   const roles = [
-    'src/index.ts', 'src/actors/registry.ts', 'src/actors/adversaries/registry.ts', 'src/kernel/well-formed.ts',
+    'src/index.ts', 'src/client/node-client.ts',
+    'src/actors/registry.ts', 'src/actors/adversaries/registry.ts', 'src/kernel/well-formed.ts',
   ];
   // What pages of others import, likewise.
   const pages = ['src/browser/simulator.ts', 'src/browser/worker.ts'];

@@ -1,31 +1,21 @@
 /** Generates through the operations of a live `inference-client`, over its control API. Only tokens reach the node, and no text. */
 import { Agent } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
-import * as Schema from 'effect/Schema';
-import type { ValueMap } from '../kernel/codec.ts';
+import { ControlClient } from '../client/control-client.ts';
+import type { ResultOf } from '../client/control-client.ts';
+import { NoAnswer, NodeApiError, Refused, TryLater } from '../client/errors.ts';
 import { printable } from '../kernel/plain-words.ts';
-import { operationsPath } from '../node/control/answers.ts';
-import { jsonToValue, valueToJson } from '../platform/json-value.ts';
-import { CountSchema, NodeIdSchema } from '../protocols/define.ts';
-import { askControl } from '../service/control-client.ts';
+import { inferenceOperations } from '../protocols/inference/operations.ts';
+import type { InputOf, ModelAnswer } from '../protocols/inference/operations.ts';
 import { ApiError } from './api-error.ts';
 import type { Generation } from './served-model.ts';
 
-/** The fields that are read of each result; a later version of a node may send more. */
-const Described = Schema.Struct({
-  name: Schema.String, shape: Schema.Unknown, contextTokens: CountSchema, endTokens: Schema.Array(CountSchema), ready: Schema.Boolean,
-  route: Schema.Array(Schema.Struct({ server: NodeIdSchema, from: CountSchema, to: CountSchema })),
-});
-const isDescribed = Schema.is(Described);
-const isBegun = Schema.is(Schema.Struct({ request: Schema.String }));
-const isRead = Schema.is(Schema.Struct({ tokens: Schema.Array(CountSchema), end: Schema.NullOr(Schema.String), words: Schema.String }));
-const isRefusal = Schema.is(Schema.Struct({ message: Schema.String, declined: Schema.optionalKey(Schema.String) }));
-const hasResult = Schema.is(Schema.Struct({ result: Schema.Unknown }));
+type Operations = typeof inferenceOperations;
 
-export type NodeModel = typeof Described.Type;
+export type NodeModel = ModelAnswer;
 
-/** Longer than a control server waits for its actor. */
-const answerTimeoutMs = 12_000;
+/** The endpoint's own caller is told to try again, unless the node asks for a short wait. */
+const waitMsMax = 2_000;
 /** Shorter than a control server keeps an idle connection. */
 const idleMs = 2_000;
 
@@ -45,26 +35,23 @@ export class NodeFailed extends ApiError {
 }
 
 export class ClientNode {
-  readonly #address: string;
-  readonly #token: string;
-  readonly #agent: Agent | false;
+  readonly #client: ControlClient<Operations>;
 
   /** `address` is that of the node's control server, and `token` its token. */
   constructor(address: string, token: string) {
-    this.#address = address;
-    this.#token = token;
-    this.#agent = address.startsWith('http:') && new Agent({ keepAlive: true, timeout: idleMs });
+    const agent = address.startsWith('http:') && new Agent({ keepAlive: true, timeout: idleMs });
+    this.#client = new ControlClient(address, { token, agent, waitMsMax, operations: inferenceOperations });
   }
 
   /** Throws `NodeFailed`. */
   describe(signal: AbortSignal): Promise<NodeModel> {
-    return this.#ask('inference.model', {}, isDescribed, signal);
+    return this.#ask('inference.model', {}, signal);
   }
 
   /** Is a `Generate`. The node generates ahead, and does not wait for reads. */
   async *generate({ prompt, tokensMax, sampling }: Generation, signal: AbortSignal): AsyncGenerator<number, void> {
     // Without the signal, because only the answer names the request that must then be cancelled.
-    const { request } = await this.#ask('inference.begin', { prompt, tokensMax, sampling }, isBegun);
+    const { request } = await this.#ask('inference.begin', { prompt, tokensMax, sampling });
     try {
       for (let from = 0; from < tokensMax; ) {
         const { tokens, end, words } = await this.#read(request, from, signal);
@@ -79,7 +66,7 @@ export class ClientNode {
       }
     } finally {
       // If this fails, the node finishes the request and then forgets it.
-      void this.#ask('inference.cancel', { request }, Schema.is(Schema.Unknown)).catch(() => {});
+      void this.#ask('inference.cancel', { request }).catch(() => {});
     }
   }
 
@@ -87,30 +74,33 @@ export class ClientNode {
   async #read(request: string, from: number, signal: AbortSignal) {
     for (;;) {
       try {
-        return await this.#ask('inference.read', { request, from }, isRead, signal);
+        return await this.#ask('inference.read', { request, from }, signal);
       } catch (error) {
         if (!(error instanceof NodeFailed && error.answered === 504)) throw error;
       }
     }
   }
 
-  async #ask<Result>(name: string, input: ValueMap, isResult: (value: unknown) => value is Result, signal?: AbortSignal): Promise<Result> {
-    const node = `The node at ${this.#address}`;
-    const body = valueToJson(input);
-    const asked = { token: this.#token, body, timeoutMs: answerTimeoutMs, agent: this.#agent, ...(signal && { signal }) };
-    const { code, text } = await askControl(new URL(operationsPath + name, this.#address), asked).catch((error: NodeJS.ErrnoException) => {
-      throw new NodeFailed(`${node} does not answer (${error.code ?? error.message}).`);
+  #ask<Name extends keyof Operations>(name: Name, input: InputOf<Name>, signal?: AbortSignal): Promise<ResultOf<Operations[Name]>> {
+    return this.#client.call(name, input, { signal }).catch((error: unknown) => {
+      throw error instanceof NodeApiError ? this.#failureOf(error) : error;
     });
-    const answer: unknown = jsonToValue(text);
-    if (code === 200 && hasResult(answer) && isResult(answer.result)) return answer.result;
-    if (code === 404 || !isRefusal(answer)) throw new NodeFailed(`${node} does not answer as an inference-client of this version.`, code);
-    if (answer.declined === 'busy') throw new ApiError('rate_limit_exceeded', `${node} has as many requests as it takes. Try again soon.`);
-    if (code === 413 || answer.declined === 'contextTooLong') throw this.#tooLong();
-    throw new NodeFailed(`${node} refused: ${shown(answer.message)}`, code);
+  }
+
+  #failureOf(error: NodeApiError): ApiError {
+    const node = `The node at ${this.#client.address}`;
+    if (error instanceof NoAnswer) return new NodeFailed(`${node} does not answer (${error.reason}).`);
+    if (!(error instanceof Refused) || error.status === 404) {
+      return new NodeFailed(`${node} does not answer as an inference-client of this version.`, 404);
+    }
+    if (error instanceof TryLater) return new NodeFailed(`${node} refused: ${error.words}`, 503);
+    if (error.declined === 'busy') return new ApiError('rate_limit_exceeded', `${node} has as many requests as it takes. Try again soon.`);
+    if (error.status === 413 || error.declined === 'contextTooLong') return this.#tooLong();
+    return new NodeFailed(`${node} refused: ${error.words}`, error.status);
   }
 
   #tooLong(): ApiError {
-    const message = `The node at ${this.#address} takes no request of this length. Shorten it, or ask for fewer tokens.`;
+    const message = `The node at ${this.#client.address} takes no request of this length. Shorten it, or ask for fewer tokens.`;
     return new ApiError('context_length_exceeded', message);
   }
 }

@@ -2,6 +2,7 @@
 import * as Schema from 'effect/Schema';
 import type { OperationDefinition } from '../actors/peers/part.ts';
 import { refusalStatuses } from '../kernel/admission.ts';
+import { opened } from '../node/control/json-schemas.ts';
 import { refusals } from './refused.ts';
 import { pathOf } from './routes.ts';
 import type { Json } from './routes.ts';
@@ -13,8 +14,10 @@ const refusal = Schema.Struct({
 
 export function openApiOf(operations: readonly OperationDefinition[]): Json {
   const schemas: Record<string, unknown> = {};
-  const contentOf = (source: Schema.Top): Json => {
-    const { schema, definitions } = Schema.toJsonSchemaDocument(source, { onExcessProperty: 'error' });
+  // Answers may gain fields; inputs take none but their own.
+  const contentOf = (source: Schema.Top, isInput = false): Json => {
+    const closed = Schema.toJsonSchemaDocument(source, { onExcessProperty: 'error' });
+    const { schema, definitions } = isInput ? closed : opened(closed);
     Object.assign(schemas, definitions);
     return { 'application/json': { schema } };
   };
@@ -22,7 +25,7 @@ export function openApiOf(operations: readonly OperationDefinition[]): Json {
   const errors = Object.fromEntries(kinds.map(([kind, [status]]) => [status, { $ref: `#/components/responses/${kind}` }]));
   const paths = operations.map(({ name, about, input, result, readOnly }) => {
     const common = { summary: about, responses: { 200: { description: 'The result', content: contentOf(result) }, ...errors } };
-    const post = { operationId: name, ...common, requestBody: { content: contentOf(input) } };
+    const post = { operationId: name, ...common, requestBody: { content: contentOf(input, true) } };
     return [pathOf(name), readOnly === true && Schema.is(input)({}) ? { post, get: common } : { post }];
   });
   const document = {

@@ -11,7 +11,7 @@ import { promisify } from 'node:util';
 import OpenAI from 'openai';
 import { makeNodeId } from '../../src/kernel/ids.ts';
 import type { NodeId } from '../../src/kernel/ids.ts';
-import { askControl } from '../../src/service/control-client.ts';
+import { ControlClient } from '../../src/client/control-client.ts';
 import { readControlAddresses } from '../../src/service/control-addresses.ts';
 import { freeRange } from './free-range.ts';
 
@@ -96,7 +96,7 @@ export class LayerCluster {
   async inputsOf(node: NodeId, kind: string): Promise<number> {
     const read = readControlAddresses(this.folderOf(node));
     if (read.kind === 'refused') throw new Error(read.words);
-    const { text } = await askControl(new URL('/metrics', read.nodes[0]!.address), { token: undefined, timeoutMs: 60_000 });
+    const text = await new ControlClient(read.nodes[0]!.address, { timeoutMs: 60_000 }).metrics();
     return Number(new RegExp(String.raw`^orrery_inputs_total\{kind="${kind}"\} (\d+)`, 'mu').exec(text)?.[1] ?? 0);
   }
 

@@ -35,7 +35,7 @@ export interface Files {
 
 type Public = Exclude<keyof Files, 'wallet'>;
 
-export const provedFields = {
+const provedFields = {
   header: HeaderSchema, certificate: CertificateSchema, key: StateKeySchema, value: Schema.Unknown, proof: StateProofSchema,
 };
 

@@ -1,26 +1,16 @@
 /** The validators that a verb asks: where their control servers are, and their answers after a check of their form. */
 import { existsSync } from 'node:fs';
-import * as Schema from 'effect/Schema';
+import { ControlClient } from '../../client/control-client.ts';
+import { Declined, NoAnswer, NodeApiError, Refused, TryLater, Unauthorized } from '../../client/errors.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { parseNodeId } from '../../kernel/ids.ts';
-import { printable } from '../../kernel/plain-words.ts';
-import { operationsPath } from '../../node/control/answers.ts';
-import { jsonToValue, valueToJson } from '../../platform/json-value.ts';
-import { acceptanceOf } from '../../protocols/acceptance.ts';
-import { CheckpointSchema, HeadSchema } from '../../protocols/chain/heads.ts';
 import { chainOperations } from '../../protocols/chain/operations.ts';
 import type { OperationResults } from '../../protocols/chain/operations.ts';
-import { CountSchema, DigestSchema, NodeIdSchema } from '../../protocols/define.ts';
-import { BlockSchema } from '../../protocols/ledger/blocks.ts';
-import { schemeNames } from '../../protocols/simplex/signatures.ts';
-import { CertificateSchema, SignatureSchema, VoteKeySchema } from '../../protocols/simplex/votes.ts';
 import { problemText } from '../../scenario/problems.ts';
 import { readControlAddresses } from '../../service/control-addresses.ts';
 import type { ControlledPlace } from '../../service/control-addresses.ts';
-import { askControl } from '../../service/control-client.ts';
 import { readToken } from '../../service/secret-file.ts';
 import { CommandRefused } from '../command-refused.ts';
-import { provedFields } from './files.ts';
 import { folderOf } from './flags.ts';
 import type { Call } from './flags.ts';
 import { ChainFailed } from './outcomes.ts';
@@ -28,35 +18,7 @@ import { ChainFailed } from './outcomes.ts';
 type Name = keyof OperationResults;
 export type Status = OperationResults['chain.status'];
 
-const Word = Schema.String.check(Schema.isPattern(/^[A-Za-z]{1,64}$/u));
-const isWord = Schema.is(Word);
-
-const resultFields: Readonly<Record<Name, Schema.Struct.Fields>> = {
-  'chain.status': {
-    node: NodeIdSchema, chain: DigestSchema, signatures: Schema.Literals(schemeNames), standing: Word, height: CountSchema,
-    digest: DigestSchema, epoch: CountSchema, view: CountSchema, leader: NodeIdSchema, validators: CountSchema,
-    oldestBlock: Schema.NullOr(CountSchema), mempool: CountSchema,
-  },
-  'chain.block': { block: BlockSchema, certificate: Schema.NullOr(CertificateSchema) },
-  'chain.prove': provedFields,
-  'chain.checkpoint': CheckpointSchema.fields,
-  'chain.handover': HeadSchema.fields,
-  'chain.submit': { id: DigestSchema },
-  'chain.trust': { height: CountSchema },
-  'chain.possession': { node: NodeIdSchema, key: VoteKeySchema, proof: SignatureSchema },
-};
-
-/** The declared fields of a result; a later version of a node may send more. Undefined if one is malformed. */
-function resultIn(name: Name, given: unknown): unknown {
-  if (typeof given !== 'object' || given === null) return undefined;
-  const result = Object.fromEntries(Object.keys(resultFields[name]).map((field) => [field, (given as ValueMap)[field]]));
-  const isComplete = !Object.values(result).includes(undefined);
-  return isComplete && acceptanceOf(Schema.Struct(resultFields[name]), 'refused')(result) ? result : undefined;
-}
-
-/** Longer than a control server waits for its actor. */
-const answerTimeoutMs = 12_000;
-const statusTimeoutMs = 5_000;
+const statusPatience = { timeoutMs: 5_000, waitMsMax: 2_000 };
 /** How long the choice of a node waits for the others, once one has answered. */
 const stragglersMs = 300;
 
@@ -76,34 +38,38 @@ export class Validator {
   async ask<Asked extends Name>(name: Asked, input: ValueMap = {}, cancel?: AbortSignal): Promise<OperationResults[Asked]> {
     const { changes } = chainOperations[name];
     const signal = cancel === undefined ? this.#signal : AbortSignal.any([this.#signal, cancel]);
-    // A read shows the token only to a server that asks for it.
-    let answer = await this.#post(name, input, changes, signal);
-    if (answer.code === 401 && !changes) answer = await this.#post(name, input, true, signal);
-    const { result, declined, message } = (jsonToValue(answer.text) ?? {}) as ValueMap;
-    const said = typeof message === 'string' ? printable(message.slice(0, 300)) : `it answered with status ${answer.code}`;
-    if (answer.code === 401) throw new CommandRefused(`${this.name} refused: ${said}. Give the token's file with --token-file`);
-    if (answer.code === 409 && isWord(declined)) {
-      if (declined === 'starting') throw new ChainFailed('unavailable', declined, `${this.name} is starting`);
-      if (declined === 'noFinalBlock') throw new ChainFailed('unavailable', declined, `${this.name} has no final block yet`);
-      throw new ChainFailed('declined', declined, `${this.name} declined: ${declined}`);
+    try {
+      return await this.#call(name, input, changes, signal).catch((error: unknown) => {
+        // A read shows the token only to a server that asks for it.
+        if (error instanceof Unauthorized && !changes) return this.#call(name, input, true, signal);
+        throw error;
+      });
+    } catch (error) {
+      throw error instanceof NodeApiError ? this.#failureOf(name, error) : error;
     }
-    if (answer.code === 503 || answer.code === 504) throw new ChainFailed('unavailable', 'busy', `${this.name} is not ready: ${said}`);
-    const checked = answer.code === 200 ? resultIn(name, result) : undefined;
-    if (checked !== undefined) return checked as OperationResults[Asked];
-    throw new ChainFailed('unavailable', 'notValidator', `${this.name} does not answer ${name} as a validator of this version does`);
   }
 
-  async #post(name: Name, input: ValueMap, withToken: boolean, signal: AbortSignal): ReturnType<typeof askControl> {
+  async #call<Asked extends Name>(name: Asked, input: ValueMap, withToken: boolean, signal: AbortSignal): Promise<OperationResults[Asked]> {
     const { address, tokenFile } = this.#place;
     const token = withToken && tokenFile !== undefined ? readToken(tokenFile) : undefined;
     if (token?.kind === 'refused') throw new CommandRefused(problemText(token.problem));
-    const timeoutMs = name === 'chain.status' ? statusTimeoutMs : answerTimeoutMs;
-    try {
-      return await askControl(new URL(operationsPath + name, address), { token: token?.text, body: valueToJson(input), timeoutMs, signal });
-    } catch (error) {
-      const { code, message } = error as NodeJS.ErrnoException;
-      throw new ChainFailed('unavailable', 'unreachable', `${this.name} does not answer: ${code ?? message}`);
+    const options = { token: token?.text, operations: chainOperations, ...(name === 'chain.status' && statusPatience) };
+    return await new ControlClient(address, options).call<Name>(name, input, { signal }) as OperationResults[Asked];
+  }
+
+  #failureOf(name: Name, error: NodeApiError): Error {
+    if (error instanceof NoAnswer) return new ChainFailed('unavailable', 'unreachable', `${this.name} does not answer: ${error.reason}`);
+    if (error instanceof Unauthorized) {
+      return new CommandRefused(`${this.name} refused: ${error.words}. Give the token's file with --token-file`);
     }
+    const declined = error instanceof Declined ? (error.declined ?? '') : '';
+    if (declined === 'starting') return new ChainFailed('unavailable', declined, `${this.name} is starting`);
+    if (declined === 'noFinalBlock') return new ChainFailed('unavailable', declined, `${this.name} has no final block yet`);
+    if (/^[A-Za-z]{1,64}$/u.test(declined)) return new ChainFailed('declined', declined, `${this.name} declined: ${declined}`);
+    if (error instanceof TryLater || (error instanceof Refused && [503, 504].includes(error.status))) {
+      return new ChainFailed('unavailable', 'busy', `${this.name} is not ready: ${error.words}`);
+    }
+    return new ChainFailed('unavailable', 'notValidator', `${this.name} does not answer ${name} as a validator of this version does`);
   }
 
   /** The nodes of several machines have the same addresses on loopback, so the name is checked. */

@@ -1,14 +1,12 @@
 /** `orrery receipts PLACE`: asks each layer server and client there. It ends as `stalled` if one is silent, and `fail` if one declines. */
-import * as Schema from 'effect/Schema';
+import { ControlClient } from '../../client/control-client.ts';
+import { NoAnswer, NodeApiError, Refused } from '../../client/errors.ts';
 import { parseNodeId } from '../../kernel/ids.ts';
 import { grouped, printable, printableJson } from '../../kernel/plain-words.ts';
-import { operationsPath } from '../../node/control/answers.ts';
-import { jsonToValue } from '../../platform/json-value.ts';
-import { StatusSchema } from '../../protocols/receipts/operations.ts';
+import { clientReceiptOperations } from '../../protocols/receipts/operations.ts';
 import type { ClientStatus, ServerStatus } from '../../protocols/receipts/operations.ts';
 import { problemText } from '../../scenario/problems.ts';
 import { readControlAddresses } from '../../service/control-addresses.ts';
-import { askControl } from '../../service/control-client.ts';
 import { readToken } from '../../service/secret-file.ts';
 import { tableLines } from '../chain/outcomes.ts';
 import { CommandRefused } from '../command-refused.ts';
@@ -24,10 +22,6 @@ export interface ReceiptsFlags {
 type Status = ServerStatus | ClientStatus;
 type Failure = { readonly error: string; readonly exitCode: number };
 
-const answerTimeoutMs = 12_000;
-const hasStatus = Schema.is(Schema.Struct({ result: StatusSchema }));
-const isRefusal = Schema.is(Schema.Struct({ message: Schema.String }));
-
 function tokenIn(file: string | undefined, address: string): string {
   if (file === undefined) throw new CommandRefused(`the node at ${address} needs its token: name the file with --token-file`);
   const read = readToken(file);
@@ -36,14 +30,16 @@ function tokenIn(file: string | undefined, address: string): string {
 }
 
 async function ask(address: string, token: string, server: string | undefined, signal: AbortSignal): Promise<Status | Failure> {
-  const url = new URL(`${operationsPath}receipts.${server === undefined ? 'status' : 'pardon'}`, address);
-  const answered = await askControl(url, { token, body: JSON.stringify({ server }), timeoutMs: answerTimeoutMs, signal })
-    .catch(({ code, message }: NodeJS.ErrnoException) => code ?? message);
-  if (typeof answered === 'string') return { error: `does not answer (${answered})`, exitCode: exitCodes.stalled };
-  const answer: unknown = jsonToValue(answered.text);
-  if (answered.code === 200 && hasStatus(answer)) return answer.result;
-  const why = answered.code !== 404 && isRefusal(answer) ? `refused: ${answer.message.slice(0, 500)}` : 'has no such operation on receipts';
-  return { error: why, exitCode: exitCodes.fail };
+  const node = new ControlClient(address, { token, operations: clientReceiptOperations });
+  try {
+    if (server === undefined) return await node.call('receipts.status', {}, { signal });
+    return await node.call('receipts.pardon', { server }, { signal });
+  } catch (error) {
+    if (!(error instanceof NodeApiError)) throw error;
+    if (error instanceof NoAnswer) return { error: `does not answer (${error.reason})`, exitCode: exitCodes.stalled };
+    const why = error instanceof Refused && error.status !== 404 ? `refused: ${error.words}` : 'has no such operation on receipts';
+    return { error: why, exitCode: exitCodes.fail };
+  }
 }
 
 const table = (head: readonly string[], rows: readonly (readonly (string | number)[])[]): string[] =>

@@ -4,24 +4,22 @@
  *
  * Nodes that do not answer are listed on standard error, and the exit code is then that of a failure.
  */
-import * as Option from 'effect/Option';
-import * as Schema from 'effect/Schema';
+import { ControlClient } from '../../client/control-client.ts';
+import { NoAnswer, NodeApiError, TryLater, Unauthorized } from '../../client/errors.ts';
 import { counted, printable, printableJson } from '../../kernel/plain-words.ts';
 import { parseNodeId } from '../../kernel/ids.ts';
 import { readControlAddresses } from '../../service/control-addresses.ts';
 import type { ControlledPlace } from '../../service/control-addresses.ts';
-import { askControl } from '../../service/control-client.ts';
 import { endOfNode } from '../../run/live/ended-node.ts';
 import { readToken } from '../../service/secret-file.ts';
 import { problemText } from '../../scenario/problems.ts';
-import { statusSchema } from '../../node/control/answers.ts';
 import type { NodeStatus } from '../../node/control/answers.ts';
 import type { LifeEnded } from '../../node/host/journal-entry.ts';
 import { CommandRefused } from '../command-refused.ts';
 import { exitCodes } from '../exit-codes.ts';
 import type { StatusFlags, Surroundings } from '../surroundings.ts';
 
-const answerTimeoutMs = 5_000;
+const patience = { timeoutMs: 5_000, waitMsMax: 2_000 };
 
 /** The status of a node that has ended, in the same form as that of the others. */
 type EndedNode = { readonly node: string; readonly role: string; readonly phase: LifeEnded['how']; readonly words: string };
@@ -64,20 +62,17 @@ async function answerOf({ address, node, data }: ControlledPlace, token: string 
   const who = node === undefined ? address : `${node} at ${address}`;
   const none = (words: string): Answer => ({ kind: 'none', words: `${who} ${words}` });
   try {
-    const { code, text } = await askControl(new URL('/v1/status', address), { token, timeoutMs: answerTimeoutMs });
-    if (code === 401) return none('requires a token: give its file with --token-file');
-    const decoded = Schema.decodeUnknownOption(statusSchema)(JSON.parse(text));
-    return Option.match(decoded, { onNone: () => none(notOrrery), onSome: (said): Answer => ({ kind: 'status', status: said }) });
+    return { kind: 'status', status: await new ControlClient(address, { token, ...patience }).status() };
   } catch (error) {
-    if (error instanceof SyntaxError) return none(notOrrery);
-    const { code, message } = error as NodeJS.ErrnoException;
+    if (!(error instanceof NodeApiError)) throw error;
+    if (error instanceof Unauthorized) return none('requires a token: give its file with --token-file');
+    if (error instanceof TryLater) return none(`refused: ${error.words}`);
+    if (!(error instanceof NoAnswer)) return none('answers, but is not an Orrery node');
     const end = node === undefined || data === undefined ? undefined : endOfNode(data, node);
-    if (end === undefined) return none(`does not answer: ${code ?? message}`);
+    if (end === undefined) return none(`does not answer: ${error.reason}`);
     return { kind: 'ended', end: { node: node!, role: parseNodeId(node!)?.role ?? '', phase: end.how, words: end.words } };
   }
 }
-
-const notOrrery = 'answers, but is not an Orrery node';
 
 /** `client-00  client  finished` */
 function endLine({ node, role, phase, words }: EndedNode): string {

@@ -10,9 +10,9 @@ const Check = Schema.Struct({
   name: Schema.String,
   passes: Schema.Boolean,
   words: Schema.String.annotate(about('A human-readable result.')),
-});
+}).annotate({ identifier: 'Check' });
 
-export const healthSchema = Schema.Struct({ checks: Schema.Array(Check) });
+export const healthSchema = Schema.Struct({ checks: Schema.Array(Check) }).annotate({ identifier: 'Health' });
 export type Health = (typeof healthSchema)['Type'];
 
 /** The name of an operation follows it. */
@@ -50,10 +50,23 @@ export const peersSchema = Schema.Struct({
 }).annotate({ identifier: 'Peers' });
 export type NodePeers = (typeof peersSchema)['Type'];
 
-/** The state of the network's work, in the terms of its system. */
-export const workSchema = ({ name, quality }: WorkDefinition) => Schema.Struct({
+/** The body of every refusal. */
+export const problemSchema = Schema.Struct({
+  message: Schema.String.annotate(about('For people; its wording may change.')),
+  code: Schema.optionalKey(Schema.String.annotate(about('RATE_LIMITED, QUOTA_EXCEEDED or BACKPRESSURE. Later versions may add codes.'))),
+  declined: Schema.optionalKey(Schema.String.annotate(about('The word with which the node or its actor declined an operation.'))),
+  _tag: Schema.optionalKey(Schema.Literals(['Unauthorized', 'NotPossible'])),
+});
+export type Problem = (typeof problemSchema)['Type'];
+
+export const workFields = {
   phase: Schema.Literals(['unknown', 'running', 'finished', 'stopped']).annotate(about('As far as this node has heard.')),
   round: nullable(Schema.Int),
+};
+
+/** The state of the network's work, in the terms of its system. */
+export const workSchema = ({ name, quality }: WorkDefinition) => Schema.Struct({
+  ...workFields,
   [quality.name]: nullable(Schema.Finite).annotate(about(quality.about)),
 }).annotate({ identifier: capitalized(name) });
 

@@ -7,11 +7,9 @@ import * as HttpApiMiddleware from 'effect/http-api/HttpApiMiddleware';
 import * as HttpApiSchema from 'effect/http-api/HttpApiSchema';
 import * as HttpApiSecurity from 'effect/http-api/HttpApiSecurity';
 import * as OpenApi from 'effect/http-api/OpenApi';
-import type { OperationDefinitions } from '../../actors/define.ts';
 import type { WorkDefinition } from '../../actors/system.ts';
 import { capitalized } from '../../kernel/plain-words.ts';
 import { healthSchema, peersSchema, statusSchema, workSchema } from './answers.ts';
-import { operationPaths } from './operation-requests.ts';
 
 /** The error response when a health check fails; it lists all checks. */
 export class Unwell extends Schema.TaggedError<Unwell>()('Unwell', healthSchema.fields, { httpApiStatus: 503 }) {}
@@ -74,10 +72,4 @@ export function controlApiOf(work: WorkDefinition) {
       version: '1',
       description: 'On loopback every user of the machine may read without the token.',
     }));
-}
-
-/** OpenAPI's description of the API, version 3.1. */
-export function controlDescription(work: WorkDefinition, operations: OperationDefinitions = {}): OpenApi.OpenAPISpec {
-  const description = OpenApi.fromApi(controlApiOf(work));
-  return { ...description, paths: { ...description.paths, ...operationPaths(operations) as OpenApi.OpenAPISpec['paths'] } };
 }

@@ -10,7 +10,8 @@ import type { OperationDefinitions } from '../../actors/define.ts';
 import type { WorkDefinition } from '../../actors/system.ts';
 import { workAnswer } from './answers.ts';
 import type { ControlledNode, Health } from './answers.ts';
-import { controlApiOf, controlDescription, NotPossible, OwnerCheck, ReaderCheck, Unauthorized, Unwell } from './control-api.ts';
+import { controlApiOf, NotPossible, OwnerCheck, ReaderCheck, Unauthorized, Unwell } from './control-api.ts';
+import { controlDescription } from './description.ts';
 
 export interface ControlHandler {
   readonly handler: (request: Request) => Promise<Response>;
@@ -49,6 +50,7 @@ export function controlHandler(
 ): ControlHandler {
   const controlApi = controlApiOf(work);
   const standing = () => workAnswer(work, node.work());
+  let description: object | undefined;
   const check = tokenCheck(token);
   const owner = Layer.succeed(OwnerCheck, { bearer: (answer, { credential }) => Effect.andThen(check(credential), answer) });
   const reader = Layer.succeed(ReaderCheck, {
@@ -62,7 +64,7 @@ export function controlHandler(
     .handle('status', () => Effect.sync(() => node.status()))
     .handle('peers', () => Effect.sync(() => node.peers()))
     .handle('work', () => Effect.sync(standing))
-    .handle('description', () => Effect.sync(() => ({ ...controlDescription(work, operations) }) as never)));
+    .handle('description', () => Effect.sync(() => (description ??= controlDescription(work, operations)) as never)));
   const changing = HttpApiBuilder.group(controlApi, 'changing', (handlers) => handlers
     .handle('startWork', () => Effect.suspend(() => Effect.as(orNotPossible(node.startWork()), standing())))
     .handle('stopWork', () => Effect.suspend(() => Effect.as(orNotPossible(node.stopWork()), standing()))));

@@ -52,7 +52,7 @@ export async function serveControl(node: ControlledNode, options: ControlOptions
   };
   const route = (request: IncomingMessage, response: ServerResponse): void => {
     if (!isOpen && !isAskedByLoopbackName(request)) return refuse(response, 421, 'This server answers at 127.0.0.1 and localhost alone.');
-    if (operations !== undefined && request.url?.startsWith(operationsPath) === true) {
+    if (request.url?.startsWith(operationsPath) === true) {
       const shown = bearerOf(request);
       const unauthorized = (changes: boolean): string | undefined => (changes || isOpen ? tokenRefusal(token, shown) : undefined);
       return void send(response, answerOperation(request, request.url.slice(operationsPath.length), operations, unauthorized));

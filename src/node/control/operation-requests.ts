@@ -1,5 +1,5 @@
 /**
- * Passes `POST /v1/operations/NAME` to a node's actor, and describes those requests.
+ * Passes `POST /v1/operations/NAME` to a node's actor.
  *
  * Inputs and results are values in JSON, with bytes as `{"$bytes": hex}`. The actor sees only inputs that its role's schemas accept.
  */
@@ -15,7 +15,6 @@ import { limits } from '../../kernel/limits.ts';
 import { printable } from '../../kernel/plain-words.ts';
 import { jsonToValue } from '../../platform/json-value.ts';
 import { acceptanceOf } from '../../protocols/acceptance.ts';
-import { operationsPath } from './answers.ts';
 
 export interface ServedOperations {
   readonly definitions: OperationDefinitions;
@@ -37,13 +36,15 @@ const refusal = (status: number, message: string): OperationAnswer => ({ status,
 
 /** `unauthorized` says why the request may not read, or change. The body is read only after that. */
 export async function answerOperation(
-  request: IncomingMessage, name: string, served: ServedOperations, unauthorized: (changes: boolean) => string | undefined,
+  request: IncomingMessage, name: string, served: ServedOperations | undefined, unauthorized: (changes: boolean) => string | undefined,
 ): Promise<OperationAnswer> {
-  const { definitions, operate, timeoutMs = 10_000 } = served;
+  const { definitions = {}, operate, timeoutMs = 10_000 } = served ?? {};
   const definition = Object.hasOwn(definitions, name) ? definitions[name] : undefined;
   const message = unauthorized(definition?.changes ?? false);
   if (message !== undefined) return { status: 401, body: { _tag: 'Unauthorized', message } };
-  if (definition === undefined) return refusal(404, `This node has no such operation. It has ${Object.keys(definitions).join(', ')}.`);
+  if (definition === undefined || operate === undefined) {
+    return refusal(404, `This node has no such operation. It has ${Object.keys(definitions).join(', ') || 'none'}.`);
+  }
   if (request.method !== 'POST') return refusal(405, 'An operation is a POST.');
   // A web page cannot send this type without the server's consent.
   const isJson = /^application\/json\s*(?:;|$)/iu.test(request.headers['content-type'] ?? '');
@@ -89,39 +90,4 @@ function inputOf(body: Buffer, { input: schema }: OperationDefinition): ValueMap
   const decoded = Schema.decodeUnknownResult(schema as unknown as Schema.Codec<unknown>, { onExcessProperty: 'error' })(input);
   const why = Result.isFailure(decoded) ? decoded.failure.message.replaceAll(/\s+/gu, ' ') : 'it has a field that the operation lacks';
   return `The input does not follow the operation's schema: ${printable(why.slice(0, 300).toWellFormed())}`;
-}
-
-const objectOf = (properties: Record<string, unknown>) => ({ type: 'object', properties, required: Object.keys(properties) });
-const inJson = (schema: unknown) => ({ content: { 'application/json': { schema } } });
-const bytesSchema = objectOf({ $bytes: { type: 'string', pattern: '^(?:[0-9a-f]{2})*$' } });
-
-/** Effect describes bytes as base64. */
-function inputSchemaOf({ input }: OperationDefinition): unknown {
-  if (Object.keys(input.fields).length === 0) return { type: 'object', additionalProperties: false };
-  const { schema } = Schema.toJsonSchemaDocument(input, { onExcessProperty: 'error' });
-  return JSON.parse(JSON.stringify(schema), (_, part: { readonly contentEncoding?: unknown } | null) =>
-    (part?.contentEncoding === 'base64' ? bytesSchema : part));
-}
-
-/** The paths of OpenAPI for a role's operations. */
-export function operationPaths(definitions: OperationDefinitions): Record<string, unknown> {
-  const text = { type: 'string' };
-  const error = (description: string, more = {}) => ({ description, ...inJson(objectOf({ message: text, ...more })) });
-  const responses = {
-    200: { description: 'The result.', ...inJson(objectOf({ result: {} })) },
-    400: error('The input is malformed.'),
-    401: error('The token is missing or wrong.'),
-    409: error('The actor declined.', { declined: text }),
-    413: error('The input is too large.'),
-    415: error('The input is not declared as JSON.'),
-    503: error('The node is starting, stopping or busy.', { declined: text }),
-    504: error('The actor did not answer in time, and may still do the operation.'),
-  };
-  return Object.fromEntries(Object.entries(definitions).map(([name, definition]) => [operationsPath + name, {
-    post: {
-      tags: ['operations'], operationId: `operations.${name}`, summary: definition.about,
-      security: definition.changes ? [{ bearer: [] }] : [{ bearer: [] }, {}],
-      requestBody: inJson(inputSchemaOf(definition)), responses,
-    },
-  }]));
 }

@@ -21,9 +21,11 @@ export type Checkpoint = { readonly chain: Digest; readonly height: number; read
 /** A validator keeps so many handovers, and their references fit into one frame. */
 export const handoversMax = 400;
 
-export const HeadSchema = Schema.Struct({ header: HeaderSchema, certificate: CertificateSchema, next: Schema.NullOr(ValidatorSetSchema) });
+export const HeadSchema = Schema.Struct({ header: HeaderSchema, certificate: CertificateSchema, next: Schema.NullOr(ValidatorSetSchema) })
+  .annotate({ identifier: 'Head' });
 
-export const CheckpointSchema = Schema.Struct({ chain: DigestSchema, height: CountSchema, digest: DigestSchema, set: ValidatorSetSchema });
+export const CheckpointSchema = Schema.Struct({ chain: DigestSchema, height: CountSchema, digest: DigestSchema, set: ValidatorSetSchema })
+  .annotate({ identifier: 'Checkpoint' });
 
 export const isExpired = (trustedHeight: number, height: number, unbondingBlocks: number): boolean =>
   height - trustedHeight >= unbondingBlocks;

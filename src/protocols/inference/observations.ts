@@ -4,7 +4,8 @@ import type { Measure } from '../define.ts';
 import type { RefusalReason } from './messages.ts';
 
 /** A request is complete at an `end` token or at its `length`. The last three are failures. */
-export type Ending = 'end' | 'length' | 'cancelled' | 'noRoute' | 'noSecondOpinion' | 'noProgress';
+export const endings = ['end', 'length', 'cancelled', 'noRoute', 'noSecondOpinion', 'noProgress'] as const;
+export type Ending = (typeof endings)[number];
 export const isComplete = (end: Ending): boolean => end === 'end' || end === 'length';
 
 /** A `worker` computes the tokens of a span as they come, and a `checker` computes them again. */

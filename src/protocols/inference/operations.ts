@@ -1,12 +1,18 @@
 /** What the owner of a client may ask of it. The owner tokenises and decodes, so no text reaches the node. */
 import * as Schema from 'effect/Schema';
-import type { NodeId } from '../../kernel/ids.ts';
-import type { TransformerShape } from '../../ml/transformer/shape.ts';
-import { between, CountSchema } from '../define.ts';
+import { between, CountSchema, NodeIdSchema } from '../define.ts';
 import { samplingFields } from './messages.ts';
-import type { Ending } from './observations.ts';
+import { endings } from './observations.ts';
 
 const request = Schema.String.check(Schema.isMaxLength(40));
+const tokens = Schema.Array(CountSchema);
+
+/** A `TransformerShape`. */
+const shape = Schema.Struct({
+  family: Schema.Literals(['gpt2', 'llama']), blocks: CountSchema, width: CountSchema, heads: CountSchema, keyValueHeads: CountSchema,
+  headWidth: CountSchema, hiddenWidth: CountSchema, vocabulary: CountSchema, contextTokens: CountSchema, normEpsilon: Schema.Finite,
+  rotaryFrequencies: Schema.Array(Schema.Finite), isHeadTied: Schema.Boolean,
+});
 
 /** Reading needs the owner's token too (`changes`), because the tokens are private. */
 export const inferenceOperations = {
@@ -14,34 +20,39 @@ export const inferenceOperations = {
     about: 'Begins to generate tokens after a prompt. Declines with busy, contextTooLong or badToken.',
     changes: true,
     input: Schema.Struct({
-      prompt: Schema.Array(CountSchema).check(Schema.isMinLength(1)), tokensMax: between(1, 0xffff_ffff),
-      sampling: Schema.Struct(samplingFields),
+      prompt: tokens.check(Schema.isMinLength(1)), tokensMax: between(1, 0xffff_ffff), sampling: Schema.Struct(samplingFields),
     }),
+    result: Schema.Struct({ request }),
   },
   'inference.read': {
     about: 'Waits until a request has a token at the index `from`, or has ended. Declines with unknownRequest.',
     changes: true,
     input: Schema.Struct({ request, from: CountSchema }),
+    result: Schema.Struct({
+      tokens: tokens.annotate({ description: 'An end token is not among them.' }),
+      end: Schema.NullOr(Schema.Literals(endings)).annotate({ description: 'Null while more may come.' }),
+      words: Schema.String.annotate({ description: 'Explains a failure.' }),
+    }),
   },
-  'inference.cancel': { about: 'Ends a request and forgets it.', changes: true, input: Schema.Struct({ request }) },
-  'inference.model': { about: 'Describes the model, and the route that a request would take.', changes: false, input: Schema.Struct({}) },
+  'inference.cancel': {
+    about: 'Ends a request and forgets it.', changes: true, input: Schema.Struct({ request }), result: Schema.Struct({}),
+  },
+  'inference.model': {
+    about: 'Describes the model, and the route that a request would take.',
+    changes: false,
+    input: Schema.Struct({}),
+    result: Schema.Struct({
+      name: Schema.String, digest: Schema.String, shape, endTokens: tokens,
+      contextTokens: CountSchema.annotate({ description: 'The most tokens of a request with its prompt, by the model and the caches.' }),
+      ready: Schema.Boolean.annotate({ description: 'Whether each layer has enough servers: two where tokens are verified.' }),
+      route: Schema.Array(Schema.Struct({ server: NodeIdSchema, from: CountSchema, to: CountSchema })),
+    }),
+  },
 } as const;
 
-export type InputOf<Name extends keyof typeof inferenceOperations> = (typeof inferenceOperations)[Name]['input']['Type'];
+type Operations = typeof inferenceOperations;
 
-export type BeginAnswer = { readonly request: string };
-
-/** `end` is null while more may come. `words` explain a failure. An end token is not among the tokens. */
-export type ReadAnswer = { readonly tokens: readonly number[]; readonly end: Ending | null; readonly words: string };
-
-export type ModelAnswer = {
-  readonly name: string;
-  readonly digest: string;
-  readonly shape: TransformerShape;
-  /** The most tokens of a request with its prompt: the least of the model's context and the servers' caches. */
-  readonly contextTokens: number;
-  readonly endTokens: readonly number[];
-  /** Whether each layer has enough servers: two where tokens are verified. */
-  readonly ready: boolean;
-  readonly route: readonly { readonly server: NodeId; readonly from: number; readonly to: number }[];
-};
+export type InputOf<Name extends keyof Operations> = Operations[Name]['input']['Type'];
+export type BeginAnswer = Operations['inference.begin']['result']['Type'];
+export type ReadAnswer = Operations['inference.read']['result']['Type'];
+export type ModelAnswer = Operations['inference.model']['result']['Type'];

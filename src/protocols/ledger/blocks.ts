@@ -63,10 +63,10 @@ export function blockDigest(block: Block): Digest | null {
 export const HeaderSchema = Schema.Struct({
   height: CountSchema, epoch: EpochSchema, view: ViewSchema, parent: DigestSchema, body: DigestSchema, state: DigestSchema,
   next: Schema.NullOr(DigestSchema),
-});
+}).annotate({ identifier: 'Header' });
 
 export const BlockSchema = Schema.Struct({
   header: HeaderSchema,
   transactions: listOf(TransactionSchema, transactionsPerBlockMax),
   evidence: listOf(EvidenceSchema, evidencePerBlockMax),
-});
+}).annotate({ identifier: 'Block' });

@@ -99,7 +99,7 @@ export const ActionSchema = Schema.Union([
 
 export const TransactionSchema = Schema.Struct({
   from: AccountSchema, nonce: CountSchema, fee: AmountSchema, action: ActionSchema, signature: SignatureSchema,
-});
+}).annotate({ identifier: 'Transaction' });
 
 const ids = new WeakMap<UnsignedTransaction, Digest>();
 const sizes = new WeakMap<Transaction, number>();

@@ -8,9 +8,32 @@ import { hasCredit, isUnsettled, unpaidPositions } from './earnings.ts';
 import type { Earnings } from './earnings.ts';
 import { ReceiptSchema } from './receipt.ts';
 
+const receiptsShownMax = 32;
+
+/** `units` and `paid` are totals since the node's disk was new. `receipts` are the latest ones. */
+const ServerStatusSchema = Schema.Struct({
+  side: Schema.Literal('server'), units: CountSchema, paid: CountSchema,
+  clients: Schema.Array(Schema.Struct({ client: NodeIdSchema, unpaidPositions: CountSchema, hasCredit: Schema.Boolean })),
+  receipts: Schema.Array(Schema.Struct({ ...ReceiptSchema.fields, state: Schema.Literals(['kept', 'waiting', 'bounced', 'settled']) })),
+}).annotate({ identifier: 'ServerReceipts' });
+
+const ClientStatusSchema = Schema.Struct({
+  side: Schema.Literal('client'),
+  servers: Schema.Array(Schema.Struct({
+    server: NodeIdSchema, score: Schema.Int, units: CountSchema, unsignedPositions: CountSchema,
+    standing: Schema.Literals(['used', 'barred', 'convicted']),
+  })),
+}).annotate({ identifier: 'ClientReceipts' });
+
+export const StatusSchema = Schema.Union([ServerStatusSchema, ClientStatusSchema]);
+export type ServerStatus = typeof ServerStatusSchema.Type;
+export type ClientStatus = typeof ClientStatusSchema.Type;
+
 /** Reading needs the owner's token too (`changes`), because receipts show who uses which server. */
 export const serverReceiptOperations = {
-  'receipts.status': { about: 'What the node has earned, or how it rates its servers.', changes: true, input: Schema.Struct({}) },
+  'receipts.status': {
+    about: 'What the node has earned, or how it rates its servers.', changes: true, input: Schema.Struct({}), result: StatusSchema,
+  },
 } as const;
 
 export const clientReceiptOperations = {
@@ -19,29 +42,9 @@ export const clientReceiptOperations = {
     about: 'Forgets the reputation of a server, and its conviction. Declines with unknownServer.',
     changes: true,
     input: Schema.Struct({ server: NodeIdSchema }),
+    result: ClientStatusSchema,
   },
 } as const;
-
-const receiptsShownMax = 32;
-
-/** `units` and `paid` are totals since the node's disk was new. `receipts` are the latest ones. */
-const ServerStatusSchema = Schema.Struct({
-  side: Schema.Literal('server'), units: CountSchema, paid: CountSchema,
-  clients: Schema.Array(Schema.Struct({ client: NodeIdSchema, unpaidPositions: CountSchema, hasCredit: Schema.Boolean })),
-  receipts: Schema.Array(Schema.Struct({ ...ReceiptSchema.fields, state: Schema.Literals(['kept', 'waiting', 'bounced', 'settled']) })),
-});
-
-const ClientStatusSchema = Schema.Struct({
-  side: Schema.Literal('client'),
-  servers: Schema.Array(Schema.Struct({
-    server: NodeIdSchema, score: Schema.Int, units: CountSchema, unsignedPositions: CountSchema,
-    standing: Schema.Literals(['used', 'barred', 'convicted']),
-  })),
-});
-
-export const StatusSchema = Schema.Union([ServerStatusSchema, ClientStatusSchema]);
-export type ServerStatus = typeof ServerStatusSchema.Type;
-export type ClientStatus = typeof ClientStatusSchema.Type;
 
 export function serverStatus(earnings: Earnings): ServerStatus {
   const { totals: { units, paid }, debts, held, bounced } = earnings;

@@ -114,7 +114,7 @@ export const VoteSchema = Schema.Struct({ ballot: BallotSchema, signer: between(
 
 export const CertificateSchema = Schema.Struct({
   ballot: BallotSchema, signers: bytesUpTo(validatorsMax / 8), signatures: listOf(SignatureSchema, validatorsMax),
-});
+}).annotate({ identifier: 'Certificate' });
 
 const SignedBallotSchema = Schema.Struct({ ballot: BallotSchema, signature: SignatureSchema });
 export const EvidenceSchema = Schema.Struct({ key: VoteKeySchema, first: SignedBallotSchema, second: SignedBallotSchema });
@@ -125,4 +125,4 @@ export const ValidatorSetSchema = Schema.Struct({
   epoch: EpochSchema,
   members: listOf(MemberSchema, validatorsMax).check(Schema.isMinLength(1)),
   leaders: listOf(between(0, validatorsMax - 1), leadersMax),
-});
+}).annotate({ identifier: 'ValidatorSet' });
