@@ -18,7 +18,9 @@ import { createRegistry } from '../../src/scenario/registry.ts';
 import { scenarioJsonSchema } from '../../src/scenario/json-schema.ts';
 import { studyMeasures } from '../../src/analysis/study/measures/registry.ts';
 import { studySchema } from '../../src/analysis/study/words.ts';
-import { controlDescription } from '../../src/node/control/control-api.ts';
+import { controlDescription } from '../../src/node/control/description.ts';
+import { nameOfReference } from '../api/descriptions.ts';
+import type { Body, OpenApi } from '../api/descriptions.ts';
 import { keysOfSchema } from './keys.ts';
 import type { JsonSchema } from './keys.ts';
 import { workOf } from '../../src/service/work.ts';
@@ -94,13 +96,11 @@ function verbs(command: Command, path: string): string[] {
 
 /** Requests that a live node answers, and the keys of its answers. */
 export function nodeRequests(): Record<string, string[]> {
-  const { paths, components } = controlDescription(workOf(systems)) as unknown as {
-    paths: Record<string, Record<string, { responses: Record<string, { content?: Record<string, { schema: object }> }> }>>;
-    components: { schemas: Record<string, object> };
-  };
+  const { paths, components } = JSON.parse(JSON.stringify(controlDescription(workOf(systems)))) as OpenApi;
+  const contentOf = ({ $ref, content }: Body) => ($ref ? components.responses[nameOfReference($ref)]!.content : content) ?? {};
   const lines = Object.entries(paths).flatMap(([path, methods]) => Object.entries(methods).flatMap(([method, { responses }]) => {
     const request = `${method.toUpperCase()} ${path}`;
-    return Object.entries(responses).flatMap(([status, { content = {} }]) => Object.entries(content).flatMap(([type, { schema }]) => [
+    return Object.entries(responses).flatMap(([status, body]) => Object.entries(contentOf(body)).flatMap(([type, { schema }]) => [
       `${request} → ${status} ${type}`, ...keysOfSchema(schema, components.schemas).map((key) => `${request} → ${status} ${key}`),
     ]));
   }));

@@ -2,7 +2,6 @@
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { exitCodes } from '../../src/cli/exit-codes.ts';
-import { controlDescription } from '../../src/node/control/control-api.ts';
 import { Metrics } from '../../src/node/telemetry/metrics.ts';
 import { metricTable } from '../../src/node/telemetry/metric-table.ts';
 import type { MetricName, MetricRow } from '../../src/node/telemetry/metric-table.ts';
@@ -30,13 +29,6 @@ it('every metric has its row, and a name as Prometheus wants it', () => {
 it('the exit codes are those of the program', () => {
   const { pass, invalid, crash, broken } = exitCodes;
   expect(tableOf('exit code').map((row) => Number(row.split('|')[1]))).toEqual([pass, invalid, crash, broken]);
-});
-
-it('every request has its row', () => {
-  const paths = controlDescription(trainingWork).paths as Record<string, Record<string, { summary: string }>>;
-  const rows = Object.entries(paths).flatMap(([path, methods]) =>
-    Object.entries(methods).map(([method, { summary }]) => `| \`${method.toUpperCase()} ${path}\` | ${summary} |`));
-  expect(tableOf('request').sort()).toEqual(rows.sort());
 });
 
 it('every query of the dashboard names a metric that is exported', () => {

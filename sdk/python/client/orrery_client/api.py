@@ -1,0 +1,813 @@
+"""The types and requests of Node API v1. `npm run freeze` generates this file from schemas/node-api.v1.json."""
+
+from typing import Any, Dict, List, Literal, Optional, TypedDict, Union
+
+from .connection import Connection
+
+
+class Check(TypedDict):
+    name: str
+    passes: bool
+    #: A human-readable result.
+    words: str
+
+
+class Health(TypedDict):
+    checks: List[Check]
+
+
+class _Status(TypedDict, total=False):
+    #: Names the code: the same for all nodes unless an upgrade is under way.
+    code: str
+    #: The numerics tag of this node, if it trains through WebGPU.
+    numerics: str
+    #: With `numerics`: its device, or why it has none now.
+    trainsOn: str
+
+
+class Status(_Status):
+    #: The node of the scenario, such as worker-03.
+    node: str
+    role: str
+    scenario: str
+    #: Names the network, by its scenario and roster: the same for all of its nodes.
+    run: str
+    #: A node that is started on demand is idle until it is asked to start.
+    phase: Literal["starting", "living", "resting", "ended"]
+    #: The number of its life, from 0.
+    life: Optional[int]
+    #: The states in which its chart is.
+    states: List[str]
+    #: The newest round that it takes part in or follows.
+    round: Optional[int]
+    peersConnected: int
+    #: Inputs that wait for it.
+    mailbox: int
+    #: When it handled its last input (ISO 8601).
+    lastStep: Optional[str]
+    #: Where other nodes reach it.
+    addresses: List[str]
+    #: Whether peers can dial it there; null before one has tried.
+    reachable: Optional[bool]
+
+
+class PeersPeersItem(TypedDict):
+    id: str
+    connected: bool
+    #: Whether a connection to it leads through a relay.
+    relayed: bool
+
+
+class Peers(TypedDict):
+    peers: List[PeersPeersItem]
+
+
+class Training(TypedDict):
+    #: As far as this node has heard.
+    phase: Literal["unknown", "running", "finished", "stopped"]
+    round: Optional[int]
+    #: Of the last model that it evaluated or was told of, from 0 to 1.
+    accuracy: Optional[float]
+
+
+class ChainStatusResult(TypedDict):
+    node: str
+    chain: str
+    signatures: Literal["ed25519", "bls"]
+    standing: Literal["greeting", "syncing", "expired", "suspended", "following", "voting", "halted"]
+    height: int
+    digest: str
+    epoch: int
+    view: int
+    leader: str
+    validators: int
+    oldestBlock: Optional[int]
+    mempool: int
+
+
+class Header(TypedDict):
+    height: int
+    epoch: int
+    view: int
+    parent: str
+    body: str
+    state: str
+    next: Optional[str]
+
+
+class TransactionActionTransfer(TypedDict):
+    type: Literal["transfer"]
+    to: str
+    amount: Union[int, bytes]
+
+
+class TransactionActionStake(TypedDict):
+    type: Literal["stake"]
+    amount: Union[int, bytes]
+
+
+class TransactionActionUnstake(TypedDict):
+    type: Literal["unstake"]
+    amount: Union[int, bytes]
+
+
+class TransactionActionRegister(TypedDict):
+    type: Literal["register"]
+    node: str
+    key: str
+    possession: bytes
+
+
+class TransactionActionUnjail(TypedDict):
+    type: Literal["unjail"]
+
+
+class TransactionActionProposeChangesItem(TypedDict):
+    parameter: str
+    value: Union[int, bytes]
+
+
+class TransactionActionPropose(TypedDict):
+    type: Literal["propose"]
+    title: str
+    changes: List[TransactionActionProposeChangesItem]
+
+
+class TransactionActionVote(TypedDict):
+    type: Literal["vote"]
+    proposal: str
+    choice: Literal["for", "against", "abstain"]
+
+
+class TransactionActionCouncilOrderCancel(TypedDict):
+    type: Literal["cancel"]
+    proposal: str
+
+
+class TransactionActionCouncilOrderScheduleChangesItem(TypedDict):
+    parameter: str
+    value: Union[int, bytes]
+
+
+class TransactionActionCouncilOrderSchedule(TypedDict):
+    type: Literal["schedule"]
+    title: str
+    changes: List[TransactionActionCouncilOrderScheduleChangesItem]
+
+
+class TransactionActionCouncilOrderSetMembers(TypedDict):
+    type: Literal["set-members"]
+    members: List[str]
+    threshold: int
+
+
+class TransactionActionCouncilApprovalsItem(TypedDict):
+    signer: str
+    signature: bytes
+
+
+class TransactionActionCouncil(TypedDict):
+    type: Literal["council"]
+    nonce: int
+    order: Union[
+        TransactionActionCouncilOrderCancel,
+        TransactionActionCouncilOrderSchedule,
+        TransactionActionCouncilOrderSetMembers,
+    ]
+    approvals: List[TransactionActionCouncilApprovalsItem]
+
+
+class TransactionActionPostJob(TypedDict):
+    type: Literal["post-job"]
+    model: str
+    rounds: int
+    reward: Union[int, bytes]
+    deadline: int
+
+
+class TransactionActionContribute(TypedDict):
+    type: Literal["contribute"]
+    job: str
+    round: int
+    base: str
+    update: str
+    samples: int
+
+
+class TransactionActionCloseRound(TypedDict):
+    type: Literal["close-round"]
+    job: str
+    round: int
+    model: str
+    accepted: List[str]
+
+
+TransactionActionSettleReceiptReceipt = TypedDict("TransactionActionSettleReceiptReceipt", {
+    "client": str,
+    "server": str,
+    "session": str,
+    "from": int,
+    "to": int,
+    "model": str,
+    "serial": int,
+    "first": int,
+    "end": int,
+    "positions": int,
+    "units": int,
+    "amount": int,
+    "inputs": str,
+    "outputs": str,
+})
+
+
+class TransactionActionSettleReceipt(TypedDict):
+    type: Literal["settle-receipt"]
+    payer: str
+    receipt: TransactionActionSettleReceiptReceipt
+    countersignature: bytes
+
+
+TransactionActionMarketCallGrantConsentManifestRetention = TypedDict("TransactionActionMarketCallGrantConsentManifestRetention", {
+    "from": str,
+    "until": str,
+})
+
+
+class TransactionActionMarketCallGrantConsentManifestRevocation(TypedDict):
+    at: str
+
+
+class TransactionActionMarketCallGrantConsentManifest(TypedDict):
+    schema: Literal["urn:orrery:schema:consent:1"]
+    subject: str
+    dataProduct: str
+    purpose: str
+    retention: TransactionActionMarketCallGrantConsentManifestRetention
+    revocation: Optional[TransactionActionMarketCallGrantConsentManifestRevocation]
+    hash: str
+
+
+class TransactionActionMarketCallGrantConsent(TypedDict):
+    type: Literal["grant-consent"]
+    manifest: TransactionActionMarketCallGrantConsentManifest
+    data: str
+    sponsor: str
+    until: int
+
+
+class TransactionActionMarketCallRevokeConsent(TypedDict):
+    type: Literal["revoke-consent"]
+    consent: str
+
+
+class TransactionActionMarketCallJoinTicket(TypedDict):
+    seed: str
+    nonce: int
+
+
+class TransactionActionMarketCallJoin(TypedDict):
+    type: Literal["join"]
+    role: Literal["worker", "auditor"]
+    node: str
+    stake: Union[int, bytes]
+    slots: int
+    priceMin: Union[int, bytes]
+    commitment: Optional[str]
+    ticket: Optional[TransactionActionMarketCallJoinTicket]
+
+
+class TransactionActionMarketCallUpdate(TypedDict):
+    type: Literal["update"]
+    stake: Union[int, bytes]
+    slots: int
+    priceMin: Union[int, bytes]
+    commitment: Optional[str]
+
+
+class TransactionActionMarketCallLeave(TypedDict):
+    type: Literal["leave"]
+
+
+class TransactionActionMarketCallWithdraw(TypedDict):
+    type: Literal["withdraw"]
+
+
+class TransactionActionMarketCallDraftTerms(TypedDict):
+    contract: str
+    data: str
+    batches: int
+    stepGas: int
+
+
+class TransactionActionMarketCallDraft(TypedDict):
+    type: Literal["draft"]
+    number: int
+    node: str
+    artifact: str
+    consent: str
+    purpose: str
+    steps: int
+    terms: TransactionActionMarketCallDraftTerms
+    reward: Union[int, bytes]
+    speedMin: int
+    expiresAt: int
+
+
+class TransactionActionMarketCallFund(TypedDict):
+    type: Literal["fund"]
+    job: str
+    baseFeeMax: Union[int, bytes]
+
+
+class TransactionActionMarketCallCancel(TypedDict):
+    type: Literal["cancel"]
+    job: str
+
+
+class TransactionActionMarketCallAccept(TypedDict):
+    type: Literal["accept"]
+    job: str
+    offer: int
+
+
+class TransactionActionMarketCallDecline(TypedDict):
+    type: Literal["decline"]
+    job: str
+    offer: int
+
+
+class TransactionActionMarketCallCommit(TypedDict):
+    type: Literal["commit"]
+    job: str
+    lease: int
+    root: str
+
+
+class TransactionActionMarketCallBeacon(TypedDict):
+    type: Literal["beacon"]
+    round: int
+    secret: str
+    next: str
+
+
+class TransactionActionMarketCallRevealResult(TypedDict):
+    digest: str
+    proof: List[bytes]
+
+
+class TransactionActionMarketCallRevealEndsItemBefore(TypedDict):
+    digest: str
+    proof: List[bytes]
+
+
+class TransactionActionMarketCallRevealEndsItemAfter(TypedDict):
+    digest: str
+    proof: List[bytes]
+
+
+class TransactionActionMarketCallRevealEndsItem(TypedDict):
+    before: TransactionActionMarketCallRevealEndsItemBefore
+    after: TransactionActionMarketCallRevealEndsItemAfter
+
+
+class TransactionActionMarketCallReveal(TypedDict):
+    type: Literal["reveal"]
+    job: str
+    lease: int
+    result: TransactionActionMarketCallRevealResult
+    ends: List[TransactionActionMarketCallRevealEndsItem]
+
+
+class TransactionActionMarketCallAttest(TypedDict):
+    type: Literal["attest"]
+    job: str
+    lease: int
+    finding: Literal["sound", "unavailable"]
+
+
+class TransactionActionMarketCallApprove(TypedDict):
+    type: Literal["approve"]
+    job: str
+    lease: int
+
+
+class TransactionActionMarketCallDispute(TypedDict):
+    type: Literal["dispute"]
+    job: str
+    lease: int
+    about: Union[int, Literal["lease", "delivery"]]
+
+
+class TransactionActionMarketCallSplit(TypedDict):
+    type: Literal["split"]
+    job: str
+    move: int
+    middle: str
+
+
+class TransactionActionMarketCallChoose(TypedDict):
+    type: Literal["choose"]
+    job: str
+    move: int
+    half: Literal["first", "second"]
+
+
+class TransactionActionMarketCallWitness(TypedDict):
+    type: Literal["witness"]
+    job: str
+    move: int
+    part: int
+    chunks: List[bytes]
+    isLast: bool
+
+
+class TransactionActionMarketCallClaim(TypedDict):
+    type: Literal["claim"]
+    job: str
+
+
+class TransactionActionMarket(TypedDict):
+    type: Literal["market"]
+    call: Union[
+        TransactionActionMarketCallGrantConsent,
+        TransactionActionMarketCallRevokeConsent,
+        TransactionActionMarketCallJoin,
+        TransactionActionMarketCallUpdate,
+        TransactionActionMarketCallLeave,
+        TransactionActionMarketCallWithdraw,
+        TransactionActionMarketCallDraft,
+        TransactionActionMarketCallFund,
+        TransactionActionMarketCallCancel,
+        TransactionActionMarketCallAccept,
+        TransactionActionMarketCallDecline,
+        TransactionActionMarketCallCommit,
+        TransactionActionMarketCallBeacon,
+        TransactionActionMarketCallReveal,
+        TransactionActionMarketCallAttest,
+        TransactionActionMarketCallApprove,
+        TransactionActionMarketCallDispute,
+        TransactionActionMarketCallSplit,
+        TransactionActionMarketCallChoose,
+        TransactionActionMarketCallWitness,
+        TransactionActionMarketCallClaim,
+    ]
+
+
+Transaction = TypedDict("Transaction", {
+    "from": str,
+    "nonce": int,
+    "fee": Union[int, bytes],
+    "action": Union[
+        TransactionActionTransfer,
+        TransactionActionStake,
+        TransactionActionUnstake,
+        TransactionActionRegister,
+        TransactionActionUnjail,
+        TransactionActionPropose,
+        TransactionActionVote,
+        TransactionActionCouncil,
+        TransactionActionPostJob,
+        TransactionActionContribute,
+        TransactionActionCloseRound,
+        TransactionActionSettleReceipt,
+        TransactionActionMarket,
+    ],
+    "signature": bytes,
+})
+
+
+class BlockEvidenceItemFirstBallot(TypedDict):
+    vote: Literal["notarize", "nullify", "finalize"]
+    epoch: int
+    view: int
+    parent: int
+    digest: str
+
+
+class BlockEvidenceItemFirst(TypedDict):
+    ballot: BlockEvidenceItemFirstBallot
+    signature: bytes
+
+
+class BlockEvidenceItemSecondBallot(TypedDict):
+    vote: Literal["notarize", "nullify", "finalize"]
+    epoch: int
+    view: int
+    parent: int
+    digest: str
+
+
+class BlockEvidenceItemSecond(TypedDict):
+    ballot: BlockEvidenceItemSecondBallot
+    signature: bytes
+
+
+class BlockEvidenceItem(TypedDict):
+    key: str
+    first: BlockEvidenceItemFirst
+    second: BlockEvidenceItemSecond
+
+
+class Block(TypedDict):
+    header: Header
+    transactions: List[Transaction]
+    evidence: List[BlockEvidenceItem]
+
+
+class CertificateBallot(TypedDict):
+    vote: Literal["notarize", "nullify", "finalize"]
+    epoch: int
+    view: int
+    parent: int
+    digest: str
+
+
+class Certificate(TypedDict):
+    ballot: CertificateBallot
+    signers: bytes
+    signatures: List[bytes]
+
+
+class ChainBlockResult(TypedDict):
+    block: Block
+    certificate: Optional[Certificate]
+
+
+class ChainProveResultProofOther(TypedDict):
+    path: bytes
+    value: bytes
+
+
+class ChainProveResultProof(TypedDict):
+    siblings: List[Optional[bytes]]
+    other: Optional[ChainProveResultProofOther]
+
+
+class ChainProveResult(TypedDict):
+    header: Header
+    certificate: Certificate
+    key: str
+    value: Any
+    proof: ChainProveResultProof
+
+
+class ValidatorSetMembersItem(TypedDict):
+    account: str
+    node: str
+    key: str
+    power: int
+
+
+class ValidatorSet(TypedDict):
+    epoch: int
+    members: List[ValidatorSetMembersItem]
+    leaders: List[int]
+
+
+class Head(TypedDict):
+    header: Header
+    certificate: Certificate
+    next: Optional[ValidatorSet]
+
+
+class Checkpoint(TypedDict):
+    chain: str
+    height: int
+    digest: str
+    set: ValidatorSet
+
+
+class ChainSubmitResult(TypedDict):
+    id: str
+
+
+class ChainTrustResult(TypedDict):
+    height: int
+
+
+class ChainPossessionResult(TypedDict):
+    node: str
+    key: str
+    proof: bytes
+
+
+class ServerReceiptsClientsItem(TypedDict):
+    client: str
+    unpaidPositions: int
+    hasCredit: bool
+
+
+ServerReceiptsReceiptsItem = TypedDict("ServerReceiptsReceiptsItem", {
+    "client": str,
+    "server": str,
+    "session": str,
+    "from": int,
+    "to": int,
+    "model": str,
+    "serial": int,
+    "first": int,
+    "end": int,
+    "positions": int,
+    "units": int,
+    "amount": int,
+    "inputs": str,
+    "outputs": str,
+    "state": Literal["kept", "waiting", "bounced", "settled"],
+})
+
+
+class ServerReceipts(TypedDict):
+    side: Literal["server"]
+    units: int
+    paid: int
+    clients: List[ServerReceiptsClientsItem]
+    receipts: List[ServerReceiptsReceiptsItem]
+
+
+class ClientReceiptsServersItem(TypedDict):
+    server: str
+    score: int
+    units: int
+    unsignedPositions: int
+    standing: Literal["used", "barred", "convicted"]
+
+
+class ClientReceipts(TypedDict):
+    side: Literal["client"]
+    servers: List[ClientReceiptsServersItem]
+
+
+class InferenceBeginResult(TypedDict):
+    request: str
+
+
+class InferenceBeginSampling(TypedDict):
+    temperature: float
+    topK: int
+    topP: float
+    seed: int
+
+
+class InferenceReadResult(TypedDict):
+    #: An end token is not among them.
+    tokens: List[int]
+    #: Null while more may come.
+    end: Optional[Literal["end", "length", "cancelled", "noRoute", "noSecondOpinion", "noProgress"]]
+    #: Explains a failure.
+    words: str
+
+
+class InferenceModelResultShape(TypedDict):
+    family: Literal["gpt2", "llama"]
+    blocks: int
+    width: int
+    heads: int
+    keyValueHeads: int
+    headWidth: int
+    hiddenWidth: int
+    vocabulary: int
+    contextTokens: int
+    normEpsilon: float
+    rotaryFrequencies: List[float]
+    isHeadTied: bool
+
+
+InferenceModelResultRouteItem = TypedDict("InferenceModelResultRouteItem", {
+    "server": str,
+    "from": int,
+    "to": int,
+})
+
+
+class InferenceModelResult(TypedDict):
+    name: str
+    digest: str
+    shape: InferenceModelResultShape
+    endTokens: List[int]
+    #: The most tokens of a request with its prompt, by the model and the caches.
+    contextTokens: int
+    #: Whether each layer has enough servers: two where tokens are verified.
+    ready: bool
+    route: List[InferenceModelResultRouteItem]
+
+
+class NodeClient(Connection):
+    """A live node of Orrery. Every method raises `NodeApiError`."""
+
+    def health(self) -> Health:
+        """Whether the node is healthy; restart it if not."""
+        result: Health = self._json(Health, "GET", "/healthz")
+        return result
+
+    def readiness(self) -> Health:
+        """Whether the node is ready to serve peers."""
+        result: Health = self._json(Health, "GET", "/readyz")
+        return result
+
+    def metrics(self) -> str:
+        """Metrics in the text format of Prometheus."""
+        return self._text("GET", "/metrics")
+
+    def status(self) -> Status:
+        """The status of the node."""
+        result: Status = self._json(Status, "GET", "/v1/status")
+        return result
+
+    def peers(self) -> Peers:
+        """All nodes of the roster, and which are connected."""
+        result: Peers = self._json(Peers, "GET", "/v1/peers")
+        return result
+
+    def training(self) -> Training:
+        """The status of the training."""
+        result: Training = self._json(Training, "GET", "/v1/training")
+        return result
+
+    def start_training(self) -> Training:
+        """Have this client start a training, or follow the one that runs."""
+        result: Training = self._json(Training, "POST", "/v1/training")
+        return result
+
+    def stop_training(self) -> Training:
+        """Have this client stop the training."""
+        result: Training = self._json(Training, "DELETE", "/v1/training")
+        return result
+
+    def description(self) -> Dict[str, Any]:
+        """This description."""
+        result: Dict[str, Any] = self._json(Dict[str, Any], "GET", "/openapi.json")
+        return result
+
+    def chain_status(self) -> ChainStatusResult:
+        """Where the validator stands. Roles: validator."""
+        result: ChainStatusResult = self._operate(ChainStatusResult, "chain.status", {})
+        return result
+
+    def chain_block(self, *, height: int) -> ChainBlockResult:
+        """A final block. Declined as `notFinal` or `pruned`. Roles: validator."""
+        result: ChainBlockResult = self._operate(ChainBlockResult, "chain.block", {"height": height})
+        return result
+
+    def chain_prove(self, *, key: str) -> ChainProveResult:
+        """An entry of the newest final state, with its proof. Declined as `noFinalBlock` at the genesis. Roles: validator."""
+        result: ChainProveResult = self._operate(ChainProveResult, "chain.prove", {"key": key})
+        return result
+
+    def chain_handover(self, *, epoch: int) -> Head:
+        """The head that ends an epoch, with the next validators. Declined as `notFinal` or `pruned`. Roles: validator."""
+        result: Head = self._operate(Head, "chain.handover", {"epoch": epoch})
+        return result
+
+    def chain_checkpoint(self) -> Checkpoint:
+        """The newest final block, and the validators after it. Roles: validator."""
+        result: Checkpoint = self._operate(Checkpoint, "chain.checkpoint", {})
+        return result
+
+    def chain_submit(self, *, transaction: Transaction) -> ChainSubmitResult:
+        """Takes a signed transaction into the mempool and passes it on. Declined with the reason of its refusal. Roles: validator."""
+        result: ChainSubmitResult = self._operate(ChainSubmitResult, "chain.submit", {"transaction": transaction})
+        return result
+
+    def chain_trust(self, *, checkpoint: Checkpoint) -> ChainTrustResult:
+        """Trusts a checkpoint, and syncs from it. Declined as `otherChain` or `notAhead`. Roles: validator."""
+        result: ChainTrustResult = self._operate(ChainTrustResult, "chain.trust", {"checkpoint": checkpoint})
+        return result
+
+    def chain_possession(self, *, account: str) -> ChainPossessionResult:
+        """The vote key of the validator, with the proof of possession that an account needs to register it. Roles: validator."""
+        result: ChainPossessionResult = self._operate(ChainPossessionResult, "chain.possession", {"account": account})
+        return result
+
+    def receipts_status(self) -> Union[ServerReceipts, ClientReceipts]:
+        """What the node has earned, or how it rates its servers. Roles: layer-server, inference-client."""
+        result: Union[ServerReceipts, ClientReceipts] = self._operate(Union[ServerReceipts, ClientReceipts], "receipts.status", {})
+        return result
+
+    def inference_begin(self, *, prompt: List[int], tokens_max: int, sampling: InferenceBeginSampling) -> InferenceBeginResult:
+        """Begins to generate tokens after a prompt. Declines with busy, contextTooLong or badToken. Roles: inference-client."""
+        result: InferenceBeginResult = self._operate(
+            InferenceBeginResult,
+            "inference.begin",
+            {"prompt": prompt, "tokensMax": tokens_max, "sampling": sampling},
+        )
+        return result
+
+    def inference_read(self, *, request: str, from_: int) -> InferenceReadResult:
+        """Waits until a request has a token at the index `from`, or has ended. Declines with unknownRequest. Roles: inference-client."""
+        result: InferenceReadResult = self._operate(InferenceReadResult, "inference.read", {"request": request, "from": from_})
+        return result
+
+    def inference_cancel(self, *, request: str) -> Dict[str, Any]:
+        """Ends a request and forgets it. Roles: inference-client."""
+        result: Dict[str, Any] = self._operate(Dict[str, Any], "inference.cancel", {"request": request})
+        return result
+
+    def inference_model(self) -> InferenceModelResult:
+        """Describes the model, and the route that a request would take. Roles: inference-client."""
+        result: InferenceModelResult = self._operate(InferenceModelResult, "inference.model", {})
+        return result
+
+    def receipts_pardon(self, *, server: str) -> ClientReceipts:
+        """Forgets the reputation of a server, and its conviction. Declines with unknownServer. Roles: inference-client."""
+        result: ClientReceipts = self._operate(ClientReceipts, "receipts.pardon", {"server": server})
+        return result

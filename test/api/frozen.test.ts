@@ -1,0 +1,94 @@
+/** Both APIs and the events are what their frozen files say, and only additions get into those files. */
+import { Ajv2020 } from 'ajv/dist/2020.js';
+import * as Schema from 'effect/Schema';
+import { describe, expect, it } from 'vitest';
+import { refusalStatuses } from '../../src/kernel/admission.ts';
+import { toHex } from '../../src/kernel/bytes.ts';
+import { encode } from '../../src/kernel/codec.ts';
+import { shippedOperations, NodeClient } from '../../src/client/node-client.ts';
+import { jsonToValue } from '../../src/platform/json-value.ts';
+import { breakingChanges } from './breaking-changes.ts';
+import { frozenIn, nodeApiFile, peerApiFile, requestsOf, textIn } from './descriptions.ts';
+import { currentKinds, extendCatalogue, frozenVersions, latestOf } from './event-catalogue.ts';
+import { updatedFiles } from './frozen-files.ts';
+import { additions, breaks, planted } from './planted-changes.ts';
+
+const frozen = frozenIn(nodeApiFile);
+
+it('the code breaks nothing that is frozen, and the frozen files, the Python client and the page of events are current', () => {
+  const { files, refusals } = updatedFiles({});
+  expect(refusals).toEqual([]);
+  expect(Object.keys(files)).toHaveLength(5);
+  expect(Object.keys(files).filter((file) => files[file] !== textIn(file)), 'run `npm run freeze`').toEqual([]);
+});
+
+describe('the comparison', () => {
+  it.for(Object.entries(breaks))('refuses that %s', ([, [change, words]]) => {
+    expect(breakingChanges(frozen, planted(change))).toContainEqual(expect.stringMatching(words));
+  });
+
+  it.for(Object.entries(additions))('lets %s be added', ([, change]) => {
+    expect(breakingChanges(frozen, planted(change))).toEqual([]);
+  });
+
+  it('keeps a break of either API out of the files, and takes an addition into the description and the Python client', () => {
+    const peer = frozenIn(peerApiFile);
+    delete peer.paths['/v1/proxy/set'];
+    const refused = updatedFiles({ descriptions: { [nodeApiFile]: frozen, [peerApiFile]: peer } });
+    expect(refused).toEqual({ files: {}, refusals: ['POST /v1/proxy/set: it is gone'] });
+    const { files } = updatedFiles({ descriptions: { [nodeApiFile]: planted(additions['an optional input']!) } });
+    expect(files[nodeApiFile]).toContain('"depth"');
+    expect(Object.values(files).join('')).toContain('def chain_block(self, *, height: int, depth: Optional[int] = None)');
+  });
+});
+
+describe('the description', () => {
+  const requests = requestsOf(frozen);
+
+  it('gives each published code its status and Retry-After', () => {
+    const { responses } = frozen.paths['/v1/training']!['post']!;
+    for (const [code, status] of Object.entries(refusalStatuses)) {
+      const response = frozen.components.responses[responses[status]!.$ref!.split('/').at(-1)!];
+      expect(response).toMatchObject({ 'x-code': code, headers: { 'Retry-After': {} } });
+    }
+  });
+
+  it('has the operations of the TypeScript client, and each other request is a method of it and a row of the manual', () => {
+    const namesOf = (some: typeof requests): string[] => some.map(({ operationId }) => operationId!.replace(/^\w+\./u, ''));
+    const [operations, others] = [requests.filter((one) => 'x-roles' in one), requests.filter((one) => !('x-roles' in one))];
+    expect(namesOf(operations).sort()).toEqual(Object.keys(shippedOperations).sort());
+    expect(namesOf(others).filter((name) => !(name in NodeClient.prototype))).toEqual([]);
+    const rows = others.map((one) => `| \`${one.method.toUpperCase()} ${one.path}\` | \`${namesOf([one])[0]}\` | ${one.summary} |`);
+    expect(textIn('docs/node-api.md').split('\n').filter((line) => /^\| `[A-Z]+ \//u.test(line))).toEqual(rows);
+  });
+});
+
+describe('events', () => {
+  const [versions, kinds] = [frozenVersions(), currentKinds()];
+  const ended = kinds.find(({ name }) => name === 'job-ended')!;
+  const longer = { ...ended, schema: Schema.Struct({ ...ended.schema.fields, why: Schema.String }) };
+  const changed = kinds.map((kind) => (kind === ended ? longer : kind));
+
+  it('the golden value of every version follows its schema, and encodes to its golden bytes', () => {
+    const ajv = new Ajv2020({ validateSchema: false, code: { optimize: false } });
+    for (const { name, schema, golden: { data, bytes } } of versions) {
+      expect(ajv.validate(schema, data), name).toBe(true);
+      expect(toHex(encode(jsonToValue(JSON.stringify(data))!)), name).toBe(bytes);
+    }
+    for (const { name, schema } of kinds) {
+      expect(Schema.is(schema)(jsonToValue(JSON.stringify(latestOf(versions, name)!.golden.data))), name).toBe(true);
+    }
+  });
+
+  it('a changed schema is refused without a new version, and so is a removed event', () => {
+    expect(extendCatalogue(versions, changed, [], 'c0ffee').refusals).toEqual([expect.stringContaining('--new-version job-ended')]);
+    const fewer = kinds.filter((kind) => kind !== ended);
+    expect(extendCatalogue(versions, fewer, [], 'c0ffee').refusals).toEqual(['no protocol has a schema of the event job-ended']);
+  });
+
+  it('a new version leaves the earlier ones as they are', () => {
+    const added = { name: 'job-ended', version: latestOf(versions, 'job-ended')!.version + 1, since: 'c0ffee' };
+    expect(extendCatalogue(versions, changed, ['job-ended'], 'c0ffee'))
+      .toEqual({ refusals: [], versions: [...versions, expect.objectContaining(added)] });
+  });
+});
