@@ -44,7 +44,10 @@ async function host({ networkFile, folder, pack, isSoaked }: Extract<ToNodeProce
     ...(watcher === undefined ? {} : { journaling: { watcher, isJournaled: isJudged } }),
     runnerFor: program.beside(runnerFor),
     closed: () => program.close(),
-    hear: (node, report) => say({ kind: 'report', node, report }),
+    hear: (node, report) => {
+      // A soak shows no observations, and reads them from the journals.
+      if (!isSoaked || report.kind !== 'observed' || report.awaits !== null) say({ kind: 'report', node, report });
+    },
   });
   say({ kind: 'ready' });
 }

@@ -66,9 +66,12 @@ export const networkFolder = (folder: string, name: string): string => join(fold
 export function readPlan(folder: string): SoakPlan {
   const file = join(folder, soakFiles.plan);
   if (!existsSync(file)) throw new FolderRefused(`${folder} is not the folder of a soak: it has no ${soakFiles.plan}`, folder);
-  const plan = Schema.decodeUnknownOption(Schema.fromJsonString(SoakPlan))(orRefuse('read', file, () => readFileSync(file, 'utf8')));
+  const text = orRefuse('read', file, () => readFileSync(file, 'utf8'));
+  const plan = Schema.decodeUnknownOption(Schema.fromJsonString(SoakPlan))(text);
   if (Option.isSome(plan)) return plan.value;
-  throw new FolderRefused(`${file} is damaged, or was written by a later version of Orrery`, file);
+  const format = Number(/"format":\s*(?<format>\d+)/u.exec(text)?.groups?.['format']);
+  const why = format > 1 ? `it has format ${format}, and this version reads format 1; upgrade Orrery` : 'it is damaged';
+  throw new FolderRefused(`${file} cannot be read: ${why}`, file);
 }
 
 /** The lines so far. Only the last may be incomplete, because the soak is running or was killed. Throws `FolderRefused`. */
