@@ -21,8 +21,10 @@ export class NodeProcess {
   #wake: (() => void)[] = [];
   #torn = '';
 
-  constructor(folder: string, id: string, flags: readonly string[] = [], environment: Readonly<Record<string, string>> = {}) {
-    this.#child = startOrrery(['node', '--config', `${id}.yaml`, ...flags], { folder, environment });
+  constructor(
+    folder: string, id: string, flags: readonly string[] = [], environment: Readonly<Record<string, string>> = {}, release?: string,
+  ) {
+    this.#child = startOrrery(['node', '--config', `${id}.yaml`, ...flags], { folder, environment, release });
     this.#child.stderr!.setEncoding('utf8').on('data', (text: string) => this.#read(text));
     this.#exited = new Promise((resolve) => this.#child.on('close', (code) => {
       resolve(code);

@@ -20,6 +20,8 @@ export interface Surroundings {
   readonly environment?: Readonly<Record<string, string>>;
   /** The Node that runs it; that of the tests where none is named. */
   readonly node?: string;
+  /** The folder of another release. */
+  readonly release?: string | undefined;
   /** Whether a run is to write its report, too, which costs it most of a second. */
   readonly report?: boolean;
 }
@@ -29,7 +31,7 @@ export function startOrrery(parameters: readonly string[], surroundings: Surroun
   const { folder, environment = {}, node = process.execPath, report = false } = surroundings;
   const flags = parameters[0] === 'run' && !report ? ['--no-report'] : [];
   const { ORRERY_DATA: _, NODE_OPTIONS: __, ...inherited } = process.env;
-  const child = spawn(node, [launcher, ...parameters, ...flags], {
+  const child = spawn(node, [join(surroundings.release ?? repositoryRoot, 'bin', 'orrery.mjs'), ...parameters, ...flags], {
     cwd: folder,
     // Data that the user of this machine has fetched are none of a test's business.
     env: { ...inherited, XDG_CACHE_HOME: join(folder, 'cache'), ...environment },

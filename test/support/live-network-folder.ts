@@ -16,10 +16,10 @@ export interface LiveNetworkFolder {
   readonly nodes: readonly NodeId[];
 }
 
-const scenario = (rounds: number, workers: number): string => `
+const scenario = (rounds: number, workers: number, aggregators: number): string => `
 name: small
 about: Live nodes train a small model.
-nodes: { bootstrap: 1, aggregator: 1, worker: ${workers}, client: 1 }
+nodes: { bootstrap: 1, aggregator: ${aggregators}, worker: ${workers}, client: 1 }
 training: { model: bowl, dimensions: 8, rounds: ${rounds}, quorum: 100%, roundTimeout: 4s }
 network: { profile: lan }
 expect:
@@ -44,15 +44,16 @@ function configure(folder: string, id: NodeId, words: Readonly<Record<string, un
   writeFileSync(join(folder, `${id}.yaml`), JSON.stringify(all));
 }
 
-/** Writes a network of a bootstrap, an aggregator, a client and some workers. */
+/** Writes a network of a bootstrap, a client, and some aggregators and workers. */
 export async function writeLiveNetwork(
   folder: string,
-  { rounds = 3, workers = 2, settings = {} }: { rounds?: number; workers?: number; settings?: Readonly<Record<string, unknown>> } = {},
+  { rounds = 3, workers = 2, aggregators = 1, settings = {} }:
+    { rounds?: number; workers?: number; aggregators?: number; settings?: Readonly<Record<string, unknown>> } = {},
 ): Promise<LiveNetworkFolder> {
-  const indices = Array.from({ length: workers }, (_, index) => index);
-  const nodes = nodeIdsOf({ bootstrap: [0], aggregator: [0], worker: indices, client: [0] });
+  const indices = (length: number): number[] => Array.from({ length }, (_, index) => index);
+  const nodes = nodeIdsOf({ bootstrap: [0], aggregator: indices(aggregators), worker: indices(workers), client: [0] });
   writeNodes(folder, nodes);
-  writeFileSync(join(folder, 'small.yaml'), scenario(rounds, workers));
+  writeFileSync(join(folder, 'small.yaml'), scenario(rounds, workers, aggregators));
   const ports = await freePorts(nodes.length);
   const addressOf = (id: NodeId): string => `/ip4/127.0.0.1/tcp/${ports[nodes.indexOf(id)]}`;
   for (const id of nodes) {

@@ -1,0 +1,127 @@
+/** `orrery backup` and `orrery restore` on the folders of nodes, with everything that they refuse. */
+import { chmodSync, cpSync, existsSync, globSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { BlobStore } from '../../../src/kernel/blobs.ts';
+import { describeBackup, nodesOfBackup, readBackedUp } from '../../../src/node/storage/backup.ts';
+import { copyStorage, fillFolder } from '../../../src/node/storage/node-copy.ts';
+import { openNodeFolder } from '../../../src/node/storage/open-node-folder.ts';
+import { writeVaultFile } from '../../../src/node/storage/vault-file.ts';
+import { sha256Node } from '../../../src/platform/sha256.ts';
+import { writeLiveNetwork, writeParcelNetwork } from '../../support/live-network-folder.ts';
+import { orreryHere } from '../../support/orrery-here.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
+import { repositoryRoot } from '../../tidy/sources.ts';
+
+const rows = new TextEncoder().encode('the rows of a shard');
+const members = ['aggregator-00', 'aggregator-01', 'aggregator-02'];
+
+/** A network whose aggregators and worker have stored something, and its backup `monday`, taken while their folders were open. */
+async function backedUpNetwork() {
+  const { folder } = await writeLiveNetwork(temporaryFolder(), { aggregators: 3, workers: 1 });
+  const dataOf = (node: string): string => join(folder, 'nodes', node);
+  const run = (...words: readonly string[]) => orreryHere(words, { folder });
+  const shard = new BlobStore(sha256Node).put(rows);
+  const open = [...members, 'worker-00'].map((node) => openNodeFolder(dataOf(node)));
+  for (const one of open) {
+    one.beginLife();
+    const records = { 'vote-odd': { revision: 7, value: { term: 3, returning: false } }, shard: { revision: 8, value: shard } };
+    for (const [key, value] of Object.entries({ ...records, old: { revision: 9, gone: true } })) await one.records.save(key, value, () => rows);
+  }
+  writeVaultFile(dataOf('worker-00'), [{ handle: 'personal/key/ada', value: 'a planted key', keep: 'disk' }]);
+  const taken = await run('backup', '.', '--out', 'monday', '--json');
+  for (const one of open) one.close();
+  const lose = (...nodes: readonly string[]): void => nodes.forEach((node) => rmSync(dataOf(node), { recursive: true }));
+  return { folder, backup: join(folder, 'monday'), dataOf, run, lose, taken, shard };
+}
+
+const refusal = (words: string) => ({ exitCode: 2, stdout: '', stderr: expect.stringContaining(words) });
+
+it('a backup is private and holds no person, and a restored member has its key and records and knows that it was restored', async () => {
+  const { backup, dataOf, run, lose, taken, shard } = await backedUpNetwork();
+  expect(taken.stdout.trim().split('\n').map((line) => JSON.parse(line).node)).toEqual([...members, 'worker-00']);
+  expect(taken.stderr).toContain('client-00 is left out: it has not run');
+  const files = globSync('**', { cwd: backup }).map((name) => join(backup, name)).filter((path) => statSync(path).isFile());
+  expect(new Set(files.map((path) => statSync(path).mode & 0o777))).toEqual(new Set([0o600]));
+  expect(files.filter((path) => readFileSync(path, 'latin1').includes('a planted key'))).toEqual([]);
+  const [first] = nodesOfBackup(backup);
+  expect(describeBackup(backup, first!.takenAtMs + 5)).toMatchObject({ kind: 'valid', ageMs: 5, isPrivate: true });
+
+  const key = readFileSync(join(dataOf('aggregator-01'), 'identity.pem'), 'utf8');
+  lose('aggregator-01');
+  const restored = await run('restore', 'monday', '.', '--node', 'aggregator-01');
+  expect(restored).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('neither votes') });
+  expect(readFileSync(join(dataOf('aggregator-01'), 'identity.pem'), 'utf8')).toBe(key);
+  const { stored, blobs } = copyStorage(dataOf('aggregator-01'));
+  expect(stored.records).toEqual({ 'vote-odd': { term: 3, returning: true }, shard });
+  expect([...blobs.get(shard.blob)!]).toEqual([...rows]);
+  const opened = openNodeFolder(dataOf('aggregator-01'));
+  opened.close();
+  expect(opened.lives).toBeGreaterThan(first!.lives);
+
+  chmodSync(backup, 0o755);
+  expect(await run('backup', '--verify', 'monday')).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('chmod 700') });
+});
+
+describe('restore refuses', () => {
+  it('a backup in which any file is changed, cut short or missing, and one of a later format', async () => {
+    const { backup, dataOf, run, lose } = await backedUpNetwork();
+    for (const name of ['backup.json', 'worker-00.cbor', ...globSync('blobs/*', { cwd: backup })]) {
+      const path = join(backup, name);
+      const whole = readFileSync(path);
+      const flipped = [1, whole.length >> 1, whole.length - 8].map((at) => () => writeFileSync(path, whole.with(at, whole[at]! ^ 1)));
+      for (const harm of [...flipped, () => truncateSync(path, whole.length - 3), () => rmSync(path)]) {
+        harm();
+        expect(describeBackup(backup)).toEqual({ kind: 'refused', words: expect.stringContaining(path) });
+        writeFileSync(path, whole);
+      }
+    }
+    lose('worker-00');
+    writeFileSync(join(backup, 'backup.json'), '{ "format": 2 }');
+    expect(await run('restore', 'monday', '.', '--node', 'worker-00')).toEqual(refusal('has format 2, and this Orrery reads format 1'));
+    expect(existsSync(dataOf('worker-00'))).toBe(false);
+  });
+
+  it('a folder that is in use or not empty, and writes no other folder then', async () => {
+    const { dataOf, run, lose } = await backedUpNetwork();
+    lose('aggregator-00');
+    const both = ['restore', 'monday', '.', '--node', 'aggregator-00', '--node', 'worker-00'];
+    expect(await run(...both)).toEqual(refusal('worker-00 is not empty'));
+    const running = openNodeFolder(dataOf('worker-00'));
+    onTestFinished(() => running.close());
+    expect(await run(...both)).toEqual(refusal('worker-00 is in use'));
+    expect(existsSync(join(dataOf('aggregator-00'), 'records.sqlite'))).toBe(false);
+  });
+
+  it('a backup of another network or scenario, and a majority without --rewind', async () => {
+    const { folder, backup, run, lose } = await backedUpNetwork();
+    const other = await writeLiveNetwork(temporaryFolder());
+    expect(await run('restore', backup, other.folder, '--node', 'worker-00')).toEqual(refusal('of another network'));
+    lose(...members, 'worker-00');
+    expect(await run('restore', 'monday', '.')).toEqual(refusal('1 of 3 nodes of the role aggregator can be restored at one time'));
+    const scenario = join(folder, 'small.yaml');
+    writeFileSync(scenario, readFileSync(scenario, 'utf8').replace('name: small', 'name: other'));
+    expect(await run('restore', 'monday', '.', '--rewind')).toEqual(refusal('of the scenario small'));
+  });
+});
+
+it('backup refuses a folder with a backup, and a role without a rule', async () => {
+  const { run } = await backedUpNetwork();
+  expect(await run('backup', '.', '--out', 'monday')).toEqual(refusal('monday is not empty'));
+  const { folder } = await writeParcelNetwork(temporaryFolder(), 1);
+  expect(await run('backup', folder, '--node', 'depot-00', '--out', 'tuesday')).toEqual(refusal('has no rule of recovery'));
+});
+
+it('no node starts from a restore that did not end', async () => {
+  const { dataOf, backup } = await backedUpNetwork();
+  const [folder, copy] = [temporaryFolder(), readBackedUp(backup, nodesOfBackup(backup)[0]!)];
+  cpSync(join(dataOf('aggregator-00'), 'identity.pem'), join(folder, 'identity.pem'));
+  await expect(fillFolder(folder, { ...copy, blobs: new Map() }, 5)).rejects.toThrow('did not take all of the backup');
+  expect(() => openNodeFolder(folder)).toThrow('it is empty, though the node has run here before');
+});
+
+it('the stored backup of format 1 opens', () => {
+  const backup = join(repositoryRoot, 'test/compatibility/stored/backup');
+  const { stored, blobs } = readBackedUp(backup, nodesOfBackup(backup)[0]!);
+  expect([stored.records['vote-odd'], stored.vault, blobs.size]).toEqual([{ term: 3, returning: false }, { entry: 1 }, 1]);
+});
