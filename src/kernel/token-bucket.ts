@@ -8,6 +8,8 @@ export interface Rate {
 /** A monotonic clock in milliseconds. */
 export type Clock = () => number;
 
+export type BucketState = readonly [tokens: number, countedAt: number];
+
 export class TokenBucket {
   readonly #rate: Rate;
   readonly #now: Clock;
@@ -47,12 +49,20 @@ export class TokenBucket {
     return true;
   }
 
-  /** Takes a token even if the bucket is empty; returns the milliseconds to wait until it is refilled, or 0. */
-  borrow(): number {
+  /** Takes tokens even if the bucket is empty; returns the milliseconds to wait until it is refilled, or 0. −1 gives one back. */
+  borrow(count = 1): number {
     // The clock is read only when necessary: this runs for every frame.
-    if (this.#tokens < 1) this.#fill();
-    this.#tokens -= 1;
+    if (this.#tokens < count) this.#fill();
+    this.#tokens -= count;
     return this.#tokens >= 0 ? 0 : (-this.#tokens / this.#rate.perSecond) * 1_000;
+  }
+
+  save(): BucketState {
+    return [this.#tokens, this.#countedAt];
+  }
+
+  load(state: BucketState): void {
+    [this.#tokens, this.#countedAt] = state;
   }
 }
 

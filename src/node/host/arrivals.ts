@@ -47,7 +47,7 @@ export class Arrivals {
     const { hosted } = this.#parts;
     if (arrived.from !== hosted.id) this.#parts.received?.(arrived.bytes.length);
     const message = decodeMessage(arrived.bytes);
-    if (message === undefined) return this.#refuse({ ...arrived, kind: '' }, 'malformed');
+    if (message === undefined) return this.#blame({ ...arrived, kind: '' }, 'malformed', gone);
     const frame = { ...arrived, to: hosted.id, message };
     this.#underWay.add(message);
     try {
@@ -56,7 +56,7 @@ export class Arrivals {
       const isStranger = refusal === 'missingBlob' && hosted.isSealed(message) && !hosted.hasSession(frame.from, message.session);
       if (refusal === undefined || isStranger) await this.#deliver(frame);
       else if (refusal === 'missingBlob') await this.#complete(frame, gone);
-      else this.#refuse({ ...arrived, kind: message.kind }, refusal);
+      else await this.#blame({ ...arrived, kind: message.kind }, refusal, gone);
     } finally {
       this.#underWay.delete(message);
     }
@@ -77,18 +77,18 @@ export class Arrivals {
     const refused = { ...frame, kind: message.kind };
     const missing = this.#missingIn(message);
     const bytes = missing.reduce((sum, ref) => sum + ref.bytes, 0);
-    if (!this.#isHonest(message, missing) || bytes > limits.blobBytesMax) return this.#refuse(refused, 'tooLarge');
+    if (!this.#isHonest(message, missing) || bytes > limits.blobBytesMax) return this.#blame(refused, 'tooLarge', gone);
     if (!(await this.#budget.enter(from, bytes, gone))) return this.#refuse(refused, 'missingBlob');
     try {
       // Where the sender has gone or no longer has them, the frame counts as lost.
       await transport()?.fetch(from, missing).catch(() => {});
       // Only what has come counts: otherwise a peer could use up an allowance by naming blobs that it never sends.
       this.#parts.received?.(missing.reduce((sum, ref) => sum + (hasBlob(ref) ? ref.bytes : 0), 0));
-      if (missing.every(hasBlob)) await this.#deliver(frame);
-      else this.#refuse(refused, 'missingBlob');
+      if (missing.every(hasBlob)) return await this.#deliver(frame);
     } finally {
       this.#budget.leave(from, bytes);
     }
+    await this.#blame(refused, 'missingBlob', gone);
   }
 
   #missingIn(message: Message): readonly BlobRef[] {
@@ -128,6 +128,12 @@ export class Arrivals {
     }
     const message = event['message'] as Message;
     return { kind: 'message', event, frame: { ...frame, key: hosted.vocabulary.spoken(message).keyOf(message).text }, cause };
+  }
+
+  /** Refuses a frame, and lets the transport slow its sender down. */
+  async #blame(frame: Omit<FrameName, 'to'>, reason: string, gone: AbortSignal): Promise<void> {
+    this.#refuse(frame, reason);
+    await this.#parts.transport()?.blame?.(frame.from, reason, gone);
   }
 
   #refuse({ from, incarnation, kind, key, occurrence }: Omit<FrameName, 'to'>, reason: string): void {

@@ -115,12 +115,16 @@ export class BlobExchange {
   }
 
   /** Answers one request; a stream that ends without a byte means that this node does not have the blob. */
-  async answer(stream: Stream, connection: Connection): Promise<void> {
+  async answer(stream: Stream, connection: Connection, grants: (ref: BlobRef, gone: AbortSignal) => Promise<boolean>): Promise<void> {
     const { blobs, limits, progressed } = this.#parts;
+    const gone = new AbortController();
+    stream.addEventListener('close', () => gone.abort(), { once: true });
     const bytes = await patiently(stream, AbortSignal.timeout(limits.blobTimeoutMs), async () => {
       const { value: question } = await piecesOf(stream, questionBytesMax).next();
       const ref = question === undefined ? undefined : decode(question);
-      return ref !== undefined && isBlobRef(ref) && blobs.isShared(ref) ? blobs.find(ref) : undefined;
+      if (ref === undefined || !isBlobRef(ref) || !blobs.isShared(ref)) return undefined;
+      const held = blobs.find(ref); // The node may drop it while the request waits.
+      return (await grants(ref, gone.signal)) ? held : undefined;
     });
     await patiently(stream, AbortSignal.timeout(blobsTimeoutMs(bytes?.length ?? 0, limits)), async () => {
       if (bytes !== undefined) await writeWhole(stream, bytes, () => progressed(connection));

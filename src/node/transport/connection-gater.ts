@@ -5,19 +5,17 @@
  * known, and a peer that is not in the roster is rejected.
  */
 import type { ConnectionGater, MultiaddrConnection, PeerId } from '@libp2p/interface';
-import type { TransportLimits } from './options.ts';
+import type { Guard } from '../../host/guard.ts';
+import type { NodeId } from '../../kernel/ids.ts';
 import type { Roster } from './roster.ts';
 import type { Stillness } from './stillness.ts';
-import { TokenBuckets } from '../../kernel/token-bucket.ts';
-import type { Clock } from '../../kernel/token-bucket.ts';
 import type { MayTalk, TransportEvents } from './transport.ts';
 
 export interface GaterParts {
   readonly roster: Roster;
   readonly events: TransportEvents;
-  readonly limits: TransportLimits;
+  readonly guard: Guard;
   readonly mayTalk: MayTalk;
-  readonly now: Clock;
   readonly stillness: Stillness;
 }
 
@@ -27,17 +25,21 @@ export class Overtaken extends Error {}
 /** The node that answered at an address is not in the roster. */
 export class StrangerAnswered extends Error {}
 
-export function connectionGaterOf({ roster, events, limits, mayTalk, now, stillness }: GaterParts): ConnectionGater {
+/** The IP address in a multiaddr. Within one process there is none. */
+export const hostOf = (address: string): string | undefined => /^\/ip[46]\/([^/]+)/u.exec(address)?.[1];
+
+export function connectionGaterOf({ roster, events, guard, mayTalk, stillness }: GaterParts): ConnectionGater {
   const dialed = new Set<string>();
-  const handshakes = new Handshakes(limits, events, now);
-  const ofPeers = new TokenBuckets(limits.connectionsOfPeer, now);
+  const handshakes = new Handshakes(guard, events);
   return {
     denyOutboundEncryptedConnection: (peerId, connection) => {
       stillness.watch(connection);
       const node = roster.nodeOf(peerId);
       if (node === undefined) throw new StrangerAnswered(`${peerId.toString()} is not in the roster`);
-      if (!mayTalk(node)) throw new Overtaken(`${node} is blocked`);
+      if (!mayTalk(node) || guard.isGreylisted(node)) throw new Overtaken(`${node} is blocked`);
       claim(dialed, peerId, connection);
+      const host = hostOf(connection.remoteAddr.toString());
+      if (host !== undefined) guard.locate(node, host);
       return false;
     },
     denyInboundConnection: (connection) => {
@@ -45,58 +47,56 @@ export function connectionGaterOf({ roster, events, limits, mayTalk, now, stilln
       return !handshakes.begin(connection);
     },
     denyInboundEncryptedConnection: (peerId, connection) => {
-      handshakes.proven(connection);
       const node = roster.nodeOf(peerId);
+      const refusal = handshakes.end(connection, node);
       if (node !== undefined && !mayTalk(node)) return true;
-      const isWelcome = node !== undefined && ofPeers.take(node);
-      if (!isWelcome) events.turnedAway(node === undefined ? 'stranger' : 'flood', node);
-      return !isWelcome;
+      if (refusal !== undefined) events.turnedAway(refusal, node);
+      return refusal !== undefined;
     },
   };
 }
 
-/** Connections whose peers have not yet proved a key. */
+/** Connections whose peers have not yet proved a key, by their tickets at the guard. */
 class Handshakes {
-  readonly #limits: TransportLimits;
+  readonly #guard: Guard;
   readonly #events: TransportEvents;
-  readonly #rates: TokenBuckets;
-  /** The number of pending handshakes per address. */
-  readonly #counts = new Map<string, number>();
-  readonly #open = new Map<MultiaddrConnection, string>();
+  readonly #tickets = new WeakMap<MultiaddrConnection, number>();
+  readonly #open = new Map<number, MultiaddrConnection>();
 
-  constructor(limits: TransportLimits, events: TransportEvents, now: Clock) {
-    this.#limits = limits;
+  constructor(guard: Guard, events: TransportEvents) {
+    this.#guard = guard;
     this.#events = events;
-    this.#rates = new TokenBuckets(limits.connectionsOfAddress, now);
   }
 
-  /** Whether one more connection from its address may start a handshake. */
+  /** Whether a new connection may start a handshake. */
   begin(connection: MultiaddrConnection): boolean {
-    // Within one process there is no network address to count by.
-    const host = /^\/ip[46]\/([^/]+)/u.exec(connection.remoteAddr.toString())?.[1];
+    const host = hostOf(connection.remoteAddr.toString());
     if (host === undefined) return true;
-    const count = this.#counts.get(host) ?? 0;
-    if (count >= this.#limits.handshakesOfAddressMax || !this.#rates.take(host)) {
-      this.#events.turnedAway('flood', undefined);
+    const begun = this.#guard.begin(host);
+    if (typeof begun === 'string') {
+      this.#events.turnedAway(begun, undefined);
       return false;
     }
-    this.#counts.set(host, count + 1);
-    this.#open.set(connection, host);
+    const { ticket, evicted } = begun;
+    if (evicted !== undefined) {
+      this.#events.turnedAway('evicted', undefined);
+      this.#open.get(evicted)?.abort(new Error('another handshake takes its place'));
+    }
+    this.#tickets.set(connection, ticket);
+    this.#open.set(ticket, connection);
     connection.addEventListener('close', () => {
-      if (this.proven(connection)) this.#events.turnedAway('handshake', undefined);
+      this.#open.delete(ticket);
+      if (this.#guard.fail(ticket)) this.#events.turnedAway('handshake', undefined);
     }, { once: true });
     return true;
   }
 
-  /** Ends a handshake; false when it had ended before. */
-  proven(connection: MultiaddrConnection): boolean {
-    const host = this.#open.get(connection);
-    if (host === undefined) return false;
-    this.#open.delete(connection);
-    const count = this.#counts.get(host)! - 1;
-    if (count === 0) this.#counts.delete(host);
-    else this.#counts.set(host, count);
-    return true;
+  /** The connection has proved a key, which is that of `node` or of no node. Returns why it is refused. */
+  end(connection: MultiaddrConnection, node: NodeId | undefined): string | undefined {
+    const ticket = this.#tickets.get(connection);
+    if (node !== undefined) return this.#guard.prove(node, ticket);
+    if (ticket !== undefined) this.#guard.fail(ticket);
+    return 'stranger';
   }
 }
 

@@ -46,8 +46,9 @@ export async function takeStreams(parts: IncomingStreamsParts): Promise<void> {
       streamName,
       async (stream, connection) => {
         const link = linkOf(connection);
-        if (link !== undefined && (await link.admits())) await handler(stream, link, connection);
-        else stream.abort(new Error('too many streams'));
+        if (link === undefined) return stream.abort(new Error('the peer is not in the roster'));
+        await link.pace();
+        await handler(stream, link, connection);
       },
       { maxInboundStreams, runOnLimitedConnection: true },
     );
@@ -59,7 +60,8 @@ export async function takeStreams(parts: IncomingStreamsParts): Promise<void> {
     await handle(streamNameOf(protocol), frameStreamsMax, (stream, link, connection) => link.accept(protocol.name, stream, connection));
   }
   await handle(pulseStreamName, frameStreamsMax, (stream, link, connection) => answerPulse(stream, () => link.heard(connection)));
-  await handle(blobStreamName, questionStreamsMax, (stream, _link, connection) => blobs.answer(stream, connection));
+  await handle(blobStreamName, questionStreamsMax, (stream, link, connection) =>
+    blobs.answer(stream, connection, (ref, gone) => link.grants(ref, gone)));
   await reply(directoryStreamName, (question, _link, connection) => directory.reply(question, connection.remotePeer));
   await reply(versionsStreamName, (question, link) => {
     const asked = versionAskedFor(question, protocols);

@@ -2,7 +2,7 @@
 import { circuitRelayServer, circuitRelayTransport } from '@libp2p/circuit-relay-v2';
 import { identify } from '@libp2p/identify';
 import type {
-  ConnectionEncrypter, ConnectionGater, Libp2p, MessageStream, PeerRouting, PrivateKey, StreamMuxerFactory,
+  ConnectionEncrypter, ConnectionGater, Libp2p, MessageStream, PeerId, PeerRouting, PrivateKey, SecuredConnection, StreamMuxerFactory,
 } from '@libp2p/interface';
 import { memory } from '@libp2p/memory';
 import { noise } from '@libp2p/noise';
@@ -42,6 +42,9 @@ const circuitsMaxOf = (peers: number): number => 2 * peers;
  */
 const unreadBytesMax = 16 * 1_024 * 1_024;
 
+/** The peer of each encrypted connection, which libp2p does not tell the multiplexer. */
+const peersOfStreams = new WeakMap<MessageStream, PeerId>();
+
 type NoiseParts = Parameters<ReturnType<typeof noise>>[0];
 
 /**
@@ -50,10 +53,11 @@ type NoiseParts = Parameters<ReturnType<typeof noise>>[0];
  */
 function unhurriedNoise(parts: NoiseParts): ConnectionEncrypter {
   const inner = noise()(parts);
-  const bounded = <Secured extends { connection: MessageStream }>(stream: MessageStream, secured: Secured): Secured => {
+  const bounded = <Secured extends SecuredConnection>(stream: MessageStream, secured: Secured): Secured => {
     joinWrites(stream);
     joinWrites(secured.connection);
     secured.connection.maxWriteBufferLength = unreadBytesMax;
+    peersOfStreams.set(secured.connection, secured.remotePeer);
     return secured;
   };
   const unhurried = { skipStreamMuxerNegotiation: true };
@@ -68,7 +72,7 @@ function unhurriedNoise(parts: NoiseParts): ConnectionEncrypter {
  * Yamux whose connections can be aborted at any time. Its own `abort` sends a goodbye over a connection that
  * may be closed already, and throws; libp2p does not catch that error, and the socket stays open.
  */
-function patientYamux(circuitsMax: number): StreamMuxerFactory {
+function patientYamux(circuitsMax: number, { streamOpened }: NodeParts): StreamMuxerFactory {
   const streamOptions = { maxStreamWindowSize: streamWindowBytesMax, maxReadBufferLength: streamBufferBytesMax };
   // 1,000 is yamux's own limit for the streams that this end opens.
   const inner = yamux({ maxInboundStreams: streamsMax + circuitsMax, maxOutboundStreams: 1_000 + circuitsMax, streamOptions })();
@@ -77,6 +81,7 @@ function patientYamux(circuitsMax: number): StreamMuxerFactory {
     createStreamMuxer: (stream) => {
       const muxer = inner.createStreamMuxer(stream);
       batchWindowUpdates(muxer);
+      onRemoteStream(muxer, () => streamOpened(peersOfStreams.get(stream)!));
       const abort = muxer.abort.bind(muxer);
       muxer.abort = (error) => {
         try {
@@ -90,7 +95,18 @@ function patientYamux(circuitsMax: number): StreamMuxerFactory {
   };
 }
 
+/** Reports each stream that the peer opens, also one that never names a protocol. A listener would take early streams from libp2p. */
+function onRemoteStream(muxer: object, opened: () => void): void {
+  const hooked = muxer as { onRemoteStream(stream: unknown): void };
+  const take = hooked.onRemoteStream.bind(muxer);
+  hooked.onRemoteStream = (stream) => {
+    take(stream);
+    opened();
+  };
+}
+
 export interface NodeParts {
+  readonly streamOpened: (peer: PeerId) => void;
   readonly key: PrivateKey;
   readonly gater: ConnectionGater;
   readonly routing: PeerRouting;
@@ -164,7 +180,7 @@ export function createNode(options: TransportOptions, parts: NodeParts): Promise
       ...(relaying === undefined ? {} : relayingOf(relaying, peers.length, parts)),
     },
     connectionEncrypters: [unhurriedNoise],
-    streamMuxers: [() => patientYamux(relaying === undefined ? 0 : circuitsMaxOf(peers.length))],
+    streamMuxers: [() => patientYamux(relaying === undefined ? 0 : circuitsMaxOf(peers.length), parts)],
     ...(networkKey === undefined ? {} : { connectionProtector: protectorOf(networkKey) }),
     // RFC 7686 §2: an onion name must not reach the DNS.
     connectionGater: { ...gater, denyDialMultiaddr: (address) => proxy === undefined && isOnionAddress(address.toString()) },
@@ -182,7 +198,8 @@ export function createNode(options: TransportOptions, parts: NodeParts): Promise
       maxConnections: 2 * peers.length + 100,
       // Nodes of one machine share its address, and a cluster starts all at once.
       inboundConnectionThreshold: 1_000,
-      maxIncomingPendingConnections: 200,
+      // The guard limits handshakes. libp2p would refuse the newest, so that idle sockets could keep all peers out.
+      maxIncomingPendingConnections: Infinity,
     },
   };
   return createLibp2p<OwnServices>(settings);

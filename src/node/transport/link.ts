@@ -5,9 +5,12 @@
  * `linkUp` and `linkDown` alternate. A new session begins only when everything of the one before has been
  * handled, so that an actor receives the last messages of a peer before it learns that the peer is back.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import type { Connection, Stream } from '@libp2p/interface';
 import type { Frame } from '../../host/frames.ts';
+import type { Guard } from '../../host/guard.ts';
+import type { PeerAllowance } from '../../host/peer-allowance.ts';
+import type { BlobRef } from '../../kernel/blobs.ts';
 import { dial, DialFailed } from './dial.ts';
 import type { DialParts } from './dial.ts';
 import { dialBack } from './dial-back.ts';
@@ -16,7 +19,6 @@ import type { KnownPeer } from './roster.ts';
 import type { HolePunching } from './hole-punching.ts';
 import { Session } from './session.ts';
 import type { Stillness } from './stillness.ts';
-import { TokenBucket } from '../../kernel/token-bucket.ts';
 import type { Clock } from '../../kernel/token-bucket.ts';
 import type { TransportEvents } from './transport.ts';
 import { behindOf, otherVersionWords } from './versions.ts';
@@ -26,6 +28,7 @@ export interface LinkParts extends DialParts {
   readonly events: TransportEvents;
   readonly protocols: ReadonlyMap<string, SpokenProtocol>;
   readonly now: Clock;
+  readonly guard: Guard;
   /** Receives log lines for people. */
   readonly log: (line: string) => void;
   readonly stillness: Stillness;
@@ -48,15 +51,12 @@ export class Link {
   #fullSince: number | undefined;
   /** The sides (this node or the peer) already logged as needing an upgrade, so that retries do not repeat the message. */
   readonly #behind = new Set<string>();
-  /** Limits the frames and streams of the peer; it outlives sessions, so that reconnecting does not reset it. */
-  readonly #frames: TokenBucket;
-  readonly #streams: TokenBucket;
+  readonly #allowance: PeerAllowance;
 
   constructor(peer: KnownPeer, parts: LinkParts) {
     this.#peer = peer;
     this.#parts = parts;
-    this.#frames = new TokenBucket(parts.limits.framesOfPeer, parts.now);
-    this.#streams = new TokenBucket(parts.limits.streamsOfPeer, parts.now);
+    this.#allowance = parts.guard.allowanceOf(peer.id);
   }
 
   get isUp(): boolean {
@@ -166,7 +166,9 @@ export class Link {
   #newSession(): Session {
     const { events, limits, protocols, now, stillness } = this.#parts;
     const session: Session = new Session({
-      peer: this.#peer.id, events, limits, protocols, now, stillness, frames: this.#frames,
+      peer: this.#peer.id, events, limits, protocols, now, stillness, frames: this.#allowance.frames,
+      offended: () => this.#offend(),
+      isGreylisted: () => this.#parts.guard.isGreylisted(this.#peer.id),
       speaksOther: (versions) => this.speaksOther(versions),
       ended: (reason) => this.#ended(session, reason),
     });
@@ -195,14 +197,45 @@ export class Link {
     if (this.#session === undefined && this.#waiting.length > 0) void this.connect();
   }
 
-  /** Whether the peer may open one more stream. It is delayed if it opens many, and disconnected if it goes on. */
-  async admits(): Promise<boolean> {
-    const debtMs = this.#streams.borrow();
-    if (debtMs > 0) await sleep(Math.min(debtMs, this.#parts.limits.questionTimeoutMs));
-    if (debtMs <= this.#parts.limits.questionTimeoutMs) return true;
+  /** Counts a stream of the peer. It is disconnected if it opens far more than its rate allows. */
+  streamOpened(): void {
+    if (!this.isUp || this.#allowance.streams.borrow() <= this.#parts.limits.questionTimeoutMs) return;
     this.turnAway('flood');
+    this.#offend();
     this.disconnect('reset');
-    return false;
+  }
+
+  /** Delays a stream while the peer exceeds its rate. */
+  async pace(): Promise<void> {
+    const debtMs = this.#allowance.streams.borrow(0);
+    if (debtMs > 0) await sleep(Math.min(debtMs, this.#parts.limits.questionTimeoutMs));
+  }
+
+  /** Whether a request for a blob is answered. Repeated ones are delayed. */
+  async grants({ blob, bytes }: BlobRef, gone: AbortSignal): Promise<boolean> {
+    const waitMs = this.#allowance.requested(blob, bytes);
+    if (waitMs === undefined) {
+      this.turnAway('repeated');
+      this.#offend();
+    } else if (waitMs > 0) await sleep(waitMs, undefined, { signal: gone }).catch(() => {});
+    return waitMs !== undefined && !gone.aborted;
+  }
+
+  /** It always yields to the event loop, as a frame in the mailbox does. Otherwise a buffer of forgeries would be checked in one turn. */
+  async blame(reason: string, gone: AbortSignal): Promise<void> {
+    await nextTurn();
+    if (gone.aborted && reason === 'missingBlob') return;
+    const { waitMs, isOffence } = this.#allowance.refused(reason);
+    if (isOffence) this.#offend();
+    if (waitMs > 0) await sleep(waitMs, undefined, { signal: gone }).catch(() => {});
+  }
+
+  #offend(): void {
+    const { guard, limits, log } = this.#parts;
+    if (!guard.offend(this.#peer.id)) return;
+    log(`${this.#peer.id} keeps breaking the rules of the transport, and is greylisted for ${limits.greylistMs / 1_000} s`);
+    this.turnAway('greylisted');
+    this.disconnect('reset');
   }
 
   turnAway(reason: string): void {

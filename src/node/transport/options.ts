@@ -1,10 +1,12 @@
 /** The options of a transport, and its limits of time and memory. */
+import { guardLimits } from '../../host/guard.ts';
+import type { GuardLimits } from '../../host/guard.ts';
 import type { BlobStore } from '../../kernel/blobs.ts';
 import { limits } from '../../kernel/limits.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Proxy } from '../proxy/proxy.ts';
 import type { HearReach } from './reach.ts';
-import type { Clock, Rate } from '../../kernel/token-bucket.ts';
+import type { Clock } from '../../kernel/token-bucket.ts';
 import type { WallClock } from './wall-clock.ts';
 import type { MayTalk, Peer, TransportEvents } from './transport.ts';
 
@@ -62,15 +64,13 @@ export interface TransportOptions {
   readonly log?: (line: string) => void;
 }
 
-export interface TransportLimits {
+export interface TransportLimits extends GuardLimits {
   /** Maximum number of concurrent dials. */
   readonly dialsMax: number;
   /** Time limit for dialing a peer, after which it counts as unreachable. */
   readonly dialTimeoutMs: number;
   /** Interval between attempts within that time for a peer that does not answer, as for a lost SYN. */
   readonly dialRetryMs: number;
-  /** Time limit for a connecting peer to prove its key. */
-  readonly handshakeTimeoutMs: number;
   /**
    * Time limit for a peer's answer to a short request, such as for the address of another one or the version
    * of a protocol.
@@ -97,21 +97,13 @@ export interface TransportLimits {
   /** How long that queue may be full before the peer is disconnected. */
   readonly stallLimitMs: number;
   readonly blobBytesMax: number;
-  /** Rate of frames from one peer. A faster peer is not disconnected, but read more slowly. */
-  readonly framesOfPeer: Rate;
-  /** Rate of streams and connections from one peer; a cluster's links settle on a few of each. */
-  readonly streamsOfPeer: Rate;
-  readonly connectionsOfPeer: Rate;
-  /** Rate of connections from one network address, and the maximum number of them in mid-handshake. */
-  readonly connectionsOfAddress: Rate;
-  readonly handshakesOfAddressMax: number;
 }
 
 export const defaultLimits: TransportLimits = {
+  ...guardLimits,
   dialsMax: 8,
   dialTimeoutMs: 10_000,
   dialRetryMs: 250,
-  handshakeTimeoutMs: 10_000,
   questionTimeoutMs: 5_000,
   bootstrapRetryMs: 2_000,
   reachPatienceMs: 15_000,
@@ -123,11 +115,6 @@ export const defaultLimits: TransportLimits = {
   sendQueueFramesMax: limits.sendQueueFramesMax,
   stallLimitMs: 10_000,
   blobBytesMax: limits.blobBytesMax,
-  framesOfPeer: { perSecond: 20_000, burst: 40_000 },
-  streamsOfPeer: { perSecond: 100, burst: 500 },
-  connectionsOfPeer: { perSecond: 5, burst: 50 },
-  connectionsOfAddress: { perSecond: 50, burst: 500 },
-  handshakesOfAddressMax: 100,
 };
 
 /** Tor may have to build circuits before it connects. */

@@ -29,12 +29,17 @@ export interface SessionParts {
   /** Limits the frames of the peer, which has to wait when it sends more. */
   readonly frames: TokenBucket;
   readonly now: Clock;
+  /** The peer has sent what no honest one sends. */
+  offended(): void;
+  isGreylisted(): boolean;
   /** The peer speaks another version of a protocol. */
   speaksOther(versions: Versions): void;
   readonly stillness: Stillness;
   /** Everything that arrived over this session has been handled, and nothing more will arrive. */
   ended(reason: string): void;
 }
+
+class MalformedFrame extends Error {}
 
 export class Session {
   readonly #parts: SessionParts;
@@ -201,17 +206,24 @@ export class Session {
     this.#incoming.set(protocol, before.then(() => this.#read(protocol, stream, connection)));
   }
 
+  /** Frames that were received before a session ended are still handled, unless their sender is greylisted. */
+  get #isShunned(): boolean {
+    return this.isEnded && this.#parts.isGreylisted();
+  }
+
   async #read(protocol: string, stream: Stream, connection: Connection): Promise<void> {
     const { peer, events } = this.#parts;
     if (!(await this.#begun.promise)) return;
     const { signal } = this.#over;
     const handover = new Handover({
-      arrived: (frame) => events.arrived(frame, signal), isUrgent: (frame) => events.isUrgent?.(frame) === true,
+      arrived: (frame) => (this.#isShunned ? Promise.resolve() : events.arrived(frame, signal)),
+      isUrgent: (frame) => events.isUrgent?.(frame) === true,
     });
     try {
       for await (const piece of piecesOf(stream, envelopeBytesMax)) {
+        if (this.#isShunned) break;
         const frame = decodeEnvelope(piece);
-        if (frame === undefined) throw new Error('a malformed frame arrived');
+        if (frame === undefined) throw new MalformedFrame();
         const waitMs = this.heard(connection);
         if (waitMs > 0) await sleep(waitMs);
         await handover.take({ from: peer, protocol, ...frame });
@@ -222,6 +234,8 @@ export class Session {
       if (!this.isEnded) {
         events.turnedAway(error instanceof PieceTooLong ? 'tooLarge' : 'malformed', peer);
         this.end('reset');
+        // A stream that merely breaks is no offence.
+        if (error instanceof PieceTooLong || error instanceof MalformedFrame) this.#parts.offended();
       }
       await handover.settled();
     }

@@ -1,15 +1,17 @@
 /** Starts the transport of one live node, over libp2p. */
 import { generateKeyPairFromSeed } from '@libp2p/crypto/keys';
-import type { Connection, Libp2p } from '@libp2p/interface';
+import type { Connection, Libp2p, PeerId } from '@libp2p/interface';
 import type { Frame } from '../../host/frames.ts';
+import { Guard } from '../../host/guard.ts';
 import type { BlobRef } from '../../kernel/blobs.ts';
 import { inIdOrder } from '../../kernel/ids.ts';
 import type { NodeId } from '../../kernel/ids.ts';
+import type { Clock } from '../../kernel/token-bucket.ts';
 import { ProxyDialer } from '../proxy/proxy-dialer.ts';
 import { BlobExchange } from './blob-exchange.ts';
 import { Bootstraps } from './bootstraps.ts';
 import { Directory } from './directory.ts';
-import { connectionGaterOf } from './connection-gater.ts';
+import { connectionGaterOf, hostOf } from './connection-gater.ts';
 import { goodbyeStreamName, takeStreams } from './incoming-streams.ts';
 import { createNode } from './libp2p-node.ts';
 import type { OwnServices } from './libp2p-node.ts';
@@ -90,7 +92,11 @@ class Libp2pTransport implements Transport {
     if (aheadMs !== undefined) wallClock.compared(peer, aheadMs);
   }
 
-  #linkOf({ remotePeer }: Connection): Link | undefined {
+  streamOpened(remotePeer: PeerId): void {
+    this.#linkOf({ remotePeer })?.streamOpened();
+  }
+
+  #linkOf({ remotePeer }: Pick<Connection, 'remotePeer'>): Link | undefined {
     const node = this.#parts.roster.nodeOf(remotePeer);
     return node === undefined ? undefined : this.#links.get(node);
   }
@@ -123,6 +129,10 @@ class Libp2pTransport implements Transport {
 
   fetch(peer: NodeId, blobs: readonly BlobRef[]): Promise<void> {
     return this.#blobs.fetch(peer, blobs);
+  }
+
+  async blame(peer: NodeId, reason: string, gone: AbortSignal): Promise<void> {
+    await this.#links.get(peer)?.blame(reason, gone);
   }
 
   disconnect(peer: NodeId): void {
@@ -183,6 +193,17 @@ class Libp2pTransport implements Transport {
   }
 }
 
+function guardOf({ peers, relaying }: TransportOptions, roster: Roster, limits: TransportLimits, now: Clock): Guard {
+  // Through a relay, a node may open a circuit to every peer at once, and each circuit is a stream.
+  const burst = limits.streamsOfPeer.burst + (relaying === undefined ? 0 : 2 * peers.length);
+  const guard = new Guard({ ...limits, streamsOfPeer: { ...limits.streamsOfPeer, burst } }, peers.length, now);
+  for (const { id, addresses } of roster.peers()) {
+    const host = addresses.map(hostOf).find((one) => one !== undefined);
+    if (host !== undefined) guard.locate(id, host);
+  }
+  return guard;
+}
+
 /** Starts to listen; it connects to a peer when a frame is sent to it. */
 export async function startTransport(options: TransportOptions): Promise<Transport> {
   const { mayTalk = () => true, now = () => performance.now(), log = () => {} } = options;
@@ -193,7 +214,8 @@ export async function startTransport(options: TransportOptions): Promise<Transpo
   const events = hushable(options.events);
   const key = await generateKeyPairFromSeed('Ed25519', options.secret);
   const stillness = new Stillness();
-  const gater = connectionGaterOf({ roster, events, limits, mayTalk, now, stillness });
+  const guard = guardOf(options, roster, limits, now);
+  const gater = connectionGaterOf({ roster, events, guard, mayTalk, stillness });
   const directory: Directory = new Directory({ key, roster, limits, wallClock: options.wallClock?.now ?? Date.now, node: () => node });
   const ports = options.relaying?.isServed === true && !hasProxy ? new SharedPorts() : undefined;
   const count = (reason: string): void => events.turnedAway(reason, undefined);
@@ -201,13 +223,15 @@ export async function startTransport(options: TransportOptions): Promise<Transpo
   const proxy = options.proxy && new ProxyDialer(options.proxy, { timeoutMs: limits.dialTimeoutMs / 3, count, log });
   const life = new AbortController();
   const over = life.signal;
-  const node: Libp2p<OwnServices> = await createNode(options, { key, gater, routing: directory.routing, limits, ports, proxy, over });
+  const node: Libp2p<OwnServices> = await createNode(options, {
+    key, gater, routing: directory.routing, limits, ports, proxy, over, streamOpened: (peer) => transport.streamOpened(peer),
+  });
   const protocols = new Map(options.protocols.map((protocol) => [protocol.name, protocol]));
   const { punching } = node.services;
   const turns = new Turns(limits.dialsMax);
-  const transport = new Libp2pTransport({
-    options, limits, roster, events, node, directory, protocols, now, log, life, over, ports, punching, turns, stillness, hasProxy,
-    mayTalk: (peer) => !stillness.isStill && mayTalk(peer),
+  const transport: Libp2pTransport = new Libp2pTransport({
+    options, limits, roster, events, node, directory, protocols, now, log, life, over, ports, punching, turns, stillness, hasProxy, guard,
+    mayTalk: (peer) => !stillness.isStill && mayTalk(peer) && !guard.isGreylisted(peer),
   });
   await transport.listen();
   return transport;

@@ -39,6 +39,8 @@ export interface Transport {
    * `BlobsMissing` where the peer no longer has them, is gone, or takes too long.
    */
   fetch(peer: NodeId, blobs: readonly BlobRef[]): Promise<void>;
+  /** The host has refused a frame of a peer. Resolves when the next one may be checked, or the link is `gone`. */
+  blame?(peer: NodeId, reason: string, gone: AbortSignal): Promise<void>;
   /** Aborts the connection to a peer; frames in transit are lost, and both ends get `linkDown`. */
   disconnect(peer: NodeId): void;
   /** Acts like a stopped process: peers get no handshake and no answer, and the data that they send waits. */
@@ -77,7 +79,8 @@ export interface TransportEvents {
   /**
    * A connection or frame was rejected. Connections: a key that is not in the roster (`stranger`), no proof
    * of a key in time (`handshake`). From a peer: `malformed` or `tooLarge` frames, another `version`. From
-   * either, more than its rate allows (`flood`). Failures of a proxy are counted here too (`ProxyFailure`).
+   * either, more than its rate allows (`flood`), or too many offences (`greylisted`). A handshake that
+   * made room for another is `evicted`. Failures of a proxy are counted here too (`ProxyFailure`).
    */
   turnedAway(reason: string, peer: NodeId | undefined): void;
 }

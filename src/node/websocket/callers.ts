@@ -1,5 +1,4 @@
 /** Limits and timed bans for the network addresses that call a node, in bounded memory. */
-import { isIPv4 } from 'node:net';
 import { isLoopback } from '../control/loopback.ts';
 import { TokenBucket } from '../../kernel/token-bucket.ts';
 import type { Clock } from '../../kernel/token-bucket.ts';
@@ -7,18 +6,11 @@ import type { WebSocketLimits } from './options.ts';
 
 export const callersMax = 4_096;
 
-/** The unit that limits apply to: an IPv4 address, or the /56 of an IPv6 address, since one subscriber has all of it. */
-export function networkOf(address: string): string {
-  const plain = address.replace(/^::ffff:(?=.*\.)/u, '');
-  if (isIPv4(plain) || plain === '::1') return plain;
-  const [head = [], tail = []] = plain.split('::').map((half) => half.split(':').filter((group) => group !== ''));
-  const groups = [...head, ...Array.from({ length: 8 - head.length - tail.length }, () => '0'), ...tail];
-  return `${groups.slice(0, 3).join(':')}:${(Number.parseInt(groups[3]!, 16) & 0xff00).toString(16)}::`;
-}
-
 export class Caller {
   readonly address: string;
   readonly messages: TokenBucket;
+  /** Whether the role has ever answered this address. Its connections are then the last to make room. */
+  wasAnswered = false;
   readonly #connections: TokenBucket;
   readonly #offences: TokenBucket;
   readonly #limits: WebSocketLimits;

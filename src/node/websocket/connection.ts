@@ -81,20 +81,25 @@ export class Connection {
     return this.#parts.caller === undefined;
   }
 
+  /** Its caller, until the role has sent it a frame. */
+  get unanswered(): Caller | undefined {
+    return this.#hasWritten ? undefined : this.#parts.caller;
+  }
+
   open(socket: WebSocket): void {
     this.#socket = socket;
     socket.on('message', (data: Buffer, isBinary) => {
       this.#received(isBinary ? new Uint8Array(data.buffer, data.byteOffset, data.length) : data.toString());
     });
     socket.on('error', ({ code = '' }: NodeJS.ErrnoException) => {
-      if (code.startsWith('WS_ERR')) this.#reject(code.endsWith('LENGTH') ? 'tooLarge' : 'malformed');
+      if (code.startsWith('WS_ERR')) this.reject(code.endsWith('LENGTH') ? 'tooLarge' : 'malformed');
     });
     socket.on('close', (code) => {
       this.#closedFor = reasonOfCode(code);
       void this.#read();
     });
     this.#timers.push(setTimeout(() => {
-      if (!this.#hasWritten) this.#reject('handshake');
+      if (!this.#hasWritten) this.reject('handshake');
     }, this.#parts.limits.handshakeTimeoutMs));
     this.#keepAlive(socket);
     this.#regulate();
@@ -106,7 +111,7 @@ export class Connection {
     const allowed = new TokenBucket(controlFrames, now);
     // A peer is not silent while this node does not read.
     const silence = setTimeout(() => void (socket.isPaused ? silence.refresh() : this.end('keepAlive')), keepAliveMs + keepAliveTimeoutMs);
-    const controlled = (): void => void (allowed.take() ? silence.refresh() : this.#reject('flood'));
+    const controlled = (): void => void (allowed.take() ? silence.refresh() : this.reject('flood'));
     socket.on('message', () => silence.refresh()).on('ping', controlled).on('pong', controlled);
     socket.on('ping', (data) => {
       if (socket.bufferedAmount < messageBytesMax) socket.pong(data);
@@ -140,6 +145,7 @@ export class Connection {
       const { frame, blobs } = this.#unsent.shift()!;
       this.#unsentBytes -= frame.sizeBytes;
       this.#hasWritten = true;
+      if (this.#parts.caller !== undefined) this.#parts.caller.wasAnswered = true;
       for (const packet of this.#parts.format.write(frame, blobs)) {
         await new Promise((resolve) => socket.send(packet, resolve)); // A failed write closes the socket.
         deadline.refresh();
@@ -179,7 +185,7 @@ export class Connection {
   async #take(packet: Packet): Promise<void> {
     const { format, events, link } = this.#parts;
     const parcel = format.read(packet);
-    if (typeof parcel === 'string') return this.#reject(parcel);
+    if (typeof parcel === 'string') return this.reject(parcel);
     const waitMs = Math.max(this.#messages.borrow(), parcel === undefined ? 0 : this.#frames.borrow());
     if (waitMs > 0) await sleep(waitMs, undefined, { signal: this.gone }).catch(() => {});
     if (parcel === undefined || this.#isClosing || this.gone.aborted) return;
@@ -188,9 +194,9 @@ export class Connection {
     this.blobs = [];
   }
 
-  #reject(reason: string): void {
+  reject(reason: string): void {
     if (this.gone.aborted) return;
-    this.#parts.caller?.offended();
+    if (reason !== 'evicted') this.#parts.caller?.offended();
     this.#parts.events.turnedAway(reason, undefined);
     this.#socket?.close(closeCodes[reason]);
     this.end(reason);

@@ -5,11 +5,13 @@ import type { IncomingMessage } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import { WebSocketServer } from 'ws';
 import type { WebSocket } from 'ws';
+import { addressPrefixOf } from '../../kernel/admission.ts';
+import { mostCrowded, networkOf } from '../../kernel/crowding.ts';
 import { isLoopback } from '../control/loopback.ts';
 import { endpointText } from '../proxy/proxy.ts';
 import type { Endpoint } from '../proxy/proxy.ts';
 import type { Clock } from '../../kernel/token-bucket.ts';
-import { Callers, networkOf } from './callers.ts';
+import { Callers } from './callers.ts';
 import type { Caller } from './callers.ts';
 import { socketOptions } from './connection.ts';
 import { webSocketPath } from './options.ts';
@@ -18,7 +20,8 @@ import type { WebSocketLimits } from './options.ts';
 export interface ListenerParts {
   readonly limits: WebSocketLimits;
   readonly now: Clock;
-  readonly isFull: () => boolean;
+  /** Whether there is a place for one more connection, if necessary that of another caller. */
+  readonly makesRoom: (caller: Caller) => boolean;
   readonly hasProxy: () => boolean;
   /** Resolves when the node is not paused. */
   readonly running: () => Promise<void> | undefined;
@@ -26,7 +29,7 @@ export interface ListenerParts {
   readonly turnedAway: (reason: string) => void;
 }
 
-/** Sockets beyond `connectionsMax` that may wait for their HTTP answer. */
+/** Sockets that may wait for their HTTP answer. A further one takes the place of another. */
 const requestsMax = 256;
 
 /** Programs send no origin. A page in a browser does, and may connect only if it comes from this machine. */
@@ -47,9 +50,7 @@ export class Listener {
     this.#callers = new Callers(parts.limits, parts.now);
     this.#upgrader = new WebSocketServer({ ...socketOptions(parts.limits), noServer: true, clientTracking: false });
     this.#upgrader.on('wsClientError', (_error, _socket, request) => this.#refuse(request.socket, 400, 'malformed'));
-    this.#server.maxConnections = parts.limits.connectionsMax + requestsMax;
     this.#server
-      .on('drop', () => parts.turnedAway('full'))
       .on('connection', (socket) => this.#connected(socket))
       .on('clientError', (_error, socket) => this.#refuse(socket as Socket, 400, 'malformed'))
       .on('request', ({ socket, url }) => this.#refuse(socket, url === webSocketPath ? 426 : 404, 'malformed'))
@@ -71,6 +72,7 @@ export class Listener {
       socket.destroy();
       return this.#parts.turnedAway(refusal ?? 'direct');
     }
+    if (this.#pending.size >= requestsMax) this.#evict();
     this.#pending.set(socket, caller);
     const deadline = setTimeout(() => this.#refuse(socket, 408, 'handshake'), this.#parts.limits.handshakeTimeoutMs);
     socket.once('close', () => {
@@ -80,12 +82,19 @@ export class Listener {
     });
   }
 
+  #evict(): void {
+    const [socket] = mostCrowded([...this.#pending], ([, { address }]) => networkOf(address), ([, { wasAnswered }]) => wasAnswered)!;
+    this.#pending.delete(socket);
+    this.#parts.turnedAway('evicted');
+    socket.destroy();
+  }
+
   /**
    * Behind a proxy only an onion service on this machine may call. Its callers cannot be told apart, so each gets an address of its
    * own: otherwise one of them could have all others banned.
    */
   #callerOf({ remoteAddress = '0.0.0.0' }: Socket): Caller | undefined {
-    const address = networkOf(remoteAddress);
+    const address = addressPrefixOf(remoteAddress);
     if (!this.#parts.hasProxy()) return this.#callers.of(address);
     return isLoopback(address) ? this.#callers.of(`anonymous-${(this.#anonymous += 1)}`) : undefined;
   }
@@ -97,7 +106,7 @@ export class Listener {
     if (caller === undefined) return;
     if (url.split('?')[0] !== webSocketPath) return this.#refuse(socket, 404, 'malformed');
     if (!isAllowedOrigin(headers.origin)) return this.#refuse(socket, 403, 'origin');
-    if (this.#parts.isFull()) return this.#refuse(socket, 503, 'full');
+    if (!this.#parts.makesRoom(caller)) return this.#refuse(socket, 503, 'full');
     this.#upgrader.handleUpgrade(request, socket, head, (upgraded) => {
       this.#pending.delete(socket);
       this.#parts.accepted(upgraded, caller);

@@ -9,6 +9,7 @@ import type { Frame } from '../../host/frames.ts';
 import { forEachBlobRef } from '../../kernel/blobs.ts';
 import type { BlobRef } from '../../kernel/blobs.ts';
 import { toHex } from '../../kernel/bytes.ts';
+import { mostCrowded, networkOf } from '../../kernel/crowding.ts';
 import { inIdOrder } from '../../kernel/ids.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { sha256Node } from '../../platform/sha256.ts';
@@ -50,7 +51,7 @@ export class WebSocketTransport implements Transport {
     this.#now = options.now ?? (() => performance.now());
     this.#listener = new Listener({
       limits: this.#limits, now: this.#now,
-      isFull: () => this.#connections.size >= this.#limits.connectionsMax,
+      makesRoom: (caller) => this.#makeRoom(caller),
       hasProxy: () => this.#proxy !== undefined,
       running: () => this.#pause?.promise,
       turnedAway: (reason) => this.#events.turnedAway(reason, undefined),
@@ -60,6 +61,16 @@ export class WebSocketTransport implements Transport {
       },
     });
     this.setProxy(options.proxy);
+  }
+
+  /** A caller that the role has not answered yet gives way to one from another address. */
+  #makeRoom(caller: Caller): boolean {
+    if (this.#connections.size < this.#limits.connectionsMax) return true;
+    const unanswered = [...this.#connections].filter((one) => one.unanswered !== undefined);
+    const evicted = mostCrowded(unanswered, (one) => networkOf(one.unanswered!.address), (one) => one.unanswered!.wasAnswered);
+    if (evicted === undefined || evicted.unanswered === caller) return false;
+    evicted.reject('evicted');
+    return true;
   }
 
   /** Rejects with the system's error if it cannot listen. */

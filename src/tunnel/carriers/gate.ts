@@ -1,4 +1,5 @@
 /** What every listener admits: connections and sessions, within limits in all and for each network. */
+import { mostCrowded } from '../../kernel/crowding.ts';
 import { isLoopback } from '../../node/control/loopback.ts';
 import { TokenBuckets } from '../../kernel/token-bucket.ts';
 import { sourcePrefix } from '../../protocols/htx/admission.ts';
@@ -12,6 +13,8 @@ function limitedNetworkOf(address: string): string | undefined {
   return isLoopback(address.replace(/^::ffff:/u, '')) ? undefined : sourcePrefix(address);
 }
 
+const servedMax = 4_096;
+
 /** Places that are limited in all and for each network. */
 class Places {
   readonly #ofNetworks = new Map<string | undefined, number>();
@@ -24,9 +27,13 @@ class Places {
     this.#ofNetworkMax = ofNetworkMax;
   }
 
+  get isFull(): boolean {
+    return this.#taken >= this.#max;
+  }
+
   take(network: string | undefined): boolean {
     const ofNetwork = this.#ofNetworks.get(network) ?? 0;
-    if (this.#taken >= this.#max || (network !== undefined && ofNetwork >= this.#ofNetworkMax)) return false;
+    if (this.isFull || (network !== undefined && ofNetwork >= this.#ofNetworkMax)) return false;
     this.#taken += 1;
     this.#ofNetworks.set(network, ofNetwork + 1);
     return true;
@@ -66,6 +73,10 @@ export class Gate {
   readonly #attempts: TokenBuckets;
   /** How to end each open pipe and connection. */
   readonly #drops = new Set<() => void>();
+  /** Connections that carry no pipe, with their networks; the one that has waited longest comes first. */
+  readonly #idle = new Map<() => void, string>();
+  /** The latest networks that have shown a valid ticket. Their connections are the last to make room. */
+  readonly #served = new Set<string>();
   #isClosed = false;
 
   constructor(options: Limited<ListenOptions>) {
@@ -84,15 +95,26 @@ export class Gate {
   /** Admits a connection, or drops it. */
   connect(remoteAddress: string, drop: () => void): Connection | undefined {
     const network = limitedNetworkOf(remoteAddress);
+    if (this.#connections.isFull) this.#evict(sourcePrefix(remoteAddress));
     if (!this.#connections.take(network)) {
       drop();
       return this.refuse('too-many-connections');
     }
     let holds = 0;
     let deadline: NodeJS.Timeout | undefined;
+    const closed = (): void => {
+      clearTimeout(deadline);
+      this.#idle.delete(evict);
+      if (this.#drops.delete(drop)) this.#connections.release(network);
+    };
+    const evict = (): void => {
+      closed();
+      drop();
+    };
     const allow = (ms: number, reason: Refusal): void => {
       clearTimeout(deadline);
       if (holds > 0 || !this.#drops.has(drop)) return;
+      this.#idle.set(evict, sourcePrefix(remoteAddress));
       deadline = setTimeout(() => {
         this.refuse(reason);
         drop();
@@ -106,17 +128,23 @@ export class Gate {
       asked,
       hold: () => {
         holds += 1;
+        this.#idle.delete(evict);
         clearTimeout(deadline);
         return () => {
           holds -= 1;
           asked();
         };
       },
-      closed: () => {
-        clearTimeout(deadline);
-        if (this.#drops.delete(drop)) this.#connections.release(network);
-      },
+      closed,
     };
+  }
+
+  /** Frees a place for a caller, unless its own network is the most crowded one. */
+  #evict(prefix: string): void {
+    const [evict, network] = mostCrowded([...this.#idle], ([, one]) => one, ([, one]) => this.#served.has(one)) ?? [];
+    if (evict === undefined || network === prefix) return;
+    evict();
+    this.refuse('too-many-connections');
   }
 
   /** Asks the listener's owner about a ticket, unless a limit refuses it first. */
@@ -132,6 +160,9 @@ export class Gate {
       this.#sessions.release(network);
       return this.refuse('bad-ticket');
     }
+    this.#served.delete(sourcePrefix(remoteAddress));
+    this.#served.add(sourcePrefix(remoteAddress));
+    if (this.#served.size > servedMax) this.#served.delete(this.#served.values().next().value!);
     return (wire) => {
       const pipe = new Pipe(wire, this.options.limits.idleMs, this.options.shaper?.(ticket));
       const drop = (): void => void pipe.destroy();

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { describe, expect, it } from 'vitest';
 import type { BlobRef } from '../../../src/kernel/blobs.ts';
-import { Callers, callersMax, networkOf } from '../../../src/node/websocket/callers.ts';
+import { Callers, callersMax } from '../../../src/node/websocket/callers.ts';
 import { urlOf } from '../../../src/node/websocket/dial.ts';
 import { defaultWebSocketLimits } from '../../../src/node/websocket/options.ts';
 import { pieceBytes } from '../../../src/node/websocket/packets.ts';
@@ -62,8 +62,6 @@ describe('before the upgrade', () => {
     expect([1, 2, 3, 4].map(() => idle.enter() ?? idle.leave())).toEqual([undefined, undefined, undefined, 'flood']);
     for (let index = 0; index < callersMax; index += 1) callers.of(`${index}`);
     expect([callers.of('192.0.2.1') === busy, callers.of('192.0.2.2') === idle]).toEqual([true, false]);
-    const addresses = ['::ffff:192.0.2.1', '2001:db8:1:2ff::7', '2001:db8::1', '::1'];
-    expect(addresses.map(networkOf)).toEqual(['192.0.2.1', '2001:db8:1:200::', '2001:db8:0:0::', '::1']);
   });
 });
 
