@@ -10,6 +10,7 @@ import type { Attacker, AttackerWorld } from './attacker.ts';
 import type { DeviceFault } from './device-model.ts';
 import type { DrawnKind } from './drawn-kind.ts';
 import type { ComputeFault, DiskFault, FrameVerdict, LinkFault, RestoreFault, Selection } from './faults.ts';
+import type { Flood } from './kinds/flood.ts';
 import type { SelectorWords } from './selector-words.ts';
 
 /** Fields common to all effects: the kind and an optional duration. */
@@ -136,6 +137,8 @@ export interface NodeFaults {
   backUpNode?(node: NodeId, fault: string, restore: RestoreFault): void;
   /** Kills the node, and starts it again from that copy, which is the hit. */
   restoreNode?(node: NodeId, fault: string, restore: RestoreFault): void;
+  /** Begins hostile load on a node; null ends it. Only the simulator can. */
+  flood?(node: NodeId, fault: string, flood: Flood | null): boolean;
   /** Lets the fault's attacker strike a node; only the simulator can. */
   attack?(node: NodeId, fault: string): boolean;
 }

@@ -36,6 +36,8 @@ export interface NetworkEnvironment {
   readonly keepAliveUs: Micros;
   /** How long a dial may take. */
   readonly dialTimeoutUs: Micros;
+  /** False lets floods meet nodes without abuse controls. */
+  readonly isGuarded?: boolean;
 }
 
 export interface DeviceEnvironment {

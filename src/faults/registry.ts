@@ -8,6 +8,7 @@ import type { BasicEffect, FaultKind } from './define.ts';
 import { clock } from './kinds/clock.ts';
 import { compute } from './kinds/compute.ts';
 import { disk } from './kinds/disk.ts';
+import { flood } from './kinds/flood.ts';
 import { frame } from './kinds/frame.ts';
 import { gate } from './kinds/gate.ts';
 import { intrude } from './kinds/intrude.ts';
@@ -23,7 +24,7 @@ import { steal } from './kinds/steal.ts';
 import { surroundings } from './kinds/surroundings.ts';
 
 const builtinKinds = [
-  kill, powerOff, restart, pause, slow, compute, clock, disk, partition, gate, link, frame, intrude, steal, surroundings, restore,
+  kill, powerOff, restart, pause, slow, compute, clock, disk, partition, gate, link, frame, intrude, steal, surroundings, restore, flood,
 ] as const;
 
 type EffectOf<Kind> = Kind extends FaultKind<infer Effect, infer _Words> ? Effect : never;

@@ -61,6 +61,7 @@ const NetworkWords = Schema.Struct({
   stallLimit: described(optional(DurationUs), 'A stream that cannot deliver for this long breaks.'),
   keepAlive: described(optional(DurationUs), 'Silence after which a node declares a connection down.'),
   dialTimeout: described(optional(DurationUs), 'Time limit for opening a connection.'),
+  guarded: described(optional(Schema.Boolean), 'Whether simulated nodes meet a `flood` with their abuse controls; true by default.'),
 });
 
 /** The words' schemas, by their keys in the file. */
@@ -154,6 +155,7 @@ export function resolveEnvironment(words: EnvironmentWords, report: Report): Env
       stallLimitUs: network.stallLimit ?? standard.stallLimitUs,
       keepAliveUs: network.keepAlive ?? standard.keepAliveUs,
       dialTimeoutUs: network.dialTimeout ?? standard.dialTimeoutUs,
+      ...(network.guarded === undefined ? {} : { isGuarded: network.guarded }),
     },
     device: {
       flopsPerSecond: words.device?.speed ?? 1_000_000_000,
@@ -215,6 +217,7 @@ export function environmentWordsOf({ network, device, disk, clock, startStaggerU
       stallLimit: network.stallLimitUs,
       keepAlive: network.keepAliveUs,
       dialTimeout: network.dialTimeoutUs,
+      ...(network.isGuarded === undefined ? {} : { guarded: network.isGuarded }),
     },
     device: { speed: device.flopsPerSecond, spread: device.sigma, service: device.serviceUs },
     disk: { save: disk.saveUs, size: disk.bytesMax },

@@ -10,6 +10,7 @@ import type { AdversaryDefinition } from '../actors/adversaries/define.ts';
 import { adversariesOf } from '../actors/adversaries/general.ts';
 import type { RoleDefinition } from '../actors/define.ts';
 import type { ProgressDefinition, SystemDefinition } from '../actors/system.ts';
+import { honestService } from '../faults/kinds/flood.ts';
 import { taskNameOf } from '../host/task-runner.ts';
 import type { ValueMap } from '../kernel/codec.ts';
 import type { OwnModule } from '../kernel/modules.ts';
@@ -173,6 +174,7 @@ function registryOf(
     }
     for (const measure of from.measures ?? []) measures.add(measure.name, measure, measure, owner);
   };
+  contribute({ measures: [honestService] }, 'the fault flood');
   for (const role of [...own, ...besideOwn(definitions, own)]) {
     roles.add(role.name, role, role, `role ${role.name}`);
     contribute(role, `role ${role.name}`);

@@ -40,6 +40,7 @@ export class Dialing {
     connection.dialStartedAt = world.now;
     connection.attempt += 1;
     const { a, b, attempt } = connection;
+    world.floods?.dialed(`${a}|${b}`, frame.from, frame.to);
     const { key, spanUs } = this.#handshake(connection);
     const last = spanUs > environment.dialTimeoutUs;
     world.push(world.now + Math.min(spanUs, environment.dialTimeoutUs), key, { kind: 'connect', a, b, attempt, last });
@@ -58,10 +59,12 @@ export class Dialing {
     if (!connection.dialing || connection.attempt !== attempt) return;
     if (connection.pending.length === 0) {
       connection.dialing = false; // the dialer has died since
+      this.#parts.world.floods?.answered(`${connection.a}|${connection.b}`, false);
       return;
     }
     const obstacle = this.#obstacle(connection);
-    if (obstacle === '') return this.#connected(connection);
+    const isLetIn = this.#parts.world.floods?.answered(`${connection.a}|${connection.b}`, obstacle === '') ?? true;
+    if (obstacle === '') return isLetIn ? this.#connected(connection) : this.#failed(connection, 'refused');
     if (obstacle === 'refused' || obstacle === 'proxyUnreachable' || last) return this.#failed(connection, obstacle);
     const { world, environment, chance } = this.#parts;
     const { a, b } = connection;

@@ -71,6 +71,13 @@ export class Intake {
     this.scheduleWake(node);
   }
 
+  /** Hostile load takes the node's processor when its turn comes. */
+  load(node: SimNode, costUs: Micros): void {
+    if (node.mailboxFull) return;
+    node.enqueue({ kind: 'load', costUs });
+    this.scheduleWake(node);
+  }
+
   #handle(node: SimNode, pending: Pending, recorded?: Stamp): void {
     const { timeline, serviceUs } = this.#parts;
     node.handle(pending, timeline.now, serviceUs, recorded);
@@ -109,7 +116,8 @@ export class Intake {
     while (node.busyUntil <= this.#parts.timeline.now && !node.awaitsVault) {
       const pending = node.dequeue();
       if (pending === undefined) return;
-      this.#handle(node, pending);
+      if (pending.kind === 'load') node.busyUntil = this.#parts.timeline.now + Math.ceil(pending.costUs * node.slowFactor);
+      else this.#handle(node, pending);
       if (!node.up || node.paused) return;
     }
     if (node.mailboxSize > 0) this.scheduleWake(node);

@@ -126,6 +126,18 @@ export class Links {
     return carry(this.#ingress[receiver!]!, load, this.#environment.bandwidthBitsPerSecond, now, 0).whole - now;
   }
 
+  /** Puts hostile bytes on the wires of a node. */
+  occupy(node: number, inBytes: number, outBytes: number, now: Micros): void {
+    const { bandwidthBitsPerSecond } = this.#environment;
+    carry(this.#ingress[node]!, { wordBytes: inBytes, blobBytes: 0 }, bandwidthBitsPerSecond, now, now);
+    carry(this.#egress[node]!, { wordBytes: outBytes, blobBytes: 0 }, bandwidthBitsPerSecond, now, now);
+  }
+
+  /** How long the busier wire of a node needs for what waits. */
+  backlogOf(node: number, now: Micros): Micros {
+    return Math.max(this.ingressWait(node, now), this.#egress[node]!.free - now);
+  }
+
   save(): Value {
     const pairs = [...this.#pairs].map(([name, wire]) => [name, copyOf(wire)]);
     return { egress: this.#egress.map(copyOf), ingress: this.#ingress.map(copyOf), pairs };

@@ -15,6 +15,7 @@ import type { Chance } from './chance.ts';
 import { peerOf } from './connections.ts';
 import type { Connection, ConnectionTable } from './connections.ts';
 import type { Devices } from './devices.ts';
+import type { Floods } from './floods.ts';
 import type { SimEvent, Timeline } from './timeline.ts';
 import type { Carriage, Links, Load } from './links.ts';
 import type { Arrival, Playback } from './playback.ts';
@@ -38,6 +39,7 @@ export interface AroundNetwork {
   readonly proxying: Proxying | undefined;
   readonly radio: Radio | undefined;
   readonly devices: Devices | undefined;
+  readonly floods?: Floods | undefined;
 }
 
 /** What the network asks of the loop. A class, so that the code which the engine compiled for one run serves the next. */
@@ -46,12 +48,14 @@ export class NetworkWorld {
   readonly proxying: Proxying | undefined;
   readonly radio: Radio | undefined;
   readonly devices: Devices | undefined;
+  readonly floods: Floods | undefined;
 
   constructor(parts: AroundNetwork) {
     this.#parts = parts;
     this.proxying = parts.proxying;
     this.radio = parts.radio;
     this.devices = parts.devices;
+    this.floods = parts.floods;
   }
 
   get now(): Micros {

@@ -59,12 +59,17 @@ export class Network implements TransportPort {
     this.#dialing = new Dialing(this.#parts, this.#breaks, (frame) => this.#sendStream(frame));
   }
 
+  get links(): Links {
+    return this.#parts.links;
+  }
+
   peerOf(node: NodeId): Peer | undefined {
     return this.#parts.world.find(node);
   }
 
   /** Takes a frame from a sender's port. */
   send(frame: Frame): void {
+    this.#parts.world.floods?.sent(frame);
     if (frame.receiver! < 0) this.refuse(frame, 'unknownPeer');
     else if (!takeRecorded(this.#parts, frame)) this.#carry(frame);
     this.#taps.overhear(frame);

@@ -45,12 +45,16 @@ export interface StalledSave {
   readonly drawKey: DrawKey;
 }
 
+/** Processor time that a flood takes. It waits in the mailbox like an input. */
+export type HostileLoad = { readonly kind: 'load'; readonly costUs: Micros };
+
 /** What all nodes of a world share. */
 export interface NodeSurroundings {
   readonly ports: Omit<HostPorts, 'timers' | 'observer'>;
   readonly pure: boolean;
   readonly vaults: VaultSurroundings;
   readonly attackers: { observed(node: NodeId, kind: string, data: ValueMap): void } | undefined;
+  readonly floods?: { handled(frame: Frame): void } | undefined;
   readonly chance: Chance;
   readonly recorder: Recorder;
   readonly timers: SimTimers;
@@ -106,7 +110,7 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
   stepping = false;
   readonly #world: NodeSurroundings;
   #wakeKey: DrawKey | undefined;
-  #mailbox: Pending[] = [];
+  #mailbox: (Pending | HostileLoad)[] = [];
   #mailboxSize = 0;
   /** Of the input that is being handed to the host: its frame, and the step that caused it. */
   #frame: Frame | undefined;
@@ -210,13 +214,19 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
     return this.mailboxSize >= limits.mailboxInputsMax;
   }
 
+  /** The processor time of the hostile load in its mailbox. */
+  get loadUs(): Micros {
+    const waiting = this.#mailbox.slice(this.#mailbox.length - this.#mailboxSize);
+    return waiting.reduce((sum, one) => sum + (one.kind === 'load' ? one.costUs : 0), 0);
+  }
+
   /** Keeps an input for later. */
-  enqueue(pending: Pending): void {
+  enqueue(pending: Pending | HostileLoad): void {
     this.#mailbox.push(pending);
     this.#mailboxSize += 1;
   }
 
-  dequeue(): Pending | undefined {
+  dequeue(): Pending | HostileLoad | undefined {
     if (this.mailboxSize === 0) return undefined;
     const taken = this.#mailbox.length - this.#mailboxSize;
     const pending = this.#mailbox[taken]!;
@@ -288,6 +298,7 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
   input(_: NodeId, input: Input, bytes: Uint8Array | undefined): number {
     const frame = this.#frame;
     this.#frame = undefined;
+    if (frame !== undefined) this.#world.floods?.handled(frame);
     this.#world.standstill?.input(this.index, input.event);
     return this.#world.recorder.input(this, input, this.#cause, bytes, frame);
   }

@@ -168,6 +168,7 @@ export type SimEvent =
   | { readonly kind: 'attacker'; readonly fault: string }
   | { readonly kind: 'radio' }
   | { readonly kind: 'devices' }
+  | { readonly kind: 'floods' }
   | { readonly kind: 'reseed'; readonly salt: number }
   | { readonly kind: 'wake'; readonly node: number; readonly incarnation: number }
   /** What the node's own host told it in the recording of a live run. */

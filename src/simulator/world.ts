@@ -29,6 +29,7 @@ import { checkpointOf, restoreCheckpoint } from './checkpoint.ts';
 import type { WorldParts } from './checkpoint.ts';
 import { SimCompute } from './compute.ts';
 import { Devices } from './devices.ts';
+import { Floods } from './floods.ts';
 import type { SimEvent } from './timeline.ts';
 import { Lifecycle } from './lifecycle.ts';
 import { Network } from './network.ts';
@@ -74,6 +75,7 @@ export class SimWorld {
   readonly #proxying: Proxying | undefined;
   readonly #radio: Radio | undefined;
   readonly #devices: Devices | undefined;
+  readonly #floods: Floods | undefined;
   readonly #playback: Playback | undefined;
   readonly #told: RecordedEvents | undefined;
   readonly #standstill: Standstill | undefined;
@@ -115,8 +117,9 @@ export class SimWorld {
     const radio = (this.#radio = options.environment.radio && new Radio(options.environment.radio, {
       timeline, chance, byIndex, recorder, intake, devices, powerOff, cutBy: (a, b) => this.#faults.cutBy(a, b),
     }));
+    const floods = (this.#floods = this.#makeFloods());
     const around = new NetworkWorld({
-      timeline, nodes, recorder, intake, faults: this.#faults, playback, proxying: this.#proxying, radio, devices,
+      timeline, nodes, recorder, intake, faults: this.#faults, playback, proxying: this.#proxying, radio, devices, floods,
     });
     this.#network = new Network(around, options.environment.network, chance, specifications.length, new Taps(specifications, timeline));
     this.#told = playback && new RecordedEvents({ playback, timeline, chance, nodes, network: this.#network, intake });
@@ -127,6 +130,15 @@ export class SimWorld {
     this.#addNodes(specifications, forActs);
     this.#attackers?.add(options.faults);
     this.#concluding = [...this.#nodes.values()].filter((node) => node.hosted.role.concludes === true);
+  }
+
+  #makeFloods(): Floods | undefined {
+    const { faults, environment } = this.#options;
+    if (!faults.some(({ effect }) => effect.kind === 'flood')) return undefined;
+    return new Floods({
+      timeline: this.#timeline, chance: this.#chance, nodes: this.#nodes, recorder: this.#recorder, intake: this.#intake,
+      links: () => this.#network.links, isGuarded: environment.network.isGuarded !== false,
+    });
   }
 
   /** Only a run that waits for nodes to finish can stall; a recording has its own end. */
@@ -153,7 +165,7 @@ export class SimWorld {
     const transport = attackers ?? this.#network;
     const store: NodeSurroundings['vaults']['store'] = (id, command) => this.#lifecycle.store(this.#node(id), command);
     const surroundings: NodeSurroundings = {
-      attackers,
+      attackers, floods: this.#floods,
       vaults: { ...forActs, pure, transport, store, keepsMarks: attackers !== undefined },
       ports: {
         blobs,
@@ -225,6 +237,7 @@ export class SimWorld {
       pauseNode: (node, fault) => rerouted(node, ports.pauseNode(node, fault)),
       resumeNode: (node, fault) => rerouted(node, ports.resumeNode(node, fault)),
       attack: (node, fault) => this.#attackers?.of(fault)?.strike?.(node) === true,
+      flood: (node, fault, flood) => this.#floods!.fault(node, fault, flood),
       cutsChanged: () => this.#network.cutsChanged(),
       release: (fault) => this.#network.release(fault),
       hit: (fault, what, node) => this.#recorder.hit(fault, what, node),
@@ -242,7 +255,7 @@ export class SimWorld {
   /** Handles events until `limit` of them are done, nothing is left before `beforeUs`, or a result must be awaited. */
   advance(limit: number, beforeUs?: Micros): Progress {
     const progress = this.#advance(limit, beforeUs);
-    if (progress.kind === 'done') this.#devices?.end();
+    if (progress.kind === 'done') for (const part of [this.#devices, this.#floods]) part?.end();
     return progress;
   }
 
@@ -327,6 +340,8 @@ export class SimWorld {
         return this.#radio!.step();
       case 'devices':
         return this.#devices!.step();
+      case 'floods':
+        return this.#floods!.step();
       case 'reseed':
         this.#chance.reseed(event.salt);
         this.#reseedNodes();
@@ -397,6 +412,7 @@ export class SimWorld {
       ...(this.#proxying === undefined ? {} : { proxying: this.#proxying }),
       ...(this.#radio === undefined ? {} : { radio: this.#radio }),
       ...(this.#devices === undefined ? {} : { devices: this.#devices }),
+      ...(this.#floods === undefined ? {} : { floods: this.#floods }),
       ...(this.#attackers === undefined ? {} : { attackers: this.#attackers }),
       ...(this.#playback === undefined ? {} : { playback: this.#playback }),
       ...(this.#standstill === undefined ? {} : { standstill: this.#standstill }),

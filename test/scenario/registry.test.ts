@@ -20,7 +20,7 @@ describe('the registry', () => {
 
   it('a vocabulary holds only what some roles bring', () => {
     const words = vocabularyOf(registry, ['gossiper']);
-    expect([...words.measures.keys()]).toEqual(['reach']);
+    expect([...words.measures.keys()]).toEqual(['honest-service', 'reach']);
     expect(words.sections.size).toBe(0);
   });
 
