@@ -7,7 +7,7 @@
  */
 import { spawn, spawnSync } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
-import { chownSync, existsSync, mkdirSync, mkdtempSync, readdirSync, realpathSync, rmSync } from 'node:fs';
+import { chownSync, existsSync, mkdirSync, mkdtempSync, readdirSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -85,6 +85,22 @@ export class PostgresServer {
 
   get shown(): string {
     return `127.0.0.1:${this.#port}/postgres`;
+  }
+
+  /** The folder of its Unix socket. */
+  get socketFolder(): string {
+    return this.#folder;
+  }
+
+  /** Starts it again with other files in its data folder, such as pg_hba.conf. They must let `url()` in. */
+  async restartWith(files: Readonly<Record<string, string>>): Promise<void> {
+    await this.halt();
+    for (const [name, text] of Object.entries(files)) {
+      const path = join(this.#folder, 'data', name);
+      writeFileSync(path, text, { mode: 0o600 });
+      if (typeof user === 'object') chownSync(path, user.uid, user.gid);
+    }
+    await this.resume();
   }
 
   /** Starts it again after `halt`. */

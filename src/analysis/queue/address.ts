@@ -48,8 +48,8 @@ export function parseQueueAddress(text: string): QueueAddress {
     const hint = 'in a user or password, write the characters / ? # @ : % percent-encoded';
     throw new QueueRefused(`the queue's address cannot be read: ${forms}; ${hint}`);
   }
-  const inQuery = url.searchParams.get('password');
-  const spellings = [url.password, decoded(url.password), ...(inQuery === null ? [] : [inQuery, encodeURIComponent(inQuery)])];
+  const inQuery = ['password', 'sslpassword'].flatMap((name) => url.searchParams.getAll(name));
+  const spellings = [url.password, decoded(url.password), ...inQuery.flatMap((secret) => [secret, encodeURIComponent(secret)])];
   const host = decoded(url.hostname) || url.searchParams.get('host') || 'localhost';
   const port = url.port || url.searchParams.get('port') || portDefault;
   const database = decoded(url.pathname.slice(1));
@@ -67,7 +67,8 @@ function pgliteAddress(path: string): PgliteAddress {
   return { kind: 'pglite', folder: resolve(path), shown: `pglite:${path}`, secrets: [] };
 }
 
-function decoded(text: string): string {
+/** Without percent-encoding; a text with an invalid escape is taken literally. */
+export function decoded(text: string): string {
   try {
     return decodeURIComponent(text);
   } catch {

@@ -5,10 +5,12 @@
  * Opens and closes them, and explains why a database is unusable. It defines no tables: tables.ts defines those for results, and
  * pg-boss those for batches.
  */
+import type { Pool } from 'pg';
 import type { PgliteAddress, PostgresAddress, QueueAddress } from './address.ts';
 import { QueueRefused, withoutSecrets } from './address.ts';
 import { isAway, waitMs } from './outage.ts';
 import { lockPgliteFolder } from './pglite-folder.ts';
+import { tlsPlanOf } from './tls-plan.ts';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 export interface Answer {
@@ -60,6 +62,9 @@ export function refusalOf(error: unknown, address: QueueAddress): QueueRefused {
   if (code === '28P01' || code === '28000') return new QueueRefused(`${shown} rejected this user's login: ${message}`);
   if (code === '3D000') return new QueueRefused(`${shown}: ${message}`);
   if (code === '42501') return new QueueRefused(`${shown} does not allow this user to make or use the queue's tables: ${message}`);
+  if (/CERT|UNABLE_TO_VERIFY/u.test(code ?? '')) {
+    return new QueueRefused(`the certificate of ${shown} is not trusted: ${message}; check the host name, and the file in sslrootcert`);
+  }
   if (isAway(error)) return new QueueRefused(`no PostgreSQL answers at ${shown}: ${message}`);
   return new QueueRefused(`${shown} cannot serve as a queue: ${message}`);
 }
@@ -98,31 +103,46 @@ export function refuseOldVersion(row: Readonly<Record<string, unknown>> | undefi
 
 async function openPostgres(address: PostgresAddress): Promise<QueueDatabase> {
   const { default: pg } = await import('pg');
-  let pool: InstanceType<typeof pg.Pool>;
-  try {
-    pool = new pg.Pool({
-      connectionString: address.connectionString,
-      max: connectionsMax,
-      connectionTimeoutMillis: connectionMsMax,
-      query_timeout: statementMsMax,
-      keepAlive: true,
-      application_name: 'orrery',
-    });
-  } catch (error) {
-    throw refusalOf(error, address);
-  }
+  const { connectionString, attempts } = tlsPlanOf(address, process.env);
+  const pools = attempts.map((ssl) => new pg.Pool({
+    connectionString, ssl,
+    max: connectionsMax,
+    connectionTimeoutMillis: connectionMsMax,
+    query_timeout: statementMsMax,
+    keepAlive: true,
+    application_name: 'orrery',
+  }));
   // A broken idle connection reports its error here; the next statement detects the outage anyway.
-  pool.on('error', () => {});
+  for (const pool of pools) pool.on('error', () => {});
+  let accepted: Pool | undefined;
   return {
     address,
     run: async (text, values) => {
-      const answer = await pool.query(text, values === undefined ? undefined : [...values]);
+      // A server that has restarted may have gained or lost TLS.
+      if (accepted === undefined || accepted.totalCount === 0) accepted = await firstAccepted(pools);
+      const answer = await accepted.query(text, values === undefined ? undefined : [...values]);
       // A query with several statements returns one result per statement.
       const answers = Array.isArray(answer) ? (answer as (typeof answer)[]) : [answer];
       return { rows: answers.flatMap(({ rows }) => rows as Record<string, unknown>[]) };
     },
-    close: () => pool.end(),
+    close: async () => void (await Promise.all(pools.map((pool) => pool.end()))),
   };
+}
+
+/** The first pool that can connect. Like libpq, it tries the next one after a failed handshake or a rejected login (SQLSTATE class 28). */
+async function firstAccepted([pool, ...others]: readonly Pool[]): Promise<Pool> {
+  try {
+    (await pool!.connect()).release();
+    return pool!;
+  } catch (error) {
+    const isOtherAnswer = error instanceof Error && 'severity' in error && !('code' in error && String(error.code).startsWith('28'));
+    if (others.length === 0 || isAway(error) || isOtherAnswer) throw error;
+    return firstAccepted(others).catch((next: Error) => {
+      const first = wordsOf(error);
+      if (!isAway(next) && first !== next.message && !first.includes('does not support SSL')) next.message = `${first}; ${next.message}`;
+      throw next;
+    });
+  }
 }
 
 async function openPglite(address: PgliteAddress): Promise<QueueDatabase> {

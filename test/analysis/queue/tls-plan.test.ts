@@ -1,0 +1,32 @@
+/** Settings of TLS that psql 15 does not know, and what the driver is given. */
+import { expect, it } from 'vitest';
+import { parseQueueAddress } from '../../../src/analysis/queue/address.ts';
+import { tlsPlanOf } from '../../../src/analysis/queue/tls-plan.ts';
+
+const planOf = (query: string) => tlsPlanOf(parseQueueAddress(`postgres://ann:p%40ss@db/hunts?${query}`), { HOME: '/no/such/home' });
+
+it('leaves the other parameters to the driver as they were written', () => {
+  expect(planOf('options=-c%20a%3Db&sslmode=disable&x=1').connectionString).toBe('postgres://ann:p%40ss@db/hunts?options=-c%20a%3Db&x=1');
+});
+
+it.each(['sslrootcert=system', 'sslmode=verify-full', 'sslmode=require&channel_binding=require'])(
+  '%s trusts the public authorities, and checks the name',
+  (query) => {
+    const [attempt, ...others] = planOf(query).attempts;
+    expect([attempt, others]).toEqual([{ rejectUnauthorized: true, checkServerIdentity: expect.any(Function) }, []]);
+  },
+);
+
+it("reads the driver's own words, which addresses for earlier releases have", () => {
+  for (const query of ['sslmode=no-verify', 'ssl=1']) expect(planOf(query).attempts).toEqual([{ rejectUnauthorized: false }]);
+  expect(planOf('ssl=0').attempts).toEqual([false]);
+});
+
+it.each([
+  ['sslrootcert=system&sslmode=require', 'sslrootcert=system needs sslmode=verify-full'],
+  ['sslnegotiation=direct', 'sslnegotiation=direct needs sslmode=require'],
+  ['sslcrldir=/etc/revoked', 'sslcrldir, which is not supported'],
+  ['sslmode=verify-ca', '/no/such/home/.postgresql/root.crt does not exist'],
+])('refuses %s', (query, words) => {
+  expect(() => planOf(query)).toThrow(words);
+});
