@@ -25,60 +25,68 @@ export function completionScript(program: Command, shell: 'bash' | 'zsh' | 'fish
 
 function placesOf(command: Command, path: readonly string[]): Place[] {
   const help = command.createHelp();
-  const commands = help.visibleCommands(command);
+  const [commands, options] = [help.visibleCommands(command), help.visibleOptions(command)];
   const values = command.registeredArguments[0]?.argChoices ?? [];
-  const place: Place = { path, commands, options: help.visibleOptions(command), values };
-  return [place, ...commands.flatMap((part) => placesOf(part, [...path, part.name()]))];
+  return [
+    { path, commands, options, values },
+    ...values.map((value) => ({ path: [...path, value], commands: [], options, values: [] })),
+    ...commands.flatMap((part) => placesOf(part, [...path, part.name()])),
+  ];
 }
 
+/** A place as the scripts name it: `/data/show`. They find it by appending each word of the line that leads to another place. */
+const keyOf = (path: readonly string[]): string => path.map((word) => `/${word}`).join('');
+
+const keysOf = (places: readonly Place[]): string => places.map(({ path }) => keyOf(path)).join(' ').trim();
+
+/** Offers flags only for a word that begins with a dash. Where it offers nothing, `-o default` makes the shell offer files. */
 function bashScript(name: string, places: readonly Place[]): string {
-  const words = places.map(({ path, commands, options, values }) => {
-    const known = [...commands.map((command) => command.name()), ...values, ...options.flatMap(({ long }) => long ?? [])];
-    return `    ${patternOf(path)}) words='${known.join(' ')}' ;;`;
+  const offers = places.map(({ path, commands, options, values }) => {
+    const known = [...commands.map((command) => command.name()), ...values];
+    const withValue = options.filter(({ required, argChoices }) => required && argChoices === undefined);
+    const choices = options.flatMap(({ long, argChoices }) => (argChoices ? `${long}) known='${argChoices.join(' ')}' ;;` : []));
+    const free = known.length > 0 && withValue.length > 0 ? [`${withValue.map(({ long }) => long).join('|')}) ;;`] : [];
+    const flags = options.flatMap(({ long }) => long ?? []).join(' ');
+    const cases = [...choices, ...free, `*) known='${known.join(' ')}' ;;`].join(' ');
+    return `    '${keyOf(path)}') flags='${flags}'; case "$previous" in ${cases} esac ;;`;
   });
-  const values = places.flatMap(({ path, options }) =>
-    options.filter(({ argChoices }) => argChoices !== undefined).map(({ long, argChoices }) =>
-      `    ${patternOf([...path, long!])}) words='${argChoices!.join(' ')}' ;;`));
-  // The first words that are not flags select the entry: at most three levels of verbs.
   return `_${name}() {
-  local current="\${COMP_WORDS[COMP_CWORD]}" previous="\${COMP_WORDS[COMP_CWORD-1]}" words='' place=''
-  [[ $COMP_CWORD -gt 1 ]] && place="\${COMP_WORDS[1]}"
-  [[ $COMP_CWORD -gt 2 && " ${nestedVerbs(places, 1).join(' ')} " == *" $place "* ]] && place="$place \${COMP_WORDS[2]}"
-  [[ $COMP_CWORD -gt 3 && "/${nestedVerbs(places, 2).join('/')}/" == *"/$place/"* ]] && place="$place \${COMP_WORDS[3]}"
+  local current="\${COMP_WORDS[COMP_CWORD]}" previous="\${COMP_WORDS[COMP_CWORD-1]}" known='' flags='' place='' at
+  local places=' ${keysOf(places)} '
+  for ((at = 1; at < COMP_CWORD; at++)); do
+    [[ $places == *" $place/\${COMP_WORDS[at]} "* ]] && place="$place/\${COMP_WORDS[at]}"
+  done
+  [[ $previous == '=' ]] && previous="\${COMP_WORDS[COMP_CWORD-2]}"
   case "$place" in
-${words.join('\n')}
+${offers.join('\n')}
   esac
-  case "$place $previous" in
-${values.join('\n')}
-  esac
-  COMPREPLY=($(compgen -W "$words" -- "$current"))
+  [[ $current == -* ]] && known="$flags"
+  COMPREPLY=($(compgen -W "$known" -- "$current"))
 }
 complete -o default -F _${name} ${name}`;
 }
 
-function patternOf(path: readonly string[]): string {
-  return `'${path.join(' ')}'`;
-}
-
-function nestedVerbs(places: readonly Place[], depth: number): string[] {
-  return places.filter(({ path, commands }) => path.length === depth && commands.length > 0).map(({ path }) => path.join(' '));
-}
-
 function fishScript(name: string, places: readonly Place[]): string {
   const lines = places.flatMap(({ path, commands, options, values }) => {
-    const seen = path.map((word) => `__fish_seen_subcommand_from ${word}`);
-    const begin = `complete -c ${name} -n '${seen.length === 0 ? '__fish_use_subcommand' : seen.join('; and ')}'`;
+    const begin = `complete -c ${name} -n '__${name}_at "${keyOf(path)}"'`;
     return [
       ...commands.map((command) => `${begin} -f -a ${command.name()} -d ${quoted(command.description())}`),
       ...values.map((value) => `${begin} -f -a ${value}`),
       ...options.filter(({ long }) => long !== undefined).map((option) => `${begin} -l ${option.long!.slice(2)}${fishValue(option)}`),
     ];
   });
-  return lines.join('\n');
+  return `function __${name}_at
+  set -l place ''
+  for word in (commandline -opc)[2..]
+    contains -- "$place/$word" ${keysOf(places)}; and set place "$place/$word"
+  end
+  test "$place" = "$argv[1]"
+end
+${lines.join('\n')}`;
 }
 
 function fishValue({ required, optional, argChoices, description }: Option): string {
-  const value = argChoices === undefined ? (required ? ' -r' : '') : ` -x -a ${quoted(argChoices.join(' '))}`;
+  const value = argChoices === undefined ? (required ? ' -r -F' : '') : ` -x -a ${quoted(argChoices.join(' '))}`;
   return `${optional ? '' : value} -d ${quoted(description)}`;
 }
 
