@@ -67,12 +67,12 @@ function lotOfSystem(): number {
 }
 
 /** Loaded only when it is configured, as the control server is: its libraries take a fifth of a second. */
-async function exporterOf({ url, headers }: TraceSettings, { specification, run, code }: LoadedNode): Promise<SpanExporter> {
+async function exporterOf(settings: TraceSettings, { specification, run, code }: LoadedNode): Promise<SpanExporter> {
   const { openSpanExporter } = await import('../node/telemetry/span-exporter.ts');
   const { id, role } = specification;
   const service = { 'service.name': 'orrery-node', 'service.version': code, 'service.instance.id': id };
-  const resource = { ...service, 'orrery.role': role.name, 'orrery.run': run };
-  return openSpanExporter({ url, headers, resource });
+  const resource = { ...service, 'orrery.role': role.name, 'orrery.run': run, ...settings.resource };
+  return openSpanExporter({ ...settings, resource });
 }
 
 async function controlOf(

@@ -48,6 +48,7 @@ async function serve(configuration: NodeConfiguration, loaded: LoadedNode, termi
   if (traces.kind === 'refused') throw new CommandRefused(traces.words);
   const log = new NodeLog({ form, level, run: loaded.run, code: loaded.code, node: id, write: terminal.words });
   for (const note of loaded.notes) log.say('info', note);
+  for (const warning of traces.warnings) log.say('warn', warning);
   // A supervisor may send a signal both to the launcher and to this process, which then gets it twice; the
   // second one must not end it at once.
   const ignoreSignal = (): void => {};

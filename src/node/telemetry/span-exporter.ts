@@ -7,6 +7,8 @@ import * as FetchHttpClient from 'effect/http/FetchHttpClient';
 import * as OtlpExporter from 'effect/observability/OtlpExporter';
 import * as OtlpResource from 'effect/observability/OtlpResource';
 import * as OtlpSerialization from 'effect/observability/OtlpSerialization';
+import { fetchOutside } from '../../platform/outgoing-http.ts';
+import type { OutsideRequest } from '../../platform/outgoing-http.ts';
 import { otlpSpan, scope } from './otlp-span.ts';
 import type { OtlpSpan } from './otlp-span.ts';
 import type { Attributes, StepSpan } from './step-spans.ts';
@@ -14,9 +16,18 @@ import type { Attributes, StepSpan } from './step-spans.ts';
 export interface SpanExporterOptions {
   /** The collector's address for traces. */
   readonly url: string;
+  /** Headers may hold a secret. */
   readonly headers: Readonly<Record<string, string>>;
   /** The attributes of the process itself. */
   readonly resource: Attributes;
+  readonly protocol: 'http/json' | 'http/protobuf';
+  readonly compression: 'none' | 'gzip';
+  /** Time limit of one request. */
+  readonly timeoutMs: number;
+  readonly sendEveryMs: number;
+  readonly spansPerRequestMax: number;
+  /** The share of traces that are sent, from 0 to 1. */
+  readonly sampledShare: number;
 }
 
 export interface SpanExporter {
@@ -25,18 +36,25 @@ export interface SpanExporter {
   readonly close: () => Promise<void>;
 }
 
-const sendEveryMs = 5_000;
-const spansPerRequestMax = 1_000;
 const closeTimeoutMs = 3_000;
 
 class Sender extends Context.Service<Sender, { readonly push: (span: unknown) => void }>()('orrery/SpanSender') {}
 
-export async function openSpanExporter({ url, headers, resource }: SpanExporterOptions): Promise<SpanExporter> {
+/** Decides by the lower 64 bits of the id, as OpenTelemetry's SDK for Python does, so that a trace is sent whole or not at all. */
+const isSampled = (traceId: string, share: number): boolean => share === 1 || Number.parseInt(traceId.slice(16), 16) < share * 2 ** 64;
+
+const fetchWithin = (timeoutMs: number): typeof fetch => (url, request) => {
+  const { signal, ...rest } = request as OutsideRequest;
+  return fetchOutside(String(url), { ...rest, signal: AbortSignal.any([signal!, AbortSignal.timeout(timeoutMs)]) });
+};
+
+export async function openSpanExporter(options: SpanExporterOptions): Promise<SpanExporter> {
+  const { url, headers, resource, protocol, compression, timeoutMs, sendEveryMs, spansPerRequestMax, sampledShare } = options;
   const described = OtlpResource.make({ attributes: resource });
   const sender = Layer.effect(Sender, Effect.gen(function* () {
     const serialization = yield* OtlpSerialization.OtlpSerialization;
     return yield* OtlpExporter.make({
-      url, headers,
+      url, headers, compression,
       label: 'orrery-node',
       exportInterval: sendEveryMs,
       maxBatchSize: spansPerRequestMax,
@@ -47,8 +65,15 @@ export async function openSpanExporter({ url, headers, resource }: SpanExporterO
       },
     });
   }));
-  const parts = Layer.mergeAll(OtlpExporter.layerFlusher, OtlpSerialization.layerJson, FetchHttpClient.layer);
+  const format = protocol === 'http/json' ? OtlpSerialization.layerJson : OtlpSerialization.layerProtobuf;
+  const client = FetchHttpClient.layer.pipe(Layer.provide(Layer.succeed(FetchHttpClient.Fetch, fetchWithin(timeoutMs))));
+  const parts = Layer.mergeAll(OtlpExporter.layerFlusher, format, client);
   const runtime = ManagedRuntime.make(sender.pipe(Layer.provide(parts)));
   const { push } = await runtime.runPromise(Sender);
-  return { push: (span) => push(otlpSpan(span)), close: () => runtime.dispose() };
+  return {
+    push: (span) => {
+      if (isSampled(span.traceId, sampledShare)) push(otlpSpan(span));
+    },
+    close: () => runtime.dispose(),
+  };
 }
