@@ -7,12 +7,14 @@ import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { json } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import type { Value, ValueMap } from '../src/kernel/codec.ts';
 import { parseNodeId } from '../src/kernel/ids.ts';
 import type { Observation } from '../src/kernel/properties.ts';
 import { openRunFolder } from '../src/run/folder/open.ts';
+import type { SoakVerdict } from '../src/run/soak/soak-verdict.ts';
 import { sha256Node } from '../src/platform/sha256.ts';
 import { inTemporaryFolder, launcher } from './commands.ts';
 import { commitDelays } from './committee/commit-delays.ts';
@@ -127,21 +129,19 @@ export async function liveFailOver(repeat: number): Promise<readonly Figure[]> {
 /** The committee's default. */
 const electionTimeoutUs = 800_000;
 
-/** Ten nodes for so many minutes, whose memory is compared with itself: of 30 minutes these are 5–10, 15–20 and 25–30. */
+/** Ten nodes that train as fast as they can for so many minutes, under `orrery soak` without faults. */
 export async function soak(minutes: number): Promise<readonly Figure[]> {
-  // What processes share counts for less with each other program of Node that the machine runs, and would hide what grows.
-  const { verdict, memory, observations } = await runProcesses('bench/scenarios/soak.yaml', [`faults.end.at=${minutes}m`], 'Pss_Anon');
-  if (verdict !== 'pass') throw new Error(`the soak ended as ${verdict}`);
-  const rounds = observations.filter(({ kind }) => kind === 'round-proposed');
-  // A stalled training would also satisfy every property and use constant memory.
-  if (rounds.at(-1)!.at < observations.at(-1)!.at - 30_000_000) throw new Error(`the training stood still after ${rounds.length} rounds`);
-  const sixth = (index: number): readonly number[] =>
-    memory.slice(Math.floor((index * memory.length) / 6), Math.floor(((index + 1) * memory.length) / 6));
-  const growth = spreadOf(sixth(5)).median / spreadOf(sixth(1)).median - 1;
+  const { verdict, findings, networks, trends } = await inTemporaryFolder(async (out) => {
+    const words = ['soak', scenarioNamed('bench/scenarios/soak.yaml'), '--for', `${minutes}m`, '--fault-every', 'off', '--out', out, '--json'];
+    const child = spawn(process.execPath, [launcher, ...words, '--quiet'], { stdio: ['ignore', 'pipe', 'inherit'] });
+    return await json(child.stdout) as SoakVerdict;
+  });
+  if (verdict !== 'flat' && verdict !== 'inconclusive') throw new Error(`the soak ended as ${verdict}: ${findings[0]!.message}`);
+  const resident = trends.filter(({ network, measure }) => network !== '' && measure === 'resident memory');
+  const sum = (window: number): number => resident.reduce((total, { windows }) => total + windows.at(window)!, 0);
   return [
-    figure('soak', `${minutes} minutes with ${rounds.length} rounds, memory of ten nodes in the second sixth`, 'MiB', 0, sixth(1)),
-    figure('soak', 'in the fourth sixth', 'MiB', 0, sixth(3)),
-    figure('soak', 'in the last sixth', 'MiB', 0, sixth(5)),
-    figure('soak', 'growth from the second to the last, of medians', '%', 1, [growth * 100]),
+    figure('soak', `${minutes} minutes, ${verdict}: ends of rounds that nodes saw`, '', 0, [networks[0]!.work[0]!.count]),
+    figure('soak', 'memory of ten nodes after the warm-up', 'MiB', 0, [sum(0)]),
+    figure('soak', 'at the end', 'MiB', 0, [sum(-1)]),
   ];
 }
