@@ -52,6 +52,8 @@ boundaries:
             - cuts off a peer that opens streams without end
           test/node/host/hostile-input.test.ts: ['strangers who knock without end do not fill the disk, and are all counted']
           test/node/transport/hostile.long.test.ts: ['serves honest peers, old and new, and keeps its memory']
+          test/simulator/floods.test.ts: ['leave honest peers 95 % of their service, and less than half without the guard']
+          test/node/flooded-doors.long.test.ts: ['%s answers 95 %% of connected and of dialling clients under %s']
       - id: link-beyond-role
         category: elevation of privilege
         threat: An admitted peer commands another, or claims more weight than it has.
@@ -115,7 +117,22 @@ boundaries:
     about: The way from the source to an installation, and the downloads of data sets and models.
     method: STRIDE
     threats:
-#RELEASE
+      - id: release-false-publisher
+        category: spoofing
+        threat: Another party publishes a package as Orrery.
+        control: '`orrery verify` accepts only a manifest that the key which you name has signed for this purpose.'
+        remaining: You must get the publisher's key over a channel that you trust, and verify with an Orrery that you trust.
+        tests:
+          test/release/verify.test.ts: ['a manifest is refused if it was edited, signed by another key or signed for another purpose']
+      - id: release-changed-files
+        category: tampering
+        threat: Files of a release or of an installation are changed.
+        control: The signed manifest has the SHA-256 of every file.
+        remaining: Of installed dependencies it checks the versions, and not the files.
+        tests:
+          test/release/verify.test.ts:
+            - each changed, missing or added file of an installed package is named
+            - a replaced tarball, a link in place of a file and a planted .npmrc are named
       - id: release-changed-download
         category: tampering
         threat: A registry or a mirror serves other bytes for a dependency, a data set or a model.
@@ -125,6 +142,15 @@ boundaries:
           test/operator/controls.test.ts: [the lock has a SHA-512 for every package of a registry]
           test/scenario/data/fetch/fetch-data.test.ts: [deletes wrong bytes and says so]
           test/scenario/language-models/hub.test.ts: [deletes a file whose digest is not the one that the hub names]
+      - id: release-denied
+        category: repudiation
+        threat: A publisher denies a release, or the source that it was built from.
+        control: The signature covers the commit, and a checkout with uncommitted changes makes no release.
+        remaining: No public log records releases.
+        tests:
+          test/release/verify.test.ts:
+            - an untouched release and its installation are intact, under the fingerprint that OpenSSH prints
+          test/release/make.test.ts: ['a key inside the checkout, a key that others can read and uncommitted changes are refused']
       - id: release-leak
         category: information disclosure
         threat: The package ships keys, or a download passes the hub's token to another host.
@@ -191,9 +217,13 @@ boundaries:
       - id: api-flood
         category: denial of service
         threat: Callers without the token crowd out the operator.
-        control: They have their own rate, and do not use up that of the token.
+        control: Rates, a greylist and limits on slow connections apply to them, and do not use up what the token may do.
+        remaining: '`httpLimits: off` removes these limits. `orrery ready` refuses it.'
         tests:
-#API
+          test/platform/doors/every-door.long.test.ts:
+            - greylists and bans a storm of wrong tokens, and still serves all others at that address
+          test/platform/doors/loaded-node.long.test.ts:
+            - serves at least 95 % of honest requests under every kind of load, and counts its refusals
       - id: api-read-to-change
         category: elevation of privilege
         threat: A caller that may only read changes something, or sends input that the actor does not expect.
@@ -246,10 +276,13 @@ boundaries:
       - id: endpoint-flood
         category: denial of service
         threat: Callers start too many completions, or flood the endpoint.
-        control: Completions at once are limited, and a caller that leaves frees its place.
+        control: Completions at once and the rate of each address are limited. A slow connection makes way for a new one.
+        remaining: Callers with the key share the places for completions.
         tests:
           test/inference/endpoint.test.ts: ['answers 429 past its limit, and has room again when a caller leaves']
-#ENDPOINT
+          test/platform/doors/every-door.long.test.ts:
+            - answers past the published burst with RATE_LIMITED, and serves again after Retry-After
+            - serves an honest caller while slow ones hold every connection, and does not with the controls off
       - id: endpoint-to-node
         category: elevation of privilege
         threat: A caller with the endpoint's key reaches the operations of the node behind it.
@@ -277,7 +310,7 @@ boundaries:
         tests:
           test/node/storage/records.test.ts: ['come back as damaged keys where their bytes, their checksum or their blobs were changed']
           test/node/storage/vault-file.test.ts: [a file that is cut or changed anywhere is refused]
-#BACKUP
+          test/cli/recovery/backup.test.ts: ['a backup in which any file is changed, cut short or missing, and one of a later format']
       - id: disk-rewritten-history
         category: repudiation
         threat: A node's owner rewrites its journal, or the privacy budgets that it has spent.
@@ -294,23 +327,30 @@ boundaries:
           test/node/storage/identity.test.ts: ['is refused where others can read it, with the command that mends it']
           test/node/storage/vault-file.test.ts: ['only its owner can read it, and a forgotten entry is in no file']
           test/cli/deploy-network.test.ts: ['makes the keys for their owner alone, and writes no secret beside them']
+          test/cli/recovery/backup.test.ts:
+            - a backup is private and holds no person, and a restored member has its key and records and knows that it was restored
       - id: disk-full-or-lost
         category: denial of service
-        threat: The disk fills up, or the process dies while it writes.
-        control: Records and journals have limits. What a node acknowledged survives a kill.
+        threat: The disk fills up or is lost, or the process dies while it writes.
+        control: Records and journals have limits. What a node acknowledged survives a kill, and a backup restores a lost folder.
         tests:
           test/node/storage/records.test.ts: ['that do not fit fail alone, and later ones are saved again']
           test/node/storage/crash.long.test.ts: [nothing that a killed node had acknowledged is lost]
           test/end-to-end/live-node.long.test.ts:
             - begins another life when its journal has grown long, and its journals stay within their bound
+          test/end-to-end/recovery.long.test.ts:
+            - a worker and a member are restored while the committee runs, and the whole network after a total loss
       - id: disk-second-vote
         category: elevation of privilege
-        threat: A restart or a restored backup lets a member vote twice.
-        control: A validator's vault signs nothing that contradicts its log of votes.
-        remaining: Old files that are copied back by hand make a member Byzantine. Use `orrery restore`.
+        threat: A restart or a restored backup lets a member vote twice, or a worker spend a budget again.
+        control: A validator's vault signs nothing that contradicts its log of votes. A restored one signs only in later views.
+        remaining: Old files that are copied back by hand undo this. `orrery restore --rewind` gives up what was decided after a backup.
         tests:
           test/protocols/chain/vote-log.test.ts: ['it signs exactly what contradicts no earlier vote and is not pruned, across restarts']
-#RESTORE
+          test/protocols/recovery/drills.test.ts:
+            - has a restored validator sign only in views above all that it used
+            - loses an acknowledged entry if a member is restored by a plain copy
+            - a plain copy gives spent budget back, and a restored worker spends none
 
   - name: Result store and queue
     about: The database through which machines share a hunt, and the stored results.

@@ -28,7 +28,7 @@ export type Results = ReadonlyMap<string, readonly { readonly name: string; read
 /** The cited tests of the files that ran, which the runner did not know (`absent`) or skipped. */
 export function unconfirmed(table: ThreatTable, results: Results): { isAbsent: boolean; words: string }[] {
   return citationsOf(table).flatMap(({ id, file, title }) => {
-    const parts = title.split(/%[sdij#]|\$\w+/u).map((part) => part.replaceAll(/[$()*+.?[\\\]^{|}]/gu, '\\$&'));
+    const parts = title.split(/%[sdij#%]|\$\w+/u).map((part) => part.replaceAll(/[$()*+.?[\\\]^{|}]/gu, '\\$&'));
     const tests = results.get(file)?.filter(({ name }) => new RegExp(`^${parts.join('.*')}$`, 'su').test(name));
     if (tests === undefined || tests.some(({ state }) => state !== 'skipped')) return [];
     const isAbsent = tests.length === 0;
@@ -40,11 +40,12 @@ const introduction = `# Threats
 
 <!-- Generated from operator/threats.yaml by npm run reference. -->
 
-[operator/threats.yaml](../operator/threats.yaml) lists threats by STRIDE for each trust boundary, and by LINDDUN for personal data. Each has
-a control, the risk that remains, and tests. Where there is no control, the tests show the limit. No outside party has audited this list.
+[operator/threats.yaml](../operator/threats.yaml) lists threats by STRIDE for each trust boundary, and by LINDDUN for personal data.
+Each has a control, the risk that remains, and tests. Where there is no control, the tests show the limit. The list has not been audited.
 
 \`npm test\` fails on a threat without a test, a cited test that does not exist or is always skipped, and a category that a boundary lacks.
-It also names each cited test that this machine skipped. See the [runbook](runbook.md) for incidents, and [launch](launch.md) for the checklist.
+It also names each cited test that this machine skipped.
+See the [runbook](runbook.md) for incidents, and [launch](launch.md) for the checklist.
 `;
 
 export function threatsPage({ boundaries }: ThreatTable): string {
@@ -55,6 +56,7 @@ export function threatsPage({ boundaries }: ThreatTable): string {
     return `| ${[category, threat, control ?? '**None.**', remaining ?? '', links.join(', ')].map(cell).join(' | ')} |`;
   };
   return [introduction, ...boundaries.map(({ name, about, method, threats }) => [
-    `## ${name}`, '', about, '', `| ${method} | threat | control | remaining risk | tests |`, '|---|---|---|---|---|', ...threats.map(rowOf), '',
+    `## ${name}`, '', about, '', `| ${method} | threat | control | remaining risk | tests |`, '|---|---|---|---|---|',
+    ...threats.map(rowOf), '',
   ].join('\n'))].join('\n');
 }

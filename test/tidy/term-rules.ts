@@ -63,6 +63,8 @@ export function checkTerms({ path, text }: SourceFile): Finding[] {
   if (path.endsWith('/former-names.ts')) return [];
   // The gallery is generated, and shows the names of studies and their axes.
   if (isUnder(path, 'docs/gallery')) return [];
+  // This page is generated too, and quotes the titles of tests.
+  if (path === 'docs/threats.md') return [];
   let isFenced = false;
   return text.split('\n').flatMap((line, index) => {
     if (line.trimStart().startsWith('```')) isFenced = !isFenced;

@@ -5,8 +5,8 @@ import { examples } from '../examples.ts';
 import type { Surroundings } from '../surroundings.ts';
 import type { ReadyFlags } from './ready.ts';
 
-const repeated = (flags: string, about: string): Option =>
-  new Option(flags, `${about}; may be repeated`).argParser((value: string, values: readonly string[]) => [...values, value]).default([], 'none');
+const repeated = (flags: string, about: string): Option => new Option(flags, `${about}; may be repeated`)
+  .argParser((value: string, values: readonly string[]) => [...values, value]).default([], 'none');
 
 const wholeFrom = (least: number) => (text: string): number => {
   if (!/^\d{1,4}$/u.test(text) || Number(text) < least) throw new InvalidArgumentError(`expected a whole number from ${least} to 9999.`);

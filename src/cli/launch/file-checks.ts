@@ -18,6 +18,9 @@ import type { Outcome } from './outcome.ts';
 
 const secretName = /(?:\.pem|\.token|\.wallet|[/\\]vault)$/u;
 
+const idsWith = (nodes: readonly DeployedNode[], applies: (configuration: DeployedNode['configuration']) => boolean): string[] =>
+  nodes.map(({ configuration }) => configuration).filter(applies).map(({ id }) => id);
+
 function keyProblem({ keyFile, configuration: { id } }: DeployedNode, { peers }: Deployment): string[] {
   let publicKey: string | undefined;
   try {
@@ -31,7 +34,8 @@ function keyProblem({ keyFile, configuration: { id } }: DeployedNode, { peers }:
 
 export function checkSecrets(deployment: Deployment): Outcome {
   const { folders, nodes } = deployment;
-  const named = nodes.flatMap(({ keyFile, configuration: { data }, runsIn }) => (runsIn === 'process' ? [keyFile, join(data, 'vault')] : []));
+  const named = nodes.flatMap(({ keyFile, configuration: { data }, runsIn }) =>
+    (runsIn === 'process' ? [keyFile, join(data, 'vault')] : []));
   const files = [...new Set([...folders.flatMap((folder) => filesIn(folder, 4)).filter((file) => secretName.test(file)), ...named])]
     .filter((file) => existsSync(file));
   const open = files.map((file) => ({ file, mode: statSync(file).mode & 0o777 })).filter(({ mode }) => (mode & 0o077) !== 0);
@@ -56,7 +60,7 @@ function exposures({ file, runsIn, published, configuration: { id, control } }: 
       .map((port) => `Compose publishes the control server of ${id} to other machines, as ${port}`);
   }
   if (control === undefined || isLoopback(control.host)) return [];
-  if (runsIn === 'process') return [`${file} opens the control server at ${control.host}:${control.port}, where its token travels unencrypted`];
+  if (runsIn === 'process') return [`${file} opens the control server at ${control.host}, where its token travels unencrypted`];
   const folder = dirname(file);
   const hasPolicy = existsSync(join(folder, 'network-policy.yaml'))
     && /^\s*- network-policy\.yaml$/mu.test(readFileSync(join(folder, 'kustomization.yaml'), 'utf8'));
@@ -74,7 +78,7 @@ export function checkControl({ nodes }: Deployment): Outcome {
 export function checkAbuseControls({ nodes }: Deployment): Outcome {
   const limits = { perAddress: 'the rate of an address', offences: 'the greylist', underPressure: 'back-pressure' } as const;
   const problems = (['perAddress', 'offences', 'underPressure'] as const).flatMap((limit) => {
-    const ids = nodes.filter(({ configuration }) => configuration.httpLimits?.[limit] === null).map(({ configuration }) => configuration.id);
+    const ids = idsWith(nodes, ({ httpLimits }) => httpLimits?.[limit] === null);
     return ids.length === 0 ? [] : [`${someOf(ids)}: \`httpLimits\` switches off ${limits[limit]}`];
   });
   return unless(problems, 'set `httpLimits` to standard or published', passed('rates, the greylist and back-pressure are on'));
@@ -83,16 +87,13 @@ export function checkAbuseControls({ nodes }: Deployment): Outcome {
 export function checkSettings({ loaded, loaded: { scenario }, nodes, peers }: Deployment): Outcome {
   const simulated = new SimulatedIdentities({ seed: scenario.seed, sha256: sha256Node, scheme: ed25519Node });
   const seeded = peers.filter(({ id, publicKey }) => equalBytes(publicKey, simulated.publicKeyOf(id))).map(({ id }) => id);
-  const setting = (words: string, applies: (node: DeployedNode['configuration']) => boolean): string[] => {
-    const ids = nodes.map(({ configuration }) => configuration).filter(applies).map(({ id }) => id);
-    return ids.length === 0 ? [] : [`${someOf(ids)}: ${words}`];
-  };
+  const debugging = idsWith(nodes, ({ logLevel }) => logLevel === 'debug');
   return unless([
     ...deploymentProblems(loaded).map(problemText),
     ...(seeded.length === 0 ? [] : [`the keys of ${someOf(seeded)} follow from the scenario's seed, so anyone can compute them`]),
     ...scenario.wrap.filter((wrap) => wrap.nodes.length > 0).map(({ as, role }) => `\`wrap\` makes a ${role} run as the adversary ${as}`),
     ...(scenario.buggify === undefined ? [] : ['`buggify` makes roles take rare and slow paths on purpose']),
-    ...setting('`logLevel: debug` logs every frame', ({ logLevel }) => logLevel === 'debug'),
+    ...(debugging.length === 0 ? [] : [`${someOf(debugging)}: \`logLevel: debug\` logs every frame`]),
   ], 'remove these settings, and deploy again', passed('no seeded key, adversary, mock or debugging setting'));
 }
 
@@ -103,7 +104,7 @@ export function checkDisk({ nodes }: Deployment): Outcome {
   const elsewhere = nodes.filter(({ runsIn, configuration }) => runsIn !== 'process' || !existsSync(configuration.data));
   if (elsewhere.length > 0) {
     const ids = someOf(elsewhere.map(({ configuration }) => configuration.id));
-    return unchecked(`the folders of ${ids} are not on this machine`, 'see that each volume is larger than `journalMax`, and waive this check');
+    return unchecked(`the folders of ${ids} are not on this machine`, 'compare each volume with `journalMax`, and waive this check');
   }
   const configurations = nodes.map(({ configuration }) => configuration);
   const problems = [...Map.groupBy(configurations, ({ data }) => statSync(data).dev).values()].flatMap((sharing) => {

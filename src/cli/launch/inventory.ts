@@ -67,7 +67,9 @@ export function inventoryOf({ format, entries, disclosures }: Inventory, scenari
 }
 
 /** The scenario of a deployment's folder, or one by its file or name. Throws `CommandRefused`. */
-export async function scenarioAt(place: string, overrides: readonly string[], systems: readonly SystemDefinition[]): Promise<LoadedScenario> {
+export async function scenarioAt(
+  place: string, overrides: readonly string[], systems: readonly SystemDefinition[],
+): Promise<LoadedScenario> {
   if (statSync(place, { throwIfNoEntry: false })?.isDirectory() === true) {
     if (overrides.length > 0) throw new CommandRefused(`${place} is a deployment, whose nodes have their own settings: leave --set out`);
     const read = await readDeployment([place], systems);

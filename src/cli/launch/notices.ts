@@ -20,7 +20,8 @@ const Text = Schema.optionalKey(Schema.String);
 
 const DetailsSchema = Schema.Struct({
   service: Text, operator: Text, address: Text, contact: Text, effective: Text, purpose: Text, legalBasis: Text, logRetention: Text,
-  backupRetention: Text, recipients: Text, locations: Text, answerWithin: Text, authority: Text, liability: Text, noticePeriod: Text, law: Text,
+  backupRetention: Text, recipients: Text, locations: Text, answerWithin: Text, authority: Text, liability: Text, noticePeriod: Text,
+  law: Text,
   /** What each of the operator's own roles stores. */
   roles: Schema.optionalKey(Schema.Record(Schema.String, Schema.String)),
 });
@@ -45,11 +46,13 @@ function tableOf(entries: Inventory['entries']): string {
   return [['What', 'Nodes', 'Why', 'How long'], ['---', '---', '---', '---'], ...rows].map((row) => `| ${row.join(' | ')} |`).join('\n');
 }
 
-function fieldsOf({ entries, disclosures }: Inventory, scenario: ResolvedScenario, { roles = {}, ...details }: Details): Map<string, string> {
+function fieldsOf({ entries, disclosures }: Inventory, scenario: ResolvedScenario, given: Details): Map<string, string> {
+  const { roles = {}, ...details } = given;
   const list = (items: readonly string[]): string => items.map((item) => `- ${item}`).join('\n');
   const [personal = [], derived = []] = ['yes', 'derived'].map((which) => entries.filter((entry) => entry.personal === which));
   const stores = new Map(Object.entries(roles));
-  const own = unlistedRoles(scenario).map((role) => `Nodes of the role ${asText(role)} store: ${filled(`roles.${role}`, stores.get(role))}`);
+  const own = unlistedRoles(scenario)
+    .map((role) => `Nodes of the role ${asText(role)} store: ${filled(`roles.${role}`, stores.get(role))}`);
   return new Map([
     ...Object.entries(details).map(([name, text]) => [name, filled(name, text)] as const),
     ['personalData', [tableOf(personal), ...own].join('\n\n')],

@@ -41,7 +41,7 @@ function tolerated({ members, part }: Group, unitOf: (node: NodeId) => string): 
 
 function judged(deployment: Deployment, faults: number, unit: string, unitOf: (node: NodeId) => string, remedy: string): Outcome {
   const groups = groupsOf(deployment).map((group) => ({ ...group, most: tolerated(group, unitOf) }));
-  if (groups.length === 0) return unchecked('no role of this scenario has a known quorum', 'test its faults in a scenario, and waive this check');
+  if (groups.length === 0) return unchecked('no role here has a known quorum', 'test faults in a scenario, and waive this check');
   const words = ({ role, members, most }: (typeof groups)[number]): string =>
     `with ${counted(members.length, role)}, ${counted(most, unit)} may fail`;
   const weak = groups.filter(({ most }) => most < faults).map((group) => `${words(group)}, and --faults claims ${faults}`);

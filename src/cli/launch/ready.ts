@@ -95,7 +95,8 @@ function linesOf({ name, status, reasons, remedy, waiver }: CheckResult): string
     ...reasons.slice(0, reasonsShownMax), ...(reasons.length > reasonsShownMax ? [`and ${reasons.length - reasonsShownMax} more`] : []),
     ...(waiver === null ? [] : [`waiver: ${waiver}`]), ...(remedy === null || waiver !== null ? [] : [`to do: ${remedy}`]),
   ].map(printable);
-  return [`${(waiver === null ? labels[status] : 'waived').padEnd(13)}${name.padEnd(16)}${first}`, ...others.map((line) => ' '.repeat(29) + line)];
+  const head = (waiver === null ? labels[status] : 'waived').padEnd(13) + name.padEnd(16);
+  return [head + first, ...others.map((line) => ' '.repeat(head.length) + line)];
 }
 
 export async function ready(places: readonly string[], flags: ReadyFlags, surroundings: Surroundings): Promise<number> {
@@ -119,7 +120,8 @@ export async function ready(places: readonly string[], flags: ReadyFlags, surrou
   const blocking = results.filter(({ status, waiver }) => status !== 'passed' && waiver === null);
   const counts = {
     passed: results.filter(({ status }) => status === 'passed').length, failed: blocking.filter(({ status }) => status === 'failed').length,
-    unchecked: blocking.filter(({ status }) => status === 'unchecked').length, waived: results.filter(({ waiver }) => waiver !== null).length,
+    unchecked: blocking.filter(({ status }) => status === 'unchecked').length,
+    waived: results.filter(({ waiver }) => waiver !== null).length,
   };
   const verdict = blocking.length === 0 ? 'go' : 'no-go';
   terminal.result(flags.json === true ? printableJson({ ready: verdict, ...counts, checks: results })

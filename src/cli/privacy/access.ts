@@ -27,8 +27,9 @@ function unscaled(values: Float32Array | Uint8Array, scale: Scale | undefined): 
   return Array.from(values, (value, at) => {
     if (scale === undefined) return value;
     const [mean, deviation] = [scale.means[at]!, scale.deviations[at]!];
-    const [digitsOfSum, number] = [Math.floor(Math.log10(Math.abs(mean) + Math.abs(value * deviation))), value * deviation + mean];
-    return deviation === 0 ? null : Number(number.toFixed(Math.min(100, Math.max(0, 5 - digitsOfSum))));
+    const [magnitude, number] = [Math.floor(Math.log10(Math.abs(mean) + Math.abs(value * deviation))), value * deviation + mean];
+    // Adding 0 turns −0 into 0.
+    return deviation === 0 ? null : Number(number.toFixed(Math.min(100, Math.max(0, 5 - magnitude)))) + 0;
   });
 }
 
@@ -38,7 +39,8 @@ function rowsOf(data: Dataset, form: RowForm | undefined): Record<string, Cell |
   return Array.from(data.labels, (label, row) => {
     const values = unscaled(all.subarray(row * width, (row + 1) * width), form?.scales?.features);
     const targets = data.targets && unscaled(data.targets.subarray(row * data.classes, (row + 1) * data.classes), form?.scales?.targets);
-    const outputs = (targets ?? [form?.classNames.at(-1)?.[label] ?? label]).map((value, at) => [form?.outputs[at] ?? `label ${at}`, value]);
+    const outputs = (targets ?? [form?.classNames.at(-1)?.[label] ?? label])
+      .map((value, at) => [form?.outputs[at] ?? `label ${at}`, value]);
     const features = form?.features?.map(({ column, kind, texts }) => {
       const taken = values.splice(0, kind === 'texts' ? texts.length : 1);
       if (kind === 'number' || taken[0] === null) return [column, taken[0]];
@@ -48,7 +50,9 @@ function rowsOf(data: Dataset, form: RowForm | undefined): Record<string, Cell |
   });
 }
 
-export async function access(subject: string, name: string, folder: string, flags: AccessFlags, surroundings: Surroundings): Promise<number> {
+export async function access(
+  subject: string, name: string, folder: string, flags: AccessFlags, surroundings: Surroundings,
+): Promise<number> {
   const { terminal } = surroundings;
   nameOf('The subject', subject);
   requireNodeFolder(folder);
@@ -64,9 +68,10 @@ export async function access(subject: string, name: string, folder: string, flag
       const { dataProduct, consent: state, hasKey, budget, limit, spent, charges } = account;
       const stored = sealed.find((one) => one.subject === subject && one.dataProduct === dataProduct);
       const bytes = stored && unsealRows(vault, stored);
-      if (bytes === undefined && stored !== undefined && hasKey) throw new CommandRefused(`the rows of ${subject} in ${folder} are damaged`);
+      if (bytes === undefined && stored !== undefined && hasKey) throw new CommandRefused(`the rows of ${subject} are damaged`);
       const data = bytes === undefined || bytes.length === 0 ? undefined : decodeDataset(bytes, 'rows');
-      const fits = data !== undefined && form !== undefined && dataProduct === trained && featuresPerSample(data) === featuresPerSample(form.empty);
+      const fits = data !== undefined && form !== undefined && dataProduct === trained
+        && featuresPerSample(data) === featuresPerSample(form.empty);
       return {
         dataProduct, state, consent: vault.get(personalHandles.consent(account)) ?? null,
         earlierConsents: vault.get(personalHandles.revoked(account)) ?? [], budget: { state: budget, limit, spent, charges },
@@ -76,11 +81,11 @@ export async function access(subject: string, name: string, folder: string, flag
   } finally {
     worker.close();
   }
-  if (dataProducts.length === 0) throw new CommandRefused(`${folder} holds nothing about ${subject}: \`orrery privacy spent\` lists the persons`);
+  if (dataProducts.length === 0) throw new CommandRefused(`${folder} holds nothing about ${subject}: see \`orrery privacy spent\``);
   const [text, { out }] = [JSON.stringify({ subject, worker: node, at, dataProducts }, null, 2), flags];
   if (out === undefined) terminal.result(text);
   else orRefuse('write', out, () => writeFileSync(out, `${text}\n`, { flag: 'wx', mode: 0o600 }));
   const rows = counted(dataProducts.reduce((sum, one) => sum + one.rows.length, 0), 'row');
-  terminal.words(`${node} holds ${rows} of ${subject}.${out === undefined ? '' : ` ${out} has them in the clear: send it, and delete it.`}`);
+  terminal.words(`${node} holds ${rows} of ${subject}.${out === undefined ? '' : ` ${out} is not encrypted: send it, and delete it.`}`);
   return exitCodes.pass;
 }

@@ -1,0 +1,122 @@
+/** The commands of docs/launch.md and docs/runbook.md, on live nodes; and the inventory against the folders of those nodes. */
+import { cpSync, existsSync, globSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { basename, dirname, join } from 'node:path';
+import { expect, test } from 'vitest';
+import { systems } from '../../src/actors/systems.ts';
+import { inventoryOf, readInventory, scenarioAt } from '../../src/cli/launch/inventory.ts';
+import type { CheckResult } from '../../src/cli/launch/ready.ts';
+import { parseNodeId } from '../../src/kernel/ids.ts';
+import { NodeProcess } from '../end-to-end/node-process.ts';
+import { ended, startOrrery } from '../end-to-end/orrery-process.ts';
+import { orreryHere } from '../support/orrery-here.ts';
+import { clinic, PrivateProject } from '../support/private-project.ts';
+import { filesWith } from '../support/secret-search.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
+import { blocksOf, commandsOf } from './manual.ts';
+import { writeSoak } from './soak-folder.ts';
+import { isListed, writtenInFolder } from './written.ts';
+
+const patiently = { timeout: 400_000, interval: 1_000 };
+
+const isFree = (port: number): Promise<boolean> => new Promise((resolve) => {
+  const server = createServer().on('error', () => resolve(false)).listen(port, '127.0.0.1', () => server.close(() => resolve(true)));
+});
+
+/** The first of sixteen free ports, below those that the system hands out. */
+async function firstPort(): Promise<string> {
+  for (;;) {
+    const first = 20_000 + 16 * Math.floor(Math.random() * 700);
+    if ((await Promise.all(Array.from({ length: 16 }, (_, index) => isFree(first + index)))).every(Boolean)) return String(first);
+  }
+}
+
+/** So that the check of the disk does not depend on this machine. */
+function limitJournals(deployment: string): void {
+  for (const file of globSync(join(deployment, '*/*/node.yaml'))) writeFileSync(file, 'journalMax: 64 MiB\n', { flag: 'a' });
+}
+
+async function expectListed(deployment: string): Promise<string[]> {
+  const { scenario } = await scenarioAt(deployment, [], systems);
+  const { entries } = inventoryOf(await readInventory(), scenario);
+  const written = globSync(join(deployment, '*/*/data'))
+    .flatMap((data) => writtenInFolder(data, parseNodeId(basename(dirname(data)))!.role));
+  expect(written.filter((one) => !isListed(entries, one))).toEqual([]);
+  return written.map(({ name }) => name);
+}
+
+const blocking = (stdout: string): string[] => (JSON.parse(stdout) as { checks: CheckResult[] }).checks
+  .filter(({ status, waiver }) => status !== 'passed' && waiver === null).map(({ name }) => name);
+
+test('the steps of the manual lead a chain from no-go to go', async () => {
+  const folder = temporaryFolder();
+  const orrery = (...words: readonly string[]) => orreryHere(words, { folder });
+  const [init, deploy, start, notice, soak, backup, ready] = commandsOf('launch').map((words) => words.slice(1));
+  writeFileSync(join(folder, 'package.json'), '{}');
+  writeFileSync(join(folder, 'operator.yaml'), blocksOf('launch', 'yaml')[0]!);
+  expect(await orrery(...init!)).toMatchObject({ exitCode: 0 });
+  expect(await orrery(...deploy!, '--port', await firstPort())).toMatchObject({ exitCode: 0 });
+  limitJournals(join(folder, 'chain'));
+  const check = async (...more: readonly string[]) => {
+    const { exitCode, stdout } = await orrery(...ready!, '--seeds', '1', '--json', ...more);
+    return { exitCode, blocking: blocking(stdout) };
+  };
+  expect(await check()).toEqual({ exitCode: 20, blocking: ['health', 'clocks', 'backup', 'soak', 'release', 'notices'] });
+
+  const running = startOrrery(start!, { folder });
+  const end = ended(running);
+  try {
+    await expect.poll(async () => (await orrery('chain', 'transfer', 'validator-00', '1', '--from', 'alice')).exitCode, patiently).toBe(0);
+    for (const words of [notice!, backup!]) expect(await orrery(...words)).toMatchObject({ exitCode: 0 });
+    // Two hours are too long for a test, and a checkout is no release; ready.test.ts has that check.
+    writeSoak(join(folder, soak!.at(-1)!));
+    await expect.poll(() => check('--waive', 'release=a checkout'), patiently).toEqual({ exitCode: 0, blocking: [] });
+    expect(await expectListed(join(folder, 'chain'))).toEqual(expect.arrayContaining(['run.lock', 'chain', 'chain/signer']));
+  } finally {
+    running.kill('SIGTERM');
+    await end;
+  }
+});
+
+test('the commands of the runbook work on a deployed training', async () => {
+  const project = new PrivateProject();
+  const { folder } = project;
+  const [port, dataOf] = [await firstPort(), (id: string): string => project.path(`net/127.0.0.1/${id}/data`)];
+  project.write('package.json', '{}');
+  project.write('clinic.yaml', clinic().replace('"aggregator":1', '"aggregator":3'));
+  await project.output(`deploy clinic.yaml --target systemd --out net --port ${port}`);
+  cpSync(project.path('public.csv'), project.path('net/127.0.0.1/public.csv'));
+  await project.consent('ada 007');
+  for (const id of ['worker-00', 'worker-01']) {
+    await project.output(`privacy enrol clinic.yaml ${dataOf(id)} --consent consents.jsonl --rows rows.csv`);
+  }
+  const ids = globSync('*/node.yaml', { cwd: project.path('net/127.0.0.1') }).map(dirname);
+  const nodes = ids.map((id) => new NodeProcess(project.path(`net/127.0.0.1/${id}`), 'node', ['--start', 'stay']));
+  await nodes[ids.indexOf('client-00')]!.says(({ message }) => message === 'client-finished');
+  await expect.poll(async () => (await project.orrery('status net')).exitCode, patiently).toBe(0);
+
+  const [oldKey, oldRoster] = [project.read('net/keys/worker-00.pem'), project.read('net/127.0.0.1/roster.json')];
+  const printed: string[] = [];
+  for (const [program, ...words] of commandsOf('runbook')) {
+    if (program === 'rm') {
+      await Promise.all(nodes.map((node) => node.signal('SIGTERM')));
+      expect(await expectListed(project.path('net')))
+        .toEqual(expect.arrayContaining(['personal-rows', 'model.safetensors', 'personal/key/ada']));
+      rmSync(project.path(words[0]!));
+      continue;
+    }
+    if (words[0] === 'restore') renameSync(dataOf('aggregator-00'), project.path('damaged'));
+    const { exitCode, stdout, stderr } = await orreryHere(words[0] === 'deploy' ? [...words, '--port', port] : words, { folder });
+    expect(exitCode, stderr).toBe(words[0] === 'ready' ? 20 : 0);
+    printed.push(stdout);
+  }
+  expect(printed[1]).toMatch(/^passed +secrets/mu);
+  expect(project.read('net/keys/worker-00.pem')).toBe(oldKey);
+  expect(project.read('net/127.0.0.1/roster.json')).not.toBe(oldRoster);
+  expect(readFileSync(join(dataOf('worker-01'), 'identity.pem'), 'utf8')).toBe(project.read('net/keys/worker-01.pem'));
+  expect(existsSync(join(dataOf('aggregator-00'), 'records.sqlite'))).toBe(true);
+  expect(JSON.parse(project.read('ada.json')).dataProducts)
+    .toMatchObject([{ budget: { charges: [{}] }, rows: [{ age: 31 }, { age: 32 }] }]);
+  expect(JSON.parse(printed.at(-1)!).dataProducts).toMatchObject([{ isDeleted: true, rows: [] }]);
+  expect(filesWith(project.path('backups'), Buffer.from('personal/key/ada'))).toEqual([]);
+});
