@@ -24,6 +24,7 @@ afterEach(() => {
 /** Programs that some tests need, which .ci/run installs where they are missing. */
 const needed = {
   chromium: 'exit 0', initdb: 'exit 0', nft: 'exit 0', tor: 'exit 0', 'vk_swiftshader_icd.json': '',
+  zsh: '', fish: '', tinyproxy: '', 'systemd-analyze': '', promtool: '',
   python3: 'if [[ $2 == venv ]]; then mkdir -p "$4/bin"; ln -s "$0" "$4/bin/python"; else echo "python $*"; fi',
 };
 
@@ -185,5 +186,26 @@ describe('Tor', () => {
     const { status, stdout } = runWith(allWell, { ...others, 'apt-get': 'exit 100', id: 'echo 0' });
     expect(status).toBe(0);
     expect(stdout).toContain('the test with Tor is skipped');
+  });
+});
+
+describe('outside software', () => {
+  const { tinyproxy: _proxy, promtool: _promtool, ...others } = needed;
+
+  test('comes from Debian and conda-forge, and Prometheus is only unpacked', () => {
+    const says = Object.fromEntries(['apt-get', 'dpkg-deb', 'micromamba'].map((name) => [name, `echo "${name} $*"`]));
+    const { stdout } = runWith(allWell, { ...others, ...says, id: 'echo 0' });
+    expect(stdout.match(/^(?:apt-get (?!update)|dpkg-deb|micromamba).*$/gmu)).toEqual([
+      'apt-get install -y -qq --no-install-recommends tinyproxy-bin',
+      'apt-get download -qq prometheus',
+      expect.stringMatching(/^dpkg-deb --extract /u),
+      expect.stringMatching(/^micromamba create .* -c conda-forge kubernetes-server.* docker-compose$/u),
+    ]);
+  });
+
+  test('may be missing', () => {
+    const { status, stdout } = runWith(allWell, { ...others, 'apt-get': 'exit 100', micromamba: 'exit 1', id: 'echo 0' });
+    expect(status).toBe(0);
+    expect(stdout.match(/^(?:outside|metrics|deployments): .* skipped$/gmu)).toHaveLength(3);
   });
 });
