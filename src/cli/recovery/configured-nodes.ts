@@ -30,19 +30,23 @@ export interface ConfiguredNode {
   readonly nodesOfRole: number;
 }
 
-const refusalOf = ({ problems }: { readonly problems: readonly Problem[] }): Error => new CommandRefused(problems.map(problemText).join('\n'));
+const refusalOf = ({ problems }: { readonly problems: readonly Problem[] }): Error =>
+  new CommandRefused(problems.map(problemText).join('\n'));
 
-async function networkOf({ scenario: file, set, seed, roster }: NodeConfiguration, variables: Environment): Promise<ConfiguredNode[]> {
+type ListedNode = Omit<ConfiguredNode, 'data'>;
+
+async function networkOf({ scenario: file, set, seed, roster }: NodeConfiguration, variables: Environment): Promise<ListedNode[]> {
   const loaded = await loadScenario({ file, overrides: set, systems, variables, ...(seed === undefined ? {} : { seed }) });
   if (loaded.kind === 'refused') throw refusalOf(loaded);
   const read = await readRoster(roster, loaded.scenario.nodes);
   if (read.kind === 'refused') throw refusalOf(read);
+  const { name } = loaded.scenario;
   const roles = read.peers.map(({ id }) => parseNodeId(id)!.role);
   const counts = Map.groupBy(roles, (role) => role);
   return read.peers.map(({ id, publicKey }, index) => {
     const role = roles[index]!;
     const rule = present(loaded.registry.roles.get(role), `the role ${role}`).recovery;
-    return { node: id, role, data: '', scenario: loaded.scenario.name, publicKey: toHex(publicKey), rule, nodesOfRole: counts.get(role)!.length };
+    return { node: id, role, scenario: name, publicKey: toHex(publicKey), rule, nodesOfRole: counts.get(role)!.length };
   });
 }
 
@@ -57,7 +61,7 @@ function filesOf(place: string): readonly string[] {
 export async function configuredNodes(
   places: readonly string[], only: readonly string[] | undefined, environment: Environment,
 ): Promise<readonly ConfiguredNode[]> {
-  const networks = new Map<string, readonly ConfiguredNode[]>();
+  const networks = new Map<string, readonly ListedNode[]>();
   const found = new Map<NodeId, ConfiguredNode>();
   for (const file of places.length === 0 ? [undefined] : places.flatMap(filesOf)) {
     const read = await readNodeConfiguration({ file, flags: {}, environment, hostname: hostname() });

@@ -31,8 +31,9 @@ function check(chosen: readonly Chosen[], rewinds: boolean, nowMs: number): void
     const { rule, nodesOfRole } = nodes[0]!;
     const most = rule!.atOnceMax?.(nodesOfRole) ?? Infinity;
     if (nodes.length <= most) continue;
-    const words = `${most} of ${nodesOfRole} nodes of the role ${role} can be restored at one time without loss, and these are ${nodes.length}`;
-    throw new CommandRefused(`${words}: choose fewer with --node, or restore all with --rewind and lose what they decided after the backup`);
+    const words = `${most} of ${nodesOfRole} nodes of the role ${role} can be restored at one time without loss`;
+    const advice = 'choose fewer with --node, or restore all with --rewind and lose what they decided after the backup';
+    throw new CommandRefused(`${words}, and these are ${nodes.length}: ${advice}`);
   }
 }
 

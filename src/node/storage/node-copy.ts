@@ -98,13 +98,13 @@ export async function replaceStorage(folder: string, { stored: { records, vault 
 }
 
 /** What a folder may have although no node has stored anything there. A container's key is mounted into it. */
-const harmless: readonly string[] = [identityFileName, 'prepared.cbor', 'node.lock', lockFileName, 'lost+found'];
+const harmless: ReadonlySet<string> = new Set([identityFileName, 'prepared.cbor', 'node.lock', lockFileName, 'lost+found']);
 
-/** Makes a folder if necessary, locks it, and gives the function that unlocks it. Throws `NodeFolderRefused` unless it is free and empty. */
+/** Makes and locks a folder, and gives the function that unlocks it. Throws `NodeFolderRefused` unless it is free and empty. */
 export function lockEmptyFolder(folder: string): () => void {
   orRefuseAs(NodeFolderRefused, 'make', folder, () => mkdirSync(folder, { recursive: true, mode: 0o700 }));
   const unlock = lockFolder(folder);
-  const found = readdirSync(folder).find((name) => !harmless.includes(name));
+  const found = readdirSync(folder).find((name) => !harmless.has(name));
   if (found === undefined) return unlock;
   unlock();
   throw new NodeFolderRefused(`${folder} is not empty (it has ${found}), and may be newer than the backup: move it away first`, folder);

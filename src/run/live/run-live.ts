@@ -170,7 +170,8 @@ class LiveRun {
       this.#events.push(event);
       noteConducted(conducted, event);
     };
-    const backups = new NodeBackups(join(this.#folder.writtenPath, nodesFolder), (id) => registry.roles.get(parseNodeId(id)!.role)!.recovery);
+    const place = join(this.#folder.writtenPath, nodesFolder);
+    const backups = new NodeBackups(place, (id) => registry.roles.get(parseNodeId(id)!.role)!.recovery);
     return new FaultInjector({ nodes, concluding, faults: scenario.faults, root, now, launcher, backups, note });
   }
 

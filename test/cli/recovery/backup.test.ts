@@ -26,7 +26,8 @@ async function backedUpNetwork() {
   for (const one of open) {
     one.beginLife();
     const records = { 'vote-odd': { revision: 7, value: { term: 3, returning: false } }, shard: { revision: 8, value: shard } };
-    for (const [key, value] of Object.entries({ ...records, old: { revision: 9, gone: true } })) await one.records.save(key, value, () => rows);
+    const all = Object.entries({ ...records, old: { revision: 9, gone: true } });
+    await Promise.all(all.map(([key, value]) => one.records.save(key, value, () => rows)));
   }
   writeVaultFile(dataOf('worker-00'), [{ handle: 'personal/key/ada', value: 'a planted key', keep: 'disk' }]);
   const taken = await run('backup', '.', '--out', 'monday', '--json');

@@ -55,7 +55,8 @@ it('no backup holds a key of a mix', () => {
 
 it('a member whose backup has no vote keeps no record of Raft, and a validator without a vault is suspended', () => {
   expect(restoredFrom(raftRecovery, { records: { 'log/1': 1, other: 2 }, vault: {} }, restoring).records).toEqual({ other: 2 });
-  expect(restoredFrom(validatorRecovery, { records: {}, vault: {} }, restoring).vault).toMatchObject({ 'chain/signer': { isSuspended: true } });
+  const { vault } = restoredFrom(validatorRecovery, { records: {}, vault: {} }, restoring);
+  expect(vault).toMatchObject({ 'chain/signer': { isSuspended: true } });
   expect([1, 3, 4, 5].map((nodes) => raftRecovery.atOnceMax!(nodes))).toEqual([0, 1, 1, 2]);
   expect([1, 3, 4, 7].map((nodes) => validatorRecovery.atOnceMax!(nodes))).toEqual([0, 0, 1, 2]);
 });
