@@ -29,8 +29,8 @@ export class NodeTasks {
   /** Inputs of running tasks, by task and key: their blobs are in use. */
   readonly #underWay = new Map<string, Value>();
   readonly #faults = new Map<string, ComputeFault>();
-  /** Enters the draws, so that a task that is tried again may succeed. */
-  #failures = 0;
+  /** Enters the draws, so that tasks with the same key, such as a second attempt, fail independently. */
+  #answers = 0;
 
   constructor(parts: TasksParts) {
     this.#parts = parts;
@@ -56,10 +56,9 @@ export class NodeTasks {
   /** The result, unless a fault of the device replaces it by a failure. */
   #answerOf(task: string, key: string, result: Value, { node, incarnation }: StepName): InputEvent {
     const strongest = [...this.#faults].sort(([, a], [, b]) => b.fail - a.fail)[0];
-    const draw = childKey(this.#parts.root, `${node} task ${task} ${key} ${incarnation} ${this.#failures}`);
+    const draw = childKey(this.#parts.root, `${node} task ${task} ${key} ${incarnation} ${(this.#answers += 1)}`);
     const fails = strongest !== undefined && drawUniform(draw, purposes.deviceFailure) < strongest[1].fail;
     if (!fails) return { type: 'computed', task, key, result };
-    this.#failures += 1;
     this.#parts.journal.hit(strongest[0], 'taskFailed');
     return { type: 'computeFailed', task, key, reason: deviceFailed };
   }
