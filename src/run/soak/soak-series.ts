@@ -3,8 +3,8 @@ import { parseNodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { SoakLine } from './soak-files.ts';
 import type { JudgedTrend, SoakFinding } from './soak-verdict.ts';
-import { medianOf, trendOf, warmUpShare, windowsOf } from './trend.ts';
-import type { Point, Tolerance } from './trend.ts';
+import { trendOf, warmUpShare, windowsOf } from './trend.ts';
+import type { Point, Tolerance, Trend } from './trend.ts';
 
 type Line<Kind> = Extract<SoakLine, { kind: Kind }>;
 
@@ -27,7 +27,7 @@ const mebibyte = 1_048_576;
 
 /**
  * The heap is exact, so it may grow least. Resident memory also has the allocator's slack. A socket and its successor may both be open.
- * Times vary most, even beside the reference, so they may double.
+ * Times vary most, even beside the reference, so they may double, and a probe may also wait for one time slice of the scheduler.
  */
 export const measures: readonly Measure[] = [
   {
@@ -48,7 +48,7 @@ export const measures: readonly Measure[] = [
   },
   {
     name: 'probe time', unit: 'ms', about: 'How long a request waits for the event loop, as measured.',
-    of: ({ probeUs }) => per(probeUs, 1_000), tolerance: { share: 1, amount: 1 }, against: 'probeUs',
+    of: ({ probeUs }) => per(probeUs, 1_000), tolerance: { share: 1, amount: 5 }, against: 'probeUs',
   },
   {
     name: 'processor use', unit: '%', about: 'Of one core.', tolerance: { share: 1, amount: 1 }, against: 'stepUs',
@@ -120,6 +120,19 @@ export function isLongLived({ samples }: SampledProcess, durationUs: Micros): bo
   return first !== undefined && resident !== undefined && first.incarnation === samples.at(-1)!.incarnation;
 }
 
+/** Times scatter so much that the median of fewer says nothing. */
+const timesPerWindowMin = 5;
+
+/**
+ * A time that rises only as measured shows a slower machine, and one that rises only against the reference a faster one.
+ * So the smaller of the two trends counts.
+ */
+function trendOfTime(windows: readonly number[], load: readonly number[], tolerance: Tolerance, durationUs: Micros): Trend {
+  const measured = trendOf(windows, tolerance, durationUs);
+  const corrected = trendOf(windows.map((value, index) => (value * load[0]!) / load[index]!), tolerance, durationUs);
+  return corrected.growth < measured.growth ? corrected : measured;
+}
+
 /** The trends of the long-lived processes of a network, and a finding for each role or measure that could not be judged. */
 export function judgeProcesses(
   { processes, reference, durationUs }: SoakSeries, network: string, roles: readonly string[],
@@ -130,16 +143,19 @@ export function judgeProcesses(
   const trends = measures.flatMap((measure) => {
     const { name, unit, tolerance, against } = measure;
     if (tolerance === undefined) return [];
-    const load = against && windowsOf(reference.map((line) => [line.at, Math.max(1, line[against])]), durationUs);
+    const samplesMin = against === undefined ? 1 : timesPerWindowMin;
+    const load = against && windowsOf(reference.map((line) => [line.at, Math.max(1, line[against])]), durationUs, samplesMin);
     if (against !== undefined && load === undefined) {
       gaps.push(`the reference process has too few samples to judge the ${name}`);
       return [];
     }
     return judged.flatMap((one): JudgedTrend[] => {
-      const windows = windowsOf(pointsOf(one, measure), durationUs)?.map((value, index) => (load ? (value * medianOf(load)) / load[index]! : value));
+      const windows = windowsOf(pointsOf(one, measure), durationUs, samplesMin);
       // An idle node takes no steps, and Windows has no descriptors; but every process has a heap.
       if (windows === undefined && name === 'heap') gaps.push(`${one.node} has too few samples of its heap`);
-      return windows === undefined ? [] : [{ network, subject: one.node, measure: name, unit, ...trendOf(windows, tolerance, durationUs) }];
+      if (windows === undefined) return [];
+      const trend = load === undefined ? trendOf(windows, tolerance, durationUs) : trendOfTime(windows, load, tolerance, durationUs);
+      return [{ network, subject: one.node, measure: name, unit, ...trend }];
     });
   });
   return { trends, findings: gaps.map((message) => ({ class: 'inconclusive', network, message })) };

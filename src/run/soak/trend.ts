@@ -47,11 +47,11 @@ export function windowOf(at: Micros, durationUs: Micros): number {
   return Math.min(windowCount - 1, Math.floor((at - durationUs * warmUpShare) / windowUsOf(durationUs)));
 }
 
-/** The median of each window; undefined if one has no sample. */
-export function windowsOf(points: readonly Point[], durationUs: Micros): number[] | undefined {
+/** The median of each window; undefined if one has fewer than `samplesMin`. */
+export function windowsOf(points: readonly Point[], durationUs: Micros, samplesMin: number = 1): number[] | undefined {
   const windows = Array.from({ length: windowCount }, (): number[] => []);
   for (const [at, value] of points) windows[windowOf(at, durationUs)]?.push(value);
-  return windows.every(({ length }) => length > 0) ? windows.map(medianOf) : undefined;
+  return windows.every(({ length }) => length >= samplesMin) ? windows.map(medianOf) : undefined;
 }
 
 export function trendOf(windows: readonly number[], { share, amount }: Tolerance, durationUs: Micros): Trend {

@@ -1,0 +1,77 @@
+/** `orrery soak` with real processes. */
+import { existsSync, globSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { expect, test } from 'vitest';
+import { readLines } from '../../../src/run/soak/soak-files.ts';
+import type { SoakVerdict } from '../../../src/run/soak/soak-verdict.ts';
+import { orreryHere } from '../../support/orrery-here.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
+
+const roles = fileURLToPath(new URL('./planted-soak.ts', import.meta.url));
+
+function scenario(folder: string, role: string, count: number): string {
+  const words = { name: role, about: 'Ticks.', draws: 2, roles: { [role]: roles }, nodes: { [role]: count }, expect: [{ sometimes: 'ticked' }] };
+  writeFileSync(join(folder, `${role}.yaml`), JSON.stringify(words));
+  return `${role}.yaml`;
+}
+
+test('a soak finds planted leaks of memory and descriptors, a slowdown, a stall and a broken property', async () => {
+  const folder = temporaryFolder();
+  const files = ['leaking', 'slowing', 'stalling'].map((role) => scenario(folder, role, 1));
+  const soak = async (duration: string) => {
+    const flags = ['--for', duration, '--set', `ticking.soak=${duration}`, '--fault-every', 'off', '--out', duration, '--json'];
+    const { exitCode, stdout } = await orreryHere(['soak', ...files, ...flags], { folder });
+    return { exitCode, ...JSON.parse(stdout) as SoakVerdict };
+  };
+  const isSampled = ({ trends }: SoakVerdict): boolean => trends.filter(({ measure }) => measure === 'step time').length === 3;
+  // On a busy machine, the windows of a short soak may have no samples.
+  const { exitCode, findings, ...first } = await soak('25s').then((short) => (isSampled(short) ? short : soak('120s')));
+  expect([first.verdict, exitCode]).toEqual(['fail', 20]);
+  expect(findings.map((one) => `${one.class} ${one.network}: ${one.message}`)).toEqual(expect.arrayContaining([
+    /^grows leaking: the resident memory of leaking-00 rose/u,
+    /^grows leaking: the descriptors of leaking-00 rose/u,
+    /^grows slowing: the step time of slowing-00 rose/u,
+    /^stalled stalling: no node recorded ticked for/u,
+    /^fail stalling: "ticks are counted from 1"/u,
+  ].map((pattern) => expect.stringMatching(pattern))));
+  expect(findings.filter(({ network, message }) => network !== 'leaking' && /memory|descriptors/u.test(message))).toEqual([]);
+});
+
+test('faults restart a node but never the first, and an interrupted soak is judged again to the same bytes', async () => {
+  const folder = temporaryFolder();
+  const out = join(folder, 'out');
+  const interruption = new AbortController();
+  const flags = ['--for', '10m', '--fault-every', '1s', '--seed', '1', '--out', out];
+  const soaking = orreryHere(['soak', scenario(folder, 'steady', 2), ...flags], { folder }, interruption.signal);
+  const lives = async (): Promise<string[]> =>
+    (await Array.fromAsync(readLines(out))).flatMap((line) => (line.kind === 'node' ? [`${line.node}#${line.incarnation}`] : []));
+  try {
+    await expect.poll(async () => (await lives()).some((life) => /^steady-01#[1-9]/u.test(life)), { timeout: 500_000, interval: 500 }).toBe(true);
+    const meanwhile = await orreryHere(['soak', '--judge', out], { folder });
+    expect(meanwhile.stderr).toContain('inconclusive: the soak is still running');
+  } finally {
+    interruption.abort();
+  }
+  const { exitCode, stdout, stderr } = await soaking;
+  expect([exitCode, stdout], stderr).toEqual([25, expect.stringMatching(/^verdict=inconclusive seed=1 networks=1 /u)]);
+  expect(stderr).toContain('the soak was interrupted');
+  expect(new Set((await lives()).filter((life) => life.startsWith('steady-00')))).toEqual(new Set(['steady-00#0']));
+  expect(globSync('**/identity.pem', { cwd: out })).toEqual([]);
+
+  const written = (): string[] => ['verdict.json', 'report.html'].map((name) => readFileSync(join(out, name), 'utf8'));
+  const before = written();
+  expect((JSON.parse(before[0]!) as SoakVerdict).networks[0]!.kills).toBeGreaterThan(0);
+  expect(before[1]).toContain('id="chart-steady-resident-memory"');
+  expect(await orreryHere(['soak', '--judge', out], { folder })).toMatchObject({ exitCode, stdout });
+  expect(written().map((text, index) => text === before[index])).toEqual([true, true]);
+});
+
+test('a network that runs out of work has stalled, and ends the soak', async () => {
+  const folder = temporaryFolder();
+  const sets = ['nodes.async-worker=1', 'asynchronous.buffer=1', 'asynchronous.rounds=2', 'faults.pace.link.delay=1ms'];
+  const words = ['soak', 'soak-asynchronous', '--seed', '1', '--fault-every', 'off', ...sets.flatMap((set) => ['--set', set])];
+  const { exitCode, stderr } = await orreryHere(words, { folder });
+  expect([exitCode, stderr]).toEqual([22, expect.stringContaining('give the scenario work for the whole soak')]);
+  expect(existsSync(join(folder, 'runs', 'soak', '1', 'report.html'))).toBe(true);
+});
