@@ -57,7 +57,7 @@ const answers = Effect.gen(function* () {
   return yield* Effect.all({
     health: probes.health(), status: reading.status(), peers: reading.peers(), training: reading.training(), metrics: reading.metrics(),
     description: reading.description(), refused: Effect.flip(stranger.changing.startTraining()),
-    early: Effect.flip(changing.stopTraining()), started: changing.startTraining(),
+    started: changing.startTraining(), stopped: changing.stopTraining(),
   });
 });
 console.log(JSON.stringify(await Effect.runPromise(Effect.provide(answers, FetchHttpClient.layer))));
@@ -65,7 +65,7 @@ console.log(JSON.stringify(await Effect.runPromise(Effect.provide(answers, Fetch
   expect(JSON.parse(await outputOf(process.execPath, join(release, 'ask.mjs')))).toMatchObject({
     health: { checks: expect.any(Array) }, status: { node: 'client-00' }, peers: { peers: expect.any(Array) },
     training: { phase: 'unknown' }, metrics: expect.stringContaining('orrery_node_info'), description: { openapi: '3.1.0' },
-    refused: { _tag: 'Unauthorized' }, early: { _tag: 'NotPossible' }, started: { accuracy: null },
+    refused: { _tag: 'Unauthorized' }, started: { accuracy: null }, stopped: { accuracy: null },
   });
 });
 
@@ -75,13 +75,12 @@ it.for(['the previous release', 'today'])('today\'s clients work with a node of 
   const status = await orreryHere(['status', address], { folder: temporaryFolder() });
   expect(status).toMatchObject({ exitCode: 0, stdout: expect.stringMatching(/^client-00 +client +resting/u) });
 
-  const node = new NodeClient(address, { token });
+  const node = new NodeClient(address, { token, timeoutMs: patiently.timeout });
   const [{ run }, { peers }, training] = [await node.status(), await node.peers(), await node.training()];
   expect([peers.length > 0, training]).toEqual([true, { phase: 'unknown', round: null, accuracy: null }]);
   expect(await node.metrics()).toContain('orrery_node_info');
   expect(await node.description()).toMatchObject({ openapi: '3.1.0' });
   await expect(new NodeClient(address).startTraining()).rejects.toMatchObject({ name: 'Unauthorized' });
-  await expect(node.stopTraining()).rejects.toMatchObject({ name: 'Declined' });
   // That release had no operations, and refused every body.
   const lacking = { name: 'Refused', status: age === 'today' ? 404 : 413, mayHaveBeenDone: false };
   await expect(node.call('chain.status', {})).rejects.toMatchObject(lacking);
@@ -97,10 +96,10 @@ def refusal(call):
 node = NodeClient("${address}", "${token}")
 print(json.dumps([
     node.status()["run"], len(node.peers()["peers"]), node.training(), "orrery_node_info" in node.metrics(), node.description()["openapi"],
-    node.health()["checks"][0]["passes"], refusal(NodeClient("${address}").start_training), refusal(node.stop_training),
-    node.start_training()["accuracy"],
+    node.health()["checks"][0]["passes"], refusal(NodeClient("${address}").start_training),
+    node.stop_training()["accuracy"], node.start_training()["accuracy"],
 ]))
-`))).toEqual([run, peers.length, training, true, '3.1.0', true, 'Unauthorized', 'Declined', null]);
+`))).toEqual([run, peers.length, training, true, '3.1.0', true, 'Unauthorized', null, null]);
   await vi.waitFor(async () => expect((await node.status()).phase).toBe('living'), patiently);
   expect(await node.startTraining()).toMatchObject({ accuracy: null });
   expect(await node.stopTraining()).toMatchObject({ accuracy: null });

@@ -29,9 +29,9 @@ it('openapi-spec-validator accepts both descriptions as OpenAPI 3.1, and refuses
 import json, sys
 from openapi_spec_validator import OpenAPIV31SpecValidator
 for file in sys.argv[1:]:
-    print(next((error.message[:200] for error in OpenAPIV31SpecValidator(json.load(open(file))).iter_errors()), "valid"))
+    print(json.dumps(next((str(error) for error in OpenAPIV31SpecValidator(json.load(open(file))).iter_errors()), "valid")))
 `, frozen, join(repositoryRoot, peerApiFile), spoiled);
-  expect(said.trim().split('\n')).toEqual(['valid', 'valid', expect.stringContaining('description')]);
+  expect(said.trim().split('\n')).toEqual(['"valid"', '"valid"', expect.stringContaining('description')]);
 });
 
 it('oasdiff agrees on the planted changes', ({ skip }) => {
@@ -42,7 +42,7 @@ it('oasdiff agrees on the planted changes', ({ skip }) => {
   expect(Object.keys(breaks).filter((title) => passes(breaks[title]![0]))).toEqual([]);
 });
 
-it.for(['governance-attacks', 'training-on-chain', 'dispute-storm'])('the events of %s follow the catalogue', async (name) => {
+it.for(['governance-attacks', 'marketplace'])('the events of %s follow the catalogue', async (name) => {
   const ajv = new Ajv2020();
   const checks = new Map(frozenVersions().map((one) => [one.name, ajv.compile({ ...one.schema, additionalProperties: false })]));
   const [seen, wrong] = [new Set<string>(), new Set<string>()];

@@ -29,7 +29,7 @@ it('drops the fields that it does not know, and has the types of the contract', 
 
 it('repeats nothing without time to wait', async () => {
   const { address } = await scriptedNode();
-  const node = new NodeClient(`${address}/${indexOf('each published code is tried again')}`, { ...options, waitMsMax: 0 });
+  const node = new NodeClient(`${address}/${indexOf('each code is tried again')}`, { ...options, waitMsMax: 0 });
   await expect(node.startTraining()).rejects.toMatchObject({ name: 'RateLimited', retryAfterMs: 0 });
 });
 
@@ -37,7 +37,8 @@ it('a silent node may have done a change, and a closed port has not', async () =
   const server = createServer((socket) => socket.on('error', () => {}).resume());
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const address = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  await expect(new NodeClient(address, { timeoutMs: 50 }).startTraining()).rejects.toMatchObject({ name: 'NoAnswer', mayHaveBeenDone: true });
+  await expect(new NodeClient(address, { timeoutMs: 50 }).startTraining())
+    .rejects.toMatchObject({ name: 'NoAnswer', mayHaveBeenDone: true });
   server.close();
   await expect(new NodeClient(address).startTraining()).rejects.toMatchObject({ reason: 'ECONNREFUSED', mayHaveBeenDone: false });
   expect(() => new NodeClient('localhost:7070')).toThrow('is like http://127.0.0.1:7070');

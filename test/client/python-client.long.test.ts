@@ -31,7 +31,8 @@ it('pip installs it by its path, with its types, and it sends bytes and escaped 
   for (const module of ['pip', 'setuptools', 'wheel']) needsPython(context, module);
   const [source, target] = [temporaryFolder(), temporaryFolder()];
   cpSync(pythonClient, source, { recursive: true });
-  await outputOf(python, '-m', 'pip', 'install', '--no-index', '--no-build-isolation', '--disable-pip-version-check', '--target', target, source);
+  const offline = ['--no-index', '--no-build-isolation', '--disable-pip-version-check'];
+  await outputOf(python, '-m', 'pip', 'install', ...offline, '--target', target, source);
   expect(existsSync(join(target, 'orrery_client', 'py.typed'))).toBe(true);
   const { address, asked } = await scriptedNode();
   await runPython(`import orrery_client\norrery_client.NodeClient("${address}/0").call("box.put", {"$key": [b"\\x01"]})`, target);

@@ -27,7 +27,7 @@ const unsure = (error: string, more = {}): Outcome => ({ error, mayHaveBeenDone:
 /** A client must ask once for each reply, and no more. */
 export const scripts: readonly (readonly [title: string, replies: readonly Reply[], outcome: Outcome])[] = [
   ['unknown fields do no harm', [reply(200, { result: { ...possession, more: [1] }, took: 3 })], '00ff'],
-  ['each published code is tried again', [later(429, 'RATE_LIMITED'), later(409, 'QUOTA_EXCEEDED'), later(503, 'BACKPRESSURE'), done], '00ff'],
+  ['each code is tried again', [later(429, 'RATE_LIMITED'), later(409, 'QUOTA_EXCEEDED'), later(503, 'BACKPRESSURE'), done], '00ff'],
   ['the fourth refusal is the last', Array.from({ length: 4 }, () => later(429, 'RATE_LIMITED')), undone('RateLimited', { status: 429 })],
   ['a long wait is not begun', [later(503, 'BACKPRESSURE', 30)], undone('Backpressure', { code: 'BACKPRESSURE', retryAfterMs: 30_000 })],
   ['waits add up', [later(409, 'QUOTA_EXCEEDED', 1), later(409, 'QUOTA_EXCEEDED', 1)], undone('QuotaExceeded', { code: 'QUOTA_EXCEEDED' })],
@@ -38,7 +38,7 @@ export const scripts: readonly (readonly [title: string, replies: readonly Reply
   ['a late actor may have done it', [reply(504, { message: 'Late.' }, { 'Retry-After': 0 })], unsure('Refused', { status: 504 })],
   ['a lost connection is not tried again', [(response) => void response.destroy()], unsure('NoAnswer')],
   ['nor is an answer that is cut short', [cutShort], unsure('NoAnswer')],
-  ['a declined operation has its reason', [reply(409, { declined: 'starting', message: '' })], undone('Declined', { declined: 'starting' })],
+  ['a declined one has its reason', [reply(409, { declined: 'starting', message: '' })], undone('Declined', { declined: 'starting' })],
   ['a missing token', [reply(401, { _tag: 'Unauthorized', message: 'Send it.' })], undone('Unauthorized', { words: 'Send it.' })],
   ['a failed probe', [reply(503, { _tag: 'Unwell', checks: [{ name: 'disk', passes: false, words: '' }] })], undone('Unwell')],
   ['a redirect is not followed', [reply(307, '', { Location: '/0/elsewhere' })], undone('Refused', { status: 307 })],

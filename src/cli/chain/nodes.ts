@@ -40,8 +40,8 @@ export class Validator {
     const signal = cancel === undefined ? this.#signal : AbortSignal.any([this.#signal, cancel]);
     try {
       return await this.#call(name, input, changes, signal).catch((error: unknown) => {
-        // A read shows the token only to a server that asks for it.
-        if (error instanceof Unauthorized && !changes) return this.#call(name, input, true, signal);
+        // A read shows the token only to a server that asks for it, or that limits callers without it.
+        if ((error instanceof Unauthorized || error instanceof TryLater) && !changes) return this.#call(name, input, true, signal);
         throw error;
       });
     } catch (error) {
@@ -53,7 +53,8 @@ export class Validator {
     const { address, tokenFile } = this.#place;
     const token = withToken && tokenFile !== undefined ? readToken(tokenFile) : undefined;
     if (token?.kind === 'refused') throw new CommandRefused(problemText(token.problem));
-    const options = { token: token?.text, operations: chainOperations, ...(name === 'chain.status' && statusPatience) };
+    const patience = { ...(name === 'chain.status' && statusPatience), ...(!withToken && { waitMsMax: 0 }) };
+    const options = { token: token?.text, operations: chainOperations, ...patience };
     return await new ControlClient(address, options).call<Name>(name, input, { signal }) as OperationResults[Asked];
   }
 
