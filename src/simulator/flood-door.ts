@@ -123,7 +123,8 @@ export class FloodDoor {
     const ticket = this.begin(`10.${source >> 8}.${source & 255}.${host}`);
     this.#spend(ticket === undefined ? accepting : costs[kind]);
     if (ticket === undefined) return;
-    if (kind === 'eclipse' || kind === 'slowloris') this.#stalled.push([ticket, this.#parts.now() + guardLimits.handshakeTimeoutMs * 1_000]);
+    const until = this.#parts.now() + guardLimits.handshakeTimeoutMs * 1_000;
+    if (kind === 'eclipse' || kind === 'slowloris') this.#stalled.push([ticket, until]);
     else this.#fail(ticket, kind === 'sybil' ? 'stranger' : 'handshake');
   }
 

@@ -90,7 +90,10 @@ describe.skipIf(process.platform !== 'linux')('a node under attack', () => {
     const nodes = await LiveNodes.of('tcp', 4);
     // So many connections are let in that every attack gets as far as it can.
     const many = { perSecond: 1_000, burst: 1_000 };
-    const limits = { connectionsOfPeer: many, connectionsOfAddress: many, streamsOfPeer: many, handshakesOfAddressMax: 20 };
+    const limits = {
+      connectionsOfPeer: many, connectionsOfAddress: many, streamsOfPeer: many, handshakesOfAddressMax: 20, offencesOfPeer: many,
+      handshakeBudgets: { suspect: many, unknown: many, greylisted: many },
+    };
     // One turn of the event loop takes in 2 MB of a flood. On a busy machine that lasts seconds, and a handshake needs several turns.
     const a = await nodes.start(0, { limits: { ...limits, handshakeTimeoutMs: 120_000 } });
     const proxy = await LoopbackProxy.to(portOf(a.transport.addresses[0]!));
@@ -124,7 +127,7 @@ describe.skipIf(process.platform !== 'linux')('a node under attack', () => {
     a.arrived.length = 0;
     const somebody = 'turned away somebody';
     const known = 'turned away peer-03';
-    const reasons = [`${somebody} handshake`, `${somebody} stranger`, `${somebody} flood`, `${known} malformed`, `${known} tooLarge`];
+    const reasons = [`${somebody} handshake`, `${somebody} stranger`, `${somebody} evicted`, `${known} malformed`, `${known} tooLarge`];
     expect(reasons.filter((reason) => !a.happened.includes(reason))).toEqual([]);
     expect(mostBytesAwaited()).toBe(allLimits.blobBytesMax);
     // libp2p lets go of streams ten seconds after they were negotiated: 90 MB at this moment, and then 4 MB.

@@ -1,0 +1,43 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import type { FloodKind } from '../../src/faults/kinds/flood.ts';
+import { openFloodedDoor } from '../support/flooded-door.ts';
+import type { Client } from '../support/flooded-door.ts';
+import type { DoorName } from '../support/flooding-program.ts';
+
+/** The door, the load, and the refusal and its count which show that the load has met a control. Duplicates are not refused. */
+const cases: readonly (readonly [DoorName, FloodKind, string, number])[] = [
+  ['libp2p', 'sybil', 'stranger', 30], ['libp2p', 'eclipse', 'evicted', 1], ['libp2p', 'slowloris', 'greylisted', 100],
+  ['libp2p', 'replay', 'greylisted', 30], ['libp2p', 'dials', 'greylisted', 100], ['libp2p', 'wants', 'missingBlob', 110],
+  ['libp2p', 'grafts', 'flood', 1], ['libp2p', 'oversize', 'greylisted', 4], ['libp2p', 'duplicates', 'flood', 0],
+  ['libp2p', 'forgeries', 'greylisted', 4],
+  ['websocket', 'sybil', 'evicted', 100], ['websocket', 'eclipse', 'evicted', 100], ['tunnel', 'eclipse', 'too-many-connections', 100],
+];
+
+const patient = {
+  dialTimeoutMs: 240_000, handshakeTimeoutMs: 240_000, keepAliveTimeoutMs: 240_000, questionTimeoutMs: 60_000, openMs: 240_000,
+};
+
+async function answersOf(client: Client, questions: number, redials: boolean): Promise<boolean[]> {
+  const answers: boolean[] = [];
+  while (answers.length < questions) {
+    if (redials) await client.hangUp();
+    answers.push(await client.ask());
+  }
+  return answers;
+}
+
+// Only Linux has all of 127.0.0.0/8 without being told.
+describe.skipIf(process.platform !== 'linux')('a flooded door on loopback', () => {
+  it.each(cases)('%s under %s answers 19 in 20 questions of connected and of dialling clients', async (name, kind, refusal, count) => {
+    // A slow machine cannot reach the usual rate of streams.
+    const door = await openFloodedDoor(name, { ...patient, ...(kind === 'grafts' && { streamsOfPeer: { perSecond: 1, burst: 100 } }) });
+    onTestFinished(() => door.close());
+    const attempts = await door.flood(kind);
+    while (attempts() < 30 || (door.refused()[refusal] ?? 0) < count) await sleep(20);
+    const answers = await Promise.all(door.clients.map((client, index) => answersOf(client, index < 4 ? 10 : 5, index >= 4)));
+    for (const group of [answers.slice(0, 4).flat(), answers.slice(4).flat()]) {
+      expect(group.filter(Boolean).length / group.length).toBeGreaterThanOrEqual(0.95);
+    }
+  }, 300_000);
+});
