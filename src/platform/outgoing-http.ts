@@ -40,14 +40,12 @@ export async function fetchOutside(url: string | URL, request: OutsideRequest): 
       (isExempt(new URL(options.origin!).hostname) ? direct.dispatch(options, handler) : dispatch(options, handler)));
     kept = { settings, dispatcher };
   }
-  try {
-    const answer = await undici.fetch(url, { ...request, dispatcher: kept.dispatcher });
-    return new Response(answer.body, { status: answer.status, statusText: answer.statusText, headers: [...answer.headers] });
-  } catch (error) {
+  const answer = await undici.fetch(url, { ...request, dispatcher: kept.dispatcher }).catch((error: unknown) => {
     const used = new URL(url).protocol === 'https:' ? https : http;
     if (used === undefined || request.signal?.aborted === true) throw error;
     throw new Error(`${innermostWords(error)} (${used.name} names the proxy ${new URL(addressOf(used)).host})`);
-  }
+  });
+  return new Response(answer.body, { status: answer.status, statusText: answer.statusText, headers: [...answer.headers] });
 }
 
 /** The name in lower case comes first, and an empty value counts as none. */

@@ -59,7 +59,8 @@ export function readTraceSettings(environment: Environment): TraceSettingsRead {
   const endpoint = variables.text(name);
   const exporters = variables.text('OTEL_TRACES_EXPORTER')?.toLowerCase().split(/\s*,\s*/u);
   const isWanted = exporters?.includes('otlp') ?? endpoint !== undefined;
-  if (!isWanted || variables.text('OTEL_SDK_DISABLED')?.toLowerCase() === 'true') return { kind: 'read', settings: undefined, warnings: [] };
+  const isOff = variables.text('OTEL_SDK_DISABLED')?.toLowerCase() === 'true';
+  if (isOff || !isWanted) return { kind: 'read', settings: undefined, warnings: [] };
   const url = name.includes('TRACES') ? endpoint! : `${(endpoint ?? 'http://localhost:4318').replace(/\/$/u, '')}/v1/traces`;
   if (!URL.canParse(url) || !/^https?:/u.test(url)) {
     return { kind: 'refused', words: `${name} is not the address of a collector, such as http://127.0.0.1:4318` };

@@ -5,6 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { writeLiveNetwork } from '../support/live-network-folder.ts';
+import { outputOf, programOrSkip } from '../support/outside-programs.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { NodeProcess } from './node-process.ts';
 
@@ -80,4 +81,16 @@ it('a client starts a training and stops it when it is asked, and every node can
   const sender = byId.get(`${update.links[0]!.traceId} ${update.links[0]!.spanId}`);
   const frame = update.attributes.find(({ key }) => key === 'orrery.frame')!.value.stringValue;
   expect(JSON.stringify(sender)).toContain(frame);
+});
+
+it('promtool finds nothing wrong with the metrics of any role', async (context) => {
+  const promtool = programOrSkip(context, 'promtool');
+  const { folder, nodes } = await writeLiveNetwork(temporaryFolder(), { rounds: 100_000, settings: { control: '127.0.0.1:0' } });
+  const running = new Map(nodes.map((id) => [id, new NodeProcess(folder, id)]));
+  await running.get('aggregator-00')!.says(({ message }) => message === 'round-closed');
+  for (const node of running.values()) {
+    const input = await (await fetch(`${await addressOf(node)}/metrics`)).text();
+    expect(input).toContain('orrery_step_duration_seconds_bucket');
+    expect(outputOf(promtool, ['check', 'metrics'], { input })).toBe('');
+  }
 });

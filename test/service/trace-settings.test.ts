@@ -7,7 +7,8 @@ it('traces go where the variables of OpenTelemetry say', () => {
   expect(readTraceSettings(common)).toMatchObject({ warnings: [], settings: { url: 'http://collector:4318/v1/traces', headers } });
   const own = { ...common, OTEL_EXPORTER_OTLP_TRACES_ENDPOINT: 'https://traces/in' };
   expect(readTraceSettings(own)).toMatchObject({ settings: { url: 'https://traces/in' } });
-  for (const none of [{}, { OTEL_EXPORTER_OTLP_ENDPOINT: ' ' }, { ...own, OTEL_SDK_DISABLED: 'true' }, { ...own, OTEL_TRACES_EXPORTER: 'none' }]) {
+  const switchedOff = [{ ...own, OTEL_SDK_DISABLED: 'true' }, { ...own, OTEL_TRACES_EXPORTER: 'none' }];
+  for (const none of [{}, { OTEL_EXPORTER_OTLP_ENDPOINT: ' ' }, ...switchedOff]) {
     expect(readTraceSettings(none)).toEqual({ kind: 'read', settings: undefined, warnings: [] });
   }
   expect(readTraceSettings({ OTEL_EXPORTER_OTLP_ENDPOINT: 'collector:4318' }).kind).toBe('refused');
