@@ -96,12 +96,11 @@ test('the commands of the runbook work on a deployed training', async () => {
   await expect.poll(async () => (await project.orrery('status net')).exitCode, patiently).toBe(0);
 
   const [oldKey, oldRoster] = [project.read('net/keys/worker-00.pem'), project.read('net/127.0.0.1/roster.json')];
-  const printed: string[] = [];
+  const [printed, stored]: [string[], string[]] = [[], []];
   for (const [program, ...words] of commandsOf('runbook')) {
     if (program === 'rm') {
       await Promise.all(nodes.map((node) => node.signal('SIGTERM')));
-      expect(await expectListed(project.path('net')))
-        .toEqual(expect.arrayContaining(['personal-rows', 'model.safetensors', 'personal/key/ada']));
+      stored.push(...await expectListed(project.path('net')));
       rmSync(project.path(words[0]!));
       continue;
     }
@@ -110,6 +109,7 @@ test('the commands of the runbook work on a deployed training', async () => {
     expect(exitCode, stderr).toBe(words[0] === 'ready' ? 20 : 0);
     printed.push(stdout);
   }
+  expect(stored).toEqual(expect.arrayContaining(['personal-rows', 'model.safetensors', 'personal/key/ada']));
   expect(printed[1]).toMatch(/^passed +secrets/mu);
   expect(project.read('net/keys/worker-00.pem')).toBe(oldKey);
   expect(project.read('net/127.0.0.1/roster.json')).not.toBe(oldRoster);

@@ -27,12 +27,18 @@ const skipsItself = /^\{[^}]*\b(?:skip|todo|fails): true|^[^{]*=>\s*\{?\s*(?:\w+
 function titlesIn(source: string): ReadonlyMap<string, boolean> {
   const titles = new Map<string, boolean>();
   const textOf = ({ start, end }: Syntax): string => source.slice(start, end);
+  /** The called expression, without the tables of `each`, which may hold any text. */
+  const chainOf = (syntax: Syntax): string => {
+    const { object, property, callee, arguments: [given] = [] } = syntax as Call & { object?: Syntax; property: Syntax };
+    if (object !== undefined) return `${chainOf(object)}.${textOf(property)}`;
+    return given === undefined ? textOf(syntax) : `${chainOf(callee)}(${textOf(given).slice(0, 5)})`;
+  };
   const visit = (syntax: unknown, isSkipped: boolean): void => {
     if (typeof syntax !== 'object' || syntax === null) return;
     const { type, callee, arguments: [title, ...rest] = [] } = syntax as Call;
-    const kind = type === 'CallExpression' ? /^(it|test|describe)\b/u.exec(textOf(callee))?.[1] : undefined;
-    const skips = isSkipped
-      || (kind !== undefined && (neverRuns.test(textOf(callee)) || rest.some((one) => skipsItself.test(textOf(one)))));
+    const chain = type === 'CallExpression' ? chainOf(callee) : '';
+    const kind = /^(it|test|describe)\b/u.exec(chain)?.[1];
+    const skips = isSkipped || (kind !== undefined && (neverRuns.test(chain) || rest.some((one) => skipsItself.test(textOf(one)))));
     if (kind !== undefined && kind !== 'describe' && typeof title?.value === 'string') {
       titles.set(title.value, titles.get(title.value) === true || (!skips && rest.length > 0));
     } else for (const part of Object.values(syntax)) visit(part, skips);

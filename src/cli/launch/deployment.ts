@@ -63,12 +63,20 @@ const textOf = (file: string): string => orRefuse('read', file, () => readFileSy
 const isNodeFile = (file: string): boolean => file.endsWith('.yaml') && /(?:^|[{,]\s*)"?roster"?\s*:/mu.test(textOf(file));
 const RosterIds = Schema.fromJsonString(Schema.Struct({ nodes: Schema.NonEmptyArray(Schema.Struct({ id: Schema.String })) }));
 
+function servicesIn(file: string): ReturnType<typeof composeServices> {
+  try {
+    return composeServices(file);
+  } catch (error) {
+    throw new CommandRefused(`${file} is no Compose file (${(error as Error).message.split('\n')[0]}): mend it, or deploy again`);
+  }
+}
+
 function candidatesAt(place: string): Candidate[] {
   const ofProcess = (file: string): Candidate => ({ file, folder: place, runsIn: 'process', environment: {}, published: [] });
   if (!orRefuse('read', place, () => statSync(place)).isDirectory()) return [ofProcess(place)];
   const shared = { file: join(place, 'node.yaml'), folder: place };
   if (existsSync(join(place, 'compose.yaml'))) {
-    return composeServices(join(place, 'compose.yaml')).filter(({ environment }) => 'ORRERY_NODE_ID' in environment)
+    return servicesIn(join(place, 'compose.yaml')).filter(({ environment }) => 'ORRERY_NODE_ID' in environment)
       .map(({ environment, ports }) => ({ ...shared, runsIn: 'compose', environment, published: ports }));
   }
   if (!existsSync(join(place, 'kustomization.yaml'))) return filesIn(place, depthMax).filter(isNodeFile).map(ofProcess);

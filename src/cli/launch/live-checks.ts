@@ -5,6 +5,8 @@ import { NodeApiError, Unauthorized, Unwell } from '../../client/errors.ts';
 import { counted } from '../../kernel/plain-words.ts';
 import type { NodeStatus } from '../../node/control/answers.ts';
 import { isLoopback } from '../../node/control/loopback.ts';
+import { codeId } from '../../scenario/identity.ts';
+import { roleFilesOf } from '../../scenario/role-files.ts';
 import { toleratedMs } from '../../service/clock-watch.ts';
 import { readControlAddresses } from '../../service/control-addresses.ts';
 import { readToken } from '../../service/secret-file.ts';
@@ -25,6 +27,8 @@ export interface Survey {
   readonly problems: readonly string[];
   /** The nodes of the roster that did not answer. */
   readonly missing: readonly string[];
+  /** The code of this Orrery with the scenario's roles. The soak and the release vouch for no other. */
+  readonly code: string;
 }
 
 const askedAtOnce = 16;
@@ -63,7 +67,7 @@ async function ask(address: string, tokenFile: string | undefined, token?: strin
 }
 
 /** `further` are control addresses that the operator names, such as forwarded ports. */
-export async function survey({ nodes, peers, run }: Deployment, further: readonly string[]): Promise<Survey> {
+export async function survey({ nodes, peers, run, loaded }: Deployment, further: readonly string[]): Promise<Survey> {
   const places = new Map(nodes.flatMap((node) => addressesOf(node).map((address) => [address, node.tokenFile] as const)));
   for (const place of further) {
     const read = readControlAddresses(place);
@@ -78,22 +82,23 @@ export async function survey({ nodes, peers, run }: Deployment, further: readonl
     .map(({ status }) => `the ${status.node} that answers runs another scenario or roster than these files`);
   const answered = new Set(asked.map(({ status }) => status.node));
   const problems = [...answers.filter((answer) => typeof answer === 'string'), ...foreign];
-  return { asked, problems, missing: peers.map(({ id }) => id).filter((id) => !answered.has(id)) };
+  const code = codeId(roleFilesOf(loaded.scenario, nodes[0]!.configuration.scenario));
+  return { asked, problems, code, missing: peers.map(({ id }) => id).filter((id) => !answered.has(id)) };
 }
 
 const unlessMissing = (missing: readonly string[], outcome: Outcome): Outcome => (missing.length === 0 ? outcome : unchecked(
   `${someOf(missing)} could not be asked`, 'start them; for nodes elsewhere, forward their control ports and name those with --control',
 ));
 
-export function checkHealth({ asked, problems, missing }: Survey): Outcome {
-  const codes = new Set(asked.map(({ status }) => status.code));
+export function checkHealth({ asked, problems, missing, code }: Survey): Outcome {
+  const others = asked.filter(({ status }) => !status.code || !code.startsWith(status.code)).map(({ status }) => status.node);
   return unless([
     ...problems,
     ...asked.flatMap(({ status, complaints }) => complaints.map((words) => `${status.node}: ${words}`)),
     ...asked.filter(({ status }) => status.reachable === false).map(({ status }) => `peers cannot dial ${status.node}`),
-    ...(codes.size > 1 ? [`the nodes run ${codes.size} different versions of the code`] : []),
+    ...(others.length === 0 ? [] : [`${someOf(others)}: another version of the code runs there than here`]),
   ], 'start or restart the nodes as README.txt of the deployment says, and read their logs',
-  unlessMissing(missing, passed(`${counted(asked.length, 'node')} of this network answered: healthy, ready, and with the same code`)));
+  unlessMissing(missing, passed(`${counted(asked.length, 'node')} of this network answered: healthy, ready, and with this code`)));
 }
 
 export function checkClocks({ asked, missing }: Survey): Outcome {

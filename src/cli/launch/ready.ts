@@ -2,6 +2,7 @@
 import { printable, printableJson } from '../../kernel/plain-words.ts';
 import { dimensions, readQuantity } from '../../kernel/units.ts';
 import { FolderRefused } from '../../platform/refused.ts';
+import { SectionRefused } from '../../protocols/define.ts';
 import { CommandRefused } from '../command-refused.ts';
 import { exitCodes } from '../exit-codes.ts';
 import type { Surroundings } from '../surroundings.ts';
@@ -82,6 +83,7 @@ async function outcomeOf(check: Check, deployment: Deployment): Promise<Outcome>
   try {
     return await check(deployment);
   } catch (error) {
+    if (error instanceof SectionRefused) return failed([error.message], 'correct the scenario');
     if (!(error instanceof FolderRefused)) throw error;
     return failed([error.message], 'correct the path, or the permissions');
   }

@@ -91,7 +91,7 @@ test('only nodes that answer count as healthy, and only compared clocks as right
   } as const;
   const node = { status, complaints: [], metrics: 'orrery_clock_behind_peers_seconds -0.1\n' };
   const both = (changes: Partial<Survey>): string => [checkHealth, checkClocks]
-    .map((check) => check({ asked: [node], problems: [], missing: [], ...changes }).status).join(' ');
+    .map((check) => check({ asked: [node], problems: [], missing: [], code: 'abc', ...changes }).status).join(' ');
   expect([
     both({}), both({ missing: ['worker-01'] }), both({ asked: [{ ...node, complaints: ['the disk is full'], metrics: '' }] }),
     both({ asked: [node, { ...node, status: { ...status, code: 'b' }, metrics: 'orrery_clock_behind_peers_seconds -2.5\n' }] }),
