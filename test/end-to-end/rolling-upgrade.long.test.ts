@@ -1,7 +1,11 @@
 /** A live network is upgraded node by node: two builds of a role run side by side, and the new one reads the old one's store. */
+import { renameSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { expect, it } from 'vitest';
-import { writeParcelNetwork } from '../support/live-network-folder.ts';
+import { loadSqlite } from '../../src/node/storage/sqlite-module.ts';
+import { command } from '../cli/chain/served-ledger.ts';
+import { writeLiveNetwork, writeParcelNetwork } from '../support/live-network-folder.ts';
+import { previousRelease } from '../support/previous-release.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
 import { NodeProcess } from './node-process.ts';
@@ -33,3 +37,43 @@ it('a courier of the next build goes on where the one before it stopped, beside 
   expect(idsOf(depot, old, first, next)).toEqual(new Set([next.lines[0]!.run]));
   expect([old.lines[0]!.code === first.lines[0]!.code, old.lines[0]!.code === next.lines[0]!.code]).toEqual([true, false]);
 });
+
+it('a member of the previous release is upgraded and downgraded while its committee trains, and loses no round', async (context) => {
+  const release = previousRelease(context);
+  const { folder, nodes } = await writeLiveNetwork(temporaryFolder(), { aggregators: 2, workers: 1, rounds: 10_000 });
+  const [id, backup] = ['aggregator-01', join(temporaryFolder(), 'backup')];
+  const old = new Map(nodes.map((node) => [node, new NodeProcess(folder, node, [], {}, release)]));
+  const roundsOf = ({ lines }: NodeProcess): number[] =>
+    lines.filter(({ message }) => message === 'round-closed').map(({ data }) => Number(data!['round']));
+  // The majority of two members is both, so each further round needs the one under test.
+  const takesPart = async (member: NodeProcess): Promise<Readonly<Record<string, unknown>>> => {
+    const round = Math.max(0, ...roundsOf(old.get('aggregator-00')!)) + 3;
+    await member.says(({ message, data }) => message === 'round-closed' && Number(data!['round']) >= round);
+    expect(await member.signal('SIGTERM')).toBe(0);
+    return member.lines.find(({ message }) => message === 'member-restored')!.data!;
+  };
+  const storedBy = ({ lines }: NodeProcess): number =>
+    Math.max(...lines.filter(({ message }) => message === 'entry-stored').map(({ data }) => Number(data!['index'])));
+  let before = old.get(id)!;
+  await takesPart(before);
+  for (const from of [undefined, release]) {
+    const member = new NodeProcess(folder, id, [], {}, from);
+    const restored = await takesPart(member);
+    expect(restored['returning']).toBe(false);
+    expect(restored['index']).toBeGreaterThanOrEqual(storedBy(before));
+    expect(member.lines[0]!.code).not.toBe(before.lines[0]!.code);
+    before = member;
+  }
+
+  // The folder is given a later format, which that release refuses. Today's commands restore the backup for it.
+  expect((await command(['backup', folder, '--node', id, '--out', backup, '--json'])).exitCode).toBe(0);
+  renameSync(join(folder, 'nodes', id), join(folder, 'later'));
+  const records = new (loadSqlite().DatabaseSync)(join(folder, 'later', 'records.sqlite'));
+  records.exec('PRAGMA user_version = 2');
+  records.close();
+  const refusing = new NodeProcess(folder, id, ['--data', 'later'], {}, release);
+  expect((await command(['restore', backup, folder, '--rewind', '--json'])).exitCode).toBe(0);
+  expect(await takesPart(new NodeProcess(folder, id, [], {}, release))).toMatchObject({ returning: true });
+  expect(await refusing.exited).toBe(2);
+  expect(refusing.lines.at(-1)!.message).toContain('version 2');
+}, 900_000);
