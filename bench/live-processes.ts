@@ -132,8 +132,8 @@ const electionTimeoutUs = 800_000;
 /** Ten nodes that train as fast as they can for so many minutes, under `orrery soak` without faults. */
 export async function soak(minutes: number): Promise<readonly Figure[]> {
   const { verdict, findings, networks, trends } = await inTemporaryFolder(async (out) => {
-    const words = ['soak', scenarioNamed('bench/scenarios/soak.yaml'), '--for', `${minutes}m`, '--fault-every', 'off', '--out', out, '--json'];
-    const child = spawn(process.execPath, [launcher, ...words, '--quiet'], { stdio: ['ignore', 'pipe', 'inherit'] });
+    const words = ['soak', scenarioNamed('bench/scenarios/soak.yaml'), '--for', `${minutes}m`, '--fault-every', 'off', '--out', out];
+    const child = spawn(process.execPath, [launcher, ...words, '--json', '--quiet'], { stdio: ['ignore', 'pipe', 'inherit'] });
     return await json(child.stdout) as SoakVerdict;
   });
   if (verdict !== 'flat' && verdict !== 'inconclusive') throw new Error(`the soak ended as ${verdict}: ${findings[0]!.message}`);

@@ -72,7 +72,7 @@ export async function soakReport({ verdict, series, histories }: JudgedSoak): Pr
       {
         title: 'Trends', body: tableOf(steepestTable(verdict)),
         lead: `Of ${verdict.trends.length} judged series, these used most of their tolerance. `
-          + 'First and last are medians of windows after the warm-up, which the charts shade. Times are corrected by the reference process.',
+          + 'First and last are medians of windows after the warm-up, which the charts shade.',
       },
       { title: 'Work and faults', body: tableOf(networksTable(verdict)), charts: faults.rows.length === 0 ? [] : [faultChart] },
       ...histories.map((history) => networkSection(history, series, verdict, lineChart)),
@@ -89,7 +89,8 @@ function thinned(points: readonly Point[], durationUs: number): Point[] {
 function faultsTable(histories: readonly NetworkHistory[]): Table {
   const rows = histories.flatMap(({ scenario, hitFaults }) => scenario.faults.flatMap((fault): Cell[][] => {
     const { id, trigger, effect } = fault;
-    return trigger.kind === 'time' && hitFaults.includes(id) ? [[scenario.name, minutesOf(trigger.atUs), effect.kind, faultWords(fault)]] : [];
+    if (trigger.kind !== 'time' || !hitFaults.includes(id)) return [];
+    return [[scenario.name, minutesOf(trigger.atUs), effect.kind, faultWords(fault)]];
   }));
   return { columns: ['network', 'time_min', 'kind', 'fault'], rows };
 }
@@ -113,7 +114,8 @@ function networkSection({ scenario, work }: NetworkHistory, series: SoakSeries, 
     `${name} ${measure.name}`, capitalized(withUnit(measure.name, measure.unit)), measure.about,
     shown.map((one) => [one.node, pointsOf(one, measure)]),
   ));
-  return { title: name, lead: about, charts: [...charts, ...lineChart(`${name} work`, 'Work', 'Observations a minute, by all nodes.', rates)] };
+  charts.push(...lineChart(`${name} work`, 'Work', 'Observations a minute, by all nodes.', rates));
+  return { title: name, lead: about, charts };
 }
 
 function machineSection({ processes, reference }: SoakSeries, lineChart: LineChart): PageSection {
@@ -139,7 +141,9 @@ function head({ verdict, seed, code, startedAt, seconds, networks, findings }: S
   const toneOf = (found: string): string => (found === 'flat' ? 'good' : found === 'inconclusive' || found === 'vacuous' ? 'alert' : 'bad');
   return html`
     <header class="head">
-      <div class="title"><span class=${`verdict ${toneOf(verdict)}`}>${verdict}</span><h1>Soak of ${counted(networks.length, 'network')}</h1></div>
+      <div class="title">
+        <span class=${`verdict ${toneOf(verdict)}`}>${verdict}</span><h1>Soak of ${counted(networks.length, 'network')}</h1>
+      </div>
       <dl class="facts">${Object.entries(facts).map(([name, value]) => html`<div><dt>${name}</dt><dd>${value}</dd></div>`)}</dl>
       ${findings.length === 0 ? null : html`<div>${findings.map((one) => html`
         <div class=${`finding ${toneOf(one.class)}`}><p class="what">${one.class} ${one.network}</p><p>${one.message}</p></div>`)}</div>`}

@@ -118,7 +118,8 @@ async function networkOf(file: string, { flags, seed, durationUs, systems, termi
 /** The observations that show a network's progress: those of `--work`, else those under `sometimes`, else the ends of rounds. */
 function workOf({ scenario, registry }: LoadedScenario, given: readonly string[], systems: readonly SystemDefinition[]): string[] {
   const expected = scenario.expect.flatMap((one) => (one.kind === 'sometimes' && 'phrase' in one ? [one.phrase] : []));
-  const rounds = systems.filter(({ roles }) => roles.some(({ name }) => name in scenario.nodes)).flatMap((one) => one.progress?.closed ?? []);
+  const rounds = systems.filter(({ roles }) => roles.some(({ name }) => name in scenario.nodes))
+    .flatMap((one) => one.progress?.closed ?? []);
   const recorded = [given, expected, rounds].map((kinds) => [...new Set(kinds)].filter((kind) => registry.records.has(kind)));
   return recorded.find((kinds) => kinds.length > 0) ?? [];
 }

@@ -37,7 +37,8 @@ export type NodeVitals = typeof NodeVitals.Type;
 export function processVitals(collects: boolean): ProcessVitals {
   const residentBytes = anonymousBytes() ?? process.memoryUsage.rss();
   const { user, system } = process.cpuUsage();
-  return { residentBytes, heapBytes: collects ? retainedBytes() : null, descriptors: descriptors(), processorSeconds: (user + system) / 1e6 };
+  const heapBytes = collects ? retainedBytes() : null;
+  return { residentBytes, heapBytes, descriptors: descriptors(), processorSeconds: (user + system) / 1e6 };
 }
 
 function retainedBytes(): number {

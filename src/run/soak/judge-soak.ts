@@ -59,7 +59,7 @@ function findingsOfLength(plan: SoakPlan, { durationUs, end }: SoakSeries): Soak
   return [
     ...(end === 'interrupted' ? [`the soak was interrupted ${after}`] : []),
     ...(end === undefined ? [`the soak is still running, or was killed ${after}`] : []),
-    ...(durationUs < conclusiveUs ? [`${timeWords(durationUs)} is too short to show a slow leak; that takes ${timeWords(conclusiveUs)}`] : []),
+    ...(durationUs < conclusiveUs ? [`${timeWords(durationUs)} is too short: a slow leak needs ${timeWords(conclusiveUs)}`] : []),
   ].map((message) => ({ class: 'inconclusive', network: '', message }));
 }
 

@@ -87,7 +87,7 @@ export async function runSoak(request: SoakRequest): Promise<void> {
 
 function writePlan({ folder, networks, seed, durationUs }: SoakRequest): void {
   orRefuse('make', folder, () => mkdirSync(folder, { recursive: true }));
-  if (readdirSync(folder).length > 0) throw new FolderRefused(`${folder} is not empty: delete it, or name another folder with --out`, folder);
+  if (readdirSync(folder).length > 0) throw new FolderRefused(`${folder} is not empty: delete it, or name another with --out`, folder);
   const plan: SoakPlan = {
     format: 1, seed, durationUs, code: codeId(), startedAt: new Date().toISOString(),
     networks: networks.map(({ scenario, work }) => ({ name: scenario.name, work })),

@@ -11,10 +11,12 @@ import { loadScenario } from '../../../src/scenario/load.ts';
 import { ChaosDraws } from '../../../src/scenario/chaos/draw.ts';
 import { seedKey } from '../../../src/kernel/draws.ts';
 
-const loaded = await loadScenario({ file: fileURLToPath(new URL('../../../soaks/soak-gossip.yaml', import.meta.url)), systems, overrides: [] });
+const file = fileURLToPath(new URL('../../../soaks/soak-gossip.yaml', import.meta.url));
+const loaded = await loadScenario({ file, systems, overrides: [] });
 if (loaded.kind === 'refused') throw new Error('soak-gossip is invalid');
 const { scenario } = loaded;
 const mebibyte = 1_048_576;
+const unjudged = { inputs: 0, stepMaxUs: null, snapshotBytes: null };
 
 type NodeLine = Extract<SoakLine, { kind: 'node' }>;
 
@@ -47,7 +49,7 @@ async function judged({ seed = 1, minutes = 120, end, added = () => ({}), work =
     const node = { ...process, incarnation: 0, stepMedianUs: (2_000 + 500 * noise('step')) * load, probeUs: (900 + 900 * spike) * load };
     for (const name of Object.keys(node) as (keyof typeof node)[]) node[name] += more[name] ?? 0;
     lines.push(
-      { ...node, kind: 'node', network: scenario.name, node: 'gossiper-00', inputs: turn, stepMaxUs: null, snapshotBytes: null, diskBytes: at },
+      { ...node, ...unjudged, kind: 'node', network: scenario.name, node: 'gossiper-00', diskBytes: at },
       { ...process, kind: 'supervisor', heapBytes: process.heapBytes + part * supervisorLeakBytes },
       { kind: 'reference', at, probeUs: 200 * load, stepUs: (300 + 50 * noise('reference')) * load },
     );
@@ -71,7 +73,7 @@ describe('the verdict of a soak', () => {
     ['a heap that grows by 3 MiB an hour', { added: (part) => ({ heapBytes: part * 6 * mebibyte }) }, 'grows', /heap of gossiper-00/u],
     ['native memory that leaks', { added: (part) => ({ residentBytes: part * 20 * mebibyte }) }, 'grows', /resident memory/u],
     ['a descriptor that leaks every 15 minutes', { added: (part) => ({ descriptors: Math.floor(part * 8) }) }, 'grows', /descriptors/u],
-    ['steps that slow down more than the machine', { added: (part) => ({ stepMedianUs: part * part * part * 5e4 }) }, 'grows', /step time/u],
+    ['steps that slow down', { added: (part) => ({ stepMedianUs: part * part * part * 5e4 }) }, 'grows', /step time/u],
     ['an event loop that lags', { added: (part) => ({ probeUs: part * part * part * 5e4 }) }, 'grows', /probe time/u],
     ['busy work that piles up', { added: (part) => ({ processorSeconds: part * part * part * part * 2_000 }) }, 'grows', /processor use/u],
     ['a supervisor that leaks', { supervisorLeakBytes: 10 * mebibyte }, 'grows', /heap of supervisor/u],

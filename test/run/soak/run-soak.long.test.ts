@@ -11,7 +11,7 @@ import { temporaryFolder } from '../../support/temporary-folder.ts';
 const roles = fileURLToPath(new URL('./planted-soak.ts', import.meta.url));
 
 function scenario(folder: string, role: string, count: number): string {
-  const words = { name: role, about: 'Ticks.', draws: 2, roles: { [role]: roles }, nodes: { [role]: count }, expect: [{ sometimes: 'ticked' }] };
+  const words = { name: role, about: role, draws: 2, roles: { [role]: roles }, nodes: { [role]: count }, expect: [{ sometimes: 'ticked' }] };
   writeFileSync(join(folder, `${role}.yaml`), JSON.stringify(words));
   return `${role}.yaml`;
 }
@@ -47,7 +47,8 @@ test('faults restart a node but never the first, and an interrupted soak is judg
   const lives = async (): Promise<string[]> =>
     (await Array.fromAsync(readLines(out))).flatMap((line) => (line.kind === 'node' ? [`${line.node}#${line.incarnation}`] : []));
   try {
-    await expect.poll(async () => (await lives()).some((life) => /^steady-01#[1-9]/u.test(life)), { timeout: 500_000, interval: 500 }).toBe(true);
+    const hasRestarted = async (): Promise<boolean> => (await lives()).some((life) => /^steady-01#[1-9]/u.test(life));
+    await expect.poll(hasRestarted, { timeout: 500_000, interval: 500 }).toBe(true);
     const meanwhile = await orreryHere(['soak', '--judge', out], { folder });
     expect(meanwhile.stderr).toContain('inconclusive: the soak is still running');
   } finally {
