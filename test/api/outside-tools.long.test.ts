@@ -34,12 +34,14 @@ for file in sys.argv[1:]:
   expect(said.trim().split('\n')).toEqual(['"valid"', '"valid"', expect.stringContaining('description')]);
 });
 
-it('oasdiff agrees on the planted changes', ({ skip }) => {
+it('oasdiff lets the same additions pass, and finds the same breaks of paths, schemas and credentials', ({ skip }) => {
   skip(spawnSync('oasdiff', ['--version']).status !== 0, 'oasdiff is not on the path: go install github.com/oasdiff/oasdiff@v1.39.0');
   const passes = (change: (api: OpenApi) => unknown): boolean =>
     spawnSync('oasdiff', ['breaking', '--fail-on', 'WARN', frozen, fileOf(planted(change))]).status === 0;
   expect(Object.keys(additions).filter((title) => !passes(additions[title]!))).toEqual([]);
-  expect(Object.keys(breaks).filter((title) => passes(breaks[title]![0]))).toEqual([]);
+  // It knows nothing of roles and codes, and takes the name of a request and an optional header for no promises.
+  expect(Object.keys(breaks).filter((title) => passes(breaks[title]![0])))
+    .toEqual(['a request is renamed', 'a role loses an operation', 'Retry-After is removed', 'a code is renamed']);
 });
 
 it.for(['governance-attacks', 'marketplace'])('the events of %s follow the catalogue', async (name) => {
