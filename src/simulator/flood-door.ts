@@ -152,9 +152,8 @@ export class FloodDoor {
       return { offence: 'tooLarge', endsLink: true };
     }
     if (kind === 'wants') {
-      const waitMs = allowance.requested('a blob', costs.wants.outBytes);
-      this.#spend(waitMs === undefined ? costs.grafts : costs.wants);
-      return waitMs === undefined ? { offence: 'repeated' } : { waitMs };
+      this.#spend(costs.wants);
+      return { waitMs: allowance.requested('a blob', costs.wants.outBytes)! }; // It waits for each answer, so none is declined.
     }
     this.#spend(costs[kind]);
     if (kind === 'grafts') return allowance.streams.borrow() > streamDebtMsMax ? { offence: 'flood', endsLink: true } : {};

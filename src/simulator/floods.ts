@@ -32,7 +32,7 @@ const deadlineUs = microsPerSecond;
 const backlogUsMax = 10 * microsPerSecond;
 
 type Active = { readonly fault: string; readonly node: NodeId; readonly flood: Flood; readonly since: Micros; readonly attempts: number };
-type Awaited = readonly [client: NodeId, due: Micros];
+type Awaited = readonly [client: NodeId, due: Micros, flooded: NodeId];
 type Tally = readonly [served: number, missed: number];
 /** A handshake at the door of an incarnation of `node`; it has no ticket if it was refused. */
 type Dial = { readonly node: NodeId; readonly dialer: NodeId; readonly incarnation: number; readonly ticket: number | null };
@@ -134,13 +134,19 @@ export class Floods {
     if (from === to || (client === to && !isFlooded(from))) return;
     const receiver = this.#parts.nodes.get(to);
     if (receiver?.up !== true || !receiver.hosted.honest || !this.#node(from).hosted.honest) return;
-    this.#awaited.set(number!, [client, this.#parts.timeline.now + deadlineUs]);
+    this.#awaited.set(number!, [client, this.#parts.timeline.now + deadlineUs, client === to ? from : to]);
   }
 
   /** The role of its receiver gets a frame. */
   handled({ number }: Frame): void {
     const awaited = this.#awaited.get(number!);
     if (awaited !== undefined) this.#count(number!, awaited);
+  }
+
+  /** Frames that are under way when one of their nodes stops say nothing about a flood. */
+  stopped(node: NodeId): void {
+    this.#expire();
+    for (const [number, [client, , flooded]] of this.#awaited) if (node === client || node === flooded) this.#awaited.delete(number);
   }
 
   #count(number: number, [client, due]: Awaited): void {

@@ -168,6 +168,7 @@ export class Network implements TransportPort {
   }
 
   nodeStopped(node: NodeId, how: 'kill' | 'powerOff' | 'leave'): void {
+    this.#parts.world.floods?.stopped(node);
     for (const connection of this.#parts.connections.of(node)) this.#breaks.nodeStopped(connection, node, how);
     if (how !== 'leave') this.#parts.links.clearEgress(this.#parts.world.node(node).index);
     const { world: { proxying }, connections } = this.#parts;

@@ -214,10 +214,8 @@ export class Link {
   /** Whether a request for a blob is answered. Repeated ones are delayed. */
   async grants({ blob, bytes }: BlobRef, gone: AbortSignal): Promise<boolean> {
     const waitMs = this.#allowance.requested(blob, bytes);
-    if (waitMs === undefined) {
-      this.turnAway('repeated');
-      this.#offend();
-    } else if (waitMs > 0) await sleep(waitMs, undefined, { signal: gone }).catch(() => {});
+    if (waitMs === undefined) this.turnAway('repeated');
+    else if (waitMs > 0) await sleep(waitMs, undefined, { signal: gone }).catch(() => {});
     return waitMs !== undefined && !gone.aborted;
   }
 
