@@ -26,7 +26,9 @@ async function build() {
   await buildExamples(join('dist', 'examples'), join('dist', 'compiled-examples'));
   // With another NODE_ENV, vite builds for development, with the paths of the sources.
   const env = { ...process.env, NODE_ENV: 'production' };
-  for (const step of [[compiler, '-p', 'tsconfig.build.json'], [join('release', 'finish-build.ts')]]) {
+  // `npm test` checks the types. Unions in declarations follow the order in which the compiler met their members, so it gets one thread.
+  const compiling = [compiler, '-p', 'tsconfig.build.json', '--noCheck', '--singleThreaded'];
+  for (const step of [compiling, [join('release', 'finish-build.ts')]]) {
     const { status } = spawnSync(process.execPath, step, { stdio: 'inherit', env });
     if (status !== 0) return status ?? 1;
   }
