@@ -220,9 +220,9 @@ boundaries:
         control: Rates, a greylist and limits on slow connections apply to them, and do not use up what the token may do.
         remaining: '`httpLimits: off` removes these limits. `orrery ready` refuses it.'
         tests:
-          test/platform/doors/every-door.long.test.ts:
+          test/platform/http/every-server.long.test.ts:
             - greylists and bans a storm of wrong tokens, and still serves all others at that address
-          test/platform/doors/loaded-node.long.test.ts:
+          test/platform/http/loaded-node.long.test.ts:
             - serves at least 95 % of honest requests under every kind of load, and counts its refusals
       - id: api-read-to-change
         category: elevation of privilege
@@ -280,7 +280,7 @@ boundaries:
         remaining: Callers with the key share the places for completions.
         tests:
           test/inference/endpoint.test.ts: ['answers 429 past its limit, and has room again when a caller leaves']
-          test/platform/doors/every-door.long.test.ts:
+          test/platform/http/every-server.long.test.ts:
             - answers past the published burst with RATE_LIMITED, and serves again after Retry-After
             - serves an honest caller while slow ones hold every connection, and does not with the controls off
       - id: endpoint-to-node

@@ -8,8 +8,8 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { unescape } from 'node:querystring';
 import { isAskedByLoopbackName } from '../node/control/loopback.ts';
 import { bodyOf } from '../node/control/operation-requests.ts';
-import { Door, bearerOf, callerByToken, challengeFor } from '../platform/doors/door.ts';
-import type { Caller, DoorOptions, DoorReason, DoorRefusal } from '../platform/doors/door.ts';
+import { GatedServer, bearerOf, callerByToken, challengeFor } from '../platform/http/gated-server.ts';
+import type { Caller, GatingOptions, HttpReason, HttpRefusal } from '../platform/http/gated-server.ts';
 import { ended, listening, send } from '../server/loopback.ts';
 import type { Content } from '../server/loopback.ts';
 import { ApiError } from './api-error.ts';
@@ -26,7 +26,7 @@ export interface EndpointOptions {
   readonly key: string | undefined;
   /** The files of the chat page, by path. */
   readonly pageFiles: () => Promise<ReadonlyMap<string, Content>>;
-  readonly door?: Omit<DoorOptions, 'count'>;
+  readonly gating?: Omit<GatingOptions, 'count'>;
   /** Receives errors that are bugs. */
   readonly failed: (error: unknown) => void;
 }
@@ -55,8 +55,8 @@ const sendJson = (response: ServerResponse, status: number, value: object): void
 
 const errorsOfCodes = { RATE_LIMITED: 'rate_limit_exceeded', QUOTA_EXCEEDED: 'quota_exceeded', BACKPRESSURE: 'backpressure' } as const;
 
-/** The door's refusals that have no error object, by their names in the metrics. */
-const bareReasons: Readonly<Partial<Record<DoorReason, string>>> = {
+/** The gate's refusals that have no error object, by their names in the metrics. */
+const bareReasons: Readonly<Partial<Record<HttpReason, string>>> = {
   connections: 'too_many_connections', pipelining: 'too_many_pipelined', slow: 'request_too_slow', malformed: 'malformed_request',
   headerSize: 'header_too_large',
 };
@@ -64,11 +64,11 @@ const bareReasons: Readonly<Partial<Record<DoorReason, string>>> = {
 /** Throws `PortRefused`. */
 export async function serveEndpoint(options: EndpointOptions): Promise<Endpoint> {
   const api = new Api(options);
-  const { server } = new Door({
+  const { server } = new GatedServer({
     limits: { bodyBytes: endpointLimits.bodyBytes },
     callerOf: (request) => api.callerOf(request), isJob: (request) => kinds.has(pathOf(request)),
     answer: (request, response) => void api.answer(request, response), refuse: (response, refusal) => api.turnAway(response, refusal),
-  }, { ...options.door, count: (reason) => api.count(bareReasons[reason]) });
+  }, { ...options.gating, count: (reason) => api.count(bareReasons[reason]) });
   const port = await listening(server, options.port);
   server.on('error', () => {}); // An error while accepting a connection loses only that connection.
   return { address: `http://127.0.0.1:${port}`, close: () => ended(server) };
@@ -104,7 +104,7 @@ class Api {
     if (reason !== undefined) this.#refused.set(reason, (this.#refused.get(reason) ?? 0) + 1);
   }
 
-  turnAway(response: ServerResponse, { code, message }: DoorRefusal): void {
+  turnAway(response: ServerResponse, { code, message }: HttpRefusal): void {
     const refusal = new ApiError(code === undefined ? 'request_too_large' : errorsOfCodes[code], message);
     this.count(refusal.code);
     sendJson(response, refusal.status, refusal);

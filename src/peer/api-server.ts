@@ -9,8 +9,8 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { OperationDefinition } from '../actors/peers/part.ts';
 import { isAskedByLoopbackName } from '../node/control/loopback.ts';
-import { Door, bearerOf, callerByToken, challengeFor } from '../platform/doors/door.ts';
-import type { Caller, DoorOptions, DoorRefusal } from '../platform/doors/door.ts';
+import { GatedServer, bearerOf, callerByToken, challengeFor } from '../platform/http/gated-server.ts';
+import type { Caller, GatingOptions, HttpRefusal } from '../platform/http/gated-server.ts';
 import { decodeText } from '../scenario/load.ts';
 import { openApiOf } from './openapi.ts';
 import { OperationRefused, refusals } from './refused.ts';
@@ -29,7 +29,7 @@ export interface ApiOptions {
   readonly operations: readonly OperationDefinition[];
   readonly call: Call;
   readonly pageFiles: () => Promise<ReadonlyMap<string, Content>>;
-  readonly door?: DoorOptions;
+  readonly gating?: GatingOptions;
   /** Receives errors that are bugs. */
   readonly failed: (error: unknown) => void;
 }
@@ -59,18 +59,18 @@ function send(response: ServerResponse, status: number, { type, bytes }: Content
 
 const kindsOfCodes = { RATE_LIMITED: 'busy', QUOTA_EXCEEDED: 'declined', BACKPRESSURE: 'unavailable' } as const;
 
-const refuse = (response: ServerResponse, { status, code, message }: DoorRefusal): void =>
+const refuse = (response: ServerResponse, { status, code, message }: HttpRefusal): void =>
   send(response, status, json({ error: code === undefined ? 'tooLarge' : kindsOfCodes[code], code, message }));
 
 /** Rejects with the system's error if it cannot listen. */
 export async function serveApi(options: ApiOptions): Promise<ApiServer> {
   const api = new Api(options);
   const { rate, receiveMs } = apiLimits;
-  const { server } = new Door({
+  const { server } = new GatedServer({
     limits: { perAddress: rate, perIdentity: rate, waitMs: 0, receiveMs, bodyBytes: bodyBytesMax }, refuse,
     callerOf: (request) => api.callerOf(request), isJob: (request) => api.isJob(request),
     answer: (request, response) => void api.answer(request, response),
-  }, options.door);
+  }, options.gating);
   await once(server.listen(options.port, '127.0.0.1'), 'listening');
   server.on('error', () => {}); // An error while accepting a connection loses only that connection.
   return {

@@ -4,7 +4,7 @@ import { InvalidProxy, parseProxy } from '../node/proxy/proxy.ts';
 import type { Proxy } from '../node/proxy/proxy.ts';
 import { openNodeFolder } from '../node/storage/open-node-folder.ts';
 import { NodeFolderRefused } from '../node/storage/refused.ts';
-import type { DoorSettings } from '../platform/doors/limits.ts';
+import type { HttpSettings } from '../platform/http/limits.ts';
 import { listenWords } from '../platform/system-words.ts';
 import { serveApi } from './api-server.ts';
 import type { ApiOptions } from './api-server.ts';
@@ -26,7 +26,7 @@ export interface PeerOptions extends Pick<ApiOptions, 'pageFiles'> {
   /** The address in the invitation. */
   readonly announce?: string;
   readonly controlPort?: number;
-  readonly httpLimits?: DoorSettings;
+  readonly httpLimits?: HttpSettings;
   readonly journalBytesMax: number;
   readonly log: (line: string) => void;
 }
@@ -98,7 +98,7 @@ async function open(options: PeerOptions, atClose: (closer: () => unknown) => vo
   await Promise.race([failure, call('node.status')]);
   const token = randomBytes(32).toString('hex');
   const { port, close } = await serveApi({
-    port: controlPort, token, operations, call, pageFiles, door: { settings: options.httpLimits, log },
+    port: controlPort, token, operations, call, pageFiles, gating: { settings: options.httpLimits, log },
     failed: (error) => log(`internal error: ${(error as Error).stack}`),
   }).catch(refuseListening({ host: '127.0.0.1', port: controlPort }, '--control-port'));
   atClose(close);

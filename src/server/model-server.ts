@@ -14,8 +14,8 @@ import { messageOf } from '../analysis/check/conduct.ts';
 import type { LoadedModel } from '../analysis/check/load-model.ts';
 import { firstStatesOf, viewModel } from '../analysis/check/model-view.ts';
 import { isAskedByLoopbackName } from '../node/control/loopback.ts';
-import { Door } from '../platform/doors/door.ts';
-import type { DoorOptions } from '../platform/doors/door.ts';
+import { GatedServer } from '../platform/http/gated-server.ts';
+import type { GatingOptions } from '../platform/http/gated-server.ts';
 import { ended, listening, send } from './loopback.ts';
 
 /** The longest path that a page may have. */
@@ -30,10 +30,10 @@ export interface ModelServer {
 }
 
 /** Serves the model on a port of 127.0.0.1; 0 takes any free one. Throws `PortRefused`. */
-export async function serveModel(loaded: LoadedModel, of: CheckedFile, port: number, door?: DoorOptions): Promise<ModelServer> {
-  const { server } = new Door({
-    limits: { bodyBytes: 0 }, callerOf: () => 'guest', answer: (request, response) => answer(request, response, loaded, of),
-  }, door);
+export async function serveModel(loaded: LoadedModel, of: CheckedFile, port: number, gating?: GatingOptions): Promise<ModelServer> {
+  const { server } = new GatedServer({
+    callerOf: () => 'guest', answer: (request, response) => answer(request, response, loaded, of),
+  }, gating);
   const taken = await listening(server, port);
   return { address: `http://127.0.0.1:${taken}/`, close: () => ended(server) };
 }

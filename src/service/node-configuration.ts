@@ -9,8 +9,8 @@ import { makeNodeId, parseNodeId } from '../kernel/ids.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { isLoopback } from '../node/control/loopback.ts';
 import type { Proxy } from '../node/proxy/proxy.ts';
-import { readDoorSettings } from '../platform/doors/limits.ts';
-import type { DoorSettings } from '../platform/doors/limits.ts';
+import { readHttpSettings } from '../platform/http/limits.ts';
+import type { HttpSettings } from '../platform/http/limits.ts';
 import { readText } from '../scenario/load.ts';
 import { decodeSource } from '../scenario/decode-source.ts';
 import { inOrderOfPlace } from '../scenario/problems.ts';
@@ -63,7 +63,7 @@ export interface NodeConfiguration {
   /** The file with the token. Requests that change state need it, and so do reads unless the server listens on loopback only. */
   readonly tokenFile: string | undefined;
   /** Without them the control server has the standard limits. */
-  readonly httpLimits?: DoorSettings;
+  readonly httpLimits?: HttpSettings;
   readonly log: 'json' | 'text';
   readonly logLevel: 'debug' | 'info' | 'warn' | 'error';
 }
@@ -127,7 +127,7 @@ function configurationOf(words: NodeWords, hostname: string, report: Report): No
   if (control !== undefined && !isLoopback(control.host) && words.tokenFile === undefined) {
     report(['control'], `${words.control} is open to other machines: they must send a token; ${waysToSay('tokenFile')}`);
   }
-  const httpLimits = words.httpLimits === undefined ? undefined : readDoorSettings(words.httpLimits);
+  const httpLimits = words.httpLimits === undefined ? undefined : readHttpSettings(words.httpLimits);
   if (typeof httpLimits === 'string') report(['httpLimits'], httpLimits);
   if (id === undefined || scenario === undefined || roster === undefined) return undefined;
   return {

@@ -89,8 +89,8 @@ async function controlOf(
   const { operations: definitions } = loaded.specification.role;
   const operations = definitions && { definitions, operate: shown.service.operate.bind(shown.service) };
   try {
-    const door = { settings: httpLimits, count: countRefusal, log: (line: string) => log.say('warn', line) };
-    const server = await serveControl(node, { ...control, token, work: shown.work, operations, door });
+    const gating = { settings: httpLimits, count: countRefusal, log: (line: string) => log.say('warn', line) };
+    const server = await serveControl(node, { ...control, token, work: shown.work, operations, gating });
     log.say('info', `status, health and metrics at ${server.address}`);
     return { address: server.address, close: () => server.close().finally(close) };
   } catch (error) {

@@ -13,7 +13,7 @@ import type { Generate } from '../../src/inference/served-model.ts';
 import { generate } from '../../src/ml/language/generation.ts';
 import { greedy } from '../../src/ml/transformer/sampling.ts';
 import { Transformer } from '../../src/ml/transformer/transformer.ts';
-import { standardLimits } from '../../src/platform/doors/limits.ts';
+import { standardLimits } from '../../src/platform/http/limits.ts';
 import { openModel } from '../../src/scenario/language-models/open-model.ts';
 
 const { shape, tokenizer, endTokens, weights } = await openModel('tiny', { environment: {} });

@@ -14,7 +14,7 @@ async function served(answer = async (_: string, input: unknown): Promise<unknow
   const [call, failed, clock] = [vi.fn<typeof answer>(answer), vi.fn<() => void>(), { ms: 0 }];
   const shape = { about: '', input: Schema.Struct({}), result: Schema.Struct({}) };
   const server = await serveApi({
-    port: 0, token: 'right', call: call as Call, failed, door: { now: () => clock.ms, pressure: () => undefined },
+    port: 0, token: 'right', call: call as Call, failed, gating: { now: () => clock.ms, pressure: () => undefined },
     operations: [{ name: 'someThing.set', ...shape }, { name: 'someThing.get', ...shape, readOnly: true }],
     pageFiles: async () => new Map([['/index.html', { type: 'text/html', bytes: 'page' }]]),
   });

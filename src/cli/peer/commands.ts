@@ -1,7 +1,7 @@
 /** Declares `orrery peer` and `orrery chat`. Their implementations are imported when they are needed. */
 import { InvalidArgumentError, Option } from 'commander';
 import type { Command } from 'commander';
-import type { DoorSettings } from '../../platform/doors/limits.ts';
+import type { HttpSettings } from '../../platform/http/limits.ts';
 import { examples } from '../examples.ts';
 import { httpLimitsOption } from '../http-limits-option.ts';
 import type { Example } from '../examples.ts';
@@ -20,7 +20,7 @@ export interface StartFlags extends PeerFlags {
   readonly proxy?: string;
   readonly journal?: boolean;
   readonly controlPort?: number;
-  readonly httpLimits?: DoorSettings;
+  readonly httpLimits?: HttpSettings;
 }
 
 type End = (exitCode: number) => void;

@@ -8,7 +8,7 @@ import { generateHere } from '../../inference/local-model.ts';
 import { parseNodeId } from '../../kernel/ids.ts';
 import { printable } from '../../kernel/plain-words.ts';
 import type { Precision } from '../../ml/transformer/shape.ts';
-import type { DoorSettings } from '../../platform/doors/limits.ts';
+import type { HttpSettings } from '../../platform/http/limits.ts';
 import { problemText } from '../../scenario/problems.ts';
 import { PortRefused } from '../../server/loopback.ts';
 import { pageFiles } from '../../server/page-files.ts';
@@ -27,7 +27,7 @@ export interface ServeFlags {
   readonly port: number;
   readonly name?: string;
   readonly keyFile?: string;
-  readonly httpLimits?: DoorSettings;
+  readonly httpLimits?: HttpSettings;
 }
 
 const lookEveryMs = 1_000;
@@ -57,7 +57,7 @@ export function serve(name: string, flags: ServeFlags, terminal: Terminal): Prom
     const generate = node?.generate.bind(node) ?? generateHere(await loadModel(model, flags.precision, terminal), endTokens);
     const endpoint = await serveEndpoint({
       model: { name: flags.name ?? name, shape, tokenizer, generate }, port: flags.port, key, pageFiles: () => pageFiles('chat'),
-      door: { settings: flags.httpLimits, log: (line) => terminal.words(line) },
+      gating: { settings: flags.httpLimits, log: (line) => terminal.words(line) },
       failed: (error) => terminal.words(`A request failed, which is a bug in Orrery: ${(error as Error).stack}`),
     }).catch((error: unknown) => Promise.reject(error instanceof PortRefused ? new CommandRefused(error.message) : error));
     try {

@@ -8,8 +8,8 @@ import { join } from 'node:path';
 import { printableJson, shellWord } from '../../kernel/plain-words.ts';
 import { livingOwner } from '../../node/storage/lock.ts';
 import { readControl, removeControl, writeControl } from '../../peer/folder.ts';
-import { Door, bearerOf, callerByToken, challengeFor } from '../../platform/doors/door.ts';
-import type { Caller, DoorOptions } from '../../platform/doors/door.ts';
+import { GatedServer, bearerOf, callerByToken, challengeFor } from '../../platform/http/gated-server.ts';
+import type { Caller, GatingOptions } from '../../platform/http/gated-server.ts';
 import type { ClientView } from '../../tunnel/client.ts';
 import { fileAt, stateFolderOf } from '../../tunnel/configuration.ts';
 import type { ServerView } from '../../tunnel/server.ts';
@@ -24,16 +24,16 @@ const timeoutMs = 5_000;
 const unavailableExitCode = 4;
 
 /** Returns the function that stops the server. */
-export async function serveStatus(folder: string, view: () => Promise<View>, door?: DoorOptions): Promise<() => void> {
+export async function serveStatus(folder: string, view: () => Promise<View>, gating?: GatingOptions): Promise<() => void> {
   const token = randomBytes(32).toString('hex');
   const callerOf = (request: IncomingMessage): Caller => callerByToken(bearerOf(request), token);
-  const { server } = new Door({
-    limits: { receiveMs: timeoutMs, bodyBytes: 0 }, callerOf,
+  const { server } = new GatedServer({
+    limits: { receiveMs: timeoutMs }, callerOf,
     answer: (request, response) => {
       if (callerOf(request) === 'owner') view().then((told) => response.end(JSON.stringify(told)), () => response.writeHead(503).end());
       else response.writeHead(401, { 'WWW-Authenticate': challengeFor(bearerOf(request)), Connection: 'close' }).end();
     },
-  }, door);
+  }, gating);
   await once(server.listen(0, '127.0.0.1').unref(), 'listening');
   server.on('error', () => {}); // An error while accepting a connection loses only that connection.
   writeControl(folder, { port: (server.address() as AddressInfo).port, token });

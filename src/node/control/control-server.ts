@@ -7,8 +7,8 @@
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { WorkDefinition } from '../../actors/system.ts';
-import { Door, bearerOf, callerByToken, challengeFor } from '../../platform/doors/door.ts';
-import type { Caller, DoorOptions } from '../../platform/doors/door.ts';
+import { GatedServer, bearerOf, callerByToken, challengeFor } from '../../platform/http/gated-server.ts';
+import type { Caller, GatingOptions } from '../../platform/http/gated-server.ts';
 import { valueToJson } from '../../platform/json-value.ts';
 import { operationsPath } from './answers.ts';
 import type { ControlledNode } from './answers.ts';
@@ -26,7 +26,7 @@ export interface ControlOptions {
   readonly work: WorkDefinition;
   /** Those of the node's role, if it has any. */
   readonly operations?: ServedOperations | undefined;
-  readonly door?: DoorOptions;
+  readonly gating?: GatingOptions;
 }
 
 export interface ControlServer {
@@ -60,7 +60,7 @@ export async function serveControl(node: ControlledNode, options: ControlOptions
     if (hasBody(request)) return refuse(response, 413, 'Requests must not have a body.');
     void answer(request, response, handler);
   };
-  const { server } = new Door({ limits: { bodyBytes: bodyBytesMax }, callerOf, isJob, answer: route }, options.door);
+  const { server } = new GatedServer({ limits: { bodyBytes: bodyBytesMax }, callerOf, isJob, answer: route }, options.gating);
   await listening(server, host, port);
   const { address, family, port: taken } = server.address() as AddressInfo;
   return {

@@ -8,8 +8,8 @@
 import { randomBytes } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { TraceRefused } from '../../judge/trace-format.ts';
-import { Door, bearerOf, callerByToken, challengeFor } from '../../platform/doors/door.ts';
-import type { Caller, DoorOptions } from '../../platform/doors/door.ts';
+import { GatedServer, bearerOf, callerByToken, challengeFor } from '../../platform/http/gated-server.ts';
+import type { Caller, GatingOptions } from '../../platform/http/gated-server.ts';
 import { FolderRefused } from '../../platform/refused.ts';
 import { isAskedByLoopbackName } from '../../node/control/loopback.ts';
 import { ended, listening, send } from '../loopback.ts';
@@ -33,32 +33,32 @@ export interface ExplorerServerOptions {
   readonly pageFiles: () => Promise<ReadonlyMap<string, PageFile>>;
   /** 0 takes any free port. */
   readonly port: number;
-  readonly door?: DoorOptions;
+  readonly gating?: GatingOptions;
 }
 
 const bodyBytesMax = 1_048_576;
 
 /** Starts the server. Throws `PortRefused`. */
-export async function serveExplorer({ explorer, pageFiles, port, door: options }: ExplorerServerOptions): Promise<ExplorerServer> {
+export async function serveExplorer({ explorer, pageFiles, port, gating }: ExplorerServerOptions): Promise<ExplorerServer> {
   const token = randomBytes(24).toString('base64url');
   const callerOf = (request: IncomingMessage): Caller =>
     (askedOf(request)?.pathname.startsWith('/api/') === true ? callerByToken(tokenIn(request), token) : 'guest');
   const files = pageFiles();
   files.catch(() => {}); // Requests for the page report the error.
-  const door = new Door({
+  const gated = new GatedServer({
     limits: { bodyBytes: bodyBytesMax }, callerOf,
     answer: (request, response) => void answer(request, response, (path, query) => {
       if (!path.startsWith('/api/')) return filesAnswer(files, path, request.method);
       if (callerOf(request) !== 'owner') throw new RequestRefused(401, 'open the whole address that orrery ui printed, with its token');
       return apiAnswer(explorer, request, path, query);
     }),
-  }, options);
-  const { server } = door;
+  }, gating);
+  const { server } = gated;
   const taken = await listening(server, port);
   const closeLive = serveLive(server, explorer, (request) => {
     const asked = askedOf(request);
     const shown = asked?.pathname === '/api/live' && isAskedByLoopbackName(request) ? asked.searchParams.get('token') : null;
-    return door.admitsUpgrade(request, shown ?? '', token);
+    return gated.admitsUpgrade(request, shown ?? '', token);
   });
   return {
     address: `http://127.0.0.1:${taken}/?token=${token}`,

@@ -5,12 +5,12 @@ import type { Rate } from '../../kernel/token-bucket.ts';
 import { dimensions, readPercentage, readQuantity } from '../../kernel/units.ts';
 import { pressureBegins } from '../pressure.ts';
 
-export interface DoorLimits extends GateLimits {
+export interface HttpLimits extends GateLimits {
   /** Whether guests who exceed their rate commit an offence. All guests behind one address would share the greylist. */
   readonly listsGuests: boolean;
   readonly connections: number;
-  /** Whether a new connection past the limit takes the place of one that is not being served. */
-  readonly evicts: boolean;
+  /** Whether a new connection past the limit takes the place of another, and guests' later requests take turns. */
+  readonly favoursNewcomers: boolean;
   readonly headerBytes: number;
   /** It can only lower the limit of a server. */
   readonly bodyBytes: number;
@@ -22,19 +22,20 @@ export interface DoorLimits extends GateLimits {
 }
 
 /** Even under pressure, one request of each connection gets its turn within `waitMs`. So guests are slowed, and not refused. */
-export const standardLimits: DoorLimits = {
+export const standardLimits: HttpLimits = {
   ...publishedLimits, ...pressureBegins,
   perAddress: { perSecond: 1_000, burst: 2_000 }, perIdentity: null, underPressure: { perSecond: 200, burst: 400 }, waitMs: 2_000,
-  jobs: null, listsGuests: false, connections: 128, evicts: true, headerBytes: 16_384, bodyBytes: Infinity, receiveMs: 10_000,
+  jobs: null, listsGuests: false, connections: 128, favoursNewcomers: true, headerBytes: 16_384, bodyBytes: 1_048_576,
+  receiveMs: 10_000,
 };
 
 /** What an operator changes. */
-export type DoorSettings = Partial<DoorLimits>;
+export type HttpSettings = Partial<HttpLimits>;
 
-const presets: ReadonlyMap<string, DoorSettings> = new Map<string, DoorSettings>([
+const presets: ReadonlyMap<string, HttpSettings> = new Map<string, HttpSettings>([
   ['standard', {}],
   ['published', { ...publishedLimits, listsGuests: true, headerBytes: 8_192, bodyBytes: 10 * 1_048_576 }],
-  ['off', { perAddress: null, perIdentity: null, offences: null, underPressure: null, evicts: false }],
+  ['off', { perAddress: null, perIdentity: null, offences: null, underPressure: null, favoursNewcomers: false }],
 ]);
 
 /** How a value is written. `read` returns undefined for any other text. */
@@ -66,7 +67,7 @@ const rate: Form<Rate> = {
 const orOff = <Value>({ words, read }: Form<Value>): Form<Value | null> =>
   ({ words: `${words}, or off`, read: (text) => (text === 'off' ? null : read(text)) });
 
-const setting = <Key extends keyof DoorLimits>(key: Key, form: Form<DoorLimits[Key]>) => ({ key, ...form });
+const setting = <Key extends keyof HttpLimits>(key: Key, form: Form<HttpLimits[Key]>) => ({ key, ...form });
 
 const settings = new Map(Object.entries({
   perAddress: setting('perAddress', orOff(rate)), perIdentity: setting('perIdentity', orOff(rate)),
@@ -78,7 +79,7 @@ const settings = new Map(Object.entries({
 }));
 
 /** The settings, or what is wrong with the text. */
-export function readDoorSettings(text: string): DoorSettings | string {
+export function readHttpSettings(text: string): HttpSettings | string {
   const parts = text.split(',').map((part) => part.trim());
   const preset = presets.get(parts[0]!);
   const read = { ...preset };

@@ -13,6 +13,7 @@ export interface Connection {
   /** Whether its last request showed the token. */
   isOwners: boolean;
   isUpgraded: boolean;
+  hasAsked: boolean;
   /** Ends each request that has no complete answer. Node does not report the end of a pipelined one whose connection closes. */
   readonly endings: Set<() => void>;
   /** The last request that passed the gate, until it is answered. */
@@ -40,7 +41,9 @@ export class Connections {
 
   add(socket: Socket): Connection {
     const address = addressPrefixOf(socket.remoteAddress ?? '');
-    const connection = { socket, address, isOwners: false, isUpgraded: false, endings: new Set<() => void>(), served: undefined };
+    const connection: Connection = {
+      socket, address, isOwners: false, isUpgraded: false, hasAsked: false, endings: new Set(), served: undefined,
+    };
     this.#open.set(socket, connection);
     this.#ofAddress.set(address, (this.#ofAddress.get(address) ?? 0) + 1);
     socket.once('close', () => this.close(connection));

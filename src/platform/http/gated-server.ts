@@ -15,7 +15,7 @@ import { pressureGauge } from '../pressure.ts';
 import { Connections } from './connections.ts';
 import type { Connection } from './connections.ts';
 import { standardLimits } from './limits.ts';
-import type { DoorLimits, DoorSettings } from './limits.ts';
+import type { HttpLimits, HttpSettings } from './limits.ts';
 
 /**
  * An `owner` shows the token, and a `guest` needs none. Where one is needed, an `impostor` shows a wrong one, and a `tokenless` caller
@@ -23,10 +23,10 @@ import type { DoorLimits, DoorSettings } from './limits.ts';
  */
 export type Caller = 'owner' | 'guest' | 'impostor' | 'tokenless' | 'probe';
 
-export type DoorReason =
+export type HttpReason =
   | GateReason | 'wrongToken' | 'noToken' | 'connections' | 'pipelining' | 'slow' | 'malformed' | 'headerSize' | 'bodySize';
 
-export interface DoorRefusal {
+export interface HttpRefusal {
   readonly status: number;
   /** Undefined for a body that is too large. */
   readonly code: RefusalCode | undefined;
@@ -34,22 +34,22 @@ export interface DoorRefusal {
 }
 
 /** What the program that starts a server may choose. */
-export interface DoorOptions {
-  readonly settings?: DoorSettings | undefined;
-  readonly count?: (reason: DoorReason) => void;
+export interface GatingOptions {
+  readonly settings?: HttpSettings | undefined;
+  readonly count?: (reason: HttpReason) => void;
   readonly log?: (line: string) => void;
   readonly now?: Clock;
   readonly pressure?: () => Pressure | undefined;
 }
 
-export interface DoorService {
-  /** Where it differs from the standard. `bodyBytes` is the limit at which the service stops reading. */
-  readonly limits: DoorSettings & Pick<DoorLimits, 'bodyBytes'>;
+export interface HttpService {
+  /** Where it differs from the standard. A service that reads bodies names the `bodyBytes` at which it stops. */
+  readonly limits?: HttpSettings;
   readonly callerOf: (request: IncomingMessage) => Caller;
   readonly isJob?: (request: IncomingMessage) => boolean;
   readonly answer: (request: IncomingMessage, response: ServerResponse) => void;
   /** Sends a refusal in the service's own format; by default as JSON with `code` and `message`. */
-  readonly refuse?: (response: ServerResponse, refusal: DoorRefusal) => void;
+  readonly refuse?: (response: ServerResponse, refusal: HttpRefusal) => void;
 }
 
 const messages: Readonly<Record<GateReason, string>> = {
@@ -71,7 +71,7 @@ const neverRefused = { perSecond: 200, burst: 400, waitMs: 250 } as const;
 const pipelinedMax = 32;
 const loggedEveryMs = 60_000;
 
-const clientErrors: Readonly<Record<string, readonly [DoorReason, status: number]>> = {
+const clientErrors: Readonly<Record<string, readonly [HttpReason, status: number]>> = {
   ERR_HTTP_REQUEST_TIMEOUT: ['slow', 408], HPE_HEADER_OVERFLOW: ['headerSize', 431], HPE_CHUNK_EXTENSIONS_OVERFLOW: ['bodySize', 413],
 };
 
@@ -88,7 +88,7 @@ export function callerByToken(shown: string, token: string | undefined): 'owner'
 /** The value of WWW-Authenticate for a 401. A request without a token gets no error code (RFC 6750, 3.1). */
 export const challengeFor = (shown: string): string => `Bearer realm="orrery"${shown === '' ? '' : ', error="invalid_token"'}`;
 
-function refuseInJson(response: ServerResponse, { status, code, message }: DoorRefusal): void {
+function refuseInJson(response: ServerResponse, { status, code, message }: HttpRefusal): void {
   const headers = { 'Content-Type': 'application/json', 'Cache-Control': 'no-store', 'X-Content-Type-Options': 'nosniff' };
   response.writeHead(status, headers).end(JSON.stringify({ code, message }));
 }
@@ -96,20 +96,30 @@ function refuseInJson(response: ServerResponse, { status, code, message }: DoorR
 const bareAnswer = (status: number, headers = ''): string =>
   `HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\n${headers}Connection: close\r\nContent-Length: 0\r\n\r\n`;
 
-export class Door {
+/**
+ * Node parses all that it has read from a closed socket, which may be thousands of pipelined requests. No public interface stops that.
+ * The parser ends when this callback answers 2, which means that the protocol changes.
+ */
+function stopParsing({ parser }: Socket & { readonly parser?: { onIncoming: () => number } | null }): void {
+  if (parser !== undefined && parser !== null) parser.onIncoming = () => 2;
+}
+
+export class GatedServer {
   /** It does not listen yet. */
   readonly server: Server;
-  readonly #service: DoorService;
-  readonly #options: DoorOptions;
-  readonly #limits: DoorLimits;
+  readonly #service: HttpService;
+  readonly #options: GatingOptions;
+  readonly #limits: HttpLimits;
   readonly #gate: Gate;
   readonly #now: Clock;
   readonly #pressure: () => Pressure | undefined;
   readonly #neverRefused: Readonly<Record<'probe' | 'tokenless', TokenBucket>>;
   readonly #connections = new Connections();
-  readonly #logged = new Map<DoorReason, { atMs: number; since: number }>();
+  readonly #logged = new Map<HttpReason, { atMs: number; since: number }>();
+  readonly #turns = new Set<() => void>();
+  #isTurning = false;
 
-  constructor(service: DoorService, options: DoorOptions = {}) {
+  constructor(service: HttpService, options: GatingOptions = {}) {
     this.#service = service;
     this.#options = options;
     this.#limits = { ...standardLimits, ...service.limits, ...options.settings };
@@ -138,10 +148,10 @@ export class Door {
   #connect(socket: Socket): void {
     const newest = this.#connections.add(socket);
     if (this.#connections.size <= this.#limits.connections) return;
-    this.#drop(this.#limits.evicts ? this.#connections.leastDeserving(newest) : newest, 'connections');
+    this.#drop(this.#limits.favoursNewcomers ? this.#connections.leastDeserving(newest) : newest, 'connections');
   }
 
-  #drop(connection: Connection, reason: DoorReason): void {
+  #drop(connection: Connection, reason: HttpReason): void {
     this.#count(reason, connection);
     this.#connections.close(connection);
   }
@@ -158,7 +168,7 @@ export class Door {
 
   #take(request: IncomingMessage, response: ServerResponse): void {
     const connection = this.#connections.use(request.socket);
-    if (connection === undefined) return;
+    if (connection === undefined) return stopParsing(request.socket);
     if (connection.endings.size >= pipelinedMax) return this.#drop(connection, 'pipelining');
     const caller = this.#service.callerOf(request);
     connection.isOwners = caller === 'owner';
@@ -167,10 +177,14 @@ export class Door {
     const waitMs = decision.kind === 'admitted' ? decision.waitMs : Number(isListed) * listedWaitMs;
     const go = (): void =>
       (decision.kind === 'admitted' ? this.#serve(request, response, connection) : this.#refuse(decision, response, connection));
-    const timer = waitMs > 0 ? setTimeout(go, waitMs) : undefined;
+    const isFirst = !connection.hasAsked;
+    connection.hasAsked = true;
+    const begin = isFirst || caller === 'owner' || !this.#limits.favoursNewcomers ? go : () => this.#takeTurn(go);
+    const timer = waitMs > 0 ? setTimeout(begin, waitMs) : undefined;
     const end = (): void => {
       if (!connection.endings.delete(end)) return;
       clearTimeout(timer);
+      this.#turns.delete(go);
       if (decision.kind === 'admitted') decision.release();
       if (connection.served?.response === response) connection.served = undefined;
       if (response.statusCode === 401) this.#count(caller === 'impostor' ? 'wrongToken' : 'noToken', connection);
@@ -178,7 +192,25 @@ export class Door {
     };
     connection.endings.add(end);
     response.once('close', end);
-    if (timer === undefined) go();
+    if (timer === undefined) begin();
+  }
+
+  /**
+   * Runs one waiting request in each turn of the event loop. Node accepts one connection in each turn, so a turn that served all open
+   * connections would leave new callers in the kernel's backlog.
+   */
+  #takeTurn(go: () => void): void {
+    this.#turns.add(go);
+    const turn = (): void => {
+      const [next] = this.#turns;
+      this.#isTurning = next !== undefined;
+      if (next === undefined) return;
+      this.#turns.delete(next);
+      setImmediate(turn);
+      next();
+    };
+    if (!this.#isTurning) setImmediate(turn);
+    this.#isTurning = true;
   }
 
   #decide(caller: Caller, request: IncomingMessage, address: string): Admitted | Refused {
@@ -202,7 +234,8 @@ export class Door {
     const { 'content-length': length = 0, 'transfer-encoding': chunked } = request.headers;
     connection.served = { request, response };
     // The service holds its own limit while it reads. A lower one can be checked only by the declared length.
-    if (bodyBytes >= limits.bodyBytes || (chunked === undefined && Number(length) <= bodyBytes)) return answer(request, response);
+    const fits = bodyBytes >= (limits?.bodyBytes ?? Infinity) || (chunked === undefined && Number(length) <= bodyBytes);
+    if (fits) return answer(request, response);
     response.setHeader('Connection', 'close');
     refuse(response, { status: 413, code: undefined, message: `Send a body of at most ${bodyBytes} bytes, with Content-Length.` });
   }
@@ -220,7 +253,7 @@ export class Door {
   }
 
   /** Logs the first refusal of each reason, and then one line a minute at most. */
-  #count(reason: DoorReason, { address }: Connection): void {
+  #count(reason: HttpReason, { address }: Connection): void {
     const { count, log } = this.#options;
     count?.(reason);
     if (log === undefined || reason === 'noToken') return;
