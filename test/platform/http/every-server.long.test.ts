@@ -90,7 +90,8 @@ describe.each(serverCases.filter(({ change }) => change !== undefined))('the $na
     const { machine, lines, honest, ask, statuses } = await served(server, 'standard');
     expect(await statuses(wrong!, 110)).toEqual([...times(50, 401), ...times(60, 429)]);
     expect(lines.map((line) => line.split(': ')[1]).toSorted()).toEqual(['banned', 'greylisted', 'wrongToken']);
-    const others = [honest, tokenless!, { ...wrong!, localAddress: '127.0.0.2' }, ...server.open === undefined ? [] : [{ path: server.open }]];
+    const guests = server.open === undefined ? [] : [{ path: server.open }];
+    const others = [honest, tokenless!, { ...wrong!, localAddress: '127.0.0.2' }, ...guests];
     const answers = await Promise.all(others.map(ask));
     expect(answers.map(({ status }) => status)).toEqual([200, 401, 401, 200].slice(0, others.length));
     machine.ms = 1_800_000;
