@@ -14,7 +14,7 @@ import { expectDistinct, expectNoSecret, networkPlan, someCounts } from './netwo
 const someHosts = fc.uniqueArray(fc.constantFrom('a.example.org', 'b.example.org', '192.0.2.7', '192.0.2.8'), { minLength: 1 });
 
 const filesFor = (counts: Readonly<Record<string, number>>, hosts: readonly string[]) => {
-  const folders = { projectFolder: '/srv/orrery', wholeFolder: '/srv/network', entry: 'bin/orrery.mjs', node: '/opt/node' };
+  const folders = { projectFolder: '/srv/orrery', wholeFolder: '/srv/network', entry: 'bin/orrery.mjs', node: '/srv/node' };
   return systemdFiles({ ...networkPlan(counts), ...folders, hosts });
 };
 
