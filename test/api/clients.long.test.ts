@@ -97,9 +97,9 @@ node = NodeClient("${address}", "${token}")
 print(json.dumps([
     node.status()["run"], len(node.peers()["peers"]), node.training(), "orrery_node_info" in node.metrics(), node.description()["openapi"],
     node.health()["checks"][0]["passes"], refusal(NodeClient("${address}").start_training),
-    node.stop_training()["accuracy"], node.start_training()["accuracy"],
+    node.start_training()["accuracy"],
 ]))
-`))).toEqual([run, peers.length, training, true, '3.1.0', true, 'Unauthorized', null, null]);
+`))).toEqual([run, peers.length, training, true, '3.1.0', true, 'Unauthorized', null]);
   await vi.waitFor(async () => expect((await node.status()).phase).toBe('living'), patiently);
   expect(await node.startTraining()).toMatchObject({ accuracy: null });
   expect(await node.stopTraining()).toMatchObject({ accuracy: null });

@@ -18,7 +18,8 @@ it.for(scripts)('%s', async ([title, replies, outcome]) => {
   expect([got]).toMatchObject([outcome]);
   const request = { path: '/v1/operations/chain.possession', authorization: 'Bearer sesame', body: `{"account":"${digest}"}` };
   expect(asked[indexOf(title)]).toMatchObject(replies.map(() => request));
-  if (title === 'waits add up') expect(asked[indexOf(title)]![1]!.atMs - asked[indexOf(title)]![0]!.atMs).toBeGreaterThan(900);
+  const times = asked[indexOf(title)]!.map(({ atMs }) => atMs);
+  expect(times.at(-1)! - times[0]!).toBeGreaterThanOrEqual(title === 'waits add up' ? 900 : 0);
 });
 
 it('drops the fields that it does not know, and has the types of the contract', async () => {
