@@ -1,8 +1,8 @@
-/** The share of honest questions that a door answers within a second, under each kind of load from a second process. */
+/** The share of honest questions that a listener answers within a second, under each kind of load from a second process. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { loadsOfDoors, openFloodedDoor } from '../test/support/flooded-door.ts';
-import type { Client } from '../test/support/flooded-door.ts';
-import type { DoorName } from '../test/support/flooding-program.ts';
+import { loadsOfListeners, openFloodedListener } from '../test/support/flooded-listener.ts';
+import type { Client } from '../test/support/flooded-listener.ts';
+import type { ListenerName } from '../test/support/flooding-program.ts';
 import type { Figure } from './figure.ts';
 import { spreadOf } from './spread.ts';
 
@@ -25,22 +25,22 @@ async function shareOf(client: Client, everyMs: number, redials: boolean): Promi
 const mean = (values: readonly number[]): number => values.reduce((sum, value) => sum + value, 0) / values.length;
 
 /** Four clients keep their connection and ask 20 times a second. Four others connect for each question, 4 times a second. */
-export async function hostileLoadFigures(loads = loadsOfDoors): Promise<readonly Figure[]> {
+export async function hostileLoadFigures(loads = loadsOfListeners): Promise<readonly Figure[]> {
   const figures: Figure[] = [];
-  for (const name of Object.keys(loads) as DoorName[]) {
+  for (const name of Object.keys(loads) as ListenerName[]) {
     for (const kind of loads[name]) {
-      const door = await openFloodedDoor(name);
+      const listener = await openFloodedListener(name);
       try {
-        const attempts = await door.flood(kind);
+        const attempts = await listener.flood(kind);
         // The tunnel's listener has a thousand places, which take two seconds to fill.
         if (name === 'tunnel' && (kind === 'eclipse' || kind === 'slowloris')) await sleep(2_000);
-        const shares = await Promise.all(door.clients.map((client, index) => shareOf(client, index < 4 ? 50 : 250, index >= 4)));
+        const shares = await Promise.all(listener.clients.map((client, index) => shareOf(client, index < 4 ? 50 : 250, index >= 4)));
         for (const [clients, group] of [['connected', shares.slice(0, 4)], ['dialling', shares.slice(4)]] as const) {
           const what = `${name}, ${attempts()} attempts of ${kind}, ${clients} clients`;
           figures.push({ name: 'hostile-load', what, unit: '%', digits: 1, spread: spreadOf([mean(group)]) });
         }
       } finally {
-        await door.close();
+        await listener.close();
       }
     }
   }

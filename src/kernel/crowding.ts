@@ -1,4 +1,4 @@
-/** Chooses the connection that gives up its place when a door is full. */
+/** Chooses the connection that gives up its place when a listener is full. */
 
 /** The IPv4 /24 or the IPv6 /48 of an `addressPrefixOf`. Any other name is its own network. */
 export function networkOf(address: string): string {
@@ -7,7 +7,7 @@ export function networkOf(address: string): string {
 
 /**
  * The oldest connection of the network that has the most; `all` are in order of age. Spared ones are chosen only if there are no others.
- * A door that refuses the newest connection instead belongs to the first caller that fills it.
+ * A listener that refuses the newest connection instead belongs to the first caller that fills it.
  */
 export function mostCrowded<Waiting>(
   all: readonly Waiting[], networkOfOne: (one: Waiting) => string, isSpared: (one: Waiting) => boolean = () => false,

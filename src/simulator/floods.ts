@@ -6,8 +6,8 @@ import type { NodeId } from '../kernel/ids.ts';
 import { microsPerSecond } from '../kernel/time.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { Chance } from './chance.ts';
-import { FloodDoor } from './flood-door.ts';
-import type { DoorState } from './flood-door.ts';
+import { FloodedListener } from './flooded-listener.ts';
+import type { ListenerState } from './flooded-listener.ts';
 import type { Intake } from './intake.ts';
 import type { Links } from './links.ts';
 import type { Recorder } from './recorder.ts';
@@ -34,11 +34,11 @@ const backlogUsMax = 10 * microsPerSecond;
 type Active = { readonly fault: string; readonly node: NodeId; readonly flood: Flood; readonly since: Micros; readonly attempts: number };
 type Awaited = readonly [client: NodeId, due: Micros, flooded: NodeId];
 type Tally = readonly [served: number, missed: number];
-/** A handshake at the door of an incarnation of `node`; it has no ticket if it was refused. */
+/** A handshake at the listener of an incarnation of `node`; it has no ticket if it was refused. */
 type Dial = { readonly node: NodeId; readonly dialer: NodeId; readonly incarnation: number; readonly ticket: number | null };
 
 type State = {
-  active: readonly Active[]; isStepping: boolean; doors: [NodeId, number, DoorState][]; dials: [string, Dial][];
+  active: readonly Active[]; isStepping: boolean; listeners: [NodeId, number, ListenerState][]; dials: [string, Dial][];
   awaited: [number, Awaited][]; tallies: [NodeId, Tally][];
 };
 
@@ -49,7 +49,7 @@ export class Floods {
   readonly #parts: FloodsParts;
   #active: readonly Active[] = [];
   #isStepping = false;
-  readonly #doors = new Map<NodeId, { readonly incarnation: number; readonly door: FloodDoor }>();
+  readonly #listeners = new Map<NodeId, { readonly incarnation: number; readonly listener: FloodedListener }>();
   /** By the pair of nodes. */
   #dials = new Map<string, Dial>();
   /** Honest frames from or to a flooded node, by their numbers; the oldest comes first. */
@@ -65,13 +65,13 @@ export class Floods {
   }
 
   /** A node forgets its greylist when it restarts. */
-  #doorOf(id: NodeId, incarnation = this.#node(id).hosted.incarnation): FloodDoor {
-    const known = this.#doors.get(id);
-    if (known?.incarnation === incarnation) return known.door;
+  #listenerOf(id: NodeId, incarnation = this.#node(id).hosted.incarnation): FloodedListener {
+    const known = this.#listeners.get(id);
+    if (known?.incarnation === incarnation) return known.listener;
     const { timeline, recorder, isGuarded } = this.#parts;
-    const door = new FloodDoor({ isGuarded, now: () => timeline.now, rejected: (reason) => recorder.reject(id, reason) });
-    this.#doors.set(id, { incarnation, door });
-    return door;
+    const listener = new FloodedListener({ isGuarded, now: () => timeline.now, rejected: (reason) => recorder.reject(id, reason) });
+    this.#listeners.set(id, { incarnation, listener });
+    return listener;
   }
 
   /** Begins a flood; null ends it. */
@@ -96,7 +96,8 @@ export class Floods {
       const attempts = Math.floor(((now - active.since) / microsPerSecond) * active.flood.perSecond);
       const backlogUs = Math.max(node.loadUs, links.backlogOf(node.index, now));
       if (node.up && !node.paused && backlogUs < backlogUsMax) {
-        const { processorUs, inBytes, outBytes } = this.#doorOf(node.id).take(active.flood, active.attempts, attempts, backlogUs > stepUs);
+        const listener = this.#listenerOf(node.id);
+        const { processorUs, inBytes, outBytes } = listener.take(active.flood, active.attempts, attempts, backlogUs > stepUs);
         links.occupy(node.index, inBytes, outBytes, now);
         if (processorUs > 0) intake.load(node, processorUs);
       }
@@ -111,20 +112,20 @@ export class Floods {
     this.answered(pair, false);
     const node = this.#node(to);
     if (!node.up) return;
-    const ticket = this.#doorOf(to).begin(addressOf(this.#node(dialer))) ?? null;
+    const ticket = this.#listenerOf(to).begin(addressOf(this.#node(dialer))) ?? null;
     this.#dials.set(pair, { node: to, dialer, incarnation: node.hosted.incarnation, ticket });
   }
 
-  /** Ends the handshake of a pair, which the network may have completed. Returns whether the door lets the dialer in. */
+  /** Ends the handshake of a pair, which the network may have completed. Returns whether the listener lets the dialer in. */
   answered(pair: string, isComplete: boolean): boolean {
     const dial = this.#dials.get(pair);
     this.#dials.delete(pair);
     if (dial === undefined || dial.incarnation !== this.#node(dial.node).hosted.incarnation) return true;
     const { node, dialer, ticket } = dial;
     if (ticket === null) return false;
-    if (!isComplete) this.#doorOf(node).abandon(ticket);
-    if (!isComplete || !this.#doorOf(node).prove(dialer, ticket)) return false;
-    this.#doorOf(dialer).locate(node, addressOf(this.#node(node)));
+    if (!isComplete) this.#listenerOf(node).abandon(ticket);
+    if (!isComplete || !this.#listenerOf(node).prove(dialer, ticket)) return false;
+    this.#listenerOf(dialer).locate(node, addressOf(this.#node(node)));
     return true;
   }
 
@@ -175,15 +176,15 @@ export class Floods {
   save(): State {
     return {
       active: this.#active, isStepping: this.#isStepping, dials: [...this.#dials], awaited: [...this.#awaited], tallies: [...this.#tallies],
-      doors: Array.from(this.#doors, ([node, { incarnation, door }]) => [node, incarnation, door.save()]),
+      listeners: Array.from(this.#listeners, ([node, { incarnation, listener }]) => [node, incarnation, listener.save()]),
     };
   }
 
   load(saved: Value): void {
-    const { active, isStepping, doors, dials, awaited, tallies } = saved as State;
+    const { active, isStepping, listeners, dials, awaited, tallies } = saved as State;
     [this.#active, this.#isStepping] = [active, isStepping];
     [this.#dials, this.#awaited, this.#tallies] = [new Map(dials), new Map(awaited), new Map(tallies)];
-    this.#doors.clear();
-    for (const [node, incarnation, state] of doors) this.#doorOf(node, incarnation).load(state);
+    this.#listeners.clear();
+    for (const [node, incarnation, state] of listeners) this.#listenerOf(node, incarnation).load(state);
   }
 }

@@ -1,12 +1,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { FloodKind } from '../../src/faults/kinds/flood.ts';
-import { openFloodedDoor } from '../support/flooded-door.ts';
-import type { Client } from '../support/flooded-door.ts';
-import type { DoorName } from '../support/flooding-program.ts';
+import type { TransportLimits } from '../../src/node/transport/options.ts';
+import { openFloodedListener } from '../support/flooded-listener.ts';
+import type { Client } from '../support/flooded-listener.ts';
+import type { ListenerName } from '../support/flooding-program.ts';
 
 /** The door, the load, and the refusal and its count which show that the load has met a control. Duplicates are not refused. */
-const cases: readonly (readonly [DoorName, FloodKind, string, number])[] = [
+const cases: readonly (readonly [ListenerName, FloodKind, string, number])[] = [
   ['libp2p', 'sybil', 'stranger', 30], ['libp2p', 'eclipse', 'evicted', 1], ['libp2p', 'slowloris', 'greylisted', 100],
   ['libp2p', 'replay', 'greylisted', 30], ['libp2p', 'dials', 'greylisted', 100], ['libp2p', 'wants', 'missingBlob', 110],
   ['libp2p', 'grafts', 'flood', 1], ['libp2p', 'oversize', 'greylisted', 4], ['libp2p', 'duplicates', 'flood', 0],
@@ -16,6 +17,13 @@ const cases: readonly (readonly [DoorName, FloodKind, string, number])[] = [
 
 const patient = {
   dialTimeoutMs: 240_000, handshakeTimeoutMs: 240_000, keepAliveTimeoutMs: 240_000, questionTimeoutMs: 60_000, openMs: 240_000,
+};
+
+/** A slow machine cannot exceed the usual rates. */
+const slowRates: Partial<Record<FloodKind, Partial<TransportLimits>>> = {
+  grafts: { streamsOfPeer: { perSecond: 1, burst: 100 } },
+  forgeries: { refusalsOfPeer: { perSecond: 5, burst: 20 } },
+  oversize: { offencesOfPeer: { perSecond: 0.01, burst: 3 } },
 };
 
 async function answersOf(client: Client, questions: number, redials: boolean): Promise<boolean[]> {
@@ -30,8 +38,7 @@ async function answersOf(client: Client, questions: number, redials: boolean): P
 // Only Linux has all of 127.0.0.0/8 without being told.
 describe.skipIf(process.platform !== 'linux')('a flooded door on loopback', () => {
   it.each(cases)('%s under %s answers 19 in 20 questions of connected and of dialling clients', async (name, kind, refusal, count) => {
-    // A slow machine cannot reach the usual rate of streams.
-    const door = await openFloodedDoor(name, { ...patient, ...(kind === 'grafts' && { streamsOfPeer: { perSecond: 1, burst: 100 } }) });
+    const door = await openFloodedListener(name, { ...patient, ...slowRates[kind] });
     onTestFinished(() => door.close());
     const attempts = await door.flood(kind);
     while (attempts() < 30 || (door.refused()[refusal] ?? 0) < count) await sleep(20);

@@ -18,10 +18,10 @@ import { encodeEnvelope } from '../../src/node/transport/envelope.ts';
 import { joinPieces } from '../../src/node/transport/framing.ts';
 import { RawPeer } from './raw-peer.ts';
 
-export type DoorName = 'libp2p' | 'websocket' | 'tunnel';
+export type ListenerName = 'libp2p' | 'websocket' | 'tunnel';
 
 export interface Order {
-  readonly door: DoorName;
+  readonly door: ListenerName;
   readonly kind: FloodKind;
   readonly port: number;
   /** The multiaddr of a libp2p door. */

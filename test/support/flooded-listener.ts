@@ -30,10 +30,10 @@ import { makeCertificate } from '../../src/tunnel/carriers/certificate.ts';
 import { dial } from '../../src/tunnel/carriers/dial.ts';
 import { listen } from '../../src/tunnel/carriers/listen.ts';
 import { asking, startAnswerer } from './answering-node.ts';
-import type { DoorName, Order } from './flooding-program.ts';
+import type { ListenerName, Order } from './flooding-program.ts';
 
 /** The kinds of load that have a meaning at each door. */
-export const loadsOfDoors: Readonly<Record<DoorName, readonly FloodKind[]>> = {
+export const loadsOfListeners: Readonly<Record<ListenerName, readonly FloodKind[]>> = {
   libp2p: floodKinds,
   websocket: ['sybil', 'eclipse', 'slowloris', 'replay', 'dials', 'oversize', 'duplicates', 'forgeries'],
   tunnel: ['sybil', 'eclipse', 'slowloris', 'replay', 'dials'],
@@ -45,7 +45,7 @@ export interface Client {
   hangUp(): Promise<void>;
 }
 
-export interface FloodedDoor {
+export interface FloodedListener {
   readonly clients: readonly Client[];
   /** The door's refusals, by reason. */
   refused(): Readonly<Record<string, number>>;
@@ -57,7 +57,7 @@ export interface FloodedDoor {
 /** Those of a door and its clients. Each door reads its own. */
 type Limits = Partial<TransportLimits & Pick<CarrierLimits, 'openMs'>>;
 type Cleanups = (() => unknown)[];
-type Opened = Pick<FloodedDoor, 'refused'> & Pick<Order, 'port' | 'address' | 'blob'> & {
+type Opened = Pick<FloodedListener, 'refused'> & Pick<Order, 'port' | 'address' | 'blob'> & {
   /** A client that connects to this port. */
   client(index: number, port: number): Promise<Client>;
 };
@@ -100,7 +100,7 @@ async function clientOf(to: NodeId, start: (events: TransportEvents) => Promise<
   };
 }
 
-async function openNode(door: DoorName, limits: Limits, cleanups: Cleanups): Promise<Opened> {
+async function openNode(door: ListenerName, limits: Limits, cleanups: Cleanups): Promise<Opened> {
   const folder = mkdtempSync(join(tmpdir(), 'orrery-flood-'));
   cleanups.push(() => rmSync(folder, { recursive: true }));
   const honest = Array.from({ length: clientCount + 1 }, (_, index) => makeNodeId('client', index));
@@ -186,7 +186,7 @@ async function overhear(opened: Opened): Promise<string> {
   return Buffer.concat(heard).toString('hex');
 }
 
-export async function openFloodedDoor(door: DoorName, limits: Limits = {}): Promise<FloodedDoor> {
+export async function openFloodedListener(door: ListenerName, limits: Limits = {}): Promise<FloodedListener> {
   const child = fork(join(import.meta.dirname, 'flooding-program.ts'), { execArgv: [] });
   const [ready, gone] = [once(child, 'message'), once(child, 'exit')];
   const cleanups: Cleanups = [];

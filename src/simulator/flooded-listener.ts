@@ -1,5 +1,5 @@
 /**
- * The door of one simulated node: what hostile load costs it, with and without the guard of live nodes (host/guard).
+ * The listener of one simulated node: what hostile load costs it, with and without the guard of live nodes (host/guard).
  *
  * Hostile frames take time on the node's link and processor, but never reach its role.
  */
@@ -35,21 +35,21 @@ const [streamDebtMsMax, turnUs, turnBytes] = [5_000, 5_000, 64_000];
 
 type Member = { readonly isConnected: boolean; readonly readAt: Micros };
 
-export type DoorState = {
+export type ListenerState = {
   readonly guard: GuardState | null;
   readonly stalled: readonly (readonly [ticket: number, until: Micros])[];
   readonly members: readonly (readonly [NodeId, Member])[];
   readonly evicted: readonly number[];
 };
 
-export interface DoorParts {
+export interface ListenerParts {
   readonly isGuarded: boolean;
   readonly now: () => Micros;
   readonly rejected: (reason: string) => void;
 }
 
-export class FloodDoor {
-  readonly #parts: DoorParts;
+export class FloodedListener {
+  readonly #parts: ListenerParts;
   readonly #guard: Guard | undefined;
   /** Hostile handshakes that never end, oldest first. */
   #stalled: (readonly [ticket: number, until: Micros])[] = [];
@@ -58,7 +58,7 @@ export class FloodDoor {
   #evicted = new Set<number>();
   #spent: Cost = { ...cost(0, 0, 0) };
 
-  constructor(parts: DoorParts) {
+  constructor(parts: ListenerParts) {
     this.#parts = parts;
     this.#guard = parts.isGuarded ? new Guard(guardLimits, limits.nodesMax, () => parts.now() / 1_000) : undefined;
   }
@@ -108,12 +108,13 @@ export class FloodDoor {
   /** Takes the attempts with the numbers `from` up to `to`. A guarded node that `isBusy` leaves the frames of peers in their sockets. */
   take(flood: Flood, from: number, to: number, isBusy: boolean): Cost {
     const spent = (this.#spent = { ...cost(0, 0, 0) });
-    for (let number = from; number < to; number += 1) {
+    // `waiting` counts peers in a row that may not send yet. Once all of them wait, the rest of the step is skipped.
+    for (let [number, waiting] = [from, 0]; number < to && waiting < flood.sources; number += 1) {
       const source = number % flood.sources;
       if (ofStrangers.has(flood.with)) this.#call(flood.with, source, Math.floor(number / flood.sources));
       else if (this.#guard === undefined) this.#spend(costs[flood.with]);
       else if (isBusy || spent.processorUs >= turnUs || Math.max(spent.inBytes, spent.outBytes) >= turnBytes) break;
-      else this.#read(this.#guard, flood.with, source);
+      else waiting = this.#read(this.#guard, flood.with, source) ? 0 : waiting + 1;
     }
     return spent;
   }
@@ -128,21 +129,24 @@ export class FloodDoor {
     else this.#fail(ticket, kind === 'sybil' ? 'stranger' : 'handshake');
   }
 
-  /** One attempt of a peer with a key. One without a connection dials instead. */
-  #read(guard: Guard, kind: FloodKind, source: number): void {
+  /** One attempt of a peer with a key. One without a connection dials instead. Returns false if it has to wait or is refused. */
+  #read(guard: Guard, kind: FloodKind, source: number): boolean {
     const [peer, now] = [`flooder ${source}`, this.#parts.now()];
     const { isConnected, readAt } = this.#members.get(peer) ?? { isConnected: false, readAt: 0 };
-    if (readAt > now) return;
+    if (readAt > now) return false;
     if (!isConnected) {
       const ticket = this.begin(`11.${source >> 8}.${source & 255}.1`);
       this.#spend(ticket === undefined ? accepting : handshake);
-      return void this.#members.set(peer, { isConnected: ticket !== undefined && this.prove(peer, ticket), readAt });
+      const isIn = ticket !== undefined && this.prove(peer, ticket);
+      this.#members.set(peer, { isConnected: isIn, readAt });
+      return isIn;
     }
     const { waitMs = 0, offence, endsLink = false } = this.#judge(guard, kind, peer);
     if (offence !== undefined) this.#parts.rejected(offence);
     const isListed = offence !== undefined && guard.offend(peer);
     if (isListed) this.#parts.rejected('greylisted');
     this.#members.set(peer, { isConnected: !endsLink && !isListed, readAt: now + Math.ceil(waitMs * 1_000) });
+    return true;
   }
 
   #judge(guard: Guard, kind: FloodKind, peer: NodeId): { waitMs?: number; offence?: string; endsLink?: boolean } {
@@ -164,11 +168,11 @@ export class FloodDoor {
     return { waitMs };
   }
 
-  save(): DoorState {
+  save(): ListenerState {
     return { guard: this.#guard?.save() ?? null, stalled: [...this.#stalled], members: [...this.#members], evicted: [...this.#evicted] };
   }
 
-  load({ guard, stalled, members, evicted }: DoorState): void {
+  load({ guard, stalled, members, evicted }: ListenerState): void {
     if (guard !== null) this.#guard?.load(guard);
     this.#stalled = [...stalled];
     this.#members = new Map(members);
