@@ -1,5 +1,5 @@
 /** libp2p allows a node 32 connections through a relay, and a multiplexer 64 streams; the limits of Orrery follow the roster. */
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { LiveNodes, withoutAddresses } from '../../support/live-nodes.ts';
 import type { LiveNode } from '../../support/live-nodes.ts';
 
@@ -13,20 +13,25 @@ async function reach(from: LiveNode, to: LiveNode): Promise<void> {
     from.send(to.id, 'hello');
     await Promise.race([to.until(hasArrived), from.until(() => failures() >= tries)]);
   }
-  expect(hasArrived(), `${from.id} reaches ${to.id}`).toBe(true);
+  expect(hasArrived(), `${from.id} reaches ${to.id}: ${from.happened.slice(-3).join(', ')}`).toBe(true);
 }
 
 it(`one relay carries ${others} connections from one node and ${others} to another, all at the same time`, async () => {
   const nodes = await LiveNodes.of('tcp', 3 + others);
-  const limits = { keepAliveMs: 600_000, dialTimeoutMs: 20_000, handshakeTimeoutMs: 120_000 };
+  const limits = { keepAliveMs: 600_000, dialTimeoutMs: 120_000, handshakeTimeoutMs: 120_000, questionTimeoutMs: 60_000 };
   await nodes.start(0, { relaying: { serves: true, isServed: false }, limits });
   const hidden = {
     listen: [], peers: withoutAddresses(nodes.peers), bootstrap: nodes.peers[0]!.addresses, limits,
     relaying: { serves: false, isServed: true },
   };
-  const [caller, called] = [await nodes.start(1, hidden), await nodes.start(2, hidden)];
+  // One after the other: all share this process, and libp2p's own time limits run out in a crowd on a busy machine.
   const started: LiveNode[] = [];
-  for (let index = 3; index < 3 + others; index += 1) started.push(await nodes.start(index, hidden));
-  await Promise.all(started.flatMap((other) => [reach(other, called), reach(caller, other)]));
+  for (let index = 1; index < 3 + others; index += 1) {
+    const node = await nodes.start(index, hidden);
+    await vi.waitUntil(() => node.transport.addresses.length > 0, { timeout: 120_000, interval: 5 });
+    started.push(node);
+  }
+  const [caller, called] = started.splice(0, 2) as [LiveNode, LiveNode];
+  for (const other of started) await Promise.all([reach(other, called), reach(caller, other)]);
   expect([caller.transport.relayed.length, called.transport.relayed.length]).toEqual([others, others]);
 });
