@@ -24,7 +24,7 @@ afterEach(() => {
 /** Programs that some tests need, which .ci/run installs where they are missing. */
 const needed = {
   chromium: 'exit 0', initdb: 'exit 0', nft: 'exit 0', tor: 'exit 0', 'vk_swiftshader_icd.json': '',
-  zsh: '', fish: '', tinyproxy: '', 'systemd-analyze': '', promtool: '',
+  zsh: '', fish: '', tinyproxy: '', 'systemd-analyze': '', promtool: '', 'ssh-keygen': '',
   python3: 'if [[ $2 == venv ]]; then mkdir -p "$4/bin"; ln -s "$0" "$4/bin/python"; else echo "python $*"; fi',
 };
 
@@ -135,6 +135,10 @@ describe.each([
   {
     about: 'routers', name: 'nftables', program: 'nft', package: 'nftables',
     there: 'routers: there is nftables', tests: 'tests of nodes behind routers',
+  },
+  {
+    about: 'releases', name: 'OpenSSH', program: 'ssh-keygen', package: 'openssh-client',
+    there: 'releases: there is OpenSSH', tests: 'tests of signed releases',
   },
 ] as const)('$about: what some tests need', ({ about, name, program, package: wanted, there, tests }) => {
   const aptGet = 'echo "apt-get $*"';
