@@ -83,7 +83,9 @@ test('the commands of the runbook work on a deployed training', async () => {
   const { folder } = project;
   const [port, dataOf] = [await firstPort(), (id: string): string => project.path(`net/127.0.0.1/${id}/data`)];
   project.write('package.json', '{}');
-  project.write('clinic.yaml', clinic().replace('"aggregator":1', '"aggregator":3'));
+  // On a busy machine, members with the usual timeout elect no leader.
+  const committee = { electionTimeout: '3s', heartbeatEvery: '500ms' };
+  project.write('clinic.yaml', JSON.stringify({ ...JSON.parse(clinic().replace('"aggregator":1', '"aggregator":3')), committee }));
   await project.output(`deploy clinic.yaml --target systemd --out net --port ${port}`);
   cpSync(project.path('public.csv'), project.path('net/127.0.0.1/public.csv'));
   await project.consent('ada 007');

@@ -9,6 +9,7 @@ import { borrowThreads, cachedRunners } from '../../src/compute/task-runners.ts'
 import { parseNodeId } from '../../src/kernel/ids.ts';
 import { peekVaultFile } from '../../src/node/storage/vault-file.ts';
 import { ed25519Node } from '../../src/platform/ed25519.ts';
+import { gunzipData } from '../../src/platform/gunzip.ts';
 import { primitivesNode } from '../../src/platform/primitives.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
 import { execute } from '../../src/run/execute.ts';
@@ -62,6 +63,7 @@ export async function writtenIn(file: string, overrides: readonly string[] = [])
   try {
     await execute(scenario, registry, {
       files: data.kind === 'read' ? data.files : new Map(), sha256: sha256Node, signatures: ed25519Node, primitives: primitivesNode,
+      gunzip: gunzipData,
       runnerFor: cachedRunners(pool), wallSeconds: () => performance.now() / 1_000, yieldTurn: () => new Promise(setImmediate),
       signal: new AbortController().signal, onProgress: nothing, pure: false,
       witness: {

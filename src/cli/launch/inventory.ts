@@ -9,6 +9,7 @@ import { loadScenario, readText } from '../../scenario/load.ts';
 import { problemText } from '../../scenario/problems.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { parseSource } from '../../scenario/source.ts';
+import type { LooseSchema } from '../../scenario/words.ts';
 import { CommandRefused } from '../command-refused.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { scenarioFile } from '../scenario-names.ts';
@@ -37,7 +38,7 @@ export type Inventory = typeof InventorySchema.Type;
 export const operatorFile = (name: string): string => fileURLToPath(new URL(`../../../operator/${name}`, import.meta.url));
 
 /** Throws `CommandRefused`, which names the line of each problem. */
-export async function readYaml<Shape extends Schema.ConstraintDecoder<unknown>>(file: string, schema: Shape): Promise<Shape['Type']> {
+export async function readYaml<Shape extends LooseSchema>(file: string, schema: Shape): Promise<Shape['Type']> {
   const text = await readText(file, 'file of YAML');
   const parsed = text.kind === 'refused' ? text : parseSource(text.text, file);
   if (parsed.kind === 'broken') throw new CommandRefused(problemText(parsed.problem));
