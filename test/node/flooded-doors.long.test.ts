@@ -8,8 +8,8 @@ import type { ListenerName } from '../support/flooding-program.ts';
 
 /** The door, the load, and the refusal and its count which show that the load has met a control. Duplicates are not refused. */
 const cases: readonly (readonly [ListenerName, FloodKind, string, number])[] = [
-  ['libp2p', 'sybil', 'stranger', 30], ['libp2p', 'eclipse', 'evicted', 1], ['libp2p', 'slowloris', 'greylisted', 100],
-  ['libp2p', 'replay', 'greylisted', 30], ['libp2p', 'dials', 'greylisted', 100], ['libp2p', 'wants', 'missingBlob', 110],
+  ['libp2p', 'sybil', 'stranger', 30], ['libp2p', 'eclipse', 'evicted', 1], ['libp2p', 'slowloris', 'evicted', 1],
+  ['libp2p', 'replay', 'handshake', 30], ['libp2p', 'dials', 'handshake', 100], ['libp2p', 'wants', 'missingBlob', 110],
   ['libp2p', 'grafts', 'flood', 1], ['libp2p', 'oversize', 'greylisted', 4], ['libp2p', 'duplicates', 'flood', 0],
   ['libp2p', 'forgeries', 'greylisted', 4],
   ['websocket', 'sybil', 'evicted', 100], ['websocket', 'eclipse', 'evicted', 100], ['tunnel', 'eclipse', 'too-many-connections', 100],

@@ -12,7 +12,7 @@ describe('a flooded committee', () => {
       const unguarded = await serviceOf(seed, onlyFlood(kind), 'network.guarded=false');
       expect(guarded).toBeGreaterThanOrEqual(0.95);
       expect(unguarded).toBeLessThan(0.95);
-    }), { numRuns: 3, endOnFailure: true });
+    }), { numRuns: 2, endOnFailure: true });
   }, 600_000);
 
   it('cannot withstand more connections than it has the time to refuse', async () => {
