@@ -19,8 +19,10 @@ const [rounds, roundMs, deadlineMs] = [60, 50, 2_000];
 /** Nothing tells this caller from the abuser. */
 export const twin = "guest at the abuser's address";
 
+export const ownersHeaders = { authorization: `Bearer ${token}` };
+
 const honest: Readonly<Record<string, Asked>> = {
-  owner: { path: '/v1/status', headers: { authorization: `Bearer ${token}` } }, probe: { path: '/healthz' },
+  owner: { path: '/v1/status', headers: ownersHeaders }, probe: { path: '/healthz' },
   guest: { path: '/v1/status', localAddress: '127.0.0.2' }, [twin]: { path: '/v1/status' },
 };
 

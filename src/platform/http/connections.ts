@@ -13,7 +13,8 @@ export interface Connection {
   /** Whether its last request showed the token. */
   isOwners: boolean;
   isUpgraded: boolean;
-  hasAsked: boolean;
+  /** The last request whose headers have arrived. */
+  latest: IncomingMessage | undefined;
   /** Ends each request that has no complete answer. Node does not report the end of a pipelined one whose connection closes. */
   readonly endings: Set<() => void>;
   /** The last request that passed the gate, until it is answered. */
@@ -42,7 +43,7 @@ export class Connections {
   add(socket: Socket): Connection {
     const address = addressPrefixOf(socket.remoteAddress ?? '');
     const connection: Connection = {
-      socket, address, isOwners: false, isUpgraded: false, hasAsked: false, endings: new Set(), served: undefined,
+      socket, address, isOwners: false, isUpgraded: false, latest: undefined, endings: new Set(), served: undefined,
     };
     this.#open.set(socket, connection);
     this.#ofAddress.set(address, (this.#ofAddress.get(address) ?? 0) + 1);

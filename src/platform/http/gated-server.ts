@@ -72,7 +72,7 @@ const pipelinedMax = 32;
 const loggedEveryMs = 60_000;
 
 const clientErrors: Readonly<Record<string, readonly [HttpReason, status: number]>> = {
-  ERR_HTTP_REQUEST_TIMEOUT: ['slow', 408], HPE_HEADER_OVERFLOW: ['headerSize', 431], HPE_CHUNK_EXTENSIONS_OVERFLOW: ['bodySize', 413],
+  HPE_HEADER_OVERFLOW: ['headerSize', 431], HPE_CHUNK_EXTENSIONS_OVERFLOW: ['bodySize', 413],
 };
 
 /** The token of `Authorization: Bearer TOKEN` (RFC 6750, 2.1), or the empty text. */
@@ -129,7 +129,10 @@ export class GatedServer {
     this.#neverRefused = { probe: new TokenBucket(neverRefused, this.#now), tokenless: new TokenBucket(neverRefused, this.#now) };
     const { receiveMs, headerBytes: maxHeaderSize } = this.#limits;
     const timeouts = { requestTimeout: receiveMs, headersTimeout: receiveMs, connectionsCheckingInterval: Math.ceil(receiveMs / 10) };
-    this.server = createServer({ ...timeouts, maxHeaderSize }, (request, response) => this.#take(request, response))
+    // Node would itself answer requests without Host or with an unknown Expect, at any rate.
+    this.server = createServer({ ...timeouts, maxHeaderSize, requireHostHeader: false })
+      .on('request', (request, response) => this.#take(request, response))
+      .on('checkExpectation', ({ socket }) => this.#reject(socket, 'malformed', 417))
       .on('connection', (socket) => this.#connect(socket))
       .on('clientError', (error, socket) => this.#fail(error, socket as Socket));
   }
@@ -157,9 +160,27 @@ export class GatedServer {
   }
 
   #fail({ code = '' }: NodeJS.ErrnoException, socket: Socket): void {
+    if (code === 'ERR_HTTP_REQUEST_TIMEOUT') return this.#timeOut(socket);
+    const [reason, status] = clientErrors[code] ?? [code.startsWith('HPE_') ? 'malformed' : undefined, 400];
+    this.#reject(socket, reason, status);
+  }
+
+  /** The delay may be the server's own, so it first reads what arrived while its event loop was busy. */
+  #timeOut(socket: Socket): void {
     const connection = this.#connections.use(socket);
     if (connection === undefined) return;
-    const [reason, status] = clientErrors[code] ?? [code.startsWith('HPE_') ? 'malformed' : undefined, 400];
+    const earlier = connection.latest?.complete === true ? connection.latest : undefined;
+    setImmediate(() => {
+      const { latest, isUpgraded } = connection;
+      const hasArrived = isUpgraded || (latest !== earlier && latest?.complete === true);
+      if (!hasArrived) this.#reject(socket, 'slow', 408);
+    });
+  }
+
+  /** Closes the connection. With a reason, the caller gets the status and is counted. */
+  #reject(socket: Socket, reason: HttpReason | undefined, status: number): void {
+    const connection = this.#connections.use(socket);
+    if (connection === undefined) return stopParsing(socket);
     // Browsers open connections that they never use.
     if (reason === undefined || socket.bytesRead === 0) return this.#connections.close(connection);
     if (socket.writable && connection.served?.response.headersSent !== true) socket.write(bareAnswer(status));
@@ -170,6 +191,7 @@ export class GatedServer {
     const connection = this.#connections.use(request.socket);
     if (connection === undefined) return stopParsing(request.socket);
     if (connection.endings.size >= pipelinedMax) return this.#drop(connection, 'pipelining');
+    if (request.httpVersion === '1.1' && request.headers.host === undefined) return this.#reject(request.socket, 'malformed', 400);
     const caller = this.#service.callerOf(request);
     connection.isOwners = caller === 'owner';
     const decision = this.#decide(caller, request, connection.address);
@@ -177,8 +199,8 @@ export class GatedServer {
     const waitMs = decision.kind === 'admitted' ? decision.waitMs : Number(isListed) * listedWaitMs;
     const go = (): void =>
       (decision.kind === 'admitted' ? this.#serve(request, response, connection) : this.#refuse(decision, response, connection));
-    const isFirst = !connection.hasAsked;
-    connection.hasAsked = true;
+    const isFirst = connection.latest === undefined;
+    connection.latest = request;
     const begin = isFirst || caller === 'owner' || !this.#limits.favoursNewcomers ? go : () => this.#takeTurn(go);
     const timer = waitMs > 0 ? setTimeout(begin, waitMs) : undefined;
     const end = (): void => {
@@ -244,8 +266,9 @@ export class GatedServer {
     const seconds = Math.ceil(retryAfterMs / 1_000);
     this.#count(reason, connection);
     response.setHeader('Retry-After', seconds);
+    const { 'content-length': length, 'transfer-encoding': chunked } = response.req.headers;
     // Otherwise Node would read the rest of the body.
-    if (reason === 'banned' || Number(response.req.headers['content-length']) > this.#limits.headerBytes) {
+    if (reason === 'banned' || chunked !== undefined || Number(length) > this.#limits.headerBytes) {
       response.setHeader('Connection', 'close');
     }
     const { refuse = refuseInJson } = this.#service;

@@ -1,8 +1,10 @@
 /** What needs a service that takes its time: jobs, waiting for a turn, and which connection makes room. */
+import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { once } from 'node:events';
 import type { ServerResponse } from 'node:http';
 import { connect } from 'node:net';
 import type { AddressInfo } from 'node:net';
+import { text } from 'node:stream/consumers';
 import { expect, it, onTestFinished } from 'vitest';
 import { askOnce } from '../../../bench/abuse/loads.ts';
 import { GatedServer, bearerOf, callerByToken } from '../../../src/platform/http/gated-server.ts';
@@ -80,6 +82,38 @@ it('stops parsing a connection that pipelines too much, and serves the next one'
   expect(refusals).toEqual(['pipelining']);
   expect(parsed).toBeLessThan(40);
   expect((await askOnce(port, { path: '/' })).status).toBe(200);
+});
+
+it.each([
+  ['no Host', 'GET / HTTP/1.1\r\n\r\n', 400], ['an unknown Expect', jobOf('Expect: more\r\n'), 417],
+])('counts a request with %s, and parses no flood of them', async (_, bytes, status) => {
+  const { refusals, open } = await served({});
+  let parsed = 0;
+  const count = (): void => void (parsed += 1);
+  subscribe('http.server.request.start', count);
+  onTestFinished(() => void unsubscribe('http.server.request.start', count));
+  const socket = await open('');
+  expect(await text(socket.end(bytes.repeat(100)))).toMatch(new RegExp(`^HTTP/1.1 ${status} `, 'u'));
+  expect([refusals, parsed]).toEqual([['malformed'], 2]);
+});
+
+it.each([
+  ['GET / HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n', 200], ['GET / HTTP/1.1\r\nHost: localhost\r\n', 408],
+  [`${jobOf('Content-Length: 2\r\n')}x`, 408],
+])('after a stall of its own, answers %j with %i', async (bytes, status) => {
+  const { server, port } = await served({ receiveMs: 100 });
+  // The caller writes at once, and the server stalls between accepting and reading.
+  const socket = connect(port, '127.0.0.1');
+  socket.write(bytes);
+  await Promise.all([once(server, 'connection'), once(socket, 'connect')]);
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 150);
+  expect(await text(socket)).toMatch(new RegExp(`^HTTP/1.1 ${status} `, 'u'));
+});
+
+it('does not read on in the body of a refused request', async () => {
+  const { port } = await served({ underPressure: 'none' });
+  const headers = { connection: 'keep-alive', 'transfer-encoding': 'chunked' };
+  expect(await askOnce(port, { path: '/', method: 'POST', headers })).toMatchObject({ status: 503, headers: { connection: 'close' } });
 });
 
 it("serves a new connection's request before the pipelined ones of an older connection", async () => {

@@ -1,7 +1,7 @@
 /** A real node, with abuse from a second process. Requests are counted; no deadline decides. */
 import { expect, it } from 'vitest';
 import { askOnce, loads } from '../../../bench/abuse/loads.ts';
-import { servedLatencies, twin, underLoad, withNode } from '../../../bench/abuse/measure.ts';
+import { ownersHeaders, servedLatencies, twin, underLoad, withNode } from '../../../bench/abuse/measure.ts';
 
 const count = 20;
 
@@ -12,7 +12,7 @@ it('serves at least 95 % of honest requests under every kind of load, and counts
       const shares = [...served].filter(([who]) => who !== twin).map(([, { length }]) => length / count);
       expect.soft(Math.min(...shares), `${load}: ${shares.join(', ')}`).toBeGreaterThanOrEqual(0.95);
     }
-    const { body } = await askOnce(port, { path: '/metrics' });
+    const { body } = await askOnce(port, { path: '/metrics', headers: ownersHeaders });
     for (const reason of ['connections', 'wrongToken', 'banned', 'headerSize', 'bodySize', 'pipelining']) {
       expect(body).toContain(`orrery_http_refused_total{reason="${reason}"}`);
       expect(lines.join('\n')).toContain(`refused an HTTP caller at 127.0.0.1: ${reason}`);
