@@ -38,7 +38,7 @@ function build(commit: string, scratch: string, keyFile: string, out: string): s
   execute(clone, 'npm', 'ci', '--include=dev', '--include=optional', '--workspaces=false');
   say('Building and packing.');
   mkdirSync(release);
-  execute(clone, 'npm', 'pack', '--silent', '--pack-destination', release);
+  execute(clone, 'npm', 'pack', '--silent', '--ignore-scripts=false', '--pack-destination', release);
   const tarball = readdirSync(release)[0]!;
   execute(scratch, 'tar', '-xzf', join(release, tarball));
 

@@ -30,7 +30,7 @@ const environment = {
 };
 
 const execute = (folder: string, command: string, ...words: string[]) =>
-  execFileSync(command, words, { cwd: folder, env: environment, encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'] });
+  execFileSync(command, words, { cwd: folder, env: environment, encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'], maxBuffer: Infinity });
 
 const scratch = mkdtempSync(join(realpathSync(tmpdir()), 'orrery-install-'));
 afterAll(() => rmSync(scratch, { recursive: true, force: true }), 300_000);
@@ -196,15 +196,16 @@ describe.each([
   });
 });
 
-/** Root packs as the user 65534, if that user can reach the dependencies. */
-function otherUser(): { readonly uid?: number; readonly gid?: number } {
+/** Root packs as the user 65534, if that user can reach the dependencies and the tools. */
+function otherUser(tools: string): { readonly uid?: number; readonly gid?: number } {
   const user = { uid: 65_534, gid: 65_534 };
-  return spawnSync('test', ['-r', join(repositoryRoot, 'node_modules', 'vite', 'package.json')], user).status === 0 ? user : {};
+  const files = [join(repositoryRoot, 'node_modules', 'vite', 'package.json'), join(tools, 'package.json')];
+  return files.every((file) => spawnSync('test', ['-r', file], user).status === 0) ? user : {};
 }
 
 /** `npm pack` in a clone that shares as little with the release's as one machine allows. Gives the folder of the tarball. */
 function packElsewhere(): string {
-  const [home, tools, user] = [join(scratch, 'another höme'), join(scratch, 'npm-10'), otherUser()];
+  const [home, tools] = [join(scratch, 'another höme'), join(scratch, 'npm-10')];
   const clone = join(home, 'deep', 'er');
   writeFiles(tools, { 'package.json': '{}' });
   execute(tools, 'npm', 'install', 'npm@10.9.4');
@@ -213,6 +214,7 @@ function packElsewhere(): string {
   chmodSync(join(clone, 'README.md'), 0o700);
   symlinkSync(join(repositoryRoot, 'node_modules'), join(clone, 'node_modules'));
   chmodSync(scratch, 0o755);
+  const user = otherUser(tools);
   if (user.uid !== undefined) execute(scratch, 'chown', '-hR', `${user.uid}:${user.gid}`, home);
   const env = {
     PATH: [join(tools, 'node_modules', '.bin'), environmentWith(nodes.newest)['PATH']].join(delimiter),
@@ -241,7 +243,7 @@ describe.skipIf(!hasSshKeygen)('a release (skipped without ssh-keygen)', () => {
     cpSync(release, join(folder, 'orrery-0.1.0'), { recursive: true });
     cpSync(keyFile, join(folder, 'publisher.pub'));
     const [, script] = /```sh\n(echo "publisher .*?)```/su.exec(readFileSync(join(repositoryRoot, 'docs', 'releases.md'), 'utf8'))!;
-    expect(execute(folder, 'sh', '-ec', script!)).toMatch(/^Good "orrery-release" signature.*\.tgz: OK.*sbom\.cdx\.json: OK/su);
+    expect(execute(folder, 'sh', '-ec', script!)).toMatch(/^Good "orrery-release" signature.*\.tgz: OK.*sbom\.cdx\.json: OK\nintact\n$/su);
     expect(manifest().predicate.commit).toBe(execute(repository, 'git', 'rev-parse', 'HEAD').trim());
   });
 

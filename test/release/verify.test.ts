@@ -1,9 +1,10 @@
 /** `orrery verify`, on releases that real OpenSSH signed. Skipped where there is no ssh-keygen. */
-import { execFileSync } from 'node:child_process';
-import { readFileSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { execFileSync, spawnSync } from 'node:child_process';
+import { cpSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { signRelease } from '../../release/sign.ts';
 import { exitCodes } from '../../src/cli/exit-codes.ts';
 import { isSignedBy, publicKeyIn } from '../../src/release/ssh-signature.ts';
 import { verifyRelease } from '../../src/release/verify.ts';
@@ -23,6 +24,12 @@ test('a release of format 1 verifies', () => {
   const stored = join(repositoryRoot, 'test', 'compatibility', 'stored', 'release');
   const found = verifyRelease({ release: join(stored, 'release'), keyFile: join(stored, 'key.pub') });
   expect(found).toMatchObject({ verdict: 'intact', version: '1.0.0', files: 2 });
+});
+
+test('a signature or a key as large as a file may be is refused', () => {
+  const long = `${'A'.repeat(16_000_000)}\u2003\n-`;
+  expect(isSignedBy(new Uint8Array(32), 'orrery-release', new Uint8Array(), `-----BEGIN SSH SIGNATURE-----${long}`)).toBe(false);
+  expect(publicKeyIn(`ssh-ed25519 ${'A'.repeat(68)} ${long}`)).toBeUndefined();
 });
 
 describe.skipIf(!hasSshKeygen)('with ssh-keygen', () => {
@@ -56,6 +63,24 @@ describe.skipIf(!hasSshKeygen)('with ssh-keygen', () => {
       { kind: 'changed', path: 'orrery-1.0.0.tgz' }, { kind: 'changed', path: 'sbom.cdx.json' }, { kind: 'added', path: '.npmrc' },
     ];
     expect(verifyRelease({ release, keyFile })).toMatchObject({ verdict: 'altered', differences });
+  });
+
+  test.each<[string, Record<string, string>, boolean]>([
+    ['nothing', {}, true],
+    ['a replaced tarball', { 'orrery-0.1.0.tgz': 'other' }, false],
+    ['a replaced manifest', { 'manifest.json': '{ "subject": [] }' }, false],
+    ['an added .npmrc', { '.npmrc': '' }, false],
+    ['an added lock file', { 'npm-shrinkwrap.json': '{}' }, false],
+  ])('the commands of the manual, without Orrery, notice %s', (_, planted, isIntact) => {
+    const { folder, installed, keyFile, secretFile } = signedRelease();
+    const release = join(folder, 'orrery-0.1.0');
+    writeFiles(release, { 'orrery-0.1.0.tgz': 'packed', 'sbom.cdx.json': '{}', 'package.json': '{}', 'package-lock.json': '{}' });
+    signRelease(release, installed, { version: '0.1.0', commit: '', tar: { sha256: '' }, dependencies: [] }, secretFile);
+    cpSync(keyFile, join(folder, 'publisher.pub'));
+    writeFiles(release, planted);
+    const [, script] = /```sh\n(echo "publisher .*?)```/su.exec(readFileSync(join(repositoryRoot, 'docs', 'releases.md'), 'utf8'))!;
+    const { status, stdout } = spawnSync('sh', ['-c', script!], { cwd: folder, encoding: 'utf8' });
+    expect([status === 0, stdout.endsWith('\nintact\n')]).toEqual([isIntact, isIntact]);
   });
 
   test('a dependency of another version is named, and fails with --locked', async () => {
