@@ -81,6 +81,7 @@ function patientYamux(circuitsMax: number, { streamOpened }: NodeParts): StreamM
     createStreamMuxer: (stream) => {
       const muxer = inner.createStreamMuxer(stream);
       batchWindowUpdates(muxer);
+      catchWindowUpdates(muxer);
       onRemoteStream(muxer, () => streamOpened(peersOfStreams.get(stream)!));
       const abort = muxer.abort.bind(muxer);
       muxer.abort = (error) => {
@@ -92,6 +93,27 @@ function patientYamux(circuitsMax: number, { streamOpened }: NodeParts): StreamM
       };
       return muxer;
     },
+  };
+}
+
+/**
+ * Yamux announces a stream of this end by a window update in a microtask, where an error would end the process. That write throws if the
+ * connection has closed meanwhile, or the stream to its relay has.
+ */
+function catchWindowUpdates(muxer: object): void {
+  const hooked = muxer as { onCreateStream(): { sendWindowUpdate(): void } };
+  const create = hooked.onCreateStream.bind(muxer);
+  hooked.onCreateStream = () => {
+    const stream = create();
+    const update = stream.sendWindowUpdate.bind(stream);
+    stream.sendWindowUpdate = () => {
+      try {
+        update();
+      } catch {
+        // A write that fails aborts its connection, which ends this stream too.
+      }
+    };
+    return stream;
   };
 }
 
