@@ -53,7 +53,8 @@ boundaries:
           test/node/host/hostile-input.test.ts: ['strangers who knock without end do not fill the disk, and are all counted']
           test/node/transport/hostile.long.test.ts: ['serves honest peers, old and new, and keeps its memory']
           test/simulator/floods.test.ts: ['leave honest peers 95 % of their service, and less than half without the guard']
-          test/node/flooded-doors.long.test.ts: ['%s answers 95 %% of connected and of dialling clients under %s']
+          test/node/flooded-doors.long.test.ts:
+            - '%s under %s answers 19 in 20 questions of connected and of dialling clients'
       - id: link-beyond-role
         category: elevation of privilege
         threat: An admitted peer commands another, or claims more weight than it has.
@@ -197,7 +198,7 @@ boundaries:
         control: The server listens on loopback by default, and `orrery ready` refuses any other address.
         remaining: The server speaks plain HTTP. Reach it through SSH or a proxy with TLS.
         tests:
-          test/cli/launch/ready.test.ts: ['%s fails for %s']
+          test/cli/launch/ready.long.test.ts: ['%s fails for %s']
       - id: api-denied-change
         category: repudiation
         threat: An operator denies a change.
@@ -301,7 +302,7 @@ boundaries:
         tests:
           test/node/storage/identity.test.ts: [is not made anew where the node is known already]
           test/service/derived-keys.long.test.ts: ['`node` and `deploy` refuse the peers of a scenario']
-          test/cli/launch/ready.test.ts: ['%s fails for %s']
+          test/cli/launch/ready.long.test.ts: ['%s fails for %s']
       - id: disk-damage
         category: tampering
         threat: Records, the vault or a backup are damaged or changed.
