@@ -2,7 +2,7 @@
 import { html } from 'htm/preact';
 import type { VNode } from 'preact';
 import { faultWords } from '../faults/naming.ts';
-import { parseNodeId } from '../kernel/ids.ts';
+import { compareNodeIds, parseNodeId } from '../kernel/ids.ts';
 import { capitalized, counted } from '../kernel/plain-words.ts';
 import type { Cell, Table } from '../kernel/table.ts';
 import type { JudgedSoak } from '../run/soak/judge-soak.ts';
@@ -97,7 +97,7 @@ function faultsTable(histories: readonly NetworkHistory[]): Table {
 
 /** One long-lived node of each role, and every node whose trend is not flat. */
 function shownOf(network: string, { processes, durationUs }: SoakSeries, { trends }: SoakVerdict): SampledProcess[] {
-  const all = processes.filter((one) => one.network === network);
+  const all = processes.filter((one) => one.network === network).toSorted((a, b) => compareNodeIds(a.node, b.node));
   const typical = new Set([...Map.groupBy(all, ({ node }) => parseNodeId(node)?.role).values()]
     .map((ofRole) => ofRole.find((one) => isLongLived(one, durationUs)) ?? ofRole[0]));
   return all.filter((one) => typical.has(one)

@@ -3,12 +3,14 @@ import { existsSync, globSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
+import { journalPath } from '../../../src/node/storage/journals.ts';
 import { readLines } from '../../../src/run/soak/soak-files.ts';
 import type { SoakVerdict } from '../../../src/run/soak/soak-verdict.ts';
 import { orreryHere } from '../../support/orrery-here.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const roles = fileURLToPath(new URL('./planted-soak.ts', import.meta.url));
+const waiting = { timeout: 500_000, interval: 200 };
 
 function scenario(folder: string, role: string, count: number): string {
   const words = { name: role, about: role, draws: 2, roles: { [role]: roles }, nodes: { [role]: count }, expect: [{ sometimes: 'ticked' }] };
@@ -42,13 +44,15 @@ test('faults restart a node but never the first, and an interrupted soak is judg
   const folder = temporaryFolder();
   const out = join(folder, 'out');
   const interruption = new AbortController();
-  const flags = ['--for', '10m', '--fault-every', '1s', '--seed', '1', '--out', out];
+  const flags = ['--for', '15m', '--fault-every', '1s', '--seed', '1', '--out', out];
   const soaking = orreryHere(['soak', scenario(folder, 'steady', 2), ...flags], { folder }, interruption.signal);
   const lives = async (): Promise<string[]> =>
     (await Array.fromAsync(readLines(out))).flatMap((line) => (line.kind === 'node' ? [`${line.node}#${line.incarnation}`] : []));
   try {
-    const hasRestarted = async (): Promise<boolean> => (await lives()).some((life) => /^steady-01#[1-9]/u.test(life));
-    await expect.poll(hasRestarted, { timeout: 500_000, interval: 500 }).toBe(true);
+    const secondLife = journalPath(join(out, 'networks', 'steady', 'nodes', 'steady-01'), 1);
+    await expect.poll(() => existsSync(secondLife), waiting).toBe(true);
+    const { length } = await lives();
+    await expect.poll(async () => (await lives()).length, waiting).toBeGreaterThan(length);
     const meanwhile = await orreryHere(['soak', '--judge', out], { folder });
     expect(meanwhile.stderr).toContain('inconclusive: the soak is still running');
   } finally {
