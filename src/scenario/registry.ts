@@ -174,7 +174,7 @@ function registryOf(
     }
     for (const measure of from.measures ?? []) measures.add(measure.name, measure, measure, owner);
   };
-  contribute({ measures: [honestService] }, 'the fault flood');
+  contribute({ name: 'flood', measures: [honestService] }, 'the fault flood');
   for (const role of [...own, ...besideOwn(definitions, own)]) {
     roles.add(role.name, role, role, `role ${role.name}`);
     contribute(role, `role ${role.name}`);
