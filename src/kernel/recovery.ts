@@ -24,6 +24,8 @@ export interface RecoveryRule {
   readonly omits?: readonly string[];
   /** Of so many nodes of the role, how many may be restored at one time without a rewind. */
   readonly atOnceMax?: (nodes: number) => number;
+  /** Whether a rewind is safe only if no node of the role keeps its storage. */
+  readonly rewindsOnlyAll?: boolean;
   readonly amend?: (stored: Stored, restoring: Restoring) => Stored;
 }
 

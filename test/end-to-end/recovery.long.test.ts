@@ -42,7 +42,9 @@ it('a worker and a member are restored while the committee runs, and the whole n
   start(nodes);
   const [witness, former] = [running.get('aggregator-00')!, running.get('aggregator-01')!];
   const newest = (): number => Math.max(...roundsOf(witness));
-  await closes(witness, 3);
+  // A backup leaves out a node that has not started yet.
+  await Promise.all(nodes.filter((id) => id.startsWith('aggregator')).map((id) => closes(running.get(id)!, 3)));
+  await running.get('client-00')!.says(({ message }) => message === 'client-started');
   const backedUp = newest();
   await succeeds('backup', folder, '--out', backup);
   await closes(former, newest() + 3);
@@ -58,9 +60,15 @@ it('a worker and a member are restored while the committee runs, and the whole n
   await running.get('worker-00')!.says(({ message }) => message === 'worker-resumed');
   const modelsOf = ({ lines }: NodeProcess): Map<unknown, unknown> =>
     new Map(lines.filter(({ message }) => message === 'round-closed').map(({ data }) => [data!['round'], data!['weights']]));
-  const last = Math.max(...roundsOf(running.get('aggregator-01')!));
-  await closes(witness, last);
-  expect(modelsOf(running.get('aggregator-01')!).get(last)).toBe(String(modelsOf(witness).get(last)));
+  // A member that catches up by a checkpoint logs no round before it. The margin puts this round well after the backup.
+  const [restored, later] = [running.get('aggregator-01')!, newest() + 5];
+  const shared = (): number | undefined => {
+    const models = modelsOf(witness);
+    return roundsOf(restored).find((round) => round >= later && models.has(round));
+  };
+  await restored.says((line) => line === restored.lines.at(-1) && shared() !== undefined);
+  const last = shared()!;
+  expect(modelsOf(restored).get(last)).toBe(String(modelsOf(witness).get(last)));
 
   await lose(nodes);
   await timed(context, 'a whole committee', async () => {

@@ -216,6 +216,8 @@ export const asyncWorker = defineRole({
   machine,
   protocols: [asynchronousProtocol],
   knows: ['parameter-server'],
+  // An old result has had its verdict, and its residual has been sent since.
+  recovery: { about: 'asks for a new assignment, and starts without a result or a residual', omits: [resultKey] },
   tasks: [...learnerTasks, spoilUpdateTask],
   concludes: true,
   ticks: true,

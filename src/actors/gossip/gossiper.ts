@@ -11,6 +11,7 @@ import type { StartInput } from '../../kernel/contract.ts';
 import { choose } from '../../kernel/draws.ts';
 import type { Dice } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
+import { asItWas } from '../../kernel/recovery.ts';
 import type { GossipMessage, RumourPassed } from '../../protocols/gossip/messages.ts';
 import { drawNeighbours } from '../../protocols/gossip/neighbours.ts';
 import { gossipOptionsOf } from '../../protocols/gossip/options.ts';
@@ -172,6 +173,7 @@ export const gossiper = defineRole({
   machine: gossiperChart(),
   protocols: [gossipProtocol],
   knows: ['gossiper'],
+  recovery: asItWas,
   tasks: [],
   buggifyPoints: { 'compared early': 'a gossiper compares with a neighbour after an eighth of the time' },
 });

@@ -1,11 +1,13 @@
 /** `orrery restore`: checks the backup and every folder, and only then fills the folders by the rules of the nodes' roles. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import { fromHex } from '../../kernel/bytes.ts';
 import { printable, printableJson } from '../../kernel/plain-words.ts';
 import { restoredFrom } from '../../kernel/recovery.ts';
 import { describeBackup, readBackedUp } from '../../node/storage/backup.ts';
 import type { BackedUpNode } from '../../node/storage/backup.ts';
-import { openIdentity } from '../../node/storage/identity.ts';
-import { fillFolder, lockEmptyFolder } from '../../node/storage/node-copy.ts';
+import { identityFileName, openIdentity } from '../../node/storage/identity.ts';
+import { fillFolder, hasRecords, lockEmptyFolder } from '../../node/storage/node-copy.ts';
 import { CommandRefused } from '../command-refused.ts';
 import { exitCodes } from '../exit-codes.ts';
 import type { RestoreFlags } from '../recovery-commands.ts';
@@ -37,6 +39,20 @@ function check(chosen: readonly Chosen[], rewinds: boolean, nowMs: number): void
   }
 }
 
+/** Refuses if one of the `configured` nodes would survive a rewind that needs them all. Gives warnings about those that it cannot see. */
+function checkRewind(configured: readonly ConfiguredNode[], chosen: readonly Chosen[]): string[] {
+  return [...Map.groupBy(chosen, (one) => one.role)].flatMap(([role, nodes]) => {
+    const { rule, nodesOfRole } = nodes[0]!;
+    if (rule!.rewindsOnlyAll !== true || nodes.length === nodesOfRole) return [];
+    const survivor = configured.find((one) => one.role === role && hasRecords(one.data) && !nodes.some(({ node }) => node === one.node));
+    const danger = `a rewound ${role} can sign twice if another keeps its records`;
+    const share = `${nodes.length} of ${nodesOfRole} nodes of the role ${role}`;
+    if (survivor === undefined) return [`These are ${share}. Start none until all are rewound: ${danger}.`];
+    const advice = 'leave out --rewind, or stop all nodes and rewind them from a backup of all';
+    throw new CommandRefused(`${survivor.node} has records and is not in the backup, and ${danger}: ${advice}`);
+  });
+}
+
 /**
  * Peers tell incarnations apart by their numbers, and the backup lacks those that came after it. A node starts less than once a second,
  * so it skips one number for each second since. A later restore of the same backup skips more.
@@ -46,7 +62,8 @@ const livesAt = ({ lives, takenAtMs }: BackedUpNode, nowMs: number): number => l
 export async function restore(folder: string, places: readonly string[], flags: RestoreFlags, { terminal }: Surroundings): Promise<number> {
   const described = describeBackup(folder);
   if (described.kind === 'refused') throw new CommandRefused(described.words);
-  const chosen = (await configuredNodes(places, flags.node, terminal.environment)).flatMap((node): Chosen[] => {
+  const configured = await configuredNodes(places, flags.node, terminal.environment);
+  const chosen = configured.flatMap((node): Chosen[] => {
     const backedUp = described.nodes.find((one) => one.node === node.node);
     if (backedUp !== undefined) return [{ ...node, backedUp }];
     if (flags.node !== undefined) throw new CommandRefused(`${folder} has no ${node.node}`);
@@ -56,15 +73,20 @@ export async function restore(folder: string, places: readonly string[], flags: 
   if (chosen.length === 0) throw new CommandRefused(`${folder} has none of these nodes`);
   const [nowMs, rewinds] = [Date.now(), flags.rewind === true];
   check(chosen, rewinds, nowMs);
+  const warnings = rewinds ? checkRewind(configured, chosen) : [];
   const unlocks: (() => void)[] = [];
   try {
     await refusingFiles(async () => {
-      for (const { data } of chosen) unlocks.push(lockEmptyFolder(data));
+      for (const { data, publicKey } of chosen) {
+        unlocks.push(lockEmptyFolder(data));
+        if (existsSync(join(data, identityFileName))) openIdentity(data, { publicKey: fromHex(publicKey) }, true);
+      }
       for (const { node, data, rule, publicKey, backedUp } of chosen) {
         const copy = readBackedUp(folder, backedUp);
         const stored = restoredFrom(rule!, copy.stored, { atUs: nowMs * 1_000, rewinds });
-        openIdentity(data, { secret: copy.secret, publicKey: fromHex(publicKey) }, false);
         await fillFolder(data, { ...copy, stored }, livesAt(backedUp, nowMs));
+        // The key comes last: with a key and nothing else, a node would take itself for a new one.
+        openIdentity(data, { secret: copy.secret, publicKey: fromHex(publicKey) }, false);
         const [takenAt, { about }] = [new Date(backedUp.takenAtMs).toISOString(), rule!];
         const words = `${node} is restored in ${data} as of ${takenAt}. It ${about}.`;
         terminal.result(flags.json === true ? printableJson({ node, data, takenAt, rewinds, about }) : words);
@@ -73,5 +95,6 @@ export async function restore(folder: string, places: readonly string[], flags: 
   } finally {
     for (const unlock of unlocks) unlock();
   }
+  for (const warning of warnings) terminal.words(warning);
   return exitCodes.pass;
 }

@@ -11,6 +11,8 @@ const signerHandle = handleOf({}, 'signer');
 export const validatorRecovery: RecoveryRule = {
   about: 'signs nothing until it has caught up with a quorum of the other validators, or with all of them after a rewind',
   atOnceMax: (validators) => Math.floor((validators - 1) / 3),
+  // A rewound validator signs in the current view, in which it may have voted unless the others are rewound too.
+  rewindsOnlyAll: true,
   amend({ records, vault }, { rewinds }) {
     const suspended: Signer = { floor: (vault[signerHandle] as Signer | undefined)?.floor ?? 0, isSuspended: true, abstainedUntil: null };
     if (!rewinds) return { records, vault: { ...vault, [signerHandle]: suspended } };

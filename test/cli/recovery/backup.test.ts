@@ -12,6 +12,7 @@ import { writeLiveNetwork, writeParcelNetwork } from '../../support/live-network
 import { orreryHere } from '../../support/orrery-here.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { repositoryRoot } from '../../tidy/sources.ts';
+import { DeployedChain } from '../chain/deployed-chain.ts';
 
 const rows = new TextEncoder().encode('the rows of a shard');
 const members = ['aggregator-00', 'aggregator-01', 'aggregator-02'];
@@ -92,6 +93,28 @@ describe('restore refuses', () => {
     onTestFinished(() => running.close());
     expect(await run(...both)).toEqual(refusal('worker-00 is in use'));
     expect(existsSync(join(dataOf('aggregator-00'), 'records.sqlite'))).toBe(false);
+  });
+
+  it('a folder with another key, and writes no other folder then', async () => {
+    const { dataOf, run, lose } = await backedUpNetwork();
+    lose('aggregator-00', 'worker-00');
+    cpSync(join(dataOf('aggregator-01'), 'identity.pem'), join(dataOf('worker-00'), 'identity.pem'));
+    expect(await run('restore', 'monday', '.', '--node', 'aggregator-00', '--node', 'worker-00')).toEqual(refusal('nothing was changed'));
+    expect(existsSync(join(dataOf('aggregator-00'), 'records.sqlite'))).toBe(false);
+  });
+
+  it('to rewind a validator while another keeps its records, and warns of those that it cannot see', async () => {
+    const network = new DeployedChain();
+    const run = (...words: readonly string[]) => orreryHere(words, { folder: network.folder });
+    await network.chain('init');
+    await network.deploy();
+    const [lost, survivor] = [network.dataOf('validator-00'), network.dataOf('validator-01')];
+    for (const data of [lost, survivor]) openNodeFolder(data).close();
+    await run('backup', '.', '--node', 'validator-00', '--out', 'monday');
+    rmSync(lost, { recursive: true });
+    expect(await run('restore', 'monday', '.', '--rewind')).toEqual(refusal('validator-01 has records and is not in the backup'));
+    rmSync(survivor, { recursive: true });
+    expect(await run('restore', 'monday', '.', '--rewind')).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('are 1 of 4') });
   });
 
   it('a backup of another network or scenario, and a majority without --rewind', async () => {

@@ -100,3 +100,44 @@ it('a plain copy of a mix forwards a replayed packet, and a restored mix does no
   };
   expect([await forwardsTwice(', how: plainCopy'), await forwardsTwice('')]).toEqual([true, false]);
 });
+
+describe('a restored node goes back to its work', () => {
+  const until = (end: string, seen: string): string => `expect=[{ eventually: ${end} }, { sometimes: ${seen} }]`;
+  const training = { at: 'round 2', age: '300ms' };
+  // The backup is two epochs old, and messages are written after the restore.
+  const mixnet = (lasts: string) => ({
+    scenario: 'mix-dies', at: '1s', age: '4s',
+    set: [
+      'mixnet.epoch=2s', 'mixnet.overlap=1s', 'mix-client={ messages: 2, writeEvery: 3s }', 'nodes.mix-client=2',
+      `limits.virtualTime=${lasts}`, until('every mixed message is answered', 'mix-key-erased'),
+    ],
+  });
+
+  it.each([
+    {
+      node: 'swarm-peer-01', work: 'swarm-state-taken', scenario: 'silent-reducer', ...training,
+      set: ['nodes.swarm-peer=3', 'swarm.localSteps=1', until('the swarm finished', 'swarm-state-taken')],
+    },
+    {
+      node: 'gossip-learner-01', work: 'round-finished', scenario: 'byzantine-neighbour', ...training,
+      set: ['gossip-averaging.rounds=15', 'expect=[{ sometimes: round-finished }]'],
+    },
+    {
+      node: 'gossiper-05', work: 'rumour-heard', scenario: 'rumours', at: '1s', age: '1s',
+      set: ['nodes.gossiper=8', until('every rumour reaches every living node', 'rumour-heard')],
+    },
+    {
+      node: 'async-worker-01', work: 'result-submitted', scenario: 'half-of-them-slow', ...training,
+      set: [
+        'nodes.async-worker=3', 'asynchronous.buffer=2', 'asynchronous.localSteps=1',
+        until('the last buffer was applied', 'result-submitted'),
+      ],
+    },
+    { node: 'mix-client-01', work: 'mix-key-erased', ...mixnet('10s') },
+    { node: 'mix-directory-00', work: 'mix-epoch-began', ...mixnet('12s') },
+  ])('$node', async ({ node, work, scenario, at, age, set }) => {
+    const { broken, after } = await drill(scenario, restoring(at, age, `nodes: { id: ${node} }`), 'wrap={}', ...set);
+    expect(broken).toEqual([]);
+    expect(after(work).filter((one) => one.node === node)).not.toEqual([]);
+  });
+});
