@@ -10,7 +10,7 @@ import type { Dispatcher } from 'undici';
 export interface OutsideRequest {
   readonly method?: string;
   readonly headers?: Record<string, string>;
-  readonly body?: Uint8Array | string;
+  readonly body?: Uint8Array<ArrayBuffer> | string;
   readonly redirect?: 'follow' | 'manual';
   readonly signal?: AbortSignal;
 }
@@ -45,7 +45,9 @@ export async function fetchOutside(url: string | URL, request: OutsideRequest): 
     if (used === undefined || request.signal?.aborted === true) throw error;
     throw new Error(`${innermostWords(error)} (${used.name} names the proxy ${new URL(addressOf(used)).host})`);
   });
-  return new Response(answer.body, { status: answer.status, statusText: answer.statusText, headers: [...answer.headers] });
+  // The types of the web's streams and of Node's differ, although they are one class.
+  const body = answer.body as ReadableStream<Uint8Array> | null;
+  return new Response(body, { status: answer.status, statusText: answer.statusText, headers: [...answer.headers] });
 }
 
 /** The name in lower case comes first, and an empty value counts as none. */

@@ -138,7 +138,7 @@ function progressOf({ durationUs, terminal }: Asked): (line: SoakLine) => void {
       residentBytes.set(`${line.network} ${line.node}`, line.residentBytes);
     } else if (line.kind === 'supervisor' && (line.at - begunAt) * 24 >= (shown + 1) * durationUs) {
       shown += 1;
-      const mebibytes = Math.round(residentBytes.values().reduce((sum, bytes) => sum + bytes, 0) / 1_048_576);
+      const mebibytes = Math.round([...residentBytes.values()].reduce((sum, bytes) => sum + bytes, 0) / 1_048_576);
       const minutes = ((line.at - begunAt) / 6e7).toFixed(1);
       terminal.words(`${minutes} min: ${counted(residentBytes.size, 'node')} answered, with ${mebibytes} MiB of memory.`);
       residentBytes.clear();

@@ -49,7 +49,7 @@ const kinds: readonly SoakKind[] = [
 /** One fault in each period of `everyUs`. The last period is calm, so that the network can recover before it is judged. */
 export function drawSoakFaults(scenario: ResolvedScenario, { protocols }: Registry, durationUs: Micros, everyUs: Micros): Fault[] {
   const { name, seed, salt, nodes: cast } = scenario;
-  const hasStreams = protocols.values().some(({ transport }) => transport === 'stream');
+  const hasStreams = [...protocols.values()].some(({ transport }) => transport === 'stream');
   const draws = new ChaosDraws(childKey(seedKey(seed, salt), `soak ${name}`));
   const roles = Object.entries(cast).map(([role, indices]) => indices.map((index) => makeNodeId(role, index)));
   const [all, mortal] = [roles.flat(), roles.flatMap((nodes) => nodes.slice(1))];

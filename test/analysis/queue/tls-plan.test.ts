@@ -1,9 +1,11 @@
 /** Settings of TLS that psql 15 does not know, and what the driver is given. */
 import { expect, it } from 'vitest';
 import { parseQueueAddress } from '../../../src/analysis/queue/address.ts';
+import type { PostgresAddress } from '../../../src/analysis/queue/address.ts';
 import { tlsPlanOf } from '../../../src/analysis/queue/tls-plan.ts';
 
-const planOf = (query: string) => tlsPlanOf(parseQueueAddress(`postgres://ann:p%40ss@db/hunts?${query}`), { HOME: '/no/such/home' });
+const planOf = (query: string) =>
+  tlsPlanOf(parseQueueAddress(`postgres://ann:p%40ss@db/hunts?${query}`) as PostgresAddress, { HOME: '/no/such/home' });
 
 it('leaves the other parameters to the driver as they were written', () => {
   expect(planOf('options=-c%20a%3Db&sslmode=disable&x=1').connectionString).toBe('postgres://ann:p%40ss@db/hunts?options=-c%20a%3Db&x=1');

@@ -9,7 +9,7 @@ import { temporaryFolder } from '../../support/temporary-folder.ts';
 /** A process without a network: it ends as soon as it has read its code. */
 function lostChild(died: (words: string) => void): NodeChild {
   const folder = temporaryFolder();
-  return new NodeChild({ networkFile: join(folder, 'network.cbor'), folder, pack: 1 }, { said: () => {}, died });
+  return new NodeChild({ networkFile: join(folder, 'network.cbor'), folder, pack: 1, isSoaked: false }, { said: () => {}, died });
 }
 
 test('a process that fails says by its last lines why', async () => {

@@ -46,8 +46,11 @@ test('faults restart a node but never the first, and an interrupted soak is judg
   const interruption = new AbortController();
   const flags = ['--for', '15m', '--fault-every', '1s', '--seed', '1', '--out', out];
   const soaking = orreryHere(['soak', scenario(folder, 'steady', 2), ...flags], { folder }, interruption.signal);
-  const lives = async (): Promise<string[]> =>
-    (await Array.fromAsync(readLines(out))).flatMap((line) => (line.kind === 'node' ? [`${line.node}#${line.incarnation}`] : []));
+  const lives = async (): Promise<string[]> => {
+    const sampled = [];
+    for await (const line of readLines(out)) if (line.kind === 'node') sampled.push(`${line.node}#${line.incarnation}`);
+    return sampled;
+  };
   try {
     const secondLife = journalPath(join(out, 'networks', 'steady', 'nodes', 'steady-01'), 1);
     await expect.poll(() => existsSync(secondLife), waiting).toBe(true);
