@@ -9,7 +9,7 @@ import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { repositoryRoot } from './tidy/sources.ts';
 
-const scripts = ['test/run.mjs', 'test/support/reporter.ts', 'test/operator/threat-table.ts'];
+const scripts = ['test/run.mjs', 'test/support/reporter.ts', 'test/support/longest-first.ts', 'test/operator/threat-table.ts'];
 const settings = ['vitest.config.ts', 'vitest.long.config.ts', 'tsconfig.json', '.oxlintrc.json'];
 let folder = '';
 
