@@ -67,11 +67,11 @@ function covered(ast: SchemaAST.AST, nested: Undeclared): Accepts | undefined {
 const checked = (accepts: Accepts, ast: SchemaAST.AST): Accepts =>
   filtersOf(ast.checks).reduce<Accepts>((before, filter) => (value) => before(value) && filter.run(value, ast, {}) === undefined, accepts);
 
-const filtersOf = (checks: readonly SchemaAST.Check<unknown>[] = []): readonly SchemaAST.Filter<unknown>[] =>
+export const filtersOf = (checks: readonly SchemaAST.Check<unknown>[] = []): readonly SchemaAST.Filter<unknown>[] =>
   checks.flatMap((check) => (check._tag === 'Filter' ? [check] : filtersOf(check.checks)));
 
 /** The metadata of one of effect's built-in checks: its id and its bounds. */
-const representationOf = ({ annotations }: SchemaAST.Filter<unknown>) =>
+export const representationOf = ({ annotations }: SchemaAST.Filter<unknown>) =>
   (annotations?.['representation'] ?? {}) as { readonly id?: string; readonly payload?: Readonly<Record<string, number>> | null };
 
 const bounds = new Set(['effect/schema/isGreaterThanOrEqualTo', 'effect/schema/isLessThanOrEqualTo', 'effect/schema/isBetween']);

@@ -3,10 +3,14 @@ import { Ajv2020 } from 'ajv/dist/2020.js';
 import * as Schema from 'effect/Schema';
 import { describe, expect, it } from 'vitest';
 import { refusalStatuses } from '../../src/kernel/admission.ts';
-import { toHex } from '../../src/kernel/bytes.ts';
+import { fromHex, toHex } from '../../src/kernel/bytes.ts';
 import { encode } from '../../src/kernel/codec.ts';
+import type { ValueMap } from '../../src/kernel/codec.ts';
 import { shippedOperations, NodeClient } from '../../src/client/node-client.ts';
-import { jsonToValue } from '../../src/platform/json-value.ts';
+import { describeValues } from '../../src/node/control/json-schemas.ts';
+import { jsonOf, jsonToValue } from '../../src/platform/json-value.ts';
+import { AmountSchema } from '../../src/protocols/ledger/amounts.ts';
+import { SignatureSchema } from '../../src/protocols/simplex/votes.ts';
 import { breakingChanges } from './breaking-changes.ts';
 import { frozenIn, nodeApiFile, peerApiFile, requestsOf, textIn } from './descriptions.ts';
 import { currentKinds, extendCatalogue, frozenVersions, latestOf } from './event-catalogue.ts';
@@ -50,6 +54,18 @@ describe('the description', () => {
     for (const [code, status] of Object.entries(refusalStatuses)) {
       const response = frozen.components.responses[responses[status]!.$ref!.split('/').at(-1)!];
       expect(response).toMatchObject({ 'x-code': code, headers: { 'Retry-After': {} } });
+    }
+  });
+
+  it('takes the bytes that the node takes: by their length, and an amount only from 2^53 on', () => {
+    const ofAnyLength = Array.from({ length: 99 }, (_, length) => new Uint8Array(length).fill(1));
+    const aroundPowers = Array.from({ length: 256 }, (_, bits) => 1n << BigInt(bits)).flatMap((power) => [power - 1n, power])
+      .map((amount) => fromHex(amount.toString(16).padStart(64, '0')));
+    const values: ValueMap[] = [{}, ...[...ofAnyLength, ...aroundPowers].map((field) => ({ field }))];
+    for (const field of [AmountSchema, SignatureSchema, Schema.optionalKey(SignatureSchema), Schema.Uint8Array]) {
+      const input = Schema.Struct({ field });
+      const [isDescribed, isTaken] = [new Ajv2020().compile(describeValues({ input }).schemas['input']!), Schema.is(input)];
+      expect(values.filter((value) => isDescribed(jsonOf(value)) !== isTaken(value))).toEqual([]);
     }
   });
 

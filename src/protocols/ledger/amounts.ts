@@ -18,8 +18,11 @@ export const least = (a: Unsigned, b: Unsigned): Unsigned => (isLess(a, b) ? a :
 export const shareOf = (amount: Unsigned, part: Unsigned, whole: Unsigned = wholeBps): Unsigned =>
   present(checkedScale(amount, part, whole), 'a share within the supply');
 
+/** For descriptions in JSON Schema: 64 hexadecimal digits that are at least 2^53, which is 50 zeros, a two and 13 zeros. */
+const hexPattern = '^(?:0{0,49}[1-9a-f]|0{50}[2-9a-f])[0-9a-f]*$';
+
 const WideSchema = Schema.Uint8Array.check(
-  Schema.isMinLength(32), Schema.isMaxLength(32), Schema.makeFilter((bytes: Uint8Array) => isUnsigned(bytes)),
+  Schema.isMinLength(32), Schema.isMaxLength(32), Schema.makeFilter((bytes: Uint8Array) => isUnsigned(bytes), { hexPattern }),
 );
 
 /** An `Unsigned` on the wire, in its one form. */
