@@ -59,6 +59,7 @@ export class ControlClient<Operations extends OperationDefinitions = Record<neve
   constructor(address: string, options: ClientOptions & { readonly operations?: Operations } = {}) {
     const url = URL.parse(address);
     if (url?.protocol !== 'http:' && url?.protocol !== 'https:') throw new TypeError('the address of a node is like http://127.0.0.1:7070');
+    if (/[^\x20-\x7e]/u.test(options.token ?? '')) throw new TypeError('the token must be printable ASCII, without a line break');
     this.address = url.origin + url.pathname.replace(/\/$/u, '');
     this.#options = options;
     this.#operations = options.operations ?? {};
@@ -162,6 +163,11 @@ export class ControlClient<Operations extends OperationDefinitions = Record<neve
           request.destroy();
         }).on('end', () =>
           done({ status: response.statusCode ?? 0, retryAfter: response.headers['retry-after'], text: Buffer.concat(parts).toString() }));
+      });
+      // Without a listener, Node closes the request after the status 101 and reports nothing.
+      request.on('upgrade', (_, socket) => {
+        socket.destroy();
+        done({ status: 101, retryAfter: undefined, text: '' });
       });
       const late = setTimeout(() => request.destroy(new Error(`no response within ${timeoutMs / 1_000} s`)), timeoutMs);
       request.on('error', lost).on('close', () => clearTimeout(late)).end(body);

@@ -29,7 +29,7 @@ const configurationBytesMax = 1_048_576;
 export function readControlAddresses(place: string): ControlAddressesRead {
   if (/^https?:\/\//u.test(place) && URL.canParse(place)) return read([{ address: new URL(place).origin }]);
   if (statSync(place, { throwIfNoEntry: false })?.isDirectory() === true) return ofFolder(place);
-  if (controlAddressOf(place) !== undefined) return read([{ address: `http://${place}` }]);
+  if (controlAddressOf(place) !== undefined && URL.canParse(`http://${place}`)) return read([{ address: `http://${place}` }]);
   return { kind: 'refused', words: `${place} is neither an address such as 127.0.0.1:7070 nor the folder of a deployment` };
 }
 

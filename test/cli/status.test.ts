@@ -112,4 +112,8 @@ it('names whoever does not answer, or wants to see a token', async () => {
   expect(await orrery(['status', 'nowhere'])).toEqual({
     exitCode: 2, results: [], words: ['orrery: nowhere is neither an address such as 127.0.0.1:7070 nor the folder of a deployment'],
   });
+  expect(await orrery(['status', '127.0.0.256:7070'])).toMatchObject({ exitCode: 2 });
+  const folder = temporaryFolder();
+  writeFileSync(join(folder, 'node.yaml'), 'roster: roster.yaml\nid: worker-00\ncontrol: 127.0.0.256:7070\n');
+  expect(await orrery(['status', folder])).toMatchObject({ exitCode: 20, words: [expect.stringContaining('has a malformed address')] });
 });

@@ -43,4 +43,5 @@ it('a silent node may have done a change, and a closed port has not', async () =
   server.close();
   await expect(new NodeClient(address).startTraining()).rejects.toMatchObject({ reason: 'ECONNREFUSED', mayHaveBeenDone: false });
   expect(() => new NodeClient('localhost:7070')).toThrow('is like http://127.0.0.1:7070');
+  expect(() => new NodeClient(address, { token: 'sesame\n' })).toThrow('without a line break');
 });

@@ -42,6 +42,7 @@ export const scripts: readonly (readonly [title: string, replies: readonly Reply
   ['a missing token', [reply(401, { _tag: 'Unauthorized', message: 'Send it.' })], undone('Unauthorized', { words: 'Send it.' })],
   ['a failed probe', [reply(503, { _tag: 'Unwell', checks: [{ name: 'disk', passes: false, words: '' }] })], undone('Unwell')],
   ['a redirect is not followed', [reply(307, '', { Location: '/0/elsewhere' })], undone('Refused', { status: 307 })],
+  ['nor is a change of protocol', [reply(101, '', { Connection: 'Upgrade', Upgrade: 'websocket' })], undone('Refused', { status: 101 })],
   ['a page is no answer', [reply(200, '<html>')], unsure('BadAnswer')],
   ['nor is a result without its fields', [reply(200, { result: { node: 'validator-00' } })], unsure('BadAnswer')],
   ['nor are malformed bytes', [reply(200, { result: { ...possession, proof: { $bytes: 'xy' } } })], unsure('BadAnswer')],

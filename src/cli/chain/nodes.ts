@@ -51,6 +51,7 @@ export class Validator {
 
   async #call<Asked extends Name>(name: Asked, input: ValueMap, withToken: boolean, signal: AbortSignal): Promise<OperationResults[Asked]> {
     const { address, tokenFile } = this.#place;
+    if (!URL.canParse(address)) throw new ChainFailed('unavailable', 'unreachable', `${this.name} has a malformed address`);
     const token = withToken && tokenFile !== undefined ? readToken(tokenFile) : undefined;
     if (token?.kind === 'refused') throw new CommandRefused(problemText(token.problem));
     const patience = { ...(name === 'chain.status' && statusPatience), ...(!withToken && { waitMsMax: 0 }) };

@@ -61,6 +61,7 @@ function tokenIn(file: string | undefined): string | undefined {
 async function answerOf({ address, node, data }: ControlledPlace, token: string | undefined): Promise<Answer> {
   const who = node === undefined ? address : `${node} at ${address}`;
   const none = (words: string): Answer => ({ kind: 'none', words: `${who} ${words}` });
+  if (!URL.canParse(address)) return none('has a malformed address');
   try {
     return { kind: 'status', status: await new ControlClient(address, { token, ...patience }).status() };
   } catch (error) {

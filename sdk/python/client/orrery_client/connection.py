@@ -39,7 +39,7 @@ def _from_json(fields: Dict[str, Any]) -> Any:
 def _object_in(text: str, is_escaped: bool = False) -> Optional[Dict[str, Any]]:
     try:
         value = json.loads(text, object_hook=_from_json if is_escaped else None)
-    except (ValueError, TypeError, RecursionError):
+    except (ValueError, TypeError, OverflowError, RecursionError):
         return None
     return value if isinstance(value, dict) else None
 
