@@ -34,7 +34,7 @@ async function idleClient(program: string): Promise<string> {
   const { folder } = await writeLiveNetwork(temporaryFolder(), { settings });
   writeFileSync(join(folder, 'token'), token, { mode: 0o600 });
   startNode(program, join(folder, 'client-00.yaml'));
-  await vi.waitFor(() => new NodeClient(`http://${control}`).health(), patiently);
+  await vi.waitFor(async () => expect((await new NodeClient(`http://${control}`).status()).phase).toBe('resting'), patiently);
   return `http://${control}`;
 }
 
@@ -131,7 +131,10 @@ it('the examples of the manual print what their comments say, and both clients r
   const answer = await fetch(url!, { method: 'POST', body: body!, headers: { 'content-type': 'application/json' } });
   expect(await answer.json()).toMatchObject({ result: { block: { header: first.block.header } } });
 
-  const signatures = `print(NodeClient("${address}").chain_block(height=1)["certificate"]["signatures"][0].hex())`;
+  // The newest final block has a certificate of its own, which the first may lack.
+  const { height } = await node.call('chain.status', {});
+  const { certificate } = await node.call('chain.block', { height });
+  const signatures = `print(NodeClient("${address}").chain_block(height=${height})["certificate"]["signatures"][0].hex())`;
   expect(await runPython(`from orrery_client import NodeClient\n${signatures}`))
-    .toBe(`${Buffer.from(first.certificate!.signatures[0]!).toString('hex')}\n`);
+    .toBe(`${Buffer.from(certificate!.signatures[0]!).toString('hex')}\n`);
 });

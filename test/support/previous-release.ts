@@ -6,7 +6,7 @@ import type { TestContext } from 'vitest';
 import { repositoryRoot } from '../tidy/sources.ts';
 import { temporaryFolder } from './temporary-folder.ts';
 
-const commit = '9957945';
+const commit = '99579456712e9c51d511080b474a3627087ec1d7';
 
 /** A folder with its `bin`, `src` and `scenarios`, which lasts for one test. Skips the test in a clone without that commit. */
 export function previousRelease({ skip }: Pick<TestContext, 'skip'>): string {
