@@ -20,13 +20,13 @@ function digitsOf({ checks }: SchemaAST.AST): JsonObject {
 }
 
 /** Effect's parts that have parts can map them, which its types do not say. */
-type Part = SchemaAST.AST & { readonly recur?: (change: (part: SchemaAST.AST) => SchemaAST.AST) => SchemaAST.AST };
+type Mappable = SchemaAST.AST & { readonly recur?: (change: (part: SchemaAST.AST) => SchemaAST.AST) => SchemaAST.AST };
 
 /** A part with an identifier must stay one object, or it becomes several components. */
 const rewritten = new WeakMap<SchemaAST.AST, SchemaAST.AST>();
 
 /** Effect would describe bytes as base64, and without their checks. */
-function withHexBytes(ast: Part): SchemaAST.AST {
+function withHexBytes(ast: Mappable): SchemaAST.AST {
   const rewrite = (): SchemaAST.AST => {
     if (ast._tag !== 'Declaration' || ast.run !== Schema.Uint8Array.ast.run) return ast.recur?.(withHexBytes) ?? ast;
     const bytes = Schema.Struct({ $bytes: Schema.String.check(Schema.makeFilter(() => true, { toJsonSchema: () => digitsOf(ast) })) });
