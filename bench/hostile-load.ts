@@ -6,7 +6,9 @@ import type { ListenerName } from '../test/support/flooding-program.ts';
 import type { Figure } from './figure.ts';
 import { spreadOf } from './spread.ts';
 
-const [loadMs, deadlineMs] = [2_500, 1_000];
+/** A shorter load would measure only the bursts that the limits allow. After 18 s the WebSocket listener would ban the dialling clients. */
+const loadMs = 10_000;
+const deadlineMs = 1_000;
 
 /** Asks at fixed times. A question counts from its due time, so that a stalled process cannot hide a delay. */
 async function shareOf(client: Client, everyMs: number, redials: boolean): Promise<number> {
@@ -32,6 +34,8 @@ export async function hostileLoadFigures(loads = loadsOfListeners): Promise<read
       const listener = await openFloodedListener(name);
       try {
         const attempts = await listener.flood(kind);
+        // Keys connect one after the other, and the load is not under way before they have.
+        while (attempts() < 30) await sleep(20);
         // The tunnel's listener has a thousand places, which take two seconds to fill.
         if (name === 'tunnel' && (kind === 'eclipse' || kind === 'slowloris')) await sleep(2_000);
         const shares = await Promise.all(listener.clients.map((client, index) => shareOf(client, index < 4 ? 50 : 250, index >= 4)));

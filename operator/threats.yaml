@@ -53,7 +53,7 @@ boundaries:
           test/node/host/hostile-input.test.ts: ['strangers who knock without end do not fill the disk, and are all counted']
           test/node/transport/hostile.long.test.ts: ['serves honest peers, old and new, and keeps its memory']
           test/simulator/floods.test.ts: ['leave honest peers 95 % of their service, and less than half without the guard']
-          test/node/flooded-doors.long.test.ts:
+          test/node/flooded-listeners.long.test.ts:
             - '%s under %s answers 19 in 20 questions of connected and of dialling clients'
       - id: link-beyond-role
         category: elevation of privilege

@@ -48,7 +48,8 @@ export const guardLimits: GuardLimits = {
   connectionsOfAddress: { perSecond: 50, burst: 500 },
   connectionsOfPeer: { perSecond: 5, burst: 50 },
   handshakeBudgets: {
-    suspect: { perSecond: 20, burst: 100 }, unknown: { perSecond: 50, burst: 200 }, greylisted: { perSecond: 10, burst: 100 },
+    // As much as one known address may use, since a starved or paused node fails the handshakes of honest peers too.
+    suspect: { perSecond: 50, burst: 500 }, unknown: { perSecond: 50, burst: 200 }, greylisted: { perSecond: 10, burst: 100 },
   },
   handshakesOfNetwork: { perSecond: 0.05, burst: 2 },
   offencesOfAddress: { perSecond: 0.5, burst: 10 },

@@ -174,7 +174,6 @@ function registryOf(
     }
     for (const measure of from.measures ?? []) measures.add(measure.name, measure, measure, owner);
   };
-  contribute({ name: 'flood', measures: [honestService] }, 'the fault flood');
   for (const role of [...own, ...besideOwn(definitions, own)]) {
     roles.add(role.name, role, role, `role ${role.name}`);
     contribute(role, `role ${role.name}`);
@@ -189,6 +188,8 @@ function registryOf(
       contribute(protocol, `protocol ${protocol.name}`);
     }
   }
+  // A program may have had a measure of this name before the fault `flood` brought one.
+  if (!measures.has(honestService.name)) measures.add(honestService.name, honestService, honestService, 'the fault flood');
   // Systems may open their rounds alike, and close them differently.
   const counting = systems.flatMap((system) => system.progress ?? []).filter(({ opened }) => records.has(opened));
   const progress = counting.find(({ closed }) => records.has(closed)) ?? counting[0];

@@ -17,7 +17,7 @@ import type { JournalEntry } from '../node/host/journal-entry.ts';
 import type { DeviceLimits } from '../node/host/node-device.ts';
 import type { NodeReport, Standing } from '../node/host/orders.ts';
 import type { NodeWatcher } from '../node/host/watcher.ts';
-import type { TransportOptions } from '../node/transport/options.ts';
+import type { TransportLimits, TransportOptions } from '../node/transport/options.ts';
 import { startTransport } from '../node/transport/start-transport.ts';
 import type { Peer } from '../node/transport/transport.ts';
 import { spokenWith } from '../node/transport/versions.ts';
@@ -82,6 +82,7 @@ export async function beginLife(network: LiveNetwork, options: LifeOptions): Pro
       startTransport: (events, mayTalk) =>
         startTransport({
           id: specification.id, secret: folder.secret, peers, medium, events, blobs, mayTalk,
+          limits: isDeployed ? {} : limitsUnder(scenario.faults),
           protocols: spokenWith(specification.config, specification.role.protocols), ...transportOptions,
         }),
     });
@@ -96,6 +97,12 @@ export async function beginLife(network: LiveNetwork, options: LifeOptions): Pro
     folder.close();
     throw error;
   }
+}
+
+/** The fault injector alters frames at their sender. As in the simulator, that node is neither slowed down nor greylisted for them. */
+export function limitsUnder(faults: LiveNetwork['scenario']['faults']): Partial<TransportLimits> {
+  const alters = faults.some(({ effect }) => effect.kind === 'link' && (effect.link.tamper ?? 0) + (effect.link.corrupt ?? 0) > 0);
+  return alters ? { refusalsOfPeer: { perSecond: 1e9, burst: 1e9 } } : {};
 }
 
 const randomWords = new Uint32Array(512);

@@ -72,6 +72,17 @@ describe('the guard of a node', () => {
     expect([guard.isGreylisted('peer-00'), connect(guard, 'peer-00', '192.0.2.1')]).toEqual([false, 'in']);
   });
 
+  it('lets fifty peers of one address in at once, after the dials that they gave up while it was paused', () => {
+    fc.assert(fc.property(fc.nat(450), (givenUp) => {
+      const guard = new Guard(guardLimits, 50, () => 0);
+      guard.locate('peer-0', '192.0.2.1');
+      for (let dial = 0; dial < givenUp; dial += 1) failFrom(guard, '192.0.2.1');
+      const all = Array.from({ length: 50 }, () => guard.begin('192.0.2.1'));
+      expect(all.filter((begun) => typeof begun === 'string' || begun.evicted !== undefined)).toEqual([]);
+      expect(all.flatMap((begun, index) => guard.prove(`peer-${index}`, (begun as Begun).ticket) ?? [])).toEqual([]);
+    }), { numRuns: 10, examples: [[450]] });
+  });
+
   it('greylists a peer that keeps offending, at every address, for a minute', () => {
     const { guard, clock } = guarded();
     expect(Array.from({ length: 12 }, () => guard.offend('peer-00')).indexOf(true)).toBe(guardLimits.offencesOfPeer.burst);
@@ -119,7 +130,7 @@ describe('the allowance of a peer', () => {
   });
 });
 
-it('a full door evicts the oldest connection of the most crowded network, and spared ones last', () => {
+it('a full listener evicts the oldest connection of the most crowded network, and spared ones last', () => {
   const waiting = ['192.0.2.1', '2001:db8:1:100::', '198.51.100.1', '2001:db8:1:200::'];
   expect(mostCrowded(waiting, networkOf)).toBe('2001:db8:1:100::');
   expect(mostCrowded(waiting, networkOf, (one) => one.includes(':'))).toBe('192.0.2.1');

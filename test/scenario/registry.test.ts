@@ -24,6 +24,12 @@ describe('the registry', () => {
     expect(words.sections.size).toBe(0);
   });
 
+  it('prefers the measure of a program to that of the fault flood', () => {
+    const measure = { ...training.measures[0]!, name: 'honest-service' };
+    const own = defineRole({ ...worker, name: 'other', measures: [measure] });
+    expect(createRegistry(systemsOf(roles), [own]).measures.get('honest-service')).toEqual(measure);
+  });
+
   it.each([
     ['a role', () => [worker, defineRole({ ...worker })], /the role "worker"/u],
     [

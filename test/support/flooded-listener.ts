@@ -1,7 +1,7 @@
 /**
- * A door on loopback with honest clients, and a second process that floods it.
+ * A listener on loopback with honest clients, and a second process that floods it.
  *
- * Behind the libp2p and WebSocket doors is a live node with a journal on disk, whose role answers questions. The tunnel's listener echoes.
+ * Behind the libp2p and WebSocket listeners is a live node with a journal on disk, whose role answers questions. The tunnel's echoes.
  */
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
@@ -32,7 +32,7 @@ import { listen } from '../../src/tunnel/carriers/listen.ts';
 import { asking, startAnswerer } from './answering-node.ts';
 import type { ListenerName, Order } from './flooding-program.ts';
 
-/** The kinds of load that have a meaning at each door. */
+/** The kinds of load that have a meaning at each listener. */
 export const loadsOfListeners: Readonly<Record<ListenerName, readonly FloodKind[]>> = {
   libp2p: floodKinds,
   websocket: ['sybil', 'eclipse', 'slowloris', 'replay', 'dials', 'oversize', 'duplicates', 'forgeries'],
@@ -47,14 +47,14 @@ export interface Client {
 
 export interface FloodedListener {
   readonly clients: readonly Client[];
-  /** The door's refusals, by reason. */
+  /** The listener's refusals, by reason. */
   refused(): Readonly<Record<string, number>>;
   /** Resolves when the load has begun, to a count of its attempts. */
   flood(kind: FloodKind): Promise<() => number>;
   close(): Promise<void>;
 }
 
-/** Those of a door and its clients. Each door reads its own. */
+/** Those of a listener and its clients. Each listener reads its own. */
 type Limits = Partial<TransportLimits & Pick<CarrierLimits, 'openMs'>>;
 type Cleanups = (() => unknown)[];
 type Opened = Pick<FloodedListener, 'refused'> & Pick<Order, 'port' | 'address' | 'blob'> & {
@@ -63,7 +63,7 @@ type Opened = Pick<FloodedListener, 'refused'> & Pick<Order, 'port' | 'address' 
 };
 
 const clientCount = 8;
-const secretOf = (node: NodeId): Uint8Array => sha256Node(encode(['a flooded door', node]));
+const secretOf = (node: NodeId): Uint8Array => sha256Node(encode(['a flooded listener', node]));
 const peerOf = (id: NodeId, addresses: string[] = []): Peer => ({ id, publicKey: ed25519Node.signerOf(secretOf(id)).publicKey, addresses });
 const server = makeNodeId('answerer', 0);
 const members = [0, 1, 2, 3].map((index) => makeNodeId('member', index));
@@ -100,7 +100,7 @@ async function clientOf(to: NodeId, start: (events: TransportEvents) => Promise<
   };
 }
 
-async function openNode(door: ListenerName, limits: Limits, cleanups: Cleanups): Promise<Opened> {
+async function openNode(name: ListenerName, limits: Limits, cleanups: Cleanups): Promise<Opened> {
   const folder = mkdtempSync(join(tmpdir(), 'orrery-flood-'));
   cleanups.push(() => rmSync(folder, { recursive: true }));
   const honest = Array.from({ length: clientCount + 1 }, (_, index) => makeNodeId('client', index));
@@ -113,7 +113,7 @@ async function openNode(door: ListenerName, limits: Limits, cleanups: Cleanups):
   });
   const node = await startAnswerer({
     id: server, folder, peers, blobs, pinned: [blob],
-    startTransport: (events) => (door === 'libp2p'
+    startTransport: (events) => (name === 'libp2p'
       ? libp2p(server, peers, events)
       : WebSocketTransport.start({ listen: { host: '127.0.0.1', port: 0 }, events, blobs, protocols, limits })),
   });
@@ -122,7 +122,7 @@ async function openNode(door: ListenerName, limits: Limits, cleanups: Cleanups):
   return {
     address, blob, port: Number(/(?:tcp\/|1:)(\d+)/u.exec(address)![1]),
     refused: () => Object.fromEntries(node.counters.rejected),
-    client: (index, port) => (door === 'libp2p'
+    client: (index, port) => (name === 'libp2p'
       ? clientOf(server, (events) => libp2p(honest[index]!, [peerOf(server, [`/ip4/127.0.0.1/tcp/${port}`])], events), cleanups)
       : clientOf(`ws://127.0.0.1:${port}/ws`, (events) => WebSocketTransport.start({ events, blobs, protocols, limits }), cleanups)),
   };
@@ -186,11 +186,11 @@ async function overhear(opened: Opened): Promise<string> {
   return Buffer.concat(heard).toString('hex');
 }
 
-export async function openFloodedListener(door: ListenerName, limits: Limits = {}): Promise<FloodedListener> {
+export async function openFloodedListener(name: ListenerName, limits: Limits = {}): Promise<FloodedListener> {
   const child = fork(join(import.meta.dirname, 'flooding-program.ts'), { execArgv: [] });
   const [ready, gone] = [once(child, 'message'), once(child, 'exit')];
   const cleanups: Cleanups = [];
-  const opened = await (door === 'tunnel' ? openTunnel(limits, cleanups) : openNode(door, limits, cleanups));
+  const opened = await (name === 'tunnel' ? openTunnel(limits, cleanups) : openNode(name, limits, cleanups));
   const recorded = await overhear(opened);
   const clients = await Promise.all(Array.from({ length: clientCount }, (_, index) => opened.client(index, opened.port)));
   await Promise.all([ready, ...clients.map((client) => client.ask())]);
@@ -200,7 +200,7 @@ export async function openFloodedListener(door: ListenerName, limits: Limits = {
       const { port, address, blob } = opened;
       let attempts = 0;
       child.on('message', (count: number) => (attempts = count));
-      child.send({ door, kind, port, address, blob, recorded, members: members.map((id) => toHex(secretOf(id))) } satisfies Order);
+      child.send({ name, kind, port, address, blob, recorded, members: members.map((id) => toHex(secretOf(id))) } satisfies Order);
       await once(child, 'message');
       return () => attempts;
     },

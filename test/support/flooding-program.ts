@@ -1,5 +1,5 @@
 /**
- * A program that puts one kind of load on a door on loopback, until its parent ends it or leaves.
+ * A program that puts one kind of load on a listener on loopback, until its parent ends it or leaves.
  *
  * It is sent one `Order`, and reports the number of its attempts several times a second. Strangers call from 127.1.0.0/16.
  */
@@ -21,10 +21,10 @@ import { RawPeer } from './raw-peer.ts';
 export type ListenerName = 'libp2p' | 'websocket' | 'tunnel';
 
 export interface Order {
-  readonly door: ListenerName;
+  readonly name: ListenerName;
   readonly kind: FloodKind;
   readonly port: number;
-  /** The multiaddr of a libp2p door. */
+  /** The multiaddr of a libp2p listener. */
   readonly address: string;
   /** Secrets of keys in the roster, and the first bytes of an honest connection, in hexadecimal. */
   readonly members: readonly string[];
@@ -40,7 +40,7 @@ const ignore = (): void => {};
 const addressOf = (number: number, networks: number): string =>
   `127.1.${number % networks}.${1 + (Math.floor(number / networks) % 250)}`;
 
-/** New connections a second, at most. No door serves new clients while it has more connections than it can refuse. */
+/** New connections a second, at most. No listener serves new clients while it has more connections than it can refuse. */
 const connectionsPerSecond = 500;
 let nextTurnMs = 0;
 
@@ -77,10 +77,10 @@ const asked = envelope({ kind: 'Asked', number: 0 });
 const forged = envelope({ kind: 'Sworn' }, `58${'66'.repeat(31)}${randomBytes(31).toString('hex')}00`);
 const frames = '/orrery/asking/1';
 
-/** Goes through the handshake of a door as far as a stranger can. At a WebSocket door it then stays, and says nothing. */
+/** Goes through the handshake of a listener as far as a stranger can. At a WebSocket listener it then stays, and says nothing. */
 async function shakeHands(order: Order, from: string): Promise<unknown> {
-  if (order.door === 'websocket') return closed(webSocket(order, from));
-  if (order.door === 'tunnel') {
+  if (order.name === 'websocket') return closed(webSocket(order, from));
+  if (order.name === 'tunnel') {
     const socket = connectSecurely({ socket: call(order, from), rejectUnauthorized: false }).on('error', ignore).resume();
     return closed(socket.end('GET / HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n'));
   }
@@ -137,12 +137,12 @@ function pourOverWebSockets(order: Order, packet: Uint8Array): void {
 }
 
 function sendFrames(order: Order, frame: Uint8Array): unknown {
-  if (order.door === 'libp2p') return asMembers(order, 1, (connection) => pour(connection, () => frame));
+  if (order.name === 'libp2p') return asMembers(order, 1, (connection) => pour(connection, () => frame));
   return pourOverWebSockets(order, Buffer.concat([Uint8Array.of(1, 8), Buffer.from('asking/1'), frame]));
 }
 
 const loads: Readonly<Record<FloodKind, (order: Order) => unknown>> = {
-  sybil: (order) => repeat(order.door === 'websocket' ? 150 : 32, (number) => shakeHands(order, addressOf(number, 250))),
+  sybil: (order) => repeat(order.name === 'websocket' ? 150 : 32, (number) => shakeHands(order, addressOf(number, 250))),
   eclipse: (order) => repeat(1_200, (number) => closed(call(order, addressOf(number, 250)))),
   slowloris: (order) => repeat(1_200, (number) => {
     const socket = call(order, addressOf(number % 32, 32));
@@ -162,7 +162,7 @@ const loads: Readonly<Record<FloodKind, (order: Order) => unknown>> = {
     const stream = await connection.newStream([frames, '/orrery/directory/1', '/orrery/unknown/1'][attempts % 3]!);
     stream.abort(new Error('once more'));
   }),
-  oversize: (order) => sendFrames(order, new Uint8Array(order.door === 'libp2p' ? 100_000 : 2_000_000)),
+  oversize: (order) => sendFrames(order, new Uint8Array(order.name === 'libp2p' ? 100_000 : 2_000_000)),
   duplicates: (order) => sendFrames(order, asked),
   forgeries: (order) => sendFrames(order, forged),
 };

@@ -6,7 +6,7 @@ import { openFloodedListener } from '../support/flooded-listener.ts';
 import type { Client } from '../support/flooded-listener.ts';
 import type { ListenerName } from '../support/flooding-program.ts';
 
-/** The door, the load, and the refusal and its count which show that the load has met a control. Duplicates are not refused. */
+/** The listener, the load, and the refusal and its count which show that the load has met a control. Duplicates are not refused. */
 const cases: readonly (readonly [ListenerName, FloodKind, string, number])[] = [
   ['libp2p', 'sybil', 'stranger', 30], ['libp2p', 'eclipse', 'evicted', 1], ['libp2p', 'slowloris', 'evicted', 1],
   ['libp2p', 'replay', 'handshake', 30], ['libp2p', 'dials', 'handshake', 100], ['libp2p', 'wants', 'missingBlob', 110],
@@ -36,13 +36,13 @@ async function answersOf(client: Client, questions: number, redials: boolean): P
 }
 
 // Only Linux has all of 127.0.0.0/8 without being told.
-describe.skipIf(process.platform !== 'linux')('a flooded door on loopback', () => {
+describe.skipIf(process.platform !== 'linux')('a flooded listener on loopback', () => {
   it.each(cases)('%s under %s answers 19 in 20 questions of connected and of dialling clients', async (name, kind, refusal, count) => {
-    const door = await openFloodedListener(name, { ...patient, ...slowRates[kind] });
-    onTestFinished(() => door.close());
-    const attempts = await door.flood(kind);
-    while (attempts() < 30 || (door.refused()[refusal] ?? 0) < count) await sleep(20);
-    const answers = await Promise.all(door.clients.map((client, index) => answersOf(client, index < 4 ? 10 : 5, index >= 4)));
+    const listener = await openFloodedListener(name, { ...patient, ...slowRates[kind] });
+    onTestFinished(() => listener.close());
+    const attempts = await listener.flood(kind);
+    while (attempts() < 30 || (listener.refused()[refusal] ?? 0) < count) await sleep(20);
+    const answers = await Promise.all(listener.clients.map((client, index) => answersOf(client, index < 4 ? 10 : 5, index >= 4)));
     for (const group of [answers.slice(0, 4).flat(), answers.slice(4).flat()]) {
       expect(group.filter(Boolean).length / group.length).toBeGreaterThanOrEqual(0.95);
     }
