@@ -1,8 +1,9 @@
 /** The commands of docs/launch.md and docs/runbook.md, on live nodes; and the inventory against the folders of those nodes. */
+import { once } from 'node:events';
 import { cpSync, existsSync, globSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { basename, dirname, join } from 'node:path';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { systems } from '../../src/actors/systems.ts';
 import { inventoryOf, readInventory, scenarioAt } from '../../src/cli/launch/inventory.ts';
 import type { CheckResult } from '../../src/cli/launch/ready.ts';
@@ -19,15 +20,18 @@ import { isListed, writtenInFolder } from './written.ts';
 
 const patiently = { timeout: 400_000, interval: 1_000 };
 
-const isFree = (port: number): Promise<boolean> => new Promise((resolve) => {
-  const server = createServer().on('error', () => resolve(false)).listen(port, '127.0.0.1', () => server.close(() => resolve(true)));
-});
-
-/** The first of sixteen free ports, below those that the system hands out. */
-async function firstPort(): Promise<string> {
+/**
+ * Sixteen ports in a row, below those that the system hands out. Servers of the test hold them until `release`, and answer nothing, so
+ * that no request reaches another program.
+ */
+async function heldPorts(): Promise<{ port: string; release: () => Promise<unknown> }> {
   for (;;) {
     const first = 20_000 + 16 * Math.floor(Math.random() * 700);
-    if ((await Promise.all(Array.from({ length: 16 }, (_, index) => isFree(first + index)))).every(Boolean)) return String(first);
+    const servers = Array.from({ length: 16 }, (_, index) => createServer((socket) => socket.destroy()).listen(first + index, '127.0.0.1'));
+    const release = () => Promise.all(servers.map((server) => new Promise((resolve) => server.close(resolve))));
+    const begun = await Promise.allSettled(servers.map((server) => once(server, 'listening')));
+    onTestFinished(async () => void await release());
+    if (begun.every(({ status }) => status === 'fulfilled')) return { port: String(first), release };
   }
 }
 
@@ -45,6 +49,11 @@ async function expectListed(deployment: string): Promise<string[]> {
   return written.map(({ name }) => name);
 }
 
+/** A busy node may miss the five seconds that a command gives it. */
+async function untilItPasses(words: readonly string[], folder: string): Promise<void> {
+  await expect.poll(async () => (await orreryHere(words, { folder })).exitCode, patiently).toBe(0);
+}
+
 const blocking = (stdout: string): string[] => (JSON.parse(stdout) as { checks: CheckResult[] }).checks
   .filter(({ status, waiver }) => status !== 'passed' && waiver === null).map(({ name }) => name);
 
@@ -55,7 +64,8 @@ test('the steps of the manual lead a chain from no-go to go', async () => {
   writeFileSync(join(folder, 'package.json'), '{}');
   writeFileSync(join(folder, 'operator.yaml'), blocksOf('launch', 'yaml')[0]!);
   expect(await orrery(...init!)).toMatchObject({ exitCode: 0 });
-  expect(await orrery(...deploy!, '--port', await firstPort())).toMatchObject({ exitCode: 0 });
+  const { port, release } = await heldPorts();
+  expect(await orrery(...deploy!, '--port', port)).toMatchObject({ exitCode: 0 });
   limitJournals(join(folder, 'chain'));
   const check = async (...more: readonly string[]) => {
     const { exitCode, stdout } = await orrery(...ready!, '--seeds', '1', '--json', ...more);
@@ -63,10 +73,14 @@ test('the steps of the manual lead a chain from no-go to go', async () => {
   };
   expect(await check()).toEqual({ exitCode: 20, blocking: ['health', 'clocks', 'backup', 'soak', 'release', 'notices'] });
 
+  await release();
   const running = startOrrery(start!, { folder });
   const end = ended(running);
   try {
-    await expect.poll(async () => (await orrery('chain', 'transfer', 'validator-00', '1', '--from', 'alice')).exitCode, patiently).toBe(0);
+    // A node begins its journal after its control server listens.
+    const unstarted = () => globSync(join(folder, 'chain/*/*/data')).filter((data) => !existsSync(join(data, 'journal')));
+    await expect.poll(unstarted, patiently).toEqual([]);
+    await untilItPasses(['chain', 'transfer', 'validator-00', '1', '--from', 'alice'], folder);
     for (const words of [notice!, backup!]) expect(await orrery(...words)).toMatchObject({ exitCode: 0 });
     // Two hours are too long for a test, and a checkout is no release; ready.long.test.ts has that check.
     writeSoak(join(folder, soak!.at(-1)!));
@@ -81,11 +95,12 @@ test('the steps of the manual lead a chain from no-go to go', async () => {
 test('the commands of the runbook work on a deployed training', async () => {
   const project = new PrivateProject();
   const { folder } = project;
-  const [port, dataOf] = [await firstPort(), (id: string): string => project.path(`net/127.0.0.1/${id}/data`)];
+  const [{ port, release }, dataOf] = [await heldPorts(), (id: string): string => project.path(`net/127.0.0.1/${id}/data`)];
   project.write('package.json', '{}');
-  // On a busy machine, members with the usual timeout elect no leader.
+  // On a busy machine, members with the usual timeout elect no leader, and the first round does not wait for worker-00.
   const committee = { electionTimeout: '3s', heartbeatEvery: '500ms' };
-  project.write('clinic.yaml', JSON.stringify({ ...JSON.parse(clinic().replace('"aggregator":1', '"aggregator":3')), committee }));
+  const scenario = clinic({ joinTimeout: '300s' }).replace('"aggregator":1', '"aggregator":3');
+  project.write('clinic.yaml', JSON.stringify({ ...JSON.parse(scenario), committee }));
   await project.output(`deploy clinic.yaml --target systemd --out net --port ${port}`);
   cpSync(project.path('public.csv'), project.path('net/127.0.0.1/public.csv'));
   await project.consent('ada 007');
@@ -93,9 +108,11 @@ test('the commands of the runbook work on a deployed training', async () => {
     await project.output(`privacy enrol clinic.yaml ${dataOf(id)} --consent consents.jsonl --rows rows.csv`);
   }
   const ids = globSync('*/node.yaml', { cwd: project.path('net/127.0.0.1') }).map(dirname);
+  await release();
   const nodes = ids.map((id) => new NodeProcess(project.path(`net/127.0.0.1/${id}`), 'node', ['--start', 'stay']));
+  await Promise.all(nodes.map((node) => node.says(({ message }) => message.startsWith('listening on'))));
   await nodes[ids.indexOf('client-00')]!.says(({ message }) => message === 'client-finished');
-  await expect.poll(async () => (await project.orrery('status net')).exitCode, patiently).toBe(0);
+  await project.output('backup net --out backups/monday');
 
   const [oldKey, oldRoster] = [project.read('net/keys/worker-00.pem'), project.read('net/127.0.0.1/roster.json')];
   const [printed, stored]: [string[], string[]] = [[], []];
@@ -106,13 +123,17 @@ test('the commands of the runbook work on a deployed training', async () => {
       rmSync(project.path(words[0]!));
       continue;
     }
+    if (words[0] === 'status') {
+      await untilItPasses(words, folder);
+      continue;
+    }
     if (words[0] === 'restore') renameSync(dataOf('aggregator-00'), project.path('damaged'));
     const { exitCode, stdout, stderr } = await orreryHere(words[0] === 'deploy' ? [...words, '--port', port] : words, { folder });
     expect(exitCode, stderr).toBe(words[0] === 'ready' ? 20 : 0);
     printed.push(stdout);
   }
   expect(stored).toEqual(expect.arrayContaining(['personal-rows', 'model.safetensors', 'personal/key/ada']));
-  expect(printed[1]).toMatch(/^passed +secrets/mu);
+  expect(printed[0]).toMatch(/^passed +secrets/mu);
   expect(project.read('net/keys/worker-00.pem')).toBe(oldKey);
   expect(project.read('net/127.0.0.1/roster.json')).not.toBe(oldRoster);
   expect(readFileSync(join(dataOf('worker-01'), 'identity.pem'), 'utf8')).toBe(project.read('net/keys/worker-01.pem'));

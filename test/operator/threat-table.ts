@@ -28,7 +28,7 @@ export type Results = ReadonlyMap<string, readonly { readonly name: string; read
 /** The cited tests of the files that ran, which the runner did not know (`absent`) or skipped. */
 export function unconfirmed(table: ThreatTable, results: Results): { isAbsent: boolean; words: string }[] {
   return citationsOf(table).flatMap(({ id, file, title }) => {
-    const parts = title.split(/%[sdij#%]|\$\w+/u).map((part) => part.replaceAll(/[$()*+.?[\\\]^{|}]/gu, '\\$&'));
+    const parts = title.split(/%[sdifjoO#$%]|\$\w+(?:\.\w+)*/u).map((part) => part.replaceAll(/[$()*+.?[\\\]^{|}]/gu, '\\$&'));
     const tests = results.get(file)?.filter(({ name }) => new RegExp(`^${parts.join('.*')}$`, 'su').test(name));
     if (tests === undefined || tests.some(({ state }) => state !== 'skipped')) return [];
     const isAbsent = tests.length === 0;

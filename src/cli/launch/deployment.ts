@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import * as Option from 'effect/Option';
 import * as Schema from 'effect/Schema';
 import type { SystemDefinition } from '../../actors/system.ts';
+import { isLoopback } from '../../node/control/loopback.ts';
 import type { Peer } from '../../node/transport/transport.ts';
 import { orRefuse } from '../../platform/refused.ts';
 import { networkId } from '../../scenario/identity.ts';
@@ -31,6 +32,17 @@ export interface DeployedNode {
   /** Ports that Compose publishes, as `HOST:PORT:PORT`. */
   readonly published: readonly string[];
 }
+
+type ControlPort = { readonly isOpen: boolean; readonly address: string | undefined };
+
+/** The ports of Compose that may lead to a node's control server. A range, or the long syntax, counts as open to other machines. */
+export const controlPortsOf = ({ published, configuration: { control } }: DeployedNode): ControlPort[] => published.flatMap((text) => {
+  const [, host = '', port = '', target] = /^(?:(?:(.+):)?(\d*):)?(\d+)(?:\/tcp)?$/u.exec(text) ?? [];
+  if (control === undefined || text.endsWith('/udp') || (target !== undefined && Number(target) !== control.port)) return [];
+  const isOpen = !isLoopback(host.replaceAll(/[[\]]/gu, ''));
+  const address = `http://${isOpen ? '127.0.0.1' : host}:${port}`;
+  return [{ isOpen, address: port !== '' && URL.canParse(address) ? address : undefined }];
+});
 
 export interface Deployment {
   readonly folders: readonly string[];

@@ -46,23 +46,35 @@ export async function checkSimulation(
   return passed(`the scenario passes with ${counted(seeds, 'seed')}${set.length === 0 ? '' : `, changed by ${set.join(', ')}`}`);
 }
 
-export function checkBackups({ peers, loaded: { registry } }: Deployment, folders: readonly string[], ageUsMax: number): Outcome {
+const hasRule = ({ loaded: { registry } }: Deployment, id: string): boolean =>
+  registry.roles.get(parseNodeId(id)!.role)?.recovery !== undefined;
+
+/** It is a check of its own, so that its waiver does not excuse a missing or damaged backup of the other nodes. */
+export function checkRecovery(deployment: Deployment): Outcome {
+  const ids = deployment.peers.map(({ id }) => id).filter((id) => !hasRule(deployment, id));
+  if (ids.length === 0) return passed('every role can be backed up and restored');
+  const remedy = 'keep a copy of their keys, read in docs/recovery.md what they lose with a disk, and waive this check';
+  return failed([`the roles of ${someOf(ids)} can be neither backed up nor restored`], remedy);
+}
+
+/** A backup counts for a node only if `orrery restore` would take it. */
+export function checkBackups(deployment: Deployment, folders: readonly string[], ageUsMax: number): Outcome {
   const remedy = 'run `orrery backup`, and name its folder with --backup; give one for each machine';
+  const able = deployment.peers.filter(({ id }) => hasRule(deployment, id));
+  if (able.length === 0) return passed('no role here can be backed up');
   if (folders.length === 0) return unchecked('no backup was named', remedy);
   const backups = folders.map((folder) => ({ folder, ...describeBackup(folder) }));
-  const keys = new Set(backups.flatMap((backup) => (backup.kind === 'valid' ? backup.nodes.map(({ publicKey }) => publicKey) : [])));
-  const [able, unable] = [true, false]
-    .map((has) => peers.filter(({ id }) => (registry.roles.get(parseNodeId(id)!.role)?.recovery !== undefined) === has));
-  const lacking = able!.filter(({ publicKey }) => !keys.has(toHex(publicKey))).map(({ id }) => id);
+  const held = new Set(backups.flatMap((backup) => (backup.kind === 'valid' ? backup.nodes : []))
+    .filter(({ scenario }) => scenario === deployment.loaded.scenario.name).map(({ node, publicKey }) => `${node} ${publicKey}`));
+  const lacking = able.filter(({ id, publicKey }) => !held.has(`${id} ${toHex(publicKey)}`)).map(({ id }) => id);
   return unless([
     ...backups.flatMap((backup) => (backup.kind === 'refused' ? [backup.words] : [
       ...(backup.ageMs * 1_000 > ageUsMax ? [`${backup.folder} is older than ${timeWords(ageUsMax)}`] : []),
+      ...(backup.nodes.some(({ takenAtMs }) => takenAtMs > Date.now()) ? [`${backup.folder} is later than this machine's clock`] : []),
       ...(backup.isPrivate ? [] : [`${backup.folder} holds keys, and other users may enter it`]),
     ])),
-    ...(lacking.length === 0 ? [] : [`no backup holds ${someOf(lacking)} with the key of this roster`]),
-  ], remedy, unable!.length === 0 ? passed(`all ${peers.length} nodes are in backups that are whole, private and recent`) : unchecked(
-    `the roles of ${someOf(unable!.map(({ id }) => id))} have no backups`, 'keep a copy of their keys, and waive this check',
-  ));
+    ...(lacking.length === 0 ? [] : [`no backup holds ${someOf(lacking)} with the scenario and the key of this deployment`]),
+  ], remedy, passed(`${able.length} of ${deployment.peers.length} nodes are in backups that are whole, private and recent`));
 }
 
 const soakIn = Schema.decodeUnknownOption(Schema.fromJsonString(Schema.Struct({

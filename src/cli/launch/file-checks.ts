@@ -11,7 +11,7 @@ import { sha256Node } from '../../platform/sha256.ts';
 import { problemText } from '../../scenario/problems.ts';
 import { deploymentProblems } from '../../service/honoured.ts';
 import { readNetworkKey, readSecret, readToken } from '../../service/secret-file.ts';
-import { filesIn } from './deployment.ts';
+import { controlPortsOf, filesIn } from './deployment.ts';
 import type { DeployedNode, Deployment } from './deployment.ts';
 import { passed, someOf, unchecked, unless } from './outcome.ts';
 import type { Outcome } from './outcome.ts';
@@ -54,10 +54,11 @@ export function checkSecrets(deployment: Deployment): Outcome {
     : unchecked('Windows has no modes of files', 'check who may read the keys, and waive this check'));
 }
 
-function exposures({ file, runsIn, published, configuration: { id, control } }: DeployedNode): string[] {
+function exposures(node: DeployedNode): string[] {
+  const { file, runsIn, configuration: { id, control } } = node;
   if (runsIn === 'compose') {
-    return published.filter((port) => /:(\d+)$/u.exec(port)?.[1] === String(control?.port) && !/^(?:127\.|\[::1\]:)/u.test(port))
-      .map((port) => `Compose publishes the control server of ${id} to other machines, as ${port}`);
+    const isOpen = controlPortsOf(node).some((port) => port.isOpen);
+    return isOpen ? [`Compose publishes a port of ${id} that may open its control server: write it as 127.0.0.1:PORT:PORT`] : [];
   }
   if (control === undefined || isLoopback(control.host)) return [];
   if (runsIn === 'process') return [`${file} opens the control server at ${control.host}, where its token travels unencrypted`];

@@ -11,6 +11,7 @@ import { toleratedMs } from '../../service/clock-watch.ts';
 import { readControlAddresses } from '../../service/control-addresses.ts';
 import { readToken } from '../../service/secret-file.ts';
 import { CommandRefused } from '../command-refused.ts';
+import { controlPortsOf } from './deployment.ts';
 import type { DeployedNode, Deployment } from './deployment.ts';
 import { passed, someOf, unchecked, unless } from './outcome.ts';
 import type { Outcome } from './outcome.ts';
@@ -34,8 +35,9 @@ export interface Survey {
 const askedAtOnce = 16;
 
 /** Only addresses on this machine: a file of another machine names ports that another program may have here. */
-function addressesOf({ runsIn, published, configuration: { control, announce, data } }: DeployedNode): string[] {
-  if (runsIn === 'compose') return published.map((port) => `http://127.0.0.1:${port.split(':').at(-2)}`);
+function addressesOf(node: DeployedNode): string[] {
+  const { runsIn, configuration: { control, announce, data } } = node;
+  if (runsIn === 'compose') return controlPortsOf(node).flatMap(({ address }) => address ?? []);
   const isHere = announce.every((address) => isLoopback(address.split('/')[2] ?? '')) || existsSync(`${data}/node.lock`);
   if (runsIn === 'kubernetes' || control === undefined || !isHere) return [];
   const host = control.host === '0.0.0.0' || control.host === '::' ? '127.0.0.1' : control.host;

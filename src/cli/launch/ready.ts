@@ -8,7 +8,7 @@ import { exitCodes } from '../exit-codes.ts';
 import type { Surroundings } from '../surroundings.ts';
 import { readDeployment } from './deployment.ts';
 import type { Deployment } from './deployment.ts';
-import { checkBackups, checkRelease, checkSimulation, checkSoak } from './evidence-checks.ts';
+import { checkBackups, checkRecovery, checkRelease, checkSimulation, checkSoak } from './evidence-checks.ts';
 import { checkAbuseControls, checkControl, checkDisk, checkSecrets, checkSettings } from './file-checks.ts';
 import { checkClocks, checkHealth, survey } from './live-checks.ts';
 import { checkNotices } from './notices.ts';
@@ -61,6 +61,7 @@ function checksOf(flags: ReadyFlags, surroundings: Surroundings): Readonly<Recor
     disk: checkDisk,
     health: async (deployment) => checkHealth(await asked(deployment)),
     clocks: async (deployment) => checkClocks(await asked(deployment)),
+    recovery: checkRecovery,
     backup: (deployment) => checkBackups(deployment, flags.backup, backupAgeUs),
     soak: () => checkSoak(flags.soak, soakTimeUs),
     release: () => checkRelease(flags.release, flags.key),

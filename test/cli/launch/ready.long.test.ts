@@ -3,9 +3,9 @@ import { appendFileSync, chmodSync, copyFileSync, globSync, mkdirSync, readFileS
 import { join } from 'node:path';
 import { assert, expect, test } from 'vitest';
 import { systems } from '../../../src/actors/systems.ts';
-import { readDeployment } from '../../../src/cli/launch/deployment.ts';
+import { controlPortsOf, readDeployment } from '../../../src/cli/launch/deployment.ts';
 import type { Deployment } from '../../../src/cli/launch/deployment.ts';
-import { checkBackups, checkRelease, checkSoak } from '../../../src/cli/launch/evidence-checks.ts';
+import { checkBackups, checkRecovery, checkRelease, checkSoak } from '../../../src/cli/launch/evidence-checks.ts';
 import { checkAbuseControls, checkControl, checkDisk, checkSecrets, checkSettings } from '../../../src/cli/launch/file-checks.ts';
 import { checkClocks, checkHealth } from '../../../src/cli/launch/live-checks.ts';
 import type { Survey } from '../../../src/cli/launch/live-checks.ts';
@@ -71,6 +71,19 @@ test.each<[keyof typeof checks, string, () => void, RegExp, string?]>([
   expect(checks[name](await read())).toMatchObject({ status: 'failed', reasons: [expect.stringMatching(reason)] });
 });
 
+test('every form of a published port is read, and only a control port is asked', async () => {
+  await deployed('--target compose');
+  const { nodes: [node] } = await read();
+  const forms = [
+    ['127.0.0.2:81:7070/tcp', 'http://127.0.0.2:81'], ['[::1]:81:7070', 'http://[::1]:81'], ['127.0.0.1::7070', 'undefined'],
+    ['81:7070/tcp', 'open http://127.0.0.1:81'], ['127.example.org:81:7070', 'open http://127.0.0.1:81'], ['7070', 'open undefined'],
+    ['7000-7100:7000-7100', 'open undefined'], [String({ target: 7_070 }), 'open undefined'], ['4001:4001', ''], ['7070:7070/udp', ''],
+  ] as const;
+  expect(forms.map(([text]) => [
+    text, controlPortsOf({ ...node!, published: [text] }).map(({ isOpen, address }) => `${isOpen ? 'open ' : ''}${address}`).join(),
+  ])).toEqual(forms);
+});
+
 test('a committee needs a majority, a chain over two thirds of its stake, and both need several machines', async () => {
   await deployed('--target systemd --host a.test --host b.test --host c.test');
   const spread = await read();
@@ -98,7 +111,7 @@ test('only nodes that answer count as healthy, and only compared clocks as right
   ]).toEqual(['passed passed', 'unchecked unchecked', 'failed unchecked', 'failed failed']);
 });
 
-test('a backup must be whole, recent, private, and of all these nodes', async () => {
+test('a backup must be whole, recent, private, and of all nodes whose roles have a rule', async () => {
   await deployed();
   const deployment = await read();
   const copy = { secret: new Uint8Array(32), lives: 1, stored: { records: {}, vault: {} }, blobs: new Map() };
@@ -110,6 +123,19 @@ test('a backup must be whole, recent, private, and of all these nodes', async ()
   expect(of(['one', 'rest'])).toMatch(/^passed/u);
   expect(of(['one', 'rest'], 1)).toMatch(/^failed: one is older/u);
   expect(of(['rest'])).toMatch(/^failed: no backup holds aggregator-00/u);
+  writeBackup('renamed', [{ ...nodes[0]!, scenario: 'another' }]);
+  expect(of(['renamed', 'rest'])).toMatch(/^failed: no backup holds aggregator-00/u);
+  writeBackup('later', [{ ...nodes[0]!, takenAtMs: Date.now() + 7_200_000 }]);
+  expect(of(['later', 'rest'])).toMatch(/^failed: later is later than/u);
+
+  const roles = new Map(deployment.loaded.registry.roles);
+  const { recovery: _, ...withoutRule } = roles.get('aggregator')!;
+  const registry = { ...deployment.loaded.registry, roles: roles.set('aggregator', withoutRule) };
+  const mixed = { ...deployment, loaded: { ...deployment.loaded, registry } };
+  expect([checkRecovery(deployment), checkRecovery(mixed)].map(({ status }) => status)).toEqual(['passed', 'failed']);
+  expect([['rest'], ['one'], []].map((folders) => checkBackups(mixed, folders, 24 * hourUs).status))
+    .toEqual(['passed', 'failed', 'unchecked']);
+  expect(checkBackups({ ...mixed, peers: mixed.peers.slice(0, 3) }, [], hourUs).status).toBe('passed');
   chmodSync('rest', 0o755);
   appendFileSync('one/aggregator-00.cbor', 'x');
   expect(of(['one', 'rest'])).toMatch(/^failed.*is damaged.*other users may enter/u);
@@ -134,13 +160,13 @@ test('what was not checked blocks a launch, until a waiver gives a reason', asyn
   await deployed();
   const { exitCode, stdout } = await orrery('ready net --seeds 1 --json');
   const { checks: results, ...counts } = JSON.parse(stdout) as { checks: CheckResult[] };
-  expect({ exitCode, ...counts }).toEqual({ exitCode: 20, ready: 'no-go', passed: 8, failed: 1, unchecked: 6, waived: 0 });
+  expect({ exitCode, ...counts }).toEqual({ exitCode: 20, ready: 'no-go', passed: 9, failed: 1, unchecked: 6, waived: 0 });
   expect(Array.from(pageOf('launch').matchAll(/^\| `([a-z-]+)` \|/gmu), ([, name]) => name)).toEqual(results.map(({ name }) => name));
   const waivers = results.filter(({ status }) => status !== 'passed').flatMap(({ name }) => ['--waive', `${name}=a pilot`]);
   const waived = await orrery('ready net --seeds 1', ...waivers);
   expect(waived.exitCode).toBe(0);
   expect(waived.stdout)
-    .toMatch(/^waived +soak +no soak was named\n +waiver: a pilot$.*^ready=go passed=8 failed=0 unchecked=0 waived=7\n$/msu);
+    .toMatch(/^waived +soak +no soak was named\n +waiver: a pilot$.*^ready=go passed=9 failed=0 unchecked=0 waived=7\n$/msu);
   const vacuous = await orrery('ready net --seeds 1 --set', 'expect=[{ sometimes: equivocation-proved }]', ...waivers);
   expect(vacuous).toMatchObject({ exitCode: 20, stdout: expect.stringContaining('seed 1 ends as vacuous') });
   mkdirSync('empty');
