@@ -14,6 +14,8 @@ export interface AllowanceLimits {
 
 /** An honest peer requests a blob again after a broken connection, a restart, or when it has dropped the blob. */
 const freeRequests = 3;
+/** A count ends this long after its first request, so that the restarts of a peer do not add up over weeks. */
+const countedForMs = 60_000;
 const rememberedBlobsMax = 256;
 /** A repeated request that would have to wait longer is declined. */
 const repeatWaitMsMax = 30_000;
@@ -21,7 +23,9 @@ const repeatWaitMsMax = 30_000;
 /** Other refusals happen to honest peers too: a blob has been dropped, or the peer runs a newer release. */
 const forgeries: ReadonlySet<string> = new Set(['badSignature', 'malformed']);
 
-export type AllowanceState = { readonly buckets: readonly BucketState[]; readonly requests: readonly (readonly [string, number])[] };
+type Requests = { readonly count: number; readonly sinceMs: number };
+
+export type AllowanceState = { readonly buckets: readonly BucketState[]; readonly requests: readonly (readonly [string, Requests])[] };
 
 export class PeerAllowance {
   readonly frames: TokenBucket;
@@ -29,9 +33,11 @@ export class PeerAllowance {
   readonly #refusals: TokenBucket;
   readonly #repeatedBytes: TokenBucket;
   /** The number of requests for each blob; the least recent comes first. */
-  #requests = new Map<string, number>();
+  #requests = new Map<string, Requests>();
+  readonly #now: Clock;
 
   constructor(limits: AllowanceLimits, now: Clock) {
+    this.#now = now;
     this.frames = new TokenBucket(limits.framesOfPeer, now);
     this.streams = new TokenBucket(limits.streamsOfPeer, now);
     this.#refusals = new TokenBucket(limits.refusalsOfPeer, now);
@@ -46,9 +52,11 @@ export class PeerAllowance {
 
   /** The milliseconds until a request for a blob is answered; undefined if it is declined. */
   requested(blob: string, bytes: number): number | undefined {
-    const count = (this.#requests.get(blob) ?? 0) + 1;
+    const [earlier, nowMs] = [this.#requests.get(blob), this.#now()];
+    const isCounted = earlier !== undefined && nowMs - earlier.sinceMs < countedForMs;
+    const count = isCounted ? earlier.count + 1 : 1;
     this.#requests.delete(blob);
-    this.#requests.set(blob, count);
+    this.#requests.set(blob, { count, sinceMs: isCounted ? earlier.sinceMs : nowMs });
     if (this.#requests.size > rememberedBlobsMax) this.#requests.delete(this.#requests.keys().next().value!);
     if (count <= freeRequests) return 0;
     const { waitMs } = this.#repeatedBytes;

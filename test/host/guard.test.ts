@@ -128,6 +128,15 @@ describe('the allowance of a peer', () => {
     expect(waits.map((ms) => ms && Math.round(ms))).toEqual([0, 0, 0, 0, 20_000, undefined]);
     expect(allowance.requested('b', 24_000_000)).toBe(0);
   });
+
+  it('gives a peer the same large blob at once after each of its restarts, however many', () => {
+    const { guard, clock } = guarded();
+    const waits = Array.from({ length: 20 }, () => {
+      clock.ms += 30_000;
+      return guard.allowanceOf('peer-00').requested('weights', 64_000_000);
+    });
+    expect(new Set(waits)).toEqual(new Set([0]));
+  });
 });
 
 it('a full listener evicts the oldest connection of the most crowded network, and spared ones last', () => {
