@@ -12,7 +12,7 @@ import { ChaosDraws } from '../../../src/scenario/chaos/draw.ts';
 import { seedKey } from '../../../src/kernel/draws.ts';
 
 const file = fileURLToPath(new URL('../../../soaks/soak-gossip.yaml', import.meta.url));
-const loaded = await loadScenario({ file, systems, overrides: [] });
+const loaded = await loadScenario({ file, systems, overrides: ['nodes.gossiper=2'] });
 if (loaded.kind === 'refused') throw new Error('soak-gossip is invalid');
 const { scenario } = loaded;
 const mebibyte = 1_048_576;
@@ -30,9 +30,13 @@ interface Story {
   /** Work in one turn. */
   readonly work?: (part: number) => number;
   readonly supervisorLeakBytes?: number;
+  /** What the second node does, which has restarted. */
+  readonly second?: (part: number) => 'steps' | 'idles' | 'hangs';
+  readonly excused?: readonly string[];
 }
 
-async function judged({ seed = 1, minutes = 120, end, added = () => ({}), work = () => 8, supervisorLeakBytes = 0 }: Story) {
+async function judged(story: Story) {
+  const { seed = 1, minutes = 120, end, work = () => 8, supervisorLeakBytes = 0 } = story;
   const [durationUs, turns, draws] = [minutes * 60_000_000, 240, new ChaosDraws(seedKey(seed, 0))];
   const lines: SoakLine[] = [{ kind: 'begun', at: 0 }];
   const tally = new WorkTally('rumour-heard', durationUs);
@@ -41,15 +45,19 @@ async function judged({ seed = 1, minutes = 120, end, added = () => ({}), work =
     const noise = (name: string): number => draws.uniform(`${name} ${turn}`);
     // The machine becomes five times as slow, and one sample in twenty meets a fault.
     const [load, spike, warmth] = [1 + 4 * part, noise('spike') < 0.05 ? 30 : 0, Math.min(1, part * 5)];
-    const more = added(part);
+    const more = story.added?.(part) ?? {};
     const process = {
       at, heapBytes: (40 + 20 * warmth + noise('heap')) * mebibyte, residentBytes: (80 + 30 * warmth + 5 * noise('rss') + spike) * mebibyte,
       descriptors: 30 + Math.round(noise('fd')) + spike, processorSeconds: (part + 2 * part * part) * minutes,
     };
     const node = { ...process, incarnation: 0, stepMedianUs: (2_000 + 500 * noise('step')) * load, probeUs: (900 + 900 * spike) * load };
     for (const name of Object.keys(node) as (keyof typeof node)[]) node[name] += more[name] ?? 0;
+    const first: NodeLine = { ...node, ...unjudged, kind: 'node', network: scenario.name, node: 'gossiper-00', diskBytes: at };
+    const second = story.second?.(part) ?? 'steps';
+    const stepMedianUs = second === 'steps' ? 1 : null;
+    if (second !== 'hangs') lines.push({ ...first, node: 'gossiper-01', incarnation: Math.round(part), stepMedianUs });
     lines.push(
-      { ...node, ...unjudged, kind: 'node', network: scenario.name, node: 'gossiper-00', diskBytes: at },
+      first,
       { ...process, kind: 'supervisor', heapBytes: process.heapBytes + part * supervisorLeakBytes },
       { kind: 'reference', at, probeUs: 200 * load, stepUs: (300 + 50 * noise('reference')) * load },
     );
@@ -57,7 +65,8 @@ async function judged({ seed = 1, minutes = 120, end, added = () => ({}), work =
   }
   if (end !== null) lines.push(...(end === undefined ? [] : [end]), { kind: 'ended', at: durationUs, how: 'time' });
   const plan = { format: 1, seed, durationUs, code: '', startedAt: '', networks: [] } as const;
-  const history = { scenario, findings: [], work: [tally], hitFaults: [], kills: 0, observations: 0, exercised: 0 };
+  const counts = { kills: 0, observations: 0, exercised: 0 };
+  const history = { ...counts, scenario, findings: [], work: [tally], hitFaults: [], excused: new Set(story.excused), unread: [] };
   const { verdict, findings } = soakVerdictOf(plan, await seriesOf(lines), [history]);
   return [verdict, ...findings.map(({ message }) => message)];
 }
@@ -67,6 +76,14 @@ describe('the verdict of a soak', () => {
     await fc.assert(fc.asyncProperty(fc.nat(), async (seed) => {
       expect(await judged({ seed })).toEqual(['flat']);
     }), { numRuns: 15 });
+  });
+
+  it.each<[string, Story]>([
+    ['is away for less than a window', { second: (part) => (part > 0.5 && part < 0.57 ? 'hangs' : 'steps') }],
+    ['has nothing to do after the warm-up', { second: (part) => (part < 0.2 ? 'steps' : 'idles') }],
+    ['has finished', { second: (part) => (part < 0.5 ? 'steps' : 'hangs'), excused: ['gossiper-01'] }],
+  ])('is flat if a node %s', async (_, story) => {
+    expect(await judged(story)).toEqual(['flat']);
   });
 
   it.each<[string, Story, string, RegExp]>([
@@ -80,6 +97,10 @@ describe('the verdict of a soak', () => {
     ['work that becomes rarer', { work: (part) => 12 - 11 * part }, 'grows', /interval of rumour-heard/u],
     ['work that ends', { work: (part) => (part < 0.85 ? 8 : 0) }, 'stalled', /no node recorded rumour-heard for 18.5 min/u],
     ['work that pauses and returns', { work: (part) => (part > 0.4 && part < 0.55 ? 0 : 8) }, 'stalled', /from 48 min on/u],
+    ['a node that hangs while the others work', { second: (part) => (part < 0.8 ? 'steps' : 'hangs') }, 'stalled', /-01 did not answer/u],
+    ['a node that hangs and returns', { second: (part) => (part > 0.4 && part < 0.6 ? 'hangs' : 'steps') }, 'stalled', /from 48 min on/u],
+    ['a node that never answers', { second: () => 'hangs' }, 'stalled', /gossiper-01 did not answer/u],
+    ['an actor that stops', { second: (part) => (part < 0.8 ? 'steps' : 'idles') }, 'inconclusive', /gossiper-01 took its last step/u],
     ['a jump near the end', { added: (part) => ({ heapBytes: part > 0.92 ? 50 * mebibyte : 0 }) }, 'inconclusive|grows', /heap/u],
     ['a role whose only node restarted', { added: (part) => ({ incarnation: Math.round(part) }) }, 'inconclusive', /no gossiper lived/u],
     ['a soak that is too short', { minutes: 29 }, 'inconclusive', /29 min is too short/u],

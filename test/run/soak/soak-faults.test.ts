@@ -42,7 +42,7 @@ it('draws one fault at a time all through the soak, from the seed, and never kil
       const atUs = trigger.kind === 'time' ? trigger.atUs : Number.NaN;
       expect(atUs > freeAt && atUs - freeAt < durationUs / 20).toBe(true);
       freeAt = atUs + ('restartAfterUs' in effect ? effect.restartAfterUs! : 'forUs' in effect ? effect.forUs! : Infinity);
-      if ('restartAfterUs' in effect) expect(JSON.stringify(victimsOf(effect))).not.toContain('-00');
+      expect(JSON.stringify('restartAfterUs' in effect ? victimsOf(effect) : [])).not.toContain('-00');
     }
     expect(freeAt / durationUs).toSatisfy((part: number) => part > 0.9 && part < 1);
   }), { numRuns: 6 });
