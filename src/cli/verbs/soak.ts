@@ -5,6 +5,7 @@ import { join, resolve } from 'node:path';
 import type { SystemDefinition } from '../../actors/system.ts';
 import { counted, printableJson, shellWord } from '../../kernel/plain-words.ts';
 import { dimensions, writeQuantity } from '../../kernel/units.ts';
+import { JournalRefused } from '../../node/storage/refused.ts';
 import { FolderRefused, orRefuse } from '../../platform/refused.ts';
 import { SectionRefused } from '../../protocols/define.ts';
 import { runSoak } from '../../run/soak/run-soak.ts';
@@ -48,7 +49,8 @@ export async function soak(scenarios: readonly string[], flags: SoakFlags, { ter
     if (flags.judge === undefined) await run(scenarios, folder, { flags, seed, durationUs, systems, terminal });
     return await judge(folder, flags, systems, terminal);
   } catch (error) {
-    throw error instanceof FolderRefused || error instanceof SectionRefused ? new CommandRefused(error.message) : error;
+    const isRefusal = error instanceof FolderRefused || error instanceof SectionRefused || error instanceof JournalRefused;
+    throw isRefusal ? new CommandRefused(error.message) : error;
   }
 }
 

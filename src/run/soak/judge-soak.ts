@@ -8,7 +8,7 @@ import { networkFolder, readLines, readPlan } from './soak-files.ts';
 import type { SoakPlan } from './soak-files.ts';
 import { readHistory, workParts } from './soak-properties.ts';
 import type { NetworkHistory, WorkTally } from './soak-properties.ts';
-import { judgeProcesses, seriesOf } from './soak-series.ts';
+import { judgeProcesses, seriesOf, silentNodes } from './soak-series.ts';
 import type { SoakSeries } from './soak-series.ts';
 import { figureWords, soakExitCodes, timeWords } from './soak-verdict.ts';
 import type { JudgedTrend, SoakedSummary, SoakFinding, SoakVerdict } from './soak-verdict.ts';
@@ -25,7 +25,7 @@ interface Judgement {
   readonly findings: readonly SoakFinding[];
 }
 
-/** Throws `FolderRefused`. */
+/** Throws `FolderRefused` or `JournalRefused`. */
 export async function judgeSoak(folder: string, systems: readonly SystemDefinition[], dataFolder: string | undefined): Promise<JudgedSoak> {
   const plan = readPlan(folder);
   const series = await seriesOf(readLines(folder));
@@ -63,9 +63,10 @@ function findingsOfLength(plan: SoakPlan, { durationUs, end }: SoakSeries): Soak
   ].map((message) => ({ class: 'inconclusive', network: '', message }));
 }
 
-function judgeNetwork({ scenario, findings: broken, work, hitFaults }: NetworkHistory, series: SoakSeries): Judgement {
+function judgeNetwork({ scenario, findings: broken, work, hitFaults, excused, unread }: NetworkHistory, series: SoakSeries): Judgement {
   const network = scenario.name;
   const findings = broken.map((finding) => findingOfProperty(finding, network));
+  findings.push(...unread.map((message): SoakFinding => ({ class: 'inconclusive', network, message })));
   const ended = series.endedNetworks.find((line) => line.network === network);
   if (ended !== undefined) {
     const after = timeWords(ended.at);
@@ -77,6 +78,7 @@ function judgeNetwork({ scenario, findings: broken, work, hitFaults }: NetworkHi
   if (series.end === 'time' && hitFaults.length === 0 && scenario.faults.some(({ drawn }) => drawn)) {
     findings.push({ class: 'vacuous', network, message: 'no drawn fault hit anything' });
   }
+  findings.push(...silentNodes(series, network, nodeIdsOf(scenario.nodes).filter((node) => !excused.has(node))));
   const roles = Object.keys(scenario.nodes).filter((role) => scenario.nodes[role]!.length > 0);
   const parts = [judgeProcesses(series, network, roles), ...work.map((tally) => judgeWork(tally, network, series))];
   return { trends: parts.flatMap((part) => part.trends), findings: [...findings, ...parts.flatMap((part) => part.findings)] };

@@ -5,12 +5,16 @@
  *     samples.jsonl    measurements, and the beginning and the ends, a line each as they happen
  *     networks/NAME/   the scenario with its drawn faults, the roster, and the folders of the nodes
  */
-import { createReadStream, existsSync, readFileSync } from 'node:fs';
+import { createReadStream, existsSync, openSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import * as Option from 'effect/Option';
 import * as Schema from 'effect/Schema';
+import type { NodeId } from '../../kernel/ids.ts';
 import { FolderRefused, orRefuse } from '../../platform/refused.ts';
+import { nodesFolder } from '../folder/place.ts';
+import { conductedFile } from '../live/conducted-file.ts';
+import type { InjectorEvent } from '../live/fault-injection/fault-injector.ts';
 import { NodeVitals, ProcessVitals } from '../live/vitals.ts';
 
 export const soakFiles = {
@@ -30,8 +34,8 @@ const SoakPlan = Schema.Struct({
   networks: Schema.Array(Schema.Struct({
     name: Schema.String.check(Schema.isPattern(/^[a-z0-9-]+$/u)),
     /** The observation kinds that must keep coming. */
-    work: Schema.Array(Schema.String),
-  })),
+    work: Schema.Array(Schema.String).check(Schema.isMinLength(1)),
+  })).check(Schema.isMinLength(1)),
 });
 export type SoakPlan = typeof SoakPlan.Type;
 
@@ -62,10 +66,20 @@ export type SoakLine = typeof SoakLine.Type;
 
 export const networkFolder = (folder: string, name: string): string => join(folder, soakFiles.networks, name);
 
+/** The samples of a thousand nodes fit. */
+const fileBytesMax = 256 * 1_048_576;
+
+/** A pipe or a device may never end. */
+function checkFile(file: string): void {
+  const status = orRefuse('read', file, () => statSync(file));
+  if (!status.isFile() || status.size > fileBytesMax) throw new FolderRefused(`${file} is not a file of at most 256 MiB`, file);
+}
+
 /** Throws `FolderRefused`. */
 export function readPlan(folder: string): SoakPlan {
   const file = join(folder, soakFiles.plan);
   if (!existsSync(file)) throw new FolderRefused(`${folder} is not the folder of a soak: it has no ${soakFiles.plan}`, folder);
+  checkFile(file);
   const text = orRefuse('read', file, () => readFileSync(file, 'utf8'));
   const plan = Schema.decodeUnknownOption(Schema.fromJsonString(SoakPlan))(text);
   if (Option.isSome(plan)) return plan.value;
@@ -74,14 +88,29 @@ export function readPlan(folder: string): SoakPlan {
   throw new FolderRefused(`${file} cannot be read: ${why}`, file);
 }
 
-/** The lines so far. Only the last may be incomplete, because the soak is running or was killed. Throws `FolderRefused`. */
-export async function* readLines(folder: string): AsyncGenerator<SoakLine> {
-  const file = join(folder, soakFiles.samples);
+/** The samples so far. Throws `FolderRefused`. */
+export function readLines(folder: string): AsyncGenerator<SoakLine> {
+  return linesOf(join(folder, soakFiles.samples), Schema.decodeUnknownOption(Schema.fromJsonString(SoakLine)));
+}
+
+/** What the fault injector has done to the nodes of the network in `folder`. Throws `FolderRefused`. */
+export function readInjected(folder: string, nodes: readonly NodeId[]): AsyncGenerator<InjectorEvent> {
+  const node = Schema.Literals(nodes);
+  const Event = Schema.Union([
+    line('hit', { node, fault: Schema.String, what: Schema.String }),
+    line('killed', { node, incarnation: Schema.Int, how: Schema.Literals(['kill', 'powerOff']) }),
+  ]);
+  return linesOf(join(folder, nodesFolder, conductedFile), Schema.decodeUnknownOption(Schema.fromJsonString(Event)));
+}
+
+/** Only the last line may be incomplete, because the soak is running or was killed. */
+async function* linesOf<Line>(file: string, decode: (text: string) => Option.Option<Line>): AsyncGenerator<Line> {
   if (!existsSync(file)) return;
-  const decode = Schema.decodeUnknownOption(Schema.fromJsonString(SoakLine));
+  checkFile(file);
+  const input = createReadStream(file, { fd: orRefuse('read', file, () => openSync(file, 'r')) });
   let number = 0;
   let isCut = false;
-  for await (const text of createInterface({ input: createReadStream(file) })) {
+  for await (const text of createInterface({ input })) {
     if (isCut) throw new FolderRefused(`line ${number} of ${file} is damaged; delete that line to judge the rest`, file);
     number += 1;
     const read = decode(text);

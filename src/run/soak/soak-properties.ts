@@ -8,19 +8,22 @@ import type { SystemDefinition } from '../../actors/system.ts';
 import { Evaluation } from '../../judge/evaluate.ts';
 import { TraceWriter } from '../../judge/trace.ts';
 import type { Finding } from '../../judge/verdict.ts';
+import type { NodeId } from '../../kernel/ids.ts';
 import type { Observation } from '../../kernel/properties.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { mergedJournals } from '../../node/storage/merged-journals.ts';
-import type { PlacedEntry } from '../../node/storage/merged-journals.ts';
+import { journaledNodes, mergedJournals } from '../../node/storage/merged-journals.ts';
+import type { JournalEnded, PlacedEntry } from '../../node/storage/merged-journals.ts';
+import { FolderRefused, orRefuse } from '../../platform/refused.ts';
 import { sha256Node } from '../../platform/sha256.ts';
 import { evaluationOptions } from '../../scenario/evaluation-options.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { castOf } from '../../service/live-network.ts';
 import { nodesFolder } from '../folder/place.ts';
-import { conductedFile, readConducted } from '../live/conducted-file.ts';
+import type { InjectorEvent } from '../live/fault-injection/fault-injector.ts';
 import { castingAgain } from '../live/replay-live.ts';
 import { ToldRun } from '../live/told-run.ts';
 import { loadAgain } from '../stored-scenario.ts';
+import { readInjected } from './soak-files.ts';
 import { warmUpShare, windowCount } from './trend.ts';
 
 /** Work is counted in this many equal parts of a soak. The warm-up and each window consist of whole parts. */
@@ -64,6 +67,10 @@ export interface NetworkHistory {
   readonly kills: number;
   readonly observations: number;
   readonly exercised: number;
+  /** Nodes that may fall silent: they finished, or the scenario's own faults killed or paused them. */
+  readonly excused: ReadonlySet<string>;
+  /** Says which journals are missing or damaged. They may have held a violation. */
+  readonly unread: readonly string[];
 }
 
 export interface HistoryRequest {
@@ -77,7 +84,7 @@ export interface HistoryRequest {
   readonly dataFolder: string | undefined;
 }
 
-/** Throws `FolderRefused`. */
+/** Throws `FolderRefused` or `JournalRefused`. */
 export async function readHistory(request: HistoryRequest): Promise<NetworkHistory> {
   const { folder, begunAt, durationUs, complete } = request;
   const stored = await loadAgain({ path: folder }, request.systems, request.dataFolder);
@@ -96,13 +103,17 @@ export async function readHistory(request: HistoryRequest): Promise<NetworkHisto
   const trace = new TraceWriter({ header, format: 3, sha256: sha256Node });
   // Journals that are still being written agree with each other only up to a common time.
   const endAt = begunAt + durationUs;
-  const events = readConducted(join(folder, nodesFolder, conductedFile)).filter(({ at }) => at <= endAt);
+  const events: InjectorEvent[] = [];
+  for await (const event of readInjected(folder, header.nodes)) if (event.at <= endAt) events.push(event);
+  const own = new Set(scenario.faults.filter(({ drawn }) => !drawn).map(({ id }) => id));
+  const struck = events.filter((event) => event.kind === 'hit' && own.has(event.fault)).map(({ node }) => node);
+  const notes: JournalNotes = { excused: new Set(struck), unread: [] };
   new ToldRun({ trace, observe, watches: (kind) => evaluation.watches(kind) }, cast)
-    .tell(until(endAt, mergedJournals(join(folder, nodesFolder))), events);
+    .tell(entriesUntil(endAt, join(folder, nodesFolder), header.nodes, notes), events);
   const { findings, faultHits, unexercised } = evaluation.finish({ sequence, at: endAt, complete, because: 'the soak was over' });
   const names = new Set([...options.invariants, ...options.expectations.map(({ property }) => property)].map(({ name }) => name));
   return {
-    scenario,
+    scenario, ...notes,
     findings: findings.map((finding) => ({ ...finding, at: Math.max(0, finding.at - begunAt) })),
     work: [...work.values()],
     hitFaults: scenario.faults.filter(({ id, drawn }) => drawn && faultHits[id]! > 0).map(({ id }) => id),
@@ -112,7 +123,25 @@ export async function readHistory(request: HistoryRequest): Promise<NetworkHisto
   };
 }
 
-/** Reads to the end, so that every file is closed. */
-function* until(endAt: Micros, entries: Iterable<PlacedEntry>): Generator<PlacedEntry> {
-  for (const placed of entries) if (placed.entry.at <= endAt) yield placed;
+interface JournalNotes {
+  readonly excused: Set<string>;
+  readonly unread: string[];
+}
+
+/** Reads to the end, so that every file is closed. Adds to the notes. */
+function* entriesUntil(endAt: Micros, place: string, nodes: readonly NodeId[], { excused, unread }: JournalNotes): Generator<PlacedEntry> {
+  const stranger = orRefuse('read', place, () => journaledNodes(place)).find((node) => !nodes.includes(node));
+  if (stranger !== undefined) throw new FolderRefused(`${place} holds ${stranger}, which is not a node of its scenario`, place);
+  const missing = new Set(nodes);
+  const ended: JournalEnded = (_node, _incarnation, { isDamaged, torn }) => {
+    if (isDamaged === true) unread.push(torn);
+  };
+  for (const placed of mergedJournals(place, ended)) {
+    const { node, entry } = placed;
+    missing.delete(node);
+    if (entry.at > endAt) continue;
+    if (entry.entry === 'end' && entry.how === 'finished') excused.add(node);
+    yield placed;
+  }
+  unread.push(...[...missing].map((node) => `${node} has no journal`));
 }

@@ -2,8 +2,9 @@
 import { parseNodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { SoakLine } from './soak-files.ts';
+import { timeWords } from './soak-verdict.ts';
 import type { JudgedTrend, SoakFinding } from './soak-verdict.ts';
-import { trendOf, warmUpShare, windowsOf } from './trend.ts';
+import { conclusiveUs, trendOf, warmUpShare, windowsOf, windowUsOf } from './trend.ts';
 import type { Point, Tolerance, Trend } from './trend.ts';
 
 type Line<Kind> = Extract<SoakLine, { kind: Kind }>;
@@ -118,6 +119,27 @@ export function isLongLived({ samples }: SampledProcess, durationUs: Micros): bo
   const first = samples.findLast(({ at }) => at <= durationUs * warmUpShare);
   const resident = windowsOf(samples.map(({ at, residentBytes }) => [at, residentBytes]), durationUs);
   return first !== undefined && resident !== undefined && first.incarnation === samples.at(-1)!.incarnation;
+}
+
+/**
+ * The other nodes may keep the work going while one hangs, and a node without samples has no trend.
+ * In a short soak, an ordinary restart may take longer than a window.
+ */
+export function silentNodes({ processes, durationUs }: SoakSeries, network: string, nodes: readonly string[]): SoakFinding[] {
+  if (durationUs < conclusiveUs) return [];
+  const windowUs = windowUsOf(durationUs);
+  return nodes.flatMap((node): SoakFinding[] => {
+    const samples = processes.find((one) => one.network === network && one.node === node)?.samples ?? [];
+    const times = [0, ...samples.map(({ at }) => at), durationUs];
+    const silentAt = times.find((at, index) => (times[index + 1] ?? at) - at > windowUs);
+    if (silentAt !== undefined) {
+      return [{ class: 'stalled', network, message: `${node} did not answer for a whole window, from ${timeWords(silentAt)} on` }];
+    }
+    // A node that was never busy, or whose part is done within the warm-up, is only idle.
+    const steppedAt = samples.findLast(({ stepMedianUs }) => typeof stepMedianUs === 'number')?.at ?? 0;
+    if (steppedAt <= durationUs * warmUpShare || durationUs - steppedAt <= windowUs) return [];
+    return [{ class: 'inconclusive', network, message: `${node} took its last step after ${timeWords(steppedAt)}; it may be stuck` }];
+  });
 }
 
 /** Times scatter so much that the median of fewer says nothing. */

@@ -14,6 +14,7 @@ import { nodesFolder, runFiles } from '../folder/place.ts';
 import { keepInputs } from '../keep-inputs.ts';
 import { conductedFile, noteConducted } from '../live/conducted-file.ts';
 import { FaultInjector } from '../live/fault-injection/fault-injector.ts';
+import { NodeBackups } from '../live/fault-injection/node-backups.ts';
 import { ProcessLauncher } from '../live/process-launcher.ts';
 import { networkOnThisMachine } from '../live/run-live.ts';
 import type { NodeVitals } from '../live/vitals.ts';
@@ -55,9 +56,11 @@ export class SoakedNetwork {
       hear: (node, report) => this.#hear(node, report),
       measured: (node, { heardAt, vitals }) => this.#measured(node, heardAt, vitals),
     }));
+    const roleOf = (id: NodeId) => registry.roles.get(parseNodeId(id)!.role)!;
     this.injector = new FaultInjector({
       launcher, nodes: this.nodes, faults: scenario.faults, root: seedKey(scenario.seed, scenario.salt), now: network.now,
-      concluding: this.nodes.filter((id) => registry.roles.get(parseNodeId(id)!.role)!.concludes === true),
+      concluding: this.nodes.filter((id) => roleOf(id).concludes === true),
+      backups: new NodeBackups(place, (id) => roleOf(id).recovery),
       note: (event) => noteConducted(join(place, conductedFile), event),
     });
   }
