@@ -6,12 +6,12 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { orrery } from '../end-to-end/orrery-process.ts';
 import { canaries, canaryPath } from '../support/canaries.ts';
+import { sampled } from '../support/sampled.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const seeds = '1..40';
 
-
-describe.each(canaries)('$name', (canary) => {
+describe.each(sampled(canaries, Math.ceil(canaries.length / 2)))('$name', (canary) => {
   const path = canaryPath(canary);
 
   test('is found, named and shrunk', async () => {

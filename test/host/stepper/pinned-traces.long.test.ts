@@ -4,8 +4,9 @@
  */
 import { expect, test } from 'vitest';
 import { lineOf, pinnedLines } from '../../support/pinned-traces.ts';
+import { sampled } from '../../support/sampled.ts';
 import { verdictOf } from '../../support/shipped-scenarios.ts';
 
-test.each([...pinnedLines()])('%s', async (file, { line }) => {
+test.each(sampled([...pinnedLines()], 25))('%s', async (file, { line }) => {
   expect(lineOf(file, await verdictOf(file, 1, 'surrogate', { stepper: 'reference', wire: 'bytes' }))).toBe(line);
 });

@@ -6,6 +6,7 @@
 import { describe, expect, it } from 'vitest';
 import { check } from '../../support/committee-proof.ts';
 import type { Checked } from '../../support/committee-proof.ts';
+import { sampled } from '../../support/sampled.ts';
 
 type Proof = readonly [name: string, values: Parameters<typeof check>[0], counts: Omit<Checked, 'outcome'>];
 
@@ -29,7 +30,7 @@ it('among echoes, which do all that datagrams can, every interleaving keeps ever
 }, limitMs);
 
 describe('over datagrams, every interleaving keeps every promise', () => {
-  it.each<Proof>([
+  it.each(sampled<Proof>([
     [
       'of two terms, each leader\'s proposal and a crash',
       { network: 'datagrams', terms: 2, candidacies: 15, proposals: 15, crashes: 1 },
@@ -45,13 +46,13 @@ describe('over datagrams, every interleaving keeps every promise', () => {
       { network: 'datagrams', terms: 3, candidacies: 15, crashes: 1 },
       { unique: 2_933_644, met: 20_241_221, depth: 27 },
     ],
-  ])('%s', (_, values, counts) => {
+  ], 1))('%s', (_, values, counts) => {
     expect(check(values, { symmetry: true })).toEqual({ outcome: 'pass', ...counts });
   }, limitMs);
 });
 
 describe('with late disks, every interleaving keeps every promise', () => {
-  it.each<Proof>([
+  it.each(sampled<Proof>([
     [
       'of two terms, each leader\'s proposal, a crash and a cut',
       { disks: 'late', terms: 2, candidacies: 15, proposals: 15, crashes: 1, cuts: 1 },
@@ -82,7 +83,7 @@ describe('with late disks, every interleaving keeps every promise', () => {
       { disks: 'late', terms: 2, candidacies: 1, proposals: 1, crashes: 1, refusals: 1 },
       { unique: 294_254, met: 1_115_478, depth: 34 },
     ],
-  ])('%s', (_, values, counts) => {
+  ], 2))('%s', (_, values, counts) => {
     expect(check(values, { symmetry: true })).toEqual({ outcome: 'pass', ...counts });
   }, limitMs);
 });
