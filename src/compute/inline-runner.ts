@@ -26,15 +26,17 @@ export function runTask(task: TaskDefinition, input: Value, blobs: TaskBlobs, ow
 
 export class InlineRunner implements TaskRunner {
   readonly #blobs: BlobStore;
+  readonly #ownThread: OwnThread | undefined;
 
-  constructor(blobs: BlobStore) {
+  constructor(blobs: BlobStore, ownThread?: OwnThread) {
     this.#blobs = blobs;
+    this.#ownThread = ownThread;
   }
 
   begin(task: TaskDefinition, input: Value): Job {
     let answer: TaskAnswer | undefined;
     return {
-      answer: () => (answer ??= runTask(task, input, this.#blobs)),
+      answer: () => (answer ??= runTask(task, input, this.#blobs, this.#ownThread)),
       ready: () => Promise.resolve(),
     };
   }

@@ -7,7 +7,8 @@
  */
 import type { TaskAnswer, TaskRunner } from '../host/task-runner.ts';
 import type { BlobStore } from '../kernel/blobs.ts';
-import { InlineRunner, runTask } from './inline-runner.ts';
+import { runTask } from './inline-runner.ts';
+import { inlineRunnerOfOneNode } from './task-runners.ts';
 import type { ThreadPool } from './threads.ts';
 import { startBackendOnNode } from '../platform/backend.ts';
 
@@ -18,7 +19,7 @@ import { startBackendOnNode } from '../platform/backend.ts';
 export function ownThreadRunners(pool: ThreadPool): (blobs: BlobStore) => TaskRunner {
   let started: Promise<void> | undefined;
   return (blobs) => {
-    const inline = new InlineRunner(blobs);
+    const inline = inlineRunnerOfOneNode(blobs);
     return {
       begin(task, input) {
         if (task.small(input)) return inline.begin(task, input);

@@ -9,6 +9,7 @@ import { InlineRunner } from './inline-runner.ts';
 import { TaskCache } from './task-cache.ts';
 import type { OwnRole } from '../scenario/role-files.ts';
 import { ThreadPool } from './threads.ts';
+import { availableMemoryBytes } from '../platform/memory.ts';
 import { sha256Node } from '../platform/sha256.ts';
 
 /** Maximum size of the task cache of one process, in bytes. */
@@ -68,11 +69,15 @@ export function cachedRunners(pool: ThreadPool, cache = taskMemory(singleRunByte
   };
 }
 
-/** The same for a process of one node. A resident task keeps what is worth keeping, so its answers are neither hashed nor cached. */
+/** For the small tasks of a process of one node, whose caches follow that node's limits. What they drop is not worth a collection. */
+export const inlineRunnerOfOneNode = (blobs: BlobStore): TaskRunner =>
+  new InlineRunner(blobs, { availableBytes: availableMemoryBytes, dropped: () => {} });
+
+/** Runners for a process of one node. A resident task keeps what is worth keeping, so its answers are neither hashed nor cached. */
 export function runnersOfOneNode(pool: ThreadPool): (blobs: BlobStore) => TaskRunner {
   const cachedOver = cachedRunners(pool);
   return (blobs) => {
-    const [direct, cached] = [pool.runner(blobs), cachedOver(blobs)];
-    return { begin: (task, input) => (task.isResident === true && !task.small(input) ? direct : cached).begin(task, input) };
+    const [inline, direct, cached] = [inlineRunnerOfOneNode(blobs), pool.runner(blobs), cachedOver(blobs)];
+    return { begin: (task, input) => (task.small(input) ? inline : task.isResident === true ? direct : cached).begin(task, input) };
   };
 }
