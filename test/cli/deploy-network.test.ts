@@ -1,10 +1,11 @@
 /** `orrery deploy` of live networks as a user meets it: keys that stay, no secret anywhere else, and refusals in words. */
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { systems } from '../../src/actors/systems.ts';
 import { expectNoSecret } from '../deploy/network-plan.ts';
+import { orreryHere } from '../support/orrery-here.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { orrery, RecordingEngine } from './console.ts';
 
@@ -97,6 +98,23 @@ describe('orrery deploy of a live network', () => {
     expect(existsSync(join(out, 'a.example.org', 'worker-01'))).toBe(false);
     const { words } = await deploy('systemd', out, '--host', '$(id)');
     expect(words[0]).toContain('--host $(id) is not a host name');
+  });
+
+  it('keeps the settings that an operator added, and names those that it replaces', async () => {
+    const out = join(temporaryFolder(), 'network');
+    const file = join(out, '127.0.0.1', 'worker-01', 'node.yaml');
+    await deploy('systemd', out, '--set', 'nodes.worker=7');
+    writeFileSync(file, `${readFileSync(file, 'utf8').replace('log: json', 'log: text')}httpLimits: published\n`);
+    const { words } = await deploy('systemd', out);
+    expect(words).toEqual(expect.arrayContaining([`Kept httpLimits in ${file}.`, expect.stringMatching(/^Replaced .*log in /u)]));
+    const { httpLimits, log, set } = parse(readFileSync(file, 'utf8')) as Record<string, unknown>;
+    expect([httpLimits, log, set]).toEqual(['published', 'json', undefined]);
+  });
+
+  it('says what to do outside a project', async () => {
+    const words = ['deploy', resolve(scenario), '--target', 'systemd', '--out', 'net'];
+    expect(await orreryHere(words, { folder: temporaryFolder() }))
+      .toMatchObject({ exitCode: 2, stderr: expect.stringMatching(/no package\.json, and a deployment runs .*orrery init/u) });
   });
 
   it('finds the roles of a scenario where the image has them', async () => {

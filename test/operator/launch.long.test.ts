@@ -86,6 +86,12 @@ test('the steps of the manual lead a chain from no-go to go', async () => {
     writeSoak(join(folder, soak!.at(-1)!));
     await expect.poll(() => check('--waive', 'release=a checkout'), patiently).toEqual({ exitCode: 0, blocking: [] });
     expect(await expectListed(join(folder, 'chain'))).toEqual(expect.arrayContaining(['run.lock', 'chain', 'chain/signer']));
+    // The runbook's check of a healthy chain, and its steps for a stolen validator key.
+    for (const [, ...words] of commandsOf('runbook').filter(([, verb]) => verb === 'ready' || verb === 'chain')) {
+      const here = words.map((word) => (word === 'net' ? 'chain' : word));
+      // The nonce makes a repetition the same transaction.
+      await untilItPasses(words[1] === 'unstake' ? [...here, '--nonce', '0'] : here, folder);
+    }
   } finally {
     running.kill('SIGTERM');
     await end;
@@ -116,7 +122,7 @@ test('the commands of the runbook work on a deployed training', async () => {
 
   const [oldKey, oldRoster] = [project.read('net/keys/worker-00.pem'), project.read('net/127.0.0.1/roster.json')];
   const [printed, stored]: [string[], string[]] = [[], []];
-  for (const [program, ...words] of commandsOf('runbook')) {
+  for (const [program, ...words] of commandsOf('runbook').filter(([, verb]) => verb !== 'chain')) {
     if (program === 'rm') {
       await Promise.all(nodes.map((node) => node.signal('SIGTERM')));
       stored.push(...await expectListed(project.path('net')));
@@ -129,7 +135,8 @@ test('the commands of the runbook work on a deployed training', async () => {
     }
     if (words[0] === 'restore') renameSync(dataOf('aggregator-00'), project.path('damaged'));
     const { exitCode, stdout, stderr } = await orreryHere(words[0] === 'deploy' ? [...words, '--port', port] : words, { folder });
-    expect(exitCode, stderr).toBe(words[0] === 'ready' ? 20 : 0);
+    // A busy node may fail `health`; the test of the chain repeats `ready` until it passes.
+    expect(words[0] === 'ready' ? [0, 20] : [0], stderr).toContain(exitCode);
     printed.push(stdout);
   }
   expect(stored).toEqual(expect.arrayContaining(['personal-rows', 'model.safetensors', 'personal/key/ada']));

@@ -30,6 +30,7 @@ export function addReady(program: Command, surroundings: Surroundings, end: (exi
     .option('--key <file>', "the public key of the release's publisher")
     .option('--notices <folder>', 'a folder of `orrery privacy notice`')
     .addOption(repeated('--waive <check=reason>', 'go although this check does not pass'))
+    .option('--only <checks>', 'run only these checks, such as health,clocks; the verdict is then never go')
     .option('--json', 'print the verdict and all checks as one line of JSON')
     .addHelpText('after', examples(
       ['see what a deployment still lacks', 'orrery ready deploy/calm'],

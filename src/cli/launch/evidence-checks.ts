@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import * as Schema from 'effect/Schema';
 import { toHex } from '../../kernel/bytes.ts';
 import { parseNodeId } from '../../kernel/ids.ts';
-import { counted } from '../../kernel/plain-words.ts';
+import { counted, shellWord } from '../../kernel/plain-words.ts';
 import { describeBackup } from '../../node/storage/backup.ts';
 import { SectionRefused } from '../../protocols/define.ts';
 import { readSmallFile } from '../../release/folder-files.ts';
@@ -20,12 +20,22 @@ import type { Deployment } from './deployment.ts';
 import { failed, passed, someOf, unchecked, unless } from './outcome.ts';
 import type { Outcome } from './outcome.ts';
 
+const usersAndEnd = ['nodes.light-client=2', 'lightClients.transfers.payers=2', 'ledger.balance=1000', 'limits.virtualTime=20s'];
+
+/** Validators alone, as `orrery chain init` writes them, have no users and no end. A scenario that plans its own run stays as it is. */
+function additionsTo({ scenario, words }: Deployment['loaded']): readonly string[] {
+  const isIdle = Object.entries(scenario.nodes).every(([role, { length }]) => role === 'validator' || length === 0);
+  return isIdle && ['limits', 'faults', 'chaos'].every((key) => words[key] === undefined) ? usersAndEnd : [];
+}
+
 /** `set` changes only this rehearsal: a deployed scenario may lack the users and the end that a simulation needs. */
 export async function checkSimulation(
-  { nodes: [node] }: Deployment, { seeds, set }: { seeds: number; set: readonly string[] }, { engine, terminal }: Surroundings,
+  deployment: Deployment, { seeds, set: given }: { seeds: number; set: readonly string[] }, { engine, terminal }: Surroundings,
 ): Promise<Outcome> {
+  const [[node], set] = [deployment.nodes, [...additionsTo(deployment.loaded), ...given]];
   const [{ scenario: file, set: own }, { systems, executeScenario }] = [node!.configuration, await engine()];
-  const remedy = `find the cause with \`orrery run ${file}\`; --set gives the rehearsal other users, limits or expectations`;
+  const run = ['orrery run', shellWord(file), ...[...own, ...set].map((one) => `--set ${shellWord(one)}`)].join(' ');
+  const remedy = `find the cause with \`${run}\`; --set gives the rehearsal other users, limits or expectations`;
   for (let seed = 1; seed <= seeds; seed += 1) {
     const loaded = await loadScenario({ file, overrides: [...own, ...set, 'world=sim', `seed=${seed}`], systems });
     if (loaded.kind === 'refused') return failed(loaded.problems.map(problemText), remedy);

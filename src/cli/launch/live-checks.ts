@@ -1,7 +1,7 @@
 /** The checks that ask running nodes. A node that cannot be asked is never taken for healthy. */
 import { existsSync } from 'node:fs';
 import { ControlClient } from '../../client/control-client.ts';
-import { NodeApiError, Unauthorized, Unwell } from '../../client/errors.ts';
+import { NodeApiError, TryLater, Unauthorized, Unwell } from '../../client/errors.ts';
 import { counted } from '../../kernel/plain-words.ts';
 import type { NodeStatus } from '../../node/control/answers.ts';
 import { isLoopback } from '../../node/control/loopback.ts';
@@ -54,16 +54,17 @@ async function complaintsOf(probe: Promise<unknown>): Promise<string[]> {
   }
 }
 
-/** Sends the token only to a server that asks for it. */
+/** Sends the token only to a server that asks for it, or that limits callers without it. */
 async function ask(address: string, tokenFile: string | undefined, token?: string): Promise<Asked | string> {
-  const client = new ControlClient(address, { token, waitMsMax: 5_000 });
+  const client = new ControlClient(address, { token, waitMsMax: tokenFile === undefined ? 5_000 : 0 });
   try {
     const status = await client.status();
     const complaints = [...await complaintsOf(client.health()), ...await complaintsOf(client.readiness())];
     return { status, complaints, metrics: await client.metrics() };
   } catch (error) {
     if (!(error instanceof NodeApiError)) throw error;
-    const secret = error instanceof Unauthorized && tokenFile !== undefined ? readToken(tokenFile) : undefined;
+    const needsToken = error instanceof Unauthorized || error instanceof TryLater;
+    const secret = needsToken && tokenFile !== undefined ? readToken(tokenFile) : undefined;
     return secret?.kind === 'read' ? ask(address, undefined, secret.text) : error.message;
   }
 }

@@ -29,6 +29,7 @@ export interface ReadyFlags {
   readonly key?: string;
   readonly notices?: string;
   readonly waive: readonly string[];
+  readonly only?: string;
   readonly json?: boolean;
 }
 
@@ -80,6 +81,13 @@ function waiversOf(given: readonly string[], names: readonly string[]): Readonly
   }));
 }
 
+function chosenOf(only: string | undefined, names: readonly string[]): readonly string[] {
+  const chosen = only?.split(',') ?? names;
+  const unknown = chosen.find((name) => !names.includes(name));
+  if (unknown !== undefined) throw new CommandRefused(`--only ${unknown}: these checks can be chosen: ${names.join(', ')}`);
+  return chosen;
+}
+
 async function outcomeOf(check: Check, deployment: Deployment): Promise<Outcome> {
   try {
     return await check(deployment);
@@ -106,6 +114,7 @@ export async function ready(places: readonly string[], flags: ReadyFlags, surrou
   const { terminal, engine } = surroundings;
   const checks = checksOf(flags, surroundings);
   const waivers = waiversOf(flags.waive, Object.keys(checks));
+  const chosen = chosenOf(flags.only, Object.keys(checks));
   const read = await readDeployment(places, (await engine()).systems);
   const results: CheckResult[] = [];
   const note = (name: string, outcome: Outcome): void => {
@@ -115,7 +124,7 @@ export async function ready(places: readonly string[], flags: ReadyFlags, surrou
   note('configuration', read.kind === 'refused' ? failed(read.problems, 'mend these files, or deploy again') : passed(
     `the files of ${read.deployment.nodes.length} of ${read.deployment.peers.length} nodes name one scenario and one roster`,
   ));
-  for (const [name, check] of Object.entries(checks)) {
+  for (const [name, check] of Object.entries(checks).filter(([one]) => chosen.includes(one))) {
     const outcome = read.kind === 'read' ? await outcomeOf(check, read.deployment) : unchecked('it needs the configuration', 'mend that');
     if (terminal.interrupted.aborted) return exitCodes.interrupted;
     note(name, outcome);
@@ -126,8 +135,9 @@ export async function ready(places: readonly string[], flags: ReadyFlags, surrou
     unchecked: blocking.filter(({ status }) => status === 'unchecked').length,
     waived: results.filter(({ waiver }) => waiver !== null).length,
   };
-  const verdict = blocking.length === 0 ? 'go' : 'no-go';
+  const success = flags.only === undefined ? 'go' : 'partial';
+  const verdict = blocking.length === 0 ? success : 'no-go';
   terminal.result(flags.json === true ? printableJson({ ready: verdict, ...counts, checks: results })
     : [`ready=${verdict}`, ...Object.entries(counts).map(([key, count]) => `${key}=${count}`)].join(' '));
-  return verdict === 'go' ? exitCodes.pass : exitCodes.fail;
+  return blocking.length === 0 ? exitCodes.pass : exitCodes.fail;
 }

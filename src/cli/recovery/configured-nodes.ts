@@ -76,7 +76,10 @@ export async function configuredNodes(
     found.set(id, { ...node, data });
   }
   const missing = only?.find((id) => !found.has(id));
-  if (missing !== undefined) throw new CommandRefused(`no configuration there is that of ${missing}: correct --node`);
+  if (missing !== undefined) {
+    const advice = 'correct --node; if its folder is lost, repeat `orrery deploy` with the same flags and `keys`, which writes it again';
+    throw new CommandRefused(`no configuration there is that of ${missing}: ${advice}`);
+  }
   return [...found.values()].sort((a, b) => compareText(a.node, b.node));
 }
 

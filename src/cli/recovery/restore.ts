@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { fromHex } from '../../kernel/bytes.ts';
 import { printable, printableJson } from '../../kernel/plain-words.ts';
 import { restoredFrom } from '../../kernel/recovery.ts';
-import { describeBackup, readBackedUp } from '../../node/storage/backup.ts';
+import { describeBackup, manifestName, readBackedUp } from '../../node/storage/backup.ts';
 import type { BackedUpNode } from '../../node/storage/backup.ts';
 import { identityFileName, openIdentity } from '../../node/storage/identity.ts';
 import { fillFolder, hasRecords, lockEmptyFolder } from '../../node/storage/node-copy.ts';
@@ -61,6 +61,10 @@ const livesAt = ({ lives, takenAtMs }: BackedUpNode, nowMs: number): number => l
 
 export async function restore(folder: string, places: readonly string[], flags: RestoreFlags, { terminal }: Surroundings): Promise<number> {
   const described = describeBackup(folder);
+  if (described.kind === 'refused' && !existsSync(join(folder, manifestName))) {
+    const order = 'Name the backup first, and then the nodes: orrery restore BACKUP DEPLOYMENT';
+    throw new CommandRefused(`${folder} is no backup (${described.words}). ${order}`);
+  }
   if (described.kind === 'refused') throw new CommandRefused(described.words);
   const configured = await configuredNodes(places, flags.node, terminal.environment);
   const chosen = configured.flatMap((node): Chosen[] => {

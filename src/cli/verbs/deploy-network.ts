@@ -26,6 +26,7 @@ import type { DeployFlags, Surroundings } from '../surroundings.ts';
 import {
   imageOf, isOwnRepository, keepSecretsOutOfGit, loadForDeployment, pathInImage, refuseForeignFolder, writeDeployment,
 } from './deployment-folder.ts';
+import { withKeptSettings } from './kept-settings.ts';
 import { networkTarget } from './network-targets.ts';
 
 /** A scenario's own role takes the duties of its namesake, unless that has operations: it is then not the same kind of node. */
@@ -63,9 +64,9 @@ export async function deployNetwork(scenarios: readonly string[], flags: DeployF
   const target = networkTarget(plan, flags);
   keepSecretsOutOfGit(flags.out);
   const keys = join(flags.out, 'keys');
-  const files = target.files(keysOf(scenario, keys, surroundings));
+  const { files, words } = withKeptSettings(target.files(keysOf(scenario, keys, surroundings)), flags.out);
   target.installKeys(keys);
-  for (const line of dataWords) surroundings.terminal.words(line);
+  for (const line of [...words, ...dataWords]) surroundings.terminal.words(line);
   return writeDeployment(files, flags, surroundings);
 }
 

@@ -54,12 +54,13 @@ export function keepSecretsOutOfGit(folder: string): void {
   writeFileSync(join(folder, '.gitignore'), '# Secrets stay out of every repository.\n*.pem\n*.token\n*.wallet\n');
 }
 
-/** Whether the image is built from Orrery's own repository, and not from a project that has it as a dependency. */
+/** Whether the working folder is Orrery's own repository, and not a project that has it as a dependency. */
 export function isOwnRepository(): boolean {
   try {
     return (JSON.parse(readFileSync('package.json', 'utf8')) as { readonly name?: unknown }).name === 'orrery';
   } catch {
-    throw new CommandRefused('the working folder has no package.json, from which the image is built: go to the folder of the project');
+    const need = 'the working folder has no package.json, and a deployment runs the Orrery that is installed in this folder';
+    throw new CommandRefused(`${need}: go to the folder of your project, or make one with \`orrery init\` and install its packages`);
   }
 }
 

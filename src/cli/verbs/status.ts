@@ -58,7 +58,8 @@ function tokenIn(file: string | undefined): string | undefined {
 }
 
 /** The answer of a node, or how it ended where its server is gone. */
-async function answerOf({ address, node, data }: ControlledPlace, token: string | undefined): Promise<Answer> {
+async function answerOf(place: ControlledPlace, token: string | undefined): Promise<Answer> {
+  const { address, node, data, tokenFile } = place;
   const who = node === undefined ? address : `${node} at ${address}`;
   const none = (words: string): Answer => ({ kind: 'none', words: `${who} ${words}` });
   if (!URL.canParse(address)) return none('has a malformed address');
@@ -66,6 +67,10 @@ async function answerOf({ address, node, data }: ControlledPlace, token: string 
     return { kind: 'status', status: await new ControlClient(address, { token, ...patience }).status() };
   } catch (error) {
     if (!(error instanceof NodeApiError)) throw error;
+    // The folder of one machine has no `keys`, but its nodes name their token.
+    const needsToken = token === undefined && (error instanceof Unauthorized || error instanceof TryLater);
+    const own = needsToken && tokenFile !== undefined ? readToken(tokenFile) : undefined;
+    if (own?.kind === 'read') return answerOf(place, own.text);
     if (error instanceof Unauthorized) return none('requires a token: give its file with --token-file');
     if (error instanceof TryLater) return none(`refused: ${error.words}`);
     if (!(error instanceof NoAnswer)) return none('answers, but is not an Orrery node');

@@ -22,7 +22,7 @@ import { BackupRefused } from './refused.ts';
 import { syncFolder } from './sync-folder.ts';
 
 const format = 1;
-const manifestName = 'backup.json';
+export const manifestName = 'backup.json';
 const manifestBytesMax = 16 * 1024 * 1024;
 
 const Hex = Schema.String.check(Schema.isPattern(/^[\da-f]{64}$/u));

@@ -117,6 +117,23 @@ describe('restore refuses', () => {
     expect(await run('restore', 'monday', '.', '--rewind')).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('are 1 of 4') });
   });
 
+  it('swapped arguments, and a node without its configuration until it is deployed again', async () => {
+    const network = new DeployedChain();
+    const run = (...words: readonly string[]) => orreryHere(words, { folder: network.folder });
+    await network.chain('init');
+    await network.deploy();
+    const key = readFileSync(network.dataOf('validator-02', 'identity.pem'), 'utf8');
+    openNodeFolder(network.dataOf('validator-02')).close();
+    await run('backup', '.', '--out', 'monday');
+    rmSync(network.file('127.0.0.1', 'validator-02'), { recursive: true });
+    expect(await run('restore', '.', 'monday')).toEqual(refusal('orrery restore BACKUP DEPLOYMENT'));
+    expect(await run('restore', 'monday', '.', '--node', 'validator-02')).toEqual(refusal('repeat `orrery deploy`'));
+    process.chdir(repositoryRoot);
+    await network.deploy();
+    expect(await run('restore', 'monday', '.', '--node', 'validator-02')).toMatchObject({ exitCode: 0 });
+    expect(readFileSync(network.dataOf('validator-02', 'identity.pem'), 'utf8')).toBe(key);
+  });
+
   it('a backup of another network or scenario, and a majority without --rewind', async () => {
     const { folder, backup, run, lose } = await backedUpNetwork();
     const other = await writeLiveNetwork(temporaryFolder());

@@ -1,0 +1,34 @@
+/** A repeated `orrery deploy` keeps the settings that an operator has added to a node.yaml, and names those that it replaces. */
+import { existsSync, readFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { isMap, parseDocument, stringify } from 'yaml';
+import type { DeploymentFiles } from '../../deploy/kubernetes-target.ts';
+import { counted, printable } from '../../kernel/plain-words.ts';
+import { orRefuse } from '../../platform/refused.ts';
+
+function settingsIn(text: string): Record<string, unknown> | undefined {
+  const document = parseDocument(text);
+  return document.errors.length === 0 && isMap(document.contents) ? document.toJS() as Record<string, unknown> : undefined;
+}
+
+/** `files` with the added settings of their namesakes in `folder`, and lines that say what happens to the old settings. */
+export function withKeptSettings(files: DeploymentFiles, folder: string): { files: DeploymentFiles; words: string[] } {
+  const [merged, notes] = [new Map(files), [] as { what: string; file: string }[]];
+  for (const [name, text] of files) {
+    const file = join(folder, name);
+    if (basename(name) !== 'node.yaml' || !existsSync(file)) continue;
+    const [before, written] = [settingsIn(orRefuse('read', file, () => readFileSync(file, 'utf8'))), settingsIn(text)!];
+    if (before === undefined) notes.push({ what: 'Replaced invalid YAML', file });
+    const differing = Object.entries(before ?? {}).filter(([key, value]) => !isDeepStrictEqual(value, written[key]));
+    // `set` must be the same for all nodes, so it follows the flags even if they are empty.
+    const kept = differing.filter(([key]) => key !== 'set' && !Object.hasOwn(written, key));
+    if (kept.length > 0) merged.set(name, text + stringify(Object.fromEntries(kept), { lineWidth: 0 }));
+    for (const [verb, entries] of [['Kept', kept], ['Replaced', differing.filter((entry) => !kept.includes(entry))]] as const) {
+      if (entries.length > 0) notes.push({ what: `${verb} ${printable(entries.map(([key]) => key).join(', '))}`, file });
+    }
+  }
+  const words = [...Map.groupBy(notes, ({ what }) => what)].map(([what, all]) =>
+    `${what} in ${all[0]!.file}${all.length === 1 ? '' : ` and ${counted(all.length - 1, 'other file')}`}.`);
+  return { files: merged, words };
+}
