@@ -1,0 +1,21 @@
+import { expect, it, onTestFinished } from 'vitest';
+import { ownThreadRunners } from '../../src/compute/own-thread.ts';
+import { cachedRunners, computeThreads, runnersOfOneNode } from '../../src/compute/task-runners.ts';
+import { BlobStore } from '../../src/kernel/blobs.ts';
+import type { TaskDefinition } from '../../src/kernel/tasks.ts';
+import { sha256Node } from '../../src/platform/sha256.ts';
+
+const servesOneNode: TaskDefinition = {
+  name: 'test/serves-one-node', version: 1, isResident: true, work: () => 0, small: () => true,
+  run: (_, { ownThread }) => ownThread !== undefined,
+};
+
+it.each([
+  ['a deployed node', runnersOfOneNode, true],
+  ['a process of a live run', ownThreadRunners, true],
+  ['several nodes', cachedRunners, false],
+])('a small task of %s knows whether its caches follow the limits of one node', (_, runnersOver, result) => {
+  const pool = computeThreads(1, []);
+  onTestFinished(() => pool.close());
+  expect(runnersOver(pool)(new BlobStore(sha256Node)).begin(servesOneNode, null).answer()).toEqual({ result });
+});
