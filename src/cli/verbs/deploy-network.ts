@@ -5,14 +5,17 @@
  * It starts nothing and connects to no cluster. src/deploy has the contents of the files; existing keys in
  * DIR are kept.
  */
+import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import type { RoleDefinition } from '../../actors/define.ts';
 import type { RoleDuties } from '../../actors/system.ts';
 import { modelRequestOf } from '../../ml/transformer/model-names.ts';
 import { dataFileNames, shownDataFiles } from '../../scenario/data/data-files.ts';
 import { imageFolder } from '../../deploy/image.ts';
+import { withKeptSettings } from '../../deploy/kept-settings.ts';
 import { objectName } from '../../deploy/kubernetes-target.ts';
 import type { NetworkPlan } from '../../deploy/network-plan.ts';
+import { orRefuse } from '../../platform/refused.ts';
 import { deploymentProblems } from '../../service/honoured.ts';
 import { makeKeyFiles } from '../../service/key-files.ts';
 import { nodeIdsOf } from '../../service/roster.ts';
@@ -26,7 +29,6 @@ import type { DeployFlags, Surroundings } from '../surroundings.ts';
 import {
   imageOf, isOwnRepository, keepSecretsOutOfGit, loadForDeployment, pathInImage, refuseForeignFolder, writeDeployment,
 } from './deployment-folder.ts';
-import { withKeptSettings } from './kept-settings.ts';
 import { networkTarget } from './network-targets.ts';
 
 /** A scenario's own role takes the duties of its namesake, unless that has operations: it is then not the same kind of node. */
@@ -64,11 +66,14 @@ export async function deployNetwork(scenarios: readonly string[], flags: DeployF
   const target = networkTarget(plan, flags);
   keepSecretsOutOfGit(flags.out);
   const keys = join(flags.out, 'keys');
-  const { files, words } = withKeptSettings(target.files(keysOf(scenario, keys, surroundings)), flags.out);
+  const { files, words } = withKeptSettings(target.files(keysOf(scenario, keys, surroundings)), flags.out, oldTextOf);
   target.installKeys(keys);
   for (const line of [...words, ...dataWords]) surroundings.terminal.words(line);
   return writeDeployment(files, flags, surroundings);
 }
+
+const oldTextOf = (file: string): string | undefined =>
+  (existsSync(file) ? orRefuse('read', file, () => readFileSync(file, 'utf8')) : undefined);
 
 /** Which data files the user must bring where. They are not copied, because they may be private or large. */
 function dataWordsOf({ own, published }: ReturnType<typeof shownDataFiles>, { target, out }: DeployFlags): string[] {

@@ -1,11 +1,7 @@
 /** A repeated `orrery deploy` keeps the settings that an operator has added to a node.yaml, and names those that it replaces. */
-import { existsSync, readFileSync } from 'node:fs';
-import { basename, join } from 'node:path';
-import { isDeepStrictEqual } from 'node:util';
 import { isMap, parseDocument, stringify } from 'yaml';
-import type { DeploymentFiles } from '../../deploy/kubernetes-target.ts';
-import { counted, printable } from '../../kernel/plain-words.ts';
-import { orRefuse } from '../../platform/refused.ts';
+import { counted, printable } from '../kernel/plain-words.ts';
+import type { DeploymentFiles } from './kubernetes-target.ts';
 
 function settingsIn(text: string): Record<string, unknown> | undefined {
   const document = parseDocument(text);
@@ -13,14 +9,17 @@ function settingsIn(text: string): Record<string, unknown> | undefined {
 }
 
 /** `files` with the added settings of their namesakes in `folder`, and lines that say what happens to the old settings. */
-export function withKeptSettings(files: DeploymentFiles, folder: string): { files: DeploymentFiles; words: string[] } {
+export function withKeptSettings(
+  files: DeploymentFiles, folder: string, textOf: (file: string) => string | undefined,
+): { files: DeploymentFiles; words: string[] } {
   const [merged, notes] = [new Map(files), [] as { what: string; file: string }[]];
   for (const [name, text] of files) {
-    const file = join(folder, name);
-    if (basename(name) !== 'node.yaml' || !existsSync(file)) continue;
-    const [before, written] = [settingsIn(orRefuse('read', file, () => readFileSync(file, 'utf8'))), settingsIn(text)!];
+    const file = `${folder.replace(/\/$/u, '')}/${name}`;
+    const old = name.split('/').at(-1) === 'node.yaml' ? textOf(file) : undefined;
+    if (old === undefined) continue;
+    const [before, written] = [settingsIn(old), settingsIn(text)!];
     if (before === undefined) notes.push({ what: 'Replaced invalid YAML', file });
-    const differing = Object.entries(before ?? {}).filter(([key, value]) => !isDeepStrictEqual(value, written[key]));
+    const differing = Object.entries(before ?? {}).filter(([key, value]) => stringify(value) !== stringify(written[key]));
     // `set` must be the same for all nodes, so it follows the flags even if they are empty.
     const kept = differing.filter(([key]) => key !== 'set' && !Object.hasOwn(written, key));
     if (kept.length > 0) merged.set(name, text + stringify(Object.fromEntries(kept), { lineWidth: 0 }));
