@@ -91,7 +91,9 @@ describe.skipIf(!hasSshKeygen)('with ssh-keygen', () => {
     expect(await verify(folder, ...installedFlags)).toMatchObject({ exitCode: 0, stdout: stdout('intact') });
     expect(await verify(folder, ...installedFlags, '--locked')).toMatchObject({ exitCode: exitCodes.fail, stdout: stdout('unlocked') });
   });
+});
 
+describe.skipIf(!hasSshKeygen)('signatures of ssh-keygen', () => {
   test('a manifest is refused if it was edited, signed by another key or signed for another purpose', async () => {
     const { folder, release, keyFile, secretFile } = signedRelease();
     const verdict = (): string => verifyRelease({ release, keyFile }).verdict;
