@@ -194,12 +194,12 @@ export class GatedServer {
     if (request.httpVersion === '1.1' && request.headers.host === undefined) return this.#reject(request.socket, 'malformed', 400);
     const caller = this.#service.callerOf(request);
     connection.isOwners = caller === 'owner';
-    const decision = this.#decide(caller, request, connection.address);
+    const isFirst = connection.latest === undefined;
+    const decision = this.#decide(caller, request, connection.address, isFirst);
     const isListed = decision.kind === 'refused' && (decision.reason === 'greylisted' || decision.reason === 'banned');
     const waitMs = decision.kind === 'admitted' ? decision.waitMs : Number(isListed) * listedWaitMs;
     const go = (): void =>
       (decision.kind === 'admitted' ? this.#serve(request, response, connection) : this.#refuse(decision, response, connection));
-    const isFirst = connection.latest === undefined;
     connection.latest = request;
     const begin = isFirst || caller === 'owner' || !this.#limits.favoursNewcomers ? go : () => this.#takeTurn(go);
     const timer = waitMs > 0 ? setTimeout(begin, waitMs) : undefined;
@@ -235,9 +235,10 @@ export class GatedServer {
     this.#isTurning = true;
   }
 
-  #decide(caller: Caller, request: IncomingMessage, address: string): Admitted | Refused {
+  #decide(caller: Caller, request: IncomingMessage, address: string, isFirst: boolean): Admitted | Refused {
     if (caller === 'probe' || caller === 'tokenless') {
-      const isInTime = this.#limits.perAddress === null || this.#neverRefused[caller].take();
+      // A connection that waits may lose its place, so a flood of probes must not delay the only request of a real one.
+      const isInTime = this.#limits.perAddress === null || (caller === 'probe' && isFirst) || this.#neverRefused[caller].take();
       return { kind: 'admitted', waitMs: isInTime ? 0 : neverRefused.waitMs, release: () => {} };
     }
     const nowMs = this.#now();

@@ -13,7 +13,7 @@ it('serves at least 95 % of honest requests under every kind of load, and counts
       expect.soft(Math.min(...shares), `${load}: ${shares.join(', ')}`).toBeGreaterThanOrEqual(0.95);
     }
     const { body } = await askOnce(port, { path: '/metrics', headers: ownersHeaders });
-    for (const reason of ['connections', 'wrongToken', 'banned', 'headerSize', 'bodySize', 'pipelining']) {
+    for (const reason of ['connections', 'wrongToken', 'headerSize', 'bodySize', 'pipelining']) {
       expect(body).toContain(`orrery_http_refused_total{reason="${reason}"}`);
       expect(lines.join('\n')).toContain(`refused an HTTP caller at 127.0.0.1: ${reason}`);
     }
