@@ -68,6 +68,8 @@ const otherwiseUsed = new Set([
   'loss', 'bootstrap',
   // Every link has a peer, and every node may dial through a proxy.
   'peer', 'proxy', 'a dial failed at the proxy',
+  // A limit of HTTP servers.
+  'connections',
   // A profile of devices.
   'phone',
   // The framework defines these, and systems use them.

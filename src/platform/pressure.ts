@@ -5,8 +5,6 @@ import { nextPressure } from '../kernel/admission.ts';
 import type { Load, Pressure } from '../kernel/admission.ts';
 import { availableMemoryBytes } from './memory.ts';
 
-export const pressureBegins: Load = { processor: 0.9, memory: 0.9 };
-
 const measuredEveryMs = 500;
 
 /** The larger of two shares: of the memory that the machine or the container leaves to this process, and of V8's heap. */
@@ -16,7 +14,7 @@ function memoryShare(): number {
 }
 
 /** Returns a function that is cheap enough for every request. The processor's share is the utilisation of the event loop. */
-export function pressureGauge(begins: Load = pressureBegins): () => Pressure | undefined {
+export function pressureGauge(begins: Load): () => Pressure | undefined {
   let [measuredMs, loop] = [performance.now(), performance.eventLoopUtilization()];
   let pressure: Pressure | undefined;
   return () => {

@@ -3,7 +3,6 @@ import { publishedLimits } from '../../kernel/admission.ts';
 import type { GateLimits } from '../../kernel/admission.ts';
 import type { Rate } from '../../kernel/token-bucket.ts';
 import { dimensions, readPercentage, readQuantity } from '../../kernel/units.ts';
-import { pressureBegins } from '../pressure.ts';
 
 export interface HttpLimits extends GateLimits {
   /** Whether guests who exceed their rate commit an offence. All guests behind one address would share the greylist. */
@@ -23,7 +22,7 @@ export interface HttpLimits extends GateLimits {
 
 /** Even under pressure, one request of each connection gets its turn within `waitMs`. So guests are slowed, and not refused. */
 export const standardLimits: HttpLimits = {
-  ...publishedLimits, ...pressureBegins,
+  ...publishedLimits, processor: 0.9, memory: 0.9,
   perAddress: { perSecond: 1_000, burst: 2_000 }, perIdentity: null, underPressure: { perSecond: 200, burst: 400 }, waitMs: 2_000,
   jobs: null, listsGuests: false, connections: 128, favoursNewcomers: true, headerBytes: 16_384, bodyBytes: 1_048_576,
   receiveMs: 10_000,

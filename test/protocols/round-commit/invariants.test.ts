@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
 import type { Outcome } from '../../../src/kernel/properties.ts';
+import { raftRecoveryPhrases } from '../../../src/protocols/raft/recovery.ts';
 import { roundCommitMessages } from '../../../src/protocols/round-commit/messages.ts';
 import { isRoundCommitKind } from '../../../src/protocols/round-commit/committee.ts';
 import { roundCommitProtocol } from '../../../src/protocols/round-commit/protocol.ts';
@@ -93,8 +94,9 @@ describe('phrases', () => {
     expect(fulfilled(tell(name, [...before, moment]))).toBe(true);
   });
 
-  it('every phrase has such a case', () => {
-    expect(new Set(cases.map(([name]) => name))).toEqual(new Set(roundCommitProtocol.phrases.map(({ name }) => name)));
+  it('every phrase has such a case, or is one of the drills in test/protocols/recovery', () => {
+    const tested = [...cases.map(([name]) => name), ...raftRecoveryPhrases.map(({ name }) => name)];
+    expect(new Set(tested)).toEqual(new Set(roundCommitProtocol.phrases.map(({ name }) => name)));
   });
 });
 
@@ -104,9 +106,10 @@ describe('words', () => {
     expect(isRoundCommitKind('UpdateSubmitted')).toBe(false);
   });
 
-  it('every observation that a promise or a phrase watches is one of the protocol', () => {
+  it('every observation that a promise or a phrase watches is one of the protocol or of the world', () => {
+    const known = [...Object.keys(roundCommitProtocol.records), 'world-restored', 'world-run-ended'];
     for (const { watches } of [...roundCommitProtocol.invariants, ...roundCommitProtocol.phrases]) {
-      for (const kind of watches) expect(Object.keys(roundCommitProtocol.records)).toContain(kind);
+      for (const kind of watches) expect(known).toContain(kind);
     }
   });
 });
