@@ -16,7 +16,7 @@ const { shape, tokenizer, endTokens } = await openModel('tiny', { environment: {
 const secret = 'a-secret-of-enough-characters';
 const asked = { model: 'tiny', prompt: 'Mars is', temperature: 0, max_tokens: 4 };
 const route = [{ server: 'layer-server-00', from: 0, to: 8 }];
-const described = { name: 'tiny', shape, endTokens, contextTokens: 64, ready: true, route };
+const described = { name: 'tiny', digest: 'a'.repeat(64), shape, endTokens, contextTokens: 64, ready: true, route };
 
 function secretFile(mode = 0o600): string {
   const file = join(temporaryFolder(), 'secret');
@@ -35,7 +35,7 @@ async function serving(words: readonly string[], awaited: string): Promise<OpenA
     stop.abort();
     expect(await exitCode).toBe(0);
   });
-  await said.promise;
+  await Promise.race([said.promise, exitCode.then((code) => Promise.reject(new Error(`orrery serve ended with code ${code}`)))]);
   return new OpenAI({ baseURL: (await printed.promise).replace('endpoint=', ''), apiKey: secret, maxRetries: 0 });
 }
 
