@@ -37,7 +37,11 @@ const probes = HttpApiGroup.make('probes')
       .annotateMerge(saying('Whether the node is ready to serve peers')),
   );
 
-/** The API for a node of a network with the given work. */
+/**
+ * The API for a node of a network with the given work.
+ *
+ * @internal The unions of its inferred type come in another order in each build, so the package leaves its declaration out.
+ */
 export function controlApiOf(work: WorkDefinition) {
   const { name, asker: { role } } = work;
   const path = `/v1/${name}` as const;
