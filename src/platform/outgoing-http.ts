@@ -31,8 +31,10 @@ export async function fetchOutside(url: string | URL, request: OutsideRequest): 
   const https = variable('https_proxy') ?? http;
   if (https === undefined) return fetch(url, request);
   const undici = await import('undici');
-  const noProxy = `${ownNames},${variable('no_proxy')?.value ?? ''}`;
-  const proxies = { httpProxy: addressOf(http), httpsProxy: addressOf(https), noProxy };
+  const exempt = variable('no_proxy')?.value ?? '';
+  const noProxy = exempt === '*' ? exempt : `${ownNames},${exempt}`;
+  // Many proxies allow CONNECT only to port 443, so plain requests are forwarded instead.
+  const proxies = { httpProxy: addressOf(http), httpsProxy: addressOf(https), noProxy, proxyTunnel: false };
   const settings = JSON.stringify(proxies);
   if (kept?.settings !== settings) {
     const [direct, isExempt] = [new undici.Agent(), inRangesOf(noProxy)];
