@@ -207,6 +207,9 @@ export function createNode(options: TransportOptions, parts: NodeParts): Promise
     // RFC 7686 §2: an onion name must not reach the DNS.
     connectionGater: { ...gater, denyDialMultiaddr: (address) => proxy === undefined && isOnionAddress(address.toString()) },
     peerRouters: [() => routing],
+    // libp2p hides an address an hour after it first stored it, however often it is stored again, and a peer could then not be dialed.
+    // The roster bounds this store, and each dial replaces the addresses of its peer.
+    peerStore: { maxAddressAge: Infinity, maxPeerAge: Infinity },
     // Links check by themselves whether a peer is alive (pulse), because they must report why they end.
     connectionMonitor: { enabled: false },
     connectionManager: {
