@@ -83,7 +83,7 @@ test('the steps of the manual lead a chain from no-go to go', async () => {
     await untilItPasses(['chain', 'transfer', 'validator-00', '1', '--from', 'alice'], folder);
     for (const words of [notice!, backup!]) expect(await orrery(...words)).toMatchObject({ exitCode: 0 });
     // Two hours are too long for a test, and a checkout is no release; ready.long.test.ts has that check.
-    writeSoak(join(folder, soak!.at(-1)!));
+    writeSoak(join(folder, soak!.at(-1)!), ['validator']);
     await expect.poll(() => check('--waive', 'release=a checkout'), patiently).toEqual({ exitCode: 0, blocking: [] });
     expect(await expectListed(join(folder, 'chain'))).toEqual(expect.arrayContaining(['run.lock', 'chain', 'chain/signer']));
     // The runbook's check of a healthy chain, and its steps for a stolen validator key.

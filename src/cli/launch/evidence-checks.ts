@@ -89,19 +89,27 @@ export function checkBackups(deployment: Deployment, folders: readonly string[],
 
 const soakIn = Schema.decodeUnknownOption(Schema.fromJsonString(Schema.Struct({
   format: Schema.Literal(1), kind: Schema.Literal('soak'), verdict: Schema.String, code: Schema.NonEmptyString, seconds: Schema.Finite,
+  networks: Schema.Array(Schema.Struct({ name: Schema.String, faults: Schema.Finite })),
+  trends: Schema.Array(Schema.Struct({ network: Schema.String, subject: Schema.String })),
 })));
 
-export function checkSoak(folder: string | undefined, timeUsMin: number): Outcome {
-  const remedy = 'run `orrery soak` with this version, and name its folder with --soak';
+const rolesOf = (nodes: readonly string[]): Set<string> => new Set(nodes.flatMap((node) => parseNodeId(node)?.role ?? []));
+
+export function checkSoak({ peers }: Deployment, folder: string | undefined, timeUsMin: number): Outcome {
+  const remedy = 'run `orrery soak` with this version, with faults and with every role of the deployment, and name its folder with --soak';
   if (folder === undefined) return unchecked('no soak was named', remedy);
   const file = join(folder, 'verdict.json');
   const read = existsSync(file) ? soakIn(readSmallFile(file).toString()) : undefined;
   if (read?._tag !== 'Some') return failed([`${folder} holds no verdict of a soak`], remedy);
-  const { verdict, code, seconds } = read.value;
+  const { verdict, code, seconds, networks, trends } = read.value;
+  const struck = new Set(networks.filter(({ faults }) => faults > 0).map(({ name }) => name));
+  const soaked = rolesOf(trends.filter(({ network }) => struck.has(network)).map(({ subject }) => subject));
+  const lacking = [...rolesOf(peers.map(({ id }) => id))].filter((role) => !soaked.has(role));
   return unless([
     ...(verdict === 'flat' ? [] : [`the soak ended as ${verdict}`]),
     ...(seconds * 1e6 < timeUsMin ? [`the soak lasted ${timeWords(seconds * 1e6)}, less than ${timeWords(timeUsMin)}`] : []),
     ...(codeId().startsWith(code) ? [] : ['the soak ran another version of the code']),
+    ...(lacking.length === 0 ? [] : [`the soak judged no ${someOf(lacking)} in a network with faults`]),
   ], remedy, passed(`this version stayed flat for ${timeWords(seconds * 1e6)}`));
 }
 

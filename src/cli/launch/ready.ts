@@ -64,7 +64,7 @@ function checksOf(flags: ReadyFlags, surroundings: Surroundings): Readonly<Recor
     clocks: async (deployment) => checkClocks(await asked(deployment)),
     recovery: checkRecovery,
     backup: (deployment) => checkBackups(deployment, flags.backup, backupAgeUs),
-    soak: () => checkSoak(flags.soak, soakTimeUs),
+    soak: (deployment) => checkSoak(deployment, flags.soak, soakTimeUs),
     release: () => checkRelease(flags.release, flags.key),
     notices: ({ loaded }) => checkNotices(loaded.scenario, flags.notices),
     simulation: (deployment) => checkSimulation(deployment, flags, surroundings),

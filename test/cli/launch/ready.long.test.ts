@@ -141,11 +141,16 @@ test('a backup must be whole, recent, private, and of all nodes whose roles have
   expect(of(['one', 'rest'])).toMatch(/^failed.*is damaged.*other users may enter/u);
 });
 
-test('a soak must be flat, long enough, and of this code', () => {
-  const folder = temporaryFolder();
-  expect(told(checkSoak(folder, hourUs))).toMatch(/^failed.*holds no verdict/u);
+test('a soak must be flat, long enough, of this code, and of every deployed role under faults', async () => {
+  await deployed();
+  const [deployment, folder, roles] = [await read('net'), temporaryFolder(), ['aggregator', 'bootstrap', 'client', 'worker']];
+  const of = (soak: string): Outcome => checkSoak(deployment, soak, 2 * hourUs);
+  expect(told(of(folder))).toMatch(/^failed.*holds no verdict/u);
   expect([{}, { verdict: 'inconclusive' } as const, { seconds: 7_199 }, { code: 'another' }]
-    .map((changes) => checkSoak(writeSoak(folder, changes), 2 * hourUs).status)).toEqual(['passed', 'failed', 'failed', 'failed']);
+    .map((changes) => of(writeSoak(folder, roles, changes)).status)).toEqual(['passed', 'failed', 'failed', 'failed']);
+  expect(told(of(writeSoak(folder, ['gossiper', ...roles.slice(1)]))))
+    .toBe('failed: the soak judged no aggregator in a network with faults');
+  expect(told(of(writeSoak(folder, roles, {}, 0)))).toMatch(/^failed: the soak judged no aggregator, bootstrap/u);
 });
 
 test.skipIf(!hasSshKeygen)('a release must be signed by the given key, and be what is installed', () => {
