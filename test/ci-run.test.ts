@@ -207,9 +207,14 @@ describe('outside software', () => {
     ]);
   });
 
+  test("includes OpenTelemetry's Collector, which Go builds", () => {
+    const { stdout } = runWith(allWell, { ...needed, timeout: 'shift; "$@"', go: 'echo "go $*"; grep -o "[a-z]* v.*" "$4"' });
+    expect(stdout).toMatch(/^go run \S+builder@(\S+) .*\notlpreceiver \1 .*\ndebugexporter \1 .*\ntraces: a Collector was built$/mu);
+  });
+
   test('may be missing', () => {
-    const { status, stdout } = runWith(allWell, { ...others, 'apt-get': 'exit 100', micromamba: 'exit 1', id: 'echo 0' });
+    const { status, stdout } = runWith(allWell, { ...others, 'apt-get': 'exit 100', micromamba: 'exit 1', go: 'exit 1', id: 'echo 0' });
     expect(status).toBe(0);
-    expect(stdout.match(/^(?:outside|metrics|deployments): .* skipped$/gmu)).toHaveLength(3);
+    expect(stdout.match(/^(?:outside|metrics|deployments|traces): .* skipped$/gmu)).toHaveLength(4);
   });
 });

@@ -1,4 +1,7 @@
-/** A node and OpenTelemetry's SDK for Python get the same variables; the protocol library of that project reads what both send. */
+/**
+ * A node and OpenTelemetry's SDK for Python get the same variables; the protocol library of that project reads what both send.
+ * Its Collector takes the traces of a node.
+ */
 import { execFile, spawnSync } from 'node:child_process';
 import { createServer } from 'node:http';
 import type { IncomingHttpHeaders } from 'node:http';
@@ -11,7 +14,8 @@ import type { TestContext } from 'vitest';
 import { openSpanExporter } from '../../src/node/telemetry/span-exporter.ts';
 import { readTraceSettings } from '../../src/service/trace-settings.ts';
 import { writeLiveNetwork } from '../support/live-network-folder.ts';
-import { outputOf } from '../support/outside-programs.ts';
+import { freePort } from '../support/live-nodes.ts';
+import { isOpen, outputOf, programOrSkip, startServer } from '../support/outside-programs.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { NodeProcess } from './node-process.ts';
 
@@ -118,4 +122,27 @@ it('the sampler keeps the same traces, and they are valid as JSON', async (conte
   for (const traceId of traces) exporter.push({ ...span, traceId, events, links: [{ traceId, spanId: span.spanId }] });
   expect(ofPython.traces).toHaveLength(4);
   expect(await first()).toMatchObject({ path: '/in', type: 'application/json', traces: ofPython.traces });
+});
+
+const encodings = [['http/json', 'none'], ['http/protobuf', 'gzip']] as const;
+
+it.for(encodings)('the Collector reads %s with compression %s', async ([protocol, compression], context) => {
+  const [program, port] = [programOrSkip(context, 'otelcol'), await freePort()];
+  const configuration = {
+    receivers: { otlp: { protocols: { http: { endpoint: `127.0.0.1:${port}` } } } },
+    exporters: { debug: { verbosity: 'detailed' } },
+    service: { pipelines: { traces: { receivers: ['otlp'], exporters: ['debug'] } }, telemetry: { metrics: { level: 'none' } } },
+  };
+  const log = await startServer(program, ['--config', `yaml:${JSON.stringify(configuration)}`], () => isOpen(port));
+  const { folder } = await writeLiveNetwork(temporaryFolder(), { rounds: 1 });
+  const node = new NodeProcess(folder, 'worker-00', [], {
+    OTEL_EXPORTER_OTLP_ENDPOINT: `http://127.0.0.1:${port}`, OTEL_EXPORTER_OTLP_PROTOCOL: protocol, OTEL_BSP_SCHEDULE_DELAY: '100',
+    OTEL_EXPORTER_OTLP_COMPRESSION: compression, OTEL_SERVICE_NAME: 'learning',
+    OTEL_RESOURCE_ATTRIBUTES: `city=Z%C3%BCrich,long=${'x'.repeat(1_024)}`,
+  });
+  await Promise.race([node.exited, vi.waitUntil(() => log().includes('Status code'), { timeout: 600_000 })]);
+  expect(log().split('\n').map((line) => line.trim())).toEqual(expect.arrayContaining([
+    '-> service.name: Str(learning)', '-> city: Str(Zürich)', '-> orrery.role: Str(worker)',
+    expect.stringMatching(/^Trace ID +: [0-9a-f]{32}$/u), expect.stringMatching(/^Name +: start$/u),
+  ]));
 });
