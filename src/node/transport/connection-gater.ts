@@ -5,6 +5,7 @@
  * known, and a peer that is not in the roster is rejected.
  */
 import type { ConnectionGater, MultiaddrConnection, PeerId } from '@libp2p/interface';
+import type { Multiaddr } from '@multiformats/multiaddr';
 import type { Guard } from '../../host/guard.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Roster } from './roster.ts';
@@ -28,10 +29,19 @@ export class StrangerAnswered extends Error {}
 /** The IP address in a multiaddr. Within one process there is none. */
 export const hostOf = (address: string): string | undefined => /^\/ip[46]\/([^/]+)/u.exec(address)?.[1];
 
-export function connectionGaterOf({ roster, events, guard, mayTalk, stillness }: GaterParts): ConnectionGater {
+export type Gater = ConnectionGater & { denyDialMultiaddr(address: Multiaddr): boolean };
+
+/** Whether an address leads through a relay that is not in the roster. libp2p would store that relay before any handshake. */
+function hasStrangeRelay(address: Multiaddr, roster: Roster): boolean {
+  const relays = address.toString().matchAll(/\/p2p\/([^/]+)(?=.*\/p2p-circuit)/gu);
+  return [...relays].some(([, relay]) => roster.nodeOf(relay!) === undefined);
+}
+
+export function connectionGaterOf({ roster, events, guard, mayTalk, stillness }: GaterParts): Gater {
   const dialed = new Set<string>();
   const handshakes = new Handshakes(guard, events);
   return {
+    denyDialMultiaddr: (address) => hasStrangeRelay(address, roster),
     denyOutboundEncryptedConnection: (peerId, connection) => {
       stillness.watch(connection);
       const node = roster.nodeOf(peerId);

@@ -2,7 +2,7 @@
 import { circuitRelayServer, circuitRelayTransport } from '@libp2p/circuit-relay-v2';
 import { identify } from '@libp2p/identify';
 import type {
-  ConnectionEncrypter, ConnectionGater, Libp2p, MessageStream, PeerId, PeerRouting, PrivateKey, SecuredConnection, StreamMuxerFactory,
+  ConnectionEncrypter, Libp2p, MessageStream, PeerId, PeerRouting, PrivateKey, SecuredConnection, StreamMuxerFactory,
 } from '@libp2p/interface';
 import { memory } from '@libp2p/memory';
 import { noise } from '@libp2p/noise';
@@ -16,6 +16,7 @@ import { assert } from '../../kernel/assert.ts';
 import { toHex } from '../../kernel/bytes.ts';
 import { isOnionAddress } from '../address-form.ts';
 import type { ProxyDialer } from '../proxy/proxy-dialer.ts';
+import type { Gater } from './connection-gater.ts';
 import { proxiedTcp } from './proxied-tcp.ts';
 import type { Relaying, TransportLimits, TransportOptions } from './options.ts';
 import { HolePunching } from './hole-punching.ts';
@@ -130,7 +131,7 @@ function onRemoteStream(muxer: object, opened: () => void): void {
 export interface NodeParts {
   readonly streamOpened: (peer: PeerId) => void;
   readonly key: PrivateKey;
-  readonly gater: ConnectionGater;
+  readonly gater: Gater;
   readonly routing: PeerRouting;
   readonly limits: TransportLimits;
   /** The local ports for outgoing connections; set only if this node is reached through relays. */
@@ -204,11 +205,14 @@ export function createNode(options: TransportOptions, parts: NodeParts): Promise
     connectionEncrypters: [unhurriedNoise],
     streamMuxers: [() => patientYamux(relaying === undefined ? 0 : circuitsMaxOf(peers.length), parts)],
     ...(networkKey === undefined ? {} : { connectionProtector: protectorOf(networkKey) }),
-    // RFC 7686 §2: an onion name must not reach the DNS.
-    connectionGater: { ...gater, denyDialMultiaddr: (address) => proxy === undefined && isOnionAddress(address.toString()) },
+    connectionGater: {
+      ...gater,
+      // RFC 7686 §2: an onion name must not reach the DNS.
+      denyDialMultiaddr: (address) => (proxy === undefined && isOnionAddress(address.toString())) || gater.denyDialMultiaddr(address),
+    },
     peerRouters: [() => routing],
     // libp2p hides an address an hour after it first stored it, however often it is stored again, and a peer could then not be dialed.
-    // The roster bounds this store, and each dial replaces the addresses of its peer.
+    // The store holds only peers and relays of the roster, each with at most 100 addresses, and a dial replaces those of its peer.
     peerStore: { maxAddressAge: Infinity, maxPeerAge: Infinity },
     // Links check by themselves whether a peer is alive (pulse), because they must report why they end.
     connectionMonitor: { enabled: false },

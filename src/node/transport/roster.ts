@@ -34,7 +34,7 @@ export class Roster {
   }
 
   /** The node with the key of a peer id; undefined for unknown keys. */
-  nodeOf(peerId: PeerId): NodeId | undefined {
+  nodeOf(peerId: PeerId | string): NodeId | undefined {
     return this.#byPeerId.get(peerId.toString())?.id;
   }
 

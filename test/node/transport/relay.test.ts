@@ -1,7 +1,10 @@
+import { createServer } from 'node:net';
+import type { AddressInfo } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { multicodec as upgradeStreamName } from '@libp2p/dcutr';
 import { expect, it, onTestFinished } from 'vitest';
 import { ask } from '../../../src/node/transport/questions.ts';
+import { Roster } from '../../../src/node/transport/roster.ts';
 import { clockStreamName } from '../../../src/node/transport/wall-clock.ts';
 import { LiveNodes, secretOf, withoutAddresses } from '../../support/live-nodes.ts';
 import type { LiveNode } from '../../support/live-nodes.ts';
@@ -63,4 +66,24 @@ it('outlives a peer that wants to be met at a place that is none', async () => {
   const stream = await liar.say(connection, upgradeStreamName, Uint8Array.of(11, 8, 100, 18, 7, 4, 127, 0, 0, 1, 255, 255));
   while (stream.status === 'open') await sleep(5);
   expect(await ask(connection, clockStreamName, null, AbortSignal.timeout(120_000))).toEqual(expect.any(Number));
+});
+
+it.each([['of the roster', true], ['that is a stranger', false]])('a relay %s is dialed: %s', async (_, isKnown) => {
+  const nodes = await LiveNodes.of('tcp', 3);
+  const [self, hidden, relay] = nodes.peers;
+  let dials = 0;
+  const server = createServer((socket) => {
+    dials += 1;
+    socket.destroy();
+  });
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  onTestFinished(() => void server.close());
+  const { peerId } = [...new Roster(self!.id, [relay!]).peers()][0]!;
+  const addresses = [`/ip4/127.0.0.1/tcp/${(server.address() as AddressInfo).port}/p2p/${peerId.toString()}/p2p-circuit`];
+  const peers = [self!, { ...hidden!, addresses }, ...(isKnown ? [relay!] : [])];
+  const limits = isKnown ? {} : { dialTimeoutMs: 1_000 };
+  const node = await nodes.start(0, { peers, limits, relaying: { serves: false, isServed: false } });
+  node.send(hidden!.id, 'hello');
+  await node.until(() => node.happened.length > 0);
+  expect([node.happened[0]!.startsWith(`down ${hidden!.id}`), dials > 0]).toEqual([true, isKnown]);
 });
