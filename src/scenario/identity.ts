@@ -49,6 +49,9 @@ export function codeId(roleFiles: readonly string[] = []): string {
   return toHex(own.length === 0 ? digestOfCode() : sha256Node(concatBytes(digestOfCode(), ...own)));
 }
 
+/** Names one role file with the modules that it imports: 64 hexadecimal digits. */
+export const ownCodeId = (roleFile: string): string => toHex(roleFileDigest(roleFile));
+
 /** Names everything about a run but its code: 64 hexadecimal digits. `roleFiles` are as in `runId`. */
 export function scenarioId(scenario: ResolvedScenario, roleFiles: readonly string[], data: ValueMap): string {
   const { world: _, recording: __, dataFolder: ___, programFolder: ____, roles, ...rest } = scenario;

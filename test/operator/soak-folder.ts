@@ -7,7 +7,7 @@ import { codeId } from '../../src/scenario/identity.ts';
 
 /** Each role has a network of its own, which `faults` faults have hit. */
 export function writeSoak(folder: string, roles: readonly string[], changes: Partial<SoakVerdict> = {}, faults: number = 70): string {
-  const networks = roles.map((name) => ({ name, nodes: 1, faults, kills: 0, observations: 1, properties: 1, work: [] }));
+  const networks = roles.map((name) => ({ name, ownCode: [], nodes: 1, faults, kills: 0, observations: 1, properties: 1, work: [] }));
   const trend = trendOf(Array(8).fill(30), { share: 0.05, amount: 2 }, 7_200e6);
   const trends = roles.map((role) => ({ network: role, subject: `${role}-00`, measure: 'descriptors', unit: '', ...trend }));
   const verdict: SoakVerdict = {

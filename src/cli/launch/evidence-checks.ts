@@ -12,9 +12,10 @@ import { ownPackageFolder, verifyRelease } from '../../release/verify.ts';
 import { timeWords } from '../../run/soak/soak-verdict.ts';
 import { readDataFiles } from '../../scenario/data/data-files.ts';
 import { dataFoldersOf } from '../../scenario/data/data-folders.ts';
-import { codeId } from '../../scenario/identity.ts';
+import { codeId, ownCodeId } from '../../scenario/identity.ts';
 import { loadScenario } from '../../scenario/load.ts';
 import { problemText } from '../../scenario/problems.ts';
+import { ownRolesOf } from '../../scenario/role-files.ts';
 import type { Surroundings } from '../surroundings.ts';
 import type { Deployment } from './deployment.ts';
 import { failed, passed, someOf, unchecked, unless } from './outcome.ts';
@@ -89,26 +90,31 @@ export function checkBackups(deployment: Deployment, folders: readonly string[],
 
 const soakIn = Schema.decodeUnknownOption(Schema.fromJsonString(Schema.Struct({
   format: Schema.Literal(1), kind: Schema.Literal('soak'), verdict: Schema.String, code: Schema.NonEmptyString, seconds: Schema.Finite,
-  networks: Schema.Array(Schema.Struct({ name: Schema.String, faults: Schema.Finite })),
+  networks: Schema.Array(Schema.Struct({
+    name: Schema.String, faults: Schema.Finite, ownCode: Schema.optionalKey(Schema.Array(Schema.String)),
+  })),
   trends: Schema.Array(Schema.Struct({ network: Schema.String, subject: Schema.String })),
 })));
 
 const rolesOf = (nodes: readonly string[]): Set<string> => new Set(nodes.flatMap((node) => parseNodeId(node)?.role ?? []));
 
-export function checkSoak({ peers }: Deployment, folder: string | undefined, timeUsMin: number): Outcome {
+export function checkSoak({ peers, nodes, loaded }: Deployment, folder: string | undefined, timeUsMin: number): Outcome {
   const remedy = 'run `orrery soak` with this version, with faults and with every role of the deployment, and name its folder with --soak';
   if (folder === undefined) return unchecked('no soak was named', remedy);
   const file = join(folder, 'verdict.json');
   const read = existsSync(file) ? soakIn(readSmallFile(file).toString()) : undefined;
   if (read?._tag !== 'Some') return failed([`${folder} holds no verdict of a soak`], remedy);
   const { verdict, code, seconds, networks, trends } = read.value;
-  const struck = new Set(networks.filter(({ faults }) => faults > 0).map(({ name }) => name));
-  const soaked = rolesOf(trends.filter(({ network }) => struck.has(network)).map(({ subject }) => subject));
+  const struck = networks.filter(({ faults }) => faults > 0);
+  const soaked = rolesOf(trends.filter(({ network }) => struck.some(({ name }) => name === network)).map(({ subject }) => subject));
+  const soakedCode = new Set(struck.flatMap(({ ownCode = [] }) => ownCode));
+  const changed = ownRolesOf(loaded.scenario, nodes[0]!.configuration.scenario).filter(({ path }) => !soakedCode.has(ownCodeId(path)));
   const lacking = [...rolesOf(peers.map(({ id }) => id))].filter((role) => !soaked.has(role));
   return unless([
     ...(verdict === 'flat' ? [] : [`the soak ended as ${verdict}`]),
     ...(seconds * 1e6 < timeUsMin ? [`the soak lasted ${timeWords(seconds * 1e6)}, less than ${timeWords(timeUsMin)}`] : []),
     ...(codeId().startsWith(code) ? [] : ['the soak ran another version of the code']),
+    ...(changed.length === 0 ? [] : [`the soak did not run this version of ${someOf(changed.map(({ name }) => name))}`]),
     ...(lacking.length === 0 ? [] : [`the soak judged no ${someOf(lacking)} in a network with faults`]),
   ], remedy, passed(`this version stayed flat for ${timeWords(seconds * 1e6)}`));
 }

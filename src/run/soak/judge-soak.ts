@@ -50,7 +50,8 @@ export function soakVerdictOf(plan: SoakPlan, series: SoakSeries, histories: rea
     .toSorted((a, b) => classes.indexOf(a.class) - classes.indexOf(b.class));
   return {
     format: 1, kind: 'soak', verdict: findings[0]?.class ?? 'flat', seed: plan.seed, code: plan.code, startedAt: plan.startedAt,
-    plannedSeconds: plan.durationUs / 1e6, seconds: Math.round(durationUs / 1e6), findings, networks: histories.map(summaryOf), trends,
+    plannedSeconds: plan.durationUs / 1e6, seconds: Math.round(durationUs / 1e6), findings,
+    networks: histories.map((history) => summaryOf(history, plan)), trends,
   };
 }
 
@@ -115,9 +116,10 @@ function findingOfTrend({ outcome, network, subject, measure, unit, windows, gro
   return [{ class: 'inconclusive', network, message: `${rise}; the rise is not steady, so soak for longer` }];
 }
 
-function summaryOf({ scenario, work, hitFaults, kills, observations, exercised }: NetworkHistory): SoakedSummary {
+function summaryOf({ scenario, work, hitFaults, kills, observations, exercised }: NetworkHistory, plan: SoakPlan): SoakedSummary {
   return {
-    name: scenario.name, nodes: nodeIdsOf(scenario.nodes).length, faults: hitFaults.length, kills, observations, properties: exercised,
+    name: scenario.name, ownCode: plan.networks.find(({ name }) => name === scenario.name)?.ownCode ?? [],
+    nodes: nodeIdsOf(scenario.nodes).length, faults: hitFaults.length, kills, observations, properties: exercised,
     work: work.map(({ kind, counts, longestGap }) =>
       ({ kind, count: counts.reduce((sum, count) => sum + count, 0), longestGapSeconds: Math.round(longestGap.us / 1e6) })),
   };

@@ -9,7 +9,8 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Micros } from '../../kernel/time.ts';
 import { FolderRefused, orRefuse } from '../../platform/refused.ts';
-import { codeId } from '../../scenario/identity.ts';
+import { codeId, ownCodeId } from '../../scenario/identity.ts';
+import { roleFilesOf } from '../../scenario/role-files.ts';
 import { runClock } from '../../service/live-network.ts';
 import { nodeIdsOf } from '../../service/roster.ts';
 import { freePorts } from '../live/run-live.ts';
@@ -90,7 +91,8 @@ function writePlan({ folder, networks, seed, durationUs }: SoakRequest): void {
   if (readdirSync(folder).length > 0) throw new FolderRefused(`${folder} is not empty: delete it, or name another with --out`, folder);
   const plan: SoakPlan = {
     format: 1, seed, durationUs, code: codeId(), startedAt: new Date().toISOString(),
-    networks: networks.map(({ scenario, work }) => ({ name: scenario.name, work })),
+    networks: networks.map(({ scenario, file, work }) =>
+      ({ name: scenario.name, work, ownCode: roleFilesOf(scenario, file).map(ownCodeId) })),
   };
   orRefuse('write', folder, () => writeFileSync(join(folder, soakFiles.plan), `${JSON.stringify(plan, null, 2)}\n`));
 }

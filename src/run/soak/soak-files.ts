@@ -35,6 +35,8 @@ const SoakPlan = Schema.Struct({
     name: Schema.String.check(Schema.isPattern(/^[a-z0-9-]+$/u)),
     /** The observation kinds that must keep coming. */
     work: Schema.Array(Schema.String).check(Schema.isMinLength(1)),
+    /** A digest of each file of the user's code that the scenario names. */
+    ownCode: Schema.optionalKey(Schema.Array(Schema.String)),
   })).check(Schema.isMinLength(1)),
 });
 export type SoakPlan = typeof SoakPlan.Type;

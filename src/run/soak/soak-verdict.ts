@@ -32,6 +32,8 @@ export interface JudgedTrend extends Trend {
 
 export interface SoakedSummary {
   readonly name: string;
+  /** A digest of each file of the user's code, as it was when the soak began. */
+  readonly ownCode: readonly string[];
   readonly nodes: number;
   /** Drawn faults that changed something. */
   readonly faults: number;

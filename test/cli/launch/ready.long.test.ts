@@ -17,6 +17,7 @@ import { toHex } from '../../../src/kernel/bytes.ts';
 import { writeBackup } from '../../../src/node/storage/backup.ts';
 import { ed25519Node } from '../../../src/platform/ed25519.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
+import type { SoakVerdict } from '../../../src/run/soak/soak-verdict.ts';
 import { pageOf } from '../../operator/manual.ts';
 import { writeSoak } from '../../operator/soak-folder.ts';
 import { orreryHere } from '../../support/orrery-here.ts';
@@ -151,6 +152,34 @@ test('a soak must be flat, long enough, of this code, and of every deployed role
   expect(told(of(writeSoak(folder, ['gossiper', ...roles.slice(1)]))))
     .toBe('failed: the soak judged no aggregator in a network with faults');
   expect(told(of(writeSoak(folder, roles, {}, 0)))).toMatch(/^failed: the soak judged no aggregator, bootstrap/u);
+});
+
+test('a soak vouches for a role of the user only as it was then', async () => {
+  const folder = temporaryFolder();
+  writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
+  writeFileSync(join(folder, 'own.ts'), `import { protocol, role } from 'orrery';
+export default role('steady', {
+  protocol: protocol('ticking', { messages: { Tick: {} }, observations: { ticked: {} } }),
+  start: (node) => node.every('100ms', 'tick'),
+  timers: { tick: (node) => node.observe('ticked', {}) },
+});
+`);
+  const words = { name: 'own', draws: 2, roles: { steady: 'own.ts' }, nodes: { steady: 2 }, expect: [{ sometimes: 'ticked' }] };
+  writeFileSync(join(folder, 'own.yaml'), JSON.stringify(words));
+  await orreryHere('soak own.yaml --for 5s --fault-every off --out soak'.split(' '), { folder });
+  const { networks: [network] } = JSON.parse(readFileSync('soak/verdict.json', 'utf8')) as SoakVerdict;
+  writeSoak('soak', ['steady'], { networks: [{ ...network!, name: 'steady', faults: 70 }] });
+  const checked = async (out: string): Promise<string> => {
+    const { exitCode, stderr } = await orrery(`deploy own.yaml --target systemd --out ${out}`);
+    expect(exitCode, stderr).toBe(0);
+    return told(checkSoak(await read(out), 'soak', 2 * hourUs));
+  };
+  expect(await checked('before')).toMatch(/^passed/u);
+  // One process reads a module only once, so the changed role gets another file.
+  copyFileSync('own.ts', 'changed.ts');
+  edit('changed.ts', '100ms', '200ms');
+  edit('own.yaml', 'own.ts', 'changed.ts');
+  expect(await checked('after')).toBe('failed: the soak did not run this version of steady');
 });
 
 test.skipIf(!hasSshKeygen)('a release must be signed by the given key, and be what is installed', () => {
