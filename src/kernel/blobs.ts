@@ -20,26 +20,34 @@ export type Sha256 = ((bytes: Uint8Array) => Uint8Array) & {
 /** The name and length of a blob, as it appears inside values. */
 export type BlobRef = { readonly blob: string; readonly bytes: number };
 
-const namePattern = /^[0-9a-f]{64}$/u;
+export const digestPattern = /^[0-9a-f]{64}$/u;
 
-/** The name that matched last: one message is searched several times on its way. */
-let lastName = '0'.repeat(64);
+/** Recent digests by their first digits: each is checked several times on its way, and random digits make a pattern slow. */
+const recentDigests = Array.from({ length: 256 }, () => '');
+const slotOf = (digest: string): number => (digest.charCodeAt(0) * 181 + digest.charCodeAt(1) * 19 + digest.charCodeAt(2)) & 255;
+
+/** Whether a text is a SHA-256 in lower-case hexadecimal. */
+export function isDigest(text: string): boolean {
+  if (text.length !== 64) return false;
+  const slot = slotOf(text);
+  if (recentDigests[slot] === text) return true;
+  if (!digestPattern.test(text)) return false;
+  recentDigests[slot] = text;
+  return true;
+}
 
 /** Whether a value is a reference to a blob. */
 export function isBlobRef(value: Value): value is BlobRef {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return false;
   const { blob } = value as { blob?: Value };
-  if (typeof blob !== 'string' || typeof (value as { bytes?: Value }).bytes !== 'number') return false;
-  if (blob !== lastName && !namePattern.test(blob)) return false;
-  lastName = blob;
-  return true;
+  return typeof blob === 'string' && typeof (value as { bytes?: Value }).bytes === 'number' && isDigest(blob);
 }
 
 /** Calls `visit` for each blob reference inside a value, in the order of its keys. */
 export function forEachBlobRef(value: Value, visit: (ref: BlobRef) => void): void {
-  if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return;
+  if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return;
   if (Array.isArray(value)) {
-    for (const item of value) forEachBlobRef(item, visit);
+    for (let index = 0; index < value.length; index += 1) forEachBlobRef(value[index] as Value, visit);
   } else if (isBlobRef(value)) {
     visit(value);
   } else {
@@ -54,7 +62,7 @@ export function forEachBlobRef(value: Value, visit: (ref: BlobRef) => void): voi
 
 /** Whether a value names any blob. Most messages name none, so a caller that checks this first needs no visitor for them. */
 export function namesBlobs(value: Value): boolean {
-  if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return false;
+  if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return false;
   if (Array.isArray(value)) return value.some(namesBlobs);
   if (isBlobRef(value)) return true;
   const parts = value as { [key: string]: Value };
@@ -134,7 +142,8 @@ export class BlobStore {
   }
 
   #nameOf(bytes: Uint8Array): string {
-    return this.sha256.hex?.(bytes) ?? toHex(this.sha256(bytes));
+    const name = this.sha256.hex?.(bytes) ?? toHex(this.sha256(bytes));
+    return (recentDigests[slotOf(name)] = name);
   }
 
   #keep(blob: string, bytes: Uint8Array): void {

@@ -3,12 +3,15 @@
  *
  * Every incoming message is validated. The effect library builds a parsed copy to do that; these closures only read the
  * value. The schema remains the single source of truth: the closures are compiled from its AST, once per message kind,
- * and effect validates the parts of the AST that they do not cover.
+ * and effect validates the parts of the AST that they do not cover. A schema that is used often also gets a generated check.
  */
 import * as Schema from 'effect/Schema';
 import * as SchemaAST from 'effect/SchemaAST';
+import { digestPattern, isDigest } from '../kernel/blobs.ts';
+import { usesBeforeGeneration } from '../kernel/generated-code.ts';
+import { generatedCheck } from './generated-checks.ts';
+import type { Accepts, Bounds, PartRules } from './generated-checks.ts';
 
-type Accepts = (value: unknown) => boolean;
 /** What happens to fields that a struct does not declare. */
 type Undeclared = 'refused' | 'ignored';
 
@@ -17,9 +20,20 @@ type Undeclared = 'refused' | 'ignored';
  * `nested` decides the same for the structs inside it, as far as the closures cover them.
  */
 export function acceptanceOf(schema: Schema.Struct<Schema.Struct.Fields>, nested: Undeclared = 'ignored'): Accepts {
-  const accepts = fieldsAcceptance(SchemaAST.toType(schema.ast).propertySignatures, 'refused', nested);
+  const fields = SchemaAST.toType(schema.ast).propertySignatures;
+  const accepts = fieldsAcceptance(fields, 'refused', nested);
   const asked = Schema.is(schema);
+  let uses = 0;
+  let isSurelyValid: Accepts | undefined;
   return (value) => {
+    if (uses < usesBeforeGeneration && (uses += 1) === usesBeforeGeneration) {
+      isSurelyValid = generatedCheck(fields, true, partRules(nested));
+    }
+    try {
+      if (isSurelyValid?.(value) === true) return true;
+    } catch {
+      isSurelyValid = undefined; // A check of the schema throws, so the order of the checks matters.
+    }
     try {
       return accepts(value);
     } catch {
@@ -28,6 +42,12 @@ export function acceptanceOf(schema: Schema.Struct<Schema.Struct.Fields>, nested
     }
   };
 }
+
+const partRules = (nested: Undeclared): PartRules => ({
+  isExact: nested === 'refused',
+  acceptanceOf: (ast) => partAcceptance(ast, nested),
+  boundsOf: (ast) => (ast._tag === 'Number' ? integerBounds(ast) : lengthBounds(ast)),
+});
 
 const partAcceptance = (ast: SchemaAST.AST, nested: Undeclared): Accepts =>
   covered(ast, nested) ?? Schema.is(Schema.make<Schema.Codec<unknown>>(ast));
@@ -78,6 +98,13 @@ const bounds = new Set(['effect/schema/isGreaterThanOrEqualTo', 'effect/schema/i
 
 /** A single closure for bounded integers, which are frequent in messages; undefined for numbers with other checks. */
 function wholeNumberAcceptance(ast: SchemaAST.Number): Accepts | undefined {
+  const range = integerBounds(ast);
+  if (range === undefined) return undefined;
+  const [low, high] = range;
+  return (value) => Number.isSafeInteger(value) && (value as number) >= low && (value as number) <= high;
+}
+
+function integerBounds(ast: SchemaAST.Number): Bounds | undefined {
   let isWhole = false;
   let [low, high] = [-Infinity, Infinity];
   for (const { id = '', payload } of filtersOf(ast.checks).map(representationOf)) {
@@ -87,18 +114,24 @@ function wholeNumberAcceptance(ast: SchemaAST.Number): Accepts | undefined {
     low = Math.max(low, minimum);
     high = Math.min(high, maximum);
   }
-  return isWhole ? (value) => Number.isSafeInteger(value) && (value as number) >= low && (value as number) <= high : undefined;
+  return isWhole ? [low, high] : undefined;
 }
 
 /** Limits of the cache of strings that matched a pattern: entries, and length of a string. */
 const [matchingMax, matchingLengthMax] = [1_024, 256];
 const matchingByChecks = new WeakMap<object, Set<string>>();
 
+function isDigestFilter(filter: SchemaAST.Filter<unknown>): boolean {
+  const { source, flags } = representationOf(filter).payload as Readonly<Record<string, unknown>>;
+  return source === digestPattern.source && flags === digestPattern.flags;
+}
+
 /** Caches matches: ids and digests recur, and a lookup is faster than a pattern match. */
 function textAcceptance(ast: SchemaAST.String): Accepts {
   const accepts = checked((value) => typeof value === 'string', ast);
   const { checks } = ast;
   if (checks === undefined || filtersOf(checks).some((filter) => representationOf(filter).id !== 'effect/schema/isPattern')) return accepts;
+  if (filtersOf(checks).every(isDigestFilter)) return (value) => typeof value === 'string' && isDigest(value);
   const matching = matchingByChecks.get(checks) ?? new Set<string>();
   matchingByChecks.set(checks, matching);
   return (value) => {
@@ -123,11 +156,16 @@ function unionAcceptance({ types, options, checks }: SchemaAST.Union, nested: Un
 const lengths = new Set(['effect/schema/isMinLength', 'effect/schema/isMaxLength']);
 
 /** Covers variable-length arrays with at most length checks: effect runs other checks on a copy. */
+function lengthBounds({ checks, elements, rest }: SchemaAST.Arrays): Bounds | undefined {
+  const all = filtersOf(checks).map(representationOf);
+  if (elements.length > 0 || rest.length !== 1 || !all.every(({ id = '' }) => lengths.has(id))) return undefined;
+  const stated = (name: string): number[] => all.flatMap(({ payload }) => payload?.[name] ?? []);
+  return [Math.max(0, ...stated('minLength')), Math.min(...stated('maxLength'))];
+}
+
 function listAcceptance(ast: SchemaAST.Arrays, nested: Undeclared): Accepts | undefined {
-  const [item, ...last] = ast.rest;
-  const isCovered = filtersOf(ast.checks).map(representationOf).every(({ id = '' }) => lengths.has(id));
-  if (ast.elements.length > 0 || item === undefined || last.length > 0 || !isCovered) return undefined;
-  const accepts = partAcceptance(item, nested);
+  if (lengthBounds(ast) === undefined) return undefined;
+  const accepts = partAcceptance(ast.rest[0]!, nested);
   const isList = checked(Array.isArray, ast);
   return (value) => {
     if (!isList(value)) return false;

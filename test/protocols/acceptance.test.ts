@@ -8,6 +8,7 @@ import { leaseKeeper } from '../../examples/lease/lease.ts';
 import { client as paxosClient, paxosServer } from '../../examples/paxos.ts';
 import { ringMember } from '../../examples/ring/ring.ts';
 import { builtinRoles } from '../../src/actors/registry.ts';
+import { usesBeforeGeneration } from '../../src/kernel/generated-code.ts';
 import { acceptanceOf } from '../../src/protocols/acceptance.ts';
 import { CountSchema, NodeIdSchema } from '../../src/protocols/define.ts';
 import { nearMissesOf } from '../../src/testing/hostile-values.ts';
@@ -75,14 +76,17 @@ describe('what arrives is accepted as effect accepts it', () => {
     fc.assert(sameVerdicts(acceptanceOf(schema), schema), { numRuns: 200 });
   });
 
-  it('whatever the schema is', () => {
+  it('whatever the schema is, before and after its check is generated', () => {
     const cases = anySchema.chain((part) => {
       const schema = messageWith(part);
       return fc.tuple(fc.constant(schema), fc.array(candidatesFor(schema), { minLength: 20, maxLength: 20 }));
     });
     fc.assert(fc.property(cases, ([schema, values]) => {
       const accepts = acceptanceOf(schema);
-      return values.every((value) => isSameVerdict(accepts, schema, value));
+      const agrees = () => values.every((value) => isSameVerdict(accepts, schema, value));
+      const agreesAtFirst = agrees();
+      for (let use = 0; use < usesBeforeGeneration; use += 1) accepts(null);
+      return agreesAtFirst && agrees();
     }), { numRuns: 100 });
   });
 

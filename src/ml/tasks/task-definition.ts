@@ -50,7 +50,7 @@ export function defineLearningTask<Input extends { readonly model: Model }>(task
     ...definitionOf(task, decode),
     checkedBy(acceptanceOf) {
       const accepts = acceptanceOf(task.input);
-      return definitionOf(task, decodedOnce((value) => (accepts(value) ? Result.succeed(value as Input) : decode(value))));
+      return definitionOf(task, (value) => (accepts(value) ? Result.succeed(value as Input) : decode(value)));
     },
   };
 }
