@@ -23,20 +23,19 @@ const defaultCapacity = 65_536;
 /** Marks an event that no step caused: an initial start, a fault. */
 const noCause = -1;
 
-type SavedRing = [noted: number, latest: number, sequences: number[], times: Micros[], causes: number[], nodes: NodeId[], events: string[]];
+/** Sequence number, time, cause, node and event of each of `chunkInputs` inputs. */
+type Chunk = (number | string)[];
+const [chunkInputs, fields] = [256, 5];
+const emptyChunk: Readonly<Chunk> = Array.from({ length: chunkInputs * fields }, () => '');
+
+const withOwnLast = (chunks: readonly Chunk[]): Chunk[] => chunks.map((chunk) => (chunk === chunks.at(-1) ? chunk.slice() : chunk));
 
 export class CauseRing {
   readonly #capacity: number;
-  // The lists grow up to the capacity, since most runs of a hunt fill a small part of it.
-  #sequences: number[] = [];
-  #times: Micros[] = [];
-  #causes: number[] = [];
-  /**
-   * Runs have few ids and types, and most inputs share them: storing the strings themselves saves a look-up
-   * for each.
-   */
-  #nodes: NodeId[] = [];
-  #events: string[] = [];
+  /** Oldest first. Saved rings share full chunks, and no list is ever copied in order to grow. */
+  #chunks: Chunk[] = [];
+  #open: Chunk = [];
+  #isShared = false;
   #noted = 0;
   #latest = -1;
 
@@ -52,27 +51,41 @@ export class CauseRing {
   note(sequence: number, at: Micros, node: NodeId, event: string, cause: number | null): void {
     if (sequence <= this.#latest) throw new InvariantViolation(`input ${sequence} was noted after input ${this.#latest}`);
     if (cause !== null && cause >= sequence) throw new InvariantViolation(`input ${sequence} cannot be caused by the later step ${cause}`);
-    const place = this.#noted % this.#capacity;
-    this.#sequences[place] = sequence;
-    this.#times[place] = at;
-    this.#causes[place] = cause ?? noCause;
-    this.#nodes[place] = node;
-    this.#events[place] = event;
+    const place = (this.#noted % chunkInputs) * fields;
+    if (place === 0) this.#openChunk();
+    const chunk = this.#open;
+    chunk[place] = sequence;
+    chunk[place + 1] = at;
+    chunk[place + 2] = cause ?? noCause;
+    chunk[place + 3] = node;
+    chunk[place + 4] = event;
     this.#noted += 1;
     this.#latest = sequence;
   }
 
+  #openChunk(): void {
+    const isFull = (this.#chunks.length - 1) * chunkInputs >= this.#capacity;
+    const oldest = isFull ? this.#chunks.shift() : undefined;
+    this.#chunks.push((this.#open = oldest !== undefined && !this.#isShared ? oldest : emptyChunk.slice()));
+  }
+
   save(): Value {
-    const lists = [this.#sequences, this.#times, this.#causes, this.#nodes, this.#events];
-    return [this.#noted, this.#latest, ...lists.map((list) => list.slice())];
+    this.#isShared = true;
+    return [this.#noted, this.#latest, withOwnLast(this.#chunks)];
   }
 
   /** Goes on from what a ring of the same capacity saved. */
   load(saved: Value): void {
-    const [noted, latest, sequences, times, causes, nodes, events] = saved as SavedRing;
-    [this.#noted, this.#latest] = [noted, latest];
-    [this.#sequences, this.#times, this.#causes] = [sequences.slice(), times.slice(), causes.slice()];
-    [this.#nodes, this.#events] = [nodes.slice(), events.slice()];
+    const [noted, latest, chunks] = saved as [number, number, Chunk[]];
+    [this.#noted, this.#latest, this.#chunks, this.#isShared] = [noted, latest, withOwnLast(chunks), true];
+    this.#open = this.#chunks.at(-1) ?? [];
+  }
+
+  /** The input with so many before it, which is still there. */
+  #inputAt(count: number): [sequence: number, at: Micros, cause: number, node: NodeId, event: string] {
+    const chunk = this.#chunks.at(Math.floor(count / chunkInputs) - Math.ceil(this.#noted / chunkInputs))!;
+    const place = (count % chunkInputs) * fields;
+    return chunk.slice(place, place + fields) as [number, Micros, number, NodeId, string];
   }
 
   /** The event itself and then its ancestors, at most `count` in all, nearest first. */
@@ -82,13 +95,9 @@ export class CauseRing {
     while (chain.length < count && wanted !== noCause) {
       const place = this.#placeOf(wanted);
       if (place === undefined) break;
-      chain.push({
-        sequence: wanted,
-        at: this.#times[place]!,
-        node: this.#nodes[place]!,
-        event: this.#events[place]!,
-      });
-      wanted = this.#causes[place]!;
+      const [, at, cause, node, event] = this.#inputAt(place);
+      chain.push({ sequence: wanted, at, node, event });
+      wanted = cause;
     }
     return chain;
   }
@@ -99,8 +108,8 @@ export class CauseRing {
     let high = this.#noted - 1;
     while (low <= high) {
       const middle = Math.floor((low + high) / 2);
-      const found = this.#sequences[middle % this.#capacity]!;
-      if (found === sequence) return middle % this.#capacity;
+      const [found] = this.#inputAt(middle);
+      if (found === sequence) return middle;
       if (found < sequence) low = middle + 1;
       else high = middle - 1;
     }
