@@ -16,6 +16,7 @@ import type {
   StartInput,
 } from '../kernel/contract.ts';
 import type { NodeId } from '../kernel/ids.ts';
+import { merged } from '../kernel/merging.ts';
 import type { Property } from '../kernel/properties.ts';
 import type { RecoveryRule } from '../kernel/recovery.ts';
 import type { TaskDefinition } from '../kernel/tasks.ts';
@@ -201,14 +202,7 @@ const noCommands: readonly IssuedCommand[] = [];
 
 /** The context after an action; undefined where it did not touch it. */
 export function contextAfter<Context extends object>(before: Context, { context, wholeContext }: Effects<Context>): Context | undefined {
-  if (wholeContext !== undefined || context === undefined) return wholeContext;
-  // A second spread would define each field again, where this only stores into it.
-  const after = { ...before };
-  for (const key in context) {
-    if (key === '__proto__') return { ...before, ...context };
-    after[key] = context[key]!;
-  }
-  return after;
+  return wholeContext !== undefined || context === undefined ? wholeContext : merged(before, context);
 }
 
 /** Emits the commands where a chart runs in xstate's own interpreter, such as its inspector. */

@@ -78,9 +78,9 @@ function seenOf({ taken, answers, points, saves }: ChartMarks): RoleSeen {
 /** Small numbers side by side, the first in the lowest bits of the first byte. */
 function packed(values: Uint8Array, bitsEach: 1 | 2): string {
   const bytes = new Uint8Array(Math.ceil((values.length * bitsEach) / 8));
-  for (const [index, value] of values.entries()) {
+  for (let index = 0; index < values.length; index += 1) {
     const bit = index * bitsEach;
-    bytes[bit >> 3]! |= value << (bit & 7);
+    bytes[bit >> 3]! |= values[index]! << (bit & 7);
   }
   return toHex(bytes);
 }

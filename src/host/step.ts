@@ -13,13 +13,16 @@ import { limits } from '../kernel/limits.ts';
 import { listenToBuggify } from '../kernel/buggify.ts';
 import type { ChartMarks, WatchedRole } from '../actors/chart/watched.ts';
 import type { ChartAgreement, ChartStates, RoleDefinition } from '../actors/define.ts';
+import { CompiledStepper } from './stepper/compiled.ts';
+import type { Configuration } from './stepper/configuration.ts';
 import { StepOutput } from './stepper/output.ts';
+import type { Progress } from './stepper/progress.ts';
 import { scopeOf } from './stepper/reference.ts';
 import type { Snapshot, StampedEvent, StepCommand, Stepper, StepperName } from './stepper/stepper.ts';
 import { Steppers } from './stepper/steppers.ts';
 import { placeOfThrown, wordsOfThrown } from './thrown-words.ts';
 import type { FrameChoice } from './thrown-words.ts';
-import { guarded } from './tripwires.ts';
+import { armTripwires, disarmTripwires, guarded } from './tripwires.ts';
 import type { StepSubject } from './tripwires.ts';
 
 export interface StepResult {
@@ -76,9 +79,10 @@ function named(error: unknown): unknown {
   return new InvariantViolation(`${words} (node ${node}, role ${role}, event ${event})${place}`, context, { cause: error });
 }
 
-function checkAgreements(agreements: readonly ChartAgreement[], snapshot: Snapshot): void {
-  for (const { name, holds } of agreements) {
-    if (!holds(snapshot.value as ChartStates, snapshot.context as never)) {
+function checkAgreements(agreements: readonly ChartAgreement[], states: unknown, context: unknown): void {
+  for (let index = 0; index < agreements.length; index += 1) {
+    const { name, holds } = agreements[index]!;
+    if (!holds(states as ChartStates, context as never)) {
       throw named(new InvariantViolation(`"${name}" does not hold after the step`));
     }
   }
@@ -98,8 +102,14 @@ function stopBefore(role: RoleDefinition, node: string, snapshot: Snapshot | und
   return [role, node, snapshot, event];
 }
 
-const takeFirst = (stepper: Stepper, _: undefined, input: StartInput): Snapshot => stepper.start(input);
-const takeNext = (stepper: Stepper, snapshot: Snapshot, event: StampedEvent): Snapshot => stepper.step(snapshot, event);
+/**
+ * Where a compiled chart is, which `RoleSteps.advance` changes in place. It stands for a snapshot, whose fifteen fields each step would
+ * otherwise allocate. The ring takes 0.94 of the time.
+ */
+export interface ChartPosition {
+  configuration: Configuration | undefined;
+  context: object | undefined;
+}
 
 /** The steps of one role, with what each of them needs of its definition. All nodes of the role share it. */
 export class RoleSteps {
@@ -109,7 +119,9 @@ export class RoleSteps {
   readonly #machine: AnyStateMachine;
   readonly #watch: ChartMarks | undefined;
   readonly #agreements: readonly ChartAgreement[] | undefined;
-  #stepper: { readonly name: StepperName; readonly stepper: Stepper } | undefined;
+  #chosen: StepperName | undefined;
+  #stepper: Stepper | undefined;
+  #compiled: CompiledStepper | undefined;
 
   private constructor(role: RoleDefinition) {
     this.#role = role;
@@ -129,33 +141,61 @@ export class RoleSteps {
     this.#begin(input.self, 'start');
     if (stopping) stopBefore(this.#role, input.self, undefined, input);
     this.#watch?.started();
-    return this.#take(takeFirst, undefined, input);
+    return this.#take((stepper) => stepper.start(input));
   }
 
   step(node: string, snapshot: Snapshot, event: StampedEvent): StepResult {
     this.#begin(node, event.type);
     if (stopping) stopBefore(this.#role, node, snapshot, event);
-    return snapshot.status === 'active' ? this.#take(takeNext, snapshot, event) : { snapshot, commands: [] };
+    return snapshot.status === 'active' ? this.#take((stepper) => stepper.step(snapshot, event)) : { snapshot, commands: [] };
+  }
+
+  /** The compiled stepper, if that is the one in use and no debugger waits. */
+  get compiled(): CompiledStepper | undefined {
+    return this.#chosen === chosen && !stopping ? this.#compiled : undefined;
+  }
+
+  /** `step` by the `compiled` stepper, from an active position. `type` is the event's. */
+  advance(node: string, position: ChartPosition, event: StampedEvent, type: string): readonly StepCommand[] {
+    this.#begin(node, type);
+    let progress: Progress;
+    try {
+      armTripwires(subject);
+      try {
+        progress = this.#compiled!.advance(position.configuration!, position.context!, event, type);
+      } finally {
+        disarmTripwires();
+      }
+    } catch (error) {
+      throw named(error);
+    }
+    const { configuration, given: { context } } = progress;
+    if (this.#agreements !== undefined) checkAgreements(this.#agreements, configuration.states.value, context);
+    position.configuration = configuration;
+    position.context = context;
+    return output.take();
   }
 
   #begin(node: string, event: string): void {
     subject.node = node;
     subject.role = this.#name;
     subject.event = event;
+    output.begin(this.#watch);
   }
 
-  #take<Before, Given>(take: (stepper: Stepper, before: Before, given: Given) => Snapshot, before: Before, given: Given): StepResult {
-    if (this.#stepper === undefined || this.#stepper.name !== chosen) {
-      this.#stepper = { name: chosen, stepper: steppers.of(this.#machine, chosen).stepper };
+  #take(take: (stepper: Stepper) => Snapshot): StepResult {
+    if (this.#chosen !== chosen) {
+      this.#stepper = steppers.of(this.#machine, chosen).stepper;
+      this.#compiled = this.#stepper instanceof CompiledStepper ? this.#stepper : undefined;
+      this.#chosen = chosen;
     }
-    output.begin(this.#watch);
     let snapshot: Snapshot;
     try {
-      snapshot = guarded(subject, take, this.#stepper.stepper, before, given);
+      snapshot = guarded(subject, () => take(this.#stepper!));
     } catch (error) {
       throw named(error);
     }
-    if (this.#agreements !== undefined) checkAgreements(this.#agreements, snapshot);
+    if (this.#agreements !== undefined) checkAgreements(this.#agreements, snapshot.value, snapshot.context);
     return { snapshot, commands: output.take() };
   }
 }

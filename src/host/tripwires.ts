@@ -127,19 +127,22 @@ export function takeSubject(): StepSubject | undefined {
 }
 
 /** Runs `step` with the tripwires armed for `who`. A trip is thrown even if the actor caught it. */
-export function guarded<T>(who: StepSubject, step: () => T): T;
-/** The same with explicit arguments, to avoid a closure per event. */
-export function guarded<T, A, B, C>(who: StepSubject, step: (a: A, b: B, c: C) => T, a: A, b: B, c: C): T;
-export function guarded<T>(who: StepSubject, step: (...given: unknown[]) => T, a?: unknown, b?: unknown, c?: unknown): T {
+export function guarded<T>(who: StepSubject, step: () => T): T {
+  armTripwires(who);
+  try {
+    return step();
+  } finally {
+    disarmTripwires();
+  }
+}
+
+export function armTripwires(who: StepSubject): void {
   subject = who;
   tripped = undefined;
-  try {
-    const result = step(a, b, c);
-    if (tripped !== undefined) throw tripped;
-    return result;
-  } catch (error) {
-    throw tripped ?? error;
-  } finally {
-    subject = undefined;
-  }
+}
+
+/** Throws the trip of the step that has ended, if there was one. */
+export function disarmTripwires(): void {
+  subject = undefined;
+  if (tripped !== undefined) throw tripped;
 }

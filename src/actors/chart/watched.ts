@@ -33,6 +33,13 @@ type PlainGuard = (given: GuardArguments, parameters: unknown) => boolean;
 /** A composite guard (and, or, not), as xstate 5.33.3 resolves it. */
 type MadeGuard = { readonly check: (snapshot: unknown, given: GuardArguments, self: unknown) => boolean };
 
+/** What the listener of a plain condition does, so that the compiled stepper can do it without the listener's three calls. */
+export interface GuardMarks {
+  readonly condition: PlainGuard;
+  readonly answers: Uint8Array;
+  readonly index: number;
+}
+
 /** Marks of one run on the places of one role's chart. */
 export class ChartMarks implements ChartWatch {
   readonly places: ChartPlaces;
@@ -68,8 +75,8 @@ export class ChartMarks implements ChartWatch {
   }
 
   took(transitions: readonly object[]): void {
-    for (const transition of transitions) {
-      const index = this.#indexOf.get(transition);
+    for (let place = 0; place < transitions.length; place += 1) {
+      const index = this.#indexOf.get(transitions[place]!);
       if (index !== undefined) this.taken[index] = 1;
     }
   }
@@ -115,7 +122,9 @@ function listenToGuard(machine: AnyStateMachine, definition: AnyTransitionDefini
     const check = (snapshot: unknown, given: GuardArguments): boolean => listen(resolved.check(snapshot, given, resolved));
     watched.guard = Object.assign(() => false, { check });
   } else {
-    watched.guard = (given: GuardArguments): boolean => listen(resolved(given, parametersOf(given)));
+    const listener = (given: GuardArguments): boolean => listen(resolved(given, parametersOf(given)));
+    const marks: GuardMarks = { condition: resolved, answers: watch.answers, index };
+    watched.guard = typeof guard === 'object' ? listener : Object.assign(listener, { marks });
   }
 }
 

@@ -8,10 +8,11 @@ import type { AnyStateMachine, AnyStateNode, AnyTransitionDefinition } from 'xst
 import { limits } from '../../kernel/limits.ts';
 import { Configuration, isInnermost, madeBy } from './configuration.ts';
 import type { Candidate, ChartTables, Microstep } from './configuration.ts';
-import { compileGuard } from './guards.ts';
+import { compileGuard, noGuard } from './guards.ts';
 import { NotCompiled } from './not-compiled.ts';
 import { compileAction } from './operations.ts';
 import type { Operation, Surroundings } from './operations.ts';
+import { raisedIn } from './progress.ts';
 import { Rehearsal } from './rehearsal.ts';
 import type { Cue, Script } from './rehearsal.ts';
 import type { Snapshot } from './stepper.ts';
@@ -70,7 +71,7 @@ export class CompiledChart implements ChartTables {
 
   readonly #operationOf = (cue: Cue): Operation => {
     if ('action' in cue) return this.#operations.get(cue.action)!;
-    return ({ raised }) => void raised.push(cue.raised);
+    return (progress) => void raisedIn(progress).push(cue.raised);
   };
 
   /**
@@ -110,8 +111,8 @@ export class CompiledChart implements ChartTables {
     }
     for (const transition of transitions) {
       if ((transition.target?.length ?? 0) > 1) throw new NotCompiled(`its state "${node.id}" has a transition to several states at once`);
-      const guard = transition.guard === undefined ? undefined : compileGuard(transition.guard, this.machine);
-      this.#candidates.set(transition, { transition, guard });
+      const { condition, composed, marks } = transition.guard === undefined ? noGuard : compileGuard(transition.guard, this.machine);
+      this.#candidates.set(transition, { transition, condition, composed, marks });
     }
     for (const child of Object.values(node.states)) this.#compile(child as AnyStateNode, surroundings);
   }

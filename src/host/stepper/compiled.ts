@@ -8,9 +8,11 @@
 import type { AnyTransitionDefinition } from 'xstate';
 import type { StartInput } from '../../kernel/contract.ts';
 import { CompiledChart } from './compiled-chart.ts';
-import type { Candidate, Choice, Microstep, Respondents } from './configuration.ts';
+import type { Candidate, Choice, Configuration, Microstep, Respondents } from './configuration.ts';
+import { holds } from './guards.ts';
 import type { Surroundings } from './operations.ts';
-import { Progress } from './progress.ts';
+import { firstProgress, snapshotOf } from './progress.ts';
+import type { Progress } from './progress.ts';
 import type { Snapshot, StampedEvent, Stepper } from './stepper.ts';
 
 export class CompiledStepper implements Stepper {
@@ -26,17 +28,28 @@ export class CompiledStepper implements Stepper {
   start(input: StartInput): Snapshot {
     const { first } = this.#chart;
     const event = { type: 'xstate.init', input };
-    const progress = new Progress(first.next!, this.#firstContext(input), event);
+    const progress = firstProgress(first.next!, this.#firstContext(input), event);
     this.#take(first, progress);
     this.#settle(progress);
-    return progress.snapshot();
+    return snapshotOf(progress);
   }
 
   step(snapshot: Snapshot, event: StampedEvent): Snapshot {
-    const progress = new Progress(this.#chart.configurationOf(snapshot), snapshot.context as object, event);
-    const changed = this.#answer(progress);
-    const mayGoOn = progress.raised.length > 0 || progress.configuration.eventless.length > 0;
-    return (mayGoOn && this.#settle(progress)) || changed ? progress.snapshot() : snapshot;
+    const progress = this.advance(this.configurationOf(snapshot), snapshot.context as object, event, event.type);
+    return progress.changed ? snapshotOf(progress) : snapshot;
+  }
+
+  configurationOf(snapshot: Snapshot): Configuration {
+    return this.#chart.configurationOf(snapshot);
+  }
+
+  /** A step without snapshots. `type` is the event's, and `changed` of the result is about the whole step. */
+  advance(from: Configuration, context: object, event: StampedEvent, type: string): Progress {
+    const progress = firstProgress(from.isKnownTo(this.#chart) ? from : this.configurationOf(from.states), context, event);
+    const changed = this.#answer(progress, type);
+    const mayGoOn = progress.raised !== undefined || progress.configuration.eventless.length > 0;
+    progress.changed = (mayGoOn && this.#settle(progress)) || changed;
+    return progress;
   }
 
   #firstContext(input: StartInput): object {
@@ -52,7 +65,7 @@ export class CompiledStepper implements Stepper {
     const { maxIterations = Infinity } = this.#surroundings.machine.options as { maxIterations?: number };
     let changedAny = false;
     let mayGoOn = true;
-    for (let count = 1; progress.configuration.states.status === 'active'; count += 1) {
+    for (let count = 1; progress.configuration.isActive; count += 1) {
       if (count > maxIterations) throw endless(maxIterations);
       const eventless = mayGoOn ? eventlessOf(progress) : progress.configuration.nothing;
       let changed: boolean;
@@ -63,9 +76,10 @@ export class CompiledStepper implements Stepper {
         // A transition that changes nothing would loop forever.
         mayGoOn = changed;
       } else {
-        if (progress.raised.length === 0) break;
-        progress.event = progress.raised.shift()!;
-        changed = this.#answer(progress);
+        const event = progress.raised?.shift();
+        if (event === undefined) break;
+        progress.given = { context: progress.given.context, event };
+        changed = this.#answer(progress, event.type);
         mayGoOn = true;
       }
       changedAny ||= changed;
@@ -74,9 +88,9 @@ export class CompiledStepper implements Stepper {
   }
 
   /** Takes the transitions that the event at hand enables; true when they changed anything. */
-  #answer(progress: Progress): boolean {
+  #answer(progress: Progress, type: string): boolean {
     const { configuration } = progress;
-    const choice = choose(configuration.respondentsTo(progress.event.type), progress, configuration.nothing);
+    const choice = choose(configuration.respondentsTo(type), progress, configuration.nothing);
     const changed = choice !== configuration.nothing && this.#take(configuration.microstep(choice), progress);
     this.#surroundings.output.took(choice.transitions);
     return changed;
@@ -101,12 +115,11 @@ function choose({ inside, candidates }: Respondents, progress: Progress, before:
   return choice;
 }
 
-function agrees({ guard, transition }: Candidate, progress: Progress): boolean {
-  if (guard === undefined) return true;
+function agrees(candidate: Candidate, progress: Progress): boolean {
   try {
-    return Boolean(guard(progress));
+    return holds(candidate, progress);
   } catch (error) {
-    throw guardFailed(transition, progress.event.type, error);
+    throw guardFailed(candidate.transition, progress.given.event.type, error);
   }
 }
 
@@ -116,8 +129,8 @@ function eventlessOf(progress: Progress): Choice {
   for (let state = 0; state < eventless.length; state += 1) {
     const candidates = eventless[state]!;
     for (let index = 0; index < candidates.length; index += 1) {
-      const { guard, transition } = candidates[index]!;
-      if (guard !== undefined && !guard(progress)) continue;
+      if (!holds(candidates[index]!, progress)) continue;
+      const { transition } = candidates[index]!;
       if (choice === nothing || !choice.transitions.includes(transition)) choice = choice.and(transition);
       break;
     }

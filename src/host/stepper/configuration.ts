@@ -10,9 +10,8 @@ import type { Operation } from './operations.ts';
 import type { Snapshot } from './stepper.ts';
 
 /** A transition that is taken if its guard agrees and no other comes first. */
-export interface Candidate {
+export interface Candidate extends Guard {
   readonly transition: AnyTransitionDefinition;
-  readonly guard: Guard | undefined;
 }
 
 /** Handlers of an event: each inner region independently or, if none handles it, the first enabled candidate. */
@@ -72,6 +71,7 @@ export class Configuration {
   readonly states: Snapshot;
   /** For each innermost state the transitions without an event, from the inside out; states that have none are left out. */
   readonly eventless: readonly (readonly Candidate[])[];
+  readonly isActive: boolean;
   readonly #tables: ChartTables;
   readonly #respondents = new NameTable<Respondents>();
   /** Where each choice of transitions begins. */
@@ -80,7 +80,9 @@ export class Configuration {
 
   constructor(states: Snapshot, tables: ChartTables) {
     // A list of its own, which all its snapshots share and which leads back here; no copy or comparison sees the link.
-    this.states = { ...states, _nodes: Object.defineProperty([...states._nodes], backLink, { value: this }) } as Snapshot;
+    const _nodes = Object.defineProperty([...states._nodes], backLink, { value: this });
+    this.states = withContext({ ...states, _nodes } as Snapshot, states.context as object);
+    this.isActive = states.status === 'active';
     this.#tables = tables;
     const always = (node: AnyStateNode | undefined): readonly Candidate[] =>
       node === undefined ? [] : [...tables.alwaysOf(node), ...always(node.parent)];
@@ -108,13 +110,8 @@ export class Configuration {
     return (choice.microstep ??= this.#tables.microstepOf(this.states, choice.transitions));
   }
 
-  /** A snapshot as xstate 5.33.3 makes it. Its fields are written out, because a spread is a call into the engine. */
   snapshotWith(context: object): Snapshot {
-    const { status, output, error, machine, _nodes, value, tags, children, historyValue } = this.states;
-    const { matches, hasTag, can, getMeta, toJSON } = this.states;
-    return {
-      status, output, error, machine, context, _nodes, value, tags, children, historyValue, matches, hasTag, can, getMeta, toJSON,
-    } as Snapshot;
+    return withContext(this.states, context);
   }
 
   #respondentsIn(node: AnyStateNode, value: StateValue, type: string): Respondents {
@@ -128,4 +125,12 @@ export class Configuration {
     if (inside.length !== 1 || only!.inside.length > 0) return { inside, candidates };
     return { inside: [], candidates: [...only!.candidates, ...candidates] };
   }
+}
+
+/** A snapshot as xstate 5.33.3 makes it. Its fields are written out, because a spread is a call into the engine. */
+function withContext(states: Snapshot, context: object): Snapshot {
+  const { status, output, error, machine, _nodes, value, tags, children, historyValue, matches, hasTag, can, getMeta, toJSON } = states;
+  return {
+    status, output, error, machine, context, _nodes, value, tags, children, historyValue, matches, hasTag, can, getMeta, toJSON,
+  } as Snapshot;
 }

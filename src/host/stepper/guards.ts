@@ -1,14 +1,23 @@
 /** Guards of a chart as functions of a step's progress; what they refer to is looked up once. */
 import type { AnyStateMachine } from 'xstate';
+import type { GuardMarks } from '../../actors/chart/watched.ts';
 import { NotCompiled } from './not-compiled.ts';
-import type { Progress } from './progress.ts';
+import { snapshotOf } from './progress.ts';
+import type { Given, Progress } from './progress.ts';
 
-export type Guard = (progress: Progress) => unknown;
+/** Most guards are plain conditions, which the stepper calls itself; `composed` stands for any other. */
+export interface Guard {
+  readonly condition: ((given: Given, parameters: undefined) => unknown) | undefined;
+  readonly composed: ((progress: Progress) => unknown) | undefined;
+  /** Where the answers of the condition are marked, if its role is watched. */
+  readonly marks: GuardMarks | undefined;
+}
 
 type GuardArguments = { readonly context: unknown; readonly event: unknown };
 /** A condition, or a guard made of guards (and, or, not, stateIn), which asks for the snapshot. */
 type ResolvedGuard = ((given: GuardArguments, parameters?: unknown) => unknown) & {
   readonly check?: (snapshot: unknown, given: GuardArguments, self: unknown) => unknown;
+  readonly marks?: GuardMarks;
 };
 type NamedGuard = { readonly type: string; readonly params?: unknown };
 
@@ -23,8 +32,20 @@ export function compileGuard(guard: unknown, machine: AnyStateMachine): Guard {
 }
 
 function ofFunction(guard: ResolvedGuard, parameters: unknown): Guard {
-  const { check } = guard;
-  if (check !== undefined) return (progress) => check(progress.snapshot(), { context: progress.context, event: progress.event }, guard);
-  if (typeof parameters !== 'function') return ({ context, event }) => guard({ context, event }, parameters);
-  return ({ context, event }) => guard({ context, event }, (parameters as ResolvedGuard)({ context, event }));
+  const { check, marks } = guard;
+  if (check !== undefined) return composedOf((progress) => check(snapshotOf(progress), progress.given, guard));
+  if (parameters === undefined) return { condition: marks?.condition ?? guard, composed: undefined, marks };
+  return composedOf(({ given }) => guard(given, typeof parameters === 'function' ? (parameters as ResolvedGuard)(given) : parameters));
+}
+
+const composedOf = (composed: Guard['composed']): Guard => ({ condition: undefined, composed, marks: undefined });
+
+export const noGuard: Guard = composedOf(undefined);
+
+export function holds({ condition, composed, marks }: Guard, progress: Progress): boolean {
+  if (condition === undefined) return composed === undefined || Boolean(composed(progress));
+  const given = condition(progress.given, undefined);
+  const answer = given !== false && (given === true || Boolean(given));
+  if (marks !== undefined) marks.answers[marks.index]! |= answer ? 1 : 2;
+  return answer;
 }

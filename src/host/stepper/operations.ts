@@ -6,12 +6,14 @@
  * to the reference stepper, which says so when the chart comes to it.
  */
 import type { AnyStateMachine } from 'xstate';
-import { actType, contextAfter } from '../../actors/define.ts';
+import { actType } from '../../actors/define.ts';
 import type { ActFunction } from '../../actors/define.ts';
+import { Merger } from '../../kernel/merging.ts';
 import { interned } from '../../kernel/name-table.ts';
 import { fromMs } from '../../kernel/time.ts';
 import { NotCompiled } from './not-compiled.ts';
 import type { ResolvedAction, StepOutput } from './output.ts';
+import { changeContext, raisedIn, snapshotOf } from './progress.ts';
 import type { Progress } from './progress.ts';
 import type { ActorScope } from './reference.ts';
 import type { RaisedEvent } from './rehearsal.ts';
@@ -51,14 +53,11 @@ export function compileAction(action: unknown, { machine, output, scope }: Surro
   if (type !== 'xstate.assign' && !speaking.has(type)) throw new NotCompiled(`it uses the action "${type}"`);
   const { self, system } = scope;
   return (progress) => {
-    const { context, event, raised } = progress;
-    const before = speaking.has(type) ? progress.configuration.states : progress.snapshot();
+    const { context, event } = progress.given;
+    const before = speaking.has(type) ? progress.configuration.states : snapshotOf(progress);
     const given = { context, event, self, system };
-    const [after, params] = resolved.resolve(scope, before, given, undefined, resolved, { internalQueue: raised });
-    if (after !== before) {
-      progress.context = (after as { context: object }).context;
-      progress.changed = true;
-    }
+    const [after, params] = resolved.resolve(scope, before, given, undefined, resolved, { internalQueue: raisedIn(progress) });
+    if (after !== before) changeContext(progress, (after as { context: object }).context);
     if (resolved.execute !== undefined) output.carry(params === undefined ? { type } : { type, params });
   };
 }
@@ -94,22 +93,23 @@ function timerAction({ type, sendId, id, event, delay }: TimerAction, machine: A
   const named = typeof delay === 'string' ? (machine.implementations.delays as Readonly<Record<string, Delay>>)[delay] : (delay as Delay);
   if (typeof named !== 'number' && typeof named !== 'function') return undefined;
   const [timer, eventType] = [interned(id), interned((event as RaisedEvent).type)];
-  return ({ context, event: given, raised }) => {
-    const delayMs = typeof named === 'number' ? named : named({ context, event: given }, undefined);
+  return (progress) => {
+    const delayMs = typeof named === 'number' ? named : named(progress.given, undefined);
     // A non-numeric delay means no delay: the event is raised at once, as in xstate.
-    if (typeof delayMs !== 'number') return void raised.push(event as RaisedEvent);
+    if (typeof delayMs !== 'number') return void raisedIn(progress).push(event as RaisedEvent);
     output.give({ type: 'arm', id: timer, delayUs: fromMs(delayMs), event: eventType });
   };
 }
 
 function acting({ decide }: ActFunction, output: StepOutput): Operation {
+  const merger = new Merger();
   return (progress) => {
-    const effects = decide({ context: progress.context, event: progress.event });
-    const context = contextAfter(progress.context, effects);
-    if (context !== undefined) {
-      progress.context = context;
-      progress.changed = true;
-    }
-    if (effects.commands !== undefined) output.issue(effects.commands);
+    const { given } = progress;
+    const effects = decide(given);
+    const { wholeContext, commands } = effects;
+    const changes = wholeContext === undefined ? effects.context : undefined;
+    if (changes !== undefined) changeContext(progress, merger.merge(given.context, changes));
+    else if (wholeContext !== undefined) changeContext(progress, wholeContext);
+    if (commands !== undefined) output.issue(commands);
   };
 }

@@ -25,28 +25,30 @@ export interface ResolvedAction {
   };
 }
 
-const tooMany = `one step issued more than ${limits.commandsPerStepMax} commands`;
+const { commandsPerStepMax } = limits;
+const tooMany = `one step issued more than ${commandsPerStepMax} commands`;
 
 const noCommands: readonly StepCommand[] = [];
 
 export class StepOutput {
   /** Most steps have one action, whose list is taken as it is; it is copied when more is added. */
   #commands = noCommands;
-  #own: StepCommand[] | undefined;
+  #isOwn = false;
   /** The listener for the step that is under way; undefined unless its role is watched. */
   #watch: ChartWatch | undefined;
 
   /** Opens a step. */
   begin(watch: ChartWatch | undefined): void {
     this.#commands = noCommands;
-    this.#own = undefined;
+    this.#isOwn = false;
     this.#watch = watch;
   }
 
   /** The commands of the step. */
   take(): readonly StepCommand[] {
     const commands = this.#commands;
-    this.begin(this.#watch);
+    this.#commands = noCommands;
+    this.#isOwn = false;
     return commands;
   }
 
@@ -62,20 +64,27 @@ export class StepOutput {
 
   /** Takes what an `act` asks for. */
   issue(commands: readonly IssuedCommand[]): void {
-    if (this.#commands === noCommands && Array.isArray(commands)) this.#commands = commands;
-    else for (const command of commands) this.give(command);
-    if (this.#watch !== undefined) for (const command of commands) if (command.type === 'save') this.#watch.saved(command.key);
+    const list: readonly IssuedCommand[] = Array.isArray(commands) ? commands : [...commands];
+    if (list.length === 0) return;
+    if (this.#commands === noCommands) this.#commands = list;
+    else for (let index = 0; index < list.length; index += 1) this.give(list[index]!);
+    if (this.#watch !== undefined) for (const command of list) if (command.type === 'save') this.#watch.saved(command.key);
     this.#checkCount();
   }
 
   /** Adds one command; `issue` reports saves to the listener. */
   give(command: StepCommand): void {
-    if (this.#own === undefined) {
-      this.#own = [];
-      for (const before of this.#commands) this.#own.push(before);
-      this.#commands = this.#own;
+    const before = this.#commands;
+    // A first push would reserve room for 17.
+    if (this.#isOwn) (before as StepCommand[]).push(command);
+    else if (before.length === 0) this.#commands = [command];
+    else if (before.length === 1) this.#commands = [before[0]!, command];
+    else if (before.length === 2) this.#commands = [before[0]!, before[1]!, command];
+    else if (before.length === 3) this.#commands = [before[0]!, before[1]!, before[2]!, command];
+    else {
+      this.#commands = [...before, command];
+      this.#isOwn = true;
     }
-    this.#own.push(command);
     this.#checkCount();
   }
 
@@ -97,6 +106,6 @@ export class StepOutput {
   }
 
   #checkCount(): void {
-    assert(this.#commands.length <= limits.commandsPerStepMax, tooMany);
+    if (this.#commands.length > commandsPerStepMax) throw new InvariantViolation(tooMany);
   }
 }
