@@ -10,7 +10,7 @@ import type { Value } from '../kernel/codec.ts';
 import type { Stamp } from '../kernel/contract.ts';
 import { drawUniform, purposes } from '../kernel/draws.ts';
 import type { DrawKey } from '../kernel/draws.ts';
-import { scaleByPpm, unscaleByPpm } from '../kernel/time.ts';
+import { scaleByPpm, unboxed, unscaleByPpm } from '../kernel/time.ts';
 import type { Micros } from '../kernel/time.ts';
 
 interface Stretch {
@@ -33,7 +33,8 @@ export class NodeClock {
 
   constructor(skewUs: number, ratePpm: number) {
     assert(Math.abs(ratePpm) < 1_000_000, `a clock's rate error stays below ±1,000,000 ppm, got ${ratePpm}`);
-    this.#stretch = { since: 0, mono: 0, wall: skewUs, ratePpm };
+    // A drawn −0 would make the engine box every time that the clock shows.
+    this.#stretch = { since: 0, mono: 0, wall: unboxed(skewUs), ratePpm: unboxed(ratePpm) };
   }
 
   mono(now: Micros): Micros {

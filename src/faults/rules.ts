@@ -87,7 +87,8 @@ export function judgeFrame(rules: readonly FrameRule[], named: NamedFrames, fram
     const found = named.get(frameIdentityText(frame));
     if (found !== undefined) return judgementOfName(found);
   }
-  return rules.length === 0 ? unhindered : judgementOfRules(rules, frame);
+  for (let index = 0; index < rules.length; index += 1) if (concerns(rules[index]!, frame)) return judgementOfRules(rules, frame);
+  return unhindered;
 }
 
 function judgementOfName({ fault, verdict, delayUs = 0 }: NamedFrame): Judgement {

@@ -6,28 +6,34 @@ import { parseNodeId } from '../kernel/ids.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { NameTable } from '../kernel/name-table.ts';
 import { hashOfText } from '../kernel/short-hash.ts';
+import { rememberedByText } from '../protocols/remembered.ts';
 import type { DeclaredKey } from './frames.ts';
 import { KeyCounts } from './occurrences.ts';
 import type { SavedCounts } from './occurrences.ts';
 
-/** The frames of one kind to one receiver. */
-export interface Destination {
+/** The frames of one kind to one receiver. Counts and key are one object, since a large network has few of them in cache. */
+export class Destination extends KeyCounts {
   readonly to: NodeId;
   readonly kind: string;
-  readonly counts: KeyCounts;
+  /** Another kind to the same receiver. */
+  other: Destination | undefined;
   /** The receiver's index in its world, −1 where it has none; undefined until the world has been asked. */
   receiver: number | undefined;
   /** Whether the receiver checks this kind by the sender's definition. */
-  checksAlike: boolean;
-  /** Made when it is first needed under a root. */
-  prefix: DrawKey | undefined;
+  checksAlike = false;
+  /** The root under which `low` and `high` were made. */
+  root: DrawKey | undefined;
+  low = 0;
+  high = 0;
+
+  constructor(to: NodeId, kind: string) {
+    super();
+    this.to = to;
+    this.kind = kind;
+  }
 }
 
-interface Receivers {
-  readonly byId: Map<NodeId, Destination>;
-  /** Most nodes send a kind to the same receiver as the time before. */
-  last: Destination | undefined;
-}
+const hashOfKind = rememberedByText(1_024, hashOfText);
 
 /** A transport that accepts strangers gives each connection a new name. Their counts are dropped after this many new receivers. */
 export const linksMax = 1_024;
@@ -37,9 +43,10 @@ export class Destinations {
   readonly #version: DrawsVersion;
   #root: DrawKey;
   #incarnation = -1;
+  #sweepAt = linksMax;
   /** Version 2: the key of sender and incarnation. */
   #life: DrawKey | undefined;
-  #byKind = new NameTable<Receivers>();
+  #byReceiver = new NameTable<Destination>();
 
   constructor(sender: NodeId, root: DrawKey, version: DrawsVersion = 1) {
     this.#sender = sender;
@@ -51,50 +58,58 @@ export class Destinations {
   begin(incarnation: number): void {
     this.#incarnation = incarnation;
     this.#life = undefined;
-    this.#byKind = new NameTable();
+    this.#byReceiver = new NameTable();
+    this.#sweepAt = linksMax;
   }
 
   /** Changes the root key for later frames; occurrence counts continue. */
   reseed(root: DrawKey): void {
     this.#root = root;
     this.#life = undefined;
-    for (const { byId } of this.#byKind.values()) for (const destination of byId.values()) destination.prefix = undefined;
   }
 
   of(to: NodeId, kind: string): Destination {
-    const receivers = this.#byKind.get(kind) ?? this.#byKind.add(kind, { byId: new Map(), last: undefined });
-    if (receivers.last !== undefined && receivers.last.to === to) return receivers.last;
-    let destination = receivers.byId.get(to);
-    if (destination === undefined) {
-      const { byId } = receivers;
-      if (byId.size % linksMax === 0) for (const name of byId.keys()) if (parseNodeId(name) === undefined) byId.delete(name);
-      destination = { to, kind, counts: new KeyCounts(), receiver: undefined, checksAlike: false, prefix: undefined };
-      byId.set(to, destination);
+    let destination = this.#byReceiver.get(to) ?? this.#addReceiver(to, kind);
+    while (destination.kind !== kind) destination = destination.other ??= new Destination(to, kind);
+    return destination;
+  }
+
+  #addReceiver(to: NodeId, kind: string): Destination {
+    if (this.#byReceiver.size >= this.#sweepAt) {
+      const kept = this.#byReceiver.entries().filter(([name]) => parseNodeId(name) !== undefined);
+      this.#byReceiver = new NameTable();
+      for (const [name, destination] of kept) this.#byReceiver.add(name, destination);
+      this.#sweepAt = kept.length + linksMax;
     }
-    return (receivers.last = destination);
+    return this.#byReceiver.add(to, new Destination(to, kind));
   }
 
   /** The root key of the draws about one frame. */
   drawKeyOf(destination: Destination, key: DeclaredKey, occurrence: number): DrawKey {
-    const prefix = (destination.prefix ??= this.#prefixOf(destination));
-    if (key.text === '') return numberedKey(prefix, occurrence);
-    return this.#version === 1 ? numberedKey(childKey(prefix, key.text), occurrence) : numberedKey(prefix, occurrence, key.number);
+    if (destination.root !== this.#root) {
+      ({ low: destination.low, high: destination.high } = this.#prefixOf(destination));
+      destination.root = this.#root;
+    }
+    const prefix = { low: destination.low, high: destination.high };
+    if (this.#version === 1 && key.text !== '') return numberedKey(childKey(prefix, key.text), occurrence);
+    return numberedKey(prefix, occurrence, key.number);
   }
 
   /** Keys use node names, not indices, so removing a node leaves the draws of the others unchanged. */
   #prefixOf({ to, kind }: Destination): DrawKey {
     if (this.#version === 1) return childKey(this.#root, `${this.#sender}#${this.#incarnation}>${to} ${kind}`);
     this.#life ??= numberedKey(this.#root, hashOfText(this.#sender), this.#incarnation);
-    return numberedKey(this.#life, hashOfText(to), hashOfText(kind));
+    return numberedKey(this.#life, hashOfText(to), hashOfKind(kind));
   }
 
   save(): Value {
-    const all = this.#byKind.values().flatMap(({ byId }) => [...byId.values()]);
-    return all.map(({ to, kind, counts }) => ({ to, kind, counts: counts.save() }));
+    const saved = (one: Destination | undefined): Value[] =>
+      (one === undefined ? [] : [{ to: one.to, kind: one.kind, counts: one.save() }, ...saved(one.other)]);
+    return this.#byReceiver.values().flatMap(saved);
   }
 
   load(incarnation: number, saved: Value): void {
     this.begin(incarnation);
-    for (const { to, kind, counts } of saved as { to: NodeId; kind: string; counts: SavedCounts }[]) this.of(to, kind).counts.load(counts);
+    for (const { to, kind, counts } of saved as { to: NodeId; kind: string; counts: SavedCounts }[]) this.of(to, kind).load(counts);
   }
 }

@@ -6,7 +6,7 @@
  * the draws of every other frame that both runs have.
  */
 import type { RoleDefinition } from '../actors/define.ts';
-import { InvariantViolation, assert } from '../kernel/assert.ts';
+import { InvariantViolation } from '../kernel/assert.ts';
 import { namesBlobs } from '../kernel/blobs.ts';
 import { decode } from '../kernel/codec.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
@@ -228,9 +228,9 @@ export function readAgain(frame: Frame): Frame {
 }
 
 /** What the actor sees of a frame; with a signature it can show the frame to others. */
-export function messageEvent(frame: Omit<ReceivedFrame, 'bytes'>, type = frame.message.kind): InputEvent {
+export function messageEvent(frame: Omit<ReceivedFrame, 'bytes'>, signed = 'signature' in frame ? proofOf(frame) : undefined): InputEvent {
   const { from, message } = frame;
-  return 'signature' in frame ? { type, from, message, signed: proofOf(frame) } : { type, from, message };
+  return signed === undefined ? { type: message.kind, from, message } : { type: message.kind, from, message, signed };
 }
 
 /** What the actor sees of a sealed frame. */
@@ -249,9 +249,10 @@ const bytesPerUnitMax = 3;
 /** Throws an `InvariantViolation` when a part of `value` should be a blob; `what` begins its sentence. */
 export function assertInline(value: Value, what: () => string): void {
   if (typeof value === 'string') assertBytes(textBytesAtMost(value), what);
-  else if (value instanceof Uint8Array) assertBytes(value.length, what);
-  else if (Array.isArray(value)) for (const item of value) assertInline(item, what);
-  else if (typeof value === 'object' && value !== null) for (const key in value) assertInline((value as ValueMap)[key]!, what);
+  else if (typeof value !== 'object' || value === null) return;
+  else if (ArrayBuffer.isView(value)) assertBytes(value.length, what);
+  else if (Array.isArray(value)) for (let index = 0; index < value.length; index += 1) assertInline(value[index] as Value, what);
+  else for (const key in value) assertInline((value as ValueMap)[key]!, what);
 }
 
 const utf8 = new TextEncoder();
@@ -264,9 +265,9 @@ function textBytesAtMost(text: string): number {
 
 function assertBytes(length: number, what: () => string): void {
   const { inlineValueBytesMax } = limits;
-  assert(
-    length <= inlineValueBytesMax,
-    () => `${what()} holds a value of ${length} bytes, and above ${inlineValueBytesMax} it must be a blob: name it by its reference`,
+  if (length <= inlineValueBytesMax) return;
+  throw new InvariantViolation(
+    `${what()} holds a value of ${length} bytes, and above ${inlineValueBytesMax} it must be a blob: name it by its reference`,
   );
 }
 

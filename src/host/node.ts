@@ -33,7 +33,9 @@ import { endOperation } from './operations.ts';
 import type { HostPorts, SignerPort } from './ports.ts';
 import { stepTwice } from './purity.ts';
 import { forgetReceived, isSealedMessage, openMessage, sealMessage } from './sealing.ts';
-import type { Snapshot, StepCommand } from './stepper/stepper.ts';
+import { RoleSteps, stampedEvent } from './step.ts';
+import type { ChartPosition } from './step.ts';
+import type { Snapshot, StampedEvent, StepCommand } from './stepper/stepper.ts';
 import { TimerTable } from './timers.ts';
 
 export interface NodeSpecification {
@@ -71,13 +73,18 @@ const messageWriter = new CanonicalWriter();
 /** Signed frames keep this function, also in a saved start, so it holds nothing of the node's world. */
 const signingAs = (node: NodeId, signer: SignerPort): SignStatement => (statement) => toHex(signer.sign(node, bytesToSign(statement)));
 
-export class HostedNode {
+export class HostedNode implements ChartPosition {
+  /** Set in place of `#held` while `step` takes the steps. */
+  configuration: ChartPosition['configuration'];
+  context: ChartPosition['context'];
   readonly id: NodeId;
   readonly role: RoleDefinition;
   readonly config: ValueMap;
   readonly wrapping: Wrapping | undefined;
   readonly timers = new TimerTable();
   readonly #actor: Actor;
+  /** Undefined unless it is `plain`. */
+  readonly #steps: RoleSteps | undefined;
   readonly #ports: HostPorts;
   readonly vocabulary: Vocabulary;
   readonly #destinations: Destinations;
@@ -86,7 +93,7 @@ export class HostedNode {
   /** Its index in its world, as of a `Destination`. */
   #index: number | undefined;
   #incarnation = -1;
-  #state: ActorState | undefined;
+  #held: ActorState | undefined;
   /** Answers of the vault that the actor has yet to get, and how many it has got since there were none. */
   #answers: VaultEvent[] | undefined;
   #answersInARow = 0;
@@ -99,10 +106,20 @@ export class HostedNode {
     this.config = specification.config;
     this.wrapping = specification.wrapping;
     this.#actor = actorOf(this.role, this.wrapping);
+    this.#steps = this.honest && !pure && ports.vault === undefined ? RoleSteps.of(this.role) : undefined;
     this.#ports = ports;
     this.vocabulary = Vocabulary.of(specification.role);
     this.#destinations = new Destinations(specification.id, root, specification.draws);
     this.#pure = pure;
+  }
+
+  get #state(): ActorState | undefined {
+    return this.configuration?.snapshotWith(this.context!) ?? this.#held;
+  }
+
+  set #state(state: ActorState | undefined) {
+    this.#held = state;
+    this.configuration = this.context = undefined;
   }
 
   /** Counts the node's incarnations from 0; −1 before the first. */
@@ -111,7 +128,7 @@ export class HostedNode {
   }
 
   get running(): boolean {
-    return this.#state !== undefined;
+    return this.configuration !== undefined || this.#held !== undefined;
   }
 
   /** Whether its observations may be believed: no adversary wraps it. */
@@ -121,7 +138,7 @@ export class HostedNode {
 
   /** Whether its chart, or every copy of it, has reached a final state. */
   get finished(): boolean {
-    return this.#state !== undefined && isFinished(this.#state);
+    return this.configuration?.isActive !== true && this.running && isFinished(this.#state!);
   }
 
   /** Its charts as they stand: one, or those of an adversary's copies; none while it is down. */
@@ -162,7 +179,7 @@ export class HostedNode {
     const input = { self: this.id, incarnation: this.#incarnation, config: this.config, at, mono, dice };
     const result = this.#pure ? this.#takeTwice(event.type, undefined, () => this.#actor.start(input)) : this.#actor.start(input);
     this.#state = result.state;
-    this.#carry(result.commands, stamp, sequence);
+    this.#carry(result.commands, mono, sequence);
     this.#awaitsRestored = this.#answers !== undefined;
   }
 
@@ -176,15 +193,36 @@ export class HostedNode {
 
   /** Gives one input to the actor and passes its commands on. */
   handle(input: Input, messageBytes?: Uint8Array): void {
-    const before = this.#state;
-    if (before === undefined) throw new InvariantViolation(`${this.id} was given ${input.event.type} while it was down`);
+    if (!this.running) throw new InvariantViolation(`${this.id} was given ${input.event.type} while it was down`);
     const sequence = this.#ports.observer.input(this.id, input, messageBytes);
+    if (this.plain) return this.step(stampedEvent(input), input.event.type, input.mono, sequence);
+    const before = this.#state!;
     const result = this.#pure ? this.#stepTwice(before, input) : this.#actor.step(this.id, before, input);
     this.#state = result.state;
-    this.#carry(result.commands, input, sequence);
+    this.#carry(result.commands, input.mono, sequence);
     if (this.#ports.vault === undefined) return;
     this.#awaitsRestored = false;
     forgetReceived(this.#ports.vault);
+  }
+
+  /** Whether an input is just one step of its chart: it has no adversary and no vault, and takes no step twice. */
+  get plain(): boolean {
+    return this.#steps !== undefined;
+  }
+
+  /** What `handle` does for a plain node that is running, after its world has recorded the input itself. */
+  step(event: StampedEvent, type: string, mono: number, sequence: number): void {
+    const steps = this.#steps!;
+    const { compiled } = steps;
+    if (compiled !== undefined && this.configuration === undefined) {
+      const snapshot = this.#held as Snapshot;
+      [this.configuration, this.context, this.#held] = [compiled.configurationOf(snapshot), snapshot.context as object, undefined];
+    }
+    const isCompiled = compiled !== undefined && this.configuration!.isActive;
+    if (isCompiled) return this.#carry(steps.advance(this.id, this, event, type), mono, sequence);
+    const { snapshot, commands } = steps.step(this.id, this.#state as Snapshot, event);
+    this.#state = snapshot;
+    this.#carry(commands, mono, sequence);
   }
 
   /** Whether an answer of the vault is due. Answers precede every other input but `restored`. */
@@ -279,33 +317,31 @@ export class HostedNode {
     return this.#ports.signer.verify(frame.from, bytesToSign(frame, frame.bytes), fromHex(signature));
   }
 
-  #carry(commands: readonly StepCommand[], stamp: Stamp, sequence: number): void {
+  #carry(commands: readonly StepCommand[], mono: number, sequence: number): void {
     let content: Content | undefined;
     for (let index = 0; index < commands.length; index += 1) {
       const command = commands[index]!;
-      if (command.type === 'send') {
+      const { type } = command;
+      if (type === 'send') {
         if (content === undefined || content.message !== command.message) content = this.#contentOf(command.message);
         if (command.session === undefined) this.#send(command, content, sequence);
         else this.#sendSealed(command, command.session, content, sequence);
-      } else if (!this.#carryOne(command, stamp)) return;
+      } else if (type === 'arm') {
+        const timer = this.timers.arm(command.id, mono + command.delayUs, command.event);
+        this.#ports.observer.command(this.id, command, timer.generation, undefined);
+        this.#ports.timers.arm(this.id, timer, command.delayUs);
+      } else if (type === 'cancel') {
+        this.#ports.observer.command(this.id, command, 0, undefined);
+        this.timers.cancel(command.id);
+        this.#ports.timers.cancel(this.id, command.id);
+      } else if (!this.#carryOne(command)) return;
     }
   }
 
   /** Carries one command out; false when the node was stopped by a fault that it triggered. */
-  #carryOne(command: Exclude<StepCommand, SendCommand>, stamp: Stamp): boolean {
-    const { observer, store, compute, timers } = this.#ports;
+  #carryOne(command: Exclude<StepCommand, { type: 'send' | 'arm' | 'cancel' }>): boolean {
+    const { observer, store, compute } = this.#ports;
     switch (command.type) {
-      case 'arm': {
-        const timer = this.timers.arm(command.id, stamp.mono + command.delayUs, command.event);
-        observer.command(this.id, command, timer.generation, undefined);
-        timers.arm(this.id, timer, command.delayUs);
-        return true;
-      }
-      case 'cancel':
-        observer.command(this.id, command, 0, undefined);
-        this.timers.cancel(command.id);
-        timers.cancel(this.id, command.id);
-        return true;
       case 'compute':
         this.#checkInput(command);
         observer.command(this.id, command, 0, undefined);
@@ -396,7 +432,7 @@ export class HostedNode {
     const { kind, signed } = word.definition;
     const destination = this.#destinations.of(to, kind);
     if (destination.receiver === undefined) this.#findReceiver(destination, word);
-    const occurrence = key.text === '' ? destination.counts.next('') : destination.counts.nextOfNumber(key.number);
+    const occurrence = key.text === '' ? destination.nextWithoutKey() : destination.nextOfNumber(key.number);
     return {
       from: this.id,
       incarnation: this.#incarnation,
@@ -425,7 +461,7 @@ export class HostedNode {
     const peer = transport.peerOf?.(destination.to);
     this.#index ??= transport.peerOf?.(this.id)?.index ?? -1;
     destination.receiver = peer?.index ?? -1;
-    destination.checksAlike = peer?.vocabulary.has(definition) === true;
+    destination.checksAlike = peer?.vocabulary === this.vocabulary || peer?.vocabulary.has(definition) === true;
   }
 
   #checkInput({ input, task }: ComputeCommand): void {

@@ -42,39 +42,44 @@ export class KeyCounts {
   #old: Map<Key, number> | undefined;
   /** What is before the numbers that are kept in stretches: `round=`. */
   #field = '';
-  /** Begin and end of each stretch of numbers, growing; ends are not in them. */
+  /** The last stretch of numbers, without its end; it ends at 0 while there is none. */
+  #from = 0;
+  #end = 0;
+  /** Begin and end of each earlier stretch, growing. */
   #stretches: number[] | undefined;
   /** The first uses of hashed keys, which take less memory and time in a list; they move to `young` when it is full. */
   #hashes: number[] | undefined;
 
   /** How often `key` was used before; this use is counted. */
   next(key: string): number {
-    if (key === '') {
-      this.#withoutKey += 1;
-      return this.#withoutKey - 1;
-    }
+    if (key === '') return this.nextWithoutKey();
     const number = this.#numberIn(key);
     return number < 0 ? this.#nextOf(key) : this.nextOfNumber(number);
   }
 
+  nextWithoutKey(): number {
+    this.#withoutKey += 1;
+    return this.#withoutKey - 1;
+  }
+
   /** The same for a key as a number: from 0 on it is the key's own, below 0 its hash. */
-  nextOfNumber(number: number): number {
-    if (number < 0) return this.#nextOfHash(number);
-    const stretches = this.#stretches;
-    if (stretches === undefined) {
-      this.#stretches = [number, number + 1];
-      return 0;
-    }
-    const end = stretches[stretches.length - 1]!;
-    if (number < end) return this.#nextOf(number) + (isWithin(stretches, number) ? 1 : 0);
-    if (number === end) {
-      stretches[stretches.length - 1] = end + 1;
-    } else {
-      // Two numbers per stretch: half of them are forgotten when there are as many as two generations of keys.
-      if (stretches.length === 4 * generationKeysMax) stretches.splice(0, 2 * generationKeysMax);
-      stretches.push(number, number + 1);
-    }
+  nextOfNumber(key: number): number {
+    if (key < 0) return this.#nextOfHash(key);
+    const number = (key | 0) === key ? key | 0 : key; // Hashes make the engine box every key.
+    const end = this.#end;
+    if (number < end) return this.#nextOf(number) + (number >= this.#from || isWithin(this.#stretches ?? [], number) ? 1 : 0);
+    if (number > end) this.#beginStretch(number);
+    this.#end = number + 1;
     return 0;
+  }
+
+  #beginStretch(number: number): void {
+    if (this.#end > 0) {
+      const stretches = (this.#stretches ??= []);
+      // Two numbers per stretch: half of them are forgotten when there are as many as two generations of keys.
+      if (stretches.push(this.#from, this.#end) === 4 * generationKeysMax) stretches.splice(0, 2 * generationKeysMax);
+    }
+    this.#from = number;
   }
 
   #nextOfHash(hash: number): number {
@@ -124,7 +129,7 @@ export class KeyCounts {
   save(): SavedCounts {
     const table = (counts: ReadonlyMap<Key, number> | undefined) => [...(counts ?? [])].map(([key, count]) => ({ key, count }));
     const [young, old] = [table(this.#young), table(this.#old)];
-    const [stretches, hashes] = [this.#stretches?.slice() ?? [], this.#hashes?.slice() ?? []];
+    const [stretches, hashes] = [this.#end === 0 ? [] : [...(this.#stretches ?? []), this.#from, this.#end], this.#hashes?.slice() ?? []];
     return { withoutKey: this.#withoutKey, young, old, field: this.#field, stretches, hashes };
   }
 
@@ -134,7 +139,9 @@ export class KeyCounts {
     this.#young = map(young);
     this.#old = map(old);
     this.#field = field;
-    this.#stretches = stretches.length === 0 ? undefined : stretches.slice();
+    this.#stretches = stretches.length <= 2 ? undefined : stretches.slice(0, -2);
+    this.#from = stretches.at(-2) ?? 0;
+    this.#end = stretches.at(-1) ?? 0;
     this.#hashes = hashes.length === 0 ? undefined : hashes.slice();
   }
 }

@@ -6,7 +6,7 @@
  * h(i+1) = SHA-256(h(i) ‖ SHA-256(segment i)). The writer holds one unfinished segment of each chain and
  * the hashes of the others; finished ones go to `onSegment`. It writes no file.
  */
-import { assert } from '../kernel/assert.ts';
+import { assert, InvariantViolation } from '../kernel/assert.ts';
 import type { Sha256 } from '../kernel/blobs.ts';
 import { concatBytes, toHex } from '../kernel/bytes.ts';
 import { CanonicalWriter } from '../kernel/canonical-writer.ts';
@@ -51,7 +51,13 @@ const noBytes = new Uint8Array(0);
 const twoTo32 = 0x1_0000_0000;
 // Constants of this module are compiled into its code, where those of another one are read at each use.
 const { kind: kindAt, at: timeAt, sequence: sequenceAt, node: nodeAt, value: valueAt } = recordOffsets;
+const observationKind = recordKinds.observation;
 const segmentRecords = recordsPerSegment;
+
+/** The buffers of finished chains, for the next run: growing new ones took 2 % of a hunt. */
+const spareWriters: CanonicalWriter[] = [];
+const [spareWritersMax, spareBytesMax] = [2, 4 * 1_048_576];
+const noWriter = new CanonicalWriter();
 
 /** One hash chain with its unfinished segment. */
 class SegmentChain {
@@ -59,7 +65,7 @@ class SegmentChain {
   readonly #digest: Sha256;
   readonly #onSegment: ((segment: TraceSegment) => void) | undefined;
   /** The unfinished segment. */
-  readonly #records = new CanonicalWriter();
+  #records = spareWriters.pop() ?? new CanonicalWriter();
   /**
    * Its length up to its last whole record. Bytes after that belong to a record that is being written, or
    * whose writing threw.
@@ -96,8 +102,8 @@ class SegmentChain {
 
   /** Begins a record; the caller writes its value into the returned writer. */
   open(kind: RecordKind, at: Micros, sequence: number, node: number): CanonicalWriter {
-    const records = this.#records.cutTo(this.#end);
-    const start = records.room(valueAt);
+    const records = this.#records;
+    const start = this.#end; // Nothing is ever taken from the writer, so lengths are offsets.
     const { numbers } = records;
     numbers.setUint8(start + kindAt, kind);
     numbers.setUint32(start + timeAt, at, true);
@@ -105,14 +111,15 @@ class SegmentChain {
     numbers.setUint32(start + sequenceAt, sequence, true);
     numbers.setUint32(start + sequenceAt + 4, sequence < twoTo32 ? 0 : sequence / twoTo32, true);
     numbers.setUint32(start + nodeAt, node, true);
+    records.end = start + valueAt;
     return records;
   }
 
   /** Ends the record. */
   close(): void {
-    const records = this.#records;
-    records.uint32At(this.#end, records.length - this.#end - kindAt);
-    this.#end = records.length;
+    const { numbers, end } = this.#records;
+    numbers.setUint32(this.#end, end - this.#end - kindAt, true);
+    this.#end = end;
     this.#count += 1;
     if (this.#count % segmentRecords === 0) this.#closeSegment();
   }
@@ -139,6 +146,8 @@ class SegmentChain {
 
   finish(): void {
     if (this.#end > 0) this.#closeSegment();
+    if (spareWriters.length < spareWritersMax && this.#records.numbers.byteLength <= spareBytesMax) spareWriters.unshift(this.#records);
+    this.#records = noWriter;
   }
 
   save(): Value {
@@ -152,6 +161,7 @@ class SegmentChain {
     this.#segments = [...segments];
     this.#hash = chainFrom(this.#headerHash);
     this.#bareHash = chainFrom(this.#digest(noBytes));
+    if (this.#records === noWriter) this.#records = new CanonicalWriter();
     this.#end = this.#records.begin().written(unfinished).length;
   }
 }
@@ -163,8 +173,8 @@ export class TraceWriter {
   readonly #header: TraceHeader;
   readonly #trace: SegmentChain;
   readonly #observations: SegmentChain;
-  /** The chain whose record is being written. */
-  #opened: SegmentChain;
+  /** Of the record that is being written. */
+  #isObservation = false;
   #finished = false;
 
   constructor(options: TraceWriterOptions) {
@@ -172,7 +182,6 @@ export class TraceWriter {
     this.#header = options.header;
     this.#trace = new SegmentChain('trace', options);
     this.#observations = new SegmentChain('observations', options);
-    this.#opened = this.#trace;
   }
 
   /** The sequence number that the next record of the trace gets; the first one is 0. */
@@ -197,16 +206,15 @@ export class TraceWriter {
    * `frame` is the sequence number of the record that sent the frame which this record is about.
    */
   open(kind: RecordKind, at: Micros, node: number, frame?: number): CanonicalWriter {
-    assert(!this.#finished, 'a finished trace takes no more records');
+    if (this.#finished) throw new InvariantViolation('a finished trace takes no more records');
     const sequence = frame !== undefined && this.format === 3 ? frame : this.#trace.count;
-    const isObservation = kind === recordKinds.observation;
-    this.#opened = isObservation ? this.#observations : this.#trace;
-    return this.#opened.open(kind, at, isObservation ? Math.max(sequence - 1, 0) : sequence, node);
+    const isObservation = (this.#isObservation = kind === observationKind);
+    return (isObservation ? this.#observations : this.#trace).open(kind, at, isObservation ? Math.max(sequence - 1, 0) : sequence, node);
   }
 
   /** Ends the record that `open` began. */
   close(): void {
-    this.#opened.close();
+    (this.#isObservation ? this.#observations : this.#trace).close();
   }
 
   /** Adds a record from its canonical bytes, which may change after the call. */

@@ -34,15 +34,12 @@ export function unreachable(value: never, what: string): never {
 
 /** Requires a safe integer in [min, max] and returns it. */
 export function assertInteger(value: number, title: string, min: number, max: number): number {
-  assert(
-    Number.isSafeInteger(value) && value >= min && value <= max,
-    `"${title}" expected an integer in [${min}, ${max}], got ${value}`,
-  );
-  return value;
+  if (Number.isSafeInteger(value) && value >= min && value <= max) return value;
+  throw new InvariantViolation(`"${title}" expected an integer in [${min}, ${max}], got ${value}`);
 }
 
 /** Requires that `value` is present and returns it. */
 export function present<T>(value: T | undefined | null, what: string): T {
-  assert(value !== undefined && value !== null, `${what} is missing`);
+  if (value === undefined || value === null) throw new InvariantViolation(`${what} is missing`);
   return value;
 }

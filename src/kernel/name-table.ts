@@ -2,7 +2,7 @@
  * Values by name, for the few names that every event looks up: kinds of messages, timers, protocols.
  *
  * Such names are in the source, so that equal ones are one object and comparing them is one instruction, where a Map calls into
- * the engine. The first three names are therefore in the table's own fields, and only further ones in a Map.
+ * the engine. The first three names are therefore in the table's own fields, and only further ones in a dictionary.
  */
 
 export class NameTable<Value> {
@@ -13,12 +13,17 @@ export class NameTable<Value> {
   #second: Value | undefined;
   #thirdName = '';
   #third: Value | undefined;
-  #further: Map<string, Value> | undefined;
+  #further: Record<string, Value> | undefined;
+  #furtherNames: string[] | undefined;
+
+  get size(): number {
+    return this.#size;
+  }
 
   get(name: string): Value | undefined {
     if (name === this.#firstName) return this.#first;
     if (name === this.#secondName) return this.#second;
-    return name === this.#thirdName ? this.#third : this.#further?.get(name);
+    return name === this.#thirdName ? this.#third : this.#further?.[name];
   }
 
   /** Adds a name that is not there yet, and returns its value. */
@@ -34,7 +39,8 @@ export class NameTable<Value> {
       this.#thirdName = name;
       this.#third = value;
     } else {
-      (this.#further ??= new Map()).set(name, value);
+      (this.#further ??= Object.create(null) as Record<string, Value>)[name] = value;
+      (this.#furtherNames ??= []).push(name);
     }
     return value;
   }
@@ -42,11 +48,11 @@ export class NameTable<Value> {
   /** Values in the order in which they were added. */
   values(): Value[] {
     const own = [this.#first!, this.#second!, this.#third!];
-    return this.#further === undefined ? own.slice(0, this.#size) : [...own, ...this.#further.values()];
+    return this.#further === undefined ? own.slice(0, this.#size) : [...own, ...this.#furtherNames!.map((name) => this.#further![name]!)];
   }
 
   entries(): [name: string, value: Value][] {
-    const names = [this.#firstName, this.#secondName, this.#thirdName, ...(this.#further?.keys() ?? [])];
+    const names = [this.#firstName, this.#secondName, this.#thirdName, ...(this.#furtherNames ?? [])];
     return this.values().map((value, place) => [names[place]!, value]);
   }
 }

@@ -30,6 +30,14 @@ export class ShortHash {
     return this.word(number.getInt32(0)).word(number.getInt32(4));
   }
 
+  /** Takes whole words, little-endian, and then each byte that is left. */
+  bytes(view: DataView, from: number, end: number): this {
+    let at = from;
+    for (; at + 4 <= end; at += 4) this.word(view.getInt32(at, true));
+    for (; at < end; at += 1) this.word(view.getUint8(at));
+    return this;
+  }
+
   text(text: string): this {
     for (let index = 0; index < text.length; index += 1) this.word(text.charCodeAt(index));
     return this.word(~text.length);

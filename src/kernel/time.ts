@@ -4,7 +4,7 @@
  * Integers add exactly and compare exactly, so two machines never disagree about which of two
  * events came first. 2^53 µs are 285 years. Names end in their unit: `delayUs`, `timeoutMs`.
  */
-import { assert } from './assert.ts';
+import { InvariantViolation } from './assert.ts';
 
 /** A point or span of time in whole microseconds. */
 export type Micros = number;
@@ -15,9 +15,15 @@ export const microsPerSecond = 1_000_000;
 /** Converts milliseconds (fractions allowed) to whole microseconds. */
 export function fromMs(ms: number): Micros {
   const us = Math.round(ms * microsPerMs);
-  assert(Number.isSafeInteger(us) && us >= 0, () => `a span of ${ms} ms cannot be counted in microseconds`);
+  if (!Number.isSafeInteger(us) || us < 0) throw new InvariantViolation(`a span of ${ms} ms cannot be counted in microseconds`);
   return us;
 }
+
+/**
+ * A time that was read from a Float64Array, as a small integer where it is one. Otherwise the engine would allocate a box for it in
+ * every object that ever holds a time.
+ */
+export const unboxed = (us: Micros): Micros => ((us | 0) === us ? us | 0 : us);
 
 /** Writes a time as decimal seconds with six digits, for lines that are compared as text. */
 export function toSecondsText(us: Micros): string {

@@ -129,7 +129,8 @@ export class ConnectionTable {
 
   /** The connection that carries a frame. */
   under({ from, to, sender, receiver }: Frame): Connection {
-    return this.#byEnds[sender!]?.get(receiver!) ?? this.between(from, to);
+    // Both directions use one entry, which is then more often in the processor's cache.
+    return this.#byEnds[Math.max(sender!, receiver!)]?.get(Math.min(sender!, receiver!)) ?? this.between(from, to);
   }
 
   /** The connection of a pair, made on first use. */

@@ -8,6 +8,7 @@ import type { Micros } from '../kernel/time.ts';
 import { alter } from '../faults/alter.ts';
 import { frameBranches, leaveSender, refuse } from './network-parts.ts';
 import type { NetworkParts } from './network-parts.ts';
+import type { FrameEvent } from './timeline.ts';
 
 /** How much later than its latency a frame comes, and by which fault; empty where the environment caused it. */
 interface Lateness {
@@ -25,16 +26,31 @@ function happens({ drawKey }: Frame, purpose: number, chance: number): boolean {
 /** The connection number of frames that travel without one. */
 export const withoutConnection = -1;
 
+const inFlight = (frame: Frame, left: Micros): FrameEvent =>
+  ({ kind: 'frame', frame, connection: withoutConnection, order: 0, blobBytes: frame.blobBytes, left, admitted: false });
+
 export class Datagrams {
   readonly #parts: NetworkParts;
+  readonly #onlyLoses: boolean;
 
   constructor(parts: NetworkParts) {
+    const { corrupt, duplicate, reorder } = parts.environment;
     this.#parts = parts;
+    this.#onlyLoses = corrupt === 0 && duplicate === 0 && reorder === 0;
   }
 
   send(frame: Frame): void {
-    const { world, environment } = this.#parts;
+    const { world, environment, links } = this.#parts;
     if (frame.sizeBytes > environment.mtuBytes) return refuse(this.#parts, frame, 'tooLargeForDatagram');
+    // Most datagrams only have a latency. Asking no rule about them takes 0.98 of the ring's time.
+    if (!this.#onlyLoses || !world.isUnhindered || happens(frame, purposes.loss, environment.loss)) return this.#sendByRules(frame);
+    const { drawKey, blobBytes } = frame;
+    const left = links.leaveEgress(frame, blobBytes, world.now);
+    world.push(left + links.latency(drawKey, frame.from, frame.to, frame.sender, frame.receiver), drawKey, inFlight(frame, left));
+  }
+
+  #sendByRules(frame: Frame): void {
+    const { world } = this.#parts;
     if (world.radio?.transmits(frame) === false) return refuse(this.#parts, frame, 'noLink');
     const judgement = judgeFrame(world.rules, world.named, frame);
     const { verdict, fault, named } = judgement;
@@ -89,9 +105,7 @@ export class Datagrams {
     const { whole: left } = leaveSender(this.#parts, frame, frame.blobBytes);
     const latency = links.latency(frame.drawKey, frame.from, frame.to);
     const late = mayReorder ? this.#lateness(frame, latency) : inTime;
-    world.push(left + latency + late.lateUs + extraUs, frame.drawKey, {
-      kind: 'frame', frame, connection: withoutConnection, order: 0, blobBytes: frame.blobBytes, left, admitted: false,
-    });
+    world.push(left + latency + late.lateUs + extraUs, frame.drawKey, inFlight(frame, left));
     return late;
   }
 

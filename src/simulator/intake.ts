@@ -39,10 +39,14 @@ export class Intake {
 
   /** A frame has arrived at its receiver. */
   deliver(sent: Frame): void {
-    const { byIndex, recorder, wire } = this.#parts;
+    const { byIndex, recorder, wire, playback, timeline, serviceUs } = this.#parts;
     const frame = wire === 'bytes' ? readAgain(sent) : sent;
     const node = byIndex[frame.receiver!]!;
     if (!node.up) return recorder.fate(frame, 'lost');
+    if (frame.isChecked === true && node.isPlain && playback === undefined && node.idleAt(timeline.now)) {
+      node.receive(frame, timeline.now, serviceUs);
+      return this.leaveIfFinished(node);
+    }
     const refusal = frame.isChecked === true ? undefined : node.hosted.refusalOf(frame);
     if (refusal === undefined) this.hand(node, { kind: 'message', frame });
     else this.#refuse(frame, refusal);

@@ -13,6 +13,7 @@ import type { Value } from '../kernel/codec.ts';
 import { childKey, drawUniform, drawWord, exponential, logNormal, purposes } from '../kernel/draws.ts';
 import type { DrawKey } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
+import { unboxed } from '../kernel/time.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { Chance } from './chance.ts';
 import type { Proxying } from './proxying.ts';
@@ -22,12 +23,9 @@ export function wireTime(sizeBytes: number, bitsPerSecond: number): Micros {
   return Math.ceil((sizeBytes * 8_000_000) / bitsPerSecond);
 }
 
-type Wire = {
-  /** When it has sent all queued messages. */
-  words: Micros;
-  /** When it becomes idle. */
-  free: Micros;
-};
+/** A wire is two numbers of an array: when it has sent all queued messages, and when it becomes idle. A node has two wires. */
+const egressOf = (node: number): number => 4 * node;
+const ingressOf = (node: number): number => 4 * node + 2;
 
 /** The finish time or duration of a frame's two parts on a wire. */
 export interface Carriage {
@@ -36,63 +34,53 @@ export interface Carriage {
   readonly whole: Micros;
 }
 
-/** Bytes of a frame for a wire. */
-export interface Load {
-  readonly wordBytes: number;
-  /** Of blobs that this link has yet to carry. */
-  readonly blobBytes: number;
-}
-
-/** Puts a frame on a wire that can begin with it at `from`, and is through with it at `now` at the earliest. */
-function carry(wire: Wire, { wordBytes, blobBytes }: Load, bitsPerSecond: number, now: Micros, from: Micros): Carriage {
+/**
+ * Puts a frame on a wire that can begin with it at `from`, and is through with it at `now` at the earliest. Returns when it is through.
+ * `blobBytes` are those that this link has yet to carry.
+ */
+function carry(
+  wires: Float64Array, wire: number, wordBytes: number, blobBytes: number, bitsPerSecond: number, now: Micros, from: Micros,
+): Micros {
   const wordsUs = wireTime(wordBytes, bitsPerSecond);
-  const blobsUs = blobBytes === 0 ? 0 : wireTime(blobBytes, bitsPerSecond);
-  wire.words = Math.max(now, Math.max(from, wire.words) + wordsUs);
-  wire.free = Math.max(from, wire.free) + wordsUs + blobsUs;
-  if (blobBytes === 0) return { words: wire.words, whole: wire.words };
-  wire.free = Math.max(now, wire.free);
-  return { words: wire.words, whole: Math.max(wire.words, wire.free) };
-}
-
-const idleWire = (): Wire => ({ words: 0, free: 0 });
-const copyOf = ({ words, free }: Wire): Wire => ({ words, free });
-
-function wireOf(wires: Map<string, Wire>, name: string): Wire {
-  let wire = wires.get(name);
-  if (wire === undefined) wires.set(name, (wire = idleWire()));
-  return wire;
+  const words = (wires[wire] = Math.max(now, Math.max(from, wires[wire]!) + wordsUs));
+  const free = (wires[wire + 1] = Math.max(from, wires[wire + 1]!) + wordsUs);
+  if (blobBytes === 0) return unboxed(words);
+  return unboxed(Math.max(words, (wires[wire + 1] = Math.max(now, free + wireTime(blobBytes, bitsPerSecond)))));
 }
 
 export class Links {
   readonly #environment: NetworkEnvironment;
   readonly #chance: Chance;
   readonly #proxying: Proxying | undefined;
-  /** By the index of their node. */
-  #egress: Wire[];
-  #ingress: Wire[];
+  readonly #wires: Float64Array;
   /** Pairs whose bandwidth a fault has narrowed, by `from>to`. */
-  readonly #pairs = new Map<string, Wire>();
-  readonly #regions = new Map<NodeId, number>();
+  readonly #pairs = new Map<string, Float64Array>();
+  /** By the index of their node; −1 until they are drawn. */
+  readonly #regions: Int32Array;
+  readonly #indexOf: (node: NodeId) => number;
 
-  constructor(environment: NetworkEnvironment, chance: Chance, nodes: number, proxying?: Proxying) {
+  constructor(environment: NetworkEnvironment, chance: Chance, nodes: number, indexOf: (node: NodeId) => number, proxying?: Proxying) {
+    this.#indexOf = indexOf;
     this.#proxying = proxying;
-    this.#egress = Array.from({ length: nodes }, idleWire);
-    this.#ingress = Array.from({ length: nodes }, idleWire);
+    this.#wires = new Float64Array(4 * nodes);
+    this.#regions = new Int32Array(nodes).fill(-1);
     this.#environment = environment;
     this.#chance = chance;
   }
 
-  readonly #region = (node: NodeId): number => {
-    let region = this.#regions.get(node);
-    if (region === undefined) {
-      region = regionOf(this.#environment.latency, regionKey(this.#chance.standingRoot, node));
-      this.#regions.set(node, region);
-    }
-    return region;
-  };
+  #regionOf(node: NodeId, index = this.#indexOf(node)): number {
+    const known = this.#regions[index]!;
+    return known >= 0 ? known : (this.#regions[index] = regionOf(this.#environment.latency, regionKey(this.#chance.standingRoot, node)));
+  }
 
-  latency(key: DrawKey, from: NodeId, to: NodeId): Micros {
-    if (this.#proxying?.carries(from, to) !== true) return drawLatency(this.#environment.latency, key, this.#region, from, to);
+  /** The latency of what `key` identifies, at least 1 µs. `sender` and `receiver` are the nodes' indexes, if the caller has them. */
+  latency(key: DrawKey, from: NodeId, to: NodeId, sender?: number, receiver?: number): Micros {
+    if (this.#proxying?.carries(from, to) !== true) {
+      const { latency } = this.#environment;
+      return latency.kind === 'regions'
+        ? drawLatency(latency, key, this.#regionOf(from, sender), this.#regionOf(to, receiver))
+        : drawLatency(latency, key, 0, 0);
+    }
     const { node } = this.#proxying;
     return this.latency(key, from, node) + this.latency(childKey(key, 'second leg'), node, to);
   }
@@ -101,66 +89,69 @@ export class Links {
    * Queues a frame at its sender's egress, and at its pair where that is narrower; returns when its
    * last bits have left.
    */
-  leave({ from, to, sender }: Frame, load: Load, now: Micros, pairBitsPerSecond: number): Carriage {
-    const { bandwidthBitsPerSecond } = this.#environment;
-    const left = carry(this.#egress[sender!]!, load, bandwidthBitsPerSecond, now, now);
+  leave(frame: Frame, blobBytes: number, now: Micros, pairBitsPerSecond: number): Carriage {
+    const whole = this.leaveEgress(frame, blobBytes, now);
+    const words = unboxed(this.#wires[egressOf(frame.sender!)]!);
     // A pair with the bandwidth of the egress never makes a frame wait longer than the egress did.
-    if (pairBitsPerSecond >= bandwidthBitsPerSecond) return left;
-    const crossed = carry(wireOf(this.#pairs, `${from}>${to}`), load, pairBitsPerSecond, now, now);
-    return { words: Math.max(left.words, crossed.words), whole: Math.max(left.whole, crossed.whole) };
+    if (pairBitsPerSecond >= this.#environment.bandwidthBitsPerSecond) return { words, whole };
+    const name = `${frame.from}>${frame.to}`;
+    let pair = this.#pairs.get(name);
+    if (pair === undefined) this.#pairs.set(name, (pair = new Float64Array(2)));
+    const crossed = carry(pair, 0, frame.sizeBytes - frame.blobBytes, blobBytes, pairBitsPerSecond, now, now);
+    return { words: Math.max(words, unboxed(pair[0]!)), whole: Math.max(whole, crossed) };
+  }
+
+  leaveEgress({ sender, sizeBytes, blobBytes: named }: Frame, blobBytes: number, now: Micros): Micros {
+    return carry(this.#wires, egressOf(sender!), sizeBytes - named, blobBytes, this.#environment.bandwidthBitsPerSecond, now, now);
   }
 
   /** How long a frame that arrives at a node now waits for those that its ingress is still receiving. */
   ingressWait(node: number, now: Micros): Micros {
-    const { words, free } = this.#ingress[node]!;
-    return Math.max(0, words - now, free - now);
+    return unboxed(Math.max(now, this.#wires[ingressOf(node)]!, this.#wires[ingressOf(node) + 1]!) - now);
   }
 
   /** A process died: its send queue is discarded, which frees the wire. */
   clearEgress(node: number): void {
-    this.#egress[node] = idleWire();
+    this.#wires.fill(0, egressOf(node), egressOf(node) + 2);
   }
 
-  /** How much longer than its travel a frame must wait for the receiver's ingress. */
-  enter({ receiver }: Frame, load: Load, now: Micros): Micros {
-    return carry(this.#ingress[receiver!]!, load, this.#environment.bandwidthBitsPerSecond, now, 0).whole - now;
+  /** When a frame that has travelled is through the receiver's ingress. */
+  enter({ receiver, sizeBytes, blobBytes: named }: Frame, blobBytes: number, now: Micros): Micros {
+    return carry(this.#wires, ingressOf(receiver!), sizeBytes - named, blobBytes, this.#environment.bandwidthBitsPerSecond, now, 0);
   }
 
   /** Puts hostile bytes on the wires of a node. */
   occupy(node: number, inBytes: number, outBytes: number, now: Micros): void {
     const { bandwidthBitsPerSecond } = this.#environment;
-    carry(this.#ingress[node]!, { wordBytes: inBytes, blobBytes: 0 }, bandwidthBitsPerSecond, now, now);
-    carry(this.#egress[node]!, { wordBytes: outBytes, blobBytes: 0 }, bandwidthBitsPerSecond, now, now);
+    carry(this.#wires, ingressOf(node), inBytes, 0, bandwidthBitsPerSecond, now, now);
+    carry(this.#wires, egressOf(node), outBytes, 0, bandwidthBitsPerSecond, now, now);
   }
 
   /** How long the busier wire of a node needs for what waits. */
   backlogOf(node: number, now: Micros): Micros {
-    return Math.max(this.ingressWait(node, now), this.#egress[node]!.free - now);
+    return Math.max(this.ingressWait(node, now), this.#wires[egressOf(node) + 1]! - now);
   }
 
   save(): Value {
-    const pairs = [...this.#pairs].map(([name, wire]) => [name, copyOf(wire)]);
-    return { egress: this.#egress.map(copyOf), ingress: this.#ingress.map(copyOf), pairs };
+    return { wires: [...this.#wires], pairs: [...this.#pairs].map(([name, wire]) => [name, [...wire]]) };
   }
 
   load(saved: Value): void {
-    const { egress, ingress, pairs } = saved as { egress: Wire[]; ingress: Wire[]; pairs: [string, Wire][] };
-    this.#egress = egress.map(copyOf);
-    this.#ingress = ingress.map(copyOf);
+    const { wires, pairs } = saved as { wires: number[]; pairs: [string, number[]][] };
+    this.#wires.set(wires);
     this.#pairs.clear();
-    for (const [name, wire] of pairs) this.#pairs.set(name, copyOf(wire));
+    for (const [name, wire] of pairs) this.#pairs.set(name, Float64Array.from(wire));
   }
 }
 
 // One-way latency of a frame, from one uniform.
 
-/** Draws the latency of what `key` identifies, at least 1 µs. */
-export function drawLatency(latency: Latency, key: DrawKey, region: (node: NodeId) => number, from: NodeId, to: NodeId): Micros {
+function drawLatency(latency: Latency, key: DrawKey, fromRegion: number, toRegion: number): Micros {
   const u = drawUniform(key, purposes.latency);
-  return Math.max(1, Math.round(sample(latency, u, region, from, to)));
+  return Math.max(1, Math.round(sample(latency, u, fromRegion, toRegion)));
 }
 
-function sample(latency: Latency, u: number, region: (node: NodeId) => number, from: NodeId, to: NodeId): number {
+function sample(latency: Latency, u: number, fromRegion: number, toRegion: number): number {
   switch (latency.kind) {
     case 'constant':
       return latency.valueUs;
@@ -171,7 +162,7 @@ function sample(latency: Latency, u: number, region: (node: NodeId) => number, f
     case 'logNormal':
       return logNormal(u, latency.medianUs, latency.sigma);
     case 'regions':
-      return logNormal(u, latency.medianUs[region(from)]![region(to)]!, latency.sigma);
+      return logNormal(u, latency.medianUs[fromRegion]![toRegion]!, latency.sigma);
   }
 }
 

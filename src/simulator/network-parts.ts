@@ -17,7 +17,7 @@ import type { Connection, ConnectionTable } from './connections.ts';
 import type { Devices } from './devices.ts';
 import type { Floods } from './floods.ts';
 import type { SimEvent, Timeline } from './timeline.ts';
-import type { Carriage, Links, Load } from './links.ts';
+import type { Carriage, Links } from './links.ts';
 import type { Arrival, Playback } from './playback.ts';
 import type { Proxying } from './proxying.ts';
 import type { Radio } from './radio.ts';
@@ -72,6 +72,12 @@ export class NetworkWorld {
 
   push(at: Micros, key: DrawKey, event: SimEvent): void {
     this.#parts.timeline.push(at, key, event);
+  }
+
+  /** Whether no rule, named frame, radio or battery has a say about any frame now. */
+  get isUnhindered(): boolean {
+    const { rules, named } = this.#parts.faults;
+    return rules.length === 0 && named.size === 0 && this.radio === undefined && this.devices === undefined;
   }
 
   /** Undefined for a node that does not exist. */
@@ -163,11 +169,7 @@ export function leaveSender({ world, environment, links }: NetworkParts, frame: 
   const { bitsPerSecond, fault } = bandwidthOf(world.rules, frame, environment.bandwidthBitsPerSecond);
   if (fault !== '') world.hit(fault, frame, 'bandwidth');
   world.devices?.of(frame.sender!)?.carry(frame.sizeBytes - frame.blobBytes + blobBytes, 'sendJoulesPerByte');
-  return links.leave(frame, loadOf(frame, blobBytes), world.now, bitsPerSecond);
-}
-
-export function loadOf(frame: Frame, blobBytes: number): Load {
-  return { wordBytes: frame.sizeBytes - frame.blobBytes, blobBytes };
+  return links.leave(frame, blobBytes, world.now, bitsPerSecond);
 }
 
 /** Tells a sender why its frame was not taken. */

@@ -22,7 +22,7 @@ import type { Connection, Direction } from './connections.ts';
 import { Datagrams, withoutConnection } from './datagrams.ts';
 import { Dialing } from './dialing.ts';
 import { Links } from './links.ts';
-import { loadOf, refuse } from './network-parts.ts';
+import { refuse } from './network-parts.ts';
 import type { NetworkParts, NetworkWorld } from './network-parts.ts';
 import { Streams } from './streams.ts';
 import type { Taps } from './taps.ts';
@@ -50,8 +50,9 @@ export class Network implements TransportPort {
   readonly #taps: Taps;
 
   constructor(world: NetworkWorld, environment: NetworkEnvironment, chance: Chance, nodes: number, taps: Taps) {
-    const connections = new ConnectionTable(nodes, (id) => world.node(id).index);
-    this.#parts = { world, environment, chance, connections, links: new Links(environment, chance, nodes, world.proxying) };
+    const indexOf = (id: NodeId): number => world.node(id).index;
+    const connections = new ConnectionTable(nodes, indexOf);
+    this.#parts = { world, environment, chance, connections, links: new Links(environment, chance, nodes, indexOf, world.proxying) };
     this.#taps = taps;
     this.#datagrams = new Datagrams(this.#parts);
     this.#breaks = new Breaks(this.#parts);
@@ -112,11 +113,13 @@ export class Network implements TransportPort {
     const direct = event.connection === withoutConnection;
     const connection = direct ? undefined : connections.under(frame);
     if (connection === undefined ? !event.admitted && this.#datagrams.isCut(frame) : !this.#streams.passes(connection, event)) return;
-    const device = event.admitted ? undefined : world.devices?.of(frame.receiver!);
-    device?.carry(frame.sizeBytes - frame.blobBytes + event.blobBytes, 'receiveJoulesPerByte');
-    const wait = event.admitted ? 0 : links.enter(frame, loadOf(frame, event.blobBytes), world.now);
-    const at = event.admitted || connection === undefined ? world.now + wait : inTurn(connection, frame, world.now + wait);
-    if (at > world.now) return world.push(at, frame.drawKey, admitted(event));
+    if (!event.admitted) {
+      const { now } = world;
+      world.devices?.of(frame.receiver!)?.carry(frame.sizeBytes - frame.blobBytes + event.blobBytes, 'receiveJoulesPerByte');
+      const entered = links.enter(frame, event.blobBytes, now);
+      const at = connection === undefined ? entered : inTurn(connection, frame, entered);
+      if (at > now) return world.push(at, frame.drawKey, admitted(event));
+    }
     if (connection !== undefined) {
       const direction = directionOf(connection, frame.from);
       direction.delivered = Math.max(direction.delivered, event.order); // Channels overtake each other.

@@ -7,12 +7,13 @@
  */
 import type { Strike } from '../faults/faults.ts';
 import type { Frame } from '../host/frames.ts';
-import { frameIdentityText } from '../host/frames.ts';
+import { frameIdentityText, messageEvent } from '../host/frames.ts';
 import type { StepCommand } from '../host/stepper/stepper.ts';
-import { encodedText } from '../kernel/canonical-writer.ts';
-import type { CanonicalWriter, EncodedText } from '../kernel/canonical-writer.ts';
+import { encodedText, major, putEncoded, putHead, putNumber } from '../kernel/canonical-items.ts';
+import type { EncodedText } from '../kernel/canonical-items.ts';
+import type { CanonicalWriter } from '../kernel/canonical-writer.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
-import type { Input } from '../kernel/contract.ts';
+import type { Input, InputEvent, Stamp } from '../kernel/contract.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { withoutNotes } from '../kernel/notes.ts';
 import { NameTable } from '../kernel/name-table.ts';
@@ -94,7 +95,8 @@ export interface RecordedNode {
 /** The placeholder for records without a node: all 32 bits are set. */
 const worldIndex = -1;
 
-const [sendWord, armWord, cancelWord] = [encodedText('send'), encodedText('arm'), encodedText('cancel')];
+const [sendWord, armWord, cancelWord] = [encodedText('send')!, encodedText('arm')!, encodedText('cancel')!];
+const arrayOf = major.array;
 
 class RunningCounters implements Counters {
   inputs = 0;
@@ -118,7 +120,9 @@ export class Recorder {
   readonly #witness: Witness | undefined;
   readonly #nodes = new Map<NodeId, RecordedNode>();
   /** Ids by index, where the format names peers by them. */
-  readonly #ids: readonly EncodedText[] | undefined;
+  readonly #ids: readonly (EncodedText | undefined)[] | undefined;
+  /** Whether the watcher wants inputs as objects too. */
+  readonly #showsInputs: boolean;
   readonly #keepsSignatures: boolean;
   readonly #clock: { readonly now: Micros };
   readonly counters = new RunningCounters();
@@ -129,6 +133,7 @@ export class Recorder {
     this.#watcher = watcher;
     this.#trace = watcher.trace;
     this.#witness = watcher.witness;
+    this.#showsInputs = watcher.journal !== undefined || watcher.witness !== undefined;
     this.#keepsSignatures = signatures === 'kept';
     for (const { id, role } of nodes) this.#nodes.set(id, { id, index: this.#nodes.size, role });
     this.#ids = watcher.trace.format === 2 ? nodes.map(({ id }) => encodedText(id)) : undefined;
@@ -154,42 +159,62 @@ export class Recorder {
   }
 
   /** An input as it is given to its actor, with the bytes of a message and its frame where that is known. Returns its number. */
-  input({ id, index }: RecordedNode, given: Input, cause: number | null, bytes?: Uint8Array, frame?: Frame): number {
-    const input = bytes === undefined && given.event.type === 'computed' ? { ...given, event: withoutNotes(given.event) } : given;
-    const trace = this.#trace;
-    const { sequence } = trace;
-    const { now } = this.#clock;
-    const { event } = input;
-    this.counters.inputs += 1;
-    const record = trace.open(trace.kinds.input, now, index, frame?.number);
+  input(node: RecordedNode, given: Input, cause: number | null, bytes?: Uint8Array, frame?: Frame): number {
+    const { type } = given.event;
+    const input = bytes === undefined && type === 'computed' ? tracedResult(given) : given;
+    const record = this.#trace.open(this.#trace.kinds.input, this.#clock.now, node.index, frame?.number);
     if (bytes === undefined) {
-      stamped(record, 4, input).value(event);
+      record.end = record.putValue(putStamp(record, 4, input), input.event, 0);
     } else {
       this.counters.messages += 1;
       this.#messageHead(record, input, frame?.sender).written(bytes);
     }
-    trace.close();
-    this.#lastInput = sequence;
-    this.#watcher.journal?.(sequence, id, input);
-    this.#watcher.causes?.note(sequence, now, id, event.type, cause);
-    this.#witness?.input(sequence, now, id, input, cause);
+    const sequence = this.#closeInput(node, type, cause);
+    if (this.#showsInputs) this.#show(node, input, cause);
     return sequence;
+  }
+
+  /** What `input` does for a simulated frame that is not sealed, without an `Input` unless the watcher wants one. */
+  arrival(node: RecordedNode, frame: Frame, stamp: Stamp, signed: SignedFrame | undefined): number {
+    const record = this.#trace.open(this.#trace.kinds.input, this.#clock.now, node.index, frame.number);
+    const end = this.#putPeer(record, putStamp(record, signed === undefined ? 5 : 6, stamp), frame.from, frame.sender!);
+    record.end = record.putBytes(signed === undefined ? end : putNumber(record.numbers, end, frame.incarnation), frame.bytes);
+    this.counters.messages += 1;
+    const sequence = this.#closeInput(node, frame.kind, frame.cause);
+    const { at, mono, dice } = stamp;
+    if (this.#showsInputs) this.#show(node, { at, mono, dice, event: messageEvent(frame, signed) }, frame.cause);
+    return sequence;
+  }
+
+  #closeInput({ id }: RecordedNode, type: string, cause: number | null): number {
+    const { sequence } = this.#trace;
+    this.#trace.close();
+    this.counters.inputs += 1;
+    this.#lastInput = sequence;
+    this.#watcher.causes?.note(sequence, this.#clock.now, id, type, cause);
+    return sequence;
+  }
+
+  #show({ id }: RecordedNode, input: Input, cause: number | null): void {
+    this.#watcher.journal?.(this.#lastInput, id, input);
+    this.#witness?.input(this.#lastInput, this.#clock.now, id, input, cause);
   }
 
   /** What is before a message in the record of its arrival; run/traced-input reads it. */
   #messageHead(record: CanonicalWriter, input: Input, sender: number | undefined): CanonicalWriter {
-    const session = input.event['session'] as string | undefined;
-    if (session !== undefined) return this.#peer(stamped(record, 6, input), input.event['from'] as NodeId, sender).spelledOut(session);
-    const signed = input.event['signed'] as SignedFrame | undefined;
-    this.#peer(stamped(record, signed === undefined ? 5 : this.#keepsSignatures ? 7 : 6, input), input.event['from'] as NodeId, sender);
+    const { from, session, signed } = input.event as InputEvent & { from: NodeId; session?: string; signed?: SignedFrame };
+    const elements = session !== undefined ? 6 : signed === undefined ? 5 : this.#keepsSignatures ? 7 : 6;
+    record.endAt(this.#putPeer(record, putStamp(record, elements, input), from, sender ?? this.nodeOf(from).index));
+    if (session !== undefined) return record.spelledOut(session);
     if (signed === undefined) return record;
     record.number(signed.incarnation);
-    return this.#keepsSignatures ? record.text(signed.signature) : record;
+    return this.#keepsSignatures ? record.spelledOut(signed.signature) : record;
   }
 
-  #peer(record: CanonicalWriter, id: NodeId, index = this.nodeOf(id).index): CanonicalWriter {
-    if (index < 0) return record.text(id);
-    return this.#ids === undefined ? record.number(index) : record.encoded(this.#ids[index]!);
+  #putPeer(record: CanonicalWriter, at: number, id: NodeId, index: number): number {
+    if (index >= 0 && this.#ids === undefined) return putHead(record.numbers, at, 0, index);
+    const encoded = index < 0 ? undefined : this.#ids![index];
+    return encoded === undefined ? record.putText(at, id) : putEncoded(record.numbers, at, encoded);
   }
 
   /** A command as it leaves; `record` has a chain of its own. A frame gets its number here. */
@@ -197,27 +222,31 @@ export class Recorder {
     const trace = this.#trace;
     this.#witness?.command(this.#lastInput, id, command, frame);
     const record = trace.open(trace.kinds.commands, this.#clock.now, index);
-    if (frame !== undefined) {
-      frame.number = trace.sequence;
-      this.counters.charge(frame.kind, frame.sizeBytes);
-      const { plain } = frame;
-      this.#peer(record.array(plain === undefined ? 3 : 4).encoded(sendWord), frame.to, frame.receiver).written((plain ?? frame).bytes);
-      if (plain !== undefined) record.spelledOut(plain.session);
-    } else {
-      this.#otherCommand(record, command, generation);
-    }
+    if (frame === undefined) this.#otherCommand(record, command, generation);
+    else this.#sending(record, frame);
     trace.close();
   }
 
+  #sending(record: CanonicalWriter, frame: Frame): void {
+    const { plain, to } = frame;
+    frame.number = this.#trace.sequence;
+    this.counters.charge(frame.kind, frame.sizeBytes);
+    const at = this.#putPeer(record, putVerb(record, plain === undefined ? 3 : 4, sendWord), to, frame.receiver ?? this.nodeOf(to).index);
+    record.end = record.putBytes(at, plain === undefined ? frame.bytes : plain.bytes);
+    if (plain !== undefined) record.spelledOut(plain.session);
+  }
+
   #otherCommand(record: CanonicalWriter, command: StepCommand, generation: number): void {
-    const isShort = this.#trace.format === 3;
-    if (command.type === 'arm') {
+    const isShort = this.#ids === undefined;
+    const { type } = command;
+    if (type === 'arm') {
       const { id, delayUs, event } = command;
       const hasEvent = !isShort || event !== id;
-      record.array(hasEvent ? 5 : 4).encoded(armWord).text(id).number(generation).number(delayUs);
+      const at = record.putText(putVerb(record, hasEvent ? 5 : 4, armWord), id);
+      record.endAt(putNumber(record.numbers, putNumber(record.numbers, at, generation), delayUs));
       if (hasEvent) record.text(event);
-    } else if (command.type === 'cancel' && isShort) {
-      record.array(2).encoded(cancelWord).text(command.id);
+    } else if (type === 'cancel' && isShort) {
+      record.end = record.putText(putVerb(record, 2, cancelWord), command.id);
     } else {
       record.value(tracedCommand(command));
     }
@@ -312,7 +341,28 @@ export function tracedCommand(command: StepCommand): Value {
   return session === undefined ? ['send', to, message] : ['send', to, message, session];
 }
 
+const tracedResult = ({ at, mono, dice, event }: Input): Input => ({ at, mono, dice, event: withoutNotes(event) });
+
 /** The start of an input's record; its other elements follow. */
-function stamped(record: CanonicalWriter, elements: number, { at, mono, dice }: Input): CanonicalWriter {
-  return record.array(elements).number(at).number(mono).value(dice as Value);
+function putStamp(record: CanonicalWriter, elements: number, { at, mono, dice }: Stamp): number {
+  const { numbers, end } = record;
+  numbers.setUint8(end, arrayOf + elements);
+  // Nearly all stamps have two times of four bytes and dice of eight.
+  if (at > 0xffff && mono > 0xffff && (at | 0) === at && (mono | 0) === mono && typeof dice === 'number' && dice > 0xffff_ffff) {
+    numbers.setUint8(end + 1, 0x1a);
+    numbers.setInt32(end + 2, at);
+    numbers.setUint8(end + 6, 0x1a);
+    numbers.setInt32(end + 7, mono);
+    numbers.setUint8(end + 11, 0xfb);
+    numbers.setFloat64(end + 12, dice);
+    return end + 20;
+  }
+  return record.putValue(record.putValue(record.putValue(end + 1, at, 0), mono, 0), dice, 0);
+}
+
+/** The start of a command's record. A verb has at most eight bytes. */
+function putVerb({ numbers, end }: CanonicalWriter, elements: number, verb: EncodedText): number {
+  numbers.setUint8(end, arrayOf + elements);
+  numbers.setFloat64(end + 1, verb[1]!, true);
+  return end + 1 + (verb[0]! | 0);
 }

@@ -9,7 +9,7 @@
 import { usesVault } from '../crypto/vault.ts';
 import type { NodeClock } from '../faults/clocks.ts';
 import type { ComputeFault, DiskFault } from '../faults/faults.ts';
-import { messageEvent } from '../host/frames.ts';
+import { messageEvent, proofOf } from '../host/frames.ts';
 import type { Frame, Vocabulary } from '../host/frames.ts';
 import { HostedNode } from '../host/node.ts';
 import type { NodeSpecification } from '../host/node.ts';
@@ -86,11 +86,14 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
   readonly id: NodeId;
   /** Its place among the nodes, in id order. */
   readonly index: number;
+  readonly vocabulary: Vocabulary;
   readonly role: string;
   readonly hosted: HostedNode;
   readonly clock: NodeClock;
   readonly disk: Disk;
   readonly secrets: SimVault | undefined;
+  /** Whether it can `receive`. */
+  readonly isPlain: boolean;
   status: NodeStatus = 'waiting';
   /** A paused process keeps its memory and handles nothing. */
   pausedBy: InForce<true> = noFaults;
@@ -130,13 +133,11 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
     this.index = index;
     this.role = specification.role.name;
     this.hosted = new HostedNode(specification, ports, world.chance.root, world.pure);
+    this.vocabulary = this.hosted.vocabulary;
+    this.isPlain = this.hosted.plain;
     this.clock = clock;
     this.disk = disk;
     this.#world = world;
-  }
-
-  get vocabulary(): Vocabulary {
-    return this.hosted.vocabulary;
   }
 
   /** Breaks ties between the wakes of different nodes; a wake is not an input and draws nothing else. */
@@ -169,6 +170,7 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
 
   /** The strongest fault of its computation, with the chance that a task fails; undefined where none is in force. */
   get failingCompute(): { readonly fault: string; readonly fail: number } | undefined {
+    if (this.computeFaults === noFaults) return undefined;
     let strongest: { fault: string; fail: number } | undefined;
     for (const [fault, { fail }] of this.computeFaults) {
       if (fail > (strongest?.fail ?? 0)) strongest = { fault, fail };
@@ -251,6 +253,7 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
   /** Handles one input now, or drops a stale timer, which costs no service time. A recorded stamp sets the clock. */
   handle(pending: Pending, now: Micros, serviceUs: Micros, recorded?: Stamp): void {
     const frame = pending.kind === 'message' ? pending.frame : undefined;
+    if (this.isPlain && frame?.isChecked === true && recorded === undefined) return this.receive(frame, now, serviceUs);
     if (this.secrets !== undefined && frame !== undefined && this.hosted.isSealed(frame.message)) {
       return this.#handleSealed(frame, frame.message, now, serviceUs);
     }
@@ -260,6 +263,22 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
     this.#frame = frame;
     this.#cause = pending.kind === 'timer' ? pending.cause : (frame?.cause ?? null);
     this.#step(event, pending.kind === 'message' ? pending.frame.drawKey : pending.drawKey, now, serviceUs, frame?.bytes, recorded);
+  }
+
+  /** Handles a checked frame at a plain node, as most inputs are. It makes no object but the event: 0.96 of the ring's time. */
+  receive(frame: Frame, now: Micros, serviceUs: Micros): void {
+    const { chance, recorder, floods, standstill } = this.#world;
+    const { kind: type, from, message } = frame;
+    const signed = 'signature' in frame ? proofOf(frame) : undefined;
+    const at = this.clock.wall(now);
+    const mono = this.clock.mono(now);
+    const dice = chance.dice(frame.drawKey);
+    const event = signed === undefined ? { type, from, message, at, mono, dice } : { type, from, message, signed, at, mono, dice };
+    this.#beginStep(now, serviceUs);
+    floods?.handled(frame);
+    standstill?.inputOfType(this.index, type);
+    this.hosted.step(event, type, mono, recorder.arrival(this, frame, event, signed));
+    this.stepping = false;
   }
 
   #handleSealed(frame: Frame, sealed: SealedMessage, now: Micros, serviceUs: Micros): void {
@@ -340,7 +359,7 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
   }
 
   #eventOf(pending: Pending): InputEvent | undefined {
-    if (pending.kind === 'message') return messageEvent(pending.frame, pending.frame.isChecked === true ? pending.frame.kind : undefined);
+    if (pending.kind === 'message') return messageEvent(pending.frame);
     if (pending.kind === 'host') return pending.event;
     const timer = this.hosted.timers.fire(pending.id, pending.generation);
     return timer === undefined ? undefined : { type: timer.event };

@@ -15,6 +15,7 @@
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { InputEvent } from '../kernel/contract.ts';
 import type { NodeId } from '../kernel/ids.ts';
+import { NameTable } from '../kernel/name-table.ts';
 import { hashOfText, ShortHash } from '../kernel/short-hash.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { SimEvent } from './timeline.ts';
@@ -61,12 +62,8 @@ class SeenHashes {
   }
 }
 
-/** The kinds of inputs that a node has had, and the last two of them, which mostly come again. */
-interface SeenKinds {
-  readonly all: Set<string | number>;
-  last: string;
-  beforeLast: string;
-}
+/** Each of the first so many types of input has a bit for each node, which spares a look into the node's own set. */
+const markedTypesMax = 64;
 
 const kindHash = new ShortHash();
 
@@ -89,7 +86,10 @@ export class Standstill {
   readonly #endUs: Micros;
   readonly #observations = new SeenHashes();
   /** Kinds of inputs, by the index of their node. */
-  #inputs: SeenKinds[] = [];
+  #inputs: Set<string | number>[] = [];
+  readonly #typeNumbers = new NameTable<number>();
+  /** Two words of bits for each node. */
+  #seenTypes: number[] = [];
   /** The time of the last progress; in the future if an awaited event is due then. */
   #newsAt: Micros = 0;
   #lookAt: Micros = 0;
@@ -111,20 +111,32 @@ export class Standstill {
 
   /** A node is given an input. */
   input(node: number, event: InputEvent): void {
-    while (this.#inputs.length <= node) this.#inputs.push({ all: new Set(), last: '', beforeLast: '' });
+    const { type, key } = event;
+    if (typeof key === 'string' && !('from' in event)) this.#note(node, kindOfAnswer(type, key));
+    else this.inputOfType(node, type);
+  }
+
+  /** The same for an input that answers no save or task. */
+  inputOfType(node: number, type: string): void {
+    const numbers = this.#typeNumbers;
+    const number = numbers.get(type) ?? numbers.add(type, numbers.size);
+    if (number >= markedTypesMax) return this.#note(node, type);
+    const word = 2 * node + (number >> 5);
+    if (word < this.#seenTypes.length && (this.#seenTypes[word]! & (1 << number)) !== 0) return;
+    this.#note(node, type);
+    this.#seenTypes[word]! |= 1 << number;
+  }
+
+  #note(node: number, kind: string | number): void {
+    while (this.#inputs.length <= node) this.#inputs.push(new Set());
+    while (this.#seenTypes.length <= 2 * node) this.#seenTypes.push(0, 0);
     const seen = this.#inputs[node]!;
-    const { type } = event;
-    if (type === seen.last || type === seen.beforeLast) return;
-    const { key } = event;
-    const kind = typeof key === 'string' && !('from' in event) ? kindOfAnswer(type, key) : type;
-    if (seen.all.has(kind)) {
-      if (typeof kind === 'number') return;
-      seen.beforeLast = seen.last;
-      seen.last = type;
-      return;
+    if (seen.has(kind)) return;
+    if (seen.size >= kindsPerNodeMax) {
+      seen.clear();
+      this.#seenTypes.fill(0, 2 * node, 2 * node + 2);
     }
-    if (seen.all.size >= kindsPerNodeMax) this.#inputs[node] = { all: new Set([kind]), last: '', beforeLast: '' };
-    else seen.all.add(kind);
+    seen.add(kind);
     this.#hasNews();
   }
 
@@ -172,7 +184,7 @@ export class Standstill {
   }
 
   save(): Value {
-    const inputs = this.#inputs.map(({ all }) => [...all]);
+    const inputs = this.#inputs.map((kinds) => [...kinds]);
     return { inputs, observations: this.#observations.save(), newsAt: this.#newsAt, lookAt: this.#lookAt, marks: this.#marks };
   }
 
@@ -181,7 +193,8 @@ export class Standstill {
       inputs: (string | number)[][]; observations: number[];
       newsAt: Micros; lookAt: Micros; marks: { at: Micros; sequence: number }[];
     };
-    this.#inputs = inputs.map((kinds) => ({ all: new Set(kinds), last: '', beforeLast: '' }));
+    this.#inputs = inputs.map((kinds) => new Set(kinds));
+    this.#seenTypes = [];
     this.#observations.load(observations);
     this.#newsAt = newsAt;
     this.#lookAt = lookAt;

@@ -10,7 +10,7 @@ import type { FromBackup } from '../faults/backups.ts';
 import type { DiskFault } from '../faults/faults.ts';
 import type { DiskEnvironment } from '../faults/environment.ts';
 import { assert } from '../kernel/assert.ts';
-import { encode } from '../kernel/codec.ts';
+import { CanonicalWriter } from '../kernel/canonical-writer.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { SaveCommand } from '../kernel/contract.ts';
 import { childKey, drawUniform, numberedKey, purposes } from '../kernel/draws.ts';
@@ -50,6 +50,9 @@ export interface Recovery {
   readonly lost: readonly string[];
 }
 
+const measuring = new CanonicalWriter();
+const sizeOf = (value: Value): number => measuring.begin().value(value).length;
+
 export class Disk {
   readonly #environment: DiskEnvironment;
   /** A role without a vault may use this key for a record of its own. */
@@ -75,7 +78,7 @@ export class Disk {
 
   /** Takes a save; says when it will be answered, and the reason if it will fail. */
   accept(command: SaveCommand, now: Micros, fault: DiskFault): { revision: number; answerAt: Micros; failed: string } {
-    const sizeBytes = command.value === null ? 0 : encode(command.value).length + command.key.length;
+    const sizeBytes = command.value === null ? 0 : sizeOf(command.value) + command.key.length;
     const { inlineValueBytesMax } = limits;
     assert(
       sizeBytes <= inlineValueBytesMax + command.key.length,
@@ -220,7 +223,7 @@ export class Disk {
     this.#damaged.clear();
     this.#lost.clear();
     for (const [key, value] of Object.entries(records)) {
-      const [revision, sizeBytes] = [(this.#revision += 1), encode(value).length + key.length];
+      const [revision, sizeBytes] = [(this.#revision += 1), sizeOf(value) + key.length];
       this.#settle({ key, value, revision, sizeBytes, ticket: '', acknowledged: true, lie: '' });
     }
   }

@@ -17,7 +17,7 @@ import type { Micros } from '../kernel/time.ts';
 import { alter } from '../faults/alter.ts';
 import type { Breaks } from './breaks.ts';
 import { carriedBlobsMax, channelOf, directionOf, viewOf } from './connections.ts';
-import type { CarriedBlob, Connection, Direction } from './connections.ts';
+import type { CarriedBlob, Channel, Connection, Direction } from './connections.ts';
 import type { FrameEvent } from './timeline.ts';
 import { leaveSender, refuse } from './network-parts.ts';
 import type { NetworkParts } from './network-parts.ts';
@@ -36,8 +36,7 @@ const noBlobs: BlobsToCarry = { fresh: [], blobBytes: 0, before: { left: 0, arri
 const tagOf = (name: string): number => (name.charCodeAt(0) << 16) | (name.charCodeAt(1) << 8) | name.charCodeAt(2);
 
 /** No connection carries a blob twice: a node that is told of one again has it, or waits for the first copy. */
-function blobsToCarry({ carried }: Direction, { message, blobBytes: named }: Frame): BlobsToCarry {
-  if (named === 0) return noBlobs;
+function blobsToCarry({ carried }: Direction, { message }: Frame): BlobsToCarry {
   const fresh: string[] = [];
   let blobBytes = 0;
   let left = 0;
@@ -54,6 +53,11 @@ function blobsToCarry({ carried }: Direction, { message, blobBytes: named }: Fra
     }
   });
   return { fresh, blobBytes, before: { left, arrival } };
+}
+
+function noteCarried({ carried }: Direction, names: readonly string[], left: Micros, arrival: Micros): void {
+  for (const name of names) carried.push({ name, tag: tagOf(name), left, arrival });
+  while (carried.length > carriedBlobsMax) carried.shift();
 }
 
 /** Losses in a row that are told apart; 2^30 retransmission time-outs are beyond any stall limit. */
@@ -77,15 +81,15 @@ export class Streams {
       return this.#breaks.sentIntoNothing(connection, frame);
     }
     const direction = directionOf(connection, frame.from);
-    const waiting = direction.sent - direction.delivered + channelOf(direction, frame.protocol).held.length;
+    const channel = channelOf(direction, frame.protocol);
+    const waiting = direction.sent - direction.delivered + channel.held.length;
     if (waiting >= limits.sendQueueFramesMax) return refuse(this.#parts, frame, 'queueFull');
-    this.#offer(connection, frame);
+    this.#offer(connection, direction, channel, frame);
   }
 
   /** Asks the rules about a frame and sends it on, or holds it back. */
-  #offer(connection: Connection, frame: Frame): void {
+  #offer(connection: Connection, direction: Direction, channel: Channel, frame: Frame): void {
     const { world } = this.#parts;
-    const channel = channelOf(directionOf(connection, frame.from), frame.protocol);
     const judgement = judgeFrame(world.rules, world.named, frame);
     const { verdict, fault } = judgement;
     if (verdict.kind === 'hold' || channel.held.length > 0) {
@@ -106,20 +110,18 @@ export class Streams {
       world.fate(frame, 'altered');
       if (!judgement.named) world.struck(frame, { fault, verdict: 'tamper', delayUs: judgement.delayUs });
     }
-    this.#launch(connection, verdict.kind === 'tamper' ? alter(frame) : frame, judgement);
+    this.#launch(connection, direction, channel, verdict.kind === 'tamper' ? alter(frame) : frame, judgement);
   }
 
-  #launch(connection: Connection, frame: Frame, { delayUs, named }: Judgement): void {
+  #launch(connection: Connection, direction: Direction, channel: Channel, frame: Frame, { delayUs, named }: Judgement): void {
     const { world, links, environment } = this.#parts;
-    const direction = directionOf(connection, frame.from);
-    const channel = channelOf(direction, frame.protocol);
     direction.sent += 1;
-    const { fresh, blobBytes, before } = blobsToCarry(direction, frame);
+    const { fresh, blobBytes, before } = frame.blobBytes === 0 ? noBlobs : blobsToCarry(direction, frame);
     if (blobBytes < frame.blobBytes) world.spared(frame, frame.blobBytes - blobBytes);
     const left = leaveSender(this.#parts, frame, blobBytes);
     // A named frame that is late holds up what is behind it, as one that is retransmitted does.
     const wait = named ? delayUs : this.#retransmissionWait(frame, delayUs);
-    const travel = links.latency(frame.drawKey, frame.from, frame.to) + (named ? 0 : delayUs);
+    const travel = links.latency(frame.drawKey, frame.from, frame.to, frame.sender, frame.receiver) + (named ? 0 : delayUs);
     let words = left.words + travel + wait;
     if (wait > environment.stallLimitUs) {
       const giveUpAt = left.words + environment.stallLimitUs;
@@ -136,8 +138,7 @@ export class Streams {
       channel.lastArrival = arrival;
     }
     const wholeLeft = Math.max(left.whole, before.left);
-    for (const name of fresh) direction.carried.push({ name, tag: tagOf(name), left: wholeLeft, arrival });
-    while (direction.carried.length > carriedBlobsMax) direction.carried.shift();
+    if (fresh.length > 0) noteCarried(direction, fresh, wholeLeft, arrival);
     world.push(arrival, frame.drawKey, {
       kind: 'frame', frame, connection: connection.number, order: direction.sent, blobBytes, left: wholeLeft, admitted: false,
     });
@@ -214,7 +215,7 @@ export class Streams {
         const { held } = channel;
         channel.held = [];
         for (const { frame } of held) {
-          if (connection.alive) this.#offer(connection, frame);
+          if (connection.alive) this.#offer(connection, direction, channel, frame);
           else this.#parts.world.fate(frame, 'lost'); // One of those before it broke the connection.
         }
       }

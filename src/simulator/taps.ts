@@ -35,6 +35,10 @@ export class Taps {
 
   /** Tells every observer of traffic that a frame has arrived. */
   sight(frame: Frame, sentAt: Micros): void {
+    if (this.#ofTraffic.length > 0) this.#show(frame, sentAt);
+  }
+
+  #show(frame: Frame, sentAt: Micros): void {
     for (const { node, kinds } of this.#ofTraffic) {
       if (!kinds.has(frame.kind)) continue;
       const { now } = this.#timeline;

@@ -275,10 +275,14 @@ export class SimWorld {
       }
       // Faults that could end a standstill are queued at the branch.
       if (this.#branchAt === undefined && this.#standstill?.isReached(at) === true) return { kind: 'done', why: 'stalled' };
-      const job = this.#jobToAwait(this.#timeline.peek()!);
+      const event = this.#timeline.peek()!;
+      const { kind } = event;
+      const job = kind === 'computed' ? this.#jobToAwait(event) : undefined;
       if (job !== undefined) return { kind: 'waiting', job };
       const key = this.#timeline.nextKey!;
-      this.#dispatch(this.#timeline.next()!, key);
+      this.#timeline.next();
+      if (kind === 'frame') this.#network.arrive(event);
+      else this.#dispatch(event, key);
       if (blobs.collectionDue) blobs.collect(this.#roots());
     }
     return { kind: 'budget' };
@@ -295,17 +299,14 @@ export class SimWorld {
   }
 
   /** The job behind a due result that is not ready yet. */
-  #jobToAwait(event: SimEvent): Job | undefined {
-    if (event.kind !== 'computed') return undefined;
+  #jobToAwait(event: Extract<SimEvent, { kind: 'computed' }>): Job | undefined {
     const job = this.#compute.due(event.node, event.incarnation, event.task, event.key);
     return job === undefined || job.answer() !== undefined ? undefined : job;
   }
 
   /** Carries out one event. Its subject draws from `key`, also after later reseeds. */
-  #dispatch(event: SimEvent, key: DrawKey): void {
+  #dispatch(event: Exclude<SimEvent, { kind: 'frame' }>, key: DrawKey): void {
     switch (event.kind) {
-      case 'frame':
-        return this.#network.arrive(event);
       case 'timer':
         return this.#timers.due(event, key);
       case 'wake':

@@ -3,6 +3,7 @@
  * that is pinned in scenarios/pinned-traces.txt.
  */
 import { execFile } from 'node:child_process';
+import { randomInt } from 'node:crypto';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
@@ -10,7 +11,7 @@ import { expect, test } from 'vitest';
 import { pinnedLines } from '../support/pinned-traces.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
-import { orrery, secondNode } from './orrery-process.ts';
+import { orrery, secondNode, verdictLineOf } from './orrery-process.ts';
 
 const program = fileURLToPath(new URL('print-scenario-traces.ts', import.meta.url));
 
@@ -44,4 +45,15 @@ test('training computes the same models, whatever the number of threads', async 
   const [ours, theirs] = await Promise.all([run(process.execPath, '2', 'ours'), run(otherNode(), '1', 'theirs')]);
   expect(ours.trace).toMatch(/^[0-9a-f]{64}$/u);
   expect(theirs).toEqual(ours);
+});
+
+test('a Node that forbids generated code gives the same trace', async () => {
+  const seed = String(randomInt(1, 1_000_000));
+  const traceUnder = async (options: string) => {
+    const surroundings = { folder: temporaryFolder(), environment: { NODE_OPTIONS: options } };
+    return verdictLineOf((await orrery(['run', 'fifty-nodes-chaos', '--seed', seed, '--quiet'], surroundings)).stdout)['trace'];
+  };
+  const [usual, forbidden] = await Promise.all([traceUnder(''), traceUnder('--disallow-code-generation-from-strings')]);
+  expect(usual).toMatch(/^[0-9a-f]{64}$/u);
+  expect(forbidden, `seed ${seed}`).toBe(usual);
 });

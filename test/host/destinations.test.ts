@@ -50,7 +50,7 @@ describe.each([1, 2] as const)('draws of version %i', (version) => {
     const [first, second] = [1, 2].map(() => new Destinations('worker-00', seedKey(1, 0), version)) as [Destinations, Destinations];
     const use = (destinations: Destinations) => {
       const [destination, key] = [destinations.of('worker-01', 'Hello'), byBoth.keyOf(identity)];
-      return destinations.drawKeyOf(destination, key, destination.counts.nextOfNumber(key.number));
+      return destinations.drawKeyOf(destination, key, destination.nextOfNumber(key.number));
     };
     first.begin(2);
     expect(use(first)).toEqual(drawKeyOf(version));
