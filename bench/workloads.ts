@@ -79,6 +79,10 @@ export const workloads: readonly Workload[] = [
     'timers', '500 nodes that arm three timers a step and cancel two',
     './scenarios/timers.yaml', [], ['limits.virtualTime=5m'],
   ),
+  ofScenario(
+    'handlers', 'five nodes whose roles are written as handlers exchange pings',
+    '../examples/ping/ping.yaml', ['nodes.pinger=4', 'limits.virtualTime=10m'], ['limits.virtualTime=100m'],
+  ),
   {
     name: 'checker',
     about: 'every state of two-phase commit with seven managers, breadth-first; an event is a state visited',

@@ -62,9 +62,11 @@ export function wrongFields(owner: string, fields: Schema.Struct.Fields, given: 
 export function frozen<T>(value: T, field: string): T {
   if (value === undefined || typeof value === 'function') throw notPlain(field, value === undefined ? 'undefined' : 'a function');
   if (typeof value !== 'object' || value === null || value instanceof Uint8Array || Object.isFrozen(value)) return value;
-  const maker = Object.getPrototypeOf(value)?.constructor?.name ?? 'Object';
-  if (maker !== 'Object' && maker !== 'Array') throw notPlain(field, `a ${maker}`);
-  for (const [key, part] of Object.entries(value)) frozen(part, maker === 'Array' ? field : key);
+  const prototype = Object.getPrototypeOf(value) as object | null;
+  const maker = prototype === Object.prototype ? 'Object' : (prototype?.constructor?.name ?? 'Object');
+  if (maker === 'Array') for (const part of Object.values(value)) frozen(part, field);
+  else if (maker === 'Object') for (const key of Object.keys(value)) frozen((value as Table)[key], key);
+  else throw notPlain(field, `a ${maker}`);
   return Object.freeze(value);
 }
 

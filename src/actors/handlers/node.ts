@@ -133,6 +133,18 @@ export function speakerInto(commands: Draft['commands'], checked: CheckedCommand
   };
 }
 
+const contextKey = Symbol('context');
+type WithContext = { readonly [contextKey]: HandlerContext };
+
+/** All nodes share one getter. One of its own would make each node a dictionary, which is slow to build and to collect. */
+const stateField: PropertyDescriptor = {
+  enumerable: true,
+  configurable: true,
+  get(this: WithContext): object {
+    return frozen(this[contextKey].state, 'state');
+  },
+};
+
 type Origin = { readonly from?: NodeId | undefined; readonly session?: string | undefined };
 
 /** The functions are closures, so that a handler can take them out of the node. */
@@ -141,12 +153,9 @@ export function nodeOf(role: RoleFacts, draft: Draft, event: Stamp & Origin): Ro
   const { send, observe } = speakerInto(commands, role.checked);
   let draws = 0;
   // A context that was read from a checkpoint is not frozen yet.
-  const node: RoleNode<RoleTypes> & Origin = {
+  const node: Omit<RoleNode<RoleTypes>, 'state'> & Origin & WithContext = {
     self: context.self, incarnation: context.incarnation, from: event.from, session: event.session, send, observe,
     known: frozen(context.known, 'known'), options: frozen(context.options, 'options'),
-    get state() {
-      return frozen(context.state, 'state');
-    },
     set(changes) {
       if (typeof changes !== 'object') throw new Error('set takes the fields that change, as in set({ count: state.count + 1 })');
       checkKeys(`the state of ${role.owner} has no field`, changes, Object.keys(context.state));
@@ -181,8 +190,9 @@ export function nodeOf(role: RoleFacts, draft: Draft, event: Stamp & Origin): Ro
       if (!role.concludes) throw new Error(`${role.owner} calls finish(): add \`concludes: true\` to it`);
       context.finished = true;
     },
+    [contextKey]: context,
   };
-  return node;
+  return Object.defineProperty(node, 'state', stateField) as typeof node & RoleNode<RoleTypes>;
 }
 
 /** Gives the id of the timer. */

@@ -108,7 +108,8 @@ export function commandsOf({ name, messages, fields }: Protocol): CheckedCommand
       }
       const accepts = sent.get(kind);
       if (accepts === undefined) throw unknownName(`the protocol "${name}" has no message`, kind, [...sent.keys()]);
-      const message = { ...data, kind };
+      // A field behind a spread would give each message a shape of its own.
+      const message = Object.assign({}, data, { kind });
       if (!accepts(message)) throw wrongFields(`the message ${kind}`, fields.messages[kind]!, { ...data });
       // It is encoded after the step, so a later change of a list in it would be sent too.
       return send(to, frozen(message, kind));
