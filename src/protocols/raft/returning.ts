@@ -45,7 +45,8 @@ export function lifeIn({ members }: RaftState, vector: CrashVector, node: NodeId
 /** Merges another member's crash vector, and discards the votes and acknowledgements of members that have since lost state. */
 export function learnCrashes(turn: Turn, told: CrashVector): void {
   const { members, self, crashVector } = turn.state;
-  for (const [place, node] of members.entries()) {
+  for (let place = 0; place < members.length; place += 1) {
+    const node = members[place]!;
     const life = told[place] ?? 0;
     if (node === self || life <= crashVector[place]!) continue;
     change(turn, {

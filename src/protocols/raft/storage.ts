@@ -107,7 +107,7 @@ function beginReturning(turn: Turn): void {
 
 /** A save of this protocol is on disk. */
 export function takeSaved(turn: Turn, key: string, ticket: string, nowUs: Micros): void {
-  change(turn, { diskWait: null });
+  if (turn.state.diskWait !== null) change(turn, { diskWait: null });
   const { owedSaves } = turn.state;
   const owed = owedSaves.find((one) => one.key === key && one.ticket === ticket);
   // A later save of the same key has taken its place.

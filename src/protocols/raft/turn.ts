@@ -8,6 +8,7 @@
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { Message } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
+import { Merger } from '../../kernel/merging.ts';
 import type { LogContents } from './contents.ts';
 import type { RaftCommand, RaftState } from './member.ts';
 import type { RaftMessage } from './messages.ts';
@@ -20,8 +21,10 @@ export interface Turn<State extends RaftState = RaftState> {
   readonly contents: LogContents<State>;
 }
 
+const merger = new Merger();
+
 export function change<State extends RaftState>(turn: Turn<State>, fields: Partial<State>): void {
-  turn.state = { ...turn.state, ...fields };
+  turn.state = merger.merge(turn.state, fields);
 }
 
 /** Sends a message, unless the member is silent because its disk does not answer (terms.ts). */

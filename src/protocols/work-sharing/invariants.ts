@@ -47,14 +47,14 @@ function checkCounted(state: Counted, observation: Observation) {
   const cohort = cohortOf(state, observation);
   const selected = cohort === undefined ? undefined : new Set(cohort);
   for (const { worker, update } of updates) {
-    const fact = factOf(observation, `${node} counted ${update} of ${worker} in round ${round}`);
-    if (state.admitted[worker] !== true) return violated(`${node} counted an update of ${worker}, which was not admitted`, fact);
-    if (selected?.has(worker) === false) return violated(`${node} counted an update of ${worker}, which was not selected`, fact);
-    if (seen.has(worker)) return violated(`${node} counted two updates of ${worker} in round ${round}`, fact);
+    const fact = () => factOf(observation, `${node} counted ${update} of ${worker} in round ${round}`);
+    if (state.admitted[worker] !== true) return violated(`${node} counted an update of ${worker}, which was not admitted`, fact());
+    if (selected?.has(worker) === false) return violated(`${node} counted an update of ${worker}, which was not selected`, fact());
+    if (seen.has(worker)) return violated(`${node} counted two updates of ${worker} in round ${round}`, fact());
     seen.add(worker);
     if (state.liars[worker] === true) continue;
     const wasSent = (state.sent[worker] ?? []).some((sent) => sent.round === round && sent.update === update);
-    if (!wasSent) return violated(`${node} counted an update that ${worker} never sent for round ${round}`, fact);
+    if (!wasSent) return violated(`${node} counted an update that ${worker} never sent for round ${round}`, fact());
   }
   return satisfied;
 }

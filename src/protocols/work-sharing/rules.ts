@@ -75,6 +75,12 @@ export function membersFor(worker: NodeId, serving: readonly NodeId[]): readonly
   return orderAmong(serving)(worker).slice();
 }
 
+/** Tells whether a member is the witness of a worker, which is the second of its `membersFor`. */
+export function isWitnessOf(member: NodeId, serving: readonly NodeId[]): (worker: NodeId) => boolean {
+  const orderOf = orderAmong(serving);
+  return (worker) => orderOf(worker)[1] === member;
+}
+
 const root = seedKey(0, 0);
 
 function ranked(worker: NodeId, serving: readonly NodeId[]): readonly NodeId[] {

@@ -10,6 +10,7 @@ import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { StartInput } from '../../../kernel/contract.ts';
 import type { Dice } from '../../../kernel/draws.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
+import { Merger } from '../../../kernel/merging.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { leastUpdates } from '../../../ml/rules/aggregation-rule.ts';
 import type { AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
@@ -214,7 +215,7 @@ export function firstContext(input: StartInput): AggregatorContext {
   const options = trainingOptionsOf(config);
   const committee = committeeOptionsOf(config);
   const { aggregator = [] } = config['known'] as { readonly [role: string]: readonly NodeId[] };
-  return {
+  const context: AggregatorContext = {
     presence: firstPresence(input),
     options,
     committee,
@@ -250,6 +251,9 @@ export function firstContext(input: StartInput): AggregatorContext {
     checkedUs: null,
     stopReason: null,
   };
+  // Fields that were added later, in any order, would give the members' contexts many shapes, and make each access slow.
+  if (!isLarge(context)) return context;
+  return { ...context, writing: null, reading: null, manyClaims: context.claims, manyApplicants: context.applicants };
 }
 
 /** The chart's guards on its Raft state. */
@@ -306,9 +310,11 @@ export const step = (write: (draft: Draft, event: AggregatorEvent) => void) =>
     return { wholeContext: draft.context, commands: draft.commands };
   });
 
+const merger = new Merger();
+
 /** Changes some fields of the draft's context. */
 export function patch(draft: Draft, fields: Partial<AggregatorContext>): void {
-  draft.context = { ...draft.context, ...fields };
+  draft.context = merger.merge(draft.context, fields);
 }
 
 /** Adopts the state and commands of a Raft step. */

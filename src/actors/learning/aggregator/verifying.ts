@@ -21,7 +21,7 @@ import { takingPart } from '../../../protocols/round-commit/ledger.ts';
 import { countedLists } from '../../../protocols/round-commit/worker-lists.ts';
 import { compressionField } from '../../../protocols/training/compression.ts';
 import { mergeFields } from '../../../protocols/training/strategy.ts';
-import { membersFor } from '../../../protocols/work-sharing/rules.ts';
+import { isWitnessOf } from '../../../protocols/work-sharing/rules.ts';
 import { compute, record } from '../../define.ts';
 import { rowsIn } from '../roster-tree.ts';
 import { settle } from './agreement.ts';
@@ -103,8 +103,9 @@ export function totalsFields(context: AggregatorContext, { totals, exposed, clip
 /** The workers whose claims this member has, or may still get. */
 function witnessedBy(context: AggregatorContext): readonly NodeId[] {
   const { agreement: { self, bulletin }, ledger } = context;
+  const isWitnessed = isWitnessOf(self, bulletin.serving);
   const claimed = new Set(rowsIn(claimsOf(context)).map(({ node }) => node));
-  return takingPart(ledger).filter((worker) => claimed.has(worker) || membersFor(worker, bulletin.serving)[1] === self);
+  return takingPart(ledger).filter((worker) => claimed.has(worker) || isWitnessed(worker));
 }
 
 /** The lists of the evidence are read: the entry is recomputed next, unless it was replaced meanwhile. */
