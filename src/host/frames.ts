@@ -250,7 +250,7 @@ const bytesPerUnitMax = 3;
 export function assertInline(value: Value, what: () => string): void {
   if (typeof value === 'string') assertBytes(textBytesAtMost(value), what);
   else if (typeof value !== 'object' || value === null) return;
-  else if (ArrayBuffer.isView(value)) assertBytes(value.length, what);
+  else if (value instanceof Uint8Array) assertBytes(value.length, what);
   else if (Array.isArray(value)) for (let index = 0; index < value.length; index += 1) assertInline(value[index] as Value, what);
   else for (const key in value) assertInline((value as ValueMap)[key]!, what);
 }

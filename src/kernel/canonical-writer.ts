@@ -36,7 +36,7 @@ const keyOrders = new KeyOrders(encodedText);
 
 /**
  * Methods that return the writer append to its `end`. Those that begin with `put` write at an offset of `numbers`, at most `slackBytes`
- * behind one that the writer gave, and return the next offset. They may move the value into other `numbers`, and leave `end` as it is.
+ * behind one that the writer gave, and return the next offset. They may move the value into other `numbers`; the caller sets `end`.
  */
 export class CanonicalWriter implements EncoderTarget {
   #buffer = new ArrayBuffer(chunkBytes);

@@ -71,7 +71,7 @@ export class MapEncoders {
   }
 }
 
-/** The caller has counted the keys, so a plain object that has each of these has no other. */
+/** The caller has counted the keys, so a map that has each of these has no other: all fields of a Value are enumerable. */
 function sourceOf(sample: ValueMap, keys: readonly string[]): string {
   const head = (): number => putHead(scratch, 0, major.map, keys.length);
   const fields = keys.map((key, index) =>

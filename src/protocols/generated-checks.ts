@@ -63,7 +63,7 @@ class CheckSource {
     if (ast.checks === undefined) {
       if (ast._tag in plainTests) return plainTests[ast._tag]!;
       if (ast._tag === 'Literal') return `part === ${this.#bind(ast.literal)}`;
-      const isAnyOf = ast._tag === 'Union' && ast.options?.mode !== 'oneOf';
+      const isAnyOf = ast._tag === 'Union' && ast.options?.mode !== 'oneOf' && !mayThrow(ast);
       if (isAnyOf) return `(${[...ast.types.map((one) => this.test(one)), 'false'].join(' || ')})`;
     }
     return `${this.#bind(this.#checkOf(ast) ?? this.#rules.acceptanceOf(ast))}(part)`;
@@ -87,6 +87,15 @@ class CheckSource {
   #bind(value: unknown): string {
     return `bound${this.#bound.push(value) - 1}`;
   }
+}
+
+/** Whether a part has a user's filter. In a union, the order of the checks would then decide between an error and the next member. */
+function mayThrow(ast: SchemaAST.AST): boolean {
+  if (ast.checks?.some(({ annotations }) => annotations?.['representation'] === undefined) === true) return true;
+  if (ast._tag === 'Union') return ast.types.some(mayThrow);
+  if (ast._tag === 'Arrays') return [...ast.elements, ...ast.rest].some(mayThrow);
+  if (ast._tag === 'Objects') return [...ast.propertySignatures, ...ast.indexSignatures].some(({ type }) => mayThrow(type));
+  return ast._tag === 'Suspend' || ast._tag === 'Declaration';
 }
 
 const within = (name: string, [low, high]: Bounds): string => `${name} >= ${Number(low)} && ${name} <= ${Number(high)}`;

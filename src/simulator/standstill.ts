@@ -119,8 +119,8 @@ export class Standstill {
   /** The same for an input that answers no save or task. */
   inputOfType(node: number, type: string): void {
     const numbers = this.#typeNumbers;
-    const number = numbers.get(type) ?? numbers.add(type, numbers.size);
-    if (number >= markedTypesMax) return this.#note(node, type);
+    const number = numbers.get(type) ?? (numbers.size < markedTypesMax ? numbers.add(type, numbers.size) : undefined);
+    if (number === undefined) return this.#note(node, type);
     const word = 2 * node + (number >> 5);
     if (word < this.#seenTypes.length && (this.#seenTypes[word]! & (1 << number)) !== 0) return;
     this.#note(node, type);

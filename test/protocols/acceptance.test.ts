@@ -132,3 +132,14 @@ describe('what arrives is accepted as effect accepts it', () => {
     expect(fc.check(sameVerdicts(wrong, Schema.Struct(fields)), { numRuns: 5_000 }).failed).toBe(true);
   });
 });
+
+it('a filter that throws in a member of a union does so however often the schema was used', () => {
+  const Digits = Schema.String.check(Schema.makeFilter((text) => BigInt(text) >= 0n));
+  const members = [
+    Schema.Struct({ text: Digits, tag: Schema.optionalKey(Schema.Literal('a')) }),
+    Schema.Struct({ text: Schema.String, tag: Schema.Literal('b') }),
+  ];
+  const accepts = acceptanceOf(messageWith(Schema.Union(members)));
+  const message = { kind: 'Any', part: { text: 'x', tag: 'b' } };
+  expect(new Set(Array.from({ length: 2 * usesBeforeGeneration }, () => verdictOf(accepts, message)))).toEqual(new Set(['throws']));
+});

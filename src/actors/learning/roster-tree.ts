@@ -19,10 +19,8 @@ interface Branch<R extends Row> {
   readonly size: number;
 }
 
-/** Rows of a tree that is one roster, and children of a branch. */
+/** Rows of a leaf, and children of a branch. */
 const widthMax = 64;
-/** Each new row rebuilds the index of its leaf, so a leaf under a branch is split earlier. */
-const leafWidthMax = 20;
 
 export const sizeOf = (tree: RosterTree<Row>): number => ('rows' in tree ? tree.rows.length : tree.size);
 
@@ -67,8 +65,7 @@ function putBelow<R extends Row>(tree: RosterTree<R>, row: R): RosterTree<R> {
   const { children, borders, size } = tree;
   const place = childFor(tree, row.node);
   const child = putBelow(children[place]!, row);
-  const isSplit = 'rows' in child ? child.rows.length > leafWidthMax : isTooWide(child);
-  if (isSplit) return branchOf(children.toSpliced(place, 1, ...halvesOf(child)));
+  if (isTooWide(child)) return branchOf(children.toSpliced(place, 1, ...halvesOf(child)));
   return { children: children.with(place, child), borders, size: size + sizeOf(child) - sizeOf(children[place]!) };
 }
 
@@ -76,7 +73,7 @@ const isTooWide = (tree: RosterTree<Row>): boolean => ('rows' in tree ? tree.row
 const firstNodeOf = (tree: RosterTree<Row>): NodeId => ('rows' in tree ? tree.rows[0]!.node : firstNodeOf(tree.children[0]!));
 
 function halvesOf<R extends Row>(tree: RosterTree<R>): readonly RosterTree<R>[] {
-  const half = ('rows' in tree ? tree.rows : tree.children).length >> 1;
+  const half = widthMax / 2;
   if ('rows' in tree) return [rosterOf(tree.rows.slice(0, half)), rosterOf(tree.rows.slice(half))];
   return [branchOf(tree.children.slice(0, half)), branchOf(tree.children.slice(half))];
 }

@@ -95,7 +95,7 @@ export function asTaskRefusal(error: unknown): unknown {
   return isRefusal ? new TaskRefused(error.message) : error;
 }
 
-/** Memoises decoding, because `work` and then `run` receive the same input object. */
+/** Memoises decoding, because `work` and then `run` receive the same input object. The faster check is cheaper to repeat. */
 function decodedOnce<Output>(decode: (value: unknown) => Output): (value: unknown) => Output {
   const known = new WeakMap<object, Output>();
   return (value) => {

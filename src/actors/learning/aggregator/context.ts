@@ -215,7 +215,7 @@ export function firstContext(input: StartInput): AggregatorContext {
   const options = trainingOptionsOf(config);
   const committee = committeeOptionsOf(config);
   const { aggregator = [] } = config['known'] as { readonly [role: string]: readonly NodeId[] };
-  const context: AggregatorContext = {
+  return {
     presence: firstPresence(input),
     options,
     committee,
@@ -251,9 +251,6 @@ export function firstContext(input: StartInput): AggregatorContext {
     checkedUs: null,
     stopReason: null,
   };
-  // Fields that were added later, in any order, would give the members' contexts many shapes, and make each access slow.
-  if (!isLarge(context)) return context;
-  return { ...context, writing: null, reading: null, manyClaims: context.claims, manyApplicants: context.applicants };
 }
 
 /** The chart's guards on its Raft state. */
