@@ -109,7 +109,8 @@ function differingField(left: Side, right: Side): string {
  * when the values differ as a whole, undefined when they are the same.
  */
 export function firstDifferingPath(left: Value | undefined, right: Value | undefined): string | undefined {
-  if (Object.is(left, right)) return undefined;
+  // As in canonical bytes, −0 is 0 and NaN is NaN.
+  if (left === right || Object.is(left, right)) return undefined;
   if (left instanceof Uint8Array && right instanceof Uint8Array) return equalBytes(left, right) ? undefined : '';
   if (!isBranch(left) || !isBranch(right) || Array.isArray(left) !== Array.isArray(right)) return '';
   const keys = [...new Set([...Object.keys(left), ...Object.keys(right)])];

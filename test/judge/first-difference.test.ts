@@ -2,6 +2,7 @@ import { fc } from '@fast-check/vitest';
 import { describe, expect, it } from 'vitest';
 import { describeDifference, firstDifference, firstDifferingPath, valueText } from '../../src/judge/first-difference.ts';
 import { recordKinds, recordsPerSegment } from '../../src/judge/trace-format.ts';
+import { decode, encode } from '../../src/kernel/codec.ts';
 import { manyInputs, readerOf, smallHeader, writeTrace } from '../support/memory-trace.ts';
 import type { PlainRecord } from '../support/memory-trace.ts';
 
@@ -100,6 +101,7 @@ describe('the path of a difference', () => {
   it.each([
     [{ a: 1 }, { a: 1 }, undefined],
     [{ a: NaN }, { a: NaN }, undefined],
+    [{ a: [-0] }, { a: [0] }, undefined],
     [1, 2, ''],
     [[1], { 0: 1 }, ''],
     [{ b: 1, a: { c: [1, 2] } }, { b: 2, a: { c: [1, 3] } }, 'a.c.1'],
@@ -115,4 +117,10 @@ describe('the path of a difference', () => {
     expect(valueText(undefined)).toBe('absent');
     expect(valueText('x'.repeat(1_000))).toHaveLength(401);
   });
+});
+
+it('no number differs from what a trace keeps of it', () => {
+  fc.assert(fc.property(fc.array(fc.oneof(fc.double(), fc.constantFrom(-0, NaN))), (numbers) => {
+    expect(firstDifferingPath({ numbers }, decode(encode({ numbers })))).toBeUndefined();
+  }));
 });

@@ -128,7 +128,7 @@ function hashOf(value: Value, before: number): number {
 }
 
 function equalValues(a: Value, b: Value | undefined): boolean {
-  if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return Object.is(a, b);
+  if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return a === b || Object.is(a, b);
   if (a instanceof Uint8Array || b instanceof Uint8Array) return a instanceof Uint8Array && b instanceof Uint8Array && equalBytes(a, b);
   if (Array.isArray(a)) return Array.isArray(b) && a.length === b.length && a.every((element, index) => equalValues(element, b[index]));
   for (const key in a) if (!equalValues((a as ValueMap)[key]!, (b as ValueMap)[key])) return false;
