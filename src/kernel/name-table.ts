@@ -2,7 +2,7 @@
  * Values by name, for the few names that every event looks up: kinds of messages, timers, protocols.
  *
  * Such names are in the source, so that equal ones are one object and comparing them is one instruction, where a Map calls into
- * the engine. The first three names are therefore in the table's own fields, and only further ones in a dictionary.
+ * the engine. The first three names are therefore in the table's own fields, and only further ones in a Map.
  */
 
 export class NameTable<Value> {
@@ -13,8 +13,7 @@ export class NameTable<Value> {
   #second: Value | undefined;
   #thirdName = '';
   #third: Value | undefined;
-  #further: Record<string, Value> | undefined;
-  #furtherNames: string[] | undefined;
+  #further: Map<string, Value> | undefined;
 
   get size(): number {
     return this.#size;
@@ -23,7 +22,7 @@ export class NameTable<Value> {
   get(name: string): Value | undefined {
     if (name === this.#firstName) return this.#first;
     if (name === this.#secondName) return this.#second;
-    return name === this.#thirdName ? this.#third : this.#further?.[name];
+    return name === this.#thirdName ? this.#third : this.#further?.get(name);
   }
 
   /** Adds a name that is not there yet, and returns its value. */
@@ -39,8 +38,7 @@ export class NameTable<Value> {
       this.#thirdName = name;
       this.#third = value;
     } else {
-      (this.#further ??= Object.create(null) as Record<string, Value>)[name] = value;
-      (this.#furtherNames ??= []).push(name);
+      (this.#further ??= new Map()).set(name, value);
     }
     return value;
   }
@@ -48,11 +46,11 @@ export class NameTable<Value> {
   /** Values in the order in which they were added. */
   values(): Value[] {
     const own = [this.#first!, this.#second!, this.#third!];
-    return this.#further === undefined ? own.slice(0, this.#size) : [...own, ...this.#furtherNames!.map((name) => this.#further![name]!)];
+    return this.#further === undefined ? own.slice(0, this.#size) : [...own, ...this.#further.values()];
   }
 
   entries(): [name: string, value: Value][] {
-    const names = [this.#firstName, this.#secondName, this.#thirdName, ...(this.#furtherNames ?? [])];
+    const names = [this.#firstName, this.#secondName, this.#thirdName, ...(this.#further?.keys() ?? [])];
     return this.values().map((value, place) => [names[place]!, value]);
   }
 }
