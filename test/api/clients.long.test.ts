@@ -131,9 +131,9 @@ it('the examples of the manual print what their comments say, and both clients r
   const answer = await fetch(url!, { method: 'POST', body: body!, headers: { 'content-type': 'application/json' } });
   expect(await answer.json()).toMatchObject({ result: { block: { header: first.block.header } } });
 
-  // The newest final block has a certificate of its own, which the first may lack.
+  // The newest final block has a certificate of its own, which the first may lack. It is served once it is on disk.
   const { height } = await node.call('chain.status', {});
-  const { certificate } = await node.call('chain.block', { height });
+  const { certificate } = await vi.waitFor(() => node.call('chain.block', { height }), patiently);
   const signatures = `print(NodeClient("${address}").chain_block(height=${height})["certificate"]["signatures"][0].hex())`;
   expect(await runPython(`from orrery_client import NodeClient\n${signatures}`))
     .toBe(`${Buffer.from(certificate!.signatures[0]!).toString('hex')}\n`);
