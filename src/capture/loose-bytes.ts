@@ -1,4 +1,5 @@
 /** Hellos outside a capture file: bytes as a program saved them, or as a person copied them in hexadecimal. */
+import { truncated } from '../kernel/plain-words.ts';
 import { Malformed } from './cursor.ts';
 import { HandshakeReader, beginsHello } from './handshake.ts';
 import type { ClientHello, Hello } from './hello.ts';
@@ -33,7 +34,7 @@ export function bytesOfHex(text: string): Buffer {
     if (dumped !== undefined) return dumpedDigits(dumped);
     const words = line.split('#')[0]!.replaceAll(/0x([\da-f])\b/giu, ' 0$1').split(/0x|\\x|[\s,:;"'-]/iu);
     const wrong = words.find((word) => !/^[\da-f]*$/iu.test(word));
-    if (wrong !== undefined) throw new Malformed(`line ${index + 1} has "${wrong.slice(0, 20)}", which is not hexadecimal`);
+    if (wrong !== undefined) throw new Malformed(`line ${index + 1} has "${truncated(wrong, 20)}", which is not hexadecimal`);
     return words.join('');
   });
   const digits = parts.join('');

@@ -2,7 +2,7 @@
 import { existsSync, statSync } from 'node:fs';
 import { basename, join, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { printable } from '../kernel/plain-words.ts';
+import { printable, truncated } from '../kernel/plain-words.ts';
 import { findScenarios, shippedFolder } from '../scenario/find-scenarios.ts';
 import type { FoundScenario } from '../scenario/find-scenarios.ts';
 import { nearestWord } from '../scenario/nearest-word.ts';
@@ -47,7 +47,7 @@ export function scenarioRows(scenarios: readonly KnownScenario[], columns: numbe
     const start = `  ${name.padEnd(nameWidth)}  ${isPathObvious ? '' : `(${file}) `}`;
     const text = (problem === null ? about : `invalid: ${problem}`).replaceAll(/\s+/gu, ' ');
     const room = columns - 1 - start.length;
-    return printable(start + (text.length <= room ? text : room < 10 ? '' : `${text.slice(0, room - 1)}…`)).trimEnd();
+    return printable(start + (text.length <= room ? text : room < 10 ? '' : `${truncated(text, room - 1)}…`)).trimEnd();
   });
 }
 

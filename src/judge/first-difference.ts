@@ -9,6 +9,7 @@ import { equalBytes } from '../kernel/bytes.ts';
 import { compareText } from '../kernel/ids.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import { toSecondsText } from '../kernel/time.ts';
+import { truncated } from '../kernel/plain-words.ts';
 import { TraceRefused } from './trace-format.ts';
 import type { RawSegment, TraceReader, TraceRecord } from './trace-reader.ts';
 
@@ -165,5 +166,5 @@ export function valueText(value: Value | undefined): string {
     value === undefined
       ? 'absent'
       : JSON.stringify(value, (_key, part: unknown) => (part instanceof Uint8Array ? `<${part.length} bytes>` : part));
-  return text.length <= valueTextMax ? text : `${text.slice(0, valueTextMax)}…`;
+  return text.length <= valueTextMax ? text : `${truncated(text, valueTextMax)}…`;
 }

@@ -44,6 +44,11 @@ export function isPrintable(text: string): boolean {
   return text.search(unprintable) < 0;
 }
 
+/** The first `lengthMax` code units of a text, or one fewer where the cut would split a surrogate pair: UTF-8 cannot hold half of one. */
+export function truncated(text: string, lengthMax: number): string {
+  return text.slice(0, (text.codePointAt(lengthMax - 1) ?? 0) > 0xffff ? lengthMax - 1 : lengthMax);
+}
+
 /** `1 fault`, `2 faults`. */
 export function counted(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? '' : 's'}`;

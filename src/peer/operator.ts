@@ -3,6 +3,7 @@ import * as Schema from 'effect/Schema';
 import type { OperationDefinition } from '../actors/peers/part.ts';
 import { present } from '../kernel/assert.ts';
 import type { ValueMap } from '../kernel/codec.ts';
+import { truncated } from '../kernel/plain-words.ts';
 import { urlOf } from '../node/websocket/dial.ts';
 import { decodeStrictly } from '../scenario/schema-problems.ts';
 import type { LooseSchema } from '../scenario/words.ts';
@@ -175,13 +176,13 @@ function decodedInput({ input: schema, privateFields = [] }: OperationDefinition
   const fields = Object.keys(schema.fields);
   const unknown = Object.keys(input).find((field) => !fields.includes(field));
   if (unknown !== undefined) {
-    throw new OperationRefused('invalid', `unknown field "${unknown.slice(0, 40)}": this operation takes ${fields.join(', ') || 'none'}`);
+    throw new OperationRefused('invalid', `unknown field "${truncated(unknown, 40)}": this operation takes ${fields.join(', ') || 'none'}`);
   }
   const decoded = decodeStrictly(Schema.toCodecJson(schema) as unknown as LooseSchema, input);
   if (decoded.kind === 'decoded') return decoded.value as ValueMap;
   const problems = decoded.problems.slice(0, 3).map(({ path, message }) => {
     const isHidden = privateFields.includes(String(path[0])) && String(path[0]) in input;
-    return `${path.join('.')}: ${isHidden ? 'is not text, or is too long' : message.slice(0, 200)}`;
+    return `${path.join('.')}: ${isHidden ? 'is not text, or is too long' : truncated(message, 200)}`;
   });
   throw new OperationRefused('invalid', problems.join('; '));
 }

@@ -11,6 +11,7 @@ import * as AST from 'effect/SchemaAST';
 import type { Issue } from 'effect/SchemaIssue';
 import * as Parser from 'effect/SchemaParser';
 import { dimensions } from '../kernel/units.ts';
+import { truncated } from '../kernel/plain-words.ts';
 import { nearestWord } from './nearest-word.ts';
 import type { KeyPath } from './problems.ts';
 import type { LooseSchema } from './words.ts';
@@ -185,7 +186,7 @@ function describe(value: unknown): string {
   if (Array.isArray(value)) return 'a list';
   if (typeof value === 'object') return 'keys and values';
   const text = typeof value === 'string' ? JSON.stringify(value) : String(value);
-  return text.length > 60 ? `${text.slice(0, 60)}…` : text;
+  return text.length > 60 ? `${truncated(text, 60)}…` : text;
 }
 
 function valueAt(root: unknown, path: KeyPath): unknown {

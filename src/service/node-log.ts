@@ -6,7 +6,7 @@
  * code.
  */
 import type { ValueMap } from '../kernel/codec.ts';
-import { printable } from '../kernel/plain-words.ts';
+import { printable, truncated } from '../kernel/plain-words.ts';
 import { valueToJson } from '../platform/json-value.ts';
 
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error';
@@ -67,5 +67,6 @@ const valuesOf = (data: ValueMap): (readonly [key: string, json: string])[] =>
 /** The JSON of a value, truncated with a note of how much is left out. */
 function shortened(json: string): string {
   if (json.length <= valueCharactersMax) return json;
-  return JSON.stringify(`${json.slice(0, valueCharactersMax)}… and ${json.length - valueCharactersMax} characters more`);
+  const kept = truncated(json, valueCharactersMax);
+  return JSON.stringify(`${kept}… and ${json.length - kept.length} characters more`);
 }

@@ -1,7 +1,9 @@
 import { expect, it, onTestFinished } from 'vitest';
+import { runTask } from '../../src/compute/inline-runner.ts';
 import { ownThreadRunners } from '../../src/compute/own-thread.ts';
 import { cachedRunners, computeThreads, runnersOfOneNode } from '../../src/compute/task-runners.ts';
 import { BlobStore } from '../../src/kernel/blobs.ts';
+import { TaskRefused } from '../../src/kernel/tasks.ts';
 import type { TaskDefinition } from '../../src/kernel/tasks.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
 
@@ -18,4 +20,11 @@ it.each([
   const pool = computeThreads(1, []);
   onTestFinished(() => pool.close());
   expect(runnersOver(pool)(new BlobStore(sha256Node)).begin(servesOneNode, null).answer()).toEqual({ result });
+});
+
+it('a refusal that quotes half a character becomes text that a trace can hold', () => {
+  const run = () => {
+    throw new TaskRefused('😀😀'.slice(0, 3));
+  };
+  expect(runTask({ ...servesOneNode, run }, null, new BlobStore(sha256Node))).toEqual({ refused: '😀\uFFFD' });
 });

@@ -2,7 +2,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { isPrintable, printable, printableJson, printableLines } from '../../src/kernel/plain-words.ts';
+import { isPrintable, printable, printableJson, printableLines, truncated } from '../../src/kernel/plain-words.ts';
 import { csvOf } from '../../src/report/table.ts';
 import { yamlText } from '../../src/scenario/yaml-text.ts';
 
@@ -33,4 +33,12 @@ describe('printable text', () => {
   it('fills tables', () => {
     expect(csvOf({ columns: ['a\u202E'], rows: [['x\u001B[2J']] })).toBe('a\uFFFD\r\nx\uFFFD[2J\r\n');
   });
+});
+
+it('truncates a text to the most whole characters that fit', () => {
+  fc.assert(fc.property(fc.string({ unit: fc.constantFrom('a', 'ü', '\uFFFF', '\u{10000}', '😀') }), fc.nat(20), (text, lengthMax) => {
+    const characters = [...text];
+    while (characters.join('').length > lengthMax) characters.pop();
+    expect(truncated(text, lengthMax)).toBe(characters.join(''));
+  }));
 });

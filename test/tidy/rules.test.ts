@@ -100,6 +100,7 @@ const planted: readonly (readonly [path: string, text: string, said: RegExp])[] 
   ['src/run/a.ts', `const x = '${['', 'home', 'me', 'x'].join('/')}';`, /a path of one machine/u],
   ['docs/a.md', `see ${['', 'root', 'x'].join('/')}`, /a path of one machine/u],
   ['.ci/run', `npm ci --registry https://${['registry', 'npmjs', 'org'].join('.')}`, /the host of a registry/u],
+  ['src/run/a.ts', `const short = \`\${text.slice(0, 9)}…\`;`, /may split a character/u],
   ['src/run/a.ts', '// @ts-ignore\nf();', /a rule is silenced/u],
   ['test/a.test.ts', '/* oxlint-disable */', /a rule is silenced/u],
   ['src/run/a.ts', 'export default 1;', /export default/u],

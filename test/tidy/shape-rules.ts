@@ -103,6 +103,9 @@ function checkLeftovers({ path, text }: SourceFile): Finding[] {
       const instead = 'take the path from an argument, the environment or os.tmpdir()';
       findings.push({ file: path, line, what: `a path of one machine (${place})`, instead });
     }
+    if (path.startsWith('src/') && /\.slice\(0, [^()]+\)\} ?…/u.test(content)) {
+      findings.push({ file: path, line, what: 'a cut that may split a character', instead: 'use truncated of src/kernel/plain-words.ts' });
+    }
     if (registryHost.test(content)) {
       findings.push({ file: path, line, what: 'the host of a registry', instead: 'leave it to the settings of npm' });
     }

@@ -1,7 +1,7 @@
 /**
  * A check as text: a line for each property, the path to each failure, and the last line.
  */
-import { printable } from '../../kernel/plain-words.ts';
+import { printable, truncated } from '../../kernel/plain-words.ts';
 import type { Change } from '../../checker/path.ts';
 import type { CheckSummary, PropertySummary, ToldPath } from './check-summary.ts';
 
@@ -84,7 +84,7 @@ function changeText({ part, before, after }: Change): string {
 }
 
 function shortened(text: string): string {
-  return text.length <= partLettersMax ? text : `${text.slice(0, partLettersMax)} …`;
+  return text.length <= partLettersMax ? text : `${truncated(text, partLettersMax)} …`;
 }
 
 function noteLines({ check, reduction, order, properties }: CheckSummary): readonly string[] {

@@ -6,6 +6,7 @@
  * schema, as any program may have written it.
  */
 import * as Schema from 'effect/Schema';
+import { truncated } from '../../kernel/plain-words.ts';
 import { LedgerEntry } from '../results/entry.ts';
 import { QueueRefused } from './address.ts';
 import type { QueueDatabase } from './database.ts';
@@ -121,7 +122,7 @@ const writeStatement = `
  * counts per fault are dropped: there may be thousands, and a hunt counts hits by kind.
  */
 function entryText(entry: LedgerEntry): string {
-  const findings = entry.findings.slice(0, 1).map((finding) => ({ ...finding, message: finding.message.slice(0, messageLettersMax) }));
+  const findings = entry.findings.slice(0, 1).map((finding) => ({ ...finding, message: truncated(finding.message, messageLettersMax) }));
   const shorter = [entry, { ...entry, findings }, { ...entry, findings, faultHits: {} }].map((one) => JSON.stringify(one));
   return shorter.find((text) => text.length <= entryLettersMax) ?? shorter.at(-1)!;
 }

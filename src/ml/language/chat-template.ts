@@ -5,7 +5,7 @@
  * `strftime_now` is not defined, so that a prompt does not depend on the clock. Llama 3's templates then use a date of their own.
  */
 import { Environment, Interpreter, Template } from '@huggingface/jinja';
-import { grouped } from '../../kernel/plain-words.ts';
+import { grouped, truncated } from '../../kernel/plain-words.ts';
 import { refuse, refusingAs } from './refused.ts';
 
 export interface ChatMessage {
@@ -60,7 +60,7 @@ function boundedRange(first: number, second?: number, step = 1): number[] {
 const globals = {
   true: true, false: false, none: null, True: true, False: false, None: null,
   range: boundedRange,
-  raise_exception: (reason: unknown): never => refuse(`the chat template refuses these messages: ${String(reason).slice(0, 300)}`),
+  raise_exception: (reason: unknown): never => refuse(`the chat template refuses these messages: ${truncated(String(reason), 300)}`),
 };
 
 /** The text after which the assistant answers. `specialTokens` has variables such as `bos_token`. */

@@ -1,6 +1,7 @@
 /** The JSON files of a model, decoded by a schema. Keys that the schema does not name are dropped. */
 import * as Result from 'effect/Result';
 import * as Schema from 'effect/Schema';
+import { truncated } from '../../kernel/plain-words.ts';
 import { refuse, refusingAs } from './refused.ts';
 
 export type JsonObject = Readonly<Record<string, unknown>>;
@@ -13,7 +14,7 @@ export function parseJsonObject(file: string, text: string): JsonObject {
 export function decodeJson<Type>(file: string, schema: Schema.Decoder<Type>, value: unknown): Type {
   const result = Schema.decodeUnknownResult(schema)(value);
   if (Result.isSuccess(result)) return result.success;
-  return refuse(`${file}: ${result.failure.message.replaceAll(/\s+/gu, ' ').slice(0, 300)}`);
+  return refuse(`${file}: ${truncated(result.failure.message.replaceAll(/\s+/gu, ' '), 300)}`);
 }
 
 /** A key that Python may leave out or write as null. */

@@ -6,7 +6,7 @@
 import * as Schema from 'effect/Schema';
 import { childKey, seedKey } from '../../kernel/draws.ts';
 import { moduleOf, pathOfModule } from '../../kernel/modules.ts';
-import { grouped, printable } from '../../kernel/plain-words.ts';
+import { grouped, printable, truncated } from '../../kernel/plain-words.ts';
 import { normalisedPixels } from '../data/dataset.ts';
 import type { Dataset } from '../data/dataset.ts';
 import { streamOf } from '../streams.ts';
@@ -92,7 +92,7 @@ function call<Name extends keyof Trainable>(model: Source, name: Name, ...given:
   try {
     answer = own.apply(owner, given);
   } catch (error) {
-    refuseFile(model, `${name} throws ${String(error).slice(0, 500)}`);
+    refuseFile(model, `${name} throws ${truncated(String(error), 500)}`);
   }
   const onRejection = fieldsOf(answer)['catch'];
   if (typeof onRejection === 'function') {

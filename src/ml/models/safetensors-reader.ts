@@ -7,6 +7,7 @@
  * weights. Only the integer `num_batches_tracked` of PyTorch's batch normalisation is skipped: no result depends on it.
  */
 import { compareText } from '../../kernel/ids.ts';
+import { truncated } from '../../kernel/plain-words.ts';
 import { floatsOfBytes } from '../floats.ts';
 import type { Metadata, NamedTensor } from './safetensors.ts';
 
@@ -36,7 +37,7 @@ const quotedMax = 60;
 
 /** Quotes a name from a file for a message. */
 export function quotedName(name: string): string {
-  return JSON.stringify(name.length > quotedMax ? `${name.slice(0, quotedMax)}…` : name);
+  return JSON.stringify(name.length > quotedMax ? `${truncated(name, quotedMax)}…` : name);
 }
 
 function refuse(reason: string): never {

@@ -2,7 +2,7 @@
 import { seedKey } from '../../kernel/draws.ts';
 import { makeNodeId } from '../../kernel/ids.ts';
 import type { ModuleExports } from '../../kernel/modules.ts';
-import { printable } from '../../kernel/plain-words.ts';
+import { printable, truncated } from '../../kernel/plain-words.ts';
 import { TaskRefused } from '../../kernel/tasks.ts';
 import { coordinateMax, isMergeable } from '../merging/merge.ts';
 import { between, streamOf } from '../streams.ts';
@@ -41,7 +41,7 @@ export function runOwnRule(file: string, exports: ModuleExports, updates: readon
   try {
     result = rule(updates.map((update) => update.slice()), { ...context, ...copies });
   } catch (error) {
-    throw new TaskRefused(`${where} threw ${printable(String(error)).slice(0, 200)}`);
+    throw new TaskRefused(`${where} threw ${truncated(printable(String(error)), 200)}`);
   }
   return checkedUpdate(result, weights.length, where);
 }
@@ -69,7 +69,7 @@ export function leastOfOwnRule({ file, byzantine }: Settings, { leastUpdates = 1
     least = error;
   }
   if (typeof least === 'number' && Number.isSafeInteger(least) && least >= 1) return least;
-  const found = printable(String(least)).slice(0, 200);
+  const found = truncated(printable(String(least)), 200);
   throw new TaskRefused(`leastUpdates(${byzantine}) of ${file} gave ${found}: expected a whole number from 1`);
 }
 

@@ -7,7 +7,7 @@
  *
  * An event is written in the order of its fields: `beginEvent`, its annotations, `describe`, its flows, `endEvent`.
  */
-import { printable } from '../../kernel/plain-words.ts';
+import { printable, truncated } from '../../kernel/plain-words.ts';
 import { parseNodeId } from '../../kernel/ids.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
@@ -180,4 +180,4 @@ export class PerfettoTracks {
   }
 }
 
-const shortened = (text: string): string => (text.length <= textMax ? text : `${text.slice(0, textMax - 1)}…`);
+const shortened = (text: string): string => (text.length <= textMax ? text : `${truncated(text, textMax - 1)}…`);

@@ -4,7 +4,7 @@
  *
  * A survivor is a change of the chart that no property and no scenario noticed.
  */
-import { counted, printable } from '../../kernel/plain-words.ts';
+import { counted, printable, truncated } from '../../kernel/plain-words.ts';
 import { writePercentage } from '../../kernel/units.ts';
 import { killShare } from '../../analysis/mutation/hunt-mutants.ts';
 import type { HuntedMutant, MutantResults } from '../../analysis/mutation/hunt-mutants.ts';
@@ -50,7 +50,8 @@ function deathWords({ killing }: HuntedMutant): string {
   if (killing === null) return '';
   const { scenario, seed, by } = killing;
   const words = printable(by);
-  return ` — ${words.length > lettersMax ? `${words.slice(0, lettersMax)}…` : words} (${scenario}${seed === null ? '' : `, seed ${seed}`})`;
+  const shown = words.length > lettersMax ? `${truncated(words, lettersMax)}…` : words;
+  return ` — ${shown} (${scenario}${seed === null ? '' : `, seed ${seed}`})`;
 }
 
 /** How many mutants each property killed, the most first. */
@@ -58,7 +59,7 @@ function byProperty(hunted: readonly HuntedMutant[]): string[] {
   const counts = new Map<string, number>();
   for (const { killing } of hunted) {
     if (killing === null) continue;
-    const words = `${killing.verdict}: ${printable(killing.property)}`.slice(0, lettersMax);
+    const words = truncated(`${killing.verdict}: ${printable(killing.property)}`, lettersMax);
     counts.set(words, (counts.get(words) ?? 0) + 1);
   }
   return [...counts].sort((a, b) => b[1] - a[1]).map(([words, count]) => `${String(count).padStart(4)}  ${words}`);

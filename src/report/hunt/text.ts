@@ -1,5 +1,5 @@
 /** A hunt on a terminal: its table, and the last line in its fixed form. */
-import { counted, printable } from '../../kernel/plain-words.ts';
+import { counted, printable, truncated } from '../../kernel/plain-words.ts';
 import { messageLine, withTimerNames } from '../../kernel/timer-names.ts';
 import type { HuntTally, KindUse, SometimesRate } from '../../analysis/hunt/tally.ts';
 import type { HuntScenario } from '../../analysis/hunt/work.ts';
@@ -50,7 +50,7 @@ function failureLines(scenario: HuntScenario, { failures }: HuntTally, pasteLine
     const words = messageLine(message);
     return [
       `    ${counted(runs, 'run')}, first with seed ${firstSeed}: ${printable(withTimerNames(shape))}`,
-      `      ${words.length > messageLettersMax ? `${words.slice(0, messageLettersMax)}…` : words}`,
+      `      ${words.length > messageLettersMax ? `${truncated(words, messageLettersMax)}…` : words}`,
       `      ${replay}`,
       `      ${shrink}`,
     ];

@@ -6,7 +6,7 @@
  */
 import type { TimelineSpan } from '../../actors/system.ts';
 import type { VerdictFile } from '../../run/folder/verdict-file.ts';
-import { counted } from '../../kernel/plain-words.ts';
+import { counted, truncated } from '../../kernel/plain-words.ts';
 import { findingTitle } from '../../judge/verdict.ts';
 import { tableOf } from '../../kernel/table.ts';
 import type { Cell, Table } from '../../kernel/table.ts';
@@ -71,5 +71,5 @@ function laneOf(spans: readonly TimelineSpan[]): Entry[] {
 const wordsMax = 90;
 
 function shortened(words: string): string {
-  return words.length <= wordsMax ? words : `${words.slice(0, wordsMax)}…`;
+  return words.length <= wordsMax ? words : `${truncated(words, wordsMax)}…`;
 }

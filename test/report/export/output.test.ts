@@ -35,13 +35,17 @@ it('writes more than its buffer and its caches hold', () => {
   expect(jsonOf([new Uint8Array(100_000), value])).toBe(valueToJson([new Uint8Array(100_000), value]));
 });
 
+const annotationOf = (value: Value): string => Buffer.from(new PerfettoTracks().annotateJson('input', value).output.take()).toString();
+
 it('gives Perfetto the printable JSON of a value, up to 2,000 characters', () => {
   fc.assert(fc.property(anyValue, (value) => {
-    const written = new PerfettoTracks().annotateJson('input', value).output.take();
     const whole = printable(valueToJson(value));
-    const wanted = whole.length <= 2_000 ? whole : `${whole.slice(0, 1_999)}…`;
-    expect(Buffer.from(written).includes(wanted)).toBe(true);
+    expect(annotationOf(value)).toContain(whole.length <= 2_000 ? whole : `${whole.slice(0, 1_999).replace(/\p{Cs}$/u, '')}…`);
   }));
+});
+
+it.each([['', 999], ['a', 998]])('cuts an annotation between characters, after "%s"', (start, kept) => {
+  expect(annotationOf(start + '😀'.repeat(1_000))).toContain(`"${start}${'😀'.repeat(kept)}…`);
 });
 
 it.each([0, 127, 128, 16_383, 16_384, 2_097_152])('writes a nested text of %d bytes and large numbers as protobufjs does', (length) => {

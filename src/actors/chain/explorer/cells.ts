@@ -2,7 +2,7 @@
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { isUnsigned, toBigInt } from '../../../kernel/integers.ts';
-import { grouped } from '../../../kernel/plain-words.ts';
+import { grouped, truncated } from '../../../kernel/plain-words.ts';
 import type { ViewCell, ViewObservation } from '../../system-view.ts';
 import { BlockTree, viewName, viewPage } from './block-tree.ts';
 import { numberIn, textIn } from '../../view-fields.ts';
@@ -62,5 +62,5 @@ function wordsOf(chain: Chain, value: Value): string {
 /** Any value in one line, with the names of accounts and short digests. */
 export function valueText(chain: Chain, value: Value): string {
   const words = wordsOf(chain, value).replace(/^\{(.*)\}$/u, '$1');
-  return words.length > wordsLengthMax ? `${words.slice(0, wordsLengthMax)}…` : words;
+  return words.length > wordsLengthMax ? `${truncated(words, wordsLengthMax)}…` : words;
 }

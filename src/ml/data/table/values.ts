@@ -4,6 +4,7 @@
  * People write 1234.5 as 1,234.5 or 1.234,5, as 1 234,5 or 1'234.5, with a currency sign or a percent sign. Which of comma and point
  * is the decimal mark is decided for a whole file (table-files.ts), never per cell.
  */
+import { truncated } from '../../../kernel/plain-words.ts';
 
 /** The decimal mark of a file. */
 export type Decimal = 'point' | 'comma';
@@ -121,4 +122,4 @@ export const isDate = (text: string): boolean => dateForms.some((form) => form.t
 
 /** Longer strings from a file are truncated in messages. */
 const quotedMax = 40;
-export const quoted = (text: string): string => JSON.stringify(text.length > quotedMax ? `${text.slice(0, quotedMax)}…` : text);
+export const quoted = (text: string): string => JSON.stringify(text.length > quotedMax ? `${truncated(text, quotedMax)}…` : text);
