@@ -1,6 +1,7 @@
 /** A repeated `orrery deploy` keeps the settings that an operator has added to a node.yaml, and names those that it replaces. */
 import { isMap, parseDocument, stringify } from 'yaml';
 import { counted, printable } from '../kernel/plain-words.ts';
+import { yamlText } from '../scenario/yaml-text.ts';
 import type { DeploymentFiles } from './kubernetes-target.ts';
 
 function settingsIn(text: string): Record<string, unknown> | undefined {
@@ -22,7 +23,7 @@ export function withKeptSettings(
     const differing = Object.entries(before ?? {}).filter(([key, value]) => stringify(value) !== stringify(written[key]));
     // `set` must be the same for all nodes, so it follows the flags even if they are empty.
     const kept = differing.filter(([key]) => key !== 'set' && !Object.hasOwn(written, key));
-    if (kept.length > 0) merged.set(name, text + stringify(Object.fromEntries(kept), { lineWidth: 0 }));
+    if (kept.length > 0) merged.set(name, text + yamlText(Object.fromEntries(kept)));
     for (const [verb, entries] of [['Kept', kept], ['Replaced', differing.filter((entry) => !kept.includes(entry))]] as const) {
       if (entries.length > 0) notes.push({ what: `${verb} ${printable(entries.map(([key]) => key).join(', '))}`, file });
     }

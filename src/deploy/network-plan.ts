@@ -5,11 +5,11 @@
  * A target only defines the host names of nodes; this file derives the roster, the bootstrap addresses and
  * the services from them, so that they always agree. It writes no file.
  */
-import { stringify } from 'yaml';
 import type { RoleDuties } from '../actors/system.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { addressAt, addressOfPeer } from '../node/node-address.ts';
 import type { NodePlace } from '../node/node-address.ts';
+import { yamlText } from '../scenario/yaml-text.ts';
 import type { WrittenNodeWords } from '../service/node-words.ts';
 import { nodeIdsOf, rosterText } from '../service/roster.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
@@ -90,7 +90,7 @@ export function filesOfContainers(plan: NetworkPlan, hostOf: (node: NodeId) => s
     ['Dockerfile', dockerfile],
     // The name under which BuildKit looks for the list of excluded files.
     ['Dockerfile.dockerignore', ignored],
-    ['node.yaml', heading + stringify(words, { lineWidth: 0 })],
+    ['node.yaml', heading + yamlText(words)],
     ['scenario.yaml', plan.scenarioText],
     ['roster.json', rosterOf(plan, placeOf)],
   ]);

@@ -1,5 +1,6 @@
 /** YAML for programs that do not read YAML 1.2. */
 import { Document, visit } from 'yaml';
+import { yamlText } from '../scenario/yaml-text.ts';
 
 const ambiguous = /^(?:[-+]?\.?[\d_]|(?:y|n|yes|no|on|off)$)/iu;
 
@@ -13,7 +14,7 @@ export function portableText(document: Document): string {
       if (typeof scalar.value === 'string' && ambiguous.test(scalar.value)) scalar.type = 'QUOTE_DOUBLE';
     },
   });
-  return document.toString({ lineWidth: 0 });
+  return yamlText(document);
 }
 
 export const portableYaml = (object: unknown): string => portableText(new Document(object, { aliasDuplicateObjects: false }));

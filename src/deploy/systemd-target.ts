@@ -5,11 +5,11 @@
  * node has two ports of its own: one for its peers, and the next one for its control server. Nodes run as
  * services of a user, in the same folder on every machine; nothing needs root. The caller adds the keys.
  */
-import { stringify } from 'yaml';
 import type { NodeId } from '../kernel/ids.ts';
 import { shellWord } from '../kernel/plain-words.ts';
 import type { NodePlace } from '../node/node-address.ts';
 import { addressAt } from '../node/node-address.ts';
+import { yamlText } from '../scenario/yaml-text.ts';
 import { tokenFile } from '../service/key-files.ts';
 import { nodeEnvironment } from '../service/node-environment.ts';
 import type { NodeWords } from '../service/node-words.ts';
@@ -60,7 +60,7 @@ export function systemdFiles(plan: SystemdPlan): DeploymentFiles {
     ]),
     ...[...places].map(([id, place]): [string, string] => {
       const token = operated.has(id) ? { tokenFile: `../${tokenFile}` } : {};
-      return [`${place.host}/${id}/node.yaml`, stringify({ ...ownWords(id, place), ...token, ...common }, { lineWidth: 0 })];
+      return [`${place.host}/${id}/node.yaml`, yamlText({ ...ownWords(id, place), ...token, ...common })];
     }),
     ['README.txt', readme(plan, used, places)],
   ]);

@@ -10,9 +10,14 @@ export function yamlText(content: unknown): string {
   const document = isDocument(content) ? content : new Document(content, { aliasDuplicateObjects: false });
   visit(document, {
     Scalar(_key, scalar) {
-      // Only double quotes allow escapes. Multi-line text may be written as a block.
-      if (typeof scalar.value === 'string' && !isPrintable(scalar.value.replaceAll('\n', ''))) scalar.type = 'QUOTE_DOUBLE';
+      if (typeof scalar.value === 'string' && needsEscapes(scalar.value)) scalar.type = 'QUOTE_DOUBLE';
     },
   });
-  return escapedIn(document.toString({ lineWidth: 0 }));
+  // Where yaml 2.9.1 spreads a quoted text over several lines, it turns a line of one space into a backslash.
+  return escapedIn(document.toString({ lineWidth: 0, doubleQuotedMinMultiLineLength: Infinity }));
+}
+
+/** Other texts of several lines may become blocks. yaml 2.9.1 reads a block of white space back without its spaces. */
+function needsEscapes(text: string): boolean {
+  return !isPrintable(text.replaceAll('\n', '')) || /^[ \n]+$/u.test(text);
 }
