@@ -5,7 +5,7 @@
  *
  * Every step runs even when an earlier one failed, so that one run tells everything. What passes is
  * quiet. The last line is always `N passed, N failed`: the tests as the runner counted them, and one
- * failure more for each other step that failed.
+ * failure more for each other step that failed. Each failure has a line `FAILED …` above it.
  */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -28,17 +28,11 @@ const runs = isLong
   ? [['--config', 'vitest.long.config.ts']]
   : [['--project', 'pure folders', '--coverage'], ['--project', 'other folders']].map((run) => [...run, '--passWithNoTests']);
 let passed = 0;
-let failed = 0;
-for (const options of runs) {
-  const counts = await runTests([...options, ...givenOptions]);
-  passed += counts.passed;
-  failed += counts.failed;
-}
+for (const options of runs) passed += await runTests([...options, ...givenOptions]);
 
 for (const failure of failures) process.stdout.write(`FAILED ${failure}\n`);
-failed += failures.length;
-process.exitCode = failed === 0 ? 0 : 1;
-process.stdout.write(`${passed} passed, ${failed} failed\n`);
+process.exitCode = failures.length === 0 ? 0 : 1;
+process.stdout.write(`${passed} passed, ${failures.length} failed\n`);
 
 /** Runs a check that is silent when it passes. */
 function runCheck(name, args) {
@@ -48,7 +42,7 @@ function runCheck(name, args) {
   failures.push(`${name}: ${result.error?.message ?? 'its findings are above'}`);
 }
 
-/** Runs vitest; its reporter sends the counts over the channel (see test/support/reporter.ts). */
+/** Runs vitest and returns how many tests passed; its reporter sends the results over the channel (see test/support/reporter.ts). */
 async function runTests(vitestOptions) {
   const args = ['node_modules/vitest/vitest.mjs', 'run', ...vitestOptions];
   // With this variable, threads and scripts that tests start use Node's compile cache too, and strip no types a second time.
@@ -62,6 +56,7 @@ async function runTests(vitestOptions) {
   const [[code]] = await Promise.all([once(child, 'close'), once(child, 'disconnect')]);
   if (sent === undefined) failures.push('tests: the runner ended without having counted them');
   // The runner's exit code also covers what is not a test: the coverage threshold, above all.
-  else if (code !== 0 && sent.failed === 0) failures.push('coverage, or the runner itself: the reason is above');
-  return sent ?? { passed: 0, failed: 0 };
+  else if (code !== 0 && sent.failures.length === 0) failures.push('coverage, or the runner itself: the reason is above');
+  else for (const failure of sent.failures) failures.push(`${failure} (order: --sequence.seed=${sent.seed})`);
+  return sent?.passed ?? 0;
 }

@@ -71,8 +71,8 @@ test('type errors, failing tests, files that cannot be loaded and pure code that
   expect({ status, lastLine }).toEqual({ status: 1, lastLine: '1 passed, 4 failed' });
   expect(output).toContain("Type 'number' is not assignable to type 'string'");
   expect(output).toContain('FAILED type check');
-  expect(output).toContain('sees one');
-  expect(output).toContain('cannot be loaded');
+  expect(output).toMatch(/^FAILED test\/bad\.test\.ts > sees one: expected 1 to be 2 .*--sequence\.seed=\d+\)$/mu);
+  expect(output).toContain('FAILED test/broken.test.ts: cannot be loaded');
   expect(output).toMatch(/Coverage for lines \(0%\) does not meet global threshold \(95%\)/u);
   expect(output).toMatch(/skipped test\/skipped\.test\.ts > waits: no data here/u);
 });
@@ -82,5 +82,5 @@ test('a test that a threat cites must be known to the runner', () => {
   write('test/a.long.test.ts', `${importVitest}test('runs', () => expect(1).toBe(1));\nif (Date.now() < 0) test('hides', () => {});\n`);
   const { status, output, lastLine } = runTests('--long');
   expect({ status, lastLine }).toEqual({ status: 1, lastLine: '1 passed, 1 failed' });
-  expect(output).toContain('threat theft: test/a.long.test.ts > hides did not run');
+  expect(output).toContain('FAILED threat theft: test/a.long.test.ts > hides did not run');
 });
