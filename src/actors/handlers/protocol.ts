@@ -108,9 +108,10 @@ export function commandsOf({ name, messages, fields }: Protocol): CheckedCommand
       }
       const accepts = sent.get(kind);
       if (accepts === undefined) throw unknownName(`the protocol "${name}" has no message`, kind, [...sent.keys()]);
-      // A field behind a spread would give each message a shape of its own.
+      // A field behind a spread would give each message a shape of its own. `assign` drops a key `__proto__`.
       const message = Object.assign({}, data, { kind });
-      if (!accepts(message)) throw wrongFields(`the message ${kind}`, fields.messages[kind]!, { ...data });
+      const isValid = accepts(message) && !Object.hasOwn(data ?? message, '__proto__');
+      if (!isValid) throw wrongFields(`the message ${kind}`, fields.messages[kind]!, { ...data });
       // It is encoded after the step, so a later change of a list in it would be sent too.
       return send(to, frozen(message, kind));
     },

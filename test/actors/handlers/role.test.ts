@@ -116,6 +116,8 @@ test.each<[string, (node: Node) => void]>([
   ['has no message "Reply": it has Ping, Pong', (node) => node.send('a-00', 'Reply', { n: 1 })],
   // @ts-expect-error An unknown field.
   ['the message Pong has no field "m": it has n', (node) => node.send('a-00', 'Pong', { m: 1 })],
+  ['the message Pong has no field "__proto__"', (node) => node.send('a-00', 'Pong', JSON.parse('{ "n": 1, "__proto__": 1 }'))],
+  ['the observation "answered" has no field "__proto__"', (node) => node.observe('answered', JSON.parse('{ "n": 1, "__proto__": 1 }'))],
   // @ts-expect-error A missing field.
   ['the message Pong needs a value for its field "n"', (node) => node.send('a-00', 'Pong')],
   // @ts-expect-error A wrong type.
