@@ -7,7 +7,7 @@
 import { styleText } from 'node:util';
 import { learningParts } from './progress-words.ts';
 import type { Screen, Terminal } from './terminal.ts';
-import { grouped, printable, truncated } from '../kernel/plain-words.ts';
+import { abridged, grouped, printable } from '../kernel/plain-words.ts';
 import type { RunProgress } from '../run/result.ts';
 
 /** Minimum time between two lines, and between two updates of a terminal. */
@@ -124,7 +124,7 @@ export class StatusBlock {
     const width = Math.max(1, columns() - 1);
     const texts = lines.map(({ text, style }) => {
       const flat = printable(text);
-      const cut = flat.length <= width ? flat : `${truncated(flat, width - 1)}…`;
+      const cut = abridged(flat, width);
       return hasColours ? styleText(style, cut, { validateStream: false }) : cut;
     });
     write(`${this.#lines === 0 ? '' : upAndErase(this.#lines)}${texts.join('\n')}\n`);

@@ -20,7 +20,7 @@ export function runTask(task: TaskDefinition, input: Value, blobs: TaskBlobs, ow
     return { result: task.run(input, context) };
   } catch (error) {
     // A refusal may quote a part of any text, and it enters the trace, which cannot hold half a surrogate pair.
-    if (error instanceof TaskRefused) return { refused: error.message.toWellFormed() };
+    if (error instanceof TaskRefused) return { refused: error.message };
     throw error;
   }
 }

@@ -10,7 +10,7 @@ import { toSecondsText } from '../kernel/time.ts';
 import type { Micros } from '../kernel/time.ts';
 import { withTimerNames } from '../kernel/timer-names.ts';
 import type { Cause } from './causes.ts';
-import { counted, printable, truncated } from '../kernel/plain-words.ts';
+import { abridged, counted, printable } from '../kernel/plain-words.ts';
 import { findingTitle } from './verdict.ts';
 import type { Finding, VerdictClass } from './verdict.ts';
 
@@ -104,7 +104,7 @@ function listed<Item>(title: string, items: readonly Item[], max: number, text: 
 
 function shortened(line: string): string {
   const flat = printable(withTimerNames(line));
-  return flat.length <= reportColumnsMax ? flat : `${truncated(flat, reportColumnsMax - 1)}…`;
+  return abridged(flat, reportColumnsMax);
 }
 
 /** Breaks a text between words into at most `linesMax` lines; later ones are indented. */

@@ -7,7 +7,7 @@
  */
 import { compareText, parseNodeId } from '../kernel/ids.ts';
 import type { Cause } from './causes.ts';
-import { printable } from '../kernel/plain-words.ts';
+import { printable, truncated } from '../kernel/plain-words.ts';
 import type { Finding, VerdictClass } from './verdict.ts';
 
 /** The part of a failure that stays the same when it happens at another node, time or round. */
@@ -96,11 +96,11 @@ function kindOf(event: string): string {
 /** A message without the parts that differ between two runs of one bug. */
 function openWords(message: string): string {
   const firstLine = printable(message.split('\n')[0]!);
-  return firstLine
+  const general = firstLine
     .replaceAll(/\b[0-9a-f]{12,64}\b/gu, '…')
     .replaceAll(/\b[a-z][a-z-]*-\d+\b/gu, '…')
-    .replaceAll(/\d+(?:\.\d+)?/gu, '…')
-    .slice(0, wordsMax);
+    .replaceAll(/\d+(?:\.\d+)?/gu, '…');
+  return truncated(general, wordsMax);
 }
 
 const sortedOnce = (texts: readonly string[]): readonly string[] => [...new Set(texts)].sort(compareText);

@@ -49,6 +49,11 @@ export function truncated(text: string, lengthMax: number): string {
   return text.slice(0, (text.codePointAt(lengthMax - 1) ?? 0) > 0xffff ? lengthMax - 1 : lengthMax);
 }
 
+/** A text of at most `lengthMax` code units, which ends in `…` if it was cut. */
+export function abridged(text: string, lengthMax: number): string {
+  return text.length <= lengthMax ? text : `${truncated(text, lengthMax - 1)}…`;
+}
+
 /** `1 fault`, `2 faults`. */
 export function counted(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? '' : 's'}`;

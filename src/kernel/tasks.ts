@@ -63,4 +63,10 @@ export type Placement = { readonly device: string } | { readonly failure: string
 export class TaskRefused extends Error {
   static override readonly name = 'TaskRefused';
   override readonly name = 'TaskRefused';
+
+  /** The reason enters the trace, whose UTF-8 cannot hold half of a surrogate pair. */
+  constructor(reason?: string, options?: ErrorOptions) {
+    super(reason, options);
+    this.message = this.message.toWellFormed();
+  }
 }

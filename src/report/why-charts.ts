@@ -19,7 +19,7 @@ import { givenWords, observationWords } from '../analysis/explain/step-words.ts'
 import { drawSvg, readChart, withParameters } from './chart.ts';
 import type { ChartTables } from './chart.ts';
 import { tableOf } from '../kernel/table.ts';
-import { truncated } from '../kernel/plain-words.ts';
+import { abridged } from '../kernel/plain-words.ts';
 
 /** Maximum number of lanes in one picture. */
 const lanesMax = 14;
@@ -137,7 +137,7 @@ function rowsOf(steps: readonly SliceStep[]): [SliceStep, number][] {
   });
 }
 
-const short = (text: string): string => (text.length <= labelLettersMax ? text : `${truncated(text, labelLettersMax - 1)}…`);
+const short = (text: string): string => abridged(text, labelLettersMax);
 
 type Shade = {
   readonly begin_s: number;

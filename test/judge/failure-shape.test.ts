@@ -44,6 +44,10 @@ test('a time-out is known by its delay, whatever state armed it and whichever co
 describe('a crash', () => {
   const crash = (message: string) => failureShape(finding({ class: 'crash', property: '', message, facts: [] }), causes);
 
+  test.each([['', 80], ['x', 79]])('has whole characters where its words are cut, after "%s"', (start, kept) => {
+    expect(crash(start + '😀'.repeat(100)).words).toBe(start + '😀'.repeat(kept));
+  });
+
   test('is told from others by its words, not by their numbers and nodes', () => {
     const one = crash('blob 3fa9c1d2e4b5a697 of worker-03 is gone in round 4 (node worker-03, role worker)');
     expect(failsTheSameWay(one, crash('blob 00aabbccddeeff00 of worker-11 is gone in round 12 (node worker-11, role worker)'))).toBe(true);

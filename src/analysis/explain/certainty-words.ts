@@ -1,6 +1,6 @@
 /** Formats when a failure became certain: a table of its probability over time, and two sentences. */
 import { toSecondsText } from '../../kernel/time.ts';
-import { truncated } from '../../kernel/plain-words.ts';
+import { abridged } from '../../kernel/plain-words.ts';
 import type { CurvePoint, Inevitability, PathEvent } from './inevitable.ts';
 
 /** The name of an event in one word: its sequence number, or the fault's id. */
@@ -9,7 +9,7 @@ export function eventName({ sequence, words }: PathEvent): string {
 }
 
 const columns = 100;
-const cut = (text: string): string => (text.length <= columns ? text : `${truncated(text, columns - 1)}…`);
+const cut = (text: string): string => abridged(text, columns);
 const percent = (share: number | null): string => (share === null ? '-' : `${Math.round(share * 100)} %`);
 
 /** What happened, in words. */

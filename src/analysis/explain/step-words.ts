@@ -5,7 +5,7 @@
  * observation, a message and a save shows that they belong together. Nothing here decides what matters.
  */
 import { valueText } from '../../judge/first-difference.ts';
-import { printable, truncated } from '../../kernel/plain-words.ts';
+import { abridged, printable } from '../../kernel/plain-words.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { InputEvent } from '../../kernel/contract.ts';
 import type { Registry } from '../../scenario/registry.ts';
@@ -40,7 +40,7 @@ const wordsMax = 90;
 
 function short(text: string): string {
   const flat = printable(text);
-  return flat.length <= wordsMax ? flat : `${truncated(flat, wordsMax - 1)}…`;
+  return abridged(flat, wordsMax);
 }
 
 /** A timer of a chart, `xstate.after.lease.keeper.granted`: its delay and the state that it is armed in. */

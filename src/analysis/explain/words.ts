@@ -5,7 +5,7 @@
  * all fit, the least informative lines are dropped: first the causes of a state, then the far end of
  * chains; facts and faults stay. The whole slice is in the graph (graph.ts).
  */
-import { counted, printable, truncated } from '../../kernel/plain-words.ts';
+import { abridged, counted, printable } from '../../kernel/plain-words.ts';
 import { reportColumnsMax, reportLinesMax } from '../../judge/failure-report.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { microsPerSecond, toSecondsText } from '../../kernel/time.ts';
@@ -164,5 +164,5 @@ function waitingLines({ node, life, lastGiven, timers, keptBack }: Waiting): str
 
 function shortened(text: string): string {
   const flat = printable(text);
-  return flat.length <= reportColumnsMax ? flat : `${truncated(flat, reportColumnsMax - 1)}…`;
+  return abridged(flat, reportColumnsMax);
 }

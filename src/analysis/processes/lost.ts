@@ -1,4 +1,5 @@
 /** The figures of runs without a result: refused before they began, or lost with their process. */
+import { truncated } from '../../kernel/plain-words.ts';
 import type { LostRun } from './worker-pool.ts';
 import type { RunFigures } from './process-messages.ts';
 
@@ -16,6 +17,6 @@ export function refusedFigures(message: string, wallSeconds: number): RunFigures
 /** A run whose process died, hung or ran out of memory: an ordinary failure, whose shape says how the process ended. */
 export function lostFigures({ lost, wallSeconds }: LostRun): RunFigures {
   const message = `its process ${lost}`;
-  const shape = `lost ${message.replaceAll(/\d+(?:\.\d+)?/gu, '…').slice(0, 160)}`;
+  const shape = `lost ${truncated(message.replaceAll(/\d+(?:\.\d+)?/gu, '…'), 160)}`;
   return { ...nothing, verdict: 'lost', wallSeconds, findings: [{ class: 'crash', property: '', message }], shape };
 }

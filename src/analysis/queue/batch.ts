@@ -8,6 +8,7 @@ import * as Schema from 'effect/Schema';
 import { toHex } from '../../kernel/bytes.ts';
 import { encode } from '../../kernel/codec.ts';
 import { limits } from '../../kernel/limits.ts';
+import { truncated } from '../../kernel/plain-words.ts';
 import { sha256Node } from '../../platform/sha256.ts';
 
 /** Maximum seeds per batch. */
@@ -53,7 +54,7 @@ export function decodeBatch(data: unknown): Batch | string {
   try {
     return decode(data);
   } catch (error) {
-    return `cannot be read: ${(error as Error).message.replaceAll(/\s+/gu, ' ').slice(0, 200)}`;
+    return `cannot be read: ${truncated((error as Error).message.replaceAll(/\s+/gu, ' '), 200)}`;
   }
 }
 

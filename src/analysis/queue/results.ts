@@ -85,7 +85,7 @@ export class ResultTable {
     try {
       entry = decodeEntry(JSON.parse(text));
     } catch (error) {
-      const why = (error as Error).message.replaceAll(/\s+/gu, ' ').slice(0, 200);
+      const why = truncated((error as Error).message.replaceAll(/\s+/gu, ' '), 200);
       throw new QueueRefused(`${shown} has a result that cannot be read: ${why}`);
     }
     const isItsOwn = entry.code === family.code && entry.scenario === family.scenario && entry.seed === Number(row['seed']);

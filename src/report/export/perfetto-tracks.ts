@@ -7,7 +7,7 @@
  *
  * An event is written in the order of its fields: `beginEvent`, its annotations, `describe`, its flows, `endEvent`.
  */
-import { printable, truncated } from '../../kernel/plain-words.ts';
+import { abridged, printable } from '../../kernel/plain-words.ts';
 import { parseNodeId } from '../../kernel/ids.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
@@ -180,4 +180,4 @@ export class PerfettoTracks {
   }
 }
 
-const shortened = (text: string): string => (text.length <= textMax ? text : `${truncated(text, textMax - 1)}…`);
+const shortened = (text: string): string => abridged(text, textMax);
