@@ -6,7 +6,7 @@
  * `{"$bytes": …}` and `{"$number": …}`. docs/exports.md lists the fields.
  */
 import type { Value } from '../../kernel/codec.ts';
-import { ascii, literals, Output } from './output.ts';
+import { ascii, literals, Output } from '../../platform/output.ts';
 import type { RunAbout } from './run-about.ts';
 import type { FormatWriter, TracedEvent, TracedStep } from './traced-steps.ts';
 

@@ -12,8 +12,8 @@ import { inputWords, observationWords, timerWords } from '../../analysis/explain
 import type { NodeId } from '../../kernel/ids.ts';
 import { parseNodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { literal, literalCache, literals, Output } from './output.ts';
-import type { Literal } from './output.ts';
+import { literal, literalCache, literals, Output } from '../../platform/output.ts';
+import type { Literal } from '../../platform/output.ts';
 import type { RunAbout } from './run-about.ts';
 import type { StepMark } from './step-causes.ts';
 import type { FormatWriter, TracedEvent, TracedStep } from './traced-steps.ts';

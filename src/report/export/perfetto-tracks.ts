@@ -12,7 +12,7 @@ import { parseNodeId } from '../../kernel/ids.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { Value } from '../../kernel/codec.ts';
-import { literalCache, Output } from './output.ts';
+import { literalCache, Output } from '../../platform/output.ts';
 import { ProtobufWriter } from './protobuf.ts';
 
 /**

@@ -6,10 +6,10 @@
  * written last, because their ends are known only at the end of a run.
  */
 import { inputWords, observationWords, timerWords } from '../../analysis/explain/step-words.ts';
+import type { Output } from '../../platform/output.ts';
 import type { Measure } from '../../protocols/define.ts';
 import { FaultTimes } from '../run-tables/fault-times.ts';
 import { numberIn } from '../run-tables/reading.ts';
-import type { Output } from './output.ts';
 import { eventTypes, PerfettoTracks } from './perfetto-tracks.ts';
 import type { RunAbout } from './run-about.ts';
 import type { FormatWriter, Strike, TracedEvent, TracedObservation, TracedStep } from './traced-steps.ts';

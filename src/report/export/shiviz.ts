@@ -9,8 +9,8 @@
 import { inputWords, observationWords } from '../../analysis/explain/step-words.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { microsPerSecond } from '../../kernel/time.ts';
-import { ascii, literal, literalCache, Output } from './output.ts';
-import type { Literal } from './output.ts';
+import { ascii, literal, literalCache, Output } from '../../platform/output.ts';
+import type { Literal } from '../../platform/output.ts';
 import type { RunAbout } from './run-about.ts';
 import type { FormatWriter, TracedEvent, TracedStep } from './traced-steps.ts';
 

@@ -5,10 +5,10 @@
  */
 import type { SeenObservation } from '../../actors/system.ts';
 import type { Micros } from '../../kernel/time.ts';
+import { literal, Output } from '../../platform/output.ts';
 import type { Measure } from '../../protocols/define.ts';
 import { binsOf, roundIn } from '../run-tables/node-metrics.ts';
 import { numberIn, seconds } from '../run-tables/reading.ts';
-import { literal, Output } from './output.ts';
 import { ProtobufWriter } from './protobuf.ts';
 import type { RunNumbers } from './run-about.ts';
 

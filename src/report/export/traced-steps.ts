@@ -10,11 +10,11 @@ import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { InputEvent } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
+import type { Output } from '../../platform/output.ts';
 import type { MessageDefinition } from '../../protocols/define.ts';
 import { FrameLedger } from '../run-tables/frame-ledger.ts';
 import type { FollowedFrame, FrameListener } from '../run-tables/frame-ledger.ts';
 import { isMap } from '../run-tables/reading.ts';
-import type { Output } from './output.ts';
 import { StepCauses } from './step-causes.ts';
 import type { Cause, StepMark } from './step-causes.ts';
 

@@ -3,37 +3,12 @@ import { fc } from '@fast-check/vitest';
 import protobuf from 'protobufjs';
 import { expect, it } from 'vitest';
 import type { Value } from '../../../src/kernel/codec.ts';
-import { escapedIn, printable } from '../../../src/kernel/plain-words.ts';
+import { printable } from '../../../src/kernel/plain-words.ts';
 import { valueToJson } from '../../../src/platform/json-value.ts';
-import { Output } from '../../../src/report/export/output.ts';
+import { Output } from '../../../src/platform/output.ts';
 import { PerfettoTracks } from '../../../src/report/export/perfetto-tracks.ts';
 import { ProtobufWriter } from '../../../src/report/export/protobuf.ts';
-
-const text = fc.oneof(
-  fc.string({ unit: 'binary' }),
-  fc.string({ maxLength: 400, size: 'max' }),
-  fc.constantFrom('$bytes', '7', '\u202E', '\u007F', '\u001B[2J', '\u00FC'.repeat(3_000)),
-);
-const { value: anyValue } = fc.letrec<{ value: Value }>((tie) => ({
-  value: fc.oneof(
-    { depthSize: 'small' },
-    fc.constantFrom<Value>(null, true, false, NaN, -Infinity, -0, 1e9, 2 ** 31, 1e10, 9e15 - 1),
-    fc.double(), fc.maxSafeInteger(), fc.nat(), text, fc.uint8Array(), fc.array(tie('value')), fc.dictionary(text, tie('value')),
-  ),
-}));
-
-const jsonOf = (value: Value): string => Buffer.from(new Output().json(value).take()).toString();
-
-it('writes a value as journals do, with escapes for unprintable characters', () => {
-  fc.assert(fc.property(anyValue, (value) => {
-    expect(jsonOf(value)).toBe(escapedIn(valueToJson(value)));
-  }), { numRuns: 500 });
-});
-
-it('writes more than its buffer and its caches hold', () => {
-  const value = Array.from({ length: 17_000 }, (_, index) => ({ [`k${index}`]: `v${index}`, quoted: `"${index}` }));
-  expect(jsonOf([new Uint8Array(100_000), value])).toBe(valueToJson([new Uint8Array(100_000), value]));
-});
+import { anyValue } from '../../support/json-values.ts';
 
 const annotationOf = (value: Value): string => Buffer.from(new PerfettoTracks().annotateJson('input', value).output.take()).toString();
 

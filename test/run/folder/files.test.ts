@@ -1,14 +1,16 @@
 /** The files of a run folder one by one: batches, journal, measures. */
 import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { fc } from '@fast-check/vitest';
 import { describe, expect, it } from 'vitest';
 import { BatchFile } from '../../../src/platform/batch-file.ts';
 import { JournalWriter, firstJournalDifference, linesOf } from '../../../src/run/folder/journal.ts';
-import { jsonToValue } from '../../../src/platform/json-value.ts';
+import { jsonToValue, valueToJson } from '../../../src/platform/json-value.ts';
 import type { JournalEntry } from '../../../src/run/recorder.ts';
 import { MeasuresTable } from '../../../src/run/folder/measures-table.ts';
 import { FolderRefused, orRefuse } from '../../../src/platform/refused.ts';
 import { FileSource } from '../../../src/run/folder/trace-files.ts';
+import { anyValue } from '../../support/json-values.ts';
 import { observed } from '../../support/observations.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
@@ -80,6 +82,14 @@ function journalOf(path: string, entries: readonly JournalEntry[]): string {
 
 describe('a journal', () => {
   const entries = [entry(1), entry(4, { type: 'Train', message: { model: Uint8Array.of(0, 171), rate: NaN, text: 'line\nbreak ü' } })];
+
+  it('has the bytes that the general writer gives, since a replay compares them with stored ones', () => {
+    fc.assert(fc.property(fc.array(anyValue), (values) => {
+      const written = values.map((value, sequence) => entry(sequence, { type: 'Told', value }));
+      const path = journalOf(join(temporaryFolder(), 'journal.jsonl'), written);
+      expect(readFileSync(path, 'utf8')).toBe(written.map((one) => `${valueToJson({ ...one })}\n`).join(''));
+    }));
+  });
 
   it('has one line an input, in the order of the plan, for its owner alone', () => {
     const path = journalOf(join(temporaryFolder(), 'journal.jsonl'), entries);

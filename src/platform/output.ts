@@ -1,11 +1,11 @@
 /**
- * The buffer into which an export is written: bytes, texts, numbers and JSON, without strings in between.
+ * The buffer into which exports and journals are written: bytes, texts, numbers and JSON, without strings in between.
  *
- * An export writes several hundred bytes for each event, most of them the same names and punctuation again.
+ * Both take several hundred bytes for each event, most of them the same names and punctuation again.
  * Those are encoded once, as a `Literal`, and copied eight bytes at a time.
  */
-import type { Value, ValueMap } from '../../kernel/codec.ts';
-import { printableJson } from '../../kernel/plain-words.ts';
+import type { Value, ValueMap } from '../kernel/codec.ts';
+import { printableJson } from '../kernel/plain-words.ts';
 
 /** A text as UTF-8, in groups of eight bytes. No eight bytes of UTF-8 are a NaN, so floats carry them unchanged. */
 export interface Literal {
@@ -81,6 +81,13 @@ export class Output {
   take(): Uint8Array {
     const taken = Buffer.allocUnsafe(this.#length);
     this.#bytes.copy(taken);
+    this.#length = 0;
+    return taken;
+  }
+
+  /** As `take`, without the copy: the next write changes the returned bytes. */
+  takeView(): Uint8Array {
+    const taken = new Uint8Array(this.#numbers.buffer, 0, this.#length);
     this.#length = 0;
     return taken;
   }
@@ -210,7 +217,7 @@ export class Output {
     return this.literal(quoted);
   }
 
-  /** A value in the JSON of journals (platform/json-value). */
+  /** A value in the JSON of journals (json-value.ts). */
   json(value: Value): this {
     if (typeof value === 'string') return this.jsonName(value);
     if (typeof value === 'number') return Number.isFinite(value) ? this.number(value) : this.text(`{"$number":"${value}"}`);
