@@ -4,6 +4,8 @@ import { encode } from '../../src/kernel/codec.ts';
 import type { Value } from '../../src/kernel/codec.ts';
 import { jsonToValue, valueToJson } from '../../src/platform/json-value.ts';
 
+/** A map with the key `__proto__` has no canonical bytes. */
+const key = fc.oneof(fc.string().filter((text) => text !== '__proto__'), fc.constantFrom('$bytes', '$number', '$$', '$'));
 const value = fc.letrec<{ value: Value }>((tie) => ({
   value: fc.oneof(
     { depthSize: 'small' },
@@ -14,7 +16,7 @@ const value = fc.letrec<{ value: Value }>((tie) => ({
     fc.string(),
     fc.uint8Array(),
     fc.array(tie('value'), { maxLength: 4 }),
-    fc.dictionary(fc.oneof(fc.string(), fc.constantFrom('$bytes', '$number', '$$', '$')), tie('value'), { maxKeys: 4 }),
+    fc.dictionary(key, tie('value'), { maxKeys: 4 }),
   ),
 })).value;
 
