@@ -19,7 +19,6 @@ export function runTask(task: TaskDefinition, input: Value, blobs: TaskBlobs, ow
     const context: TaskContext = { read: (ref) => blobs.get(ref), write: (bytes) => blobs.put(bytes), sha256: blobs.sha256, ownThread };
     return { result: task.run(input, context) };
   } catch (error) {
-    // A refusal may quote a part of any text, and it enters the trace, which cannot hold half a surrogate pair.
     if (error instanceof TaskRefused) return { refused: error.message };
     throw error;
   }
