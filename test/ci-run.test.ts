@@ -29,7 +29,7 @@ const needed = {
 };
 
 /** Programs that .ci/run uses besides npm. */
-const tools = ['bash', 'dirname', 'env', 'grep', 'ln', 'mkdir', 'mktemp', 'rm', 'tail', 'tee'];
+const tools = ['bash', 'dirname', 'env', 'grep', 'head', 'ln', 'mkdir', 'mktemp', 'rm', 'tail', 'tee'];
 
 const allWell = { ci: ['added', 0], test: ['40 passed, 0 failed', 0], 'run test:long': ['2 passed, 0 failed', 0] } as const;
 
@@ -78,6 +78,11 @@ test('installs, tests, tests long, and sums both', () => {
   const asked = ['npm ci data=none', 'npm test data=none', 'npm run test:long data=none'];
   expect(stdout.match(/^npm .*$/gmu)).toEqual(asked);
   expect(stdout).toContain('tests that read real data are skipped');
+});
+
+test('names the failures of the first run again at the end', () => {
+  const { stdout } = runWith({ ...allWell, test: ['FAILED a.test.ts > adds\n39 passed, 1 failed', 1] });
+  expect(stdout.trimEnd().split('\n').slice(-3)).toEqual(['2 passed, 0 failed', 'FAILED a.test.ts > adds', '41 passed, 1 failed']);
 });
 
 test('installs NumPy into an environment of its own', () => {
