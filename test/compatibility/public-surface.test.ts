@@ -1,49 +1,56 @@
 /**
- * Everything that was public at commit 9957945 still is: a program, scenario or command that was written for it keeps working.
+ * Everything that was public at a promised commit still is, so that what users wrote for that commit keeps working.
  *
- * promised.json holds the lists of that commit. An addition needs no change there. What is missing is a broken promise: bring the
- * name back, as an alias where it has another name now.
+ * promised.json holds the lists of those commits. An addition needs no change there. What is missing is a broken
+ * promise: bring the name back, as an alias where it has another name now.
  */
-import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
+import { orreryHere } from '../support/orrery-here.ts';
 import { storedProject } from '../support/stored-project.ts';
-import { explorerAnswers, jsonAnswers } from './answers.ts';
+import { repositoryRoot } from '../tidy/sources.ts';
+import { explorerAnswers } from './answers.ts';
+import { jsonAnswers } from './json-answers.ts';
+import { readPromises, without } from './promises.ts';
+import type { Lists, Promises } from './promises.ts';
 import { commandLine, fileWords, importPaths, nodeRequests, vocabulary } from './public-surface.ts';
+import { shipped } from './shipped.ts';
 
-type Lists = Readonly<Record<string, readonly string[]>>;
+const promised = Object.entries(readPromises());
 
-const promised = JSON.parse(readFileSync(new URL('promised.json', import.meta.url), 'utf8')) as {
-  readonly imports: Lists; readonly names: Lists; readonly answers: Lists;
-};
-
-/** What a list of the promised commit has and today's lacks, a sentence each. */
-function broken(before: Lists, today: Lists): string[] {
-  return Object.entries(before).flatMap(([what, names]) => {
-    const there = new Set(today[what]);
-    if (today[what] === undefined) return [`${what}: gone altogether, and users of commit 9957945 rely on it`];
-    return names.filter((name) => !there.has(name)).map((name) => `${what}: "${name}" is gone, and users of commit 9957945 rely on it`);
+/** What the lists of the promised commits have and today's lack, a sentence each. */
+function broken(part: keyof Promises, today: Lists): string[] {
+  return promised.flatMap(([commit, promises]) => {
+    const reason = `and users of commit ${commit} rely on it`;
+    return Object.entries(without(promises[part], today)).flatMap(([what, names]) => {
+      if (today[what] === undefined) return [`${what}: gone altogether, ${reason}`];
+      return names.map((name) => `${what}: "${name}" is gone, ${reason}`);
+    });
   });
 }
 
 test('a list without one of its names is a broken promise, and an addition is none', () => {
-  expect(broken({ verbs: ['run', 'why'] }, { verbs: ['explain', 'run'], flags: [] })).toEqual([
-    'verbs: "why" is gone, and users of commit 9957945 rely on it',
+  const gone = new Set(['orrery why', 'orrery run --resume VALUE']);
+  const verbs = commandLine()['verbs and flags']!.filter((name) => !gone.has(name));
+  const findings = broken('names', { 'verbs and flags': [...verbs, 'orrery explain'] });
+  expect(findings.filter((line) => /^(?:verbs|pinned)/u.test(line))).toEqual([
+    'verbs and flags: "orrery why" is gone, and users of commit 9957945 rely on it',
+    'verbs and flags: "orrery run --resume VALUE" is gone, and users of commit 1f64f5b0 rely on it',
+    'pinned traces: gone altogether, and users of commit 1f64f5b0 rely on it',
   ]);
-  expect(broken({ verbs: [] }, {})).toEqual(['verbs: gone altogether, and users of commit 9957945 rely on it']);
 });
 
 test('import paths, with the names that they export', () => {
-  expect(broken(promised.imports, importPaths())).toEqual([]);
+  expect(broken('imports', importPaths())).toEqual([]);
 });
 
-test('keys and words of files, verbs, flags, exit codes, and requests to live nodes', () => {
-  expect(broken(promised.names, { ...fileWords(), ...vocabulary(), ...commandLine(), ...nodeRequests() })).toEqual([]);
+test('keys and words of files, verbs, flags, exit codes, requests to live nodes, and pinned traces', () => {
+  const today = { ...fileWords(), ...vocabulary(), ...commandLine(), ...nodeRequests(), ...shipped(repositoryRoot) };
+  expect(broken('names', today)).toEqual([]);
 });
 
-test("keys of the explorer's answers", async () => {
-  expect(broken(promised.answers, { ...promised.answers, ...(await explorerAnswers(storedProject())) })).toEqual([]);
-});
-
-test('keys of what verbs print with --json, and of verdict.json', async () => {
-  expect(broken(promised.answers, { ...promised.answers, ...(await jsonAnswers(storedProject())) })).toEqual([]);
+test("keys of the explorer's answers, of what verbs print with --json, and of verdict.json", async () => {
+  const folder = storedProject();
+  const ofExplorer = await explorerAnswers(folder);
+  const ofVerbs = await jsonAnswers(folder, (words) => orreryHere(words, { folder }));
+  expect(broken('answers', { ...ofExplorer, ...ofVerbs })).toEqual([]);
 });

@@ -1,5 +1,5 @@
 /**
- * What users can name of this code, as lists of text. promised.json has the same lists of the first commit that is promised, made by
+ * What users can name of this code, as lists of text. promised.json has the same lists of the commits that are promised, made by
  * these functions; public-surface.test.ts compares them.
  */
 import { globSync, readFileSync } from 'node:fs';

@@ -1,0 +1,17 @@
+/** The lists that are read from the files of a checkout, without running its code. */
+import { globSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Lists } from './promises.ts';
+
+const namedByUsers = [
+  'examples/*.ts', 'examples/**/*.{yaml,asm}', 'models/*.yaml', 'scenarios/trainers/*.py', 'schemas/*.json',
+  'sims/common/*.yaml', 'soaks/*.yaml', 'templates/*/template.json',
+];
+
+export function shipped(checkout: string): Lists {
+  const pins = readFileSync(join(checkout, 'scenarios', 'pinned-traces.txt'), 'utf8').split('\n');
+  return {
+    'further files that ship': globSync(namedByUsers, { cwd: checkout }).toSorted(),
+    'pinned traces': pins.filter((line) => line !== '' && !line.startsWith('#')),
+  };
+}

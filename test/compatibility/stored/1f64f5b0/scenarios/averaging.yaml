@@ -1,0 +1,17 @@
+name: averaging
+about: Four learners fit a line while some of them crash or straggle.
+draws: 2
+roles: { server: ../src/averaging.ts, learner: ../src/averaging.ts }
+nodes: { server: 1, learner: 4 }
+network: { profile: lan }
+# Each seed draws other faults within these bounds.
+chaos:
+  until: 4s
+  atOnce: { learner: 2 }
+  strikes: 4..8
+  lasting: 100ms..800ms
+  recovery: 100ms
+  kinds: [kill, pause]
+expect:
+  - always: a round averages only its own updates
+  - sometimes: averaged

@@ -1,0 +1,17 @@
+name: bank
+about: Two customers make deposits while one of three replicas crashes, pauses or is cut off.
+draws: 2
+roles: { bank: ../src/bank.ts, customer: ../src/bank.ts }
+nodes: { bank: 3, customer: 2 }
+network: { profile: lan }
+# Each seed draws other faults within these bounds.
+chaos:
+  until: 4s
+  atOnce: { bank: 1 }
+  strikes: 4..8
+  lasting: 100ms..1s
+  recovery: 100ms
+  kinds: [kill, pause, partition]
+expect:
+  - always: a deposit is credited once
+  - sometimes: confirmed
