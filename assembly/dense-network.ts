@@ -14,8 +14,10 @@
 const tileBytes: usize = 32;
 /** So many rows of a batch of 32 stay in the nearest cache while all outputs pass over them. */
 const innerAtOnce: i32 = 192;
-/** The inputs of a sample that `descendSparse` takes at once: 24 floats, measured 4 % faster than 32. */
-const stripBytes: usize = 96;
+/** The weights that `descendListWide` moves at once: 32 floats. */
+const wideTileBytes: usize = 128;
+/** A strip of this size stays in the nearest cache. */
+const cachedBytes: usize = 24_576;
 /** An entry of a list of gradients: the offset of a sample in the strip (u32), and its gradient (f32). */
 const entryBytes: usize = 8;
 
@@ -277,7 +279,7 @@ function descendOne(gradient: usize, samples: usize, width: usize, count: i32, w
 /**
  * `descend` for a layer before a ReLU, where about half of the gradients are 0: their products are left out. Samples
  * must be finite. Then the bits are the same, because adding ±0 changes no sum that began at +0. `lists` has room for
- * `count` + 1 entries an output, and `strip` for `stripBytes` a sample.
+ * `count` + 1 entries an output, and `strip` for `cachedBytes`, or `wideTileBytes` a sample if that is more.
  */
 export function descendSparse(
   gradient: usize, line: usize, samples: usize, count: i32, weights: usize, velocities: usize, outputs: i32, inputs: i32, momentum: f32,
@@ -285,36 +287,47 @@ export function descendSparse(
 ): void {
   const width = <usize>inputs << 2;
   const end = <usize>outputs * width;
-  listGradients(gradient, line, count, outputs, lists);
-  let input: usize = 0;
+  const whole = width & ~(tileBytes - 1);
+  // Strips are as wide as the cache allows: weights are then read in runs, and the length of a list is predicted.
+  const stripBytes = max(wideTileBytes, (cachedBytes / <usize>max(count, 1)) & ~(wideTileBytes - 1));
+  listGradients(gradient, line, count, outputs, lists, stripBytes);
   // The same inputs of all samples are copied side by side, and stay in the nearest cache while the outputs pass over them.
-  while (input + tileBytes <= width) {
-    const wide = input + stripBytes <= width;
-    copyStrip(samples + input, width, count, wide ? stripBytes : tileBytes, strip);
-    for (let at = input, list = lists; at < end; at += width) {
-      const next = <usize>load<u32>(list);
-      if (wide) descendListWide(list + entryBytes, next, strip, weights + at, velocities + at, momentum);
-      else descendList(list + entryBytes, next, strip, weights + at, velocities + at, momentum);
-      list = next;
+  for (let input: usize = 0; input < whole; input += stripBytes) {
+    const bytes = min(stripBytes, whole - input);
+    copyStrip(samples + input, width, count, bytes, strip, stripBytes);
+    for (let at = input, list = lists; at < end; at += width, list = <usize>load<u32>(list)) {
+      descendStrip(list, strip, bytes, weights + at, velocities + at, momentum);
     }
-    input += wide ? stripBytes : tileBytes;
   }
   for (let at: usize = 0; at < end; at += width, gradient += line) {
-    descendRest(gradient, samples, width, count, weights + at, velocities + at, input, momentum);
+    descendRest(gradient, samples, width, count, weights + at, velocities + at, whole, momentum);
   }
 }
 
-function copyStrip(from: usize, width: usize, count: i32, bytes: usize, into: usize): void {
+/** Moves the weights of one output that belong to a strip. */
+function descendStrip(list: usize, strip: usize, bytes: usize, weights: usize, velocities: usize, momentum: f32): void {
+  const first = list + entryBytes;
+  const end = <usize>load<u32>(list);
+  let at: usize = 0;
+  for (; at + wideTileBytes <= bytes; at += wideTileBytes) {
+    descendListWide(first, end, strip + at, weights + at, velocities + at, momentum);
+  }
+  for (; at < bytes; at += tileBytes) descendList(first, end, strip + at, weights + at, velocities + at, momentum);
+}
+
+function copyStrip(from: usize, width: usize, count: i32, bytes: usize, into: usize, stripBytes: usize): void {
   for (let sample = 0; sample < count; sample += 1, from += width, into += stripBytes) {
     for (let at: usize = 0; at < bytes; at += tileBytes) {
-      v128.store(into + at, v128.load(from + at));
-      v128.store(into + at, v128.load(from + at, 16), 16);
+      const low = v128.load(from + at);
+      const high = v128.load(from + at, 16);
+      v128.store(into + at, low);
+      v128.store(into + at, high, 16);
     }
   }
 }
 
 /** Writes for each output an entry that says where its list ends, and then its gradients that are not 0. */
-function listGradients(gradient: usize, line: usize, count: i32, outputs: i32, list: usize): void {
+function listGradients(gradient: usize, line: usize, count: i32, outputs: i32, list: usize, stripBytes: usize): void {
   for (let output = 0; output < outputs; output += 1, gradient += line) {
     let entry = list + entryBytes;
     for (let sample: usize = 0; sample < <usize>count; sample += 1) {
@@ -328,7 +341,7 @@ function listGradients(gradient: usize, line: usize, count: i32, outputs: i32, l
   }
 }
 
-/** Moves 24 weights of one output. */
+/** Moves 32 weights of one output. */
 function descendListWide(entry: usize, end: usize, samples: usize, weight: usize, velocity: usize, momentum: f32): void {
   let sum0 = f32x4.splat(0);
   let sum1 = sum0;
@@ -336,6 +349,8 @@ function descendListWide(entry: usize, end: usize, samples: usize, weight: usize
   let sum3 = sum0;
   let sum4 = sum0;
   let sum5 = sum0;
+  let sum6 = sum0;
+  let sum7 = sum0;
   for (; entry < end; entry += entryBytes) {
     const row = samples + <usize>load<u32>(entry);
     const factor = v128.load32_splat(entry, 4);
@@ -345,10 +360,13 @@ function descendListWide(entry: usize, end: usize, samples: usize, weight: usize
     sum3 = f32x4.add(sum3, f32x4.mul(factor, v128.load(row, 48)));
     sum4 = f32x4.add(sum4, f32x4.mul(factor, v128.load(row, 64)));
     sum5 = f32x4.add(sum5, f32x4.mul(factor, v128.load(row, 80)));
+    sum6 = f32x4.add(sum6, f32x4.mul(factor, v128.load(row, 96)));
+    sum7 = f32x4.add(sum7, f32x4.mul(factor, v128.load(row, 112)));
   }
   inline.always(move(weight, velocity, momentum, sum0, sum1));
   inline.always(move(weight + 32, velocity + 32, momentum, sum2, sum3));
   inline.always(move(weight + 64, velocity + 64, momentum, sum4, sum5));
+  inline.always(move(weight + 96, velocity + 96, momentum, sum6, sum7));
 }
 
 /** Moves eight weights of one output. */
@@ -364,15 +382,17 @@ function descendList(entry: usize, end: usize, samples: usize, weight: usize, ve
   move(weight, velocity, momentum, a, b);
 }
 
-/** Moves eight weights that stand in a row. */
+/** Moves eight weights that stand in a row. All loads precede the stores, so that an engine can join each pair. */
 function move(weight: usize, velocity: usize, momentum: f32, a: v128, b: v128): void {
   const factor = f32x4.splat(momentum);
   const x = f32x4.add(f32x4.mul(v128.load(velocity), factor), a);
   const y = f32x4.add(f32x4.mul(v128.load(velocity, 16), factor), b);
+  const low = f32x4.sub(v128.load(weight), x);
+  const high = f32x4.sub(v128.load(weight, 16), y);
   v128.store(velocity, x);
   v128.store(velocity, y, 16);
-  v128.store(weight, f32x4.sub(v128.load(weight), x));
-  v128.store(weight, f32x4.sub(v128.load(weight, 16), y), 16);
+  v128.store(weight, low);
+  v128.store(weight, high, 16);
 }
 
 /** The last weights of a row, from `input` on, which fill no tile. */

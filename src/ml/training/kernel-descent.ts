@@ -9,8 +9,8 @@ import type { Dataset } from '../data/dataset.ts';
 import type { Network } from '../models/network.ts';
 import { ConvolutionDescent } from './convolution-descent.ts';
 import type { Descent, DescentOptions } from './descent.ts';
-import { entryBytes, floatBytes, stripBytes } from './kernel-memory.ts';
-import { columnsFor, KernelNetwork } from './kernel-network.ts';
+import { entryBytes, floatBytes, stripBytesFor } from './kernel-memory.ts';
+import { allocateParameters, columnsFor, KernelNetwork } from './kernel-network.ts';
 import { batchLoss, defaultLoss } from './losses.ts';
 import type { BatchLoss, LoadedModel } from './objective.ts';
 
@@ -54,13 +54,13 @@ export class KernelDescent implements Descent {
     this.#moved = loaded.parameters;
     this.#shard = shard;
     this.#options = options;
-    this.#velocities = memory.allocate(network.parameterCount * floatBytes);
+    this.#velocities = allocateParameters(memory, network);
     this.#gradients = layers.map(({ outputs }) => matrix(outputs));
     this.#rows = layers.map(({ inputs }, index) => (index === 0 ? loaded.rows : matrix(inputs)));
     this.#ones = matrix(1);
     memory.floatsAt(this.#ones, columns).fill(1);
     this.#sparse = layers.length > 1
-      ? { lists: memory.allocate(layers[0]!.outputs * (batch + 1) * entryBytes), strip: memory.allocate(batch * stripBytes) }
+      ? { lists: memory.allocate(layers[0]!.outputs * (batch + 1) * entryBytes), strip: memory.allocate(stripBytesFor(batch)) }
       : undefined;
     this.#convolutions = loaded.stages.length > 0 ? new ConvolutionDescent(network, loaded, batch) : undefined;
   }

@@ -87,16 +87,17 @@ export interface Kernels extends LayerKernels, ClippingKernels {
 
 const pageBytes = 65_536;
 /** Buffers are aligned to cache lines, and none has address 0. */
-const alignment = 64;
+export const alignment = 64;
 export const floatBytes = Float32Array.BYTES_PER_ELEMENT;
 export const doubleBytes = Float64Array.BYTES_PER_ELEMENT;
 /** Size of an entry in the lists in which kernels collect non-zero gradients. */
 export const entryBytes = 8;
-/** Bytes per sample that `descendSparse` copies at once. */
-export const stripBytes = 96;
+/** The room into which `descendSparse` copies a strip of all samples of a batch. */
+export const stripBytesFor = (batch: number): number => Math.max(24_576, 128 * batch);
 
 let instance: { readonly kernels: Kernels; readonly memory: WebAssembly.Memory } | undefined;
 let taken = false;
+let denseModule: WebAssembly.Module | undefined;
 
 const decode = (base64: string): Uint8Array<ArrayBuffer> => Uint8Array.from(atob(base64), (letter) => letter.charCodeAt(0));
 
@@ -105,13 +106,17 @@ export function kernelsRunHere(): boolean {
   return typeof WebAssembly === 'object' && WebAssembly.validate(decode(convolutionKernels));
 }
 
+/** Gives this thread a compiled form of `denseKernels`, before its first computation. */
+export function useDenseModule(module: WebAssembly.Module): void {
+  denseModule = module;
+}
+
 function start(): NonNullable<typeof instance> {
   const memory = new WebAssembly.Memory({ initial: 1 });
-  const exportsOf = (code: string): WebAssembly.Exports => {
-    const module = new WebAssembly.Module(decode(code));
-    return new WebAssembly.Instance(module, { env: { memory } }).exports;
-  };
-  const parts = [denseKernels, convolutionKernels, optimizerKernels, layerKernels, clippingKernels].map(exportsOf);
+  const compile = (code: string): WebAssembly.Module => new WebAssembly.Module(decode(code));
+  const others = [convolutionKernels, optimizerKernels, layerKernels, clippingKernels].map(compile);
+  const parts = [denseModule ?? compile(denseKernels), ...others]
+    .map((module) => new WebAssembly.Instance(module, { env: { memory } }).exports);
   return { kernels: Object.assign({}, ...parts) as Kernels, memory };
 }
 

@@ -4,7 +4,7 @@ import { inputsOf } from '../models/models.ts';
 import type { Network } from '../models/network.ts';
 import { ConvolutionStage } from './convolution-stage.ts';
 import type { Images } from './convolution-stage.ts';
-import { floatBytes, KernelMemory } from './kernel-memory.ts';
+import { alignment, floatBytes, KernelMemory } from './kernel-memory.ts';
 import { SampleRows } from './sample-rows.ts';
 
 export interface DenseLayer {
@@ -22,6 +22,13 @@ export const columnsAtOnce = 8;
 export const columnsFor = (samples: number): number => Math.ceil(samples / columnsAtOnce) * columnsAtOnce;
 /** The number of samples that `multiplyRows` transposes at once. */
 export const panelColumns = 16;
+
+/** Room for one float per parameter, such that the weights of the first dense layer begin at a cache line. */
+export function allocateParameters(memory: KernelMemory, { parameterCount, dense }: Network): number {
+  const paddingBytes = alignment - ((dense[0]!.weight.offset * floatBytes) % alignment);
+  // Optimisers work on whole vectors of floats, so they need room behind the last parameter too.
+  return memory.allocate(paddingBytes + parameterCount * floatBytes + alignment) + paddingBytes;
+}
 
 export class KernelNetwork {
   readonly memory = new KernelMemory();
@@ -41,7 +48,7 @@ export class KernelNetwork {
     const { memory } = this;
     const columns = columnsFor(batch);
     const matrix = (rows: number): number => memory.allocate(rows * columns * floatBytes);
-    this.parameters = memory.allocate(network.parameterCount * floatBytes);
+    this.parameters = allocateParameters(memory, network);
     memory.floatsAt(this.parameters, network.parameterCount).set(weights);
     this.#samples = new SampleRows(memory, data);
     this.#sampleRows = matrix(inputsOf(network.model));

@@ -4,7 +4,7 @@ import type { LayerKind } from '../models/layer-words.ts';
 import { sizeOf } from '../models/layers.ts';
 import type { Layer, Shape } from '../models/layers.ts';
 import type { Stream } from '../streams.ts';
-import { entryBytes, floatBytes, stripBytes } from './kernel-memory.ts';
+import { entryBytes, floatBytes, stripBytesFor } from './kernel-memory.ts';
 import type { KernelMemory, Windows } from './kernel-memory.ts';
 import { columnsFor, panelColumns } from './kernel-network.ts';
 
@@ -67,7 +67,7 @@ function dense(site: Site): Stage {
   const [weight, byWeight] = site.tensor('weight');
   const rows = site.sampleRows ?? site.matrix(inputs);
   const [panel, spare] = [memory.allocate(inputs * panelColumns * floatBytes), memory.allocate(inputs * outputs * floatBytes)];
-  const [lists, strip] = [memory.allocate(outputs * (columnsMax + 1) * entryBytes), memory.allocate(columnsMax * stripBytes)];
+  const [lists, strip] = [memory.allocate(outputs * (columnsMax + 1) * entryBytes), memory.allocate(stripBytesFor(columnsMax))];
   return withBias(site, {
     forward({ columns, line }) {
       if (site.sampleRows === undefined) kernels.turn(site.input, inputs, columns, rows);
