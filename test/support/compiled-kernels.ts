@@ -26,6 +26,7 @@ export const assemblyModules: readonly AssemblyModule[] = [
   { source: 'residues.ts', file: pathOf('src/protocols/work-proof/residue-kernels.ts'), constant: 'residueKernels' },
   { source: 'integers.ts', file: pathOf('src/ml/integer/integer-kernels.ts'), constant: 'integerKernels' },
   { source: 'compression.ts', file: pathOf('src/ml/compression/compression-kernels.ts'), constant: 'compressionKernels' },
+  { source: 'packing.ts', file: pathOf('src/ml/merging/packing-kernels.ts'), constant: 'packingKernels' },
   { source: 'transformer.ts', file: pathOf('src/ml/transformer/transformer-kernels.ts'), constant: 'transformerKernels' },
 ];
 

@@ -123,12 +123,6 @@ export function requireMergeable({ worker, delta }: Pick<WeightedUpdate, 'worker
   if (index >= 0) refuseCoordinate(worker, index, delta[index]!);
 }
 
-function exactSum(a: number, b: number): number {
-  const sum = a + b;
-  assert(sum <= Number.MAX_SAFE_INTEGER && sum >= -Number.MAX_SAFE_INTEGER, 'every sum of a merge is below 2^53');
-  return sum;
-}
-
 /**
  * Whether updates of that many samples could have this sum. Sums that pass, and whose samples stay below
  * the limit together, add up exactly; so a sum from another node is checked with this first.
@@ -143,12 +137,26 @@ export function isReachable({ sums, samples }: PartialSum): boolean {
 }
 
 /** Adds two partial sums into a new one. Throws `UpdateRefused` when there are too many samples. */
-export function addSums(a: PartialSum, b: PartialSum): PartialSum {
-  assert(a.sums.length === b.sums.length, `sums of ${a.sums.length} and ${b.sums.length} coordinates do not add`);
-  const samples = addedSamples(a.samples, b.samples);
-  const sums = new Float64Array(a.sums.length);
-  for (let index = 0; index < sums.length; index += 1) sums[index] = exactSum(a.sums[index]!, b.sums[index]!);
+export const addSums = (a: PartialSum, b: PartialSum): PartialSum => addInPlace({ ...a, sums: a.sums.slice() }, b);
+
+/** `addSums` that overwrites the coordinates of `total`. */
+export function addInPlace(total: PartialSum, part: PartialSum): PartialSum {
+  const { sums } = total;
+  assert(sums.length === part.sums.length, `sums of ${sums.length} and ${part.sums.length} coordinates do not add`);
+  const samples = addedSamples(total.samples, part.samples);
+  const isExact = addExactly(sums, part.sums);
+  assert(isExact, 'every sum of a merge is below 2^53');
   return { sums, samples };
+}
+
+/** into += others; false as soon as a sum may be inexact. */
+function addExactly(into: Float64Array, others: Float64Array): boolean {
+  for (let index = 0; index < into.length; index += 1) {
+    const sum = into[index]! + others[index]!;
+    if (!(Math.abs(sum) <= Number.MAX_SAFE_INTEGER)) return false;
+    into[index] = sum;
+  }
+  return true;
 }
 
 /** weights + sum / (2^30 · samples): the mean update, applied. The sum must hold at least one update. */

@@ -7,19 +7,19 @@
  * D. Lemire, L. Boytsov, "Decoding billions of integers per second through vectorization", 2015.) Each sum has one canonical encoding, and
  * no other is accepted.
  */
-import { assertInteger, InvariantViolation } from '../../kernel/assert.ts';
-import { BitReader, BitWriter, bytesOfWords, wordsOfBytes } from './bit-words.ts';
+import { assert, assertInteger } from '../../kernel/assert.ts';
+import { assertLittleEndian } from '../floats.ts';
 import { mergedSamplesMax } from './merge.ts';
 import type { PartialSum } from './merge.ts';
+import { blockCoordinates, packingWorkspace, stripCoordinates } from './packing-workspace.ts';
 
 /** The bytes `SUM` and the number of this layout. */
 const format = 0x014d_5553;
 const headerWords = 4;
-/** 64 fields of any width fill whole words, so only the last block may need padding. */
-const blockCoordinates = 64;
 /** Bits of ±(2^53 − 1) with its sign. */
 const widthMax = 54;
-const wordRange = 4_294_967_296; // 2^32
+/** A field of this width times any divisor is a safe integer. */
+const safeWidthMax = 36;
 
 /** Bytes that are not a packed sum, or not the one that was expected, and why. */
 export class PackedSumRefused extends Error {
@@ -34,41 +34,74 @@ function requireThat(condition: boolean, words: () => string): void {
 /** The bytes of a sum. Its coordinates are safe integers, and −0 is written as 0. */
 export function packSum({ sums, samples }: PartialSum): Uint8Array {
   assertInteger(samples, 'samples', 1, mergedSamplesMax - 1);
-  const divisor = commonDivisor(sums, samples);
-  const quotients = new Float64Array(sums.length);
-  for (let index = 0; index < sums.length; index += 1) {
-    const sum = sums[index]!;
-    if (!Number.isSafeInteger(sum)) throw new InvariantViolation(`a sum of updates is an integer below 2^53, got ${sum}`);
-    quotients[index] = sum / divisor;
+  assertLittleEndian();
+  const bytes = new Uint8Array(packedSumBytesMax(sums.length));
+  // The first few coordinates nearly always settle the divisor. Each further attempt at least halves it.
+  let divisor = samples;
+  for (let unfit = writeBlocks(sums, divisor, bytes); unfit !== undefined; unfit = writeBlocks(sums, divisor, bytes)) {
+    assert(Number.isSafeInteger(unfit), `a sum of updates is an integer below 2^53, got ${unfit}`);
+    divisor = greatestCommonDivisor(Math.abs(unfit), divisor);
   }
-  const widths = widthsOf(quotients);
-  const bodyStart = bodyStartOf(sums.length);
-  const words = new Uint32Array(bodyStart + wordsOfBits(bitsOf(widths, sums.length)));
-  words.set([format, sums.length, samples, divisor]);
-  const bytes = bytesOfWords(words);
-  bytes.set(widths, 4 * headerWords);
-  writeQuotients(quotients, widths, new BitWriter(words.subarray(bodyStart)));
-  return bytes;
+  new Uint32Array(bytes.buffer).set([format, sums.length, samples, divisor]);
+  const bodyWords = wordsOfBits(bitsOf(widthsIn(bytes, sums.length), sums.length));
+  return bytes.slice(0, 4 * (bodyStartOf(sums.length) + bodyWords));
+}
+
+/** Writes widths and blocks. Stops at the first coordinate that is no safe multiple of the divisor, and returns it. */
+function writeBlocks(sums: Float64Array, divisor: number, into: Uint8Array): number | undefined {
+  const workspace = packingWorkspace();
+  let offset = 4 * bodyStartOf(sums.length);
+  for (let first = 0; first < sums.length; first += stripCoordinates) {
+    const strip = sums.subarray(first, first + stripCoordinates);
+    workspace.values.set(strip);
+    const unfitIndex = workspace.pack(strip.length, divisor);
+    if (unfitIndex >= 0) return strip[unfitIndex];
+    const widths = workspace.widths.subarray(0, blocksOf(strip.length));
+    const fields = workspace.fields.subarray(0, 4 * wordsOfBits(bitsOf(widths, strip.length)));
+    into.set(widths, 4 * headerWords + blocksOf(first));
+    into.set(fields, offset);
+    offset += fields.length;
+  }
+  return undefined;
 }
 
 /**
  * Decodes a sum from untrusted bytes; `dimensions` is the required number of coordinates. Throws `PackedSumRefused`. Every coordinate of
- * the result is a safe integer.
+ * the result is a safe integer. The coordinates are written into `room`, of that length, if it is given.
  */
-export function unpackSum(bytes: Uint8Array, dimensions: number): PartialSum {
+export function unpackSum(bytes: Uint8Array, dimensions: number, room?: Float64Array): PartialSum {
   const { words, samples, divisor, widths } = readHeader(bytes, dimensions);
-  const reader = new BitReader(words.subarray(bodyStartOf(dimensions)));
-  const quotients = readQuotients(widths, dimensions, reader);
-  const unusedBits = 32 * (words.length - bodyStartOf(dimensions)) - bitsOf(widths, dimensions);
-  requireThat(reader.take(unusedBits) === 0, () => 'a packed sum ends in bits that are not zero');
-  const greatest = commonDivisor(quotients, samples / divisor) === 1;
-  requireThat(greatest, () => 'the divisor of a packed sum is not the greatest');
-  for (let index = 0; index < dimensions; index += 1) {
-    const sum = quotients[index]! * divisor;
-    if (!Number.isSafeInteger(sum)) throw new PackedSumRefused(`coordinate ${index} of a packed sum is not below 2^53`);
-    quotients[index] = sum;
+  const sums = room ?? new Float64Array(dimensions);
+  readBlocks(bytes.subarray(4 * bodyStartOf(dimensions)), widths, divisor, sums);
+  const lastBits = bitsOf(widths, dimensions) % 32;
+  requireThat(lastBits === 0 || words.at(-1)! >>> lastBits === 0, () => 'a packed sum ends in bits that are not zero');
+  if (widths.some((width) => width > safeWidthMax)) {
+    const unsafe = sums.findIndex((sum) => !Number.isSafeInteger(sum));
+    requireThat(unsafe < 0, () => `coordinate ${unsafe} of a packed sum is not below 2^53`);
   }
-  return { sums: quotients, samples };
+  requireThat(isGreatestDivisor(divisor, sums, samples), () => 'the divisor of a packed sum is not the greatest');
+  return { sums, samples };
+}
+
+/** Reads the fields of all blocks, times the divisor. Refuses a block that is wider than it must be. */
+function readBlocks(body: Uint8Array, allWidths: Uint8Array, divisor: number, sums: Float64Array): void {
+  const workspace = packingWorkspace();
+  let offset = 0;
+  for (let first = 0; first < sums.length; first += stripCoordinates) {
+    const count = Math.min(stripCoordinates, sums.length - first);
+    const widths = allWidths.subarray(blocksOf(first), blocksOf(first + count));
+    const fields = body.subarray(offset, offset + 4 * wordsOfBits(bitsOf(widths, count)));
+    workspace.widths.set(widths);
+    workspace.fields.set(fields);
+    workspace.unpack(count, divisor);
+    const wide = widths.findIndex((width, block) => width !== workspace.widths[block]);
+    if (wide >= 0) {
+      const block = `block ${blocksOf(first) + wide} of a packed sum`;
+      throw new PackedSumRefused(`${block} is ${widths[wide]} bits wide, and ${workspace.widths[wide]} are enough`);
+    }
+    sums.set(workspace.values.subarray(0, count), first);
+    offset += fields.length;
+  }
 }
 
 interface Header {
@@ -91,7 +124,7 @@ function readHeader(bytes: Uint8Array, dimensions: number): Header {
   requireThat(divisor >= 1 && samples % divisor === 0, () => `${divisor} does not divide ${samples} samples`);
   const bodyStart = bodyStartOf(dimensions);
   requireThat(words.length >= bodyStart, () => `a packed sum of ${length} bytes ends within its widths`);
-  const widths = bytes.subarray(4 * headerWords, 4 * headerWords + blocksOf(dimensions));
+  const widths = widthsIn(bytes, dimensions);
   requireThat(
     widths.every((width) => width <= widthMax),
     () => `a block of a packed sum is wider than ${widthMax} bits`,
@@ -101,6 +134,17 @@ function readHeader(bytes: Uint8Array, dimensions: number): Header {
   const expectedWords = bodyStart + wordsOfBits(bitsOf(widths, dimensions));
   requireThat(words.length === expectedWords, () => `a packed sum of ${length} bytes, not ${4 * expectedWords}`);
   return { words, samples, divisor, widths };
+}
+
+/** Views bytes, whose length is a multiple of four, as words; copies them only if they are not 4-byte aligned. */
+function wordsOfBytes(bytes: Uint8Array): Uint32Array {
+  assertLittleEndian();
+  const aligned = bytes.byteOffset % 4 === 0 ? bytes : new Uint8Array(bytes);
+  return new Uint32Array(aligned.buffer, aligned.byteOffset, aligned.length / 4);
+}
+
+function widthsIn(bytes: Uint8Array, dimensions: number): Uint8Array {
+  return bytes.subarray(4 * headerWords, 4 * headerWords + blocksOf(dimensions));
 }
 
 /** The maximum size in bytes of a packed sum with this many coordinates. */
@@ -136,79 +180,18 @@ function endOfBlock(block: number, dimensions: number): number {
 }
 
 /**
- * The greatest divisor of `samples` that divides every value. It saves space: if all updates have the same weight, a sum is that weight
- * times a smaller number.
+ * Whether a common divisor of `samples` and all values is their greatest. Dividing saves space: if all updates have
+ * the same weight, a sum is that weight times a smaller number.
  */
-function commonDivisor(values: Float64Array, samples: number): number {
-  let divisor = samples;
-  for (let index = 0; index < values.length && divisor > 1; index += 1) {
-    // Exact divisibility test: the truncated quotient times the divisor equals the value only if there is no remainder.
-    const value = values[index]!;
-    if (Math.trunc(value / divisor) * divisor !== value) divisor = greatestCommonDivisor(Math.abs(value), divisor);
+function isGreatestDivisor(divisor: number, values: Float64Array, samples: number): boolean {
+  let greatest = samples;
+  for (let index = 0; index < values.length && greatest > divisor; index += 1) {
+    greatest = greatestCommonDivisor(greatest, Math.abs(values[index]!));
   }
-  return divisor;
+  return greatest === divisor;
 }
 
 /** Euclid's algorithm (Elements VII.2); `%` of safe integers is exact. */
 function greatestCommonDivisor(a: number, b: number): number {
   return b === 0 ? a : greatestCommonDivisor(b, a % b);
-}
-
-function widthsOf(values: Float64Array): Uint8Array {
-  const widths = new Uint8Array(blocksOf(values.length));
-  for (let block = 0; block < widths.length; block += 1) widths[block] = widthOfBlock(values, block);
-  return widths;
-}
-
-/** The fewest bits in which two's complement holds every value of a block; 0 where all are zero. */
-function widthOfBlock(values: Float64Array, block: number): number {
-  const end = endOfBlock(block, values.length);
-  // Track minimum and maximum, because a branch on each value's sign would be unpredictable.
-  let least = 0;
-  let greatest = 0;
-  for (let index = block * blockCoordinates; index < end; index += 1) {
-    const value = values[index]!;
-    if (value < least) least = value;
-    if (value > greatest) greatest = value;
-  }
-  return least === greatest ? 0 : 1 + bitLength(Math.max(greatest, -1 - least));
-}
-
-/** Bits of an integer from 0 to 2^53 − 1. */
-function bitLength(value: number): number {
-  return value < wordRange ? 32 - Math.clz32(value) : 64 - Math.clz32(Math.floor(value / wordRange));
-}
-
-function writeQuotients(quotients: Float64Array, widths: Uint8Array, writer: BitWriter): void {
-  for (let block = 0; block < widths.length; block += 1) {
-    const width = widths[block]!;
-    const end = endOfBlock(block, quotients.length);
-    for (let index = block * blockCoordinates; index < end; index += 1) {
-      const value = quotients[index]!;
-      // `| 0` takes the lowest 32 bits in two's complement, also of negative numbers.
-      writer.append(value | 0, Math.min(width, 32));
-      if (width > 32) writer.append(Math.floor(value / wordRange), width - 32);
-    }
-  }
-  writer.finish();
-}
-
-function readQuotients(widths: Uint8Array, dimensions: number, reader: BitReader): Float64Array {
-  const quotients = new Float64Array(dimensions);
-  for (let block = 0; block < widths.length; block += 1) {
-    const width = widths[block]!;
-    const end = endOfBlock(block, dimensions);
-    for (let index = block * blockCoordinates; index < end; index += 1) {
-      const low = width > 32 ? reader.take(32) : takeSigned(reader, width);
-      quotients[index] = width > 32 ? wordRange * takeSigned(reader, width - 32) + low : low;
-    }
-    const least = widthOfBlock(quotients, block);
-    requireThat(least === width, () => `block ${block} of a packed sum is ${width} bits wide, and ${least} are enough`);
-  }
-  return quotients;
-}
-
-/** Reads a two's complement number of 0 to 32 bits and sign-extends it. */
-function takeSigned(reader: BitReader, bits: number): number {
-  return (reader.take(bits) << (32 - bits)) >> (32 - bits);
 }

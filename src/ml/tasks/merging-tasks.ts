@@ -12,7 +12,7 @@ import { TaskRefused } from '../../kernel/tasks.ts';
 import type { TaskContext } from '../../kernel/tasks.ts';
 import { fingerprintOf } from '../merging/fingerprint.ts';
 import { bytesOfFloats } from '../floats.ts';
-import { addSums, applySum, faultOfDelta, meanOf, requireMergeable, sumUpdates, UpdateRefused } from '../merging/merge.ts';
+import { addInPlace, applySum, faultOfDelta, meanOf, requireMergeable, sumUpdates, UpdateRefused } from '../merging/merge.ts';
 import type { DeltaFault, PartialSum, WeightedUpdate } from '../merging/merge.ts';
 import { parameterCount } from '../models/models.ts';
 import type { Model } from '../models/models.ts';
@@ -192,9 +192,12 @@ export const mergeSumsTask = defineLearningTask({
     return lengthOf(input) * ((pack + 1) * input.parts.length + pack + fingerprint) + workOfStep(input); // 1 is an addition.
   },
   run(input, context) {
-    const total = input.parts
-      .map(({ member, sum, samples }) => readSum(flat(input), sum, samples, `sum of ${member}`, context))
-      .reduce(addSums);
+    // Two vectors serve any number of parts.
+    const room = new Float64Array(lengthOf(input));
+    let total: PartialSum = { sums: new Float64Array(room.length), samples: 0 };
+    for (const { member, sum, samples } of input.parts) {
+      total = addInPlace(total, readSum(flat(input), sum, samples, `sum of ${member}`, context, room));
+    }
     return {
       ...applyMean(input, total, context),
       total: writeSum(total, context),

@@ -43,8 +43,10 @@ export function readDataset(model: DataModel, ref: BlobRef | null, what: string,
 }
 
 /** Reads a packed sum, and checks that it has the claimed sample count and that valid updates could add up to it. */
-export function readSum(model: Model, ref: BlobRef, samples: number, what: string, context: TaskContext): PartialSum {
-  const sum = unpacked(context.read(ref), parameterCount(model), what);
+export function readSum(
+  model: Model, ref: BlobRef, samples: number, what: string, context: TaskContext, room?: Float64Array,
+): PartialSum {
+  const sum = unpacked(context.read(ref), parameterCount(model), what, room);
   if (sum.samples !== samples) throw new TaskRefused(`${what}: it is of ${sum.samples} samples, not of ${samples}`);
   if (!isReachable(sum)) throw new TaskRefused(`${what}: no updates of ${samples} samples add up to it`);
   return sum;
@@ -58,11 +60,11 @@ const packedHere = new Map<Uint8Array, PartialSum>();
 const packedHereMax = 32;
 const smallSumMax = 16_384;
 
-function unpacked(bytes: Uint8Array, dimensions: number, what: string): PartialSum {
+function unpacked(bytes: Uint8Array, dimensions: number, what: string, room?: Float64Array): PartialSum {
   const known = packedHere.get(bytes);
   if (known?.sums.length === dimensions) return known;
   try {
-    return unpackSum(bytes, dimensions);
+    return unpackSum(bytes, dimensions, room);
   } catch (error) {
     if (error instanceof PackedSumRefused) throw new TaskRefused(`${what}: ${error.message}`);
     throw error;

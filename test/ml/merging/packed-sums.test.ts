@@ -43,6 +43,13 @@ test('a common factor of the samples and of all coordinates costs nothing', () =
   expect(unpackSum(times200, 1_000)).toEqual({ sums: sums.map((value) => value * 200), samples: 1_600 });
 });
 
+test('a sum of several strips is unpacked again, also where its last coordinate lowers the divisor', () => {
+  const sums = Float64Array.from({ length: 4_500 }, (_, index) => 12 * (index - 2_000) ** 3);
+  sums[4_499] = -3;
+  const room = new Float64Array(4_500).fill(NaN);
+  expect(unpackSum(packSum({ sums, samples: 24 }), 4_500, room)).toEqual({ sums, samples: 24 });
+});
+
 test('no sum of so many coordinates is longer than the longest', () => {
   const sums = Float64Array.from({ length: 131 }, (_, index) => (index % 2 === 0 ? largest : -largest));
   expect(packSum({ sums, samples: 1 }).length).toBe(packedSumBytesMax(131));

@@ -1,0 +1,37 @@
+/** The kernels of assembly/packing.ts. A sum of any length passes through their memory in strips. */
+import { packingKernels } from './packing-kernels.ts';
+
+/** 64 fields of any width fill whole words, so only the last block of a sum may need padding. */
+export const blockCoordinates = 64;
+export const stripCoordinates = 32 * blockCoordinates;
+
+type Kernel = (values: number, count: number, divisor: number, widths: number, fields: number) => number;
+
+/** Each array has room for one strip. */
+interface PackingWorkspace {
+  readonly values: Float64Array;
+  readonly widths: Uint8Array;
+  readonly fields: Uint8Array;
+  pack(count: number, divisor: number): number;
+  unpack(count: number, divisor: number): void;
+}
+
+let kept: PackingWorkspace | undefined;
+
+export function packingWorkspace(): PackingWorkspace {
+  if (kept !== undefined) return kept;
+  const memory = new WebAssembly.Memory({ initial: 1, maximum: 1 });
+  const module = new WebAssembly.Module(Uint8Array.from(atob(packingKernels), (letter) => letter.charCodeAt(0)));
+  const kernels = new WebAssembly.Instance(module, { env: { memory } }).exports as Record<'pack' | 'unpack', Kernel>;
+  const values = new Float64Array(memory.buffer, 0, stripCoordinates);
+  const widths = new Uint8Array(memory.buffer, values.byteLength, stripCoordinates / blockCoordinates);
+  const fields = new Uint8Array(memory.buffer, values.byteLength + widths.byteLength);
+  kept = {
+    values,
+    widths,
+    fields,
+    pack: (count, divisor) => kernels.pack(0, count, divisor, widths.byteOffset, fields.byteOffset),
+    unpack: (count, divisor) => kernels.unpack(0, count, divisor, widths.byteOffset, fields.byteOffset),
+  };
+  return kept;
+}
