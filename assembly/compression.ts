@@ -94,3 +94,10 @@ export function add(values: usize, others: usize, count: i32): void {
     v128.store(values, f32x4.add(v128.load(values), v128.load(others)));
   }
 }
+
+/** values −= others, for a multiple of 4 floats. */
+export function subtract(values: usize, others: usize, count: i32): void {
+  for (const end = values + (<usize>count << 2); values < end; values += 16, others += 16) {
+    v128.store(values, f32x4.sub(v128.load(values), v128.load(others)));
+  }
+}

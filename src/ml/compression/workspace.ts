@@ -10,6 +10,7 @@ type Kernels = {
   dequantise(levels: number, count: number, scale: number, into: number): void;
   listFrom(values: number, count: number, least: number, first: number, indices: number, words: number): number;
   add(values: number, others: number, count: number): void;
+  subtract(values: number, others: number, count: number): void;
 };
 
 /** Each array has room for one block, and `values` lies at address 0. */
@@ -41,14 +42,31 @@ export function workspace(): Workspace {
 }
 
 /** a + b, as a new vector. */
-export function sumOf(a: Float32Array, b: Float32Array): Float32Array {
+export const sumOf = (a: Float32Array, b: Float32Array): Float32Array => combined('add', a, b);
+
+/** a − b, as a new vector. */
+export const differenceOf = (a: Float32Array, b: Float32Array): Float32Array => combined('subtract', a, b);
+
+function combined(operation: 'add' | 'subtract', a: Float32Array, b: Float32Array): Float32Array {
   const { kernels, values, others } = workspace();
-  const sum = new Float32Array(a.length);
+  const result = new Float32Array(a.length);
   for (let first = 0; first < a.length; first += blockLength) {
     values.set(a.subarray(first, first + blockLength));
     others.set(b.subarray(first, first + blockLength));
-    kernels.add(0, others.byteOffset, blockLength);
-    sum.set(values.subarray(0, a.length - first), first);
+    kernels[operation](0, others.byteOffset, blockLength);
+    result.set(values.subarray(0, a.length - first), first);
   }
-  return sum;
+  return result;
+}
+
+/** The greatest magnitude in a vector; NaN if it holds one. */
+export function greatestMagnitudeOf(vector: Float32Array): number {
+  const { kernels, values, words } = workspace();
+  let bits = 0;
+  for (let first = 0; first < vector.length; first += blockLength) {
+    values.fill(0, vector.length - first).set(vector.subarray(first, first + blockLength));
+    bits = Math.max(bits, kernels.greatestMagnitudeBits(0, blockLength));
+  }
+  words[0] = bits;
+  return new Float32Array(words.buffer, words.byteOffset, 1)[0]!;
 }

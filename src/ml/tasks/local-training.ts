@@ -9,10 +9,11 @@ import { limits } from '../../kernel/limits.ts';
 import { TaskRefused } from '../../kernel/tasks.ts';
 import type { TaskContext } from '../../kernel/tasks.ts';
 import { flipLabels } from '../attacks/flipped-labels.ts';
+import { differenceOf, greatestMagnitudeOf } from '../compression/workspace.ts';
 import { encodeDataset, featuresPerSample, selectSamples } from '../data/dataset.ts';
 import type { Dataset } from '../data/dataset.ts';
 import { bytesOfFloats, floatsOfBytes } from '../floats.ts';
-import { coordinateMax } from '../merging/merge.ts';
+import { coordinateMax, isMergeable } from '../merging/merge.ts';
 import { tensorsOf } from '../models/models.ts';
 import { quadraticSamplesPerWorker } from '../models/quadratic.ts';
 import { Answer } from '../strategies/checks.ts';
@@ -180,20 +181,10 @@ export function finishTraining(input: Input, begun: BegunTraining, trained: Trai
 
 /** after − before, in float32; refused where a merge would refuse it. */
 function changeSince(before: Float32Array, after: Float32Array): Float32Array {
-  const update = new Float32Array(after.length);
-  const index = subtractWithin(after, before, update, coordinateMax);
-  if (index < 0) return update;
+  const update = differenceOf(after, before);
+  if (isMergeable(greatestMagnitudeOf(update))) return update;
+  const index = update.findIndex((coordinate) => !isMergeable(coordinate));
   throw new TaskRefused(`training diverged: coordinate ${index} of the update is ${update[index]}; lower the learning rate`);
-}
-
-/** Writes a − b up to the first difference that is not within ±limit, and returns its index; −1 if there is none. */
-function subtractWithin(a: Float32Array, b: Float32Array, into: Float32Array, limit: number): number {
-  for (let index = 0; index < into.length; index += 1) {
-    const difference = Math.fround(a[index]! - b[index]!);
-    into[index] = difference;
-    if (!(Math.abs(difference) < limit)) return index;
-  }
-  return -1;
 }
 
 function updateByStrategy(
