@@ -11,9 +11,32 @@ import type { DrawKey } from '../kernel/draws.ts';
 /** Gives the next uniform in [0, 1), with 32 bits. */
 export type Stream = () => number;
 
+const seedOf = (key: DrawKey): string => `${(key.high >>> 0).toString(16)}:${(key.low >>> 0).toString(16)}`;
+
 /** The stream of one key. */
 export function streamOf(key: DrawKey): Stream {
-  return seedrandom.alea(`${(key.high >>> 0).toString(16)}:${(key.low >>> 0).toString(16)}`);
+  return seedrandom.alea(seedOf(key));
+}
+
+const aleaState = new Float64Array(4);
+
+/** Fills `into` with the first numbers of `streamOf(key)`. Alea's state stays in registers, which is much faster. */
+export function fillFromStream(key: DrawKey, into: Float64Array): void {
+  const state = seedrandom.alea(seedOf(key), { state: true }).state();
+  // Values from a typed array let V8 keep the loop's variables unboxed.
+  aleaState.set([state.s0, state.s1, state.s2, state.c]);
+  let oldest = aleaState[0]!;
+  let middle = aleaState[1]!;
+  let newest = aleaState[2]!;
+  let carry = aleaState[3]!;
+  for (let index = 0; index < into.length; index += 1) {
+    const product = 2_091_639 * oldest + carry / 4_294_967_296;
+    carry = Math.floor(product);
+    oldest = middle;
+    middle = newest;
+    newest = product - carry;
+    into[index] = newest;
+  }
 }
 
 /** The next uniform in [low, high). */

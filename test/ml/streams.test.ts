@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { childKey, seedKey } from '../../src/kernel/draws.ts';
-import { between, permutation, streamOf } from '../../src/ml/streams.ts';
+import { between, fillFromStream, permutation, streamOf } from '../../src/ml/streams.ts';
 
 const key = childKey(seedKey(1, 0), 'test');
 
@@ -10,6 +10,12 @@ test('a key has one stream, and another key another; these numbers are frozen', 
   expect(take('a')).toEqual(take('a'));
   expect(take('b')).not.toEqual(take('a'));
   expect(take('a').map((value) => Math.floor(value * 1e6))).toEqual([861_664, 842_900, 410_287]);
+});
+
+test('numbers that are drawn at once are those of the stream', () => {
+  const drawn = new Float64Array(2_000);
+  fillFromStream(key, drawn);
+  expect([...drawn]).toEqual(Array.from(drawn, streamOf(key)));
 });
 
 test('a permutation holds every index once', () => {

@@ -11,7 +11,7 @@ import { childKey, numberedKey, seedKey } from '../../kernel/draws.ts';
 import type { DrawKey } from '../../kernel/draws.ts';
 import { pixelStatistics } from './dataset.ts';
 import type { DatasetSplit, PixelDataset } from './dataset.ts';
-import { between, streamOf } from '../streams.ts';
+import { between, fillFromStream } from '../streams.ts';
 import type { Stream } from '../streams.ts';
 
 const side = 28;
@@ -108,18 +108,29 @@ function traceGlyph(label: number, stream: Stream, reach: number): void {
   }
 }
 
+/** The draws of one image: fewer than 72 for its pen and outline, and then two for each pixel. */
+const uniforms = new Float64Array(72 + 2 * pixelsPerImage);
+
 /** Draws one image over `pixels`, which has 784 bytes. */
 function drawImage(label: number, key: DrawKey, pixels: Uint8Array): void {
-  const stream = streamOf(key);
+  fillFromStream(key, uniforms);
+  let used = 0;
+  const stream: Stream = () => uniforms[used++]!;
   const penRadius = between(stream, ...spread.penRadius);
   const ink = between(stream, ...spread.ink);
-  traceGlyph(label, stream, penRadius + 0.5);
   const edge = penRadius + 0.5; // the ink fades over one pixel around the pen's radius
+  traceGlyph(label, stream, edge);
+  inkPixels(ink, edge, new Float64Array(uniforms.buffer, used * 8, 2 * pixelsPerImage), pixels);
+}
+
+function inkPixels(ink: number, edge: number, noise: Float64Array, pixels: Uint8Array): void {
   for (let pixel = 0; pixel < pixelsPerImage; pixel += 1) {
     const squared = nearest[pixel]!;
     const cover = squared < edge * edge ? Math.min(1, edge - Math.sqrt(squared)) : 0;
-    const value = ink * cover + spread.noise * (stream() + stream() - 1);
-    pixels[pixel] = Math.round(Math.min(255, Math.max(0, value)));
+    const value = ink * cover + spread.noise * (noise[2 * pixel]! + noise[2 * pixel + 1]! - 1);
+    // Rounds and raises to 0 without a branch, which noise would make unpredictable.
+    const rounded = (value + 0.5) | 0;
+    pixels[pixel] = Math.min(255, rounded & ~(rounded >> 31));
   }
 }
 

@@ -58,6 +58,10 @@ test('steps of any network and batch end in the same bits', () => {
     expectSameBits(model, steps, { rate, momentum })), { numRuns: 100 });
 });
 
+test('inputs that fill several strips end in the same bits, for narrow and wide strips', () => {
+  expectSameBits({ name: 'mlp', inputs: 427, hidden: 5, classes: 3 }, [37, 20, 3], { rate: 0.05, momentum: 0.9 });
+});
+
 test('scores of any network and batch have the same bits', () => {
   fc.assert(fc.property(models, side(batchMax), (model, size) => {
     const [network, weights] = [networkOf(model), firstWeights(model, 2)];
