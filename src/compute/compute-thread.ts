@@ -11,9 +11,11 @@ import { BlobStore, forEachBlobRef } from '../kernel/blobs.ts';
 import type { BlobRef } from '../kernel/blobs.ts';
 import type { Value } from '../kernel/codec.ts';
 import { BackendUnavailable } from '../ml/backend.ts';
+import { useDenseModule } from '../ml/training/kernel-memory.ts';
+import { BlobGarbage, computeThreadIntervals } from './blob-garbage.ts';
 import { demandBlob } from './blobs-on-demand.ts';
 import { runTask } from './inline-runner.ts';
-import { buffersToMove, copyForThread } from './thread-messages.ts';
+import { buffersToMove, copyForThread, sharedBytesMinFor } from './thread-messages.ts';
 import type { FromThread, NamedBlob, ThreadData, ToThread } from './thread-messages.ts';
 import { startBackendOnNode } from '../platform/backend.ts';
 import { availableMemoryBytes, collectGarbage } from '../platform/memory.ts';
@@ -22,8 +24,10 @@ import { importKnownFiles } from '../scenario/role-files.ts';
 import { sha256Node } from '../platform/sha256.ts';
 
 const port = present(parentPort, 'the port of a compute thread');
-const { roleFiles, servesOneNode = false, line } = workerData as ThreadData;
+const { roleFiles, servesOneNode = false, line, servesSimulations, denseModule } = workerData as ThreadData;
 const tell = (message: FromThread): void => port.postMessage(message);
+const garbage = new BlobGarbage(computeThreadIntervals);
+if (denseModule !== undefined) useDenseModule(denseModule);
 
 const started = (async () => {
   const own = await importKnownFiles(roleFiles);
@@ -52,7 +56,7 @@ async function serve({ number, task: name, input, blobs }: ToThread): Promise<Fr
     sha256: sha256Node,
     get: (ref) => present(given.get(ref.blob) ?? store.find(ref) ?? demand(ref), `the blob ${ref.blob.slice(0, 12)}`),
     put: (bytes) => {
-      const kept = copyForThread(bytes);
+      const kept = copyForThread(bytes, sharedBytesMinFor(servesSimulations));
       const ref = store.put(kept);
       made.push([ref, kept]);
       return ref;
@@ -73,7 +77,11 @@ function namesBlob(input: Value, { blob }: BlobRef): boolean {
 
 port.on('message', (message: ToThread) => {
   serve(message).then(
-    (answer) => port.postMessage(answer, buffersToMove(answer.kind === 'answered' ? answer.blobs : [])),
+    (answer) => {
+      const made = answer.kind === 'answered' ? answer.blobs : [];
+      port.postMessage(answer, buffersToMove(made));
+      if (servesSimulations) garbage.count([...message.blobs, ...made]);
+    },
     (error: unknown) => {
       const words = `the task ${message.task} threw: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}`;
       tell({ kind: 'threw', number: message.number, words });

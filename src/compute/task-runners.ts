@@ -46,6 +46,7 @@ export function borrowThreads(size: number, roleFiles: readonly OwnRole[]): Borr
   if (found !== undefined) kept = undefined;
   const pool = found ?? computeThreads(size, roleFiles);
   pool.keepsProcessAlive(true);
+  pool.serveSimulations();
   const giveBack = async (): Promise<void> => {
     const leaving = pool.isIdle ? kept?.pool : pool;
     if (pool.isIdle) kept = { key, pool };

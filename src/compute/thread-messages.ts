@@ -15,6 +15,9 @@ export interface ThreadSetup {
 
 export interface ThreadData extends ThreadSetup {
   readonly line: BlobLine;
+  /** See `ThreadPool.serveSimulations`. */
+  readonly servesSimulations: boolean;
+  readonly denseModule: WebAssembly.Module | undefined;
 }
 
 /** Bytes with their name, so that they are hashed once. */
@@ -55,13 +58,13 @@ export class ThreadFailure extends Error {
 }
 
 /**
- * Smaller blobs are copied between threads. V8 does not count shared memory when it decides to collect garbage, so
- * hundreds of megabytes of small shared blobs stay long after their last use.
+ * Smaller blobs are copied between threads. Shared memory stays long after its last use unless garbage is collected
+ * on purpose (compute/blob-garbage), and only a simulation can afford those pauses.
  */
-export const sharedBytesMin = 4 * 1024 * 1024;
+export const sharedBytesMinFor = (servesSimulations: boolean): number => (servesSimulations ? 32 : 4_096) * 1024;
 
 /** A copy for another thread: in shared memory where it is large, else in a buffer that `buffersToMove` hands over. */
-export function copyForThread(bytes: Uint8Array): Uint8Array {
+export function copyForThread(bytes: Uint8Array, sharedBytesMin: number): Uint8Array {
   if (bytes.length < sharedBytesMin) return new Uint8Array(bytes);
   const copy = new Uint8Array(new SharedArrayBuffer(bytes.length));
   copy.set(bytes);

@@ -11,9 +11,12 @@ import type { BlobRef, BlobStore } from '../kernel/blobs.ts';
 import { forEachBlobRef } from '../kernel/blobs.ts';
 import type { Value } from '../kernel/codec.ts';
 import type { TaskDefinition } from '../kernel/tasks.ts';
+import { denseKernels } from '../ml/training/dense-kernels.ts';
+import { compileWide } from '../platform/wide-vectors.ts';
+import { BlobGarbage, eventLoopIntervals } from './blob-garbage.ts';
 import { openBlobLine, supplyBlob } from './blobs-on-demand.ts';
 import type { BlobLine } from './blobs-on-demand.ts';
-import { buffersToMove, copyForThread, sharedBytesMin, ThreadFailure } from './thread-messages.ts';
+import { buffersToMove, copyForThread, sharedBytesMinFor, ThreadFailure } from './thread-messages.ts';
 import type { FromThread, NamedBlob, ThreadData, ThreadSetup, ToThread } from './thread-messages.ts';
 
 interface Waiting {
@@ -40,6 +43,9 @@ const aheadPerThread = 2;
 /** A resident task gets blobs up to this size in advance: copying one takes less time than asking for it. */
 const sentAlongBytesMax = 32 * 1024;
 
+/** The dense kernels for all threads of this process that serve simulations. */
+let wideDenseModule: WebAssembly.Module | undefined;
+
 export class ThreadPool {
   readonly #setup: ThreadSetup;
   readonly #entry: URL;
@@ -48,6 +54,8 @@ export class ThreadPool {
   readonly #threads = new Map<Worker, Set<Waiting>>();
   readonly #queue: Waiting[] = [];
   readonly #sharedOf = new WeakMap<Uint8Array, Uint8Array>();
+  readonly #garbage = new BlobGarbage(eventLoopIntervals);
+  #servesSimulations = false;
   #failure: Error | undefined;
   #number = 0;
   #closed = false;
@@ -57,6 +65,14 @@ export class ThreadPool {
     this.#size = size;
     this.#entry = entry;
     this.#setup = setup;
+  }
+
+  /**
+   * Puts throughput before short pauses: most blobs are shared, garbage is collected on purpose, and the dense kernels
+   * are compiled ahead, for wide vectors. Call it before the first task.
+   */
+  serveSimulations(): void {
+    this.#servesSimulations = true;
   }
 
   /** The running threads, for tests that kill one. */
@@ -106,9 +122,10 @@ export class ThreadPool {
 
   #share(bytes: Uint8Array): Uint8Array {
     if (bytes.buffer instanceof SharedArrayBuffer) return bytes;
-    if (bytes.length < sharedBytesMin) return copyForThread(bytes);
+    const sharedBytesMin = sharedBytesMinFor(this.#servesSimulations);
+    if (bytes.length < sharedBytesMin) return copyForThread(bytes, sharedBytesMin);
     let found = this.#sharedOf.get(bytes);
-    if (found === undefined) this.#sharedOf.set(bytes, (found = copyForThread(bytes)));
+    if (found === undefined) this.#sharedOf.set(bytes, (found = copyForThread(bytes, sharedBytesMin)));
     return found;
   }
 
@@ -126,7 +143,10 @@ export class ThreadPool {
 
   #start(): Worker {
     const { near, far: line } = openBlobLine();
-    const thread = new Worker(this.#entry, { workerData: { ...this.#setup, line } satisfies ThreadData, transferList: [line.port] });
+    const servesSimulations = this.#servesSimulations;
+    const denseModule = servesSimulations ? (wideDenseModule ??= compileWide(denseKernels)) : undefined;
+    const workerData: ThreadData = { ...this.#setup, line, servesSimulations, denseModule };
+    const thread = new Worker(this.#entry, { workerData, transferList: [line.port] });
     this.#threads.set(thread, new Set());
     thread.on('message', (message: FromThread) => this.#answered(thread, near, message));
     thread.on('error', (error) => this.#fail(new ThreadFailure('crashed', `a compute thread failed: ${String(error)}`)));
@@ -150,6 +170,7 @@ export class ThreadPool {
     waiting.answer = message.answer;
     waiting.done();
     this.#spread();
+    if (this.#servesSimulations) this.#garbage.count(message.blobs);
   }
 
   #fail(error: Error): void {

@@ -9,13 +9,25 @@ export function availableMemoryBytes(): number {
   return Math.max(0, Math.min(freemem(), limit > 0 ? limit - process.memoryUsage.rss() : Infinity));
 }
 
-let collect: (() => void) | undefined;
+let collect: NodeJS.GCFunction | undefined = globalThis.gc;
+
+/** V8's `gc`. Its flag is cleared again, because V8 rejects cached code that was compiled under other flags. */
+function collector(): NodeJS.GCFunction {
+  // Flags belong to the process, so another thread may clear this one too early.
+  while (collect === undefined) {
+    setFlagsFromString('--expose-gc');
+    collect = runInNewContext('globalThis.gc') as NodeJS.GCFunction | undefined;
+    setFlagsFromString('--no-expose-gc');
+  }
+  return collect;
+}
 
 /** Collects this thread's garbage now. Large buffers and WebAssembly memories that were dropped may otherwise stay for minutes. */
 export function collectGarbage(): void {
-  if (collect === undefined) {
-    setFlagsFromString('--expose-gc');
-    collect = runInNewContext('gc') as () => void;
-  }
-  collect();
+  collector()();
+}
+
+/** Collects only this thread's young objects, and their buffers. It is cheap when few of them are alive. */
+export function collectYoungGarbage(): void {
+  collector()({ type: 'minor' });
 }

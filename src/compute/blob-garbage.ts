@@ -1,0 +1,54 @@
+/**
+ * Collects a thread's garbage by the amount of blobs that have passed through it.
+ *
+ * V8's own schedule suits neither kind of buffer. It does not count shared ones, so they pile up. It counts the others
+ * against the limit of the old generation, so it marks the whole heap for buffers that died young.
+ */
+import { getHeapStatistics } from 'node:v8';
+import { collectGarbage, collectYoungGarbage } from '../platform/memory.ts';
+import type { NamedBlob } from './thread-messages.ts';
+
+/** The bytes of blobs between two collections of each kind. */
+export interface Intervals {
+  readonly youngBytes: number;
+  readonly fullBytes: number;
+}
+
+const mebibyte = 1024 * 1024;
+
+/** A task's blobs and scratch buffers mostly die young. */
+export const computeThreadIntervals: Intervals = { youngBytes: 3 * mebibyte, fullBytes: 256 * mebibyte };
+
+/** Results stay in a blob store until they are old. */
+export const eventLoopIntervals: Intervals = { youngBytes: Infinity, fullBytes: 64 * mebibyte };
+
+export class BlobGarbage {
+  readonly #intervals: Intervals;
+  #bytesSinceYoung = 0;
+  #bytesSinceFull = 0;
+
+  constructor(intervals: Intervals) {
+    this.#intervals = intervals;
+  }
+
+  /** Counts blobs, and collects if that is due. */
+  count(blobs: readonly NamedBlob[]): void {
+    const bytes = blobs.reduce((sum, [ref]) => sum + ref.bytes, 0);
+    this.#bytesSinceYoung += bytes;
+    this.#bytesSinceFull += bytes;
+    if (this.#isFullDue()) {
+      collectGarbage();
+      this.#bytesSinceFull = 0;
+      this.#bytesSinceYoung = 0;
+    } else if (this.#bytesSinceYoung >= this.#intervals.youngBytes) {
+      collectYoungGarbage();
+      this.#bytesSinceYoung = 0;
+    }
+  }
+
+  /** Marking takes time in proportion to the heap, so a large heap is collected less often. */
+  #isFullDue(): boolean {
+    if (this.#bytesSinceFull < this.#intervals.fullBytes) return false;
+    return this.#bytesSinceFull >= getHeapStatistics().used_heap_size / 2;
+  }
+}

@@ -1,0 +1,30 @@
+/**
+ * Compiles one WebAssembly module with V8's pass that joins pairs of 128-bit operations into AVX2 instructions.
+ *
+ * Each lane computes what it did before, so results keep their bits. V8 calls the pass experimental. It is therefore
+ * used only in the version whose results test/platform/wide-vectors.test.ts has compared.
+ */
+import { setFlagsFromString } from 'node:v8';
+
+const testedV8 = '13.6.';
+
+/** All functions are optimised at once, so that the flags can be reset: V8 rejects cached code under other flags. */
+const wideFlags = '--experimental-wasm-revectorize --no-liftoff --no-wasm-lazy-compilation';
+const defaultFlags = '--no-experimental-wasm-revectorize --liftoff --wasm-lazy-compilation';
+
+/** V8 reuses the code of a module with the same bytes, however that was compiled. */
+const emptyCustomSection = Uint8Array.of(0, 1, 0);
+
+/** The compiled module; undefined on other engines, and where the user has chosen how WebAssembly is compiled. */
+export function compileWide(base64: string): WebAssembly.Module | undefined {
+  if (process.arch !== 'x64' || !process.versions.v8.startsWith(testedV8)) return undefined;
+  if (process.execArgv.some((flag) => /^--.*(?:wasm|liftoff)/u.test(flag))) return undefined;
+  const bytes = Buffer.concat([Buffer.from(base64, 'base64'), emptyCustomSection]);
+  if (typeof WebAssembly !== 'object' || !WebAssembly.validate(bytes)) return undefined;
+  setFlagsFromString(wideFlags);
+  try {
+    return new WebAssembly.Module(bytes);
+  } finally {
+    setFlagsFromString(defaultFlags);
+  }
+}

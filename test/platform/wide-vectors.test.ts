@@ -1,0 +1,46 @@
+/** The dense kernels give the same bits with wide vectors as without. */
+import { cachedDataVersionTag } from 'node:v8';
+import * as fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { denseKernels } from '../../src/ml/training/dense-kernels.ts';
+import type { Kernels } from '../../src/ml/training/kernel-memory.ts';
+import { compileWide } from '../../src/platform/wide-vectors.ts';
+
+const tagBefore = cachedDataVersionTag();
+const wide = compileWide(denseKernels);
+const narrow = new WebAssembly.Module(Buffer.from(denseKernels, 'base64'));
+
+/** Each buffer has a page of its own. */
+const page = (index: number): number => index * 65_536;
+const pages = 11;
+const edges = [0, -0, 1e-40, 0];
+const start = Float32Array.from({ length: page(pages) / 4 }, (_, index) => edges[index % 23] ?? Math.sin(index));
+
+/** The memory after a call of every kernel that uses vectors. */
+function memoryAfter(module: WebAssembly.Module, inputs: number, outputs: number, count: number): Buffer {
+  const memory = new WebAssembly.Memory({ initial: pages });
+  const kernels = new WebAssembly.Instance(module, { env: { memory } }).exports as unknown as Kernels;
+  new Float32Array(memory.buffer).set(start);
+  const [weights, velocities, samples, output, gradient] = [page(0) + 4, page(1), page(2), page(3), page(4)];
+  const line = 32 * Math.ceil(count / 8);
+  kernels.multiplyRows(weights, samples, page(5), output, outputs, inputs, line);
+  kernels.activate(output, page(6), outputs, line, 0);
+  kernels.passBack(gradient, output, outputs * line);
+  kernels.multiply(weights, 4, 4 * inputs, gradient, page(7), inputs, outputs, line);
+  kernels.turn(samples, count, inputs, page(8));
+  kernels.descend(gradient, line, samples, count, weights, velocities, outputs, inputs, 0.9);
+  kernels.descendSparse(gradient, line, samples, count, weights, velocities, outputs, inputs, 0.9, page(9), page(10));
+  return Buffer.from(memory.buffer);
+}
+
+test('kernels of any shape leave the same memory', ({ skip }) => {
+  if (wide === undefined) return skip('wide vectors need Node 24 on x86-64');
+  const side = (max: number) => fc.integer({ min: 1, max });
+  fc.assert(fc.property(side(300), side(20), side(48), (...shape) => {
+    expect(memoryAfter(wide, ...shape).equals(memoryAfter(narrow, ...shape))).toBe(true);
+  }), { numRuns: 50 });
+});
+
+test('the flags are as before, so that cached code stays valid', () => {
+  expect(cachedDataVersionTag()).toBe(tagBefore);
+});
