@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { engine } from '../../src/cli/built-in-engine.ts';
 import { beginJournal } from '../../src/node/storage/journals.ts';
-import { freePort } from '../support/live-nodes.ts';
+import { freePort } from '../support/ports.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { orrery } from './console.ts';
 

@@ -6,6 +6,7 @@ import { expect, expectTypeOf, it } from 'vitest';
 import { NodeClient } from '../../src/client/node-client.ts';
 import type { NodeApiError } from '../../src/client/node-client.ts';
 import { toHex } from '../../src/kernel/bytes.ts';
+import { freePort } from '../support/ports.ts';
 import { digest, scriptedNode, scripts } from './scripted-node.ts';
 
 const options = { token: 'sesame', waitMsMax: 1_500, timeoutMs: 60_000 };
@@ -36,7 +37,7 @@ it('repeats nothing without time to wait', async () => {
 
 it('a silent node may have done a change, and a closed port has not', async () => {
   const server = createServer((socket) => socket.on('error', () => {}).resume());
-  await once(server.listen(0, '127.0.0.1'), 'listening');
+  await once(server.listen(await freePort(), '127.0.0.1'), 'listening');
   const address = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   await expect(new NodeClient(address, { timeoutMs: 50 }).startTraining())
     .rejects.toMatchObject({ name: 'NoAnswer', mayHaveBeenDone: true });

@@ -7,8 +7,8 @@ import type { TestContext } from 'vitest';
 import { systems } from '../../src/actors/systems.ts';
 import { kubernetesNetworkFiles } from '../../src/deploy/kubernetes-network-target.ts';
 import { orrery, RecordingEngine } from '../cli/console.ts';
-import { freePort } from '../support/live-nodes.ts';
 import { isOpen, makeCertificate, outputOf, programOrSkip, startServer } from '../support/outside-programs.ts';
+import { freePort } from '../support/ports.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { networkPlan } from './network-plan.ts';
 

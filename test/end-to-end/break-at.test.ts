@@ -1,23 +1,12 @@
 /** `replay --break-at EVENT` stops in a debugger, in the step of the actor that is given the event. */
-import { createServer } from 'node:net';
-import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { freePort } from '../support/ports.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
 import { ended, orrery, startOrrery } from './orrery-process.ts';
 
 const ring = join(repositoryRoot, 'examples', 'ring', 'lossy-ring.yaml');
-
-/** A port that was free a moment ago. */
-function freePort(): Promise<number> {
-  return new Promise((resolve) => {
-    const server = createServer().listen(0, '127.0.0.1', () => {
-      const { port } = server.address() as AddressInfo;
-      server.close(() => resolve(port));
-    });
-  });
-}
 
 /** Speaks the protocol of Node's inspector over its socket. */
 class Debugger {

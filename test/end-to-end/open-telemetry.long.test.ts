@@ -14,8 +14,8 @@ import type { TestContext } from 'vitest';
 import { openSpanExporter } from '../../src/node/telemetry/span-exporter.ts';
 import { readTraceSettings } from '../../src/service/trace-settings.ts';
 import { writeLiveNetwork } from '../support/live-network-folder.ts';
-import { freePort } from '../support/live-nodes.ts';
 import { isOpen, outputOf, programOrSkip, startServer } from '../support/outside-programs.ts';
+import { freePort } from '../support/ports.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { NodeProcess } from './node-process.ts';
 

@@ -11,6 +11,7 @@ import { parseNodeId } from '../../src/kernel/ids.ts';
 import { NodeProcess } from '../end-to-end/node-process.ts';
 import { ended, startOrrery } from '../end-to-end/orrery-process.ts';
 import { orreryHere } from '../support/orrery-here.ts';
+import { freeRange } from '../support/ports.ts';
 import { clinic, PrivateProject } from '../support/private-project.ts';
 import { filesWith } from '../support/secret-search.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
@@ -20,19 +21,14 @@ import { isListed, writtenInFolder } from './written.ts';
 
 const patiently = { timeout: 400_000, interval: 1_000 };
 
-/**
- * Sixteen ports in a row, below those that the system hands out. Servers of the test hold them until `release`, and answer nothing, so
- * that no request reaches another program.
- */
+/** Sixteen ports in a row. Servers of the test hold them until `release`, so that no request reaches another program. */
 async function heldPorts(): Promise<{ port: string; release: () => Promise<unknown> }> {
-  for (;;) {
-    const first = 20_000 + 16 * Math.floor(Math.random() * 700);
-    const servers = Array.from({ length: 16 }, (_, index) => createServer((socket) => socket.destroy()).listen(first + index, '127.0.0.1'));
-    const release = () => Promise.all(servers.map((server) => new Promise((resolve) => server.close(resolve))));
-    const begun = await Promise.allSettled(servers.map((server) => once(server, 'listening')));
-    onTestFinished(async () => void await release());
-    if (begun.every(({ status }) => status === 'fulfilled')) return { port: String(first), release };
-  }
+  const servers = Array.from({ length: 16 }, () => createServer((socket) => socket.destroy()));
+  const first = await freeRange(servers.length);
+  const release = () => Promise.all(servers.map((server) => new Promise((resolve) => server.close(resolve))));
+  onTestFinished(async () => void await release());
+  await Promise.all(servers.map((server, index) => once(server.listen(first + index, '127.0.0.1'), 'listening')));
+  return { port: String(first), release };
 }
 
 /** So that the check of the disk does not depend on this machine. */

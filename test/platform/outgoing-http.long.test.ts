@@ -15,8 +15,8 @@ import { fetchOutside } from '../../src/platform/outgoing-http.ts';
 import { download } from '../../src/scenario/data/fetch/download.ts';
 import { hubFiles } from '../../src/scenario/language-models/hub.ts';
 import { readTraceSettings } from '../../src/service/trace-settings.ts';
-import { freePort } from '../support/live-nodes.ts';
 import { isOpen, makeCertificate, programOrSkip, startServer } from '../support/outside-programs.ts';
+import { freePort } from '../support/ports.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
 /** The proxy's connections come from this address, and direct ones do not. */

@@ -13,7 +13,7 @@ import { makeNodeId } from '../../src/kernel/ids.ts';
 import type { NodeId } from '../../src/kernel/ids.ts';
 import { ControlClient } from '../../src/client/control-client.ts';
 import { readControlAddresses } from '../../src/service/control-addresses.ts';
-import { freeRange } from './free-range.ts';
+import { freeRange } from './ports.ts';
 
 const launcher = fileURLToPath(new URL('../../bin/orrery.mjs', import.meta.url));
 

@@ -3,8 +3,6 @@
  *
  * Tests wait for what is to happen and not for a time: `until` looks again whenever something did.
  */
-import { createServer } from 'node:net';
-import type { AddressInfo } from 'node:net';
 import { onTestFinished } from 'vitest';
 import type { Frame } from '../../src/host/frames.ts';
 import { BlobStore } from '../../src/kernel/blobs.ts';
@@ -18,6 +16,7 @@ import type { Medium, TransportOptions } from '../../src/node/transport/options.
 import { startTransport } from '../../src/node/transport/start-transport.ts';
 import type { ArrivedFrame, Peer, Transport } from '../../src/node/transport/transport.ts';
 import { ed25519Node } from '../../src/platform/ed25519.ts';
+import { freePort } from './ports.ts';
 
 /** The secrets of test nodes: anybody can work them out. */
 export const secretOf = (node: NodeId): Uint8Array => sha256Node(encode(['a test node', node]));
@@ -132,12 +131,3 @@ export const newMemoryAddress = (): string => `/memory/${(addressesMade += 1)}`;
 
 /** Peers as a roster without addresses has them. */
 export const withoutAddresses = (peers: readonly Peer[]): Peer[] => peers.map((peer) => ({ ...peer, addresses: [] }));
-
-/** A port of loopback that nobody listens on just now. */
-export async function freePort(): Promise<number> {
-  const server = createServer();
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  const { port } = server.address() as AddressInfo;
-  await new Promise((resolve) => server.close(resolve));
-  return port;
-}

@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import type { AddressInfo, Socket } from 'node:net';
 import { onTestFinished } from 'vitest';
+import { freePort } from './ports.ts';
 
 export type SocksBehaviour = 'serves' | 'refuses' | 'hangs' | 'closes' | 'speaksHttp' | 'pretends';
 
@@ -31,7 +32,7 @@ export class SocksServer {
 
   static async start(): Promise<SocksServer> {
     const proxy = new SocksServer();
-    await once(proxy.#server.listen(0, '127.0.0.1'), 'listening');
+    await once(proxy.#server.listen(await freePort(), '127.0.0.1'), 'listening');
     proxy.url = `socks5://127.0.0.1:${(proxy.#server.address() as AddressInfo).port}`;
     onTestFinished(() => proxy.stop());
     return proxy;

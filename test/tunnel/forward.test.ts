@@ -10,6 +10,7 @@ import { endpointOf, loadEnd } from '../../src/tunnel/configuration.ts';
 import { initTunnel } from '../../src/tunnel/init.ts';
 import { serveTunnel } from '../../src/tunnel/server.ts';
 import { editConfiguration, withPort } from '../support/live-tunnel.ts';
+import { freePort } from '../support/ports.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const host = '127.0.0.1';
@@ -18,7 +19,7 @@ const patiently = { timeout: 500_000, interval: 10 };
 async function startTunnel(words: object = {}) {
   const folder = temporaryFolder();
   const target = createServer({ allowHalfOpen: true });
-  await once(target.listen(0, host), 'listening');
+  await once(target.listen(await freePort(), host), 'listening');
   const { port } = target.address() as AddressInfo;
   await initTunnel(folder, { host, port: 1, carriers: ['websocket'], target: { host, port }, listen: { host, port: 0 } });
   const configure = (end: string, routePort: (address: string) => string): void => editConfiguration(join(folder, end), (file) => {

@@ -4,10 +4,7 @@
  * While it runs, nodes write their journals and a fault injector strikes them. When it is over the journals are fed in order to the
  * same judge as for simulated runs, and the folder is of the same form.
  */
-import { once } from 'node:events';
 import { mkdirSync, rmSync } from 'node:fs';
-import { createServer } from 'node:net';
-import type { AddressInfo, Server } from 'node:net';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { Accelerator } from '../../compute/webgpu/accelerator.ts';
@@ -44,6 +41,7 @@ import type { InjectedEnd, InjectorEvent } from './fault-injection/fault-injecto
 import type { HearReport, Launcher } from './fault-injection/launcher.ts';
 import { NodeBackups } from './fault-injection/node-backups.ts';
 import { LocalLauncher } from './local-launcher.ts';
+import { isPortFree, reservePorts } from './ports.ts';
 import { ProcessLauncher } from './process-launcher.ts';
 import { ToldRun } from './told-run.ts';
 import { OutcomeWatch } from '../outcome.ts';
@@ -72,12 +70,32 @@ export async function runLive(scenario: ResolvedScenario, registry: Registry, op
   const folder = takeFolder(options.folder, registry, options);
   try {
     const notes = keepInputs(folder, scenario, registry, options);
-    const ports = scenario.world === 'tcp' ? await freePorts(nodeIdsOf(scenario.nodes).length) : [];
-    const finished = await new LiveRun(scenario, registry, options, folder, ports).run();
+    const finished = await runOnFreePorts(scenario, registry, options, folder);
     return await concludeRun(scenario, registry, finished, options, folder, notes);
   } catch (error) {
     folder.abandon();
     throw error;
+  }
+}
+
+/** A run chooses its ports at most this often. After that, a port in use is reported as the crash of its node. */
+const portChoicesMax = 3;
+
+/** Starts again on other ports if another program took one before its node listened. No actor has stepped by then. */
+async function runOnFreePorts(
+  scenario: ResolvedScenario, registry: Registry, options: RunOptions, folder: RunFolder,
+): Promise<FinishedRun> {
+  const portCount = scenario.world === 'tcp' ? nodeIdsOf(scenario.nodes).length : 0;
+  for (let choice = 1; ; choice += 1) {
+    const reservation = await reservePorts(portCount);
+    try {
+      const run = new LiveRun(scenario, registry, options, folder, reservation.ports);
+      const finished = await run.run({ mayChooseAgain: choice < portChoicesMax });
+      if (finished !== 'portTaken') return finished;
+    } finally {
+      reservation.release();
+    }
+    rmSync(join(folder.writtenPath, nodesFolder), { recursive: true, force: true });
   }
 }
 
@@ -110,21 +128,24 @@ class LiveRun {
   readonly #folder: RunFolder;
   readonly #network: LiveNetwork;
   readonly #secrets: ReadonlyMap<NodeId, Uint8Array>;
+  readonly #ports: readonly number[];
   readonly #originNs = process.hrtime.bigint();
   readonly #began = performance.now();
   /** What was done to nodes, in order of time. */
   readonly #events: InjectorEvent[] = [];
   readonly #placements = new PlacementTally(webGpuNumerics);
+  #haveAllStarted = false;
 
   constructor(scenario: ResolvedScenario, registry: Registry, options: RunOptions, folder: RunFolder, ports: readonly number[]) {
     this.#options = options;
     this.#folder = folder;
+    this.#ports = ports;
     const { network, secrets } = networkOnThisMachine(scenario, registry, options, ports, this.#originNs);
     this.#network = network;
     this.#secrets = secrets;
   }
 
-  async run(): Promise<FinishedRun> {
+  async run({ mayChooseAgain }: { readonly mayChooseAgain: boolean }): Promise<FinishedRun | 'portTaken'> {
     const { webGpu = [], sections, registry } = this.#network;
     const trial = webGpu.length === 0 ? undefined : new Accelerator(() => new DeviceProcess());
     await trial?.open(sections, registry).finally(() => trial.close());
@@ -151,6 +172,7 @@ class LiveRun {
       injector.close();
       await launcher.close();
     }
+    if (end.kind === 'crashed' && mayChooseAgain && await this.#wasPortTaken()) return 'portTaken';
     if (end.kind === 'crashed') end = { ...end, words: withLastLines(end.words, lastLogLines(join(place, end.node), end.node)) };
     const finished = this.#judge(place, end, injector);
     // The keys were made for this run alone, and are not needed any more.
@@ -158,6 +180,12 @@ class LiveRun {
     rmSync(join(place, 'network.cbor'), { force: true });
     rmSync(join(place, conductedFile), { force: true });
     return webGpu.length === 0 ? finished : { ...finished, acceleration: this.#placements.acceleration };
+  }
+
+  /** Whether the start failed and a port is in use, although all processes of the run have ended. */
+  async #wasPortTaken(): Promise<boolean> {
+    if (this.#haveAllStarted) return false;
+    return (await Promise.all(this.#ports.map(isPortFree))).includes(false);
   }
 
   #injectorOf(launcher: Launcher): FaultInjector {
@@ -183,9 +211,11 @@ class LiveRun {
       if (signal.aborted) resolve({ kind: 'interrupted' });
       else signal.addEventListener('abort', () => resolve({ kind: 'interrupted' }), { once: true });
     });
-    const started = Promise.all([...this.#secrets.keys()].map((id) => injector.start(id))).then(() => injector.begin());
+    const started = Promise.all([...this.#secrets.keys()].map((id) => injector.start(id))).then(() => {});
     const early = await Promise.race([started, interrupted, injector.ended]);
     if (early !== undefined) return early;
+    this.#haveAllStarted = true;
+    injector.begin();
     let timer: ReturnType<typeof setTimeout> | undefined;
     const time = new Promise<LiveEnd>((resolve) => {
       timer = setTimeout(() => resolve({ kind: 'time' }), Math.min(2 ** 31 - 1, virtualTimeMaxUs / 1_000));
@@ -246,52 +276,6 @@ function bringModel(judged: JudgedRun, place: string, nodes: Iterable<NodeId>, b
     const folder = openNodeFolder(join(place, node));
     folder.records.restore((bytes) => void blobs.put(bytes));
     folder.close();
-  }
-}
-
-// Ports of this machine on which no process listens.
-
-/**
- * Below the ports that systems give to outgoing connections (Linux from 32768, others from 49152 on): one of those could be taken
- * while a killed node is down, and the node could not listen on it again.
- */
-const lowest = 10_240;
-const highest = 32_767;
-
-/** Attempts per requested port before giving up. */
-const triesMax = 200;
-
-/**
- * Different TCP ports that are free now. They are held until all are found and then released, so another process may take one before
- * it is used; then the node that should have had it reports this.
- */
-export async function freePorts(count: number): Promise<number[]> {
-  const servers: Server[] = [];
-  for (let tries = 0; servers.length < count; tries += 1) {
-    assert(tries < triesMax * count, () => `there are no ${count} free ports between ${lowest} and ${highest}`);
-    const server = await listenOn(drawnPort());
-    if (server !== undefined) servers.push(server);
-  }
-  const ports = servers.map((server) => (server.address() as AddressInfo).port);
-  await Promise.all(servers.map((server) => once(server.close(), 'close')));
-  return ports;
-}
-
-/** Random, so that two runs that start together try different ports. */
-function drawnPort(): number {
-  const [word] = crypto.getRandomValues(new Uint32Array(1));
-  return lowest + (word! % (highest - lowest + 1));
-}
-
-/** Undefined where a process listens there already. */
-async function listenOn(port: number): Promise<Server | undefined> {
-  const server = createServer().listen(port, '127.0.0.1');
-  try {
-    await once(server, 'listening');
-    return server;
-  } catch (error) {
-    if (['EADDRINUSE', 'EACCES'].includes(String((error as NodeJS.ErrnoException).code))) return undefined;
-    throw error;
   }
 }
 

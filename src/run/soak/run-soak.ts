@@ -13,7 +13,7 @@ import { codeId, ownCodeId } from '../../scenario/identity.ts';
 import { roleFilesOf } from '../../scenario/role-files.ts';
 import { runClock } from '../../service/live-network.ts';
 import { nodeIdsOf } from '../../service/roster.ts';
-import { freePorts } from '../live/run-live.ts';
+import { reservePorts } from '../live/ports.ts';
 import { processVitals } from '../live/vitals.ts';
 import type { StoredScenario } from '../stored-scenario.ts';
 import type { ReferenceAnswer } from './reference-process.ts';
@@ -57,7 +57,8 @@ export async function runSoak(request: SoakRequest): Promise<void> {
   };
   writePlan(request);
   const counts = request.networks.map(({ scenario }) => nodeIdsOf(scenario.nodes).length);
-  const ports = await freePorts(counts.reduce((sum, count) => sum + count, 0));
+  const reservation = await reservePorts(counts.reduce((sum, count) => sum + count, 0));
+  const ports = [...reservation.ports];
   const running = new Set<SoakedNetwork>();
   const all: SoakedNetwork[] = [];
   try {
@@ -82,7 +83,7 @@ export async function runSoak(request: SoakRequest): Promise<void> {
     write({ kind: 'ended', at: now(), how: signal.aborted ? 'interrupted' : running.size === 0 ? 'no network left' : 'time' });
   } finally {
     running.clear();
-    await Promise.all(all.map((network) => network.close()));
+    await Promise.all(all.map((network) => network.close())).finally(() => reservation.release());
   }
 }
 

@@ -1,7 +1,6 @@
 /** Databases that cannot serve, each refused in words that name the place and hold no password. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { Client } from 'pg';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -10,6 +9,7 @@ import type { PgliteAddress } from '../../../src/analysis/queue/address.ts';
 import { refuseOldVersion } from '../../../src/analysis/queue/database.ts';
 import { QueueLink } from '../../../src/analysis/queue/link.ts';
 import { lockPgliteFolder } from '../../../src/analysis/queue/pglite-folder.ts';
+import { freePort } from '../../support/ports.ts';
 import { postgresMissing, postgresPassword, PostgresServer } from '../../support/postgres-server.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { code } from './queue-parts.ts';
@@ -33,8 +33,8 @@ async function refusalOf(address: string): Promise<string> {
 describe('a server that is none', () => {
   it('is refused after it was tried, by host and port', async () => {
     const server = createServer((_, response) => response.end('hello'));
-    await new Promise<void>((settle) => server.listen(0, '127.0.0.1', settle));
-    const { port } = server.address() as AddressInfo;
+    const port = await freePort();
+    await new Promise<void>((settle) => server.listen(port, '127.0.0.1', settle));
     const url = `postgres://ann:${postgresPassword}@127.0.0.1:${port}/hunts`;
     expect(await refusalOf(url)).toMatch(new RegExp(`^no PostgreSQL answers at 127\\.0\\.0\\.1:${port}/hunts: `, 'u'));
     server.closeAllConnections();

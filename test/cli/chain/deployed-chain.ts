@@ -7,7 +7,7 @@ import type { ValueMap } from '../../../src/kernel/codec.ts';
 import { countLives } from '../../../src/node/storage/journals.ts';
 import { entriesOf } from '../../../src/node/storage/merged-journals.ts';
 import { ended, startOrrery } from '../../end-to-end/orrery-process.ts';
-import { freeRange } from '../../support/free-range.ts';
+import { freeRange } from '../../support/ports.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { command } from './served-ledger.ts';
 import type { Json, Said } from './served-ledger.ts';

@@ -10,8 +10,8 @@ import { ClientNode } from '../../../src/inference/client-node.ts';
 import type { ServerStatus } from '../../../src/protocols/receipts/operations.ts';
 import { readControlAddresses } from '../../../src/service/control-addresses.ts';
 import { nodeEnvironment } from '../../../src/service/node-environment.ts';
-import { freeRange } from '../../support/free-range.ts';
 import { orreryHere } from '../../support/orrery-here.ts';
+import { freeRange } from '../../support/ports.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const launcher = fileURLToPath(new URL('../../../bin/orrery.mjs', import.meta.url));

@@ -1,6 +1,7 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { freePort, LiveNodes, newMemoryAddress, withoutAddresses } from '../../support/live-nodes.ts';
+import { LiveNodes, newMemoryAddress, withoutAddresses } from '../../support/live-nodes.ts';
 import type { Medium, TransportOptions } from '../../../src/node/transport/options.ts';
+import { freePort } from '../../support/ports.ts';
 
 /** What nodes have that know one address, the first node's, and come up wherever there is room. */
 function anywhere(nodes: LiveNodes, medium: Medium): Partial<TransportOptions> {

@@ -1,7 +1,8 @@
 /** A node learns from its peers whether they can dial it. */
 import { expect, it, onTestFinished } from 'vitest';
-import { freePort, LiveNodes, secretOf } from '../../support/live-nodes.ts';
+import { LiveNodes, secretOf } from '../../support/live-nodes.ts';
 import type { LiveNode } from '../../support/live-nodes.ts';
+import { freePort } from '../../support/ports.ts';
 import { RawPeer } from '../../support/raw-peer.ts';
 import type { TransportOptions } from '../../../src/node/transport/options.ts';
 import { ask } from '../../../src/node/transport/questions.ts';

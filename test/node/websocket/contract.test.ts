@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { makeNodeId } from '../../../src/kernel/ids.ts';
 import type { TransportOptions } from '../../../src/node/transport/options.ts';
 import type { TransportEvents } from '../../../src/node/transport/transport.ts';
-import { freePort } from '../../support/live-nodes.ts';
+import { freePort } from '../../support/ports.ts';
 import { transportCases } from '../../support/transport-contract.ts';
 import { SocketNode, socketNode } from '../../support/websocket-nodes.ts';
 

@@ -14,6 +14,7 @@ import { dial } from '../../../src/tunnel/carriers/dial.ts';
 import { listen } from '../../../src/tunnel/carriers/listen.ts';
 import { readGreeting, sessionCookie, ticketCookie } from '../../../src/tunnel/carriers/opening.ts';
 import { messageBytesMax } from '../../../src/tunnel/carriers/pipe.ts';
+import { freePort } from '../../support/ports.ts';
 import { addressOf, carries, certificate, closed, forgedTicket, read, serve, validTicket, zone } from './served.ts';
 
 const overTcp = ['http1', 'h2', 'sse', 'websocket'] as const;
@@ -88,8 +89,8 @@ describe.each(overTcp)('%s', (carrier) => {
   test('a closed port is unreachable, and a silent one times out', async () => {
     const served = await serve(carrier, { admit: () => new Promise(() => undefined) });
     await expect(served.dial({ limits: { openMs: 20 } })).rejects.toMatchObject({ reason: 'timed-out' });
-    await served.close();
-    await expect(served.dial()).rejects.toMatchObject({ reason: 'unreachable' });
+    const closedAddress = addressOf(carrier, await freePort());
+    await expect(served.dial({}, closedAddress)).rejects.toMatchObject({ reason: 'unreachable' });
   });
 });
 

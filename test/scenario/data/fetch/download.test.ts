@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { download, DownloadInterrupted, DownloadRefused } from '../../../../src/scenario/data/fetch/download.ts';
 import type { DownloadRequest } from '../../../../src/scenario/data/fetch/download.ts';
+import { freePort } from '../../../support/ports.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 import { beginning, file, serve, status } from './file-server.ts';
 import type { Answer } from './file-server.ts';
@@ -119,7 +120,7 @@ describe('a download', () => {
   it('gives up on a server that says nothing, and on one that is not there', async () => {
     const mute = await fetchFrom([() => undefined], { attemptsMax: 1, silenceMsMax: 50 });
     expect(words(mute.error)).toMatch(/no data arrived for 0.05 s/u);
-    const nobody = await fetchFrom([status(200)], { attemptsMax: 1, url: 'http://127.0.0.1:1/data' });
+    const nobody = await fetchFrom([status(200)], { attemptsMax: 1, url: `http://127.0.0.1:${await freePort()}/data` });
     expect(words(nobody.error)).toMatch(/could not be fetched in 1 attempts/u);
   });
 
