@@ -19,6 +19,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { exitCodes } from '../src/cli/exit-codes.ts';
 import type { Manifest } from '../src/release/manifest.ts';
 import { verifyRelease } from '../src/release/verify.ts';
+import { testSeed } from './support/seed.ts';
 import { hasSshKeygen, makeSshKey, writeFiles } from './support/signed-release.ts';
 import { repositoryRoot } from './tidy/sources.ts';
 
@@ -38,6 +39,15 @@ afterAll(() => rmSync(scratch, { recursive: true, force: true }), 300_000);
 const [repository, release, secretFile] = [join(scratch, 'orrery'), join(scratch, 'release'), join(scratch, 'key')];
 const keyFile = `${secretFile}.pub`;
 const tarballIn = (folder: string): string => join(folder, readdirSync(folder).find((name) => name.endsWith('.tgz'))!);
+
+/** The tests of a template let fast-check choose its seed. */
+function seedTestsOf(project: string): void {
+  for (const name of readdirSync(join(project, 'test'))) {
+    const file = join(project, 'test', name);
+    const seeding = `$&\nfc.configureGlobal({ seed: ${testSeed} });`;
+    writeFileSync(file, readFileSync(file, 'utf8').replace("import * as fc from 'fast-check';", seeding));
+  }
+}
 
 /** A repository of the files as they are now, committed or not. */
 function gitAddress(): string {
@@ -145,6 +155,7 @@ describe.each([
     shell('npm install');
     // Else npm's scripts and npx would run on the Node that Orrery brings.
     if (version === nodes.newest) rmSync(join(project, 'node_modules', '.bin', 'node'));
+    seedTestsOf(project);
     tested = shell('npm run check && npm test');
   }, 1_200_000);
 
@@ -166,6 +177,7 @@ describe.each([
   test(`the template ${template} is clean, and its bug is found, shrunk and explained`, () => {
     const [clean, buggy] = [shellIn(join(project, 'clean'), version), shellIn(join(project, 'buggy'), version)];
     shell(`${launcher} init clean --template ${template} && ${launcher} init buggy --template ${template} --with-bug`);
+    seedTestsOf(join(project, 'clean'));
     expect(clean('npm run check && npm test && npm run hunt -- --seeds 1..100')).toContain('hunt=clean');
     expect(buggy('npm run check && npm start')).toContain('verdict=pass');
     const [seed] = /--seed \d+/u.exec(buggy('npm run hunt -- --seeds 1..20', failed))!;

@@ -12,6 +12,7 @@ import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { pageFiles } from '../src/server/page-files.ts';
+import { testSeed } from './support/seed.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const project = mkdtempSync(join(tmpdir(), 'orrery-project-'));
@@ -62,6 +63,7 @@ import { actorHarness, assertScenario, checkLinearizable, historyOf, runScenario
 import { CountSchema } from 'orrery/protocols/define';
 import ticker from './ticker.ts';
 
+fc.configureGlobal({ seed: ${testSeed} });
 fc.assert(fc.property(valuesOf(CountSchema), (seed) => actorHarness(ticker, { seed }).pass(10_000).finished));
 await assertScenario({ scenario: 'ticking.yaml', faults: { kinds: ['pause'], nodes: ['ticker-00'], untilMs: 500 } }, { numRuns: 3 });
 const run = await runScenario('ticking.yaml', { roles: [ticker] });

@@ -5,6 +5,7 @@ import { sizesOf } from '../../src/analysis/shrink/passes.ts';
 import { shrinkScenario } from '../../src/analysis/shrink/shrink.ts';
 import type { ResolvedScenario } from '../../src/scenario/resolved.ts';
 import { checkMarket, endOf, knownFaults, runWith } from '../support/known-faults.ts';
+import { randomInt } from '../support/random.ts';
 import { seedsFrom } from '../support/shipped-scenarios.ts';
 
 const seeds = seedsFrom(1, 40);
@@ -40,7 +41,7 @@ test.each(Object.entries(knownFaults))('%s is found and shrunk as "%s"', async (
 
 test('the sound system passes the same hunt, in which each of the thirty properties applies', async () => {
   let idle: readonly string[] = Object.values(knownFaults);
-  for (const seed of [...seeds, ...seedsFrom(1, 5).map(() => Math.floor(Math.random() * 1e9))]) {
+  for (const seed of [...seeds, ...seedsFrom(1, 5).map(() => randomInt(1e9))]) {
     const { findings, summary } = await runWith('none', seed);
     expect(findings, `seed ${seed}`).toEqual([]);
     idle = idle.filter((name) => summary.unexercised.includes(name));

@@ -3,12 +3,12 @@
  * that is pinned in scenarios/pinned-traces.txt.
  */
 import { execFile } from 'node:child_process';
-import { randomInt } from 'node:crypto';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
 import { pinnedLines } from '../support/pinned-traces.ts';
+import { randomInt } from '../support/random.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
 import { orrery, secondNode, verdictLineOf } from './orrery-process.ts';

@@ -1,10 +1,11 @@
 /** A node that speaks the wire format of go-p2p. It is written from the format's description, and shares no code with Orrery's. */
-import { createHash, createHmac, randomBytes, randomUUID } from 'node:crypto';
+import { createHash, createHmac, randomUUID } from 'node:crypto';
 import { on } from 'node:events';
 import { xchacha20poly1305 } from '@noble/ciphers/chacha.js';
 import { x25519 } from '@noble/curves/ed25519.js';
 import { assert } from 'vitest';
 import type { WebSocket } from 'ws';
+import { randomBytes } from '../support/random.ts';
 
 export interface ForeignMessage {
   readonly id: string;

@@ -3,7 +3,6 @@
  *
  * It is sent one `Order`, and reports the number of its attempts several times a second. Strangers call from 127.1.0.0/16.
  */
-import { randomBytes } from 'node:crypto';
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -17,6 +16,9 @@ import type { Message } from '../../src/kernel/contract.ts';
 import { encodeEnvelope } from '../../src/node/transport/envelope.ts';
 import { joinPieces } from '../../src/node/transport/framing.ts';
 import { RawPeer } from './raw-peer.ts';
+import { seededRandom } from './seeded-random.ts';
+
+const { randomBytes } = seededRandom('flood');
 
 export type ListenerName = 'libp2p' | 'websocket' | 'tunnel';
 

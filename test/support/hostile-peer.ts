@@ -15,6 +15,7 @@ import { encodeEnvelope } from '../../src/node/transport/envelope.ts';
 import { joinPieces } from '../../src/node/transport/framing.ts';
 import { portOf } from './loopback-proxy.ts';
 import { RawPeer } from './raw-peer.ts';
+import { seededRandom } from './seeded-random.ts';
 
 export interface Target {
   readonly address: string;
@@ -43,7 +44,8 @@ function rawSocket({ address }: Target): Promise<Socket> {
   });
 }
 
-const noise = (length: number): Uint8Array => crypto.getRandomValues(new Uint8Array(length));
+const { randomBytes, randomInt } = seededRandom('hostile peer');
+const noise = (length: number): Uint8Array => new Uint8Array(randomBytes(length));
 
 /** A frame that names one more blob, as large as blobs may be. */
 function largeBlobNamed(): Uint8Array {
@@ -74,7 +76,7 @@ const breakOff = (connection: Connection): void => connection.abort(new Error('i
 const attacks: Readonly<Record<string, Attack>> = {
   garbage: async (target) => {
     const socket = await rawSocket(target);
-    socket.end(noise(1 + Math.floor(Math.random() * 60_000)));
+    socket.end(noise(1 + randomInt(60_000)));
   },
   halfOpen: async (target) => {
     const socket = await rawSocket(target);

@@ -1,8 +1,9 @@
-/** A quick chain of four validators, of which the last one lies. LIARS_SEED repeats a run. */
+/** A quick chain of four validators, of which the last one lies. */
 import { runScenario } from '../../src/testing/run-scenario.ts';
 import type { ScenarioRun } from '../../src/testing/run-scenario.ts';
+import { seededRandom } from './seeded-random.ts';
 
-export const seed = Number(process.env['LIARS_SEED'] ?? 1 + Math.floor(Math.random() * 1_000_000));
+export const seed = seededRandom('liars').randomInt(1, 1_000_000);
 export const liar = 'validator-03';
 
 export const withLiar = (wrap: object, changes: object = {}, attempt: number = 0): Promise<ScenarioRun> => runScenario({

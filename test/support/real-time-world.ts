@@ -29,6 +29,7 @@ import type { NodeId } from '../../src/kernel/ids.ts';
 import { TaskRefused } from '../../src/kernel/tasks.ts';
 import { ed25519Node } from '../../src/platform/ed25519.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
+import { randomBytes, randomFraction, randomInt } from './random.ts';
 
 /** What an actor answered; the snapshot is put in once the step's commands have been carried out. */
 interface Answer extends FoldedStep {
@@ -51,8 +52,8 @@ export interface RealTimeOptions {
 
 /** A whole number of 53 bits from the operating system. */
 function entropy(): number {
-  const [high, low] = crypto.getRandomValues(new Uint32Array(2));
-  return (high! >>> 11) * 0x1_0000_0000 + low!;
+  const [high, low] = [randomInt(2 ** 32), randomInt(2 ** 32)];
+  return (high >>> 11) * 0x1_0000_0000 + low;
 }
 
 interface Resident {
@@ -76,7 +77,7 @@ export class RealTimeWorld {
     this.#options = options;
     const ports = this.#ports();
     for (const { id } of nodes) {
-      this.#signers.set(id, ed25519Node.signerOf(crypto.getRandomValues(new Uint8Array(secretBytes))));
+      this.#signers.set(id, ed25519Node.signerOf(new Uint8Array(randomBytes(secretBytes))));
     }
     for (const specification of nodes) {
       const node = new HostedNode(this.#withKeys(specification), ports, seedKey(entropy(), 0));
@@ -149,7 +150,7 @@ export class RealTimeWorld {
   }
 
   /** Does something after a real delay; an error ends the run. */
-  #later(action: () => void, delayMs = Math.random() * this.#options.delayMsMax): void {
+  #later(action: () => void, delayMs = randomFraction() * this.#options.delayMsMax): void {
     const timer = setTimeout(() => {
       this.#pending.delete(timer);
       try {
@@ -201,7 +202,7 @@ export class RealTimeWorld {
     const { loss } = this.#options;
     return {
       transport: {
-        send: (frame) => void (Math.random() >= loss && this.#later(() => this.#deliver(frame))),
+        send: (frame) => void (randomFraction() >= loss && this.#later(() => this.#deliver(frame))),
         refuse: ({ from, to, kind }, reason) => {
           const { incarnation } = this.#resident(from).node;
           this.#later(() => this.#give(from, incarnation, { type: 'sendRefused', to, kind, reason }));

@@ -1,5 +1,4 @@
 /** Peers that run only the part `work`, with real vaults and tasks, over sessions that a test can cut and alter. */
-import { randomBytes } from 'node:crypto';
 import type { Outcome, PartNode } from '../../src/actors/peers/part.ts';
 import { workPart as part } from '../../src/actors/peers/work/part.ts';
 import { Vault } from '../../src/crypto/vault.ts';
@@ -18,6 +17,7 @@ import { primitivesNode } from '../../src/platform/primitives.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
 import { acceptanceOf } from '../../src/protocols/acceptance.ts';
 import { observed } from './observations.ts';
+import { randomBytes } from './random.ts';
 
 type Node = PartNode<unknown>;
 export const session = { link: 'link', id: 'session' };

@@ -1,5 +1,4 @@
 /** Both ends in this process, over one real carrier: what a forwarded TCP connection sees. */
-import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import type { AddressInfo, Socket } from 'node:net';
@@ -11,6 +10,7 @@ import { initTunnel } from '../../src/tunnel/init.ts';
 import { serveTunnel } from '../../src/tunnel/server.ts';
 import { editConfiguration, withPort } from '../support/live-tunnel.ts';
 import { freePort } from '../support/ports.ts';
+import { randomBytes } from '../support/random.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const host = '127.0.0.1';

@@ -17,7 +17,7 @@ const underForgery = {
   ],
 };
 
-test(`the forger is refused, and transfers go on (LIARS_SEED=${seed})`, async () => {
+test(`the forger is refused, and transfers go on (seed ${seed})`, async () => {
   const unseen = new Set([
     'badBlock', 'badCertificate', 'badEvidence', 'badSignature', 'badVoteSignature', 'duplicate', 'malformedVote', 'muted', 'noQuorum',
     'rateLimited', 'tooFarAhead', 'proposal badSignature', 'proposal blockTooLarge', 'proposal wrongParent', 'proposal wrongState',
@@ -34,7 +34,7 @@ test(`the forger is refused, and transfers go on (LIARS_SEED=${seed})`, async ()
 
 const adversaries = ['conflicter', 'equivocator', 'forger', 'forker', 'impersonator', 'nullifier', 'outdated', 'validator-twins'];
 
-test.each(adversaries)(`the %s with crashes and partitions (LIARS_SEED=${seed})`, async (as) => {
+test.each(adversaries)(`the %s with crashes and partitions (seed ${seed})`, async (as) => {
   const run = await withLiar({ as }, {
     ledger: { signatures: seed % 2 === 0 ? 'ed25519' : 'bls' },
     simplex: { delta: '250ms' },

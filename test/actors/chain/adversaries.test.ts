@@ -5,7 +5,7 @@ import { specificationsOf } from '../../../src/scenario/prepare.ts';
 import { scenarioOf } from '../../../src/testing/run-scenario.ts';
 import { honestly, liar, seed, withLiar } from '../../support/lying-validators.ts';
 
-describe(`one liar of four (LIARS_SEED=${seed})`, () => {
+describe(`one liar of four (seed ${seed})`, () => {
   test.each(['conflicter', 'nullifier', 'equivocator'])('the %s is convicted by two of its votes, and slashed', async (as) => {
     const run = await withLiar({ as });
     expect(run.findings).toEqual([]);
@@ -31,7 +31,7 @@ describe(`one liar of four (LIARS_SEED=${seed})`, () => {
   });
 });
 
-describe(`twins whose sides have equal power (LIARS_SEED=${seed})`, () => {
+describe(`twins whose sides have equal power (seed ${seed})`, () => {
   const split = (stake: number) => withLiar({ as: 'validator-twins', sides: [['validator-00', 'validator-01'], ['validator-02']] }, {
     ledger: { stake: 5_000, stakes: { 'validator-02': 10_000, [liar]: stake }, leaders: [liar] },
     chain: { statusEvery: '20ms' },

@@ -1,7 +1,7 @@
 /** Deadlines that count blocks have a least duration only if transactions cannot hurry a leader. */
-import { randomInt } from 'node:crypto';
 import { expect, test } from 'vitest';
 import { runScenario } from '../../../src/testing/run-scenario.ts';
+import { randomInt } from '../../support/random.ts';
 
 const seed = randomInt(1, 1_000_000);
 

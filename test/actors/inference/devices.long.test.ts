@@ -1,7 +1,7 @@
 /** The device policy in a whole network of servers, against the same run without it. */
-import { randomInt } from 'node:crypto';
 import { expect, it } from 'vitest';
 import { inferenceRun } from '../../support/inference-runs.ts';
+import { randomInt } from '../../support/random.ts';
 
 const seed = randomInt(1, 1_000_000);
 

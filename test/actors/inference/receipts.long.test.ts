@@ -1,8 +1,8 @@
 /** Receipts in whole networks. */
-import { randomInt } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
 import { ReceiptsByServer } from '../../../src/actors/inference/receipts/report.ts';
 import { inferenceRun } from '../../support/inference-runs.ts';
+import { randomInt } from '../../support/random.ts';
 
 const [first, client] = ['layer-server-00', 'inference-client-00'];
 const seed = randomInt(1, 1_000_000);

@@ -9,11 +9,12 @@ import type { BlobRef } from '../../../src/kernel/blobs.ts';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
 import { actorHarness } from '../../../src/testing/actor-harness.ts';
 import { countedWorkers, countsOf, expectPlainMeans, protocols, steps, trained } from '../../support/private-stories.ts';
+import { randomInt } from '../../support/random.ts';
 import { simulate } from '../../support/simulate.ts';
 import type { Simulated } from '../../support/simulate.ts';
 import { at, attendances, decidedModels, fault, nodes, theLeader, variants } from '../../support/training-stories.ts';
 
-const seed = Number(process.env['STORY_SEED'] ?? 1 + Math.floor(Math.random() * 1_000_000));
+const seed = randomInt(1, 1_000_000);
 const inStep = (step: string, round = 1, offsetUs = 0) => at('sum-step-begun', { round, step }, offsetUs);
 const reasons = (run: Simulated, kind: string) => [...new Set(run.of(kind).map(({ data }) => data['reason']))];
 const wrapped = (node: string, definition: AdversaryDefinition) =>
@@ -31,7 +32,7 @@ describe('without noise the model has the hash of the plain mean', () => {
   });
 });
 
-describe(`five of forty workers die (STORY_SEED=${seed})`, () => {
+describe(`five of forty workers die (seed ${seed})`, () => {
   const cases = protocols.flatMap((protocol) => steps.map((step) => ({ protocol, step })));
   test.each(variants(...cases.keys()).map((index) => cases[(seed + index) % cases.length]!))('$protocol at $step', ({ protocol, step }) => {
     const faults = [fault(inStep(step), { kind: 'kill', who: nodes('worker', 5, seed % 35) })];
@@ -63,7 +64,7 @@ test('dead workers cost one time-out, not one in every round', () => {
   expect(run.virtualUs).toBeLessThan(60_000_000);
 });
 
-describe(`the leader dies (STORY_SEED=${seed})`, () => {
+describe(`the leader dies (seed ${seed})`, () => {
   test.each(
     variants(...steps.keys()).map((index) => steps[(seed + index) % steps.length]!),
   )('at %s, and the next one ends the round', (step) => {

@@ -1,8 +1,8 @@
 /** Runs the shipped marketplace with other settings, on a seed drawn at random that every failure names. */
-import { randomInt } from 'node:crypto';
 import { onTestFailed } from 'vitest';
 import type { Observation } from '../../../src/kernel/properties.ts';
 import { book, noProfits, statementsOf } from '../../../src/protocols/market/profits.ts';
+import { randomInt } from '../../support/random.ts';
 import { verdictOf } from '../../support/shipped-scenarios.ts';
 
 const promises = ['every honest worker is paid', 'profit accounts agree with the balances', 'every job has ended when the run ends'];

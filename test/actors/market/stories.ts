@@ -1,9 +1,9 @@
 /** A small market on one validator, and what a test reads from its run. */
-import { randomInt } from 'node:crypto';
 import { expect } from 'vitest';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
 import { runScenario } from '../../../src/testing/run-scenario.ts';
 import type { RunOptions } from '../../../src/testing/run-scenario.ts';
+import { randomInt } from '../../support/random.ts';
 
 export const drawSeed = (): number => randomInt(1, 1_000_000);
 

@@ -166,7 +166,7 @@ export default role('steady', {
 `);
   const words = { name: 'own', draws: 2, roles: { steady: 'own.ts' }, nodes: { steady: 2 }, expect: [{ sometimes: 'ticked' }] };
   writeFileSync(join(folder, 'own.yaml'), JSON.stringify(words));
-  await orreryHere('soak own.yaml --for 5s --fault-every off --out soak'.split(' '), { folder });
+  await orreryHere('soak own.yaml --seed 1 --for 5s --fault-every off --out soak'.split(' '), { folder });
   const { networks: [network] } = JSON.parse(readFileSync('soak/verdict.json', 'utf8')) as SoakVerdict;
   writeSoak('soak', ['steady'], { networks: [{ ...network!, name: 'steady', faults: 70 }] });
   const checked = async (out: string): Promise<string> => {

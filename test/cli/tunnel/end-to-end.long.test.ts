@@ -1,5 +1,4 @@
 /** The real command, as two processes with real carriers between them. */
-import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { readFileSync, readdirSync, statSync } from 'node:fs';
 import { createServer, get } from 'node:http';
@@ -16,6 +15,7 @@ import type { ServerView } from '../../../src/tunnel/server.ts';
 import { LiveTunnel, editConfiguration, hasWarmRoute, withPort } from '../../support/live-tunnel.ts';
 import type { FileWords } from '../../support/live-tunnel.ts';
 import { orreryHere } from '../../support/orrery-here.ts';
+import { randomBytes } from '../../support/random.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 async function site(answer: RequestListener): Promise<number> {

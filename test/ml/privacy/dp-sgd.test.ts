@@ -20,6 +20,7 @@ import type { DpSgdOptions } from '../../../src/ml/privacy/dp-sgd.ts';
 import { streamOf } from '../../../src/ml/streams.ts';
 import { KernelDescent } from '../../../src/ml/training/kernel-descent.ts';
 import { evaluateLocally, trainLocally } from '../../../src/ml/training/local-training.ts';
+import { randomFraction } from '../../support/random.ts';
 
 function entropyOf(secret: number) {
   const cipher = createCipheriv('aes-256-ctr', new Uint8Array(32).fill(secret), new Uint8Array(16));
@@ -78,7 +79,7 @@ describe('the clipped sum', () => {
     const weights = firstWeights(model, 1);
     const plain = KernelDescent.load(networkOf(model), weights, data, 1);
     const gradients = Array.from(data.labels, (_label, row) => {
-      plain.gradient(Uint32Array.of(row), Math.random);
+      plain.gradient(Uint32Array.of(row), randomFraction);
       return plain.memory.floatsAt(plain.gradients, weights.length).slice();
     });
     plain.memory.free();

@@ -1,8 +1,9 @@
 // Each bound on a frequency fails by chance less than once in 10^11 runs.
-import { createCipheriv, randomBytes } from 'node:crypto';
+import { createCipheriv } from 'node:crypto';
 import { expect, test } from 'vitest';
 import { lnOfUpperTail } from '../../../src/kernel/normal-tail.ts';
 import { addDiscreteGaussian, deviationMax, poissonSample } from '../../../src/ml/privacy/samplers.ts';
+import { randomBytes } from '../../support/random.ts';
 
 const seed = randomBytes(32);
 const count = 300_000;

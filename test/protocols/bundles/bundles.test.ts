@@ -1,6 +1,5 @@
 /** Tar against the system's `tar`, the STIM container, and bundles between peers. */
 import { execFileSync } from 'node:child_process';
-import { randomBytes } from 'node:crypto';
 import { chmodSync, linkSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
@@ -11,6 +10,7 @@ import { exportedKey } from '../../../src/protocols/handshake/acts.ts';
 import { openBox, openStim, sealStim } from '../../../src/protocols/bundles/stim.ts';
 import { readTar, writeTar } from '../../../src/protocols/bundles/tar.ts';
 import type { BundleFile } from '../../../src/protocols/bundles/tar.ts';
+import { randomBytes } from '../../support/random.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { readVectors } from '../../support/vectors.ts';
 import { session, WorkNetwork } from '../../support/work-network.ts';

@@ -1,5 +1,5 @@
 /** X3DH and the double ratchet: known answers, a second computation by node:crypto, and any order of delivery. */
-import { createDecipheriv, createHmac, hkdfSync, randomBytes } from 'node:crypto';
+import { createDecipheriv, createHmac, hkdfSync } from 'node:crypto';
 import { array, assert, boolean, constantFrom, nat, property, tuple } from 'fast-check';
 import { expect, test } from 'vitest';
 import { concatBytes, fromHex, toHex } from '../../../src/kernel/bytes.ts';
@@ -9,6 +9,7 @@ import {
 } from '../../../src/protocols/chat/ratchet.ts';
 import type { Ratchet, RatchetMessage } from '../../../src/protocols/chat/ratchet.ts';
 import { respond } from '../../../src/protocols/chat/x3dh.ts';
+import { randomBytes } from '../../support/random.ts';
 
 const random = (bytes = 32): Uint8Array => new Uint8Array(randomBytes(bytes));
 const hkdf = (material: Uint8Array, salt: Uint8Array, info: string, bytes: number) =>

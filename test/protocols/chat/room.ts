@@ -1,5 +1,4 @@
 /** Vaults that run the acts of chat with real cryptography, joined by a queue that a test can edit. */
-import { randomBytes } from 'node:crypto';
 import { Vault } from '../../../src/crypto/vault.ts';
 import type { VaultPorts } from '../../../src/crypto/vault.ts';
 import { assert } from '../../../src/kernel/assert.ts';
@@ -15,6 +14,7 @@ import type { Mode } from '../../../src/protocols/chat/modes.ts';
 import type { ChatLimits } from '../../../src/protocols/chat/options.ts';
 import type { Settings } from '../../../src/protocols/chat/store.ts';
 import { loadIdentity } from '../../../src/protocols/handshake/identity.ts';
+import { randomBytes } from '../../support/random.ts';
 
 export type Letter = { from: number; to: number; message: ChatMessage; content?: Uint8Array };
 

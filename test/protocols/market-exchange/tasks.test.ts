@@ -1,4 +1,3 @@
-import { randomBytes } from 'node:crypto';
 import { expect, test } from 'vitest';
 import { BlobStore } from '../../../src/kernel/blobs.ts';
 import type { BlobRef } from '../../../src/kernel/blobs.ts';
@@ -15,6 +14,7 @@ import { encodeTensors } from '../../../src/protocols/vm/tensor-bytes.ts';
 import { makeJob } from '../../../src/protocols/work-proof/kinds.ts';
 import { refereeStep, witnessBytesMax } from '../../../src/protocols/work-proof/referee.ts';
 import { stepGasFloor } from '../../../src/protocols/work-proof/training.ts';
+import { randomBytes } from '../../support/random.ts';
 
 const blobs = new BlobStore(sha256Node);
 const context = { read: (ref: BlobRef) => blobs.get(ref), write: (bytes: Uint8Array) => blobs.put(bytes) };

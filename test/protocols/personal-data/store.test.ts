@@ -1,4 +1,3 @@
-import { randomBytes } from 'node:crypto';
 import { expect, test } from 'vitest';
 import type { ActContext } from '../../../src/crypto/acts.ts';
 import { encode } from '../../../src/kernel/codec.ts';
@@ -11,6 +10,7 @@ import {
   accountsOf, chargedBudget, deleteExpired, deletePerson, enrolledPersons, enrolPerson, hasPersonalData, openRows, personalHandles,
   readSealedRows, revokePerson, sealRows, writeSealedRows,
 } from '../../../src/protocols/personal-data/store.ts';
+import { randomBytes } from '../../support/random.ts';
 
 const node = 'worker-00';
 const [ada, bo] = [{ subject: 'ada', dataProduct: 'scans' }, { subject: 'bo', dataProduct: 'scans' }];

@@ -1,5 +1,4 @@
 /** The acts and tasks of a private training, in real vaults with real cryptography. */
-import { randomBytes } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
 import type { ActDefinition } from '../../../src/crypto/acts.ts';
 import { scenarioSignatures } from '../../../src/crypto/scenario-keys.ts';
@@ -22,6 +21,7 @@ import {
 } from '../../../src/protocols/private-training/worker-acts.ts';
 import { answerRequest } from '../../../src/protocols/secure-sum/client.ts';
 import { integersOfWords, wordsOf } from '../../../src/protocols/secure-sum/words.ts';
+import { randomBytes } from '../../support/random.ts';
 import { holdsSecret } from '../../support/secret-search.ts';
 import { ids } from '../../support/training-stories.ts';
 

@@ -24,7 +24,7 @@ test('a soak finds planted leaks of memory and descriptors, a slowdown, a stall 
   const files = ['leaking', 'slowing', 'stalling'].map((role) => scenario(folder, role, 1));
   const soak = async (duration: string) => {
     const flags = ['--for', duration, '--set', `ticking.soak=${duration}`, '--fault-every', 'off', '--out', duration, '--json'];
-    const { exitCode, stdout } = await orreryHere(['soak', ...files, ...flags], { folder });
+    const { exitCode, stdout } = await orreryHere(['soak', ...files, '--seed', '1', ...flags], { folder });
     return { exitCode, ...JSON.parse(stdout) as SoakVerdict };
   };
   const planted = [

@@ -1,5 +1,4 @@
 /** Ordinary applications with scripted users: a web site, a shared editor, an event feed and DNS. Their content is Orrery's manual. */
-import { randomBytes, randomInt } from 'node:crypto';
 import { createSocket } from 'node:dgram';
 import { Resolver } from 'node:dns/promises';
 import { once } from 'node:events';
@@ -18,6 +17,7 @@ import { WebSocket as NodeWebSocket, WebSocketServer } from 'ws';
 import { parseAddress } from '../../../src/tunnel/carriers/carrier.ts';
 import type { Certificate } from '../../../src/tunnel/carriers/carrier.ts';
 import { listen } from '../../../src/tunnel/carriers/listen.ts';
+import { randomBytes, randomFraction, randomInt } from './random.ts';
 import type { OrdinaryKind } from './recordings.ts';
 import { host, serve } from './tap.ts';
 import type { Served } from './tap.ts';
@@ -49,7 +49,7 @@ interface Response {
 }
 
 export const pick = <T>(all: readonly T[]): T => all[randomInt(all.length)]!;
-export const waitMs = (meanMs: number): number => -Math.log(1 - Math.random()) * meanMs;
+export const waitMs = (meanMs: number): number => -Math.log(1 - randomFraction()) * meanMs;
 
 const docs = fileURLToPath(new URL('../../../docs', import.meta.url));
 const texts = globSync('*.md', { cwd: docs }).map((name) => readFileSync(join(docs, name), 'utf8'));

@@ -1,5 +1,5 @@
 /** Records sessions of ordinary applications and of carriers, each with a server and a tap of its own. */
-import { X509Certificate, createHash, randomInt } from 'node:crypto';
+import { X509Certificate, createHash } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
@@ -11,6 +11,7 @@ import type { SeenSession } from '../../../src/tunnel/disguise/features.ts';
 import { chromiumPath } from '../../report/chromium.ts';
 import { writeSite } from './applications.ts';
 import type { Application, MessageLog, Surroundings } from './applications.ts';
+import { randomInt } from './random.ts';
 import { host, serve, tap } from './tap.ts';
 import type { Path } from './tap.ts';
 

@@ -2,7 +2,6 @@
  * A relay on loopback that notes what an observer near the client sees: the direction, size and time of each read or datagram.
  * It also plays the network between that observer and the server.
  */
-import { randomInt } from 'node:crypto';
 import { createSocket } from 'node:dgram';
 import type { Socket as UdpSocket } from 'node:dgram';
 import { once } from 'node:events';
@@ -11,6 +10,7 @@ import type { AddressInfo, Server, Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { beginningOf, observed } from '../../../src/tunnel/disguise/features.ts';
 import type { SeenPacket, SeenSession } from '../../../src/tunnel/disguise/features.ts';
+import { randomInt } from './random.ts';
 
 export const host = '127.0.0.1';
 

@@ -1,5 +1,4 @@
 /** A carrier as an application: it carries an HTX connection's sizes, first the Noise handshake and then downloads of the manual. */
-import { randomBytes, randomInt } from 'node:crypto';
 import { once } from 'node:events';
 import type { Duplex } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -11,6 +10,7 @@ import { shaperOf } from '../../../src/tunnel/disguise/shaping.ts';
 import type { Shaping } from '../../../src/tunnel/disguise/shaping.ts';
 import { compressedTexts, pick, waitMs } from './applications.ts';
 import type { Application } from './applications.ts';
+import { randomBytes, randomInt } from './random.ts';
 import { host } from './tap.ts';
 import type { Served } from './tap.ts';
 

@@ -1,5 +1,4 @@
 /** What every carrier promises. */
-import { randomBytes } from 'node:crypto';
 import { createSocket } from 'node:dgram';
 import { connect } from 'node:net';
 import type { Duplex } from 'node:stream';
@@ -7,6 +6,7 @@ import { expect, test } from 'vitest';
 import type { CarrierName, DialOptions, ListenOptions, Shaper } from '../../../src/tunnel/carriers/carrier.ts';
 import { Pair, utf8 } from '../../protocols/htx/pair.ts';
 import type { Side } from '../../protocols/htx/pair.ts';
+import { randomBytes } from '../../support/random.ts';
 import { carries, closed, forgedTicket, otherCertificate, read, serve, validTicket } from './served.ts';
 import type { Served } from './served.ts';
 

@@ -1,5 +1,4 @@
 /** The carrier `dns` behind resolvers that lose, double, reorder and rewrite. */
-import { randomBytes, randomInt } from 'node:crypto';
 import { createSocket } from 'node:dgram';
 import type { Socket } from 'node:dgram';
 import { Resolver } from 'node:dns/promises';
@@ -11,6 +10,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { dial } from '../../../src/tunnel/carriers/dial.ts';
 import { nameOf, questionDataBytes, questionOf, replyOf } from '../../../src/tunnel/carriers/dns-messages.ts';
 import { readGreeting } from '../../../src/tunnel/carriers/opening.ts';
+import { randomBytes, randomInt } from '../../support/random.ts';
 import { addressOf, carries, closed, serve, validTicket, zone } from './served.ts';
 
 /** A socket on loopback; `take` gets each packet and a way to send to any port. */

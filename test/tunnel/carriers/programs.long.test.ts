@@ -1,6 +1,5 @@
 /** The carriers as programs of other makers see them. */
 import { execFile, spawnSync } from 'node:child_process';
-import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
@@ -24,6 +23,7 @@ import { http3Client } from '../../../src/tunnel/carriers/h3.ts';
 import { greetingBytes, readGreeting } from '../../../src/tunnel/carriers/opening.ts';
 import { messageBytesMax, recordHeaderBytes } from '../../../src/tunnel/carriers/pipe.ts';
 import { chromiumPath, launchChromium, openPage } from '../../report/chromium.ts';
+import { randomBytes } from '../../support/random.ts';
 import { addressOf, carries, certificate, forgedTicket, read, serve, validTicket, zone } from './served.ts';
 
 const run = promisify(execFile);

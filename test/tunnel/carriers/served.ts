@@ -1,5 +1,4 @@
 /** A listener on loopback that ends with its test, and ways to use its pipes. */
-import { randomBytes } from 'node:crypto';
 import { EventEmitter, once } from 'node:events';
 import type { Duplex } from 'node:stream';
 import { onTestFinished } from 'vitest';
@@ -8,6 +7,7 @@ import type { CarrierName, Certificate, DialOptions, ListenOptions, Refusal } fr
 import { makeCertificate } from '../../../src/tunnel/carriers/certificate.ts';
 import { dial } from '../../../src/tunnel/carriers/dial.ts';
 import { listen } from '../../../src/tunnel/carriers/listen.ts';
+import { randomBytes } from '../../support/random.ts';
 
 /** All tests of a process that look like a browser must trust this one: impit keeps the first that it is given. */
 export const certificate: Certificate = await makeCertificate(['127.0.0.1']);

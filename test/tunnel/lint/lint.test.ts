@@ -1,5 +1,4 @@
 /** Each rule against a case that meets it and one that breaks it, and all of them against a real carrier. */
-import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { clientHelloOf } from '../../../src/capture/handshake.ts';
@@ -18,6 +17,7 @@ import {
   browserBytes, cryptoFrame, helloMessage, hex, initialPacket, pcapOf, record, serverHelloMessage, streamOf, tcpConnection, udpPacket,
 } from '../../support/made-captures.ts';
 import type { HelloFields, Timed } from '../../support/made-captures.ts';
+import { randomBytes } from '../../support/random.ts';
 import { certificate } from '../carriers/served.ts';
 
 const key = 'a'.repeat(64);

@@ -1,7 +1,7 @@
 /** Clients on real validators: under drawn faults beside a forger, and with every action of the ledger. */
-import { randomInt } from 'node:crypto';
 import { expect, test } from 'vitest';
 import { runScenario } from '../../../../src/testing/run-scenario.ts';
+import { randomInt } from '../../../support/random.ts';
 
 const chaos = `
 name: clients-in-chaos
