@@ -15,6 +15,7 @@ import type { Manifest } from './tidy/package-rules.ts';
 import { browserEntries, pageBuilder } from './tidy/folders.ts';
 import { checkCode, checkText } from './tidy/shape-rules.ts';
 import { isCode, readSources, repositoryRoot } from './tidy/sources.ts';
+import { checkSteadiness } from './tidy/steady-rules.ts';
 import { parseSource } from './tidy/syntax.ts';
 import type { ParsedSource } from './tidy/syntax.ts';
 import { checkComments, checkWords } from './tidy/word-rules.ts';
@@ -56,6 +57,10 @@ test.each(browserEntries)('nothing behind %s needs Node', (entry) => {
 
 test('no word of code reads a clock, chance, locale or host where results must repeat', () => {
   expectNone(checkAll(checkWords));
+});
+
+test('no test depends on chance, on the speed of the machine or on a port that others may take', () => {
+  expectNone(checkAll(checkSteadiness));
 });
 
 test('comments name their subjects', () => {

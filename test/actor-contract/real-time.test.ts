@@ -13,6 +13,7 @@ import type { Value } from '../../src/kernel/codec.ts';
 import type { Input } from '../../src/kernel/contract.ts';
 import type { TaskDefinition } from '../../src/kernel/tasks.ts';
 import { jsonToValue, valueToJson } from '../../src/platform/json-value.ts';
+import { patiently } from '../support/patience.ts';
 import { RealTimeWorld } from '../support/real-time-world.ts';
 import { identitiesOf } from '../support/signatures.ts';
 import { witnesses } from '../support/witness.ts';
@@ -157,7 +158,7 @@ describe('a node that computes, saves and starts again', () => {
     const ended = world.run();
     for (const lives of [1, 2]) {
       const thatSaved = () => world.lives.filter(({ inputs }) => inputs.at(-1)?.event.type === 'saved');
-      await vi.waitFor(() => expect(thatSaved()).toHaveLength(lives), 600_000);
+      await vi.waitFor(() => expect(thatSaved()).toHaveLength(lives), patiently);
       world.restart('doubler-00');
     }
     await ended;

@@ -9,6 +9,7 @@ import { readControlAddresses } from '../../src/service/control-addresses.ts';
 import { launcher } from '../end-to-end/orrery-process.ts';
 import { writeLiveNetwork } from '../support/live-network-folder.ts';
 import { orreryHere } from '../support/orrery-here.ts';
+import { patienceMs } from '../support/patience.ts';
 import { freePorts, freeRange } from '../support/ports.ts';
 import { previousRelease } from '../support/previous-release.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
@@ -17,7 +18,7 @@ import { textIn } from './descriptions.ts';
 import { needsPython, outputOf, runPython } from './python.ts';
 
 const token = 'the-token-of-this-test';
-const patiently = { timeout: 120_000, interval: 200 };
+const patiently = { timeout: patienceMs, interval: 200 };
 const launcherOf = (release: string): string => join(release, 'bin', 'orrery.mjs');
 const runModule = (text: string): Promise<string> => outputOf(process.execPath, '--input-type=module', '-e', text);
 

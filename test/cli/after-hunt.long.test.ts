@@ -6,6 +6,7 @@ import type { Hunt } from '../../src/server/explorer/api.ts';
 import { writeCountingRole } from '../end-to-end/scenario-files.ts';
 import { ExplorerClient } from '../support/explorer-client.ts';
 import { orreryHere } from '../support/orrery-here.ts';
+import { patiently } from '../support/patience.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
 test('shrink takes the failure of a hunt of the explorer, and names its timer', async () => {
@@ -15,7 +16,7 @@ test('shrink takes the failure of a hunt of the explorer, and names its timer', 
   writeCountingRole(folder, 'Date.now()');
   await client.serve();
   const { hunt } = await client.json<Hunt>('hunts', { method: 'POST', body: { file: 'counting.yaml', seeds: '7' } });
-  await expect.poll(() => client.json(`hunts/${hunt}`), { timeout: 300_000 }).toMatchObject({ state: 'ended' });
+  await expect.poll(() => client.json(`hunts/${hunt}`), patiently).toMatchObject({ state: 'ended' });
   const read = (path: string): string => readFileSync(join(folder, path), 'utf8');
   for (const name of ['latest-failure', `recent/${hunt}`]) expect(JSON.parse(read(`hunts/${name}.json`))).toMatchObject({ format: 1 });
   const { stderr } = await orreryHere(['shrink', '--out', 'small.yaml'], { folder });

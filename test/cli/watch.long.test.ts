@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { ended, startOrrery } from '../end-to-end/orrery-process.ts';
 import { smallText, writeCountingRole, writeScenario } from '../end-to-end/scenario-files.ts';
+import { patiently } from '../support/patience.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { planted, TrainerProject } from '../support/trainer-project.ts';
 
@@ -13,7 +14,7 @@ function startWatching(folder: string) {
   let output = '';
   child.stderr!.on('data', (text: string) => (output += text));
   const next = async (awaited = 'Press Ctrl-C'): Promise<string> => {
-    await vi.waitFor(() => expect(output).toContain(awaited), { timeout: 90_000 });
+    await vi.waitFor(() => expect(output).toContain(awaited), patiently);
     return output;
   };
   return {

@@ -6,9 +6,9 @@ import { stopIdlePrograms } from '../../src/platform/programs/program-pool.ts';
 import { ended, startOrrery } from '../end-to-end/orrery-process.ts';
 import { ExplorerClient } from '../support/explorer-client.ts';
 import { writeLiveNetwork } from '../support/live-network-folder.ts';
+import { patiently } from '../support/patience.ts';
 import { planted, TrainerProject } from '../support/trainer-project.ts';
 
-const patiently = { timeout: 60_000 };
 const failing = { expect: [{ sometimes: { attendance: '>= 1' } }, { eventually: { accuracy: '>= 0.9' } }] };
 
 test('a replay repeats a run without its trainer, and a new run asks the trainer again', async () => {

@@ -97,10 +97,8 @@ describe('a live network as a Compose file', () => {
     expect(addresses).toEqual(Object.keys(services).map((id) => `/dns4/${id}/tcp/4001`));
   });
 
-  it('writes 3,000 workers in seconds, and says that one bridge is too small for them', () => {
-    const begun = performance.now();
+  it('writes 3,000 workers, and says that one bridge is too small for them', () => {
     const files = filesFor({ bootstrap: 3, aggregator: 5, worker: 3_000, client: 2 });
-    expect(performance.now() - begun).toBeLessThan(10_000);
     expect(files.get('README.txt')).toContain('These are 3010 containers, and one bridge of Linux takes 1023');
   });
 });

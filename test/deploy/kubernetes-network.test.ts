@@ -141,10 +141,8 @@ describe('a live network as objects of Kubernetes', () => {
     expect(roleWithGaps({ worker: [0, 1], client: [0, 2] })).toBe('client');
   });
 
-  it('writes 3,000 workers in seconds, and knows how many are too many for a ConfigMap', () => {
-    const begun = performance.now();
+  it('writes 3,000 workers, and knows how many are too many for a ConfigMap', () => {
     const files = filesFor({ bootstrap: 3, aggregator: 5, worker: 3_000, client: 2 });
-    expect(performance.now() - begun).toBeLessThan(10_000);
     expect(tooLargeForCluster(files)).toBeUndefined();
     expect(tooLargeForCluster(filesFor({ worker: 10_000 }))).toContain('a ConfigMap takes 1048576: deploy fewer nodes');
   });

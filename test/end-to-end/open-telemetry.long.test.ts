@@ -15,6 +15,7 @@ import { openSpanExporter } from '../../src/node/telemetry/span-exporter.ts';
 import { readTraceSettings } from '../../src/service/trace-settings.ts';
 import { writeLiveNetwork } from '../support/live-network-folder.ts';
 import { isOpen, outputOf, programOrSkip, startServer } from '../support/outside-programs.ts';
+import { patiently } from '../support/patience.ts';
 import { freePort } from '../support/ports.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { NodeProcess } from './node-process.ts';
@@ -70,7 +71,7 @@ async function collector({ skip }: TestContext) {
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   onTestFinished(() => void server.close().closeAllConnections());
   const first = async () => {
-    await vi.waitUntil(() => received.length > 0, { timeout: 600_000 });
+    await vi.waitUntil(() => received.length > 0, patiently);
     return read(received.splice(0)[0]!);
   };
   return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, first };
@@ -140,7 +141,7 @@ it.for(encodings)('the Collector reads %s with compression %s', async ([protocol
     OTEL_EXPORTER_OTLP_COMPRESSION: compression, OTEL_SERVICE_NAME: 'learning',
     OTEL_RESOURCE_ATTRIBUTES: `city=Z%C3%BCrich,long=${'x'.repeat(1_024)}`,
   });
-  await Promise.race([node.exited, vi.waitUntil(() => log().includes('Status code'), { timeout: 600_000 })]);
+  await Promise.race([node.exited, vi.waitUntil(() => log().includes('Status code'), patiently)]);
   expect(log().split('\n').map((line) => line.trim())).toEqual(expect.arrayContaining([
     '-> service.name: Str(learning)', '-> city: Str(Zürich)', '-> orrery.role: Str(worker)',
     expect.stringMatching(/^Trace ID +: [0-9a-f]{32}$/u), expect.stringMatching(/^Name +: start$/u),

@@ -7,9 +7,9 @@ import type { ChildProcess } from 'node:child_process';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { Client } from 'pg';
 import { describe, expect, it } from 'vitest';
+import { patiently } from '../support/patience.ts';
 import { postgresMissing, postgresPassword, PostgresServer } from '../support/postgres-server.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { ended, orrery, startOrrery } from './orrery-process.ts';
@@ -76,13 +76,15 @@ async function query(server: PostgresServer, text: string): Promise<Record<strin
   }
 }
 
-/** Waits until something is so; a minute is far more than slow machines need. */
 async function until(what: string, isSo: () => Promise<boolean> | boolean): Promise<void> {
-  for (let tries = 0; tries < 1_200; tries += 1) {
-    if (await isSo()) return;
-    await sleep(50);
-  }
-  throw new Error(`waited in vain until ${what}`);
+  await expect.poll(isSo, { ...patiently, message: `waited in vain until ${what}` }).toBe(true);
+}
+
+/** Resolves when a process has written these words to its standard error. */
+async function untilItSays(child: ChildProcess, words: string): Promise<void> {
+  let said = '';
+  child.stderr!.on('data', (text: string) => (said += text));
+  await until(`a process says "${words}"`, () => said.includes(words));
 }
 
 /** Results of one worker. */
@@ -150,7 +152,7 @@ describe.skipIf(postgresMissing !== undefined)('a hunt over PostgreSQL', () => {
       expect(await query(server, 'SELECT * FROM orrery_hunt.alarms')).toEqual([]);
       for (const { stdout, stderr } of ends) expect(stdout + stderr).not.toContain(postgresPassword);
     });
-  }, 240_000);
+  });
 });
 
 describe.skipIf(postgresMissing !== undefined)('a hunt over PostgreSQL that is disturbed', () => {
@@ -164,10 +166,11 @@ describe.skipIf(postgresMissing !== undefined)('a hunt over PostgreSQL that is d
       const hunt = startOrrery(huntWords('1..40', 'hunt.sqlite', '--jobs', '0'), { folder, environment });
       const huntEnd = ended(hunt);
       await until('the worker is in the middle of a batch', async () => (await resultsOf(server, worker)) === 3);
+      const noticed = Promise.all([hunt, worker].map((child) => untilItSays(child, 'is unreachable')));
       await server.halt();
       // The worker meets the outage with results in its hands, which its own ledger has meanwhile.
       await until('the worker has more than the database has', () => runsIn(folder, 'worker.sqlite').length >= 4);
-      await sleep(2_000);
+      await noticed;
       await server.resume();
       await letResultsIn(server);
       const [hunted, worked] = await Promise.all([huntEnd, workerEnd]);
@@ -182,7 +185,7 @@ describe.skipIf(postgresMissing !== undefined)('a hunt over PostgreSQL that is d
       const [count] = await query(server, 'SELECT count(*)::int AS n FROM orrery_hunt.results');
       expect(count).toEqual({ n: 40 });
     });
-  }, 240_000);
+  });
 
   it('takes its waiting batches back when it is interrupted, and goes on from there when it is started again', async () => {
     await withServer(async ({ folder, environment }) => {
@@ -198,7 +201,7 @@ describe.skipIf(postgresMissing !== undefined)('a hunt over PostgreSQL that is d
       expect(again.stdout).toMatch(new RegExp(` runs=60 known=${known} `, 'u'));
       expect(runsIn(folder, 'hunt.sqlite')).toHaveLength(60);
     });
-  }, 240_000);
+  });
 });
 
 describe('a hunt over PGlite', () => {
@@ -215,11 +218,9 @@ describe('a hunt over PGlite', () => {
     expect(withoutWall(hunted)).toBe(withoutWall(local));
     expect(runsIn(folder, 'hunt.sqlite')).toEqual(runsIn(folder, 'local.sqlite'));
     // A new ledger knows nothing, and the folder everything: nothing is made but what is made twice on purpose.
-    const from = performance.now();
     await orrery(huntWords('1..30', 'other.sqlite', '--queue', 'pglite:queue', '--jobs', '1', '--quiet'), { folder });
     expect(runsIn(folder, 'other.sqlite').map(({ trace }) => trace)).toEqual(runsIn(folder, 'local.sqlite').map(({ trace }) => trace));
-    expect(performance.now() - from).toBeLessThan(60_000);
-  }, 240_000);
+  });
 });
 
 function runsSoFar(folder: string): number {

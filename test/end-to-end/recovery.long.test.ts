@@ -80,7 +80,7 @@ it('a worker and a member are restored while the committee runs, and the whole n
   expect(resumed).toBeGreaterThan(backedUp);
   expect(resumed).toBeLessThan(last);
   await closes(running.get('aggregator-02')!, resumed + 2);
-}, 900_000);
+});
 
 it('a validator is restored while the chain runs, and the whole chain after a total loss', async (context) => {
   const network = new DeployedChain();
@@ -132,7 +132,7 @@ it('a validator is restored while the chain runs, and the whole chain after a to
   });
   // The payment before the backup stays, and the one after it is lost.
   expect(await balanceAt('validator-03', 2)).toBe(101);
-}, 900_000);
+});
 
 it('the drill of the committee passes with live nodes', async () => {
   const flags = ['--world', 'memory', '--out', join(temporaryFolder(), 'run'), '--no-report', '--quiet'];
@@ -140,4 +140,4 @@ it('the drill of the committee passes with live nodes', async () => {
   const set = [...brief, 'faults.0.restore.recoversWithin=5m'].flatMap((one) => ['--set', one]);
   const { json, words } = await command(['run', 'committee-drill', ...flags, ...set, '--json']);
   expect(json, words).toMatchObject({ verdict: 'pass' });
-}, 900_000);
+});

@@ -76,4 +76,4 @@ it('a member of the previous release is upgraded and downgraded while its commit
   expect(await takesPart(new NodeProcess(folder, id, [], {}, release))).toMatchObject({ returning: true });
   expect(await refusing.exited).toBe(2);
   expect(refusing.lines.at(-1)!.message).toContain('version 2');
-}, 900_000);
+});

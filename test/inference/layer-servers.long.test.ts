@@ -46,4 +46,4 @@ it('servers fetch their layers from a peer, and give the text of one process alt
   for (const node of [clientNode, serverAt(0)]) expect(journalBytes(join(cluster.folderOf(node), 'data'), 0)).toBeLessThan(1_000);
   await cluster.kill(clientNode);
   await expect(api.completions.create(asked)).rejects.toMatchObject({ status: 503, code: 'model_unavailable' });
-}, 600_000);
+});

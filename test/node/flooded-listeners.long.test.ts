@@ -46,5 +46,5 @@ describe.skipIf(process.platform !== 'linux')('a flooded listener on loopback', 
     for (const group of [answers.slice(0, 4).flat(), answers.slice(4).flat()]) {
       expect(group.filter(Boolean).length / group.length).toBeGreaterThanOrEqual(0.95);
     }
-  }, 300_000);
+  });
 });

@@ -12,6 +12,7 @@ import { entryOf } from '../analysis/queue/queue-parts.ts';
 import { startOrrery } from '../end-to-end/orrery-process.ts';
 import { LiveNodes } from '../support/live-nodes.ts';
 import { portOf } from '../support/loopback-proxy.ts';
+import { patiently } from '../support/patience.ts';
 import { postgresMissing } from '../support/postgres-server.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { planted, TrainerProject } from '../support/trainer-project.ts';
@@ -66,7 +67,7 @@ test('the key of the endpoint opens no route of a node, and no file', async () =
   const child = startOrrery(['serve', join(repositoryRoot, 'models/tiny'), '--port', '0', '--key-file', 'key'], { folder });
   let said = '';
   for (const stream of [child.stdout!, child.stderr!]) stream.on('data', (bytes: Buffer) => (said += String(bytes)));
-  await expect.poll(() => said, { timeout: 240_000 }).toMatch(/127\.0\.0\.1:\d+/u);
+  await expect.poll(() => said, patiently).toMatch(/127\.0\.0\.1:\d+/u);
   const statusOf = (line: string): Promise<number | undefined> => new Promise((resolve, reject) => {
     const [method, path] = line.split(' ');
     const headers = { authorization: `Bearer ${key}`, 'content-type': 'application/json' };

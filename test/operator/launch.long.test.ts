@@ -11,6 +11,7 @@ import { parseNodeId } from '../../src/kernel/ids.ts';
 import { NodeProcess } from '../end-to-end/node-process.ts';
 import { ended, startOrrery } from '../end-to-end/orrery-process.ts';
 import { orreryHere } from '../support/orrery-here.ts';
+import { patienceMs } from '../support/patience.ts';
 import { freeRange } from '../support/ports.ts';
 import { clinic, PrivateProject } from '../support/private-project.ts';
 import { filesWith } from '../support/secret-search.ts';
@@ -19,7 +20,7 @@ import { blocksOf, commandsOf } from './manual.ts';
 import { writeSoak } from './soak-folder.ts';
 import { isListed, writtenInFolder } from './written.ts';
 
-const patiently = { timeout: 400_000, interval: 1_000 };
+const patiently = { timeout: patienceMs, interval: 1_000 };
 
 /** Sixteen ports in a row. Servers of the test hold them until `release`, so that no request reaches another program. */
 async function heldPorts(): Promise<{ port: string; release: () => Promise<unknown> }> {

@@ -7,8 +7,8 @@ import { serveEndpoint } from '../../src/inference/endpoint.ts';
 import { openModel } from '../../src/scenario/language-models/open-model.ts';
 import { pageFiles } from '../../src/server/page-files.ts';
 import { chromiumPath, launchChromium, openPage } from '../report/chromium.ts';
+import { patiently } from '../support/patience.ts';
 
-const patience = { timeout: 600_000 };
 const { shape, tokenizer } = await openModel('tiny', { environment: {} });
 let browser: Browser;
 
@@ -36,11 +36,11 @@ async function opened({ key, hasChatTemplate = true }: { key?: string; hasChatTe
     const count = calls.length;
     await page.getByLabel('Message').fill(text);
     await page.keyboard.press('Enter');
-    await expect.poll(() => calls.length, patience).toBe(count + 1);
+    await expect.poll(() => calls.length, patiently).toBe(count + 1);
     return calls[count]!;
   };
   const shows = async (selector: string, text: string): Promise<void> => {
-    await expect.poll(() => page.locator(selector).last().textContent(), patience).toContain(text);
+    await expect.poll(() => page.locator(selector).last().textContent(), patiently).toContain(text);
   };
   return { page, say, shows };
 }
@@ -67,7 +67,7 @@ describe.skipIf(chromiumPath === undefined)('the chat page (needs Chromium; ORRE
     await shows('.answer', 'Half');
     await page.keyboard.press('Escape');
     await shows('[role=status]', 'Half (Stopped)');
-    await expect.poll(() => signal.aborted, patience).toBe(true);
+    await expect.poll(() => signal.aborted, patiently).toBe(true);
     const failing = await say('Again');
     failing.texts.write('Some');
     await shows('.answer', 'Some');
@@ -75,7 +75,7 @@ describe.skipIf(chromiumPath === undefined)('the chat page (needs Chromium; ORRE
     await shows('[role=alert]', 'No server has layer 3.');
     await say('Third');
     await page.getByRole('button', { name: 'Stop' }).click();
-    await expect.poll(() => page.getByLabel('Message').inputValue(), patience).toBe('Third');
+    await expect.poll(() => page.getByLabel('Message').inputValue(), patiently).toBe('Third');
   });
 
   it('asks for the key, and continues a text with a model that has no chat template', async () => {

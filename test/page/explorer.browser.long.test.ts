@@ -3,6 +3,7 @@ import type { Browser, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { chromiumPath, launchChromium, openPage } from '../report/chromium.ts';
 import { carefulRing, forgetful, smallTraining } from '../support/explorer-scenarios.ts';
+import { patiently } from '../support/patience.ts';
 import { ExplorerFolder } from '../support/served-explorer.ts';
 import { contrastOf } from '../report/contrast.ts';
 import type { ServedExplorer } from '../support/served-explorer.ts';
@@ -10,9 +11,6 @@ import { hasSwiftShader, swiftShaderFlags } from '../support/swiftshader.ts';
 import { drawnTexts } from './drawn-colours.ts';
 
 const reason = chromiumPath === undefined ? ' (skipped: no Chromium was found; ORRERY_CHROMIUM names one)' : '';
-
-/** Polls end early where all is well; a busy machine takes its time. */
-const patience = { timeout: 600_000 };
 
 let folder: ExplorerFolder;
 let served: ServedExplorer;
@@ -93,7 +91,7 @@ describe.skipIf(chromiumPath === undefined)(`a run in the explorer${reason}`, ()
     expect(scrubbed).not.toBe(before);
     await page.mouse.move(600, 400);
     await page.mouse.wheel(0, 200);
-    await expect.poll(moment, patience).not.toBe(scrubbed);
+    await expect.poll(moment, patiently).not.toBe(scrubbed);
   });
 
   it('steps from event to event, and shows what each one did to its node', async () => {
@@ -112,7 +110,7 @@ describe.skipIf(chromiumPath === undefined)(`a run in the explorer${reason}`, ()
     expect(await aside.locator('.state .values').innerText()).toContain('context');
     const here = await moment();
     await page.keyboard.press('ArrowLeft');
-    await expect.poll(moment, patience).not.toBe(here);
+    await expect.poll(moment, patiently).not.toBe(here);
   });
 
   it('runs on to what was found, and links to an event show it to others', async () => {
@@ -120,11 +118,11 @@ describe.skipIf(chromiumPath === undefined)(`a run in the explorer${reason}`, ()
     await page.keyboard.press('n');
     await page.locator('aside article.event').waitFor();
     const found = await heading();
-    await expect.poll(() => page.url(), patience).toMatch(/#run=careful-ring\/1&event=\d+/u);
+    await expect.poll(() => page.url(), patiently).toMatch(/#run=careful-ring\/1&event=\d+/u);
     const link = page.url();
     await page.goto('about:blank');
     await page.goto(link);
-    await expect.poll(heading, patience).toBe(found);
+    await expect.poll(heading, patiently).toBe(found);
   });
 });
 
@@ -162,7 +160,7 @@ describe.skipIf(chromiumPath === undefined)(`the diagram and its words${reason}`
 describe.skipIf(chromiumPath === undefined)(`the explorer and the simulator${reason}`, () => {
   it('says that the run of a link is not there, and offers others', async () => {
     await page.goto(`${served.address}#run=nothing/1`);
-    await expect.poll(() => page.getByRole('alert').innerText(), patience).toContain('does not exist');
+    await expect.poll(() => page.getByRole('alert').innerText(), patiently).toContain('does not exist');
     // The browser itself notes every answer that is a refusal.
     expect(said.splice(0).join('\n')).toMatch(/^Failed to load resource: .*422[^\n]*$/u);
     await page.getByRole('button', { name: 'Start a scenario, or open a run' }).click();
@@ -195,10 +193,10 @@ describe.skipIf(chromiumPath === undefined)(`the explorer and the simulator${rea
     await page.getByLabel('overrides').fill('ring.laps=1000000');
     await page.getByRole('button', { name: 'Start', exact: true }).click();
     const job = page.getByLabel('Run in progress');
-    await expect.poll(() => job.innerText(), patience).toMatch(/running.*token-taken/su);
+    await expect.poll(() => job.innerText(), patiently).toMatch(/running.*token-taken/su);
     await page.getByRole('img', { name: 'Space-time diagram of careful-ring/2.tmp' }).waitFor();
     await job.getByRole('button', { name: 'Cancel' }).click();
-    await expect.poll(() => page.locator('.head').innerText(), patience).toMatch(/seed 2\s+interrupted\s+cut short/u);
+    await expect.poll(() => page.locator('.head').innerText(), patiently).toMatch(/seed 2\s+interrupted\s+cut short/u);
   });
 });
 
@@ -218,16 +216,16 @@ describe.skipIf(chromiumPath === undefined)(`a run that goes on${reason}`, () =>
       await page.getByRole('button', { name: 'Runs' }).click();
       await page.getByLabel('Filter runs').waitFor();
       return running.isVisible();
-    }, patience).toBe(true);
+    }, patiently).toBe(true);
     await running.click();
     await page.getByRole('img', { name: 'Space-time diagram of careful-ring/4-live-1.tmp' }).waitFor();
     expect(await head.innerText()).toMatch(/seed 4\s+running/u);
     const early = await events();
-    await expect.poll(events, patience).toBeGreaterThan(early + 10);
+    await expect.poll(events, patiently).toBeGreaterThan(early + 10);
     await page.getByLabel('Next event').click();
     await page.locator('aside article.event .state').waitFor();
     await end();
-    await expect.poll(() => head.innerText(), patience).toMatch(/seed 4\s+interrupted\s+cut short/u);
+    await expect.poll(() => head.innerText(), patiently).toMatch(/seed 4\s+interrupted\s+cut short/u);
     await page.getByRole('img', { name: 'Space-time diagram of careful-ring/4-live-1', exact: true }).waitFor();
   });
 });
@@ -272,7 +270,7 @@ describe.skipIf(chromiumPath === undefined)(`the simulator of the page${reason}`
     if (!hasSwiftShader) return;
     await page.getByRole('checkbox', { name: 'Train through WebGPU' }).check();
     await page.getByRole('button', { name: 'Repeat it in this browser' }).click();
-    await expect.poll(() => outcome.innerText(), patience).not.toContain('the same trace');
+    await expect.poll(() => outcome.innerText(), patiently).not.toContain('the same trace');
     expect(await outcome.innerText())
       .toMatch(/^pass after [\d,]+ events; numerics webgpu-f32-1: .*; browser trained 2 times on google \w+$/u);
   });

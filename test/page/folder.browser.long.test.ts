@@ -4,12 +4,12 @@ import { join, resolve } from 'node:path';
 import type { Browser, Locator, Page } from 'playwright-core';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { chromiumPath, launchChromium, openPage } from '../report/chromium.ts';
+import { patiently } from '../support/patience.ts';
 import { ExplorerFolder } from '../support/served-explorer.ts';
 import type { ServedExplorer } from '../support/served-explorer.ts';
 
 const promise = 'one candidate leads a term';
 const file = 'scenarios/split-brain.yaml';
-const patience = { timeout: 120_000 };
 
 let folder: ExplorerFolder;
 let served: ServedExplorer;
@@ -68,15 +68,15 @@ describe.skipIf(chromiumPath === undefined)('the folder in the explorer (needs C
   it('starts a shrunk scenario, filters runs, and compares two with different nodes', async () => {
     await page.getByRole('listbox').selectOption(`runs/split-brain/${failingSeed}.shrunk.yaml`);
     await button('Start').click();
-    await expect.poll(() => page.locator('.head').innerText(), patience).toMatch(/split-brain-shrunk\s+seed \d+\s+fail/u);
+    await expect.poll(() => page.locator('.head').innerText(), patiently).toMatch(/split-brain-shrunk\s+seed \d+\s+fail/u);
     await button('Runs').click();
     const names = (): Promise<string[]> => page.locator('.runs tbody button').allInnerTexts();
     await page.getByLabel('Verdict').selectOption('pass');
-    await expect.poll(names, patience).toEqual(['split-brain/900']);
+    await expect.poll(names, patiently).toEqual(['split-brain/900']);
     await page.getByRole('checkbox', { name: /^Compare /u }).check();
     await page.getByLabel('Verdict').selectOption('');
     await page.getByLabel('Filter runs').fill('shrunk candidate');
-    await expect.poll(names, patience).toEqual([`split-brain-shrunk/${failingSeed}`]);
+    await expect.poll(names, patiently).toEqual([`split-brain-shrunk/${failingSeed}`]);
     await page.getByRole('checkbox', { name: /^Compare /u }).check();
     await button('Compare').click();
     expect(await page.getByLabel('Two runs').innerText()).toMatch(/nodes\s+5\s+[23].*findings\s+none\s+one candidate/su);

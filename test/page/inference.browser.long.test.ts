@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import type { Browser, Locator, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { chromiumPath, launchChromium, openPage } from '../report/chromium.ts';
+import { patiently } from '../support/patience.ts';
 import { ExplorerFolder } from '../support/served-explorer.ts';
 import type { ServedExplorer } from '../support/served-explorer.ts';
 
-const patience = { timeout: 600_000 };
 const phones = readFileSync(new URL('../../scenarios/model-on-phones.yaml', import.meta.url), 'utf8');
 const endless = `name: endless
 about: One server answers a request every three seconds.
@@ -60,13 +60,13 @@ describe.skipIf(chromiumPath === undefined)('inference in the explorer (needs Ch
     expect(await rowOf('layer-server-01').innerText()).toContain('convicted');
     expect(await rowOf('layer-server-02').innerText()).toMatch(/down\s+\d+ %\s+\d+ °C/u);
     await pieces().first().click();
-    await expect.poll(() => pieces().count(), patience).toBeLessThan(count);
+    await expect.poll(() => pieces().count(), patiently).toBeLessThan(count);
     await rowOf('layer-server-02').getByRole('img', { name: 'holds 4 to 7' }).waitFor();
     await page.getByLabel('Time of the replay').press('Home');
-    await expect.poll(() => pieces().count(), patience).toBe(0);
+    await expect.poll(() => pieces().count(), patiently).toBe(0);
     await page.getByLabel('Speed').selectOption('4');
     await button('Play').click();
-    await expect.poll(() => pieces().count(), patience).toBe(count);
+    await expect.poll(() => pieces().count(), patiently).toBe(count);
   });
 
   it('runs the scenario in the browser to the trace of Node, and shows the tokens of a branch', async () => {
@@ -81,14 +81,14 @@ describe.skipIf(chromiumPath === undefined)('inference in the explorer (needs Ch
     await button('Inference').click();
     await page.getByLabel('Shown run').selectOption({ index: 1 });
     await page.getByLabel('Time of the replay').press('End');
-    await expect.poll(async () => (await pieces().allTextContents()).join(''), patience).toBe(text);
+    await expect.poll(async () => (await pieces().allTextContents()).join(''), patiently).toBe(text);
   });
 
   it('follows a live run', async () => {
     onTestFinished(folder.begin('endless', '--world', 'memory', '--no-report'));
     const headers = { authorization: `Bearer ${new URL(served.address).searchParams.get('token')}` };
     const listed = async (): Promise<string> => (await fetch(new URL('/api/runs', served.address), { headers })).text();
-    await expect.poll(listed, patience).toContain('endless/');
+    await expect.poll(listed, patiently).toContain('endless/');
     await openTab(/endless\/[^"]+/u.exec(await listed())![0]);
     const latest = Number(/\d+/u.exec(await page.locator('.texts b').last().textContent() ?? '')![0]);
     await page.getByRole('article', { name: `request ${latest + 1} of` }).getByText('complete').waitFor();

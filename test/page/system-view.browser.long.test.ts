@@ -3,10 +3,9 @@ import type { Browser, Locator, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { chromiumPath, launchChromium, openPage } from '../report/chromium.ts';
 import { forksAndProofs } from '../support/explorer-scenarios.ts';
+import { patiently } from '../support/patience.ts';
 import { ExplorerFolder } from '../support/served-explorer.ts';
 import type { ServedExplorer } from '../support/served-explorer.ts';
-
-const patience = { timeout: 600_000 };
 
 let folder: ExplorerFolder;
 let served: ServedExplorer;
@@ -72,9 +71,9 @@ describe.skipIf(chromiumPath === undefined)('the chain in the explorer (needs Ch
 
   it('keeps its page in the address, and goes back with the browser', async () => {
     await button('Validators').click();
-    await expect.poll(() => page.url(), patience).toContain('tab=chain&page=validators');
+    await expect.poll(() => page.url(), patiently).toContain('tab=chain&page=validators');
     await button('validator-05', part('Slashings')).click();
-    await expect.poll(() => page.url(), patience).toContain('page=account/');
+    await expect.poll(() => page.url(), patiently).toContain('page=account/');
     await page.reload();
     await heading('Account validator-05');
     expect(await page.locator('.pages .facts').innerText()).toMatch(/bonded stake\s+9,500/u);

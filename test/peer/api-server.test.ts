@@ -7,6 +7,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { apiLimits, serveApi } from '../../src/peer/api-server.ts';
 import { bodyBytesMax } from '../../src/peer/routes.ts';
 import type { Call } from '../../src/peer/routes.ts';
+import { patiently } from '../support/patience.ts';
 
 type Asked = { path?: string; method?: string; headers?: OutgoingHttpHeaders; body?: string | Buffer };
 
@@ -70,7 +71,7 @@ it('limits the operations under way', async () => {
   const { promise, resolve } = Promise.withResolvers<object>();
   const { ask, call } = await served(() => promise);
   const waiting = Array.from({ length: apiLimits.operationsAtOnce }, () => ask());
-  await expect.poll(() => call.mock.calls.length, { timeout: 60_000 }).toBe(waiting.length);
+  await expect.poll(() => call.mock.calls.length, patiently).toBe(waiting.length);
   expect((await ask()).status).toBe(429);
   resolve({});
   await Promise.all(waiting);

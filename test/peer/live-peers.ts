@@ -7,12 +7,13 @@ import { main } from '../../src/cli/main.ts';
 import type { Terminal } from '../../src/cli/terminal.ts';
 import type { Json } from '../../src/peer/routes.ts';
 import type { PeerList } from '../../src/peer/views.ts';
+import { patiently } from '../support/patience.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
 export const onLoopback = ['--listen', '127.0.0.1:0'];
 
 export function eventually<Value>(read: () => Value) {
-  return expect.poll(read, { timeout: 90_000, interval: 50 });
+  return expect.poll(read, patiently);
 }
 
 /** Starts a command for the peer in a folder. The end of the test interrupts it. */

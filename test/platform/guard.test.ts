@@ -5,6 +5,7 @@ import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { patiently } from '../support/patience.ts';
 
 const module = fileURLToPath(new URL('../../src/platform/guard.ts', import.meta.url));
 
@@ -34,6 +35,6 @@ test('a process that is killed takes with it those that it guards, stopped ones 
   expect(existsSync(folder)).toBe(true);
   run.kill('SIGKILL');
   expect(await Promise.all(ended)).toEqual([[null, 'SIGKILL'], [null, 'SIGKILL']]);
-  await vi.waitUntil(() => !existsSync(folder), { timeout: 20_000 });
+  await vi.waitUntil(() => !existsSync(folder), patiently);
   expect(letGo).toMatchObject({ exitCode: null, signalCode: null });
 });

@@ -16,6 +16,7 @@ import { download } from '../../src/scenario/data/fetch/download.ts';
 import { hubFiles } from '../../src/scenario/language-models/hub.ts';
 import { readTraceSettings } from '../../src/service/trace-settings.ts';
 import { isOpen, makeCertificate, programOrSkip, startServer } from '../support/outside-programs.ts';
+import { patiently } from '../support/patience.ts';
 import { freePort } from '../support/ports.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
@@ -134,6 +135,6 @@ it('the files of a language model and the spans of a node go through the proxy',
   onTestFinished(exporter.close);
   const ids = { traceId: '1'.repeat(32), spanId: '2'.repeat(16), parentSpanId: undefined };
   exporter.push({ ...ids, name: 'step', links: [], startUs: 1, endUs: 2, attributes: {}, events: [] });
-  await vi.waitUntil(() => asked.size === 3, { timeout: 120_000 });
+  await vi.waitUntil(() => asked.size === 3, patiently);
   expect([...asked]).toEqual(['HEAD proxy', 'GET proxy', 'POST proxy']);
 });

@@ -23,4 +23,4 @@ test.skipIf(!hasSshKeygen)('a key inside the checkout, a key that others can rea
   expect(release('../key')).toMatchObject(refused('commit these changes first:\nA  edited.ts'));
   chmodSync(join(folder, 'key'), 0o640);
   expect(release('../key')).toMatchObject(refused('chmod 600'));
-}, 120_000);
+});

@@ -22,7 +22,7 @@ test('the SBOM is valid against the official schema of CycloneDX 1.6', async () 
   const validator = new JsonStrictValidator(Version.v1dot6);
   expect(await validator.validate(text)).toBeNull();
   expect(await validator.validate(text.replace('"SHA-512"', '"SHA-511"'))).not.toBeNull();
-}, 120_000);
+});
 
 test('its bytes depend on no order and on no development tool, and its serial number on its contents', () => {
   const reversed = Object.fromEntries(Object.entries(lock).toReversed());

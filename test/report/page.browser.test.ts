@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { patiently } from '../support/patience.ts';
 import { chromiumPath, launchChromium, openPage } from './chromium.ts';
 import { contrastOf } from './contrast.ts';
 import { record, storm } from './recorded-runs.ts';
@@ -71,7 +72,7 @@ describe.skipIf(chromiumPath === undefined)(`a report in a browser${reason}`, ()
     expect(charts.length).toBeGreaterThanOrEqual(12);
     expect(charts.filter(({ isInteractive, marks }) => !isInteractive || marks === 0)).toEqual([]);
     await page.locator('#chart-traffic-by-kind .mark-rect path').first().hover({ force: true });
-    await expect.poll(() => page.locator('.tip').innerText()).toMatch(/^kind \w+\nbytes [\d,]+\nframes/u);
+    await expect.poll(() => page.locator('.tip').innerText(), patiently).toMatch(/^kind \w+\nbytes [\d,]+\nframes/u);
     expectSilence();
   });
 
@@ -85,9 +86,9 @@ describe.skipIf(chromiumPath === undefined)(`a report in a browser${reason}`, ()
     await page.keyboard.down('Shift');
     await page.mouse.wheel(0, -400);
     await page.keyboard.up('Shift');
-    await expect.poll(ticks).not.toBe(before);
+    await expect.poll(ticks, patiently).not.toBe(before);
     await chart.dblclick({ position: { x: 500, y: 30 } });
-    await expect.poll(ticks).toBe(before);
+    await expect.poll(ticks, patiently).toBe(before);
     expectSilence();
   });
 
@@ -105,7 +106,7 @@ describe.skipIf(chromiumPath === undefined)(`a report in a browser${reason}`, ()
   it('copies its line to paste, from a file', async () => {
     const button = page.locator('button[data-copy]');
     await button.click();
-    await expect.poll(() => button.innerText()).toBe('Copied');
+    await expect.poll(() => button.innerText(), patiently).toBe('Copied');
     await page.evaluate(() => {
       const field = document.createElement('textarea');
       document.body.append(field);
@@ -142,7 +143,7 @@ describe.skipIf(chromiumPath === undefined)(`a report that is looked at${reason}
 
   it('fits a narrow window, and paper', async () => {
     await page.setViewportSize({ width: 390, height: 800 });
-    await expect.poll(() => page.evaluate(() => document.documentElement.scrollWidth)).toBeLessThanOrEqual(390);
+    await expect.poll(() => page.evaluate(() => document.documentElement.scrollWidth), patiently).toBeLessThanOrEqual(390);
     await page.setViewportSize(wide);
     const pdf = await page.pdf({ format: 'A4' });
     expect(pdf.subarray(0, 5).toString()).toBe('%PDF-');

@@ -14,7 +14,7 @@ beforeAll(async () => {
 afterAll(() => client.close());
 
 it('nodes of a live run are heard while they run, and their states are folded from their journals', async () => {
-  const set = ['network.loss=0%', 'faults.crack.at=200ms', 'faults.crack.for=100ms'];
+  const set = ['faults.crack.at=200ms', 'faults.crack.for=100ms'];
   const body = { file: 'scenarios/ring.yaml', world: 'memory', set };
   const started = await client.json<Job>('jobs', { method: 'POST', body });
   const heard: { node: string; isRunning: boolean }[] = [];

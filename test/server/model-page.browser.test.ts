@@ -7,6 +7,7 @@ import { serveModel } from '../../src/server/model-server.ts';
 import type { ModelServer } from '../../src/server/model-server.ts';
 import { chromiumPath, launchChromium, openPage } from '../report/chromium.ts';
 import { contrastOf } from '../report/contrast.ts';
+import { patiently } from '../support/patience.ts';
 
 const reason = chromiumPath === undefined ? ' (skipped: no Chromium was found; ORRERY_CHROMIUM names one)' : '';
 
@@ -69,7 +70,7 @@ describe.skipIf(chromiumPath === undefined)(`a model in a browser${reason}`, () 
   it('fits a narrow window', async () => {
     await page.setViewportSize({ width: 390, height: 800 });
     await page.goto(`${server.address}0/1/0`);
-    await expect.poll(() => page.evaluate(() => document.documentElement.scrollWidth)).toBeLessThanOrEqual(390);
+    await expect.poll(() => page.evaluate(() => document.documentElement.scrollWidth), patiently).toBeLessThanOrEqual(390);
     await page.setViewportSize({ width: 1_200, height: 900 });
   });
 });

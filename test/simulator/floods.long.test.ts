@@ -13,11 +13,11 @@ describe('a flooded committee', () => {
       expect(guarded).toBeGreaterThanOrEqual(0.95);
       expect(unguarded).toBeLessThan(0.95);
     }), { numRuns: 2, endOnFailure: true });
-  }, 600_000);
+  });
 
   it('cannot withstand more connections than it has the time to refuse', async () => {
     await fc.assert(fc.asyncProperty(seeds, async (seed) => {
       expect(await serviceOf(seed, onlyFlood('dials', [30_000, 8]))).toBeLessThan(0.95);
     }), { numRuns: 1, endOnFailure: true });
-  }, 600_000);
+  });
 });

@@ -11,7 +11,7 @@ describe('all ten floods at once', () => {
       expect(await serviceOf(seed)).toBeGreaterThanOrEqual(0.95);
       expect(await serviceOf(seed, 'network.guarded=false')).toBeLessThan(0.5);
     }), { numRuns: 1, endOnFailure: true });
-  }, 120_000);
+  });
 
   it('go on alike from a checkpoint', () => {
     const faults = floodKinds.map((kind): Fault => ({
@@ -22,5 +22,5 @@ describe('all ten floods at once', () => {
     const [whole, resumed] = [simulate(simulation), simulate({ ...simulation, restoreAfter: 250 })];
     expect([resumed.trace, resumed.rejected]).toEqual([whole.trace, whole.rejected]);
     expect(Object.keys(whole.rejected)).toEqual(expect.arrayContaining(['greylisted', 'stranger', 'tooLarge', 'badSignature']));
-  }, 120_000);
+  });
 });

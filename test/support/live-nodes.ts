@@ -12,11 +12,16 @@ import { seedKey } from '../../src/kernel/draws.ts';
 import { makeNodeId } from '../../src/kernel/ids.ts';
 import type { NodeId } from '../../src/kernel/ids.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
-import type { Medium, TransportOptions } from '../../src/node/transport/options.ts';
+import type { Medium, TransportLimits, TransportOptions } from '../../src/node/transport/options.ts';
 import { startTransport } from '../../src/node/transport/start-transport.ts';
 import type { ArrivedFrame, Peer, Transport } from '../../src/node/transport/transport.ts';
 import { ed25519Node } from '../../src/platform/ed25519.ts';
 import { freePort } from './ports.ts';
+
+/** Time-outs that a busy machine does not reach. A test that waits for one of them sets it. */
+const patientLimits: Partial<TransportLimits> = {
+  dialTimeoutMs: 120_000, handshakeTimeoutMs: 120_000, keepAliveTimeoutMs: 120_000,
+};
 
 /** The secrets of test nodes: anybody can work them out. */
 export const secretOf = (node: NodeId): Uint8Array => sha256Node(encode(['a test node', node]));
@@ -114,6 +119,7 @@ export class LiveNodes {
         node.wake();
       },
       ...changes,
+      limits: { ...patientLimits, ...changes.limits },
     });
     onTestFinished(() => node.transport.abort());
     return node;

@@ -187,9 +187,9 @@ const links: readonly TransportCase[] = [
 const stillness: readonly TransportCase[] = [
   {
     name: 'takes nothing while it stands still, and everything in order when it goes on',
-    nodes: 2,
+    nodes: 4,
     run: async (nodes) => {
-      const [a, b] = (await nodes.startAll()) as [LiveNode, LiveNode];
+      const [a, b, c, d] = (await nodes.startAll()) as [LiveNode, LiveNode, LiveNode, LiveNode];
       a.send(b.id, 0);
       await b.until(() => b.arrived.length === 1);
       b.transport.pause();
@@ -197,8 +197,12 @@ const stillness: readonly TransportCase[] = [
       const fetched = a.transport.fetch(b.id, [blob]);
       for (const index of upTo(3_000).slice(1)) a.send(b.id, index);
       for (const large of upTo(100)) a.send(b.id, `${large}`.padEnd(60_000), 'other');
-      const soon = new Promise((resolve) => setTimeout(resolve, 300, 'nothing'));
-      expect(await Promise.race([soon, fetched, b.until(() => b.arrived.length > 1)])).toBe('nothing');
+      // Two other nodes begin later and have more to do: they connect, talk and fetch a larger blob.
+      c.send(d.id, 0);
+      const sentinel = d.until(() => d.arrived.length === 1)
+        .then(() => c.transport.fetch(d.id, [d.blobs.put(new Uint8Array(500_000))]))
+        .then(() => 'nothing');
+      expect(await Promise.race([sentinel, fetched, b.until(() => b.arrived.length > 1)])).toBe('nothing');
       b.transport.resume();
       await fetched;
       await b.until(() => b.arrived.length === 3_100);
@@ -237,7 +241,12 @@ const stillness: readonly TransportCase[] = [
       await c.until(() => c.happened.length === 1);
       expect([a.happened, c.happened]).toEqual([[`up ${b.id}`, `down ${b.id} keepAlive`], [`down ${b.id} timeout`]]);
       b.transport.resume();
-      c.send(b.id, 'there you are');
+      // On a busy machine, the short time-out may also end a dial that is answered.
+      while (!c.happened.includes(`up ${b.id}`)) {
+        const known = c.happened.length;
+        c.send(b.id, 'there you are');
+        await c.until(() => c.happened.length > known);
+      }
       await b.until(() => b.arrived.length === 2);
       expect(saidTo(b)).toEqual(['hello', 'there you are']);
     },

@@ -32,6 +32,14 @@ export interface FunctionFact extends NamedFact {
   readonly lineCount: number;
 }
 
+/** A call; its name is the text before the arguments. */
+export interface CallFact extends NamedFact {
+  /** The text of each argument. */
+  readonly args: readonly string[];
+  /** Whether a loop that ends on a condition surrounds it: `while`, `do` or `for (;;)`. */
+  readonly isInLoop: boolean;
+}
+
 export interface ParsedSource extends SourceFile {
   readonly imports: readonly ImportFact[];
   /** Identifiers that stand for a value or type, not those that only name a property. */
@@ -43,6 +51,7 @@ export interface ParsedSource extends SourceFile {
   /** `**`, `async`, `await`, `export default` and `export *`. */
   readonly constructs: readonly NamedFact[];
   readonly functions: readonly FunctionFact[];
+  readonly calls: readonly CallFact[];
   /** Relative paths in strings and templates, such as those of worker threads. */
   readonly paths: readonly NamedFact[];
   readonly comments: readonly NamedFact[];
@@ -58,16 +67,27 @@ interface Facts {
   readonly constructs: NamedFact[];
   readonly functions: FunctionFact[];
   readonly paths: NamedFact[];
+  readonly calls: CallFact[];
 }
 
 type LineOf = (offset: number) => number;
+
+/** Where the walk of a file stands. */
+interface Place {
+  readonly text: string;
+  readonly lineOf: LineOf;
+  readonly isInLoop: boolean;
+}
 
 /** Parses a file; what cannot be parsed gives `errors` and no facts. */
 export function parseSource({ path, text }: SourceFile): ParsedSource {
   const result = parseSync(path, text);
   const lineOf = lineFinder(text);
-  const facts: Facts = { imports: [], names: [], members: [], keys: [], constructs: [], functions: [], paths: [] };
-  if (result.errors.length === 0) visit(result.program as unknown as SyntaxNode, undefined, facts, lineOf);
+  const facts: Facts = {
+    imports: [], names: [], members: [], keys: [], constructs: [], functions: [], paths: [], calls: [],
+  };
+  const place = { text, lineOf, isInLoop: false };
+  if (result.errors.length === 0) visit(result.program as unknown as SyntaxNode, undefined, facts, place);
   return {
     path,
     text,
@@ -93,16 +113,21 @@ function lineFinder(text: string): LineOf {
   };
 }
 
-function visit(node: SyntaxNode, parent: SyntaxNode | undefined, facts: Facts, lineOf: LineOf): void {
+const loopTypes = new Set(['WhileStatement', 'DoWhileStatement', 'ForStatement']);
+
+function visit(node: SyntaxNode, parent: SyntaxNode | undefined, facts: Facts, place: Place): void {
+  const { lineOf } = place;
   collectImport(node, facts, lineOf);
   collectConstruct(node, facts, lineOf);
   collectName(node, facts, lineOf);
   collectFunction(node, parent, facts, lineOf);
+  collectCall(node, facts, place);
+  const inside = loopTypes.has(node.type) ? { ...place, isInLoop: true } : place;
   const onlyNames = namesOnly(node);
   for (const [field, value] of Object.entries(node)) {
     if (field === onlyNames) continue;
     const children: readonly unknown[] = Array.isArray(value) ? value : [value];
-    for (const child of children) if (isNode(child)) visit(child, node, facts, lineOf);
+    for (const child of children) if (isNode(child)) visit(child, node, facts, inside);
   }
 }
 
@@ -176,6 +201,13 @@ function collectName(node: SyntaxNode, facts: Facts, lineOf: LineOf): void {
     const key = nameOf(node['key']);
     if (key !== undefined) facts.keys.push({ name: key, line });
   }
+}
+
+function collectCall(node: SyntaxNode, facts: Facts, { text, lineOf, isInLoop }: Place): void {
+  if (node.type !== 'CallExpression') return;
+  const textOf = ({ start, end }: SyntaxNode): string => text.slice(start, end);
+  const args = (node['arguments'] as readonly SyntaxNode[]).map(textOf);
+  facts.calls.push({ name: textOf(node['callee'] as SyntaxNode), line: lineOf(node.start), args, isInLoop });
 }
 
 const functionTypes = new Set(['FunctionDeclaration', 'FunctionExpression', 'ArrowFunctionExpression']);

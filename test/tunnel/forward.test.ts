@@ -9,12 +9,12 @@ import { endpointOf, loadEnd } from '../../src/tunnel/configuration.ts';
 import { initTunnel } from '../../src/tunnel/init.ts';
 import { serveTunnel } from '../../src/tunnel/server.ts';
 import { editConfiguration, withPort } from '../support/live-tunnel.ts';
+import { patiently } from '../support/patience.ts';
 import { freePort } from '../support/ports.ts';
 import { randomBytes } from '../support/random.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const host = '127.0.0.1';
-const patiently = { timeout: 500_000, interval: 10 };
 
 async function startTunnel(words: object = {}) {
   const folder = temporaryFolder();

@@ -133,4 +133,4 @@ test('chat-through-storms, at a small size, passes between processes over TCP', 
   writeFileSync(join(place, 'storms.yaml'), stringify({ ...storms, ...changes }));
   expect(endOf(await runInWorld(join(place, 'storms.yaml'), { world: 'tcp', pack: 1, place }))).toBe('pass');
   expect(filesWith(place, Buffer.from('in confidence')).filter((path) => !/\/vault[^/]*$/u.test(path))).toEqual([]);
-}, 300_000);
+});

@@ -6,12 +6,16 @@ import type { Inevitability } from '../../../src/analysis/explain/inevitable.ts'
 import { Redraws } from '../../../src/analysis/explain/redraws.ts';
 import { explained, lentTwice, subjectOf } from '../../support/lease-run.ts';
 
-async function courseWith(jobs: number, signal = new AbortController().signal): Promise<Inevitability | undefined> {
+async function courseWith(jobs: number, interruptAfterRuns = Infinity): Promise<Inevitability | undefined> {
+  const interruption = new AbortController();
+  const onProgress = (made: number): void => {
+    if (made >= interruptAfterRuns) interruption.abort();
+  };
   const { scenario, file, roleFiles } = await subjectOf(lentTwice);
   const explanation = await explained(lentTwice);
   const { finding, shape } = explanation;
   const asked = { scenario, file, roleFiles, dataFolder: undefined, finding, shape };
-  const runs = new Redraws({ ...asked, redraws: 8, jobs, signal, onProgress: () => {} });
+  const runs = new Redraws({ ...asked, redraws: 8, jobs, signal: interruption.signal, onProgress });
   try {
     const path = causalPath(explanation);
     return await inevitability({ path, failedAt: finding.at, moments: 8, probe: (at) => runs.at(at) });
@@ -26,8 +30,8 @@ it('one process and two find the same course, and the crash after which it was c
   expect(two).toEqual(one);
   expect(one?.certainAfter).toMatchObject({ node: 'lease-keeper-00', words: 'fault crash' });
   expect(one?.curve[0]?.estimate.mean).toBeLessThan(1);
-}, 120_000);
+});
 
 it('an interruption ends it, and leaves no process', async () => {
-  expect(await courseWith(2, AbortSignal.timeout(1_500))).toBeUndefined();
-}, 60_000);
+  expect(await courseWith(2, 1)).toBeUndefined();
+});

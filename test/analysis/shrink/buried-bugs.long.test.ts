@@ -10,4 +10,4 @@ it.each([1, 2, 3, 4, 5, 6, 7, 8, 9, 10])('bug %i is found under its forty faults
   const seconds = (user + system) / 1_000_000;
   process.stdout.write(`bug ${number}: ${tries} runs, ${seconds.toFixed(1)} s\n`);
   expect(seconds).toBeLessThan(60);
-}, 120_000);
+});

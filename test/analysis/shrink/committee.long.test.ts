@@ -64,4 +64,4 @@ it.each([
     return;
   }
   expect.fail(`none of ${seedsMax} seeds breaks "${property}"`);
-}, 300_000);
+});

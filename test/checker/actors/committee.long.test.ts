@@ -27,7 +27,7 @@ describe('one round of the smallest committee', () => {
     expect(explored.end).toBe('complete');
     expect([...explored.found.keys()]).toEqual(['the client has its model']);
     process.stdout.write(`${explored.unique} states with a crash of ${crashing.join() || 'nobody'}\n`);
-  }, 120_000);
+  });
 
   it('shows that a repeated update is counted twice, where that is planted', () => {
     const countingAgain = altered<AggregatorContext, AggregatorEvent>(takeUpdate, (honestly, { context, event }) => {
@@ -42,5 +42,5 @@ describe('one round of the smallest committee', () => {
     const explored = exploreSystem(smallCommittee({ budgets: { firings: 2 } }, [planted]), { statesMax });
     expect(explored.end).toBe('violation');
     expect([...explored.found.keys()]).toContain('every counted update was sent for that round by an admitted worker, once');
-  }, 120_000);
+  });
 });

@@ -21,7 +21,7 @@ it('the rehearsal needs no flags, and a part of the checklist never says go', as
     .toMatchObject({ exitCode: 0, stdout: expect.stringMatching(/^passed +simulation .*light-client=2.*\nready=partial passed=2 /mu) });
   expect(await run('ready', '.', '--only', 'soak')).toMatchObject({ exitCode: 20, stdout: expect.stringContaining('ready=no-go') });
   expect(await run('ready', '.', '--only', 'helth')).toMatchObject({ exitCode: 2 });
-}, 120_000);
+});
 
 it('ready and status show the token to a server that limits callers without it', async () => {
   const { network, run } = await deployed();

@@ -36,7 +36,7 @@ async function until(holds: () => Promise<boolean>): Promise<void> {
   while (!(await holds())) await sleep(200);
 }
 
-it('a live server is paid once for a request, although it is killed while it holds the receipt', { timeout: 240_000 }, async () => {
+it('a live server is paid once for a request, although it is killed while it holds the receipt', async () => {
   const folder = temporaryFolder();
   const orrery = (...words: string[]) => orreryHere(words, { folder });
   writeFileSync(join(folder, 'paid.yaml'), JSON.stringify(scenario));

@@ -11,6 +11,7 @@ import { openNodeFolder } from '../../../src/node/storage/open-node-folder.ts';
 import { readVaultFile } from '../../../src/node/storage/vault-file.ts';
 import type { Transport } from '../../../src/node/transport/transport.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
+import { patiently } from '../../support/patience.ts';
 import { filesWith } from '../../support/secret-search.ts';
 import { signerOf } from '../../support/signatures.ts';
 import { calmNetwork } from '../../support/sim-world.ts';
@@ -83,7 +84,7 @@ test('a stalled disk holds back the rest of the step, and later inputs', async (
   const node = await started(path, counter);
   node.obey({ kind: 'disk', fault: 'stall', disk: { stall: true } });
   const outcomes = [node.operate('atOnce', {}), node.operate('count', {})];
-  await expect.poll(() => counterIn(path), { timeout: 20_000 }).toBe(1_000);
+  await expect.poll(() => counterIn(path), patiently).toBe(1_000);
   expect(await Promise.race([...outcomes, new Promise((resolve) => void setImmediate(resolve, 'held'))])).toBe('held');
   node.obey({ kind: 'disk', fault: 'stall', disk: null });
   expect(await Promise.all(outcomes)).toEqual([{ result: 'early' }, { result: 2_000 }]);

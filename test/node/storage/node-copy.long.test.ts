@@ -19,4 +19,4 @@ it('a copy of a node that writes without a pause has the records and the vault o
     child.kill('SIGKILL');
     await once(child, 'exit');
   }
-}, 300_000);
+});

@@ -40,17 +40,19 @@ it.each([
   const a = await nodes.start(0);
   const chatterbox = await rawPeer('peer-01');
   const ended = Promise.withResolvers<string>();
+  const fetched = Promise.withResolvers<void>();
   await chatterbox.node.handle('/orrery/blobs/1', async (stream) => {
     stream.addEventListener('close', () => ended.resolve(stream.status));
     for (const length of lengths) {
       if (stream.status === 'open') stream.send(joinPieces([new Uint8Array(length)]));
-      await new Promise((resolve) => setTimeout(resolve, 50));
+      if (length === 1_000) await fetched.promise;
     }
   });
   await chatterbox.connect(a.transport.addresses[0]!);
   await a.until(() => a.happened.length === 1);
   const zeros = new BlobStore(sha256Node).put(new Uint8Array(1_000));
   await a.transport.fetch('peer-01', [zeros]).catch(() => {});
+  fetched.resolve();
   expect(await ended.promise).toBe('reset');
   expect(a.blobs.has(zeros)).toBe(lengths[0] === 1_000);
 });

@@ -2,6 +2,7 @@
 import { expect, it, vi } from 'vitest';
 import { LiveNodes, withoutAddresses } from '../../support/live-nodes.ts';
 import type { LiveNode } from '../../support/live-nodes.ts';
+import { patiently } from '../../support/patience.ts';
 
 const others = 70;
 
@@ -28,7 +29,7 @@ it(`one relay carries ${others} connections from one node and ${others} to anoth
   const started: LiveNode[] = [];
   for (let index = 1; index < 3 + others; index += 1) {
     const node = await nodes.start(index, hidden);
-    await vi.waitUntil(() => node.transport.addresses.length > 0, { timeout: 120_000, interval: 5 });
+    await vi.waitUntil(() => node.transport.addresses.length > 0, patiently);
     started.push(node);
   }
   const [caller, called] = started.splice(0, 2) as [LiveNode, LiveNode];

@@ -10,8 +10,8 @@ import { askOnce } from '../../../bench/abuse/loads.ts';
 import { GatedServer, bearerOf, callerByToken } from '../../../src/platform/http/gated-server.ts';
 import type { HttpReason } from '../../../src/platform/http/gated-server.ts';
 import type { HttpSettings } from '../../../src/platform/http/limits.ts';
+import { patiently } from '../../support/patience.ts';
 
-const patiently = { timeout: 60_000 };
 const job = { path: '/job', headers: { authorization: 'Bearer right' } };
 
 async function served(settings: HttpSettings) {

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { livingOwner, lockFileName, writeLock } from '../../../src/node/storage/lock.ts';
 import { RunPlace } from '../../../src/run/folder/place.ts';
+import { patiently } from '../../support/patience.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 /** A folder that looks as if a process had been writing a run in it. */
@@ -60,11 +61,11 @@ describe('the lock of a run', () => {
     const [said] = (await once(parent.stdout, 'data')) as [Buffer];
     const child = Number(said.toString());
     // As long as it is a shell, it asks.
-    await vi.waitUntil(() => readFileSync(`/proc/${parent.pid}/comm`, 'utf8').trim() === 'sleep');
+    await vi.waitUntil(() => readFileSync(`/proc/${parent.pid}/comm`, 'utf8').trim() === 'sleep', patiently);
     const root = lockedBy(child, null);
     expect(livingOwner(join(root, 'run.tmp'))).toMatchObject({ pid: child });
     process.kill(child, 'SIGKILL');
-    await vi.waitUntil(() => / Z /u.test(readFileSync(`/proc/${child}/stat`, 'utf8')));
+    await vi.waitUntil(() => / Z /u.test(readFileSync(`/proc/${child}/stat`, 'utf8')), patiently);
     expect(livingOwner(join(root, 'run.tmp'))).toBeUndefined();
   });
 

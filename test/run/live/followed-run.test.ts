@@ -11,8 +11,9 @@ import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 test('what it tells is all that the nodes have written, in order of time', async () => {
   const run = join(temporaryFolder(), 'run');
-  const sizes = ['ring.tokens=4', 'ring.laps=150', 'nodes.ring-member=2', 'network.loss=2%', 'ring.repeatAfter=5ms', 'faults=[]'];
-  const set = sizes.flatMap((one) => ['--set', one]);
+  const sizes = ['ring.tokens=4', 'ring.laps=150', 'nodes.ring-member=2', 'faults=[]'];
+  // The example expects a repeated token, and a live network loses none.
+  const set = [...sizes, 'expect=[{ sometimes: token-taken }, { eventually: every token came home }]'].flatMap((one) => ['--set', one]);
   const ended = await command('run', 'examples/ring/lossy-ring.yaml', '--world', 'memory', '--no-report', '--out', run, ...set);
   expect(ended, ended.words).toMatchObject({ exitCode: 0 });
   const lengths = new Map<string, number>();

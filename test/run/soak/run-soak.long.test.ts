@@ -7,10 +7,11 @@ import { journalPath } from '../../../src/node/storage/journals.ts';
 import { readLines } from '../../../src/run/soak/soak-files.ts';
 import type { SoakVerdict } from '../../../src/run/soak/soak-verdict.ts';
 import { orreryHere } from '../../support/orrery-here.ts';
+import { patienceMs } from '../../support/patience.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const roles = fileURLToPath(new URL('./planted-soak.ts', import.meta.url));
-const waiting = { timeout: 500_000, interval: 200 };
+const patiently = { timeout: patienceMs, interval: 200 };
 
 function scenario(folder: string, role: string, count: number): string {
   const cast = { roles: { [role]: roles }, nodes: { [role]: count } };
@@ -56,9 +57,9 @@ test('faults restart a node but never the first, and an interrupted soak is judg
   };
   try {
     const secondLife = journalPath(join(out, 'networks', 'steady', 'nodes', 'steady-01'), 1);
-    await expect.poll(() => existsSync(secondLife), waiting).toBe(true);
+    await expect.poll(() => existsSync(secondLife), patiently).toBe(true);
     const { length } = await lives();
-    await expect.poll(async () => (await lives()).length, waiting).toBeGreaterThan(length);
+    await expect.poll(async () => (await lives()).length, patiently).toBeGreaterThan(length);
     const meanwhile = await orreryHere(['soak', '--judge', out], { folder });
     expect(meanwhile.stderr).toContain('inconclusive: the soak is still running');
   } finally {

@@ -5,6 +5,7 @@ import { expect, it, vi } from 'vitest';
 import { DownloadInterrupted } from '../../../src/scenario/data/fetch/download.ts';
 import { openModel } from '../../../src/scenario/language-models/open-model.ts';
 import type { OpenOptions } from '../../../src/scenario/language-models/open-model.ts';
+import { patiently } from '../../support/patience.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { beginning, file, serve, status } from '../data/fetch/file-server.ts';
 import type { Answer } from '../data/fetch/file-server.ts';
@@ -106,7 +107,7 @@ it('keeps an interrupted or cut download apart, and continues it', async () => {
   const interruption = new AbortController();
   const interrupted = firstBlock({ ...options(), signal: interruption.signal });
   const hasBegun = (): boolean => weightFiles().some((name) => readFileSync(join(folder, name)).length === 1_000);
-  await vi.waitUntil(() => existsSync(folder) && hasBegun(), { timeout: 60_000 });
+  await vi.waitUntil(() => existsSync(folder) && hasBegun(), patiently);
   interruption.abort();
   await expect(interrupted).rejects.toBeInstanceOf(DownloadInterrupted);
   await expect(firstBlock(options())).rejects.toThrow('model.safetensors could not be fetched in 2 attempts');

@@ -7,6 +7,7 @@ import type { CarrierName, Certificate, DialOptions, ListenOptions, Refusal } fr
 import { makeCertificate } from '../../../src/tunnel/carriers/certificate.ts';
 import { dial } from '../../../src/tunnel/carriers/dial.ts';
 import { listen } from '../../../src/tunnel/carriers/listen.ts';
+import { patienceMs } from '../../support/patience.ts';
 import { randomBytes } from '../../support/random.ts';
 
 /** All tests of a process that look like a browser must trust this one: impit keeps the first that it is given. */
@@ -48,6 +49,7 @@ export async function serve(carrier: CarrierName, options: Partial<ListenOptions
     },
     refused: (reason) => events.emit(reason, refusals.push(reason)),
     ...options,
+    limits: { openMs: patienceMs, ...options.limits },
   });
   onTestFinished(() => listener.close());
   const served: Served = {
@@ -61,7 +63,8 @@ export async function serve(carrier: CarrierName, options: Partial<ListenOptions
       return pipes.get(key)!;
     },
     dial: async (own = {}, address = listener.address) => {
-      const pipe = await dial(address, { ticket: validTicket(), trust: certificate.cert, limits: { openMs: 600_000 }, ...usual, ...own });
+      const limits = { openMs: patienceMs };
+      const pipe = await dial(address, { ticket: validTicket(), trust: certificate.cert, limits, ...usual, ...own });
       opened.push(pipe);
       return pipe;
     },

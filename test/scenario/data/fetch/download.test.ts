@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { download, DownloadInterrupted, DownloadRefused } from '../../../../src/scenario/data/fetch/download.ts';
 import type { DownloadRequest } from '../../../../src/scenario/data/fetch/download.ts';
+import { patienceMs } from '../../../support/patience.ts';
 import { freePort } from '../../../support/ports.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 import { beginning, file, serve, status } from './file-server.ts';
@@ -20,7 +21,7 @@ async function fetchFrom(answers: readonly Answer[], change: Partial<DownloadReq
   const part = join(temporaryFolder(), 'data.part');
   const retries: string[] = [];
   const request: DownloadRequest = {
-    url: `${server.url}/data`, part, bytesMax: 60_000, attemptsMax: 3, retryMs: 1, silenceMsMax: 10_000,
+    url: `${server.url}/data`, part, bytesMax: 60_000, attemptsMax: 3, retryMs: 1, silenceMsMax: patienceMs,
     signal: new AbortController().signal, onProgress: (count) => cuts.has(count) && server.cut(),
     onRetry: (reason) => retries.push(reason), ...change,
   };

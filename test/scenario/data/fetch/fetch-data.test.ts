@@ -6,6 +6,7 @@ import { datasets } from '../../../../src/ml/data/datasets.ts';
 import { knownDataFile, knownDataFiles } from '../../../../src/scenario/data/data-catalogue.ts';
 import type { KnownDataFile } from '../../../../src/scenario/data/data-catalogue.ts';
 import { fetchDataFile } from '../../../../src/scenario/data/fetch/fetch-data.ts';
+import { patienceMs } from '../../../support/patience.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 import { beginning, file, serve } from './file-server.ts';
 import type { Answer } from './file-server.ts';
@@ -18,7 +19,7 @@ async function fetchTo(folder: string, answer: readonly Answer[], wanted: KnownD
   const server = await serve(...answer);
   const result: unknown = await fetchDataFile(wanted, {
     folder, mirror: `${server.url}/mirror/`, signal: new AbortController().signal,
-    patience: { attemptsMax: 1, retryMs: 1, silenceMsMax: 10_000 },
+    patience: { attemptsMax: 1, retryMs: 1, silenceMsMax: patienceMs },
     onProgress: (count) => count === 10 && server.cut(), onRetry: () => undefined,
   }).catch((error: unknown) => (error as Error).message);
   return { server, result };

@@ -1,0 +1,114 @@
+/** Rules against tests that fail by chance. docs/extending.md explains them under "A test". */
+import type { Finding } from './finding.ts';
+import type { CallFact, ParsedSource } from './syntax.ts';
+
+interface Rule {
+  readonly what: string;
+  readonly instead: string;
+  readonly find: (source: ParsedSource) => readonly { readonly line: number }[];
+  /** Beginnings of paths below test/ to which the rule does not apply. */
+  readonly except?: readonly string[];
+}
+
+/** These tests call every ambient API, to see it refused. */
+const tripwireTests = ['host/tripwires', 'platform/tripwires'];
+
+const testTimeoutMs = 600_000;
+const signalTimeoutMsMin = 60_000;
+
+/** The value of a number literal, or NaN. */
+const numberOf = (text: string | undefined): number => Number(text?.replaceAll('_', ''));
+
+function isDelay({ name, isInLoop }: CallFact): boolean {
+  // A loop that sleeps between its looks waits for a condition.
+  return !isInLoop && /^(?:(?:globalThis\.)?setTimeout|sleep|Atomics\.wait|\w+\.waitForTimeout)$/u.test(name);
+}
+
+function isShortTimeout({ name, args }: CallFact): boolean {
+  if (/^(?:expect\.poll|vi\.waitFor|vi\.waitUntil)$/u.test(name)) return args[1]?.includes('patiently') !== true;
+  if (name === 'AbortSignal.timeout') return numberOf(args[0]) < signalTimeoutMsMin;
+  if (!/^(?:it|test|beforeAll|beforeEach)\b/u.test(name) || args.length < 2) return false;
+  const option = /^\{.*\btimeout: ([\d_]+)/u.exec(args[1]!)?.[1];
+  return numberOf(option ?? args.at(-1)) < testTimeoutMs;
+}
+
+const clock = /\b(?:performance\.now|Date\.now|process\.hrtime(?:\.bigint)?|process\.cpuUsage)\(/u;
+
+/** Upper bounds on the reading of a clock, or on a constant that was computed from one. */
+function boundsOnTime({ calls, text }: ParsedSource): CallFact[] {
+  if (!clock.test(text)) return [];
+  const constants = [...text.matchAll(/const (\w+) = (.*)/gu)];
+  const times = new Set(constants.filter(([, , value]) => clock.test(value!)).map(([, name]) => name));
+  const bounds = calls.filter(({ name }) => /\.toBe(?:LessThan|LessThanOrEqual|CloseTo)$/u.test(name));
+  return bounds.filter(({ name }) => clock.test(name) || name.split(/\W+/u).some((word) => times.has(word)));
+}
+
+const nodeDraw = /^(?:random(?:Bytes|Int|Fill|FillSync)|getRandomValues)$/u;
+const globalDraw = /^Math\.random$|^crypto\.random(?:Bytes|Int|Fill)|\.(?:getRandomValues|resetConfigureGlobal)$/u;
+const liveWorld = /world\W{1,4}(?:memory|tcp)\b/u;
+
+const rules: readonly Rule[] = [
+  {
+    what: 'a fixed delay',
+    instead: 'wait for the condition or for a later event, or use a fake clock',
+    find: ({ calls }) => calls.filter(isDelay),
+    except: [
+      ...tripwireTests,
+      // These set the pace of traffic, and wait for no result.
+      'support/traffic/', 'support/flooding-program', 'support/hostile-peer', 'support/real-time-world',
+      'support/talking-node',
+      // These hang or stall on purpose, and a longer stall changes nothing.
+      'analysis/study/mischief', 'support/planted-trainer', 'platform/http/gated-server',
+    ],
+  },
+  {
+    what: 'a time-out that a busy machine may reach',
+    instead: 'poll with `patiently` of test/support/patience.ts, and leave a test its usual time-out',
+    find: ({ calls }) => calls.filter(isShortTimeout),
+    // Its signal ends an operation that is never answered.
+    except: ['node/host/operations'],
+  },
+  {
+    what: 'an upper bound on real time',
+    instead: 'count steps, runs or bytes, and measure speed in bench',
+    find: boundsOnTime,
+    except: tripwireTests,
+  },
+  {
+    what: 'a port that another process may take',
+    instead: 'listen on port 0, or reserve one with test/support/ports.ts',
+    find: ({ calls, functions }) => [
+      ...calls.filter(({ name, args }) => name.endsWith('.listen') && numberOf(args[0]) > 0),
+      ...functions.filter(({ name }) => /(?:free|unused|closed|spare)Ports?$/iu.test(name)),
+    ],
+    except: ['support/ports'],
+  },
+  {
+    what: 'a draw that does not follow from the seed of the tests',
+    instead: 'use test/support/random.ts',
+    find: ({ imports, members }) => [
+      ...imports.filter(({ specifier, names }) => specifier === 'node:crypto' && names.some((name) => nodeDraw.test(name))),
+      ...members.filter(({ name }) => globalDraw.test(name)),
+    ],
+    // The planted trainer has to be caught giving different results.
+    except: [...tripwireTests, 'support/planted-trainer'],
+  },
+  {
+    what: 'a live run with a setting of the network that live worlds ignore',
+    instead: 'inject a frame or link fault',
+    find: ({ calls }) => calls.filter(({ name, args }) => {
+      const body = /^(?:it|test)\b/u.test(name) ? args[1] ?? '' : '';
+      return liveWorld.test(body) && /network\.(?:loss|duplicate|reorder)=(?!0%)/u.test(body);
+    }),
+    // It prints a command, and runs none.
+    except: ['cli/lines'],
+  },
+];
+
+export function checkSteadiness(source: ParsedSource): Finding[] {
+  const file = source.path;
+  if (!file.startsWith('test/')) return [];
+  return rules
+    .filter(({ except = [] }) => !except.some((start) => file.startsWith(`test/${start}`)))
+    .flatMap(({ what, instead, find }) => find(source).map(({ line }) => ({ file, line, what, instead })));
+}
