@@ -37,9 +37,9 @@ if (majorOf(process.versions.node) >= oldestMajor) {
 
 /** Runs the command line in this process; its return value is the exit code. */
 async function runHere() {
-  // Compiled code is kept between starts, which takes off about a third of the start-up time.
+  // Node's own cache serves the loader, and the modules that the loader leaves to Node.
   module.enableCompileCache?.();
-  const path = commandLinePath();
+  const path = modulePath('cli/main');
   if (!existsSync(path)) {
     process.stderr.write(
       `This copy of Orrery was installed without being built: ${path} is missing. ` +
@@ -48,16 +48,17 @@ async function runHere() {
     process.exitCode = 2;
     return;
   }
-  const { main } = await import(pathToFileURL(path).href);
+  const { importModule } = await import(pathToFileURL(modulePath('platform/code-cache/loader')).href);
+  const { main } = await importModule(pathToFileURL(path).href);
   process.exitCode = await main(process.argv.slice(2));
 }
 
 /** The sources in a checkout; the built files where Orrery is installed, as Node reads no .ts there. */
-function commandLinePath() {
+function modulePath(name) {
   const root = dirname(dirname(launcherPath));
-  const source = join(root, 'src', 'cli', 'main.ts');
+  const source = join(root, 'src', `${name}.ts`);
   const isInstalled = root.split(/[\\/]/u).includes('node_modules');
-  return !isInstalled && existsSync(source) ? source : join(root, 'dist', 'cli', 'main.js');
+  return !isInstalled && existsSync(source) ? source : join(root, 'dist', `${name}.js`);
 }
 
 /** The Node that the optional dependency `node` brought, own or hoisted; undefined if absent or too old. */

@@ -6,13 +6,13 @@
  * specification or its tables are reported before drawing.
  */
 import { readFile } from 'node:fs/promises';
-import * as vega from 'vega';
-import * as vegaLite from 'vega-lite';
+import type { LoggerInterface, Spec } from 'vega';
 import type { TopLevelSpec } from 'vega-lite';
 import { recordsOf } from './table.ts';
 import type { Table } from '../kernel/table.ts';
 import { chartConfiguration, withColours } from './theme.ts';
 import type { ThemeName } from './theme.ts';
+import { vega, vegaLite } from './vega.ts';
 
 /** A vega-lite 6 specification, as in its file. */
 export type ChartSpecification = Readonly<Record<string, unknown>> & { readonly $schema: string };
@@ -82,10 +82,10 @@ export function withParameters(specification: ChartSpecification, values: Readon
 }
 
 /** Compiles a specification to vega, `width` pixels wide. Throws `ChartRefused` where vega-lite warns or fails. */
-export function compileChart(specification: ChartSpecification, width?: number): vega.Spec {
+export function compileChart(specification: ChartSpecification, width?: number): Spec {
   const sized = { ...specification, ...(width === undefined ? {} : { width }) } as unknown as TopLevelSpec;
   try {
-    return vegaLite.compile(sized, { config: chartConfiguration as never, logger: refusingLogger }).spec as vega.Spec;
+    return vegaLite.compile(sized, { config: chartConfiguration as never, logger: refusingLogger }).spec as Spec;
   } catch (error) {
     if (error instanceof ChartRefused) throw error;
     throw new ChartRefused(`the chart cannot be compiled: ${(error as Error).message}`);
@@ -110,7 +110,7 @@ export async function drawSvg(
  * Draws a compiled chart with CSS variables as colours, for a page that defines them. Ids inside the drawing
  * begin with `name`, so that one page can have several drawings.
  */
-export async function drawCompiled(compiled: vega.Spec, tables: ChartTables, name: string): Promise<string> {
+export async function drawCompiled(compiled: Spec, tables: ChartTables, name: string): Promise<string> {
   const view = new vega.View(vega.parse(compiled), { renderer: 'none', logLevel: vega.Error });
   try {
     for (const [table, content] of Object.entries(tables)) view.data(table, recordsOf(content));
@@ -183,7 +183,7 @@ function visit(value: unknown, look: (key: string, value: unknown) => void): voi
  * vega-lite warns when it ignores or guesses a setting, so a specification must be explicit. One warning is
  * ignored: it also appears for `fit-x`, which needs no height, in charts whose rows have heights.
  */
-const refusingLogger: vega.LoggerInterface = {
+const refusingLogger: LoggerInterface = {
   level: (() => refusingLogger) as never,
   error: (...words: readonly unknown[]) => refuse(words),
   warn: (...words: readonly unknown[]) => refuse(words),
@@ -191,7 +191,7 @@ const refusingLogger: vega.LoggerInterface = {
   debug: () => refusingLogger,
 };
 
-function refuse(words: readonly unknown[]): vega.LoggerInterface {
+function refuse(words: readonly unknown[]): LoggerInterface {
   if (String(words[0]).startsWith('Dropping "fit-y"')) return refusingLogger;
   throw new ChartRefused(`vega-lite says: ${words.join(' ')}`);
 }

@@ -1,16 +1,13 @@
 /** The scripts of a page as text: vega's bundle from its package, digests for the policy, and script elements. */
 import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
-import { createRequire } from 'node:module';
-import { dirname, join } from 'node:path';
 import { html } from 'htm/preact';
 import type { VNode } from 'preact';
+import { bundlePath } from './vega.ts';
 
 /** vega for browsers, from its package; it defines the global `vega`. */
 export async function vegaScript(): Promise<string> {
-  const require = createRequire(import.meta.url);
-  const folder = dirname(require.resolve('vega/vega-schema.json'));
-  return safeInScript(await readFile(join(folder, 'vega.min.js'), 'utf8'));
+  return safeInScript(await readFile(bundlePath('vega'), 'utf8'));
 }
 
 /**

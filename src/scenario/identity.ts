@@ -5,12 +5,13 @@
  * known before a run.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { concatBytes, toHex } from '../kernel/bytes.ts';
 import { encode } from '../kernel/codec.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { Peer } from '../node/transport/transport.ts';
+import { remembered, stampOf } from '../platform/code-cache/store.ts';
 import type { ResolvedScenario } from './resolved.ts';
 import { roleFileDigest } from './role-files.ts';
 import { sha256Node } from '../platform/sha256.ts';
@@ -23,12 +24,20 @@ let codeDigest: Uint8Array | undefined;
 /** Digest of every source file of Orrery and of the lock file, or of package.json where there is none. */
 function digestOfCode(): Uint8Array {
   if (codeDigest !== undefined) return codeDigest;
-  const files = readdirSync(sourceRoot, { recursive: true, encoding: 'utf8' }).filter((file) => /\.(?:ts|js)$/u.test(file)).sort();
-  const digests = files.map((file) => sha256Node(readFileSync(join(sourceRoot, file))));
+  const files = codeFilesIn(sourceRoot).sort();
   const lock = ['package-lock.json', 'package.json'].map((file) => join(packageRoot, file)).find(existsSync);
-  if (lock !== undefined) digests.push(sha256Node(readFileSync(lock)));
-  codeDigest = sha256Node(concatBytes(...digests));
+  if (lock !== undefined) files.push(lock);
+  const digest = (): Uint8Array => sha256Node(concatBytes(...files.map((file) => sha256Node(readFileSync(file)))));
+  codeDigest = new Uint8Array(remembered('digest of the code', files.map(stampOf).join(), digest));
   return codeDigest;
+}
+
+/** `folder` ends with a separator. */
+function codeFilesIn(folder: string): string[] {
+  return readdirSync(folder, { withFileTypes: true }).flatMap((entry) => {
+    if (entry.isDirectory()) return codeFilesIn(folder + entry.name + sep);
+    return /\.[jt]s$/u.test(entry.name) ? [folder + entry.name] : [];
+  });
 }
 
 /** `roleFiles` are the scenario's own roles, by absolute path. */

@@ -150,6 +150,7 @@ export const libraryRules: readonly LibraryRule[] = [
     allowedIn: ['src/node/', 'src/cli/', 'src/testing/schema-arbitrary.ts'],
     instead: "keep Effect's runtime in the outer layer (src/node, src/cli); import `effect/Schema` by its own path",
   },
+  { pattern: /^es-module-lexer$/u, allowedIn: ['src/platform/code-cache/translate.ts'], instead: 'read modules there' },
   { pattern: /^commander$/u, allowedIn: ['src/cli/'], instead: 'parse arguments in src/cli' },
   {
     pattern: /^yaml$/u,

@@ -1,0 +1,61 @@
+/**
+ * Compiles scripts from stored bytecode.
+ *
+ * V8 compiles a function at its first call, so bytecode is worth most when it is stored at the end of a command
+ * (https://v8.dev/blog/improved-code-caching). Only a process that met a script without bytecode stores any.
+ */
+import type { Script } from 'node:vm';
+import { hasStore, readEntry, stampOf, writeEntry } from './store.ts';
+
+const { readFileSync } = process.getBuiltinModule('node:fs');
+const { cachedDataVersionTag } = process.getBuiltinModule('node:v8');
+const vm = process.getBuiltinModule('node:vm');
+
+interface Compiled {
+  readonly script: Script;
+  readonly name: string;
+  readonly stamp: string;
+  storedBytes: number;
+}
+
+const compiled: Compiled[] = [];
+let hasMissed = false;
+
+/** Bytecode fits only one version of V8 with one set of flags. */
+const keyOf = (name: string): string => `bytecode ${cachedDataVersionTag()} ${name}`;
+
+/** The value of a script. Stack traces show `name`, and `stamp` must change with the text. Throws a `SyntaxError`. */
+export function evaluateScript(text: string, name: string, stamp: string): unknown {
+  const cachedData = readEntry(keyOf(name), stamp);
+  const script = new vm.Script(text, { filename: name, cachedData });
+  const storedBytes = script.cachedDataRejected === false ? cachedData!.length : 0;
+  compiled.push({ script, name, stamp, storedBytes });
+  if (storedBytes === 0 && hasStore && !hasMissed) {
+    hasMissed = true;
+    process.once('exit', () => compiled.forEach(storeBytecode));
+  }
+  return script.runInThisContext();
+}
+
+/** Stores the bytecode of the scripts that have none, for threads and processes that are ended from outside. */
+export function storeMissingBytecode(): void {
+  if (hasMissed) compiled.filter(({ storedBytes }) => storedBytes === 0).forEach(storeBytecode);
+}
+
+function storeBytecode(entry: Compiled): void {
+  const bytes = entry.script.createCachedData();
+  // V8 drops the bytecode of functions that have not run for a while.
+  if (bytes.length <= entry.storedBytes) return;
+  entry.storedBytes = bytes.length;
+  writeEntry(keyOf(entry.name), entry.stamp, bytes);
+}
+
+/** The exports of a library that is one UMD file. `dependencies` has what it requires, by name. */
+export function loadBundle(path: string, dependencies: Readonly<Record<string, unknown>> = {}): unknown {
+  const stamp = stampOf(path);
+  const text = `(function (module, exports, require) {${readFileSync(path, 'utf8')}\n})`;
+  const define = evaluateScript(text, path, stamp) as (...parameters: unknown[]) => void;
+  const module = { exports: {} };
+  define(module, module.exports, (name: string) => dependencies[name]);
+  return module.exports;
+}

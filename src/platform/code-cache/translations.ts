@@ -1,0 +1,58 @@
+/** Reads the translation of a module from the store, or makes it from the module's file. */
+import { evaluateScript } from './scripts.ts';
+import { remembered, stampOf } from './store.ts';
+import type * as Translator from './translate.ts';
+
+const { readFileSync } = process.getBuiltinModule('node:fs');
+const nodeModule = process.getBuiltinModule('node:module');
+const { extname, join } = process.getBuiltinModule('node:path');
+const { fileURLToPath } = process.getBuiltinModule('node:url');
+
+export type Exports = Readonly<Record<string, unknown>>;
+
+export interface TranslatedModule extends Translator.ModuleOutline {
+  /** Evaluates the module. Undefined if only Node can. */
+  readonly body: ((importer: unknown, imports: readonly Exports[]) => Exports) | undefined;
+}
+
+/** The libraries that are translated too. Each is pinned, and imports no package outside of this list. */
+export const libraries: readonly string[] = ['effect', 'commander', '@noble/ciphers', '@noble/curves', '@noble/hashes'];
+
+const translatorPath = join(import.meta.dirname, `translate${extname(import.meta.filename)}`);
+const translatorStamp = `${stampOf(translatorPath)} ${stampOf(import.meta.filename)}`;
+
+export function translatedModule(url: string): TranslatedModule {
+  let outline: Translator.ModuleOutline = { requests: [], exportNames: [], exportsVariables: false };
+  try {
+    const path = fileURLToPath(url);
+    const stamp = `${stampOf(path)} ${translatorStamp}`;
+    const entry = remembered(`script ${url}`, stamp, () => entryOf(path));
+    const lineEnd = entry.indexOf(0x0a);
+    outline = JSON.parse(entry.toString('utf8', 0, lineEnd)) as Translator.ModuleOutline;
+    return { ...outline, body: evaluateScript(entry.toString('utf8', lineEnd + 1), url, stamp) as TranslatedModule['body'] };
+  } catch {
+    // The module awaits at its top level, which Node can run; or it is missing or wrong, which Node will report.
+    return { ...outline, body: undefined };
+  }
+}
+
+let translator: typeof Translator | undefined;
+
+/** A line of JSON, then the script. */
+function entryOf(path: string): Buffer {
+  translator ??= nodeModule.createRequire(import.meta.url)(translatorPath) as typeof Translator;
+  const source = readFileSync(path, 'utf8');
+  const { outline, script } = translator.translate(path.endsWith('.ts') ? withoutTypes(source) : source);
+  return Buffer.from(`${JSON.stringify(outline)}\n${script}`);
+}
+
+/** Node's loader strips types by the same code, but its public function warns that it is experimental. */
+export function withoutTypes(source: string): string {
+  const { emitWarning } = process;
+  process.emitWarning = () => {};
+  try {
+    return nodeModule.stripTypeScriptTypes(source);
+  } finally {
+    process.emitWarning = emitWarning;
+  }
+}
