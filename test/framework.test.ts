@@ -15,7 +15,8 @@ const root = fileURLToPath(new URL('..', import.meta.url));
 
 /** What belongs to systems: their roles, protocols, live sides and verbs, and the package's entry point, which offers Raft. */
 const ofSystems = new RegExp(`^src/(?:${[
-  String.raw`index\.ts`, String.raw`client/node-client\.ts`, 'capture', 'inference', 'peer', 'tunnel',
+  String.raw`index\.ts`, String.raw`client/node-client\.ts`, String.raw`scenario/systems-on-demand\.ts`,
+  'capture', 'inference', 'peer', 'tunnel',
   'cli/(?:capture|chain|infer|launch|market|peer|privacy|receipts|serve|tunnel|vm)',
   String.raw`actors/(?:asynchronous|chain|learning|gossip|inference|market|mesh|mixnet|peers|raft|swarm|tunnels|handlers/replica\.ts)`,
   'protocols/[a-z-]+',
@@ -37,10 +38,8 @@ describe('without any system', () => {
       cpSync(join(root, 'examples', name), join(folder, 'examples', name));
     }
     symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'));
-    writeFileSync(
-      join(folder, 'src/actors/systems.ts'),
-      "import type { SystemDefinition } from './system.ts';\n\nexport const systems: readonly SystemDefinition[] = [];\n",
-    );
+    const none = "import type { SystemDefinition } from './system.ts';\n\nexport const systems: readonly SystemDefinition[] = [];\n";
+    for (const list of ['actors/systems.ts', 'scenario/systems-on-demand.ts']) writeFileSync(join(folder, 'src', list), none);
     const verbs = 'export const systemVerbs: Record<string, (...parts: unknown[]) => void> = {};\n';
     writeFileSync(join(folder, 'src/cli/system-verbs.ts'), verbs);
     writeFileSync(join(folder, 'register.yaml'), `name: register

@@ -17,16 +17,20 @@ import type { Micros } from '../kernel/time.ts';
 import type { RoleDefinition } from './define.ts';
 import type { ViewDefinition } from './system-view.ts';
 
-export interface SystemDefinition {
-  readonly name: string;
-  readonly about: string;
+export interface SystemDefinition extends SystemOutline {
   readonly roles: readonly RoleDefinition[];
   readonly adversaries?: readonly AdversaryDefinition[];
+  /** Its own tab in the explorer. */
+  readonly view?: ViewDefinition;
+}
+
+/** The part of a system that applies to any run. Every command loads it, so it must import little. */
+export interface SystemOutline {
+  readonly name: string;
+  readonly about: string;
   readonly progress?: ProgressDefinition;
   readonly leadership?: LeadershipDefinition;
   readonly report?: ReportDefinition;
-  /** Its own tab in the explorer. */
-  readonly view?: ViewDefinition;
   readonly work?: WorkDefinition;
   readonly duties?: RoleDuties;
 }

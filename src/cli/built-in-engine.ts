@@ -4,8 +4,8 @@
  * Each part is loaded at its first use: an invalid file needs no world, a simulated run needs no libp2p, and
  * neither needs the code that replays runs or draws charts.
  */
-import { systems } from '../actors/systems.ts';
 import type { ReportWriter } from '../run/result.ts';
+import { systems } from '../scenario/systems-on-demand.ts';
 import type { Engine } from './engine.ts';
 
 const writeReport: ReportWriter = async (folder, registry) => {

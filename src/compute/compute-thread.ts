@@ -5,7 +5,6 @@
  * the other side.
  */
 import { parentPort, workerData } from 'node:worker_threads';
-import { systems } from '../actors/systems.ts';
 import { present } from '../kernel/assert.ts';
 import { BlobStore, forEachBlobRef } from '../kernel/blobs.ts';
 import type { BlobRef } from '../kernel/blobs.ts';
@@ -20,23 +19,30 @@ import type { FromThread, NamedBlob, ThreadData, ToThread } from './thread-messa
 import { startBackendOnNode } from '../platform/backend.ts';
 import { availableMemoryBytes, collectGarbage } from '../platform/memory.ts';
 import { createRegistry } from '../scenario/registry.ts';
+import type { Registry } from '../scenario/registry.ts';
 import { importKnownFiles } from '../scenario/role-files.ts';
 import { sha256Node } from '../platform/sha256.ts';
+import { loadSystems } from '../scenario/needed-systems.ts';
+import { systems } from '../scenario/systems-on-demand.ts';
 
 const port = present(parentPort, 'the port of a compute thread');
-const { roleFiles, servesOneNode = false, line, servesSimulations, denseModule } = workerData as ThreadData;
+const { roleFiles, roleNames, servesOneNode = false, line, servesSimulations, denseModule } = workerData as ThreadData;
 const tell = (message: FromThread): void => port.postMessage(message);
 const garbage = new BlobGarbage(computeThreadIntervals);
 if (denseModule !== undefined) useDenseModule(denseModule);
 
-const started = (async () => {
+async function loadTasks(ofRoles?: readonly string[]): Promise<Registry['tasks']> {
   const own = await importKnownFiles(roleFiles);
   await startBackendOnNode();
-  return createRegistry(systems, own).tasks;
-})();
+  return createRegistry(await loadSystems(systems, ofRoles), own).tasks;
+}
+
+let started = loadTasks(roleNames);
 
 /** Answers one task. Its blobs are in a store of their own, which is dropped afterwards. */
 async function serve({ number, task: name, input, blobs }: ToThread): Promise<FromThread> {
+  // A later run may take this thread over, with other systems. The chain keeps the tasks in their order.
+  started = started.then((known) => (known.has(name) ? known : loadTasks()));
   let tasks;
   try {
     tasks = await started;

@@ -10,6 +10,7 @@ import { TaskCache } from './task-cache.ts';
 import type { OwnRole } from '../scenario/role-files.ts';
 import { ThreadPool } from './threads.ts';
 import { availableMemoryBytes } from '../platform/memory.ts';
+import { ownModule, threadEntry } from '../platform/own-processes.ts';
 import { sha256Node } from '../platform/sha256.ts';
 
 /** Maximum size of the task cache of one process, in bytes. */
@@ -18,11 +19,15 @@ const cacheBytesMax = 512 * 1024 * 1024;
 /** The same for a single run, which repeats only recent tasks, as when several nodes verify one result. */
 const singleRunBytesMax = 32 * 1024 * 1024;
 
-/** Threads that know the tasks of the built-in roles and of the given role files. */
-export function computeThreads(size: number, roleFiles: readonly OwnRole[], servesOneNode = false): ThreadPool {
-  // The thread's module has the same ending as this one: .ts in a checkout, .js in a package.
-  const entry = new URL(import.meta.url.endsWith('.ts') ? './compute-thread.ts' : './compute-thread.js', import.meta.url);
-  return new ThreadPool(size, entry, { roleFiles, servesOneNode });
+/** Threads that know the tasks of the built-in roles and of the given role files. See `ThreadSetup`. */
+export function computeThreads(
+  size: number,
+  roleFiles: readonly OwnRole[],
+  servesOneNode = false,
+  roleNames?: readonly string[],
+): ThreadPool {
+  const entry = threadEntry(ownModule('./compute-thread', import.meta.url));
+  return new ThreadPool(size, entry, { roleFiles, roleNames, servesOneNode });
 }
 
 interface BorrowedThreads {
@@ -40,11 +45,11 @@ let kept: { readonly key: string; readonly pool: ThreadPool } | undefined;
  * https://github.com/nodejs/node/issues/64500), so a process that runs hundreds of scenarios should end few
  * threads. `giveBack` must be called once.
  */
-export function borrowThreads(size: number, roleFiles: readonly OwnRole[]): BorrowedThreads {
+export function borrowThreads(size: number, roleFiles: readonly OwnRole[], roleNames?: readonly string[]): BorrowedThreads {
   const key = JSON.stringify([size, roleFiles]);
   const found = kept?.key === key && kept.pool.isIdle ? kept.pool : undefined;
   if (found !== undefined) kept = undefined;
-  const pool = found ?? computeThreads(size, roleFiles);
+  const pool = found ?? computeThreads(size, roleFiles, false, roleNames);
   pool.keepsProcessAlive(true);
   pool.serveSimulations();
   const giveBack = async (): Promise<void> => {

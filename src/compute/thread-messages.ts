@@ -9,6 +9,8 @@ import type { BlobLine } from './blobs-on-demand.ts';
 export interface ThreadSetup {
   /** The scenario's own roles, whose tasks run here too. */
   readonly roleFiles: readonly OwnRole[];
+  /** The roles whose systems the thread loads first; all if this is left out. */
+  readonly roleNames?: readonly string[] | undefined;
   /** Whether it computes for one live node only. */
   readonly servesOneNode?: boolean;
 }

@@ -74,7 +74,7 @@ async function configure(folder: NodeFolder, blobs: BlobStore, hasProxy: boolean
 
 export class Lives {
   readonly #options: LivesOptions;
-  readonly #pool = computeThreads(1, []);
+  readonly #pool = computeThreads(1, [], false, ['peer']);
   readonly #blobs = new BlobStore(sha256Node, limits.liveBlobBytesBeforeCollection);
   readonly #pinned: Value[] = [];
   readonly #underWay = new Set<Promise<unknown>>();

@@ -10,6 +10,7 @@ import type { SystemDefinition } from '../actors/system.ts';
 import { runFiles } from '../run/folder/place.ts';
 import { orRefuse } from '../platform/refused.ts';
 import type { ReadingWatch } from '../run/folder/trace-files.ts';
+import { loadSystems } from '../scenario/needed-systems.ts';
 import { createRegistry } from '../scenario/registry.ts';
 import type { Registry } from '../scenario/registry.ts';
 import { drawSvg } from './chart.ts';
@@ -72,7 +73,7 @@ export async function readFinishedRun(
 ): Promise<RunMaterial> {
   // A stored run may come from an untrusted source, so its role files are not executed: the report has no
   // descriptions of their observations.
-  const registry = createRegistry(systems);
+  const registry = createRegistry(await loadSystems(systems));
   const watch = onRead === undefined ? {} : { onRead };
   return readRunMaterial(folder, { registry, verifies: true, acceptPartial: wanted === 'any', ...watch });
 }

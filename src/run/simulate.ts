@@ -32,7 +32,8 @@ export async function simulateScenario(scenario: ResolvedScenario, registry: Reg
   installNodeTripwires();
   useStepper(options.stepper ?? 'compiled');
   const folder = options.folder === undefined ? undefined : takeFolder(options.folder, registry, options);
-  const { pool, giveBack } = borrowThreads(options.threads ?? availableParallelism(), ownRolesOf(scenario, options.scenarioFile));
+  const threads = options.threads ?? availableParallelism();
+  const { pool, giveBack } = borrowThreads(threads, ownRolesOf(scenario, options.scenarioFile), Object.keys(scenario.nodes));
   const answers = folder === undefined ? new AnswersInMemory() : new AnswersInFolder(folder.writtenPath);
   const program = new ProgramRunner(programOf(options.files), answers);
   try {

@@ -36,6 +36,7 @@ import { switchedIn } from './switches.ts';
 import type { Variables } from './switches.ts';
 import { recordingName } from '../simulator/recording.ts';
 import { programFileName } from '../kernel/programs.ts';
+import { isUnloaded, loadSystems, roleNamesIn } from './needed-systems.ts';
 
 export interface LoadRequest extends ResolveOptions {
   /** The path of the scenario file, as the user wrote it. */
@@ -61,7 +62,7 @@ export type Loaded =
       readonly scenario: ResolvedScenario;
       /** The scenario's own roles, and the built-in ones that it uses. */
       readonly registry: Registry;
-      /** The same with all built-in roles. */
+      /** The same with all roles of the loaded systems. */
       readonly available: Registry;
       /** The file's tree, with every change. */
       readonly root: SourceNode;
@@ -90,10 +91,30 @@ export async function loadScenario(request: LoadRequest): Promise<Loaded> {
   if (written.kind === 'refused') return written;
   const own = await loadRoles(written.root, file, new Set(givenRoles.map(({ name }) => name)));
   if (own.kind === 'refused') return own;
-  const joined = registryOf(request.systems, [...givenRoles, ...own.roles], written.root);
+  const parts = { written, roles: [...givenRoles, ...own.roles], isStored: isResolvedText(text.text) };
+  const needed = await loadSystems(request.systems, roleNamesIn(written.root));
+  const loaded = await loadAmong(needed, parts, request);
+  if (loaded.kind === 'loaded' || !needed.some(isUnloaded)) return loaded;
+  // The file may name an adversary of another system, and a message should offer the names of all.
+  return loadAmong(await loadSystems(needed), parts, request);
+}
+
+interface ScenarioParts {
+  readonly written: Extract<Opened, { kind: 'opened' }>;
+  readonly roles: readonly RoleDefinition[];
+  /** Whether the file is that of a stored run. */
+  readonly isStored: boolean;
+}
+
+async function loadAmong(
+  systems: readonly SystemDefinition[],
+  { written, roles, isStored }: ScenarioParts,
+  request: LoadRequest,
+): Promise<Loaded> {
+  const { file } = request;
+  const joined = registryOf(systems, roles, written.root);
   if (joined.kind === 'refused') return joined;
   const available = joined.registry;
-  const isStored = isResolvedText(text.text);
   const { keys, problems } = switchedIn(written.root, available, isStored ? {} : (request.variables ?? {}));
   if (problems.length > 0) return { kind: 'refused', problems };
   const opened = withChanges(written, keys.map(({ path, variable }) =>

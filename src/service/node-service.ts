@@ -67,7 +67,7 @@ export class NodeService {
     installNodeTripwires();
     this.#parts = parts;
     // One thread: nodes that share a machine share its processors.
-    this.#pool = computeThreads(1, parts.loaded.ownRoles, true);
+    this.#pool = computeThreads(1, parts.loaded.ownRoles, true, Object.keys(parts.loaded.network.scenario.nodes));
     this.#program = new ProgramRunner(parts.loaded.program);
     const exact = this.#program.beside(runnersOfOneNode(this.#pool));
     const data = { numerics: webGpuNumerics };

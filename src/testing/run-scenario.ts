@@ -6,7 +6,6 @@
  * result is that of `orrery run`.
  */
 import { join } from 'node:path';
-import { systems } from '../actors/systems.ts';
 import type { RoleDefinition } from '../actors/define.ts';
 import type { FailureShape } from '../judge/failure-shape.ts';
 import type { Finding, VerdictClass } from '../judge/verdict.ts';
@@ -24,6 +23,7 @@ import { openScenario } from '../scenario/resolve.ts';
 import { nodeAt, parseSource, plainValue } from '../scenario/source.ts';
 import { trialEnd, TrialRunner } from '../run/trial.ts';
 import { installNodeTripwires } from '../platform/tripwires.ts';
+import { systems } from '../scenario/systems-on-demand.ts';
 import type { FaultInWords } from './fault-arbitrary.ts';
 import { startLearning } from './learning.ts';
 

@@ -6,13 +6,12 @@ import { equivocator, validatorTwins } from './adversaries/two-copies.ts';
 import { contributor } from './contributor.ts';
 import { chainView } from './explorer.ts';
 import { lightClient } from './light-client.ts';
+import { chainOutline } from './outline.ts';
 import { sponsor } from './sponsor.ts';
 import { validator } from './validator.ts';
 
 export const chain: SystemDefinition = {
-  name: 'chain',
-  about: 'Validators agree on one ledger although some of them lie, and light clients verify it by proofs.',
-  duties: { committee: 'validator' },
+  ...chainOutline,
   roles: [validator, lightClient, sponsor, contributor],
   adversaries: [conflicter, equivocator, forger, forker, impersonator, nullifier, outdated, validatorTwins],
   view: chainView,

@@ -2,11 +2,8 @@
 import type { TaskDefinition } from '../../kernel/tasks.ts';
 import { sumVectorsTask } from '../../ml/tasks/sum-vectors.ts';
 import { acceptanceOf } from '../../protocols/acceptance.ts';
-import type { ProgressDefinition } from '../system.ts';
 import { roleTasks } from './tasks.ts';
 
 export const learnerTasks: readonly TaskDefinition[] = [...roleTasks, sumVectorsTask.checkedBy(acceptanceOf)];
 
-export const learnerProgress: ProgressDefinition = {
-  opened: 'round-opened', closed: 'round-finished', field: 'round', count: 'rounds', quality: 'accuracy', isTrafficInSummary: () => true,
-};
+export { learnerProgress } from './learner-progress.ts';

@@ -7,6 +7,7 @@ import { mixClient } from './client.ts';
 import { mixDirectory } from './directory.ts';
 import type { MixnetEvent } from './member.ts';
 import { mix } from './mix.ts';
+import { mixnetOutline } from './outline.ts';
 
 const mixObserver = defineRole({
   name: 'mix-observer',
@@ -18,8 +19,7 @@ const mixObserver = defineRole({
 });
 
 export const mixnet: SystemDefinition = {
-  name: 'mixnet',
-  about: 'Clients exchange Sphinx packets through layers of mixes, with random delays and cover traffic.',
+  ...mixnetOutline,
   roles: [mix, mixClient, mixDirectory, mixObserver],
   adversaries: mixnetAdversaries,
 };

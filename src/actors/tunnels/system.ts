@@ -3,13 +3,11 @@ import type { SystemDefinition } from '../system.ts';
 import { routeAdversaries } from './adversaries.ts';
 import { tunnelClient } from './client.ts';
 import { gateway } from './gateway.ts';
-import { tunnelReport } from './report.ts';
+import { tunnelsOutline } from './outline.ts';
 import { tunnelServer } from './server.ts';
 
 export const tunnels: SystemDefinition = {
-  name: 'tunnels',
-  about: 'A client chooses among routes to a server, and moves its session when one fails.',
+  ...tunnelsOutline,
   roles: [tunnelClient, tunnelServer, gateway],
   adversaries: routeAdversaries,
-  report: tunnelReport,
 };

@@ -1,6 +1,8 @@
 /** The roles that the scenarios of a hunt use: the built-in ones and those of their own files. */
 import type { RoleDefinition } from '../../actors/define.ts';
 import type { SystemDefinition } from '../../actors/system.ts';
+import { loadSystems, roleNamesIn } from '../../scenario/needed-systems.ts';
+import { openScenario } from '../../scenario/resolve.ts';
 import { importKnownFiles } from '../../scenario/role-files.ts';
 import type { HuntPlan } from './work.ts';
 
@@ -11,5 +13,10 @@ export async function rolesOfPlan(
 ): Promise<ReadonlyMap<string, RoleDefinition>> {
   const files = scenarios.flatMap(({ roleFiles }) => roleFiles);
   const own = await importKnownFiles(files);
-  return new Map([...systems.flatMap(({ roles }) => roles), ...own].map((role) => [role.name, role]));
+  const names = scenarios.flatMap(({ text, file, overrides }) => {
+    const opened = openScenario(text, file, overrides);
+    return opened.kind === 'opened' ? roleNamesIn(opened.root) : [];
+  });
+  const needed = await loadSystems(systems, names);
+  return new Map([...needed.flatMap(({ roles }) => roles), ...own].map((role) => [role.name, role]));
 }

@@ -4,7 +4,7 @@
  * Only the seed-dependent work is done for each run. The parent process has resolved the text before, so that most errors are
  * excluded.
  */
-import { systems } from '../../actors/systems.ts';
+import type { RoleDefinition } from '../../actors/define.ts';
 import { assert } from '../../kernel/assert.ts';
 import { isModulePath } from '../../kernel/modules.ts';
 import { dataFileNames, readDataFiles } from '../../scenario/data/data-files.ts';
@@ -22,16 +22,19 @@ import type { Resolution } from '../../scenario/resolve.ts';
 import { nodeAt, plainValue } from '../../scenario/source.ts';
 import type { SourceNode } from '../../scenario/source.ts';
 import { sha256Node } from '../../platform/sha256.ts';
+import { loadSystems, roleNamesIn } from '../../scenario/needed-systems.ts';
 import { refusedFigures } from './lost.ts';
 import type { RunFigures, ScenarioSource } from './process-messages.ts';
 import { programKey } from '../../scenario/programs.ts';
+import { systems } from '../../scenario/systems-on-demand.ts';
 
 export type ResolvedRun =
   | { readonly kind: 'resolved'; readonly scenario: ResolvedScenario }
   | { readonly kind: 'refused'; readonly figures: RunFigures };
 
 export class PreparedSource {
-  readonly registry: Registry;
+  registry: Registry;
+  readonly #own: readonly RoleDefinition[];
   readonly #root: SourceNode | null;
   readonly #dataFolder: string | undefined;
   readonly #file: string;
@@ -43,10 +46,11 @@ export class PreparedSource {
   private constructor(
     source: ScenarioSource,
     root: SourceNode | null,
-    registry: Registry,
+    own: readonly RoleDefinition[],
     dataFolder: string | undefined,
   ) {
-    this.registry = registry;
+    this.registry = createRegistry(systems, own);
+    this.#own = own;
     this.#dataFolder = dataFolder;
     this.#root = root;
     this.#file = source.file;
@@ -57,9 +61,20 @@ export class PreparedSource {
     const root = rootOf(source);
     const names = (source.roleNames ?? namesOfRoles(root)).filter((name) => !isModulePath(name));
     const files = names.map((name, index) => ({ name, path: source.roleFiles[index]! }));
-    const prepared = new PreparedSource(source, root, createRegistry(systems, await importKnownFiles(files)), dataFolder);
+    const prepared = new PreparedSource(source, root, await importKnownFiles(files), dataFolder);
     for (const { name, path } of files) prepared.#digests.set(name, roleFileDigest(path));
+    if (root === null) return prepared;
+    await prepared.#loadSystems(roleNamesIn(root));
+    // The text may name an adversary or a role of a system that it has no nodes of.
+    if (prepared.resolve(1).kind === 'refused') await prepared.#loadSystems();
     return prepared;
+  }
+
+  /** Adds the systems of these roles to the registry, or all systems. */
+  async #loadSystems(roleNames?: readonly string[]): Promise<void> {
+    const { systems: known, modules } = this.registry;
+    this.registry = { ...createRegistry(await loadSystems(known, roleNames), this.#own), modules };
+    this.#resolver = undefined;
   }
 
   /** The roles with one of them altered. The latest mutant is kept, since its seeds come one after another. */
@@ -78,8 +93,11 @@ export class PreparedSource {
     return { kind: 'refused', figures: refusedFigures(resolution.problems.map(problemText).join('; '), 0) };
   }
 
-  /** Imports the modules that a scenario names. They may differ between the cells of a study. */
+  /** Imports the systems and modules that a scenario names. They may differ between the cells of a study. */
   async importModules(scenario: ResolvedScenario): Promise<void> {
+    const roleNames = Object.keys(scenario.nodes);
+    if (roleNames.some((name) => !this.registry.roles.has(name))) await this.#loadSystems(roleNames);
+    if (scenario.wrap.some(({ as }) => !this.registry.adversaries.has(as))) await this.#loadSystems();
     const files = ownRolesOf(scenario, this.#file).filter(({ name }) => !this.#digests.has(name));
     await importKnownFiles(files, this.registry.modules);
     for (const { name, path } of files) this.#digests.set(name, roleFileDigest(path));

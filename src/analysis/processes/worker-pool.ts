@@ -6,13 +6,11 @@
  * Results do not depend on which process executes which run. Work is pulled from a source one run at a time, so the source may be
  * endless or remote.
  */
-import { fork } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
-import { getCompileCacheDir } from 'node:module';
 import { finished } from 'node:stream';
-import { fileURLToPath } from 'node:url';
 import { assert } from '../../kernel/assert.ts';
 import { guardProcess } from '../../platform/guard.ts';
+import { forkOwn, ownModule } from '../../platform/own-processes.ts';
 import type { FromProcess, ProcessSetup, RunFigures, RunOrder, ToProcess } from './process-messages.ts';
 import { stopIdlePrograms } from '../../platform/programs/program-pool.ts';
 
@@ -65,10 +63,7 @@ export async function makeRuns(take: TakeRun, options: MakingOptions): Promise<v
   if (failed !== undefined) throw failed.reason;
 }
 
-/** The module has the same extension as this one: .ts in a checkout, .js in a package. */
-const entry = fileURLToPath(
-  new URL(import.meta.url.endsWith('.ts') ? './run-process.ts' : './run-process.js', import.meta.url),
-);
+const entry = ownModule('./run-process', import.meta.url);
 
 /** Wall time in which a process must be ready for its first run: far more than slow machines need. */
 const startMsMax = 120_000;
@@ -159,12 +154,8 @@ class PoolWorker {
 
   #start(): ChildProcess {
     const { memoryMebibytes } = this.#options;
-    // Sharing this process's compile cache halves the startup time of the workers.
-    const compiled = getCompileCacheDir();
-    const child = fork(entry, {
-      env: { ...process.env, ...(compiled === undefined ? {} : { NODE_COMPILE_CACHE: compiled }) },
+    const child = forkOwn(entry, [], {
       execArgv: [`--max-old-space-size=${memoryMebibytes}`, `--max-semi-space-size=${youngMebibytes}`],
-      serialization: 'advanced',
       stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
     });
     child.on('exit', guardProcess(child.pid));

@@ -1,7 +1,6 @@
 /** The nodes that a command means, each with its folder, its key in the roster, and the rule of its role. */
 import { statSync } from 'node:fs';
 import { hostname } from 'node:os';
-import { systems } from '../../actors/systems.ts';
 import { present } from '../../kernel/assert.ts';
 import { toHex } from '../../kernel/bytes.ts';
 import { compareText, parseNodeId } from '../../kernel/ids.ts';
@@ -11,6 +10,7 @@ import { NodeFolderRefused } from '../../node/storage/refused.ts';
 import { loadScenario } from '../../scenario/load.ts';
 import { problemText } from '../../scenario/problems.ts';
 import type { Problem } from '../../scenario/problems.ts';
+import { systems } from '../../scenario/systems-on-demand.ts';
 import { configurationsIn } from '../../service/control-addresses.ts';
 import { readNodeConfiguration } from '../../service/node-configuration.ts';
 import type { NodeConfiguration } from '../../service/node-configuration.ts';

@@ -10,6 +10,7 @@ import { worldKinds } from '../../kernel/world-kinds.ts';
 import { createRegistry } from '../../scenario/registry.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import { scenarioJsonSchemaText } from '../../scenario/json-schema.ts';
+import { loadSystems } from '../../scenario/needed-systems.ts';
 import { CommandRefused } from '../command-refused.ts';
 import { exitCodes } from '../exit-codes.ts';
 import type { DoctorFlags, Surroundings } from '../surroundings.ts';
@@ -18,7 +19,7 @@ import { checkMachine } from './machine-checks.ts';
 /** Answers `--properties` and `--schema`, or checks the machine. */
 export async function doctor(flags: DoctorFlags, { terminal, engine }: Surroundings): Promise<number> {
   if (flags.properties === true || flags.schema !== undefined) {
-    const registry = createRegistry((await engine()).systems);
+    const registry = createRegistry(await loadSystems((await engine()).systems));
     if (flags.properties === true) for (const line of vocabularyLines(registry)) terminal.result(line);
     if (flags.schema === true) terminal.result(scenarioJsonSchemaText(registry).trimEnd());
     if (typeof flags.schema === 'string') await writeSchema(flags.schema, registry);

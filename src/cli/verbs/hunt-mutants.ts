@@ -23,6 +23,7 @@ import { readDeclared } from '../../analysis/mutation/declared.ts';
 import { MutantHunt, RoleFailsAlready } from '../../analysis/mutation/hunt-mutants.ts';
 import type { MutantProgress } from '../../analysis/mutation/hunt-mutants.ts';
 import type { Mutant } from '../../analysis/mutation/mutants.ts';
+import { loadSystems } from '../../scenario/needed-systems.ts';
 import { CommandRefused } from '../command-refused.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { memoryOfOneJob, seedsOf } from '../hunt-session.ts';
@@ -34,7 +35,7 @@ const intervalMs = 1_000;
 
 /** Tests the mutants of one role. */
 export async function huntMutants(files: readonly string[], flags: HuntFlags, { terminal, engine }: Surroundings): Promise<number> {
-  const { systems } = await engine();
+  const systems = await loadSystems((await engine()).systems);
   const dataFolder = dataFoldersOf(terminal.environment);
   const variables = terminal.environment;
   const planned = await planHunt({ files, overrides: flags.set, seeds: seedsOf(flags), systems, dataFolder, variables });

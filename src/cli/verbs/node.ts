@@ -5,7 +5,6 @@
  * for errors that the user can fix. All output goes to standard error.
  */
 import { hostname } from 'node:os';
-import { systems } from '../../actors/systems.ts';
 import { dataFoldersOf } from '../../scenario/data/data-folders.ts';
 import { loadNode } from '../../service/load-node.ts';
 import type { LoadedNode } from '../../service/load-node.ts';
@@ -19,6 +18,7 @@ import { spareMemory } from '../../service/spare-memory.ts';
 import { readTraceSettings } from '../../service/trace-settings.ts';
 import { problemText } from '../../scenario/problems.ts';
 import type { Problem } from '../../scenario/problems.ts';
+import { systems } from '../../scenario/systems-on-demand.ts';
 import { CommandRefused } from '../command-refused.ts';
 import { exitCodes } from '../exit-codes.ts';
 import type { NodeVerbFlags, Surroundings } from '../surroundings.ts';

@@ -11,6 +11,7 @@ import { FolderRefused } from '../../platform/refused.ts';
 import { loadScenario } from '../../scenario/load.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import type { RunResult } from '../../run/result.ts';
+import { loadSystems } from '../../scenario/needed-systems.ts';
 import { problemText } from '../../scenario/problems.ts';
 import type { Problem } from '../../scenario/problems.ts';
 import { overridesOf } from '../../scenario/switches.ts';
@@ -23,14 +24,14 @@ import type { LiveRun } from './from-journal.ts';
 import { endInvalid, endRun } from './end-run.ts';
 import type { RunRequest } from './end-run.ts';
 import { earlierRun, requireResumable, resumedEnding } from './resume.ts';
-import { webGpuNodes } from './webgpu-nodes.ts';
 
 /** Runs a scenario file and returns the exit code of its verdict. */
 export async function runScenario(file: string, flags: RunFlags, { terminal, engine, observer }: Surroundings): Promise<number> {
   const ofModel = flags.path === undefined ? flags.steps === undefined ? undefined : 'steps' : 'path';
   if (ofModel !== undefined) throw new CommandRefused(`--${ofModel} applies only to models (.ts): a scenario has no paths to choose from`);
   const { systems, ...rest } = await engine();
-  const earlier = flags.resume === undefined ? undefined : earlierRun(flags.resume, systems, flags.webgpu !== undefined);
+  const usesWebGpu = flags.webgpu !== undefined;
+  const earlier = flags.resume === undefined ? undefined : earlierRun(flags.resume, await loadSystems(systems), usesWebGpu);
   const request: RunRequest = { file, flags: earlier === undefined ? flags : { ...flags, resume: earlier.folder }, terminal };
   const live = await liveRunOf(request, systems);
   if (typeof live === 'string') return endInvalid(request, undefined, [live]);
@@ -98,13 +99,13 @@ function refuseInapplicableFlags(world: ResolvedScenario['world'], { twice, pure
   throw new CommandRefused(`--${flag} requires --world sim: live runs are not deterministic. orrery replay checks what its nodes did`);
 }
 
-function execute(
+async function execute(
   { scenario, registry }: LoadedScenario,
   { files, notes }: Extract<DataFiles, { kind: 'read' }>,
   { file, flags, terminal }: RunRequest,
   { executeScenario, writeReport }: Pick<Engine, 'executeScenario' | 'writeReport'>,
 ): Promise<RunResult> {
-  const webGpu = flags.webgpu === undefined ? [] : webGpuNodes(flags.webgpu, scenario);
+  const webGpu = flags.webgpu === undefined ? [] : (await import('./webgpu-nodes.ts')).webGpuNodes(flags.webgpu, scenario);
   const count = Object.values(scenario.nodes).reduce((sum, indices) => sum + indices.length, 0);
   const byzantine = scenario.wrap.reduce((sum, { nodes }) => sum + nodes.length, 0);
   const size = [

@@ -102,7 +102,7 @@ async function networkOf(file: string, { flags, seed, durationUs, systems, termi
   const { scenario, registry } = loaded;
   const [refusal] = liveRefusals(scenario, registry.adversaries, registry.roles);
   if (refusal !== undefined) throw new CommandRefused(`${file}: ${refusal}`);
-  const work = workOf(loaded, flags.work, systems);
+  const work = workOf(loaded, flags.work);
   if (work.length === 0) {
     const advice = 'name an observation that its work records, by --work KIND or by "sometimes: KIND" under expect';
     throw new CommandRefused(`${file}: a network that stands still is flat too, so a soak must see its progress; ${advice}`);
@@ -118,9 +118,9 @@ async function networkOf(file: string, { flags, seed, durationUs, systems, termi
 }
 
 /** The observations that show a network's progress: those of `--work`, else those under `sometimes`, else the ends of rounds. */
-function workOf({ scenario, registry }: LoadedScenario, given: readonly string[], systems: readonly SystemDefinition[]): string[] {
+function workOf({ scenario, registry }: LoadedScenario, given: readonly string[]): string[] {
   const expected = scenario.expect.flatMap((one) => (one.kind === 'sometimes' && 'phrase' in one ? [one.phrase] : []));
-  const rounds = systems.filter(({ roles }) => roles.some(({ name }) => name in scenario.nodes))
+  const rounds = registry.systems.filter(({ roles }) => roles.some(({ name }) => name in scenario.nodes))
     .flatMap((one) => one.progress?.closed ?? []);
   const recorded = [given, expected, rounds].map((kinds) => [...new Set(kinds)].filter((kind) => registry.records.has(kind)));
   return recorded.find((kinds) => kinds.length > 0) ?? [];

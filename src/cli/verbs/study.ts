@@ -17,6 +17,7 @@ import { refuseForeignFolder, writeFolder } from '../../report/study/files.ts';
 import { writeGalleryIndex } from '../../report/study/gallery.ts';
 import { galleryFiles, studyFiles } from '../../report/study/results.ts';
 import { cellLines } from '../../report/study/text.ts';
+import { loadSystems } from '../../scenario/needed-systems.ts';
 import { CommandRefused } from '../command-refused.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { studyPasteLine } from '../paste-line.ts';
@@ -28,7 +29,7 @@ import type { Terminal } from '../terminal.ts';
 
 /** Runs the studies of the given files, one after another. */
 export async function study(files: readonly string[], flags: StudyFlags, { terminal, engine }: Surroundings): Promise<number> {
-  const { systems } = await engine();
+  const systems = await loadSystems((await engine()).systems);
   if (flags.measures === true) {
     for (const { name, unit, about } of studyMeasures(createRegistry(systems)).values()) {
       terminal.result(`${name}${unit === '' ? '' : ` (${unit})`}: ${about}`);

@@ -8,6 +8,7 @@ import { existsSync } from 'node:fs';
 import { namedRun } from '../../run/folder/named-run.ts';
 import { latestPath } from '../../run/folder/place.ts';
 import { dataFoldersOf } from '../../scenario/data/data-folders.ts';
+import { loadSystems } from '../../scenario/needed-systems.ts';
 import { Explorer } from '../../server/explorer/explorer.ts';
 import { serveExplorer } from '../../server/explorer/explorer-server.ts';
 import { PortRefused } from '../../server/loopback.ts';
@@ -27,6 +28,7 @@ export async function explore(run: string, { set, port }: UiFlags, { terminal, e
     root: '.', version: version(),
     engine: {
       ...capabilities,
+      systems: await loadSystems(capabilities.systems),
       dataFolder: dataFoldersOf(terminal.environment),
       runLine: (scenario, { seed, world }, overrides) => pasteLine({ verb: 'run', scenario, seed, overrides, world }),
     },

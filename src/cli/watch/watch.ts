@@ -3,12 +3,11 @@
  *
  * Each run has a process of its own, because Node cannot unload modules, and so that a broken role cannot end the watcher.
  */
-import { fork } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { getCompileCacheDir } from 'node:module';
-import { dirname, resolve } from 'node:path';
+import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { guardProcess } from '../../platform/guard.ts';
+import { forkOwn, ownModule } from '../../platform/own-processes.ts';
 import { CommandRefused } from '../command-refused.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { shownPath } from '../scenario-names.ts';
@@ -27,7 +26,7 @@ export type RunMessage =
 const pollMs = 150;
 /** Time for a run to stop before it is killed; a role may be in an endless loop. */
 const graceMs = 5_000;
-const entry = new URL(import.meta.url.endsWith('.ts') ? './run-process.ts' : './run-process.js', import.meta.url);
+const entry = ownModule('./run-process', import.meta.url);
 
 /** Returns the exit code of an interruption. Throws `CommandRefused`. */
 export async function watch(file: string, flags: RunFlags, terminal: Terminal): Promise<number> {
@@ -84,18 +83,14 @@ class WatchedRun {
   readonly arguments = new Set<string>();
   /** Resolves with the reason if the process did not end by itself. */
   readonly ended: Promise<string | undefined>;
-  readonly #child: ReturnType<typeof fork>;
+  readonly #child: ReturnType<typeof forkOwn>;
   result: ComparedRun | undefined;
   isStopped = false;
 
   constructor(file: string, flags: RunFlags, files: WatchedFiles) {
     const startedAtMs = Date.now();
-    const cache = getCompileCacheDir();
-    const env = { ...(cache === undefined ? {} : { NODE_COMPILE_CACHE: dirname(cache) }), ...process.env };
     this.inputs.add(resolve(file));
-    this.#child = fork(entry, [JSON.stringify({ file, flags })], {
-      env, serialization: 'advanced', stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
-    });
+    this.#child = forkOwn(entry, [JSON.stringify({ file, flags })], { stdio: ['ignore', 'inherit', 'inherit', 'ipc'] });
     this.#child.on('exit', guardProcess(this.#child.pid));
     this.#child.on('message', (message: RunMessage) => {
       if (message.kind === 'result') this.result = message.run;

@@ -4,11 +4,11 @@
  * A graphics driver can crash or block its process, and Dawn keeps a process from ending while a device hangs. Here that costs a node
  * only its device. A new process also finds a device or driver that has returned.
  */
-import { fork } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { DeviceFailure } from '../../ml/backend.ts';
 import type { TrainingResult } from '../../ml/training/training.ts';
 import { guardProcess } from '../../platform/guard.ts';
+import { forkOwn, ownModule } from '../../platform/own-processes.ts';
 import { silenceMsMax, silenceWords } from './held-device.ts';
 import type { DeviceHolder } from './held-device.ts';
 import type { DeviceTraining } from './train-task.ts';
@@ -23,11 +23,10 @@ const probeMs = 5_000;
 const notStarted = (reason: string): string => `the process of the device could not be started: ${reason}`;
 
 function forkDevice(): ChildProcess {
-  // The module has the same extension as this one: .ts in a checkout, .js in a package.
-  const entry = new URL(import.meta.url.endsWith('.ts') ? './device-main.ts' : './device-main.js', import.meta.url);
+  const entry = ownModule('./device-main', import.meta.url);
   try {
     // The warnings of drivers would break the lines of a node's log.
-    return fork(entry, [], { serialization: 'advanced', stdio: ['ignore', 'ignore', 'ignore', 'ipc'], execArgv: [] });
+    return forkOwn(entry, [], { stdio: ['ignore', 'ignore', 'ignore', 'ipc'], execArgv: [] });
   } catch (error) {
     // Node reports some reasons as events and throws others, such as a lack of memory.
     throw new DeviceFailure(notStarted((error as Error).message));

@@ -16,6 +16,7 @@ import type { VerdictFile } from '../../run/folder/verdict-file.ts';
 import { createRegistry, messagesByKind, vocabularyOfStored } from '../../scenario/registry.ts';
 import { sha256Node } from '../../platform/sha256.ts';
 import { keyFieldsOf } from '../../analysis/explain/step-words.ts';
+import { loadSystems } from '../../scenario/needed-systems.ts';
 import { nodeMetricsReaders } from '../run-tables/node-metrics.ts';
 import { observationsIn } from '../run-tables/reading.ts';
 import { storedRunOf } from '../stored-run.ts';
@@ -76,7 +77,8 @@ export async function exportRun({ folder, format, systems, beginUnixUs, onRead }
   const run = openRunFolder(folder, { sha256: sha256Node, acceptPartial: true, ...(onRead === undefined ? {} : { onRead }) });
   try {
     const stored = storedRunOf(run, folder, true);
-    const vocabulary = vocabularyOfStored(createRegistry(systems), stored.scenario);
+    const needed = await loadSystems(systems, Object.keys(stored.scenario.nodes));
+    const vocabulary = vocabularyOfStored(createRegistry(needed), stored.scenario);
     const { verdict } = run;
     const about: RunAbout = {
       verdict, beginUnixUs,

@@ -1,10 +1,8 @@
 /** The parent's handle on one process of a live run: the messages in both directions, and how the process ended. */
-import { fork } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
-import { flushCompileCache, getCompileCacheDir } from 'node:module';
-import { dirname } from 'node:path';
 import type { NodeId } from '../../kernel/ids.ts';
 import { guardProcess } from '../../platform/guard.ts';
+import { forkOwn, ownModule } from '../../platform/own-processes.ts';
 import { lastLinesMax, withLastLines } from '../../service/last-lines.ts';
 import { nodeEnvironment } from '../../service/node-environment.ts';
 import type { FromNodeProcess, ToNodeProcess } from './process-messages.ts';
@@ -20,15 +18,6 @@ export interface ChildEvents {
   readonly measured?: (message: Extract<FromNodeProcess, { kind: 'measured' }>) => void;
   /** The process ended unexpectedly; `words` says how, with its last lines of output. */
   readonly died: (words: string) => void;
-}
-
-/** Sharing the compile cache that the parent has already filled halves the startup time of a process. */
-function environment(): NodeJS.ProcessEnv {
-  const given = { ...nodeEnvironment, ...process.env };
-  const folder = getCompileCacheDir(); // one for each version, under the folder that the variable names
-  if (folder === undefined) return given;
-  flushCompileCache();
-  return { ...given, NODE_COMPILE_CACHE: dirname(folder) };
 }
 
 /** One node needs only a small young generation: measured, a process takes a quarter less memory and no more time. */
@@ -47,13 +36,11 @@ export class NodeChild {
   #output = '';
 
   constructor(setting: Omit<Extract<ToNodeProcess, { kind: 'host' }>, 'kind'>, events: ChildEvents) {
-    // The module has the same extension as this one: .ts in a checkout, .js in a package.
-    const entry = new URL(import.meta.url.endsWith('.ts') ? './node-process.ts' : './node-process.js', import.meta.url);
-    this.#process = fork(entry, [], {
-      serialization: 'advanced',
+    const entry = ownModule('./node-process', import.meta.url);
+    this.#process = forkOwn(entry, [], {
       stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
       execArgv: [...process.execArgv, ...lean],
-      env: environment(),
+      env: { ...nodeEnvironment, ...process.env },
     });
     // The child detects its parent's exit by itself, unless it is stopped or still loading its code.
     this.#process.on('exit', guardProcess(this.#process.pid));

@@ -3,7 +3,6 @@
  *
  * It ends when its run is gone for any reason, so that no node is ever left behind.
  */
-import { systems } from '../../actors/systems.ts';
 import { present } from '../../kernel/assert.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { ownRolesOf } from '../../scenario/role-files.ts';
@@ -16,6 +15,7 @@ import type { FromNodeProcess, ToNodeProcess } from './process-messages.ts';
 import { spareMemory } from '../../service/spare-memory.ts';
 import { ProgramRunner } from '../../compute/program-runner.ts';
 import { programOfNodes } from '../../scenario/programs.ts';
+import { systems } from '../../scenario/systems-on-demand.ts';
 import { isJudged, VitalsWatcher } from './vitals.ts';
 
 let launcher: LocalLauncher | undefined;
@@ -31,7 +31,7 @@ async function host({ networkFile, folder, pack, isSoaked }: Extract<ToNodeProce
   const { network, scenarioFile } = await readNetwork(networkFile, systems);
   spareMemory();
   const program = new ProgramRunner(programOfNodes(network.scenario, network.registry, scenarioFile));
-  const pool = computeThreads(1, ownRolesOf(network.scenario, scenarioFile), pack === 1);
+  const pool = computeThreads(1, ownRolesOf(network.scenario, scenarioFile), pack === 1, Object.keys(network.scenario.nodes));
   // Several nodes must not wait for one that trains.
   const runnerFor = pack === 1 ? ownThreadRunners(pool) : cachedRunners(pool);
   const watcher = isSoaked ? new VitalsWatcher(network.now) : undefined;

@@ -308,7 +308,8 @@ function processesOf({ network, originNs, runFolder, folder, secrets, options, h
 }
 
 function ownProcessOf({ network, folder, secrets, options, hear }: LaunchRequest): Launcher {
-  const pool = computeThreads(options.threads ?? availableParallelism(), ownRolesOf(network.scenario, options.scenarioFile));
+  const ownRoles = ownRolesOf(network.scenario, options.scenarioFile);
+  const pool = computeThreads(options.threads ?? availableParallelism(), ownRoles, false, Object.keys(network.scenario.nodes));
   const program = new ProgramRunner(programOf(options.files));
   const closed = (): Promise<void> => program.close().then(() => pool.close());
   return new LocalLauncher({ network, folder, secrets, hear, runnerFor: program.beside(cachedRunners(pool)), closed });

@@ -3,11 +3,11 @@
  *
  * It keeps no history in memory and judges nothing; judge-soak.ts reads the files.
  */
-import { fork } from 'node:child_process';
 import { appendFileSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Micros } from '../../kernel/time.ts';
+import { forkOwn, ownModule } from '../../platform/own-processes.ts';
 import { FolderRefused, orRefuse } from '../../platform/refused.ts';
 import { codeId, ownCodeId } from '../../scenario/identity.ts';
 import { roleFilesOf } from '../../scenario/role-files.ts';
@@ -102,8 +102,8 @@ function writePlan({ folder, networks, seed, durationUs }: SoakRequest): void {
 async function sample(
   running: ReadonlySet<SoakedNetwork>, { durationUs, signal }: SoakRequest, now: () => Micros, write: (line: SoakLine) => void,
 ): Promise<void> {
-  const entry = new URL(import.meta.url.endsWith('.ts') ? './reference-process.ts' : './reference-process.js', import.meta.url);
-  const reference = fork(entry, [], { serialization: 'advanced', stdio: ['ignore', 'ignore', 'ignore', 'ipc'] });
+  const entry = ownModule('./reference-process', import.meta.url);
+  const reference = forkOwn(entry, [], { stdio: ['ignore', 'ignore', 'ignore', 'ipc'] });
   reference.on('error', () => {}); // Without its samples, latencies are judged as inconclusive.
   reference.on('message', ({ probeNs, stepNs }: ReferenceAnswer) =>
     write({ kind: 'reference', at: now(), probeUs: Math.round(probeNs / 1_000), stepUs: Math.round(stepNs / 1_000) }));

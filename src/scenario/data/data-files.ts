@@ -15,7 +15,6 @@ import { open, readFile } from 'node:fs/promises';
 import { dirname, isAbsolute, join, resolve } from 'node:path';
 import { equalBytes } from '../../kernel/bytes.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { datasets } from '../../ml/data/datasets.ts';
 import { folderRequestOf } from '../../ml/data/packed-folder.ts';
 import { modelRequestOf } from '../../ml/transformer/model-names.ts';
 import { decodeRecording, recordingName } from '../../simulator/recording.ts';
@@ -145,7 +144,7 @@ export async function readNamedFiles(
   const problems: string[] = [];
   const notes: string[] = [];
   for (const name of names) {
-    const read = await readDataFile(name, places, fetchAdvice(name, names), optional.includes(name));
+    const read = await readDataFile(name, places, await fetchAdvice(name, names), optional.includes(name));
     if (read === undefined) continue;
     if (typeof read === 'string') {
       problems.push(`${shownName(name)}, ${read}`);
@@ -233,7 +232,8 @@ async function readRegularFile(path: string): Promise<Uint8Array | string | unde
 }
 
 /** How to get a published file: with the largest dataset of which every file is wanted. */
-function fetchAdvice(name: string, wanted: readonly string[]): string {
+async function fetchAdvice(name: string, wanted: readonly string[]): Promise<string> {
+  const { datasets } = await import('../../ml/data/datasets.ts');
   const whole = datasets.filter(({ files }) => files.includes(name) && files.every((file) => wanted.includes(file)));
   const [largest] = whole.toSorted((a, b) => b.files.length - a.files.length);
   return largest === undefined ? '' : `; \`orrery data fetch ${largest.name}\` downloads it`;

@@ -1,0 +1,11 @@
+/** What the framework knows of the system `asynchronous` without loading its roles. */
+import { learnerProgress } from '../learning/learner-progress.ts';
+import type { SystemOutline } from '../system.ts';
+import { asynchronousReport } from './report.ts';
+
+export const asynchronousOutline: SystemOutline = {
+  name: 'asynchronous',
+  about: 'Workers train at their own pace, and a parameter server applies their updates without rounds.',
+  progress: learnerProgress,
+  report: asynchronousReport,
+};

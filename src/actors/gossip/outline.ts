@@ -1,0 +1,7 @@
+/** What the framework knows of the system `gossip` without loading its roles. */
+import type { SystemOutline } from '../system.ts';
+
+export const gossipOutline: SystemOutline = {
+  name: 'gossip',
+  about: 'Nodes tell each other what they hear, by push and pull over datagrams.',
+};

@@ -1,0 +1,6 @@
+/** How the systems that train in local steps (protocols/learner) count their rounds. */
+import type { ProgressDefinition } from '../system.ts';
+
+export const learnerProgress: ProgressDefinition = {
+  opened: 'round-opened', closed: 'round-finished', field: 'round', count: 'rounds', quality: 'accuracy', isTrafficInSummary: () => true,
+};

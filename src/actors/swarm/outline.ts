@@ -1,0 +1,11 @@
+/** What the framework knows of the system `swarm` without loading its roles. */
+import { learnerProgress } from '../learning/learner-progress.ts';
+import type { SystemOutline } from '../system.ts';
+import { swarmReport } from './report.ts';
+
+export const swarmOutline: SystemOutline = {
+  name: 'swarm',
+  about: 'Peers train one model without a server: by all-reduce in groups, by DiLoCo, or by gossip.',
+  progress: learnerProgress,
+  report: swarmReport,
+};

@@ -1,0 +1,29 @@
+/** Loads the roles and adversaries of the systems that a scenario needs. The other systems stay outlines. */
+import type { SystemDefinition } from '../actors/system.ts';
+import { nodeAt } from './source.ts';
+import type { SourceNode } from './source.ts';
+
+/** An outline in the place of its system. It has no roles, adversaries or view. */
+export interface UnloadedSystem extends SystemDefinition {
+  readonly roleNames: readonly string[];
+  readonly load: () => Promise<SystemDefinition>;
+}
+
+export const isUnloaded = (system: SystemDefinition): system is UnloadedSystem => 'load' in system;
+
+/** The same list, in which each system with one of these roles is whole. Without names, every system is. */
+export async function loadSystems(
+  systems: readonly SystemDefinition[],
+  roleNames?: readonly string[],
+): Promise<readonly SystemDefinition[]> {
+  const isNeeded = (name: string): boolean => roleNames?.includes(name) ?? true;
+  return Promise.all(systems.map((system) => (isUnloaded(system) && system.roleNames.some(isNeeded) ? system.load() : system)));
+}
+
+/** The roles that a scenario file has nodes of, or replaces by files. */
+export function roleNamesIn(root: SourceNode): string[] {
+  return ['nodes', 'roles'].flatMap((key) => {
+    const listed = nodeAt(root, [key]);
+    return listed?.kind === 'map' ? [...listed.entries.keys()] : [];
+  });
+}
