@@ -63,6 +63,17 @@ export function compareInPairs(name: string, against: string, pairs: readonly Pa
   };
 }
 
+/** Measures pairs, each side first in every other one. */
+export async function takeTurns<T>(repeat: number, own: () => Promise<T>, other: () => Promise<T>): Promise<[T, T][]> {
+  const pairs: [own: T, other: T][] = [];
+  for (let count = 0; count < repeat; count += 1) {
+    const first = await (count % 2 === 0 ? own : other)();
+    const second = await (count % 2 === 0 ? other : own)();
+    pairs.push(count % 2 === 0 ? [first, second] : [second, first]);
+  }
+  return pairs;
+}
+
 /** Lets both versions take turns at a workload. */
 export async function measureInTurns(
   workload: string,
@@ -72,13 +83,8 @@ export async function measureInTurns(
   const ours = new WorkloadProcess({ root, workload, long });
   const theirs = new WorkloadProcess({ root: other.root, workload, long });
   try {
-    const pairs: Pair[] = [];
     for (const runner of [ours, theirs]) await runner.warmUp();
-    for (let count = 0; count < repeat; count += 1) {
-      const first = await (count % 2 === 0 ? ours : theirs).repeat();
-      const second = await (count % 2 === 0 ? theirs : ours).repeat();
-      pairs.push(count % 2 === 0 ? [first, second] : [second, first]);
-    }
+    const pairs = await takeTurns(repeat, () => ours.repeat(), () => theirs.repeat());
     return compareInPairs(workload, other.revision, pairs);
   } finally {
     ours.close();

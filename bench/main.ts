@@ -9,6 +9,9 @@ import { statSync, writeFileSync } from 'node:fs';
 import { availableParallelism, cpus, totalmem } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
+import { coldCommands } from './cold-commands.ts';
+import { coldHeading, coldRow, compareCold } from './cold-comparison.ts';
+import type { ColdComparison } from './cold-comparison.ts';
 import { committeeName, measureCommittee } from './committee/measure.ts';
 import type { CommitteeFigures } from './committee/measure.ts';
 import { compareWithKept, describeComparison, keptFigures, measureInTurns, withRevision } from './comparison.ts';
@@ -49,7 +52,25 @@ const root = fileURLToPath(new URL('..', import.meta.url));
 /** Where profiles go; git leaves it alone. */
 const profiles = 'profiles';
 
-const names = [...new Set([...[...workloads, ...figures].map(({ name }) => name), committeeName, huntRunName])];
+/** Names of `--only` that stand for several benchmarks. */
+const groups = new Map([
+  ['commands', coldCommands.map(({ name }) => name)],
+  ['workloads', workloads.filter(({ byNameOnly }) => byNameOnly !== true).map(({ name }) => name)],
+]);
+const listed = [...workloads, ...figures, ...coldCommands].map(({ name }) => name);
+const names = [...new Set([...listed, committeeName, huntRunName, ...groups.keys()])];
+
+/** What `--compare` names, unless that is a file. */
+function revisionOf({ compare }: Flags): string | undefined {
+  const isFile = compare !== undefined && statSync(compare, { throwIfNoEntry: false })?.isFile() === true;
+  return isFile ? undefined : compare;
+}
+
+/** The benchmarks that the flags name. A revision alone names the whole commands. */
+function selectedBy(flags: Flags): readonly string[] {
+  const isRevisionAlone = revisionOf(flags) !== undefined && flags.only.length === 0 && !flags['cpu-prof'] && !flags.long;
+  return (isRevisionAlone ? ['commands'] : flags.only).flatMap((name) => groups.get(name) ?? name);
+}
 
 /** What is in the JSON as `machine`. */
 const machine = {
@@ -82,8 +103,9 @@ interface MeasuredWorkloads {
 /** Measures workloads one after another and prints each when it is done. */
 async function measureWorkloads(wanted: readonly string[], repeat: number, flags: Flags): Promise<MeasuredWorkloads> {
   const measured: { workloads: WorkloadFigures[]; comparisons: Comparison[] } = { workloads: [], comparisons: [] };
+  if (wanted.length === 0) return measured;
   const against = flags.compare;
-  const isFile = against !== undefined && statSync(against, { throwIfNoEntry: false })?.isFile() === true;
+  const isFile = against !== undefined && revisionOf(flags) === undefined;
   const kept = isFile ? keptFigures(against) : undefined;
   const how = { root, repeat, long: flags.long, ...(flags['cpu-prof'] ? { profiles } : {}) };
   const compare = async (result: WorkloadFigures, checkout: string | undefined): Promise<void> => {
@@ -109,6 +131,30 @@ async function measureWorkloads(wanted: readonly string[], repeat: number, flags
   return measured;
 }
 
+/** Prints the table of whole commands, each row when it is done. */
+async function measureCommands(selected: readonly string[], repeat: number, flags: Flags): Promise<ColdComparison[]> {
+  const wanted = coldCommands.filter(({ name }) => selected.includes(name));
+  if (wanted.length === 0) return [];
+  const revision = revisionOf(flags);
+  if (revision === undefined) throw new Error(`${wanted[0]!.name} needs --compare REVISION`);
+  return withRevision(root, revision, async (checkout) => {
+    const rows: ColdComparison[] = [];
+    print(coldHeading(revision));
+    for (const command of wanted) {
+      try {
+        const row = await compareCold(command, repeat, { own: root, other: checkout });
+        rows.push(row);
+        print(coldRow(row));
+      } catch (error) {
+        // A scenario may be younger than the revision, so the other rows are still measured.
+        process.stderr.write(`bench: ${command.name} is not measured: ${wordsOf(error)}\n`);
+        process.exitCode = 1;
+      }
+    }
+    return rows;
+  });
+}
+
 async function main(): Promise<void> {
   const flags = readFlags();
   if (flags === undefined) {
@@ -122,12 +168,14 @@ async function main(): Promise<void> {
     process.exitCode = 2;
     return;
   }
+  const selected = selectedBy(flags);
   const isWanted = ({ name, byNameOnly = false }: { readonly name: string; readonly byNameOnly?: boolean }): boolean =>
-    flags.only.includes(name) || (flags.only.length === 0 && !byNameOnly);
+    selected.includes(name) || (selected.length === 0 && !byNameOnly);
   print(`${machine.processors} × ${machine.processor}, Node ${machine.node}, ${repeat} repetitions, min–median–max`);
+  const commands = await measureCommands(selected, repeat, flags);
   const measured = await measureWorkloads(workloads.filter(isWanted).map(({ name }) => name), repeat, flags);
   const taken: Figure[] = [];
-  // Only workloads are compared and profiled.
+  // Figures are neither compared nor profiled.
   const others = flags.compare === undefined && !flags['cpu-prof'];
   for (const { take } of figures.filter((one) => others && isWanted(one))) {
     for (const figure of await take(repeat, minutes)) {
@@ -143,7 +191,7 @@ async function main(): Promise<void> {
   const committee = others && isWanted({ name: committeeName }) ? await measureCommittee() : undefined;
   if (committee !== undefined) print(describeCommittee(committee));
   if (flags.json !== undefined) {
-    const all = { machine, ...measured, figures: taken, ...(committee === undefined ? {} : { committee }) };
+    const all = { machine, commands, ...measured, figures: taken, ...(committee === undefined ? {} : { committee }) };
     writeFileSync(flags.json, `${JSON.stringify(all, undefined, 2)}\n`);
   }
 }

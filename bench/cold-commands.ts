@@ -1,0 +1,80 @@
+/** The commands that users wait for, each measured from the start of a fresh process in an empty folder. */
+import { execFileSync } from 'node:child_process';
+import { existsSync, mkdirSync, readFileSync, readdirSync, symlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import Papa from 'papaparse';
+import { inTemporaryFolder } from './commands.ts';
+import { measureTree } from './process-tree.ts';
+import type { TreeUsage } from './process-tree.ts';
+
+export interface ColdCommand {
+  readonly name: string;
+  /** Whether `root` is the installed package and not the checkout. */
+  readonly isInstalled?: boolean;
+  /** The command must take `--out`. */
+  readonly words: (root: string) => readonly string[];
+}
+
+export interface ColdRun extends TreeUsage {
+  /** Verdicts and traces, as a text that is equal for equal results. */
+  readonly result: string;
+}
+
+const orrery = (verb: string, scenario: string, ...flags: readonly string[]): ColdCommand['words'] =>
+  (root) => [process.execPath, join(root, 'bin', 'orrery.mjs'), verb, join(root, scenario), ...flags];
+
+/** The number of workers is fixed, because each pays for its own start. */
+const hunt = (scenario: string, seeds: number): ColdCommand => ({
+  name: `hunt-${scenario}`,
+  words: orrery('hunt', `scenarios/${scenario}.yaml`, '--seeds', `1..${seeds}`, '--jobs', '2'),
+});
+
+const ring = 'examples/ring/lossy-ring.yaml';
+
+export const coldCommands: readonly ColdCommand[] = [
+  { name: 'npm-start', words: (root) => ['npm', '--prefix', root, '--no-update-notifier', 'start', '--'] },
+  { name: 'lossy-ring', words: orrery('run', ring, '--no-report') },
+  { name: 'lossy-ring-installed', isInstalled: true, words: orrery('run', `dist/${ring}`, '--no-report') },
+  { name: 'lossy-ring-report', words: orrery('run', ring) },
+  { name: 'rumours-1000', words: orrery('run', 'scenarios/rumours.yaml', '--set', 'nodes.gossiper=1000', '--no-report') },
+  hunt('lazy-workers', 4),
+  hunt('training-on-chain', 6),
+];
+
+/** What a run or a hunt has found, without wall times and ids of code; undefined if it wrote no result. */
+export function resultIn(folder: string): string | undefined {
+  const keys = ['seed', 'verdict', 'trace', 'events', 'modelHash'];
+  const [verdictFile, runsFile] = [join(folder, 'verdict.json'), join(folder, 'runs.csv')];
+  if (existsSync(verdictFile)) return JSON.stringify(JSON.parse(readFileSync(verdictFile, 'utf8')), keys);
+  if (!existsSync(runsFile)) return undefined;
+  const { data } = Papa.parse(readFileSync(runsFile, 'utf8'), { header: true, skipEmptyLines: true });
+  return data.map((run) => JSON.stringify(run, keys)).sort().join('\n');
+}
+
+/** Throws when the command fails, since its time means nothing then. */
+export function runCold({ words }: ColdCommand, root: string): Promise<ColdRun> {
+  return inTemporaryFolder(async (folder) => {
+    const out = join(folder, 'out');
+    const command = [...words(root), '--out', out];
+    const { exitCode, stdout, stderr, ...usage } = await measureTree(command, folder);
+    if (exitCode !== 0) throw new Error(`${command.join(' ')} ended with code ${exitCode}:\n${stdout}${stderr}`);
+    const result = resultIn(out);
+    if (result === undefined) throw new Error(`${command.join(' ')} wrote no result`);
+    return { ...usage, result };
+  });
+}
+
+/** Packs a checkout and unpacks it in a project, beside links to its dependencies. Gives the package's folder. */
+export function installPackage(checkout: string, project: string): string {
+  const installed = join(project, 'node_modules', 'orrery');
+  mkdirSync(installed, { recursive: true });
+  const packing = ['pack', '--silent', '--no-update-notifier', '--pack-destination', project];
+  execFileSync('npm', packing, { cwd: checkout, stdio: 'pipe' });
+  const tarball = readdirSync(project).find((name) => name.endsWith('.tgz'))!;
+  execFileSync('tar', ['-xzf', join(project, tarball), '--strip-components=1', '-C', installed]);
+  for (const name of readdirSync(join(checkout, 'node_modules'))) {
+    if (name === 'orrery' || name.startsWith('.')) continue;
+    symlinkSync(join(checkout, 'node_modules', name), join(project, 'node_modules', name));
+  }
+  return installed;
+}

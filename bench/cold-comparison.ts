@@ -1,0 +1,82 @@
+/** The table of `--compare REVISION`: whole commands of this checkout and of a revision, in alternating pairs. */
+import { join } from 'node:path';
+import { installPackage, runCold } from './cold-commands.ts';
+import type { ColdCommand, ColdRun } from './cold-commands.ts';
+import { inTemporaryFolder } from './commands.ts';
+import { takeTurns } from './comparison.ts';
+import { spreadOf, spreadText } from './spread.ts';
+import type { Spread } from './spread.ts';
+
+interface Side {
+  readonly processorSeconds: Spread;
+  readonly peakBytes: Spread;
+}
+
+export interface ColdComparison {
+  readonly name: string;
+  readonly own: Side;
+  readonly other: Side;
+  /** This checkout's processor time over the revision's, pair by pair. */
+  readonly ratio: Spread;
+  /** Whether all counted runs of both sides have one result. */
+  readonly sameResult: boolean;
+}
+
+const sideOf = (runs: readonly ColdRun[]): Side => ({
+  processorSeconds: spreadOf(runs.map(({ processorSeconds }) => processorSeconds)),
+  peakBytes: spreadOf(runs.map(({ peakBytes }) => peakBytes)),
+});
+
+export async function compareRuns(
+  name: string,
+  repeat: number,
+  runOwn: () => Promise<ColdRun>,
+  runOther: () => Promise<ColdRun>,
+): Promise<ColdComparison> {
+  // A first run fills the caches of compiled code, and is not counted.
+  await runOther();
+  await runOwn();
+  const pairs = await takeTurns(repeat, runOwn, runOther);
+  return {
+    name,
+    own: sideOf(pairs.map(([own]) => own)),
+    other: sideOf(pairs.map(([, other]) => other)),
+    ratio: spreadOf(pairs.map(([own, other]) => own.processorSeconds / other.processorSeconds)),
+    sameResult: new Set(pairs.flat().map(({ result }) => result)).size === 1,
+  };
+}
+
+export function compareCold(
+  command: ColdCommand,
+  repeat: number,
+  checkouts: Readonly<Record<'own' | 'other', string>>,
+): Promise<ColdComparison> {
+  return inTemporaryFolder((projects) => {
+    const runner = (side: 'own' | 'other'): (() => Promise<ColdRun>) => {
+      const root = command.isInstalled ? installPackage(checkouts[side], join(projects, side)) : checkouts[side];
+      return () => runCold(command, root);
+    };
+    return compareRuns(command.name, repeat, runner('own'), runner('other'));
+  });
+}
+
+const widths = [32, 17, 17, 14, 11, 9];
+const rowOf = (cells: readonly string[]): string =>
+  `| ${cells.map((cell, column) => cell.padEnd(widths[column]!)).join(' | ')} |`;
+
+/** The head of a table in Markdown. */
+export function coldHeading(revision: string): string {
+  const titles = ['whole command, processor seconds', revision, 'this checkout', 'ratio', 'peak MiB', 'results'];
+  return [titles, widths.map((width) => '-'.repeat(width))].map(rowOf).join('\n');
+}
+
+export function coldRow({ name, own, other, ratio, sameResult }: ColdComparison): string {
+  const spreads = [other.processorSeconds, own.processorSeconds, ratio];
+  const mebibytes = ({ peakBytes: { median } }: Side): string => (median === 0 ? '?' : (median / 2 ** 20).toFixed(0));
+  return rowOf([
+    name,
+    ...spreads.map((spread) => spreadText(spread, (value) => value.toFixed(2))),
+    `${mebibytes(other)} → ${mebibytes(own)}`,
+    sameResult ? 'equal' : 'DIFFERENT',
+  ]);
+}
