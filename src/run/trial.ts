@@ -23,6 +23,7 @@ import { gunzipData } from '../platform/gunzip.ts';
 import type { RunRecorder, RunWatch } from './recorder.ts';
 import type { Registry } from '../scenario/registry.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
+import { SectionCache } from '../scenario/section-cache.ts';
 import type { RunProgress } from './result.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import { watched } from '../platform/watchdog.ts';
@@ -57,10 +58,11 @@ export interface TrialOptions {
   readonly quick?: boolean;
 }
 
-/** Executes scenarios with a shared cache of task results. */
+/** Executes scenarios with shared caches of prepared sections and task results. */
 export class TrialRunner {
   readonly #cache = new TaskCache({ sha256: sha256Node, numerics, bytesMax: cacheBytesMax });
   readonly #answers = new AnswersInMemory();
+  readonly #sections = new SectionCache();
   /** By registry, of which each scenario of a hunt and each mutant has its own. */
   readonly #starts = new WeakMap<Registry, WarmStarts>();
 
@@ -72,6 +74,7 @@ export class TrialRunner {
     return execute(scenario, registry, {
       files,
       gunzip: gunzipData,
+      sectionCache: this.#sections,
       sha256: sha256Node,
       signatures: ed25519Node,
       primitives: primitivesNode,

@@ -31,6 +31,10 @@ export interface Supplies {
   readonly publicKeyOf: (node: NodeId) => Uint8Array;
   /** The role that honest nodes run in place of a registered one: the same, watched for coverage. */
   readonly honestRole?: (role: RoleDefinition) => RoleDefinition;
+  /** Prepares the sections where runs share them (section-cache.ts). */
+  readonly sectionCache?: {
+    prepare(scenario: ResolvedScenario, registry: Registry, supplies: Supplies, blobs: BlobStore): Prepared['sections'];
+  };
 }
 
 export interface Prepared {
@@ -45,7 +49,8 @@ export interface Prepared {
 
 /** Prepares every section and node. Throws `SectionRefused`, with a path of the scenario, for what cannot be served. */
 export function prepare(scenario: ResolvedScenario, registry: Registry, supplies: Supplies, blobs: BlobStore): Prepared {
-  const sections = prepareSections(scenario, registry, supplies, blobs);
+  const sections = supplies.sectionCache?.prepare(scenario, registry, supplies, blobs)
+    ?? prepareSections(scenario, registry, supplies, blobs);
   const specifications = specificationsOf(scenario, registry, sections, supplies);
   const data: Record<string, string> = {};
   for (const [name, bytes] of supplies.files) data[name] = digestOfFile(bytes, supplies.sha256);
