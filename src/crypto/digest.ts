@@ -1,14 +1,45 @@
 /**
- * SHA-256 for folders that may not import Node's modules: noble's implementation behind the kernel's port.
+ * SHA-256 for folders that may not import Node's modules: assembly/sha256.ts behind the kernel's port.
  *
- * It serves browsers and pure tests. In Node the entry points pass src/platform/sha256.ts instead, which is
- * about twenty times as fast and gives the same 32 bytes; a test compares the two.
+ * It serves browsers, and protocols that hash short values. For blobs and traces, Node's entry points pass
+ * src/platform/sha256.ts, which is faster on long inputs and gives the same 32 bytes; a test compares the two.
  */
-import { sha256 } from '@noble/hashes/sha2.js';
 import type { Sha256 } from '../kernel/blobs.ts';
+import { sha256Code } from './sha256-code.ts';
 
-/** Making a hasher takes longer than hashing a short input, so one is reset instead. */
-const [unused, reused] = [sha256.create(), sha256.create()];
+/** What assembly/sha256.ts exports. */
+interface Hasher {
+  begin(): void;
+  absorb(bytes: number): void;
+  finish(bytes: number, totalBytes: number): void;
+}
 
-/** SHA-256 (FIPS 180-4) of some bytes, in JavaScript alone. */
-export const sha256Pure: Sha256 = (bytes) => unused._cloneInto(reused).update(bytes).digest();
+const digestBytes = 32;
+/** Where the hasher reads its input. It leaves the digest at address 0. */
+const inputAt = 2_048;
+/** Input is copied in chunks that stay in the processor's first cache. */
+const chunkBytes = 16_384;
+
+let loaded: { readonly hasher: Hasher; readonly buffer: Uint8Array } | undefined;
+
+function load(): NonNullable<typeof loaded> {
+  const memory = new WebAssembly.Memory({ initial: 1 });
+  const module = new WebAssembly.Module(Uint8Array.from(atob(sha256Code), (letter) => letter.charCodeAt(0)));
+  const hasher = new WebAssembly.Instance(module, { env: { memory } }).exports as unknown as Hasher;
+  return { hasher, buffer: new Uint8Array(memory.buffer) };
+}
+
+/** SHA-256 (FIPS 180-4) of some bytes, on any platform. */
+export const sha256Pure: Sha256 = (bytes) => {
+  if (!ArrayBuffer.isView(bytes) || bytes.BYTES_PER_ELEMENT !== 1) throw new TypeError('SHA-256 takes a Uint8Array');
+  const { hasher, buffer } = (loaded ??= load());
+  hasher.begin();
+  let rest = bytes;
+  for (; rest.length > chunkBytes; rest = rest.subarray(chunkBytes)) {
+    buffer.set(rest.subarray(0, chunkBytes), inputAt);
+    hasher.absorb(chunkBytes);
+  }
+  buffer.set(rest, inputAt);
+  hasher.finish(rest.length, bytes.length);
+  return buffer.slice(0, digestBytes);
+};

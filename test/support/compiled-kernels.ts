@@ -22,6 +22,7 @@ export const assemblyModules: readonly AssemblyModule[] = [
   { source: 'layers.ts', file: pathOf('src/ml/training/layer-kernels.ts'), constant: 'layerKernels' },
   { source: 'philox.ts', file: pathOf('src/kernel/philox-code.ts'), constant: 'philoxCode' },
   { source: 'murmur.ts', file: pathOf('src/kernel/murmur-code.ts'), constant: 'murmurCode' },
+  { source: 'sha256.ts', file: pathOf('src/crypto/sha256-code.ts'), constant: 'sha256Code' },
   { source: 'words.ts', file: pathOf('src/protocols/secure-sum/word-kernels.ts'), constant: 'wordKernels' },
   { source: 'residues.ts', file: pathOf('src/protocols/work-proof/residue-kernels.ts'), constant: 'residueKernels' },
   { source: 'integers.ts', file: pathOf('src/ml/integer/integer-kernels.ts'), constant: 'integerKernels' },
