@@ -45,13 +45,25 @@ export const definePart = <State extends ValueMap>(part: Part<State>): Part => p
 
 export const askVault = (step: Step, about: string, call: VaultCall): void => step.vault(['part', about], call);
 
-export function ownOf(step: Step, { name }: Part): Own<ValueMap> {
-  return {
-    get state() {
-      return step.context.parts[name]!;
-    },
-    set(changes) {
-      step.context.parts = { ...step.context.parts, [name]: { ...step.context.parts[name], ...changes } as ValueMap };
-    },
+/** A class, because an object literal with a getter keeps its whole step alive until a full garbage collection. */
+class OwnState implements Own<ValueMap> {
+  readonly #context: Step['context'];
+  readonly #name: string;
+
+  constructor(context: Step['context'], name: string) {
+    this.#context = context;
+    this.#name = name;
+  }
+
+  get state(): ValueMap {
+    return this.#context.parts[this.#name]!;
+  }
+
+  readonly set = (changes: Partial<ValueMap>): void => {
+    const parts = { ...this.#context.parts };
+    parts[this.#name] = { ...this.state, ...changes } as ValueMap;
+    this.#context.parts = parts;
   };
 }
+
+export const ownOf = ({ context }: Step, { name }: Part): Own<ValueMap> => new OwnState(context, name);
