@@ -16,7 +16,7 @@ export interface EncoderTarget {
 type Encoder = (target: EncoderTarget, at: number, map: ValueMap, depth: number) => number;
 
 /** Maps with more keys are mostly tables, whose keys seldom come again. */
-const keysMax = 24;
+const keysMax = 40;
 const nameBytesMax = 34;
 /** The most bytes that an encoder writes without asking for room: names, numbers, two tags, and the head with some padding. */
 export const slackBytes = keysMax * (nameBytesMax + numberBytesMax) + 2 * nameBytesMax + 16;

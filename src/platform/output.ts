@@ -30,6 +30,8 @@ const cachedNamesMax = 16_384;
 const cachedNameLengthMax = 200;
 /** A lower limit, because many texts in values never repeat. */
 const quotedNamesMax = 4_096;
+/** A name of this length is spelled faster than it is found among the ids of a large network. */
+const spelledLengthMax = 12;
 
 /** Caches the literal of `form(name)`, for names that repeat: keys, kinds, node ids. */
 export function literalCache(form: (name: string) => string): (name: string) => Literal {
@@ -49,6 +51,10 @@ export const ascii = {
   newline: 0x0a, space: 0x20, quote: 0x22, comma: 0x2c, point: 0x2e, zero: 0x30, openList: 0x5b, backslash: 0x5c, closeList: 0x5d,
   openMap: 0x7b, closeMap: 0x7d, tilde: 0x7e,
 } as const;
+
+/** Whether a letter stands for itself in a string of JSON. */
+const isPlain = (code: number): boolean =>
+  code >= ascii.space && code <= ascii.tilde && code !== ascii.quote && code !== ascii.backslash;
 
 const hexDigits = Buffer.from('0123456789abcdef');
 /** The two hexadecimal digits of each byte, little-endian. */
@@ -199,8 +205,7 @@ export class Output {
     this.byte(ascii.quote).text(text);
     const bytes = this.#bytes;
     for (let at = start + 1; at < this.#length; at += 1) {
-      const code = bytes[at]!;
-      if (code >= ascii.space && code <= ascii.tilde && code !== ascii.quote && code !== ascii.backslash) continue;
+      if (isPlain(bytes[at]!)) continue;
       this.#length = start;
       return this.text(this.#quote(text));
     }
@@ -209,12 +214,31 @@ export class Output {
 
   /** A string of JSON, for a text that may repeat. A full cache stays as it is, so that digests do not keep replacing names. */
   jsonName(name: string): this {
+    if (name.length <= spelledLengthMax && this.#spell(name)) return this;
     let quoted = this.#quoted.get(name);
     if (quoted === undefined) {
       if (this.#quoted.size === quotedNamesMax || name.length > cachedNameLengthMax) return this.jsonText(name);
       this.#quoted.set(name, (quoted = literal(this.#quote(name))));
     }
     return this.literal(quoted);
+  }
+
+  /** Writes a string of JSON letter by letter. Returns false, and writes nothing, if a letter may need escaping. */
+  #spell(text: string): boolean {
+    const { length } = text;
+    const at = this.advance(length + 2);
+    const bytes = this.#bytes;
+    bytes[at] = ascii.quote;
+    for (let index = 0; index < length; index += 1) {
+      const code = text.charCodeAt(index);
+      if (!isPlain(code)) {
+        this.#length = at;
+        return false;
+      }
+      bytes[at + 1 + index] = code;
+    }
+    bytes[at + 1 + length] = ascii.quote;
+    return true;
   }
 
   /** A value in the JSON of journals (json-value.ts). */

@@ -36,7 +36,7 @@ function trainedOn(sample: ValueMap) {
 }
 
 test('a generated encoder writes any values under its keys as a general one does, also across the end of a chunk', () => {
-  const pairs = fc.uniqueArray(name, { maxLength: 24, size: 'max' }).chain((keys) => fc.tuple(mapWith(keys), mapWith(keys)));
+  const pairs = fc.uniqueArray(name, { maxLength: 40, size: 'max' }).chain((keys) => fc.tuple(mapWith(keys), mapWith(keys)));
   fc.assert(fc.property(pairs, fc.integer({ min: 29_000, max: 32_800 }), ([sample, other], before) => {
     const encode = trainedOn(sample);
     for (const map of [sample, other]) expect(encode(map, before)).toEqual({ bytes: expected(map), mayNameBlobs: 'blob' in map });
@@ -44,7 +44,7 @@ test('a generated encoder writes any values under its keys as a general one does
 });
 
 test('the largest shape fits wherever it begins', () => {
-  const fields = Array.from({ length: 24 }, (_, index) => [`k${index + 10}`.padEnd(32, 'x'), index === 23 ? 't'.repeat(160) : 0.5]);
+  const fields = Array.from({ length: 40 }, (_, index) => [`k${index + 10}`.padEnd(32, 'x'), index === 39 ? 't'.repeat(160) : 0.5]);
   const map = Object.fromEntries(fields) as ValueMap;
   const encode = trainedOn(map);
   for (let before = 31_200; before < 31_700; before += 1) expect(encode(map, before)?.bytes).toBe(expected(map));

@@ -20,6 +20,9 @@ const before = literals({
 });
 const lineEnd = literal('}\n');
 
+/** Lines go to the file's batch once they have this many bytes, since a copy of each costs more than its bytes. */
+const pendingBytesMax = 8_192;
+
 /** Writes a journal in batches. */
 export class JournalWriter {
   readonly #file: BatchFile;
@@ -34,15 +37,21 @@ export class JournalWriter {
     const line = this.#line;
     line.literal(before.sequence).number(sequence).literal(before.at).number(at).literal(before.mono).number(mono);
     line.literal(before.node).jsonName(node).literal(before.dice).json(dice).literal(before.event).json(event).literal(lineEnd);
-    this.#file.append(line.takeView());
+    if (line.length >= pendingBytesMax) this.#passOn();
+  }
+
+  #passOn(): void {
+    this.#file.append(this.#line.takeView());
   }
 
   /** The part of the file that is readable so far. */
   soFar(): PartOfFile {
+    this.#passOn();
     return { bytes: this.#file.flush(), ending: new Uint8Array(0) };
   }
 
   close(): void {
+    this.#passOn();
     this.#file.close();
   }
 
