@@ -22,3 +22,11 @@ export function rememberedByIdentity<Given extends object, Answer>(compute: (giv
     return answer;
   };
 }
+
+/**
+ * Puts a prefix before names that recur. The engine copies and hashes a newly joined text at its first lookup in a
+ * table, and a remembered one only once.
+ */
+export function prefixing(prefix: string): (name: string) => string {
+  return rememberedByText(4_096, (name) => prefix + name);
+}

@@ -20,12 +20,26 @@ describe('SHA-256', () => {
     expect(toHex(sha256Node(text(message)))).toBe(digest);
   });
 
-  it('is the same in JavaScript and in node:crypto', () => {
+  it('is the same in WebAssembly and in node:crypto', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => {
         expect(sha256Pure(bytes)).toEqual(sha256Node(bytes));
       }),
     );
+  });
+
+  it('pads every length around the ends of blocks and chunks', () => {
+    const bytes = Uint8Array.from({ length: 33_000 }, (_, index) => index % 251);
+    for (const first of [32_700, 16_320, 0]) {
+      for (let length = first; length < first + 130; length += 1) {
+        const part = bytes.subarray(0, length);
+        expect(toHex(sha256Pure(part))).toBe(toHex(sha256Node(part)));
+      }
+    }
+  });
+
+  it('refuses what is not bytes', () => {
+    for (const other of ['abc', [1], Uint16Array.of(256)]) expect(() => sha256Pure(other as never)).toThrow(TypeError);
   });
 
   it('hashes a view and not the whole buffer behind it', () => {

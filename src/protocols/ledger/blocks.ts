@@ -6,6 +6,7 @@ import { toHex } from '../../kernel/bytes.ts';
 import { encode } from '../../kernel/codec.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import { CountSchema, DigestSchema, listOf } from '../define.ts';
+import { rememberedByIdentity } from '../remembered.ts';
 import { EpochSchema, EvidenceSchema, ViewSchema } from '../simplex/votes.ts';
 import type { Digest, Evidence, ValidatorSet } from '../simplex/votes.ts';
 import type { StateTree } from './state-tree.ts';
@@ -44,6 +45,8 @@ export type Executed = Ledger & { readonly events: readonly LedgerEvent[] };
 export const digestOf = (domain: string, value: Value): Digest => toHex(sha256Pure(encode([`orrery/chain/${domain}/1`, value])));
 
 export const headerDigest = (header: Header): Digest => digestOf('header', header);
+/** `headerDigest` of a header that never changes, as in a message. */
+export const sharedHeaderDigest: (header: Header) => Digest = rememberedByIdentity(headerDigest);
 export const setDigest = (set: ValidatorSet): Digest => digestOf('validators', set);
 
 const bodyLeaves = ({ transactions, evidence }: Omit<Block, 'header'>): Uint8Array[] =>

@@ -1,16 +1,15 @@
 /** The state while a block is executed: writes over the parent's tree, which is hashed once, at the end. */
 import { present } from '../../kernel/assert.ts';
-import { encode } from '../../kernel/codec.ts';
 import type { Value } from '../../kernel/codec.ts';
 import type { Unsigned } from '../../kernel/integers.ts';
 import type { MarketRules } from '../market/books.ts';
-import { rememberedByIdentity } from '../remembered.ts';
 import { isLess, minus, plus } from './amounts.ts';
 import type { Ledger, LedgerEvent } from './blocks.ts';
 import { accountKey, parametersKey, supplyKey } from './entries.ts';
 import type { Key, SupplyEntry } from './entries.ts';
 import type { Events } from './events.ts';
 import type { Parameters } from './parameters.ts';
+import { sizeOfValue } from './state-hashes.ts';
 import { bytesOf, valueAt } from './state-tree.ts';
 
 /** One camelCase word; undefined for success. */
@@ -22,11 +21,7 @@ export type Sender = { readonly from: string; readonly id: string };
 /** As long as an id, so that the first transaction of an account does not enlarge a state that may be full by then. */
 const noTransaction = '0'.repeat(64);
 
-/** A value is measured when it is written, and again when it is replaced. */
-const objectBytes = rememberedByIdentity((value: Value & object): number => encode(value).length);
-
-const valueBytes = (value: Value): number => (typeof value === 'object' && value !== null ? objectBytes(value) : encode(value).length);
-const entryBytes = (key: string, value: Value | null): number => (value === null ? 0 : 1 + encode(key).length + valueBytes(value));
+const entryBytes = (key: string, value: Value | null): number => (value === null ? 0 : 1 + sizeOfValue(key) + sizeOfValue(value));
 
 export class Draft {
   readonly parent: Ledger;
@@ -42,7 +37,8 @@ export class Draft {
   bytes: number;
   /** How many writes have added an entry. */
   added = 0;
-  readonly #reads = new Map<string, Value | undefined>();
+  /** Null is an absent entry. */
+  readonly #reads = new Map<string, Value | null>();
   #undo: (readonly [string, Value | null | undefined])[] = [];
 
   constructor(parent: Ledger, marketRules?: MarketRules) {
@@ -55,8 +51,9 @@ export class Draft {
 
   /** The entry before this block. */
   before<Entry extends Value>(key: Key<Entry>): Entry | undefined {
-    if (!this.#reads.has(key)) this.#reads.set(key, valueAt(this.parent.state, key));
-    return this.#reads.get(key) as Entry | undefined;
+    let entry = this.#reads.get(key);
+    if (entry === undefined) this.#reads.set(key, (entry = valueAt(this.parent.state, key) ?? null));
+    return (entry ?? undefined) as Entry | undefined;
   }
 
   get<Entry extends Value>(key: Key<Entry>): Entry | undefined {
@@ -72,7 +69,7 @@ export class Draft {
     const old = this.get(key) ?? null;
     if (old === null && value === null) return;
     if (old === null) this.added += 1;
-    this.bytes += old === null || value === null ? entryBytes(key, value) - entryBytes(key, old) : valueBytes(value) - valueBytes(old);
+    this.bytes += old === null || value === null ? entryBytes(key, value) - entryBytes(key, old) : sizeOfValue(value) - sizeOfValue(old);
     this.#undo.push([key, this.writes.get(key)]);
     this.writes.set(key, value);
   }

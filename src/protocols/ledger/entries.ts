@@ -3,6 +3,7 @@ import type { Value } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Unsigned } from '../../kernel/integers.ts';
 import type { SchemeName } from '../simplex/signatures.ts';
+import { prefixing } from '../remembered.ts';
 import type { Digest, ValidatorSet } from '../simplex/votes.ts';
 import type { ParameterChange, Parameters } from './parameters.ts';
 import { valueAt } from './state-tree.ts';
@@ -108,15 +109,15 @@ export type TabEntry = {
   readonly raises: number;
 };
 
-export const accountKey = (account: string): Key<AccountEntry> => `account/${account}`;
-export const stakeKey = (account: string): Key<StakeEntry> => `stake/${account}`;
-export const validatorKey = (account: string): Key<ValidatorEntry> => `validator/${account}`;
-export const reputationKey = (account: string): Key<ReputationEntry> => `reputation/${account}`;
+export const accountKey: (account: string) => Key<AccountEntry> = prefixing('account/');
+export const stakeKey: (account: string) => Key<StakeEntry> = prefixing('stake/');
+export const validatorKey: (account: string) => Key<ValidatorEntry> = prefixing('validator/');
+export const reputationKey: (account: string) => Key<ReputationEntry> = prefixing('reputation/');
 /** An account's contributions that no round has paid. */
 export const contributionsKey = (account: string): Key<readonly Contribution[]> => `contributions/${account}`;
 /** The account that registered a vote key. */
 export const ownerKey = (voteKey: string): Key<string> => `owner/${voteKey}`;
-export const jobKey = (job: Digest): Key<JobEntry> => `job/${job}`;
+export const jobKey: (job: Digest) => Key<JobEntry> = prefixing('job/');
 export const roundKey = (job: Digest, round: number): Key<RoundEntry> => `round/${job}/${round}`;
 export const tabKey = (payer: string, payee: string): Key<TabEntry> => `tab/${payer}/${payee}`;
 export const proposalKey = (proposal: Digest): Key<ProposalEntry> => `proposal/${proposal}`;

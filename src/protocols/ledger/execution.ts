@@ -161,6 +161,17 @@ export function ledgerOf(header: Header, state: StateTree): Ledger {
   return { header, digest: headerDigest(header), state, set: present(entryAt(state, setKey), 'the validator set of a state') };
 }
 
+const admissions = new WeakMap<Transaction, { readonly tip: Digest; readonly refusal: string | undefined }>();
+
+/** `admissionRefusal` after an executed block. Simulated validators share a transaction's object, and so its trial. */
+export function sharedAdmissionRefusal(tip: Ledger, transaction: Transaction): string | undefined {
+  const known = admissions.get(transaction);
+  if (known?.tip === tip.digest) return known.refusal;
+  const refusal = admissionRefusal(tip, transaction);
+  admissions.set(transaction, { tip: tip.digest, refusal });
+  return refusal;
+}
+
 /** Why a mempool should not keep a transaction. The action is tried only at the account's next nonce. */
 export function admissionRefusal(ledger: Ledger, transaction: Transaction): string | undefined {
   const draft = new Draft(ledger);

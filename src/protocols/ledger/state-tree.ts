@@ -14,7 +14,10 @@ import { assert } from '../../kernel/assert.ts';
 import { compareBytes, equalBytes, toHex } from '../../kernel/bytes.ts';
 import { encode } from '../../kernel/codec.ts';
 import type { Value } from '../../kernel/codec.ts';
+import { acceptanceOf } from '../acceptance.ts';
+import { rememberedByIdentity } from '../remembered.ts';
 import type { Digest } from '../simplex/votes.ts';
+import { hashOfPair, hashOfValue, sizeOfValue } from './state-hashes.ts';
 
 /** The ledger keeps within these, so that a proof fits into a frame. The bytes of an entry are those of the encoded pair `[key, value]`. */
 export const keyLengthMax = 160;
@@ -65,14 +68,6 @@ export const emptyTree: StateTree = [{ hash: emptyHash, bytes: 0, count: 0, isBr
 
 /** The prefixes 0 and 1 are those of crypto/merkle. */
 const [leafPrefix, nodePrefix] = [2, 3];
-const pair = new Uint8Array(1 + 2 * digestBytes);
-
-function hashOfPair(prefix: number, first: Uint8Array, second: Uint8Array): Uint8Array {
-  pair[0] = prefix;
-  pair.set(first, 1);
-  pair.set(second, 1 + digestBytes);
-  return sha256Pure(pair);
-}
 
 const utf8 = new TextEncoder();
 const knownPaths = new Map<string, Uint8Array>();
@@ -121,7 +116,8 @@ function hashOfChildren(children: readonly (StateTree | null)[]): Uint8Array {
 }
 
 function bySlot<Item extends { readonly path: Uint8Array }>(items: readonly Item[], depth: number): Item[][] {
-  const slots = Array.from({ length: branchWidth }, (): Item[] => []);
+  const slots: Item[][] = [];
+  while (slots.length < branchWidth) slots.push([]);
   for (const item of items) slots[slotAt(item.path, depth)]!.push(item);
   return slots;
 }
@@ -158,9 +154,8 @@ function changeOf(key: string, value: Value | null): Change {
   assert(key.isWellFormed(), 'a key of the state has half a surrogate pair');
   const path = pathOf(key);
   if (value === null) return { key, path, leaf: null };
-  const encoded = encode(value);
-  const bytes = 1 + encode(key).length + encoded.length;
-  return { key, path, leaf: { key, value, path, hash: hashOfPair(leafPrefix, path, sha256Pure(encoded)), bytes } };
+  const bytes = 1 + sizeOfValue(key) + sizeOfValue(value);
+  return { key, path, leaf: { key, value, path, hash: hashOfPair(leafPrefix, path, hashOfValue(value)), bytes } };
 }
 
 /** Null deletes a key. Of several changes of one key, the last counts. The result shares all untouched nodes with `tree`. */
@@ -185,51 +180,79 @@ export function valueAt(tree: StateTree, key: string): Value | undefined {
   return undefined;
 }
 
+/** A node of the binary tree. Only one with several leaves has halves, which are made when a proof first enters it. */
+class ProofNode {
+  readonly hash: Uint8Array;
+  readonly count: number;
+  /** One subtree, or an aligned half, quarter or eighth of the children of a branch. */
+  readonly trees: readonly (StateTree | null)[];
+  #halves: readonly ProofNode[] | undefined;
+
+  constructor(trees: readonly (StateTree | null)[]) {
+    this.hash = hashOfChildren(trees);
+    this.count = countOf(trees);
+    this.trees = trees;
+  }
+
+  halves(depth: number): readonly ProofNode[] {
+    return (this.#halves ??= halvesOfTrees(this.trees, depth).map(proofNodeOf));
+  }
+}
+
+function halvesOfTrees(trees: readonly (StateTree | null)[], depth: number): (readonly (StateTree | null)[])[] {
+  if (trees.length > 1) return [trees.slice(0, trees.length / 2), trees.slice(trees.length / 2)];
+  const tree = trees[0]!;
+  if (isBranch(tree)) return halvesOfTrees(childrenOf(tree), depth);
+  return halvesOf(leavesOf(tree), depth).map((leaves) => [subtreeOf(leaves, depth + 1)]);
+}
+
+/** Proofs share the hashes inside a subtree for as long as no block changes it. */
+const proofNodeOfTree = rememberedByIdentity((tree: StateTree) => new ProofNode([tree]));
+
+const proofNodeOf = (trees: readonly (StateTree | null)[]): ProofNode =>
+  (trees.length === 1 ? proofNodeOfTree(trees[0] ?? emptyTree) : new ProofNode(trees));
+
 /** Proves the value of `key`, or that it has none. */
 export function prove(tree: StateTree, key: string): StateProof {
   const path = pathOf(key);
-  const siblings: Uint8Array[] = [];
-  let children: readonly (StateTree | null)[] = [tree];
-  while (countOf(children) > 1) {
-    if (children.length === 1) {
-      if (!isBranch(children[0]!)) break;
-      children = childrenOf(children[0]);
-    }
-    const halves = [children.slice(0, children.length / 2), children.slice(children.length / 2)];
-    const bit = bitAt(path, siblings.length);
-    siblings.push(hashOfChildren(halves[1 - bit]!));
-    children = halves[bit]!;
+  const siblings: (Uint8Array | null)[] = [];
+  let node = proofNodeOfTree(tree);
+  for (let depth = 0; node.count > 1; depth += 1) {
+    const halves = node.halves(depth);
+    const bit = bitAt(path, depth);
+    const sibling = halves[1 - bit]!;
+    siblings.push(sibling.count === 0 ? null : sibling.hash);
+    node = halves[bit]!;
   }
-  let leaves: readonly Leaf[] = children.flatMap(leavesOf);
-  while (leaves.length > 1) {
-    const depth = siblings.length;
-    const halves = halvesOf(leaves, depth);
-    siblings.push(hashOfLeaves(halves[1 - bitAt(path, depth)]!, depth + 1));
-    leaves = halves[bitAt(path, depth)]!;
-  }
-  const [end] = leaves;
+  const [end] = leavesOf(node.trees.find((subtree) => subtree !== null) ?? null);
   return {
-    siblings: siblings.map((hash) => (hash === emptyHash ? null : hash)),
-    other: end === undefined || end.key === key ? null : { path: end.path, value: sha256Pure(encode(end.value)) },
+    siblings,
+    other: end === undefined || end.key === key ? null : { path: end.path, value: hashOfValue(end.value) },
   };
 }
 
-const isProof = Schema.is(StateProofSchema);
+const isProof = acceptanceOf(StateProofSchema);
 
 /** The hash at which the path ends, if the claim is true; undefined if the proof cannot be one of this claim. */
-function endOf(path: Uint8Array, value: Value | null, { siblings, other }: StateProof): Uint8Array | undefined {
-  if (value !== null) return other === null ? hashOfPair(leafPrefix, path, sha256Pure(encode(value))) : undefined;
+function endOf(path: Uint8Array, valueHash: Uint8Array | null, { siblings, other }: StateProof): Uint8Array | undefined {
+  if (valueHash !== null) return other === null ? hashOfPair(leafPrefix, path, valueHash) : undefined;
   if (other === null) return emptyHash;
   const isOnPath = siblings.every((_, depth) => bitAt(other.path, depth) === bitAt(path, depth));
   return isOnPath && !equalBytes(other.path, path) ? hashOfPair(leafPrefix, other.path, other.value) : undefined;
 }
 
-/** Whether `key` has `value` under `root`; with null, whether it is absent. False, and never an error, for anything malformed. */
-export function verifyProof(root: Digest, key: string, value: Value | null, proof: StateProof): boolean {
+/**
+ * Whether `key` has `value` under `root`; with null, whether it is absent. False, and never an error, for anything
+ * malformed. A caller whose values never change may pass `hashOfValue`.
+ */
+export function verifyProof(
+  root: Digest, key: string, value: Value | null, proof: StateProof,
+  hashOf: (value: Value) => Uint8Array = (claimed) => sha256Pure(encode(claimed)),
+): boolean {
   try {
-    if (!key.isWellFormed() || !isProof(proof)) return false;
+    if (!key.isWellFormed() || !isProof({ siblings: proof.siblings, other: proof.other })) return false;
     const path = pathOf(key);
-    let hash = endOf(path, value, proof);
+    let hash = endOf(path, value === null ? null : hashOf(value), proof);
     if (hash === undefined) return false;
     for (let depth = proof.siblings.length - 1; depth >= 0; depth -= 1) {
       const sibling = proof.siblings[depth] ?? emptyHash;

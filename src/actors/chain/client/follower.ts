@@ -12,7 +12,7 @@ import { checkHead } from '../../../protocols/chain/acts.ts';
 import { isExpired } from '../../../protocols/chain/heads.ts';
 import { followTicks } from '../../../protocols/chain/messages.ts';
 import type { CheckpointGiven, HeadGiven } from '../../../protocols/chain/messages.ts';
-import { headerDigest } from '../../../protocols/ledger/blocks.ts';
+import { sharedHeaderDigest } from '../../../protocols/ledger/blocks.ts';
 import { adoptSet } from '../../../protocols/light-client/trust-acts.ts';
 import type { ValidatorSet } from '../../../protocols/simplex/votes.ts';
 import { save } from '../../define.ts';
@@ -118,7 +118,7 @@ export function takeHead(step: Step, from: NodeId, { handovers, head }: Omit<Hea
   if (height <= trusted.height) return survey === null ? undefined : countAnswer(step, from, null);
   // A source sends each handover once, and a survey may have passed over it.
   if (from === source && handovers.length === 0 && head.header.epoch > step.follower.set.epoch) return wantHead(step, from, true);
-  const digest = headerDigest(head.header);
+  const digest = sharedHeaderDigest(head.header);
   if (survey !== null && survey.best?.digest === digest) return countAnswer(step, from, null);
   step.follow({ checking: { from, height, digest, set: null } });
   step.vault('head', checkHead.call({ handovers, head }));

@@ -4,10 +4,10 @@
  * A proof counts only under the newest header that the client trusts. That header never goes back, so no answer is older than an
  * earlier one, and the client needs no memory for each key.
  */
-import { encode } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { ProofGiven } from '../../../protocols/chain/messages.ts';
-import { headerDigest } from '../../../protocols/ledger/blocks.ts';
+import { sharedHeaderDigest } from '../../../protocols/ledger/blocks.ts';
+import { hashOfValue, sizeOfValue } from '../../../protocols/ledger/state-hashes.ts';
 import { verifyProof } from '../../../protocols/ledger/state-tree.ts';
 import { leaveSource, patienceTicks, takeHead } from './follower.ts';
 import type { Read, Step } from './step.ts';
@@ -62,14 +62,15 @@ export function takeProof(step: Step, from: NodeId, answer: ProofGiven): boolean
     refuse(step, from, answer, 'staleProof');
     return false;
   }
-  const reason = headerDigest(header) !== trusted.digest ? 'wrongHeader' : !verifyProof(header.state, key, value, proof) && 'badProof';
+  const reason = sharedHeaderDigest(header) !== trusted.digest ? 'wrongHeader'
+    : !verifyProof(header.state, key, value, proof, hashOfValue) && 'badProof';
   if (reason !== false) {
     refuse(step, from, answer, reason);
     leaveSource(step, reason);
     return false;
   }
   step.context.reads = step.context.reads.filter((one) => one.key !== key);
-  const shown = encode(value).length <= observedBytesMax && { value };
+  const shown = sizeOfValue(value) <= observedBytesMax && { value };
   step.observe('proof-verified', { key, height: header.height, root: header.state, from, ...shown });
   step.notices.push({ type: 'proved', key, value });
   return false;

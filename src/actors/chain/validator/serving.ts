@@ -5,7 +5,7 @@ import { holds, refusalOf, withTransaction } from '../../../protocols/chain/memp
 import { followTicks } from '../../../protocols/chain/messages.ts';
 import type { HeadWanted, HistoryWanted, ProofGiven, ProofWanted } from '../../../protocols/chain/messages.ts';
 import { checkBody } from '../../../protocols/chain/validator-acts.ts';
-import { admissionRefusal, nonceOf } from '../../../protocols/ledger/execution.ts';
+import { nonceOf, sharedAdmissionRefusal } from '../../../protocols/ledger/execution.ts';
 import { prove, valueAt } from '../../../protocols/ledger/state-tree.ts';
 import { transactionId } from '../../../protocols/ledger/transactions.ts';
 import type { Transaction } from '../../../protocols/ledger/transactions.ts';
@@ -31,7 +31,8 @@ export function takeTransaction(step: Step, source: Source, transaction: Transac
   const isRepeated = source.by !== 'validator' && holds(context.mempool, transaction);
   const cost = isRepeated ? 'repetition' : transaction.action.type === 'register' ? 'registration' : 'transaction';
   if (source.by !== 'owner' && !step.affords(source.from, cost)) return;
-  const refusal = admissionRefusal(context.tip, transaction) ?? (isRepeated ? undefined : poolRefusal(step, transaction));
+  const refusal = sharedAdmissionRefusal(context.tip, transaction)
+    ?? (isRepeated ? undefined : poolRefusal(step, transaction));
   if (refusal !== undefined) return refuse(step, source, transaction, refusal);
   if (!isRepeated) {
     return step.ask(checkingTransaction, { source, transaction }, checkBody.call({ transactions: [transaction], evidence: [] }));

@@ -93,9 +93,15 @@ export class Step {
     const { context } = this;
     const account = what in transactionCosts ? `${peer} transactions` : peer;
     const spent = (context.spent[account] ?? 0) + costs[what];
-    if (spent > allowance) this.reject('rateLimited', peer);
-    else context.spent = { ...context.spent, [account]: spent };
-    return spent <= allowance;
+    if (spent > allowance) {
+      this.reject('rateLimited', peer);
+      return false;
+    }
+    // A computed key in the literal would take the engine's slow path.
+    const accounts = { ...context.spent };
+    accounts[account] = spent;
+    context.spent = accounts;
+    return true;
   }
 
   blame(peer: NodeId, reason: string): void {

@@ -6,6 +6,7 @@ import type { VaultCall } from '../../../kernel/vault.ts';
 import type { MarketTask } from '../../../protocols/market-exchange/tasks.ts';
 import type { MarketJob } from '../../../protocols/market/entries.ts';
 import type { Effort } from '../../../protocols/market/profits.ts';
+import { prefixing } from '../../../protocols/remembered.ts';
 import type { Digest } from '../../../protocols/simplex/votes.ts';
 import { askVault } from '../../chain/client/part.ts';
 import type { Happened, Own } from '../../chain/client/part.ts';
@@ -23,7 +24,7 @@ type Stored = { readonly job: Digest; readonly label: string; readonly era: numb
 const emptyFolder: Folder = { job: null, shownAt: 0, items: {}, asking: {}, offered: null, isCrowded: false };
 
 export const eraOf = ({ lease, leases }: MarketJob): number => lease?.number ?? leases + 1;
-export const stateLabel = (digest: Digest): string => `state ${digest}`;
+export const stateLabel: (digest: Digest) => string = prefixing('state ');
 
 /** Opens the folder if there is none. */
 export function changeFolder(own: Own<Party>, id: Digest, changes: Partial<Folder>): void {
