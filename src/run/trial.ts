@@ -4,6 +4,7 @@
  * Studies and hunts run one such process per processor; `shrink` and `why` try out many small changes of one scenario. Tasks are
  * computed on this thread and their results cached from run to run, since such runs often train from the same initial model.
  */
+import { blobBytesIn } from '../kernel/blobs.ts';
 import type { BlobStore } from '../kernel/blobs.ts';
 import { inOrderOfWeight, verdictOf } from '../judge/verdict.ts';
 import type { Finding, VerdictClass } from '../judge/verdict.ts';
@@ -40,6 +41,9 @@ const sliceSecondsMax = 0.25;
 
 /** Bytes of task results that one process caches. */
 const cacheBytesMax = 256 * 1024 * 1024;
+
+/** A small task is cached too if its input names this many bytes of blobs: it then costs far more than its key. */
+const cachedInputBytesMin = 256 * 1024;
 
 export interface TrialOptions {
   /** Whether a user's program is asked again, so that this run inherits neither the answers nor the faults of earlier ones. */
@@ -104,7 +108,12 @@ export class TrialRunner {
   #runner(blobs: BlobStore): TaskRunner {
     const inline = new InlineRunner(blobs);
     const cached = this.#cache.over(inline, blobs);
-    return { begin: (task, input) => (task.small(input) ? inline : cached).begin(task, input) };
+    return {
+      begin(task, input) {
+        const isCheap = task.small(input) && blobBytesIn(input) < cachedInputBytesMin;
+        return (isCheap ? inline : cached).begin(task, input);
+      },
+    };
   }
 }
 

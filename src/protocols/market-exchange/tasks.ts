@@ -1,6 +1,7 @@
 /** What the parties compute. A task's `work` is its gas, so a device's speed decides how long a lease takes. */
-import type { BlobRef } from '../../kernel/blobs.ts';
-import { concatBytes } from '../../kernel/bytes.ts';
+import { sha256Pure } from '../../crypto/digest.ts';
+import type { BlobRef, Sha256 } from '../../kernel/blobs.ts';
+import { concatBytes, equalBytes, fromHex } from '../../kernel/bytes.ts';
 import { decode, encode } from '../../kernel/codec.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import { childKey, seedKey } from '../../kernel/draws.ts';
@@ -22,6 +23,7 @@ import { termsOf } from '../work-proof/terms.ts';
 import type { Span, Terms, Work } from '../work-proof/terms.ts';
 import { leastStepGas, stepGasFloor } from '../work-proof/training.ts';
 import { bundleBatchesMax } from './messages.ts';
+import { sharedFinding } from './repeated-checks.ts';
 
 /** A role makes each input from values that a schema or a proof has passed. The blobs may be hostile. */
 export interface MarketTask<Input extends ValueMap, Result extends Value> extends TaskDefinition {
@@ -151,14 +153,29 @@ type Check = OfWork & {
 export type Checked = { readonly finding: Finding; readonly state: BlobRef | null };
 
 /** An auditor has to defend what it confirms, so a state that does not fit is unreadable. */
+function findingOf(input: Check, context: TaskContext): Finding {
+  const { read, sha256 = sha256Pure } = context;
+  const work = workOf(input, context);
+  const opening = read(input.opening);
+  const state = stateIn(opening);
+  if (state === undefined || fitOf(work, state) !== 'fits') return 'unreadable';
+  // The opening is large, and its name is its digest.
+  const digestOf: Sha256 = (bytes) => (bytes === opening ? fromHex(input.opening.blob) : sha256(bytes));
+  return checkSegment(work, opening, input.span, input.before, input.after, read(input.seed), digestOf);
+}
+
 export const checkTask = defineTask(
   'check', (input: Check) => Math.ceil(stepsGas(input.span.steps, input) * input.share),
   (input, context): Checked => {
-    const [{ span, before, after }, { read, write, sha256 }, work] = [input, context, workOf(input, context)];
-    const [opening, seed] = [read(input.opening), read(input.seed)];
-    const state = stateIn(opening);
-    const finding = state && fitOf(work, state) === 'fits' ? checkSegment(work, opening, span, before, after, seed, sha256) : 'unreadable';
-    return { finding, state: finding === 'unreadable' ? null : write(state!.slice()) };
+    const { bundle, stepGas, span, opening, before, after } = input;
+    const bytes = context.read(opening);
+    const state = stateIn(bytes);
+    const finding = sharedFinding(
+      [bundle.blob, stepGas, span.first, span.steps, opening.blob, before, after].join(' '),
+      () => findingOf(input, context),
+      () => equalBytes(bytes, openSegment(workOf(input, context), state!, span)),
+    );
+    return { finding, state: finding === 'unreadable' ? null : context.write(state!.slice()) };
   },
 );
 

@@ -2,10 +2,10 @@
 import { assert } from '../../kernel/assert.ts';
 import { childKey, seedKey } from '../../kernel/draws.ts';
 import { featuresPerSample } from '../../ml/data/dataset.ts';
-import type { Dataset } from '../../ml/data/dataset.ts';
+import type { Dataset, PixelDataset } from '../../ml/data/dataset.ts';
 import { between, permutation, streamOf } from '../../ml/streams.ts';
 import type { Stream } from '../../ml/streams.ts';
-import { rememberedByText } from '../remembered.ts';
+import { rememberedByIdentity, rememberedByText } from '../remembered.ts';
 import { assembled } from '../vm/assembler.ts';
 import { execute } from '../vm/machine.ts';
 import { decodeTensors, encodeTensors } from '../vm/tensor-bytes.ts';
@@ -47,17 +47,28 @@ const stepBytesMax = witnessBytesMax - 2560;
 const surrogateLanes = 4;
 const surrogateBatches = 2;
 
+const fixed = (value: number): number => Math.max(-127, Math.min(127, Math.round(value * (1 << fractionBits.input))));
+
+/** The standardised feature for each value of a pixel. */
+const levelsOf = rememberedByIdentity(({ mean, deviation }: PixelDataset) =>
+  Int8Array.from({ length: 256 }, (_, pixel) => fixed((pixel / 255 - mean) / deviation)));
+
+function putLevels(row: Int8Array, pixels: Uint8Array, from: number, levels: Int8Array): void {
+  for (let feature = 0; feature < row.length; feature += 1) row[feature] = levels[pixels[from + feature]!]!;
+}
+
+function putFixed(row: Int8Array, values: ArrayLike<number>, from: number): void {
+  for (let feature = 0; feature < row.length; feature += 1) row[feature] = fixed(values[from + feature]!);
+}
+
 /** The standardised features of some samples, as the contracts take them. */
 function inputsOf(data: Dataset, samples: Uint32Array): Tensor {
   const features = featuresPerSample(data);
-  const fixed = (value: number): number => Math.max(-127, Math.min(127, Math.round(value * (1 << fractionBits.input))));
-  const levels = 'pixels' in data ? Int8Array.from({ length: 256 }, (_, pixel) => fixed((pixel / 255 - data.mean) / data.deviation)) : [];
   const values = new Int8Array(samples.length * features);
-  samples.forEach((sample, row) => {
-    for (let feature = 0; feature < features; feature += 1) {
-      const at = sample * features + feature;
-      values[row * features + feature] = 'pixels' in data ? levels[data.pixels[at]!]! : fixed(data.values[at]!);
-    }
+  samples.forEach((sample, index) => {
+    const row = values.subarray(index * features, (index + 1) * features);
+    if ('pixels' in data) putLevels(row, data.pixels, sample * features, levelsOf(data));
+    else putFixed(row, data.values, sample * features);
   });
   return { shape: [samples.length, features], values };
 }

@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { BlobStore } from '../../../src/kernel/blobs.ts';
 import type { BlobRef } from '../../../src/kernel/blobs.ts';
 import { encode } from '../../../src/kernel/codec.ts';
@@ -6,6 +6,7 @@ import type { Value, ValueMap } from '../../../src/kernel/codec.ts';
 import { decodeDataset, encodeDataset } from '../../../src/ml/data/dataset.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
 import { bundleBatchesMax } from '../../../src/protocols/market-exchange/messages.ts';
+import { checksBeforeSharing } from '../../../src/protocols/market-exchange/repeated-checks.ts';
 import {
   accuracyTask, appendTask, checkBundleTask, checkFitTask, checkTask, makeJobTask, openTask, trainTask, witnessTask,
 } from '../../../src/protocols/market-exchange/tasks.ts';
@@ -79,6 +80,26 @@ test('a check tells true, false and foreign openings apart, and keeps the state 
   expect(findingOf(middle!, end!)).toEqual({ finding: 'sound', state: middle });
   expect(findingOf(middle!, lazy.checkpoints[2]!)).toEqual({ finding: 'wrong', state: middle });
   expect(findingOf(middle!, end!, state)).toEqual({ finding: 'unreadable', state: null });
+});
+
+test('only checks of an opening of true products share their finding, and only for the same claim', () => {
+  const [, middle, end] = trained(8).checkpoints;
+  const segment = { bundle, stepGas, span: { first: 0, steps: 4 } };
+  const honest = run(openTask, { ...segment, state });
+  const forged = blobs.put(blobs.get(honest).map((byte, at) => (at === honest.bytes - 4 ? byte ^ 1 : byte)));
+  const checks = checksBeforeSharing + 2;
+  function seedsRead(opening: BlobRef, after: BlobRef, finding: string): number {
+    const read = vi.fn<typeof context.read>(context.read);
+    const seeds = Array.from({ length: checks }, () => blobs.put(randomBytes(32)));
+    for (const seed of seeds) {
+      const input = { ...segment, opening, before: state.blob, after: after.blob, seed, share: 1 };
+      expect(checkTask.perform(input, { ...context, read })).toEqual({ finding, state });
+    }
+    return read.mock.calls.filter(([ref]) => seeds.includes(ref)).length;
+  }
+  expect(seedsRead(honest, middle!, 'sound')).toBe(checksBeforeSharing);
+  expect(seedsRead(honest, end!, 'wrong')).toBe(checksBeforeSharing);
+  expect(seedsRead(forged, middle!, 'sound')).toBe(checks);
 });
 
 test('a true segment is not confirmed if no witness could defend it', () => {
