@@ -85,6 +85,9 @@ export function sumUpdates(updates: Iterable<WeightedUpdate>, dimensions: number
 /** Coordinates per strip. All updates are added over one strip before the next, so that its 8 kB of sums stay in the cache. */
 const stripLength = 1_024;
 
+/** The samples of four updates, and the constants of `addFourInto`. */
+const factors = Float64Array.of(0, 0, 0, 0, scale, coordinateMax);
+
 /**
  * Adds the coordinates from `begin` to `end` of the updates `first` to `first + 3`, as far as they exist;
  * false as soon as one is not mergeable. With samples below the limit no sum of these integers reaches 2^53, so
@@ -93,20 +96,29 @@ const stripLength = 1_024;
 function addFourInto(
   sums: Float64Array, updates: readonly WeightedUpdate[], first: number, begin: number, end: number,
 ): boolean {
-  const { delta: delta0, samples: samples0 } = updates[first]!;
-  const { delta: delta1, samples: samples1 } = updates[first + 1] ?? { delta: delta0, samples: 0 };
-  const { delta: delta2, samples: samples2 } = updates[first + 2] ?? { delta: delta0, samples: 0 };
-  const { delta: delta3, samples: samples3 } = updates[first + 3] ?? { delta: delta0, samples: 0 };
-  for (let index = begin; index < end; index += 1) {
+  const delta0 = updates[first]!.delta;
+  const delta1 = updates[first + 1]?.delta ?? delta0;
+  const delta2 = updates[first + 2]?.delta ?? delta0;
+  const delta3 = updates[first + 3]?.delta ?? delta0;
+  // Read from a typed array, numbers stay in registers. Otherwise V8 converts them again for every coordinate.
+  for (let place = 0; place < 4; place += 1) factors[place] = updates[first + place]?.samples ?? 0;
+  const samples0 = factors[0]!;
+  const samples1 = factors[1]!;
+  const samples2 = factors[2]!;
+  const samples3 = factors[3]!;
+  const unit = factors[4]!;
+  const limit = factors[5]!;
+  const stop = end | 0;
+  for (let index = begin | 0; index < stop; index += 1) {
     const coordinate0 = delta0[index]!;
     const coordinate1 = delta1[index]!;
     const coordinate2 = delta2[index]!;
     const coordinate3 = delta3[index]!;
     // `isMergeable`, inlined: calls would double the time of this loop.
-    if (!(Math.abs(coordinate0) < coordinateMax && Math.abs(coordinate1) < coordinateMax)) return false;
-    if (!(Math.abs(coordinate2) < coordinateMax && Math.abs(coordinate3) < coordinateMax)) return false;
-    const firstTwo = Math.floor(coordinate0 * scale + 0.5) * samples0 + Math.floor(coordinate1 * scale + 0.5) * samples1;
-    const lastTwo = Math.floor(coordinate2 * scale + 0.5) * samples2 + Math.floor(coordinate3 * scale + 0.5) * samples3;
+    if (!(Math.abs(coordinate0) < limit && Math.abs(coordinate1) < limit)) return false;
+    if (!(Math.abs(coordinate2) < limit && Math.abs(coordinate3) < limit)) return false;
+    const firstTwo = Math.floor(coordinate0 * unit + 0.5) * samples0 + Math.floor(coordinate1 * unit + 0.5) * samples1;
+    const lastTwo = Math.floor(coordinate2 * unit + 0.5) * samples2 + Math.floor(coordinate3 * unit + 0.5) * samples3;
     sums[index] = sums[index]! + (firstTwo + lastTwo);
   }
   return true;
