@@ -1,46 +1,60 @@
 /**
- * How the tests run: two workers, files and tests in a shuffled order, one quiet reporter.
+ * How test files run. test/run.ts chooses them; `npx vitest run FILE` runs any one.
  *
- * The seed of the order is printed first; `npm test -- --sequence.seed=N` takes the same order again.
- * A worker keeps what it has loaded from one file to the next, since to load and to compile the same
- * modules for each of them would cost a quarter of the time; so a test must restore any module
- * state that it changes. test/run.mjs switches coverage on for the first project alone. Files named
- * *.long.test.ts take minutes and belong to vitest.long.config.ts.
+ * Node loads them itself, with the code cache of the command line: Vite's module runner would transform every file at
+ * every run, and makes each imported name a getter. A worker keeps its modules from one file to the next, so a test
+ * must restore any state that it changes.
  */
+import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { configDefaults, defineConfig } from 'vitest/config';
-import { CountingReporter } from './test/support/reporter.ts';
+import { defineConfig } from 'vitest/config';
+import { testSeed } from './test/support/seed.ts';
+import { testFiles } from './test/tiers/files.ts';
+import { CountingReporter } from './test/tiers/reporter.ts';
+import { SeededSequencer } from './test/tiers/sequencer.ts';
+import { isLong } from './test/tiers/tiers.ts';
 
-/**
- * The tests of the folders whose code is pure. They cover nearly all of it and run with coverage. Tests that explore
- * thousands of states add no coverage, and collecting it makes them 50 % slower.
- */
-const pureFolders = [
-  'test/{judge,kernel,protocols}/**/!(acceptance|echoes|proof|random).test.ts',
-  // The acts of a chain are tested through the roles that call them.
-  'test/actors/chain/{validator,client/*}.test.ts',
-];
-const exclude = [...configDefaults.exclude, 'test/**/*.long.test.ts'];
+const list = process.env['ORRERY_TEST_LIST'];
+const files = list === undefined ? testFiles() : readFileSync(list, 'utf8').split('\n');
+
+/** These replace a module or its exports, which takes Vite. */
+const mocking = new Set([
+  'test/node/storage/journal.test.ts',
+  'test/protocols/ledger/state-tree.test.ts',
+  'test/scenarios/stolen-device.long.test.ts',
+]);
+const [mocked, plain] = [files.filter((file) => mocking.has(file)), files.filter((file) => !mocking.has(file))];
+
+// Coverage is reported by offsets into files, which the code cache shifts.
+const cache = process.argv.includes('--coverage') ? [] : ['src/platform/code-cache/loader.ts'];
+const loadedByNode = {
+  experimental: { viteModuleRunner: false, nodeLoader: false },
+  execArgv: [...cache, 'test/support/own-package.ts'].map((path) => `--import=${new URL(path, import.meta.url).href}`),
+};
+
+// No test is about speed, so this limit only ends what hangs, also on a busy machine.
+const timeoutMs = 600_000;
 
 export default defineConfig({
   test: {
     projects: [
-      { extends: true, test: { name: 'pure folders', include: pureFolders, exclude } },
-      { extends: true, test: { name: 'other folders', include: ['test/**/*.test.ts'], exclude: [...exclude, ...pureFolders] } },
+      // Each long file has a process of its own, because some measure its memory.
+      { extends: true, test: { name: 'long', include: plain.filter(isLong), testTimeout: 2 * timeoutMs, ...loadedByNode } },
+      { extends: true, test: { name: 'mocked', include: mocked } },
+      { extends: true, test: { name: 'shared', include: plain.filter((file) => !isLong(file)), isolate: false, ...loadedByNode } },
     ],
     alias: [{ find: /^orrery$/u, replacement: fileURLToPath(new URL('src/index.ts', import.meta.url)) }],
+    env: { ORRERY_TEST_SEED: String(testSeed) },
+    setupFiles: ['test/tiers/setup.ts'],
     maxWorkers: 2,
-    isolate: false,
-    sequence: { shuffle: true },
-    // No test is about speed, so these limits only end what hangs: a machine that has twenty other processes to serve
-    // takes ten times as long as a quiet one.
-    testTimeout: 600_000,
-    hookTimeout: 600_000,
+    sequence: { seed: testSeed, shuffle: { files: false, tests: true }, sequencer: SeededSequencer },
+    testTimeout: timeoutMs,
+    hookTimeout: timeoutMs,
     reporters: [new CountingReporter()],
     coverage: {
       provider: 'v8',
       include: ['src/kernel/**', 'src/protocols/**', 'src/judge/**'],
-      reporter: [['text', { skipFull: true }]],
+      reporter: ['text-summary'],
       reportOnFailure: true,
       thresholds: { lines: 95 },
     },

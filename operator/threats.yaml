@@ -430,7 +430,7 @@ boundaries:
       - id: ci-silent-skip
         category: repudiation
         threat: A run passes, and does not say what it left out.
-        control: Each skipped test is named with its reason, and the last line counts all others.
+        control: Skipped tests are counted by their reason, and the last line counts all others.
         remaining: The log of a run is not signed.
         tests:
           test/run.test.ts:

@@ -14,7 +14,7 @@ let folder = '';
 
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'orrery-ci-'));
-  cpSync(join(repositoryRoot, '.ci', 'run'), join(folder, 'clone', '.ci', 'run'));
+  cpSync(join(repositoryRoot, '.ci'), join(folder, 'clone', '.ci'), { recursive: true });
 });
 
 afterEach(() => {
@@ -31,17 +31,19 @@ const needed = {
 /** Programs that .ci/run uses besides npm. */
 const tools = ['bash', 'dirname', 'env', 'grep', 'head', 'ln', 'mkdir', 'mktemp', 'rm', 'tail', 'tee'];
 
-const allWell = { ci: ['added', 0], test: ['40 passed, 0 failed', 0], 'run test:long': ['2 passed, 0 failed', 0] } as const;
+const allWell = { ci: ['added', 0], test: ['40 passed, 0 failed', 0], 'test -- --ci': ['2 passed, 0 failed', 0] } as const;
 
 /**
  * Runs .ci/run with an npm whose commands end as given: a line to say, and an exit code. `programs` are
  * the other programs on its path, by name, as shell scripts.
  */
 function runWith(
-  commands: Readonly<Record<'ci' | 'test' | 'run test:long', readonly [string, number]>>,
+  commands: Readonly<Record<string, readonly [string, number]>>,
   programs: Readonly<Record<string, string>> = needed,
+  ...flags: string[]
 ) {
-  const cases = Object.entries(commands).map(([asked, [line, code]]) => `'${asked}') echo '${line}'; exit ${code} ;;`);
+  const cases = Object.entries({ start: ['verdict=pass', 0], 'test -- --all': ['50 passed, 0 failed', 0], ...commands })
+    .map(([asked, [line, code]]) => `'${asked}') echo '${line}'; exit ${code} ;;`);
   const say = 'echo "npm $* data=${ORRERY_DATA:-none}"';
   const script = ['#!/usr/bin/env bash', say, 'case "$*" in', ...cases, 'esac', 'exit 99', ''].join('\n');
   mkdirSync(join(folder, 'bin'));
@@ -51,7 +53,7 @@ function runWith(
   const { ORRERY_DATA: _, ORRERY_CHROMIUM: __, ORRERY_PYTHON: ___, ...others } = process.env;
   const bin = join(folder, 'bin');
   const env = { ...others, PATH: bin, ORRERY_SWIFTSHADER: bin, ORRERY_POSTGRESQL: join(folder, 'no-postgresql') };
-  const { status, stdout } = spawnSync(join(folder, 'clone', '.ci', 'run'), { encoding: 'utf8', env });
+  const { status, stdout } = spawnSync(join(folder, 'clone', '.ci', 'run'), flags, { encoding: 'utf8', env });
   return { status, stdout, lastLine: stdout.trimEnd().split('\n').at(-1) };
 }
 
@@ -72,12 +74,25 @@ test('installs, tests, tests long, and sums both', () => {
   const { status, stdout, lastLine } = runWith({
     ci: ['added', 0],
     test: ['40 passed, 0 failed', 0],
-    'run test:long': ['2 passed, 0 failed', 0],
+    'test -- --ci': ['2 passed, 0 failed', 0],
   });
   expect({ status, lastLine }).toEqual({ status: 0, lastLine: '42 passed, 0 failed' });
-  const asked = ['npm ci data=none', 'npm test data=none', 'npm run test:long data=none'];
+  const asked = ['npm ci data=none', 'npm start data=none', 'npm test data=none', 'npm test -- --ci data=none'];
   expect(stdout.match(/^npm .*$/gmu)).toEqual(asked);
   expect(stdout).toContain('tests that read real data are skipped');
+});
+
+test('--all runs every test once, or the named part', () => {
+  const part = { ...allWell, 'test -- --all --part 2/3': ['7 passed, 0 failed', 0] } as const;
+  expect(runWith(part, needed, '--all', '--part', '2/3')).toMatchObject({ status: 0, lastLine: '7 passed, 0 failed' });
+});
+
+test('refuses other arguments before it installs anything', () => {
+  expect(runWith(allWell, needed, '--part', '1/2')).toMatchObject({ status: 2, stdout: '' });
+});
+
+test('a main job that fails is a failure', () => {
+  expect(runWith({ ...allWell, start: ['verdict=fail', 1] }).stdout).toMatch(/\nFAILED npm start\n42 passed, 1 failed\n$/u);
 });
 
 test('names the failures of the first run again at the end', () => {
@@ -100,7 +115,7 @@ test('hands over the data that stands beside the clone', () => {
   const { stdout } = runWith({
     ci: ['added', 0],
     test: ['1 passed, 0 failed', 0],
-    'run test:long': ['1 passed, 0 failed', 0],
+    'test -- --ci': ['1 passed, 0 failed', 0],
   });
   expect(stdout).toMatch(/^npm test data=\/.*\/shared\/data$/mu);
 });
@@ -109,7 +124,7 @@ test('a failure in either run, or a run that ends without its count, is a failur
   const { status, lastLine } = runWith({
     ci: ['added', 0],
     test: ['40 passed, 2 failed', 1],
-    'run test:long': ['killed', 137],
+    'test -- --ci': ['killed', 137],
   });
   expect({ status, lastLine }).toEqual({ status: 1, lastLine: '40 passed, 3 failed' });
 });
@@ -118,7 +133,7 @@ test('without an installation nothing is tested, and that is said', () => {
   const { status, stdout, lastLine } = runWith({
     ci: ['no network', 1],
     test: ['1 passed, 0 failed', 0],
-    'run test:long': ['1 passed, 0 failed', 0],
+    'test -- --ci': ['1 passed, 0 failed', 0],
   });
   expect({ status, lastLine }).toEqual({ status: 1, lastLine: '0 passed, 1 failed' });
   expect(stdout).not.toContain('npm test');
@@ -182,7 +197,7 @@ describe('Tor', () => {
 
   test('is unpacked with its libraries, so that its service never starts', () => {
     const unpack = 'if [[ $1 == --extract ]]; then mkdir -p "$3/usr/bin"; ln -s "$0" "$3/usr/bin/tor"; else echo libevent; fi';
-    const { stdout } = runWith(allWell, { ...others, 'apt-get': 'echo "apt-get $*"', 'dpkg-deb': unpack, id: 'echo 0' });
+    const { stdout } = runWith(allWell, { ...others, 'apt-get': 'echo "apt-get $*"', 'dpkg-deb': unpack, id: 'echo 0' }, '--all');
     expect(stdout.match(/^(?:apt-get|proxies:) .*$/gmu)).toEqual([
       'apt-get update -qq',
       'apt-get download -qq tor',
@@ -192,7 +207,7 @@ describe('Tor', () => {
   });
 
   test('may be missing', () => {
-    const { status, stdout } = runWith(allWell, { ...others, 'apt-get': 'exit 100', id: 'echo 0' });
+    const { status, stdout } = runWith(allWell, { ...others, 'apt-get': 'exit 100', id: 'echo 0' }, '--all');
     expect(status).toBe(0);
     expect(stdout).toContain('the test with Tor is skipped');
   });
@@ -203,7 +218,7 @@ describe('outside software', () => {
 
   test('comes from Debian and conda-forge, and Prometheus is only unpacked', () => {
     const says = Object.fromEntries(['apt-get', 'dpkg-deb', 'micromamba'].map((name) => [name, `echo "${name} $*"`]));
-    const { stdout } = runWith(allWell, { ...others, ...says, id: 'echo 0' });
+    const { stdout } = runWith(allWell, { ...others, ...says, id: 'echo 0' }, '--all');
     expect(stdout.match(/^(?:apt-get (?!update)|dpkg-deb|micromamba).*$/gmu)).toEqual([
       'apt-get install -y -qq --no-install-recommends tinyproxy-bin',
       'apt-get download -qq prometheus',
@@ -213,12 +228,13 @@ describe('outside software', () => {
   });
 
   test("includes OpenTelemetry's Collector, which Go builds", () => {
-    const { stdout } = runWith(allWell, { ...needed, timeout: 'shift; "$@"', go: 'echo "go $*"; grep -o "[a-z]* v.*" "$4"' });
+    const { stdout } = runWith(allWell, { ...needed, timeout: 'shift; "$@"', go: 'echo "go $*"; grep -o "[a-z]* v.*" "$4"' }, '--all');
     expect(stdout).toMatch(/^go run \S+builder@(\S+) .*\notlpreceiver \1 .*\ndebugexporter \1 .*\ntraces: a Collector was built$/mu);
   });
 
   test('may be missing', () => {
-    const { status, stdout } = runWith(allWell, { ...others, 'apt-get': 'exit 100', micromamba: 'exit 1', go: 'exit 1', id: 'echo 0' });
+    const failing = { 'apt-get': 'exit 100', micromamba: 'exit 1', go: 'exit 1' };
+    const { status, stdout } = runWith(allWell, { ...others, ...failing, id: 'echo 0' }, '--all');
     expect(status).toBe(0);
     expect(stdout.match(/^(?:outside|metrics|deployments|traces): .* skipped$/gmu)).toHaveLength(4);
   });

@@ -3,14 +3,17 @@
  * its exit code, when all is well and when several things are not.
  */
 import { spawnSync } from 'node:child_process';
-import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { repositoryRoot } from './tidy/sources.ts';
 
-const scripts = ['test/run.mjs', 'test/support/reporter.ts', 'test/support/longest-first.ts', 'test/operator/threat-table.ts'];
-const settings = ['vitest.config.ts', 'vitest.long.config.ts', 'tsconfig.json', '.oxlintrc.json'];
+const scripts = [
+  'test/run.ts', 'test/support/seed.ts', 'test/support/own-package.ts', 'test/operator/threat-table.ts',
+  ...globSync(['test/tiers/!(*.test).ts', 'src/platform/code-cache/*'], { cwd: repositoryRoot }),
+];
+const settings = ['vitest.config.ts', 'tsconfig.json', 'tsconfig.source.json', '.oxlintrc.json'];
 let folder = '';
 
 beforeEach(() => {
@@ -19,6 +22,7 @@ beforeEach(() => {
   symlinkSync(join(repositoryRoot, 'node_modules'), join(folder, 'node_modules'));
   write('package.json', '{ "type": "module" }');
   write('operator/threats.yaml', 'boundaries: []');
+  write('test/tiers/costs.json', '{}');
 });
 
 afterEach(() => {
@@ -32,13 +36,13 @@ function write(path: string, text: string): void {
 
 /** Runs the script as npm would, without what this run of vitest has put into the environment. */
 function runTests(...options: string[]): { status: number | null; output: string; lastLine: string | undefined } {
-  const ownNames = /^(?:VITEST|TEST$|NODE_)/u;
+  const ownNames = /^(?:VITEST|TEST$|NODE_(?!COMPILE)|ORRERY_TEST_)/u;
   const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !ownNames.test(name)));
-  const args = [join(folder, 'test', 'run.mjs'), ...options];
+  const args = [join(folder, 'test', 'run.ts'), ...options];
   const { status, stdout, stderr } = spawnSync(process.execPath, args, {
     cwd: folder,
     encoding: 'utf8',
-    env: { ...env, NO_COLOR: '1' },
+    env: { ...env, NO_COLOR: '1', ORRERY_TEST_SEED: '77' },
   });
   return { status, output: stdout + stderr, lastLine: stdout.trimEnd().split('\n').at(-1) };
 }
@@ -62,19 +66,20 @@ test('all is well: quiet about what passes, the count last, code 0; and long tes
 
 test('type errors, failing tests, files that cannot be loaded and pure code that no test runs all count, and skips are named', () => {
   write('src/kernel/half.ts', `${half}export const wrong: string = 1;\n`);
-  write('test/other.test.ts', testOther);
+  write('test/kernel/other.test.ts', testOther);
   write('test/bad.test.ts', `${importVitest}test('sees one', () => { expect(1).toBe(2); });\n`);
   write('test/broken.test.ts', "throw new Error('cannot be loaded');\n");
   const waits = "test('waits', ({ skip }) => { skip(true, 'no data here'); expect(1).toBe(1); });";
-  write('test/skipped.test.ts', `${importVitest}${waits}\n`);
-  const { status, output, lastLine } = runTests();
+  const needs = "test.skipIf(Date.now() > 0).each([1, 2])('sees %i (needs a telescope)', (n) => { expect(n).toBe(0); });";
+  write('test/skipped.test.ts', `${importVitest}${waits}\n${needs}\n`);
+  const { status, output, lastLine } = runTests('--all');
   expect({ status, lastLine }).toEqual({ status: 1, lastLine: '1 passed, 4 failed' });
   expect(output).toContain("Type 'number' is not assignable to type 'string'");
   expect(output).toContain('FAILED type check');
-  expect(output).toMatch(/^FAILED test\/bad\.test\.ts > sees one: expected 1 to be 2 .*--sequence\.seed=\d+\)$/mu);
+  expect(output).toMatch(/^FAILED test\/bad\.test\.ts > sees one: expected 1 to be 2 .*ORRERY_TEST_SEED=77\)$/mu);
   expect(output).toContain('FAILED test/broken.test.ts: cannot be loaded');
   expect(output).toMatch(/Coverage for lines \(0%\) does not meet global threshold \(95%\)/u);
-  expect(output).toMatch(/skipped test\/skipped\.test\.ts > waits: no data here/u);
+  expect(output).toContain('\n2 skipped: needs a telescope\n1 skipped: no data here\n');
 });
 
 test('a test that a threat cites must be known to the runner', () => {
@@ -83,4 +88,11 @@ test('a test that a threat cites must be known to the runner', () => {
   const { status, output, lastLine } = runTests('--long');
   expect({ status, lastLine }).toEqual({ status: 1, lastLine: '1 passed, 1 failed' });
   expect(output).toContain('FAILED threat theft: test/a.long.test.ts > hides did not run');
+});
+
+test('properties draw from the seed of the run, and --record notes what a file costs', () => {
+  const seeded = "test('draws', () => expect(readConfigureGlobal().seed).toBe(77));";
+  write('test/a.long.test.ts', `import { readConfigureGlobal } from 'fast-check';\n${importVitest}${seeded}\n`);
+  expect(runTests('--record', 'test/a.long.test.ts').lastLine).toBe('1 passed, 0 failed');
+  expect(JSON.parse(readFileSync(join(folder, 'test/tiers/costs.json'), 'utf8'))).toEqual({ 'test/a.long.test.ts': expect.any(Number) });
 });

@@ -36,7 +36,7 @@ test('no file that ships is a secret', () => {
 });
 
 test('continuous integration reads no credential, and publishes nothing', () => {
-  const script = read('.ci/run').replaceAll(/^\s*#.*$/gmu, '');
+  const script = (read('.ci/run') + read('.ci/install')).replaceAll(/^\s*#.*$/gmu, '');
   expect(script).toContain('npm ci');
   expect(script.match(/\$\{?\w*(?:TOKEN|SECRET|PASSWORD|KEY)\w*|npm (?:publish|login)|git push/gu)).toBeNull();
   expect(read('.npmrc')).not.toMatch(/auth|password/iu);

@@ -44,7 +44,7 @@ const introduction = `# Threats
 Each has a control, the risk that remains, and tests. Where there is no control, the tests show the limit. The list has not been audited.
 
 \`npm test\` fails on a threat without a test, a cited test that does not exist or is always skipped, and a category that a boundary lacks.
-It also names each cited test that this machine skipped.
+It also names each threat with a test that this machine skipped.
 See the [runbook](runbook.md) for incidents, and [launch](launch.md) for the checklist.
 `;
 

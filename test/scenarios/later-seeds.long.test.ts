@@ -12,7 +12,7 @@ const pins = pinnedLines();
 
 function seedsOf(file: string): readonly number[] {
   const events = Number(pins.get(file)?.line.split(' ').at(-1) ?? 0);
-  return sampled(seedsFrom(2, 20), events < manyEvents ? 9 : 3);
+  return sampled(seedsFrom(2, 20), events < manyEvents ? 9 : 3, file);
 }
 
 describe.each(faithfulScenarioFiles('scenarios/**/*.yaml', 'examples/lease/*.yaml'))('%s', (file) => {

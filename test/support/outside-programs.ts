@@ -1,4 +1,4 @@
-/** Programs of other makers that tests hold Orrery against; .ci/run installs them. */
+/** Programs of other makers that tests hold Orrery against; .ci/install installs them. */
 import { spawn, spawnSync } from 'node:child_process';
 import type { SpawnSyncOptions } from 'node:child_process';
 import { existsSync } from 'node:fs';

@@ -1,0 +1,65 @@
+/**
+ * Which test files each command runs (docs/contributing.md#tests).
+ *
+ * A file is `long` by its name, `slow` by its measured cost, and otherwise `quick`. A new file is quick until it is measured.
+ */
+
+export type Tier = 'quick' | 'slow' | 'long';
+
+/** Processor seconds by file. */
+export type Costs = Readonly<Record<string, number>>;
+
+/** The costs on record are those of one machine (docs/contributing.md), and so is this limit. */
+export const quickSecondsMax = 1;
+const unmeasuredLongSeconds = 30;
+
+/** `.ci/run` takes one of so many shares of the long files. */
+export const shareCount = 12;
+
+/** In `npm test` at any cost: every system and verb from end to end, what commands load, and the rules of the source. */
+const alwaysQuick = ['test/end-to-end/tour/', 'test/end-to-end/loaded-modules.test.ts', 'test/tidy.test.ts'];
+
+/** Long files that every `.ci/run` has. */
+const alwaysInCi = ['test/compatibility/', 'test/package.long.test.ts', 'test/end-to-end/main-job.long.test.ts'];
+
+/** The tests that cover the pure folders. Those that explore thousands of states add no line, and are left out. */
+const covering = [
+  'test/judge/', 'test/kernel/', 'test/protocols/',
+  // The acts of a chain are tested through the roles that call them.
+  'test/actors/chain/validator.test.ts', 'test/actors/chain/client/',
+];
+const exploring = /\/(?:acceptance|echoes|proof|random)\.test\.ts$/u;
+
+const isAmong = (paths: readonly string[], file: string): boolean => paths.some((path) => file.startsWith(path));
+
+export const isLong = (file: string): boolean => file.endsWith('.long.test.ts');
+
+export const isCovering = (file: string): boolean => !isLong(file) && isAmong(covering, file) && !exploring.test(file);
+
+export function secondsOf(file: string, costs: Costs): number {
+  return costs[file] ?? (isLong(file) ? unmeasuredLongSeconds : quickSecondsMax / 2);
+}
+
+export function tierOf(file: string, costs: Costs): Tier {
+  if (isLong(file)) return 'long';
+  return secondsOf(file, costs) <= quickSecondsMax || isAmong(alwaysQuick, file) ? 'quick' : 'slow';
+}
+
+/** Parts of about equal cost: the costliest file that is left goes to the cheapest part (Graham's LPT rule). */
+export function partsOf(files: readonly string[], count: number, costs: Costs): string[][] {
+  const parts = Array.from({ length: count }, () => ({ files: [] as string[], seconds: 0 }));
+  for (const file of files.toSorted().sort((a, b) => secondsOf(b, costs) - secondsOf(a, costs))) {
+    const cheapest = parts.reduce((best, part) => (part.seconds < best.seconds ? part : best));
+    cheapest.files.push(file);
+    cheapest.seconds += secondsOf(file, costs);
+  }
+  return parts.map((part) => part.files);
+}
+
+/** What `.ci/run` adds to `npm test`. The seed chooses the share of the long files. */
+export function filesOfCi(files: readonly string[], costs: Costs, seed: number): string[] {
+  const rotating = files.filter((file) => isLong(file) && !isAmong(alwaysInCi, file));
+  const others = partsOf(rotating, shareCount, costs).toSpliced(seed % shareCount, 1);
+  const leftOut = new Set(others.flat());
+  return files.filter((file) => tierOf(file, costs) !== 'quick' && !leftOut.has(file));
+}
