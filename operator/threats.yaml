@@ -151,7 +151,7 @@ boundaries:
         tests:
           test/release/verify.test.ts:
             - an untouched release and its installation are intact, under the fingerprint that OpenSSH prints
-          test/release/make.test.ts: ['a key inside the checkout, a key that others can read and uncommitted changes are refused']
+          test/release/make.test.ts: ['a key in the checkout or open to others, and uncommitted changes are refused (needs ssh-keygen)']
       - id: release-leak
         category: information disclosure
         threat: The package ships keys, or a download passes the hub's token to another host.

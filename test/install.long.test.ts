@@ -197,7 +197,7 @@ describe.each([
     expect(shellIn(project, nodes.oldest)('npm ci --dry-run --engine-strict', 1)).toContain('EBADENGINE');
   });
 
-  test.skipIf(!hasSshKeygen)('the installed files are those of the release', () => {
+  test.skipIf(!hasSshKeygen)('the installed files are those of the release (needs ssh-keygen)', () => {
     tarball();
     expect(shell(`${launcher} verify ${release} --key ${keyFile} --installed`)).toContain('verify=intact');
   });
@@ -236,7 +236,7 @@ function packElsewhere(): string {
   return home;
 }
 
-describe.skipIf(!hasSshKeygen)('a release (skipped without ssh-keygen)', () => {
+describe.skipIf(!hasSshKeygen)('a release (needs ssh-keygen)', () => {
   beforeAll(() => void tarball(), 1_200_000);
   const manifest = (): Manifest => JSON.parse(readFileSync(join(release, 'manifest.json'), 'utf8')) as Manifest;
 

@@ -8,8 +8,6 @@ import { chromiumPath, launchChromium, openPage } from '../report/chromium.ts';
 import { record, storm, withoutReport } from '../report/recorded-runs.ts';
 import { serveSimulatorPage } from './simulator-page.ts';
 
-const reason = chromiumPath === undefined ? ' (skipped: no Chromium was found; ORRERY_CHROMIUM names one)' : '';
-
 const trained = `name: trained
 about: Four workers train on drawn digits, one of them lies, and more is promised than can be held.
 nodes: { bootstrap: 1, aggregator: 3, worker: 4, client: 1 }
@@ -67,7 +65,7 @@ function simulated(scenario: string, interrupted = false): Promise<Heard> {
   }, [scenario, interrupted] as const);
 }
 
-describe.skipIf(chromiumPath === undefined)(`the simulator in a browser${reason}`, () => {
+describe.skipIf(chromiumPath === undefined)('the simulator in a browser (needs Chromium)', () => {
   it.each([
     ['with a surrogate, faults and chance', storm, 'pass'],
     ['with real training and a liar', trained, 'fail'],

@@ -3,7 +3,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import type { SimulationEnd } from '../../src/browser/messages.ts';
 import type { BrowserSimulator } from '../../src/browser/simulator.ts';
 import { chromiumPath, launchChromium, openPage } from '../report/chromium.ts';
-import { hasSwiftShader, swiftShaderFlags, withoutSwiftShader } from '../support/swiftshader.ts';
+import { hasSwiftShader, swiftShaderFlags } from '../support/swiftshader.ts';
 import { serveSimulatorPage } from './simulator-page.ts';
 
 const trained = `name: trained
@@ -28,7 +28,7 @@ function verdictOf(end: SimulationEnd) {
   return end.verdict;
 }
 
-describe.skipIf(chromiumPath === undefined || !hasSwiftShader)(`WebGPU in a browser${withoutSwiftShader}`, () => {
+describe.skipIf(chromiumPath === undefined || !hasSwiftShader)('WebGPU in a browser (needs Chromium and SwiftShader)', () => {
   it('learns what WebAssembly learns, under its own tag, and neither reads nor fills the cache of exact results', async () => {
     const run = await simulatorPage(swiftShaderFlags);
     const [first, exact, second] = [await run(trained, 'webgpu'), await run(trained), await run(trained, 'webgpu')].map(verdictOf);

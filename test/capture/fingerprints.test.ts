@@ -76,7 +76,7 @@ const folder = process.env['ORRERY_DATA']?.split(delimiter).map((data) => join(d
 /** FoxIO publishes this one only in the snapshots of its Rust program. */
 const withoutFile: Record<string, unknown> = { 'quic-tls-handshake.pcapng': [{ 'JA4.1': 'q13d0310h3_55b375c5d22e_cd85d2d88918' }] };
 
-test.skipIf(folder === undefined)("all of FoxIO's captures agree", async () => {
+test.skipIf(folder === undefined)("all of FoxIO's captures agree (needs files of ORRERY_DATA)", async () => {
   const files = readdirSync(folder!).filter((name) => /\.pcap(?:ng)?$/u.test(name));
   expect(files.length).toBeGreaterThanOrEqual(3);
   for (const file of files) {

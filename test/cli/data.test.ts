@@ -23,7 +23,7 @@ describe('data list', () => {
     expect((await orrery(['data', 'list'])).words).toEqual([expect.stringContaining('no folder')]);
   });
 
-  it.skipIf(process.env['ORRERY_DATA'] === undefined)('knows published files (skipped without ORRERY_DATA)', async () => {
+  it.skipIf(process.env['ORRERY_DATA'] === undefined)('knows published files (needs files of ORRERY_DATA)', async () => {
     const { results } = await orrery(['data', 'list'], undefined, { ORRERY_DATA: process.env['ORRERY_DATA'] });
     expect(results.join('\n')).toMatch(/ {2}there {4}/u);
   });
@@ -72,7 +72,7 @@ describe('data fetch', () => {
   const own = process.env['ORRERY_DATA'];
   const table = join(own ?? '', 'breast_cancer.xy');
   const absent = own === undefined || !existsSync(table);
-  it.skipIf(absent)('brings the real file from a mirror, once (skipped where ORRERY_DATA has none)', async () => {
+  it.skipIf(absent)('brings the real file from a mirror, once (needs files of ORRERY_DATA)', async () => {
     const bytes = new Uint8Array(readFileSync(table));
     const server = await serve(file(bytes, '"1"'));
     const folder = temporaryFolder();

@@ -57,7 +57,7 @@ describe('doctor', () => {
     ]);
   });
 
-  it.skipIf(process.env['ORRERY_DATA'] === undefined)('recognises the published files (skipped without ORRERY_DATA)', async () => {
+  it.skipIf(process.env['ORRERY_DATA'] === undefined)('recognises the published files (needs files of ORRERY_DATA)', async () => {
     const checks = await checkDataFolders({ ORRERY_DATA: process.env['ORRERY_DATA'] });
     expect(checks.map(({ state }) => state)).not.toContain('missing');
     expect(checks.filter(({ words }) => words === 'as published').length).toBeGreaterThan(0);

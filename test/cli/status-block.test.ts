@@ -73,9 +73,7 @@ it('has colours only where they are wanted', () => {
 // script(1) runs a command on a pseudo terminal; it comes with Debian and macOS, with other flags there.
 const hasScript = process.platform === 'linux' && spawnSync('script', ['--version']).status === 0;
 
-const skipped = '(skipped where there is no script of util-linux)';
-
-it.skipIf(!hasScript)(`is drawn by orrery run on a real terminal, and by none with --quiet ${skipped}`, async () => {
+it.skipIf(!hasScript)('is drawn by orrery run on a real terminal, and by none with --quiet (needs script of util-linux)', async () => {
   const program = fileURLToPath(new URL('../../bin/orrery.mjs', import.meta.url));
   const scenario = fileURLToPath(new URL('../../examples/ring/lossy-ring.yaml', import.meta.url));
   const onTerminal = (flags: string) => {

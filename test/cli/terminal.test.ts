@@ -25,7 +25,7 @@ setInterval(() => {}, 1_000);
 writeSync(1, 'ready');
 `;
 
-it.skipIf(process.platform === 'win32').each(['SIGINT', 'SIGTERM'] as const)('%s', async (signal) => {
+it.skipIf(process.platform === 'win32').each(['SIGINT', 'SIGTERM'] as const)('%s (needs a POSIX system)', async (signal) => {
   const folder = temporaryFolder();
   writeFileSync(join(folder, 'program.mts'), program);
   const child = spawn(process.execPath, ['program.mts'], { cwd: folder, stdio: ['ignore', 'pipe', 'inherit'] });

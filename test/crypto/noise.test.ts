@@ -48,7 +48,8 @@ function follow(p: Primitives, vector: Vector): void {
   for (const { state } of ends) expect(toHex(state.h)).toBe(vector['handshake_hash']);
 }
 
-test.skipIf(!published).each([['OpenSSL', primitivesNode], ['noble', primitivesPure]])('every matching vector holds on %s', (_, p) => {
+test.skipIf(!published)
+  .each([['OpenSSL', primitivesNode], ['noble', primitivesPure]])('matching vectors hold on %s (needs files of ORRERY_DATA)', (_, p) => {
   const matching = published!.vectors.filter((one) => /^Noise_(?:XX|XK|IK|X)_25519_\w+_(?:SHA256|BLAKE2s)$/u.test(one.protocol_name));
   expect(matching).toHaveLength(16);
   for (const vector of matching) follow(p, vector);

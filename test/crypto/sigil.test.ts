@@ -13,7 +13,7 @@ function openSigil(key: Uint8Array, nonce: Uint8Array, sealed: Uint8Array): stri
   return new TextDecoder().decode(obfuscate(sha256Node, nonce, p.open('XChaChaPoly', key, nonce, none, sealed)!));
 }
 
-test.skipIf(!vectors)('all STMF vectors open', () => {
+test.skipIf(!vectors)('all STMF vectors open (needs files of ORRERY_DATA)', () => {
   expect(vectors).toHaveLength(5);
   for (const vector of vectors!) {
     const container = fromBase64(vector.encrypted_b64);

@@ -151,7 +151,7 @@ describe('a live network as objects of Kubernetes', () => {
     expect(parse(filesFor({ bootstrap: 1 }).get('node.yaml')!)).toMatchObject({ journalMax: '512 MiB' });
   });
 
-  it.skipIf(!hasKustomize())('is taken by kustomize, where that is installed', () => {
+  it.skipIf(!hasKustomize())('is taken by kustomize (needs kustomize)', () => {
     const folder = temporaryFolder();
     const files = filesFor({ bootstrap: 1, aggregator: 3, worker: 2 });
     for (const [name, text] of files) writeFileSync(join(folder, name), text);

@@ -63,7 +63,7 @@ it('begins another life when its journal has grown long, and its journals stay w
   expect(sizes.reduce((sum, size) => sum + size)).toBeLessThan(1.5 * bytesMax);
 });
 
-it.skipIf(process.platform === 'win32')('says so when its disk takes no more of the journal', async () => {
+it.skipIf(process.platform === 'win32')('says so when its disk takes no more of the journal (needs a POSIX system)', async () => {
   const folder = temporaryFolder();
   writeCountingNode(folder, "'x'.repeat(100_000)");
   // Shells count in pieces of 512 or 1,024 bytes; either has room for the records and not for what is said.

@@ -43,7 +43,7 @@ describe('the main job', () => {
   });
 
   test.skipIf(process.env['ORRERY_DATA'] === undefined)(
-    'learns MNIST t10k to 0.90 within its rounds, in one trace on every run (skipped without ORRERY_DATA)',
+    'learns MNIST t10k to 0.90 within its rounds, in one trace on every run (needs files of ORRERY_DATA)',
     () => {
       const first = runMainJob('mnist-two-threads', '--set', 'training.dataset=mnist');
       const second = runMainJob('mnist-one-thread', '--set', 'training.dataset=mnist', '--threads', '1');

@@ -116,7 +116,7 @@ const letResultsIn = (server: PostgresServer) => query(server, 'UPDATE orrery_hu
 
 const withoutWall = ({ stdout }: Ended): string => stdout.replace(/wall=\S+/u, '');
 
-describe.skipIf(postgresMissing !== undefined)('a hunt over PostgreSQL', () => {
+describe.skipIf(postgresMissing !== undefined)('a hunt over PostgreSQL (needs PostgreSQL)', () => {
   it('loses nothing by a worker that is killed, and has each run once, as a hunt of one machine has', async () => {
     await withServer(async (setting) => {
       const { folder, server, environment } = setting;
@@ -155,7 +155,7 @@ describe.skipIf(postgresMissing !== undefined)('a hunt over PostgreSQL', () => {
   });
 });
 
-describe.skipIf(postgresMissing !== undefined)('a hunt over PostgreSQL that is disturbed', () => {
+describe.skipIf(postgresMissing !== undefined)('a hunt over PostgreSQL that is disturbed (needs PostgreSQL)', () => {
   it('waits for a database that is restarted in the middle, and goes on', async () => {
     await withServer(async (setting) => {
       const { folder, server, environment } = setting;

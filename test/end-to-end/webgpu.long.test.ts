@@ -8,7 +8,7 @@ import { stepsBySpeed } from '../../src/protocols/swarm/rules.ts';
 import { distance } from '../compute/webgpu/agreement.ts';
 import { writeLiveNetwork } from '../support/live-network-folder.ts';
 import { orreryHere } from '../support/orrery-here.ts';
-import { hasSwiftShader, useSwiftShader, vulkanDriver, withoutSwiftShader } from '../support/swiftshader.ts';
+import { hasSwiftShader, useSwiftShader, vulkanDriver } from '../support/swiftshader.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
 import { NodeProcess } from './node-process.ts';
@@ -79,7 +79,7 @@ it.each([
   expect(await folderWith(scenario).run(line)).toMatchObject({ exitCode: 2, stderr: expect.stringContaining(words) });
 });
 
-describe.skipIf(!hasSwiftShader)(`with a WebGPU device${withoutSwiftShader}`, () => {
+describe.skipIf(!hasSwiftShader)('with a WebGPU device (needs SwiftShader)', () => {
   it('a live run outlives the loss of the device, learns the model of the simulator, and is never taken for bit-exact', async () => {
     const { folder, run } = folderWith(rounds());
     useSwiftShader(failingOnce('this.destroy()'));

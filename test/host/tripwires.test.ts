@@ -112,7 +112,7 @@ describe('an actor that goes round the wires', () => {
 
 describe('what not every engine has', () => {
   const now: unknown = (globalThis as { Temporal?: { Now?: { instant(): unknown } } }).Temporal?.Now;
-  it.skipIf(now === undefined)('Temporal.Now (skipped on engines without Temporal)', () => {
+  it.skipIf(now === undefined)('Temporal.Now (needs Temporal)', () => {
     const error = errorOf(() => (now as { instant(): unknown }).instant());
     expect((error as InvariantViolation | undefined)?.context['api']).toBe('Temporal.Now.instant');
   });

@@ -22,6 +22,6 @@ test.each([1, 2])('digits, seed %i: forty workers pass 95 % in twenty rounds', (
 
 const present = folder !== undefined && findDataset('mnist')!.files.every((file) => existsSync(join(folder, file)));
 
-test.skipIf(!present)('MNIST: forty workers pass 90 % in twenty rounds (skipped where ORRERY_DATA has none)', () => {
+test.skipIf(!present)('MNIST: forty workers pass 90 % in twenty rounds (needs files of ORRERY_DATA)', () => {
   expect(accuracyAfterTwentyRounds('mnist', 1)).toBeGreaterThan(0.9);
 });

@@ -42,7 +42,7 @@ describe.each([
   ['breast-cancer', { rate: 0.05, epochs: 40 }, 0.98],
 ] as const)('%s', (name, training, least) => {
   const what = 'hidden' in training ? `an MLP of ${training.hidden}` : 'softmax regression';
-  test.skipIf(!isThere(name))(`${what} passes ${least} (skipped where ORRERY_DATA has no files of it)`, () => {
+  test.skipIf(!isThere(name))(`${what} passes ${least} (needs files of ORRERY_DATA)`, () => {
     expect(accuracyOf(name, training)).toBeGreaterThanOrEqual(least);
   });
 });

@@ -27,6 +27,6 @@ test('each network has the bits that its part of the numerics tag stands for', (
   });
 });
 
-test.skipIf(!existsSync(node26))('Node 26 trains the same models (skipped where node26 is not installed)', () => {
+test.skipIf(!existsSync(node26))('Node 26 trains the same models (needs Node 26)', () => {
   expect(hashesUnder(node26)).toBe(hashes);
 });

@@ -63,7 +63,7 @@ const cells: readonly (readonly [AggregationRuleName, Deed, number, number])[] =
   ['centered-clipping', ipm(100), 0.882, 0.888],
 ];
 
-describe.skipIf(!present)('40 honest workers and 10 liars on MNIST (skipped where ORRERY_DATA has none)', () => {
+describe.skipIf(!present)('40 honest workers and 10 liars on MNIST (needs files of ORRERY_DATA)', () => {
   test.each(cells)('%s against %o ends near %f, here at %f', (name, deed, reference, ours) => {
     const accuracy = descend({
       ...loadMnist(), seed: 1, honest: 40, liars: deed === 'no liars' ? 0 : liars,

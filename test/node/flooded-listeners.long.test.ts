@@ -36,7 +36,7 @@ async function answersOf(client: Client, questions: number, redials: boolean): P
 }
 
 // Only Linux has all of 127.0.0.0/8 without being told.
-describe.skipIf(process.platform !== 'linux')('a flooded listener on loopback', () => {
+describe.skipIf(process.platform !== 'linux')('a flooded listener on loopback (needs Linux)', () => {
   it.each(cases)('%s under %s answers 19 in 20 questions of connected and of dialling clients', async (name, kind, refusal, count) => {
     const listener = await openFloodedListener(name, { ...patient, ...slowRates[kind] });
     onTestFinished(() => listener.close());

@@ -45,7 +45,7 @@ async function opened({ key, hasChatTemplate = true }: { key?: string; hasChatTe
   return { page, say, shows };
 }
 
-describe.skipIf(chromiumPath === undefined)('the chat page (needs Chromium; ORRERY_CHROMIUM names one)', () => {
+describe.skipIf(chromiumPath === undefined)('the chat page (needs Chromium)', () => {
   beforeAll(async () => void (browser = await launchChromium(chromiumPath!)));
   afterAll(() => browser.close());
 

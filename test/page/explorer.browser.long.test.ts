@@ -10,8 +10,6 @@ import type { ServedExplorer } from '../support/served-explorer.ts';
 import { hasSwiftShader, swiftShaderFlags } from '../support/swiftshader.ts';
 import { drawnTexts } from './drawn-colours.ts';
 
-const reason = chromiumPath === undefined ? ' (skipped: no Chromium was found; ORRERY_CHROMIUM names one)' : '';
-
 let folder: ExplorerFolder;
 let served: ServedExplorer;
 let browser: Browser;
@@ -68,7 +66,7 @@ async function lookAtToken(): Promise<void> {
   await page.getByRole('heading', { name: 'TokenPassed', exact: true }).waitFor();
 }
 
-describe.skipIf(chromiumPath === undefined)(`a run in the explorer${reason}`, () => {
+describe.skipIf(chromiumPath === undefined)('a run in the explorer (needs Chromium)', () => {
   it('opens a run of fifty nodes, and shows how it ended', async () => {
     await open();
     expect(await page.locator('.head').innerText()).toMatch(/careful-ring\s+seed 1\s+vacuous/u);
@@ -126,7 +124,7 @@ describe.skipIf(chromiumPath === undefined)(`a run in the explorer${reason}`, ()
   });
 });
 
-describe.skipIf(chromiumPath === undefined)(`the diagram and its words${reason}`, () => {
+describe.skipIf(chromiumPath === undefined)('the diagram and its words (needs Chromium)', () => {
   it.each(['light', 'dark'] as const)('can be read in %s: every text has a contrast of 4.5 : 1', async (colorScheme) => {
     await page.emulateMedia({ colorScheme });
     await open();
@@ -157,7 +155,7 @@ describe.skipIf(chromiumPath === undefined)(`the diagram and its words${reason}`
   });
 });
 
-describe.skipIf(chromiumPath === undefined)(`the explorer and the simulator${reason}`, () => {
+describe.skipIf(chromiumPath === undefined)('the explorer and the simulator (needs Chromium)', () => {
   it('says that the run of a link is not there, and offers others', async () => {
     await page.goto(`${served.address}#run=nothing/1`);
     await expect.poll(() => page.getByRole('alert').innerText(), patiently).toContain('does not exist');
@@ -200,7 +198,7 @@ describe.skipIf(chromiumPath === undefined)(`the explorer and the simulator${rea
   });
 });
 
-describe.skipIf(chromiumPath === undefined)(`a run that goes on${reason}`, () => {
+describe.skipIf(chromiumPath === undefined)('a run that goes on (needs Chromium)', () => {
   it('over TCP, and begun in another terminal, is found, grows on the page, and shows how it ended', async () => {
     const end = folder.begin('careful-ring', '--world', 'tcp', '--pack', '5', '--seed', '4', '--set', 'ring.laps=1000000',
       '--set', 'nodes.ring-member=4');
@@ -230,7 +228,7 @@ describe.skipIf(chromiumPath === undefined)(`a run that goes on${reason}`, () =>
   });
 });
 
-describe.skipIf(chromiumPath === undefined)(`the simulator of the page${reason}`, () => {
+describe.skipIf(chromiumPath === undefined)('the simulator of the page (needs Chromium)', () => {
   it('branches without the server: one message less, and the run stalls beside the one that passed', async () => {
     await folder.run('forgetful');
     await page.goto(`${served.address}#run=forgetful/1`);

@@ -43,7 +43,7 @@ async function hunt(seeds: string): Promise<void> {
   await button('Hunt').click();
 }
 
-describe.skipIf(chromiumPath === undefined)('the folder in the explorer (needs Chromium; ORRERY_CHROMIUM names one)', () => {
+describe.skipIf(chromiumPath === undefined)('the folder in the explorer (needs Chromium)', () => {
   beforeAll(setUp);
   beforeEach(openLists);
   afterAll(async () => {

@@ -34,7 +34,7 @@ async function openTab(run: string): Promise<void> {
   await pieces().first().waitFor();
 }
 
-describe.skipIf(chromiumPath === undefined)('inference in the explorer (needs Chromium; ORRERY_CHROMIUM names one)', () => {
+describe.skipIf(chromiumPath === undefined)('inference in the explorer (needs Chromium)', () => {
   beforeAll(async () => {
     folder = new ExplorerFolder({ phones, endless });
     summary = await folder.command('run', 'scenarios/phones.yaml', '--quiet');

@@ -27,7 +27,7 @@ async function setUp(): Promise<void> {
   page.on('pageerror', (error) => void said.push(error.message));
 }
 
-describe.skipIf(chromiumPath === undefined)('the chain in the explorer (needs Chromium; ORRERY_CHROMIUM names one)', () => {
+describe.skipIf(chromiumPath === undefined)('the chain in the explorer (needs Chromium)', () => {
   beforeAll(setUp);
   beforeEach(async () => {
     await page.goto('about:blank');

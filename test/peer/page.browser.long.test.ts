@@ -99,7 +99,7 @@ async function train(alice: Page, bob: Page): Promise<void> {
   await shows(alice, '"state": "stopped"');
 }
 
-describe.skipIf(chromiumPath === undefined)('the page of a peer', () => {
+describe.skipIf(chromiumPath === undefined)('the page of a peer (needs Chromium)', () => {
   beforeAll(async () => void (browser = await launchChromium(chromiumPath!)));
   afterAll(() => browser.close());
 

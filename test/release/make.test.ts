@@ -7,7 +7,7 @@ import { hasSshKeygen, makeSshKey, writeFiles } from '../support/signed-release.
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
 
-test.skipIf(!hasSshKeygen)('a key inside the checkout, a key that others can read and uncommitted changes are refused', () => {
+test.skipIf(!hasSshKeygen)('a key in the checkout or open to others, and uncommitted changes are refused (needs ssh-keygen)', () => {
   const folder = temporaryFolder();
   const env = { PATH: process.env['PATH'] };
   const options = { cwd: join(folder, 'checkout'), env, encoding: 'utf8' } as const;

@@ -32,7 +32,7 @@ test('a signature or a key as large as a file may be is refused', () => {
   expect(publicKeyIn(`ssh-ed25519 ${'A'.repeat(68)} ${long}`)).toBeUndefined();
 });
 
-describe.skipIf(!hasSshKeygen)('with ssh-keygen', () => {
+describe.skipIf(!hasSshKeygen)('with ssh-keygen (needs ssh-keygen)', () => {
   test('an untouched release and its installation are intact, under the fingerprint that OpenSSH prints', async () => {
     const { folder, keyFile } = signedRelease();
     const key = execFileSync('ssh-keygen', ['-l', '-f', keyFile], { encoding: 'utf8' }).split(' ')[1];
@@ -93,7 +93,7 @@ describe.skipIf(!hasSshKeygen)('with ssh-keygen', () => {
   });
 });
 
-describe.skipIf(!hasSshKeygen)('signatures of ssh-keygen', () => {
+describe.skipIf(!hasSshKeygen)('signatures of ssh-keygen (needs ssh-keygen)', () => {
   test('a manifest is refused if it was edited, signed by another key or signed for another purpose', async () => {
     const { folder, release, keyFile, secretFile } = signedRelease();
     const verdict = (): string => verifyRelease({ release, keyFile }).verdict;

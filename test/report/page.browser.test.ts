@@ -13,8 +13,6 @@ import { chromiumPath, launchChromium, openPage } from './chromium.ts';
 import { contrastOf } from './contrast.ts';
 import { record, storm } from './recorded-runs.ts';
 
-const reason = chromiumPath === undefined ? ' (skipped: no Chromium was found; ORRERY_CHROMIUM names one)' : '';
-
 const wide = { width: 1_200, height: 900 };
 
 /** What is read on a page, of its charts too. */
@@ -66,7 +64,7 @@ function drawingsOf(of: Page) {
   })));
 }
 
-describe.skipIf(chromiumPath === undefined)(`a report in a browser${reason}`, () => {
+describe.skipIf(chromiumPath === undefined)('a report in a browser (needs Chromium)', () => {
   it('draws every chart with marks, which say what they stand for', async () => {
     const charts = await drawingsOf(page);
     expect(charts.length).toBeGreaterThanOrEqual(12);
@@ -120,7 +118,7 @@ describe.skipIf(chromiumPath === undefined)(`a report in a browser${reason}`, ()
   });
 });
 
-describe.skipIf(chromiumPath === undefined)(`a report that is looked at${reason}`, () => {
+describe.skipIf(chromiumPath === undefined)('a report that is looked at (needs Chromium)', () => {
   it.each([
     ['light', 'screen', 'rgb(255, 255, 255)'],
     ['dark', 'screen', 'rgb(20, 23, 28)'],

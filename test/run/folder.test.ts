@@ -162,7 +162,7 @@ describe('a folder that cannot be written', () => {
     expect(readdirSync(root)).toEqual([]);
   });
 
-  it.skipIf(process.getuid?.() === 0)('is refused without permission, and leaves nothing (not testable as root)', () => {
+  it.skipIf(process.getuid?.() === 0)('is refused without permission, and leaves nothing (needs a user other than root)', () => {
     const root = temporaryFolder();
     mkdirSync(join(root, 'closed'));
     chmodSync(join(root, 'closed'), 0o555);
@@ -197,7 +197,7 @@ describe('a folder that cannot be written', () => {
     expect(readdirSync(join(root, 'run-kept'))).toContain('verdict.json');
   });
 
-  it.skipIf(process.getuid?.() === 0)('costs no run that has ended: the next command puts it there (not testable as root)', () => {
+  it.skipIf(process.getuid?.() === 0)('costs no run that has ended: the next command puts it there (needs a user other than root)', () => {
     const root = temporaryFolder();
     const path = join(root, 'run');
     const folder = new RunFolder({ path, measures });

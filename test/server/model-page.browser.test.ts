@@ -9,8 +9,6 @@ import { chromiumPath, launchChromium, openPage } from '../report/chromium.ts';
 import { contrastOf } from '../report/contrast.ts';
 import { patiently } from '../support/patience.ts';
 
-const reason = chromiumPath === undefined ? ' (skipped: no Chromium was found; ORRERY_CHROMIUM names one)' : '';
-
 let browser: Browser;
 let page: Page;
 let server: ModelServer;
@@ -36,7 +34,7 @@ afterAll(async () => {
 
 const pathOf = (address: string): string => new URL(address).pathname;
 
-describe.skipIf(chromiumPath === undefined)(`a model in a browser${reason}`, () => {
+describe.skipIf(chromiumPath === undefined)('a model in a browser (needs Chromium)', () => {
   it('is walked through by links, and back, and each address is a path to share', async () => {
     asked.length = 0;
     await page.goto(server.address);

@@ -9,8 +9,6 @@ const folder = process.env['ORRERY_SWIFTSHADER'] ?? '/usr/lib/chromium';
 const driver = join(folder, 'vk_swiftshader_icd.json');
 
 export const hasSwiftShader = existsSync(driver);
-/** The ending of a suite's title. */
-export const withoutSwiftShader = hasSwiftShader ? '' : ` (skipped: there is no ${driver}, which Debian's chromium-common installs)`;
 
 /** Chromium offers its software device to pages only with these flags. */
 export const swiftShaderFlags = ['--enable-unsafe-webgpu', '--use-webgpu-adapter=swiftshader'];

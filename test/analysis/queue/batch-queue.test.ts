@@ -10,7 +10,7 @@ import { work } from './queue-parts.ts';
 const server = new LinkedServer();
 const cutting = { repeats: false, seedsPerBatch: 2 };
 
-describe.skipIf(postgresMissing !== undefined)('a batch', () => {
+describe.skipIf(postgresMissing !== undefined)('a batch (needs PostgreSQL)', () => {
   it('is sent once, taken by one, and comes back when it is given back', async () => {
     const { queue } = server.link;
     const batches = batchesOf(work, [1, 2, 3], cutting);

@@ -43,7 +43,7 @@ function hunt(seeds: readonly number[], entries: LedgerEntry[], options: Partial
 
 const bySeed = (entries: readonly LedgerEntry[]): LedgerEntry[] => entries.toSorted((a, b) => a.seed - b.seed);
 
-describe.skipIf(postgresMissing !== undefined)('a hunt', () => {
+describe.skipIf(postgresMissing !== undefined)('a hunt (needs PostgreSQL)', () => {
   it('with two workers has each run once, none is made twice, and the same hunt finds all of them there', async () => {
     const seeds = Array.from({ length: 60 }, (_, index) => index + 1);
     const entries: LedgerEntry[] = [];
@@ -87,7 +87,7 @@ describe.skipIf(postgresMissing !== undefined)('a hunt', () => {
   });
 });
 
-describe.skipIf(postgresMissing !== undefined)('a worker', () => {
+describe.skipIf(postgresMissing !== undefined)('a worker (needs PostgreSQL)', () => {
   it('leaves work alone that this machine cannot make', async () => {
     const { queue } = server.link;
     const [batch] = batchesOf({ ...work, text: 'name: a' }, [1], { repeats: false, seedsPerBatch: 1 });

@@ -52,7 +52,7 @@ describe('a server that is none', () => {
   });
 });
 
-describe.skipIf(postgresMissing !== undefined)('a PostgreSQL', () => {
+describe.skipIf(postgresMissing !== undefined)('a PostgreSQL (needs PostgreSQL)', () => {
   let server: PostgresServer;
   beforeAll(async () => {
     server = await PostgresServer.start();

@@ -19,7 +19,7 @@ async function putRow(scenario: string, text: string): Promise<void> {
   await client.end();
 }
 
-describe.skipIf(postgresMissing !== undefined)('a result', () => {
+describe.skipIf(postgresMissing !== undefined)('a result (needs PostgreSQL)', () => {
   it('stands once; the same again changes nothing, another trace is an alarm beside it', async () => {
     const { results } = server.link;
     const scenario = digestOf('1');

@@ -182,7 +182,7 @@ export default role('steady', {
   expect(await checked('after')).toBe('failed: the soak did not run this version of steady');
 });
 
-test.skipIf(!hasSshKeygen)('a release must be signed by the given key, and be what is installed', () => {
+test.skipIf(!hasSshKeygen)('a release must be signed by the given key, and be what is installed (needs ssh-keygen)', () => {
   const { folder, release, keyFile, installed } = signedRelease();
   expect(told(checkRelease(release, keyFile, installed))).toMatch(/^passed.*1\.0\.0/u);
   expect(told(checkRelease(release, makeSshKey(join(folder, 'other')), installed))).toMatch(/^failed.*did not sign/u);

@@ -17,7 +17,7 @@ import type { TrainResult } from '../../../src/ml/tasks/local-training.ts';
 import { evaluateTask, trainTask } from '../../../src/ml/tasks/training-tasks.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
 import { caseOf } from '../../ml/models/random-layers.ts';
-import { hasSwiftShader, swiftShaderGpu, withoutSwiftShader } from '../../support/swiftshader.ts';
+import { hasSwiftShader, swiftShaderGpu } from '../../support/swiftshader.ts';
 import { distance, usual } from './agreement.ts';
 
 const blobs = new BlobStore(sha256Node);
@@ -65,7 +65,7 @@ afterEach(() => {
   vi.restoreAllMocks();
 });
 
-describe.skipIf(!hasSwiftShader)(`an accelerator${withoutSwiftShader}`, () => {
+describe.skipIf(!hasSwiftShader)('an accelerator (needs SwiftShader)', () => {
   it('serves local steps and carries the state of the optimiser, past the cache of exact results', async () => {
     const { runner, cache, placed } = accelerated();
     const inTwoRounds = async (on: TaskRunner): Promise<TrainResult> => {
@@ -92,7 +92,7 @@ describe.skipIf(!hasSwiftShader)(`an accelerator${withoutSwiftShader}`, () => {
   });
 });
 
-describe.skipIf(!hasSwiftShader)(`an accelerator whose device fails${withoutSwiftShader}`, () => {
+describe.skipIf(!hasSwiftShader)('an accelerator whose device fails (needs SwiftShader)', () => {
   it('finishes a task on WebAssembly when its device is destroyed in the middle, and takes another for the next', async () => {
     const { runner, placed, changes } = accelerated((device, index) => {
       if (index === 0) vi.spyOn(device.queue, 'submit').mockImplementationOnce(() => void device.destroy());

@@ -4,10 +4,10 @@ import { DeviceProcess } from '../../../src/compute/webgpu/device-process.ts';
 import { silenceMsMax } from '../../../src/compute/webgpu/held-device.ts';
 import { firstWeights } from '../../../src/ml/models/first-weights.ts';
 import { caseOf } from '../../ml/models/random-layers.ts';
-import { hasSwiftShader, useSwiftShader, withoutSwiftShader } from '../../support/swiftshader.ts';
+import { hasSwiftShader, useSwiftShader } from '../../support/swiftshader.ts';
 import { usual } from './agreement.ts';
 
-describe.skipIf(!hasSwiftShader)(`the process of a device${withoutSwiftShader}`, () => {
+describe.skipIf(!hasSwiftShader)('the process of a device (needs SwiftShader)', () => {
   it('is given up and killed when it is blocked in the middle of a training', async () => {
     useSwiftShader();
     vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });

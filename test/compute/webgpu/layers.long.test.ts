@@ -3,7 +3,7 @@ import { drawDigits } from '../../../src/ml/data/digits.ts';
 import { layerKinds } from '../../../src/ml/models/layer-words.ts';
 import { layersOf } from '../../../src/ml/models/layers.ts';
 import { caseOf, randomCase } from '../../ml/models/random-layers.ts';
-import { hasSwiftShader, withoutSwiftShader } from '../../support/swiftshader.ts';
+import { hasSwiftShader } from '../../support/swiftshader.ts';
 import { expectAgreement, suiteDevice } from './agreement.ts';
 
 const cases = [0, 1, 4, 5, 6, 8, 12, 14, 17].map((seed) => randomCase(seed, 0.3));
@@ -13,7 +13,7 @@ it('the drawn models have every kind of layer and every loss', () => {
   expect(new Set(cases.map(({ model }) => model.loss)).size).toBe(4);
 });
 
-describe.skipIf(!hasSwiftShader)(`training through WebGPU agrees with WebAssembly within rounding${withoutSwiftShader}`, () => {
+describe.skipIf(!hasSwiftShader)('training through WebGPU agrees with WebAssembly within rounding (needs SwiftShader)', () => {
   const device = suiteDevice();
 
   it.each(cases.map((one) => [one.model.layers.join(', '), one] as const))('for %s', (_, { model, data }) =>

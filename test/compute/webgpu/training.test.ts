@@ -2,14 +2,14 @@ import { describe, expect, it, vi } from 'vitest';
 import { drawDigits } from '../../../src/ml/data/digits.ts';
 import { forEach, workgroupsOf } from '../../../src/ml/webgpu/kernel.ts';
 import { caseOf, vectors } from '../../ml/models/random-layers.ts';
-import { hasSwiftShader, withoutSwiftShader } from '../../support/swiftshader.ts';
+import { hasSwiftShader } from '../../support/swiftshader.ts';
 import { expectAgreement, suiteDevice } from './agreement.ts';
 
 const { data } = caseOf([]);
 const mlp = { name: 'mlp', inputs: 12, hidden: 7, classes: 3 } as const;
 const wave = (size: number): Float32Array => Float32Array.from({ length: 115 }, (_, at) => size * (1.1 + Math.sin(at)));
 
-describe.skipIf(!hasSwiftShader)(`training through WebGPU agrees with WebAssembly within rounding${withoutSwiftShader}`, () => {
+describe.skipIf(!hasSwiftShader)('training through WebGPU agrees with WebAssembly within rounding (needs SwiftShader)', () => {
   const device = suiteDevice();
 
   it.each([

@@ -149,7 +149,7 @@ describe('.xy files', () => {
 const folder = process.env['ORRERY_DATA'];
 const present = folder !== undefined && existsSync(join(folder, imagesName));
 
-test.skipIf(!present)('the real t10k has 8,000 and 2,000 samples (skipped where ORRERY_DATA has none)', () => {
+test.skipIf(!present)('the real t10k has 8,000 and 2,000 samples (needs files of ORRERY_DATA)', () => {
   const read = (name: string) => new Uint8Array(readFileSync(join(folder!, name)));
   const { train, test: testSet } = loadMnist(read(imagesName), read(labelsName));
   expect([train.labels.length, testSet.labels.length]).toEqual([8_000, 2_000]);

@@ -19,7 +19,7 @@ const usual = {
   seed: 1, worker: 'worker-1', round: 1, epochs: 2, batch: 17, rate: 0.01, momentum: 0.9, weightDecay: 0.1, proximal: 0.5, optimizer: 'sgd',
 } as const;
 
-test.skipIf(!hasPyTorch)('PyTorch trains our layers to our weights (skipped where Python has no torch and safetensors)', () => {
+test.skipIf(!hasPyTorch)('PyTorch trains our layers to our weights (needs PyTorch)', () => {
   const folder = temporaryFolder();
   const cases = [
     ...Array.from({ length: 100 }, (_, seed) => ({ ...randomCase(seed, 0), options: usual })),

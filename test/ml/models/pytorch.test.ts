@@ -17,9 +17,7 @@ const program = fileURLToPath(new URL('read-by-pytorch.py', import.meta.url));
 const hasPyTorch = spawnSync('python3', ['-c', 'import torch, safetensors.torch']).status === 0;
 const model = { name: 'cnn', channels: 1, height: 28, width: 28, classes: 10 } as const;
 
-const skipped = '(skipped where python3 has no torch and safetensors)';
-
-test.skipIf(!hasPyTorch)(`PyTorch loads our file, gives our scores, and saves what we read ${skipped}`, () => {
+test.skipIf(!hasPyTorch)('PyTorch loads our file, gives our scores, and saves what we read (needs PyTorch)', () => {
   const folder = temporaryFolder();
   const [given, images, written] = ['given.safetensors', 'images.bin', 'written.safetensors'].map((name) => join(folder, name)) as
     [string, string, string];

@@ -20,7 +20,7 @@ const cases: readonly (readonly [object, object])[] = [
   [{ optimizer: 'adam', rate: 0.01, weightDecay: 0.1 }, { client: ['Adam', { lr: 0.01, weight_decay: 0.1 }] }],
 ];
 
-test.skipIf(!hasPyTorch)('five rounds of changing workers with unequal shards end as in PyTorch (skipped without torch)', () => {
+test.skipIf(!hasPyTorch)('five rounds of changing workers with unequal shards end as in PyTorch (needs PyTorch)', () => {
   const rounds = [[0, 1, 2, 3], [0, 2], [1, 2, 3], [3], [0, 1]];
   const start = new Rounds(onTable);
   const shards = start.shards.map((shard) => decodeDataset(start.store.get(shard!), 'shard'))

@@ -38,7 +38,7 @@ class Talker {
 }
 
 // Networks and routers take the right to make them, and nftables.
-it.skipIf(!canRoute())('tells others its address on the open internet', async () => {
+it.skipIf(!canRoute())('tells others its address on the open internet (needs root and nftables)', async () => {
   const node = new Talker(namespaces().open, 0);
   const told = 'addresses 1, connected 0, relayed 0';
   await node.says(told);
@@ -48,7 +48,7 @@ it.skipIf(!canRoute())('tells others its address on the open internet', async ()
 it.skipIf(!canRoute()).each([
   ['one has greeted the other', 1],
   ['both have greeted each other at once', 2],
-])('meet through a relay, and go on without it, when %s', async (_when, greetings) => {
+])('meet through a relay, and go on without it, when %s (needs root and nftables)', async (_when, greetings) => {
   const { open, hidden } = namespaces();
   const relay = new Talker(open, 0);
   await relay.says('listening');

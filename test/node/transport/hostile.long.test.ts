@@ -85,7 +85,7 @@ function takeBlobsOf(peer: NodeId, node: LiveNode): () => number {
 }
 
 // Others connect from 127.0.0.1, and the program from 127.0.0.2, which only Linux has without being told.
-describe.skipIf(process.platform !== 'linux')('a node under attack', () => {
+describe.skipIf(process.platform !== 'linux')('a node under attack (needs Linux)', () => {
   it('serves honest peers, old and new, and keeps its memory', async () => {
     const nodes = await LiveNodes.of('tcp', 4);
     // So many connections are let in that every attack gets as far as it can.

@@ -84,7 +84,7 @@ describe('tar', () => {
 describe('STIM', () => {
   const vectors = readVectors('stmf.json') as { private_key: string; encrypted_b64: string; expected_fields: object }[] | undefined;
 
-  test.skipIf(vectors === undefined)('opens the boxes of the published STMF vectors', () => {
+  test.skipIf(vectors === undefined)('opens the boxes of the published STMF vectors (needs files of ORRERY_DATA)', () => {
     expect(vectors).toHaveLength(5);
     for (const vector of vectors!) {
       const bytes = Buffer.from(vector.encrypted_b64, 'base64');

@@ -23,7 +23,7 @@ const padded = (commands: string[]) => commands.join('').padEnd(2 * geometry.hop
 
 const implementations = Object.entries({ primitivesPure, primitivesNode, sodium: primitivesSodium()! });
 
-describe.skipIf(vectors.length === 0).each(implementations)('%s', (_, primitives) => {
+describe.skipIf(vectors.length === 0).each(implementations)('%s (needs files of ORRERY_DATA)', (_, primitives) => {
   it('has the sizes of the ten vectors', () => {
     expect(vectors.map(({ Path }) => Path.length)).toEqual([1, 2, 3, 4, 5, 1, 2, 3, 4, 5]);
     expect(new Set(vectors.map(({ Packets }) => Packets[0]!.length / 2))).toEqual(new Set([geometry.packetBytes]));

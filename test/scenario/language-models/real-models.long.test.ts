@@ -10,7 +10,7 @@ import { agreementOf, realModels, referenceOf } from '../../support/reference-lo
 
 const folder = process.env['ORRERY_TEST_MODELS'];
 
-describe.skipIf(folder === undefined).each(realModels)('%s', (name) => {
+describe.skipIf(folder === undefined).each(realModels)('%s (needs ORRERY_TEST_MODELS)', (name) => {
   const reference = referenceOf(name);
   const open = (): Promise<LanguageModel> => openModel(join(folder!, name), { environment: {} });
 

@@ -126,14 +126,14 @@ test('a client of h3 that allows no control stream is refused, and a pipe goes o
   expect(await carries(honest)).toBe(true);
 });
 
-test.skipIf(lacks('curl')).each([['http1', '1.1'], ['h2', '2']] as const)('curl, if here, visits %s', async (carrier, version) => {
+test.skipIf(lacks('curl')).each([['http1', '1.1'], ['h2', '2']] as const)('curl visits %s (needs curl)', async (carrier, version) => {
   const { port } = await serve(carrier);
   const trust = join(folderWith('trust.pem', certificate.cert), 'trust.pem');
   const { stdout } = await run('curl', ['-si', '--noproxy', '*', '--cacert', trust, `https://127.0.0.1:${port}/`]);
   expect(stdout).toMatch(new RegExp(`^HTTP/${version} 200.*It works!`, 'su'));
 });
 
-test.skipIf(lacks('dig'))('dig, if installed, opens a session', async () => {
+test.skipIf(lacks('dig'))('dig opens a session (needs dig)', async () => {
   const { port } = await serve('dns');
   const ticket = validTicket(50);
   const name = nameOf({ kind: 'open', session: randomBytes(16), number: 1, data: ticket }, zone);
@@ -141,7 +141,7 @@ test.skipIf(lacks('dig'))('dig, if installed, opens a session', async () => {
   expect(readGreeting(replyOf(JSON.parse(stdout) as string)!.data, ticket)).toBeDefined();
 });
 
-test.skipIf(chromiumPath === undefined)('the EventSource and the WebSocket of Chromium exchange records with the servers', async () => {
+test.skipIf(chromiumPath === undefined)('EventSource and WebSocket exchange records with the servers (needs Chromium)', async () => {
   const browser = await launchChromium(chromiumPath!);
   onTestFinished(() => browser.close());
   const page = await openPage(browser, { ignoreHTTPSErrors: true });

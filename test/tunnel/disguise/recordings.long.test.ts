@@ -27,7 +27,7 @@ const recorded = {
   'mimic': tunnelOver({ carrier: 'websocket', shaping: 'mimic' }),
 };
 
-test.skipIf(chromiumPath === undefined)('fresh sessions of websocket with mimic, and of the editor, have the stored sizes', async () => {
+test.skipIf(chromiumPath === undefined)('fresh sessions of mimic and of the editor have the stored sizes (needs Chromium)', async () => {
   await withSurroundings('tcp', (surroundings) => Promise.all(Object.entries(recorded).map(async ([name, application]) => {
     const stored = readRecording('websocket')[name]!;
     const fresh: SeenSession[] = [];

@@ -210,7 +210,8 @@ describe('a capture of the real carrier h2', () => {
     expect(await outcomesOf('node', 'chrome')).toMatchObject({ ...hidden, 'ja4': 'fail', 'extension-order': 'fail' });
   });
 
-  test.skipIf(!hasImpit).each(['chrome', 'firefox'] as const)('has the JA4 and ALPN of %s, but not its extension order', async (look) => {
+  test.skipIf(!hasImpit)
+    .each(['chrome', 'firefox'] as const)('has the JA4 and ALPN of %s, but not its extension order (needs impit)', async (look) => {
     expect(await outcomesOf(look)).toMatchObject({ ...hidden, 'ja4': 'pass', 'alpn': 'pass', 'extension-order': 'fail' });
   });
 });
