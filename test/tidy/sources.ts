@@ -18,7 +18,7 @@ const folders = ['src', 'page', 'test', 'bench', 'release', 'examples', 'canarie
 /** What an earlier version wrote, or is compared with, and is never edited. */
 const kept: ReadonlySet<string> = new Set(['test/compatibility/stored', 'test/compatibility/promised.json']);
 
-const readableEndings = /\.(?:tsx?|mts|mjs|js|json|ya?ml|md|html|css)$|^\.ci\/run$/u;
+const readableEndings = /\.(?:tsx?|mts|mjs|js|json|ya?ml|md|html|css)$|^\.ci\//u;
 
 /** Every readable file of the project's folders, in the order of their paths. */
 export function* readSources(root: string = repositoryRoot): Generator<SourceFile> {

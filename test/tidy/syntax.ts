@@ -124,8 +124,9 @@ function visit(node: SyntaxNode, parent: SyntaxNode | undefined, facts: Facts, p
   collectCall(node, facts, place);
   const inside = loopTypes.has(node.type) ? { ...place, isInLoop: true } : place;
   const onlyNames = namesOnly(node);
-  for (const [field, value] of Object.entries(node)) {
-    if (field === onlyNames) continue;
+  for (const field in node) {
+    const value = node[field];
+    if (typeof value !== 'object' || value === null || field === onlyNames) continue;
     const children: readonly unknown[] = Array.isArray(value) ? value : [value];
     for (const child of children) if (isNode(child)) visit(child, node, facts, inside);
   }
