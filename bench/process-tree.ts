@@ -74,7 +74,7 @@ export async function measureTree(command: readonly string[], folder: string): P
   try {
     const output = (descriptor: number): Promise<string> => text(shell.stdio[descriptor] as Readable);
     const [stdout, stderr, times] = await Promise.all([output(1), output(2), output(3), once(shell, 'close')]);
-    // The shell omits processes that nobody waited for, and samples omit the last moment of each process.
+    // The shell omits processes that no parent waited for, and samples omit the last moment of each process.
     const processorSeconds = Math.max(waitedSeconds(times), sum([...sampledSeconds.values()]));
     return { exitCode: shell.exitCode, stdout, stderr, processorSeconds, peakBytes };
   } finally {

@@ -1,6 +1,6 @@
 /** Resolves the scenario argument of a command: a path, a name, or nothing. */
 import { existsSync, statSync } from 'node:fs';
-import { basename, join, relative, resolve } from 'node:path';
+import { join, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { printable, truncated } from '../kernel/plain-words.ts';
 import { findScenarios, shippedFolder } from '../scenario/find-scenarios.ts';
@@ -27,15 +27,21 @@ export function orShippedExample(file: string): string {
   return shipped === undefined ? file : shownPath(shipped);
 }
 
-const ownScenarios = async (): Promise<KnownScenario[]> => (await findScenarios('.')).map((found) => ({ ...found, shipped: false }));
+async function ownScenarios(stem?: string): Promise<KnownScenario[]> {
+  return (await findScenarios('.', stem)).map((found) => ({ ...found, shipped: false }));
+}
+
+async function shippedScenarios(stem?: string): Promise<KnownScenario[]> {
+  return (await findScenarios(shippedFolder, stem))
+    .filter(({ file }) => !file.includes('/'))
+    .map((found) => ({ ...found, file: shownPath(join(shippedFolder, found.file)), shipped: true }));
+}
 
 /** The scenarios of the working folder, then the shipped ones that are not among them. */
 export async function knownScenarios(): Promise<KnownScenario[]> {
   const own = await ownScenarios();
   const paths = new Set(own.map(({ file }) => resolve(file)));
-  const shipped = (await findScenarios(shippedFolder))
-    .filter(({ file }) => !file.includes('/') && !paths.has(join(shippedFolder, file)))
-    .map((found) => ({ ...found, file: shownPath(join(shippedFolder, found.file)), shipped: true }));
+  const shipped = (await shippedScenarios()).filter(({ file }) => !paths.has(resolve(file)));
   return [...own, ...shipped];
 }
 
@@ -76,18 +82,16 @@ export async function scenarioFile(argument: string, mayBeRun: boolean = false):
   if (!/^[\w-][\w.-]{0,200}$/u.test(argument) || /\.(?:ya?ml|json|[cm]?[jt]s)$/u.test(argument)) return argument;
   const there = statSync(argument, { throwIfNoEntry: false });
   if (there?.isDirectory() === false) return argument;
-  const known = await knownScenarios();
-  for (const isShipped of [false, true]) {
-    const group = known.filter(({ shipped }) => shipped === isShipped);
-    const byFile = group.filter(({ file }) => basename(file).replace(/\.ya?ml$/u, '') === argument);
-    const matches = withoutShrunk(byFile.length > 0 ? byFile : group.filter(({ name }) => name === argument));
+  for (const find of [ownScenarios, shippedScenarios]) {
+    const byFile = await find(argument);
+    const matches = withoutShrunk(byFile.length > 0 ? byFile : (await find()).filter(({ name }) => name === argument));
     if (matches.length === 1) return matches[0]!.file;
     if (matches.length === 0) continue;
     const files = matches.map(({ file }) => file).join(', ');
     throw new CommandRefused(`${matches.length} scenarios are named "${argument}"; give the path of one: ${files}`);
   }
   if (there !== undefined || mayBeRun) return argument;
-  const nearest = nearestWord(argument, known.map(({ name }) => name));
+  const nearest = nearestWord(argument, (await knownScenarios()).map(({ name }) => name));
   const advice = nearest === undefined ? '"npx orrery list" shows the names' : `did you mean "${nearest}"?`;
   throw new CommandRefused(`${argument} does not exist, and no scenario has that name; ${advice}`);
 }

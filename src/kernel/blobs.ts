@@ -11,7 +11,7 @@ import { toHex } from './bytes.ts';
 import type { Value } from './codec.ts';
 import { limits } from './limits.ts';
 
-/** SHA-256 of some bytes, as a port: node:crypto in Node, noble in a browser, the same 32 bytes. */
+/** SHA-256 of some bytes, as a port: node:crypto in Node, WebAssembly in a browser, the same 32 bytes. */
 export type Sha256 = ((bytes: Uint8Array) => Uint8Array) & {
   /** The digest in hexadecimal, if the platform has a faster way: in Node it halves the time for a small blob. */
   readonly hex?: (bytes: Uint8Array) => string;

@@ -33,10 +33,17 @@ const depthMax = 4;
 const foldersMax = 2_000;
 const filesMax = 1_000;
 
-/** The scenarios in and below `root`, sorted by path. Other YAML files, stored runs and links to folders are left out. */
-export async function findScenarios(root: string): Promise<FoundScenario[]> {
+/** The name of a scenario's file, without its folder and extension. */
+const stemOf = (file: string): string => basename(file).replace(/\.ya?ml$/u, '');
+
+/**
+ * The scenarios in and below `root`, sorted by path. Other YAML files, stored runs and links to folders are left out.
+ * With a `stem`, only the files of that name are read.
+ */
+export async function findScenarios(root: string, stem?: string): Promise<FoundScenario[]> {
   const found: FoundScenario[] = [];
   for (const file of await yamlFilesIn(root)) {
+    if (stem !== undefined && stemOf(file) !== stem) continue;
     const scenario = await scenarioIn(root, file);
     if (scenario !== undefined) found.push(scenario);
   }
@@ -67,7 +74,7 @@ async function yamlFilesIn(root: string): Promise<string[]> {
 
 async function scenarioIn(root: string, file: string): Promise<FoundScenario | undefined> {
   const text = await textOf(join(root, file)).catch((error: Error) => error);
-  const unread = { file, name: basename(file).replace(/\.ya?ml$/u, ''), about: '' };
+  const unread = { file, name: stemOf(file), about: '' };
   // A broken file counts as a scenario if its folder or its text suggests one.
   const isExpected = file.startsWith('scenarios/');
   if (text instanceof Error) return isExpected ? { ...unread, problem: text.message } : undefined;

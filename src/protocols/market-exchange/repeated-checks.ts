@@ -2,7 +2,7 @@
  * Shares the finding about an opening between the simulated auditors and the runs that check it, each with its own seed.
  *
  * A true product passes Freivalds' check under every seed, so the finding about an opening of true products does not
- * depend on the seed. Any other opening is checked anew each time.
+ * depend on the seed. Any other opening is checked again each time.
  */
 import { rememberedByText } from '../remembered.ts';
 import type { Finding } from '../work-proof/audits.ts';
