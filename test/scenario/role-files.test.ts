@@ -15,7 +15,7 @@ describe('a role file', () => {
     for (const name of ['single-copy-server', 'register-client']) {
       expect(await importKnownRole(registerFile, name)).toMatchObject({ name });
     }
-    expect(await importRole(registerFile, 'nobody')).toMatch(/^exports no role "nobody", but "single-copy-server", "register-client"$/u);
+    expect(await importRole(registerFile, 'nobody')).toMatch(/^exports no role "nobody", but "register-client", "single-copy-server"$/u);
     await expect(importKnownRole(join(registerFile, '..', 'none.ts'), 'nobody')).rejects.toThrow(/none\.ts does not exist$/u);
   });
 

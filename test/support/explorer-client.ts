@@ -4,6 +4,7 @@ import { request } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { WebSocket } from 'ws';
+import { systems } from '../../src/actors/systems.ts';
 import { engine } from '../../src/cli/built-in-engine.ts';
 import type { Job, LiveMessage } from '../../src/server/explorer/api.ts';
 import { Explorer } from '../../src/server/explorer/explorer.ts';

@@ -102,6 +102,7 @@ export function writeEntry(key: string, stamp: string, content: Uint8Array): voi
   const temporary = `${folder}/${process.pid}-${threadId}.tmp`;
   try {
     fs.writeFileSync(temporary, Buffer.concat([content, labelOf(key, stamp), checksum]), { mode: 0o600, flag: 'wx' });
+    fs.rmSync(pathOf(key), { force: true }); // ext4 writes a file to the disk before it lets it replace another.
     fs.renameSync(temporary, pathOf(key));
   } catch {
     fs.unlink(temporary, () => {}); // The next start tries again.
