@@ -23,15 +23,14 @@ const roundConstants = memory.data<u32>([
   0x748f82ee, 0x78a5636f, 0x84c87814, 0x8cc70208, 0x90befffa, 0xa4506ceb, 0xbef9a3f7, 0xc67178f2,
 ]);
 
-/** Copies four words, and reverses the bytes of each. */
+/** Copies two words, and reverses the bytes of each. Without SIMD, because runs that do not train must work without it. */
 /* inline */ function copySwapped(to: u32, from: u32): void {
-  const words = v128.load(from);
-  v128.store(to, i8x16.shuffle(words, words, 3, 2, 1, 0, 7, 6, 5, 4, 11, 10, 9, 8, 15, 14, 13, 12));
+  store<u64>(to, rotl<u64>(bswap<u64>(load<u64>(from)), 32));
 }
 
 /** Expands a block into the 64 words of the schedule (§6.2.2, step 1). */
 function expand(block: u32): void {
-  for (let at: u32 = 0; at < blockBytes; at += 16) copySwapped(scheduleAt + at, block + at);
+  for (let at: u32 = 0; at < blockBytes; at += 8) copySwapped(scheduleAt + at, block + at);
   for (let at: u32 = scheduleAt; at < scheduleAt + 192; at += 4) {
     const early = load<u32>(at, 4);
     const late = load<u32>(at, 56);
@@ -99,8 +98,7 @@ function compress(): void {
 }
 
 export function begin(): void {
-  v128.store(0, v128.load(firstState));
-  v128.store(16, v128.load(firstState, 16));
+  for (let at: u32 = 0; at < 32; at += 8) store<u64>(at, load<u64>(firstState + at));
 }
 
 /** Takes so many bytes of the input, a multiple of 64. */
@@ -118,6 +116,5 @@ export function finish(bytes: u32, totalBytes: f64): void {
   store<u8>(bytes, 0x80, inputAt);
   store<u64>(paddedBytes - 8, bswap<u64>(<u64>totalBytes << 3), inputAt);
   absorb(paddedBytes);
-  copySwapped(0, 0);
-  copySwapped(16, 16);
+  for (let at: u32 = 0; at < 32; at += 8) copySwapped(at, at);
 }

@@ -22,6 +22,7 @@ import type { Hyperparameters } from '../strategies/schedules.ts';
 import { clearTensors, definitionOf, exemptTensorsOf, namedState, personalTensorsOf, strategyTensorsOf } from '../strategies/strategy.ts';
 import type { Strategy } from '../strategies/strategy.ts';
 import { permutation, streamOf } from '../streams.ts';
+import { kernelsRunHere } from '../training/kernel-memory.ts';
 import { momentsOf } from '../training/optimizer.ts';
 import type { OptimizerOptions } from '../training/optimizer.ts';
 import { limitStatistics, samplesOfSteps } from '../training/training.ts';
@@ -179,11 +180,15 @@ export function finishTraining(input: Input, begun: BegunTraining, trained: Trai
   return { ...result, metrics, own: { weights: writeVectors([trained.weights], context), test } };
 }
 
+/** The quadratic model also trains on machines without SIMD. */
+const hasSimd = kernelsRunHere();
+
 /** after − before, in float32; refused where a merge would refuse it. */
 function changeSince(before: Float32Array, after: Float32Array): Float32Array {
-  const update = differenceOf(after, before);
-  if (isMergeable(greatestMagnitudeOf(update))) return update;
+  const update = hasSimd ? differenceOf(after, before) : after.map((value, index) => value - before[index]!);
+  if (hasSimd && isMergeable(greatestMagnitudeOf(update))) return update;
   const index = update.findIndex((coordinate) => !isMergeable(coordinate));
+  if (index < 0) return update;
   throw new TaskRefused(`training diverged: coordinate ${index} of the update is ${update[index]}; lower the learning rate`);
 }
 
